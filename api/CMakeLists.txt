@@ -5,7 +5,8 @@ set(protos
   swarmkit/v1/dispatcher.proto swarmkit/v1/health.proto swarmkit/v1/logbroker.proto
   swarmkit/v1/objects.proto swarmkit/v1/raft.proto swarmkit/v1/resource.proto
   swarmkit/v1/snapshot.proto swarmkit/v1/specs.proto swarmkit/v1/types.proto
-  swarmkit/v1/watch.proto etcd/raftpb.proto etcd/walpb.proto swarmd/v1/managers.proto)
+  swarmkit/v1/watch.proto etcd/raftpb.proto etcd/walpb.proto swarmd/v1/engine_hosts.proto
+  swarmd/v1/managers.proto)
 
 set(generated)
 set(headers)
@@ -45,11 +46,24 @@ target_link_options(swarm_api PRIVATE
   -Wl,--wrap=_ZN6google8protobuf8internal14WireFormatLite16VerifyUtf8StringEPKciNS2_9OperationES4_)
 set_target_properties(swarm_api PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME api
   CXX_VISIBILITY_PRESET default UNITY_BUILD OFF)
-install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT sdk)
+if(SWARM_BUILT_ONCE)
+  # What every generated file includes. Several of these files cannot be compiled together: they have
+  # local names in common.
+  set_target_properties(swarm_api PROPERTIES SWARM_PRECOMPILED ON)
+  target_compile_options(swarm_api PRIVATE ${SWARM_PCH_OPTIONS})
+  target_precompile_headers(swarm_api PRIVATE
+    <algorithm> <limits> <string> <utility> <google/protobuf/arena.h>
+    <google/protobuf/generated_message_reflection.h> <google/protobuf/generated_message_util.h>
+    <google/protobuf/map.h> <google/protobuf/map_entry.h> <google/protobuf/map_field_inl.h>
+    <google/protobuf/reflection_ops.h> <google/protobuf/repeated_field.h>
+    <google/protobuf/unknown_field_set.h> <google/protobuf/wire_format.h>)
+endif()
+install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
+  COMPONENT libraries NAMELINK_COMPONENT headers)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/swarmkit ${CMAKE_CURRENT_BINARY_DIR}/etcd
         ${CMAKE_CURRENT_BINARY_DIR}/swarmd
-  DESTINATION include/swarm/api COMPONENT sdk FILES_MATCHING PATTERN "*.pb.h")
-install(DIRECTORY proto/ DESTINATION share/swarmd/proto COMPONENT sdk)
+  DESTINATION include/swarm/api COMPONENT headers FILES_MATCHING PATTERN "*.pb.h")
+install(DIRECTORY proto/ DESTINATION share/swarmd/proto COMPONENT headers)
 
 swarm_add_test(wire_test LABEL unit SOURCES tests/wire_test.cpp
   ENVIRONMENT "SWARM_WIRE_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/wire.golden"

@@ -6,12 +6,26 @@
 
 # swarm_compile_alone(<target> <source> ...): sources with a name of their own, in an unnamed
 # namespace, that another source of the target also has. The others are compiled several at a time.
+# With SWARM_COMPILE_TOGETHER such names are found.
 function(swarm_compile_alone target)
   # Without tests theirs do not exist.
-  if(TARGET ${target})
+  if(TARGET ${target} AND NOT SWARM_COMPILE_TOGETHER)
     set_source_files_properties(${ARGN} TARGET_DIRECTORY ${target}
       PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
+endfunction()
+
+# swarm_optimise(<target> ...): targets that decide how much a manager can do. A release compiles the
+# others with -O1, which takes less time.
+function(swarm_optimise)
+  set(options -O2)
+  # g++ inlines less where it sees much at once, as it does with several sources at a time.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    list(APPEND options --param=large-unit-insns=200000)
+  endif()
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${options}>")
+  endforeach()
 endfunction()
 
 function(swarm_add_library name)
@@ -41,13 +55,23 @@ function(swarm_add_plugin name)
   target_include_directories(${id}_lib ${visibility} ${CMAKE_CURRENT_SOURCE_DIR}/src)
   target_link_libraries(${id}_lib ${visibility} swarm::core ${ARG_LINK})
 
-  # The descriptor alone, so that a simulation can link many plugins into one program.
-  add_library(${id}_descriptor OBJECT plugin.cpp)
-  target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
-  swarm_plugin_properties(${id}_descriptor)
+  if(ARG_SOURCES AND SWARM_COMPILE_TOGETHER AND NOT SWARM_TESTS)
+    # Compiled with the rest, which takes less time.
+    target_sources(${id}_lib PRIVATE plugin.cpp)
+    set(objects $<TARGET_OBJECTS:${id}_lib>)
+  else()
+    # The descriptor alone, so that a simulation can link many plugins into one program.
+    add_library(${id}_descriptor OBJECT plugin.cpp)
+    target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
+    swarm_plugin_properties(${id}_descriptor)
+    if(SWARM_BUILT_ONCE)
+      swarm_precompile(${id}_descriptor)
+    endif()
+    set(objects $<TARGET_OBJECTS:${id}_descriptor>)
+  endif()
 
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/exports.map "{ global: swarm_plugin_${id}; local: *; };\n")
-  add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor>)
+  add_library(swarm_${id} MODULE ${objects})
   target_link_libraries(swarm_${id} PRIVATE ${id}_lib swarm_warnings)
   target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete
     -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
@@ -72,7 +96,7 @@ endfunction()
 # Within this tree, where the ABI's number changes often: see swarm/plugin.h. An author's sources are
 # compiled as they are.
 function(swarm_without_descriptor target)
-  if(TARGET swarm_api)
+  if(TARGET swarm_api AND NOT SWARM_BUILT_ONCE)
     target_compile_definitions(${target} PRIVATE SWARM_NO_DESCRIPTOR)
   endif()
 endfunction()
@@ -91,6 +115,10 @@ function(swarm_precompile name)
     set_target_properties(swarm_library_headers PROPERTIES SWARM_PRECOMPILED ON)
     swarm_without_descriptor(swarm_library_headers)
     target_compile_options(swarm_library_headers PRIVATE ${SWARM_PCH_OPTIONS})
+    # g++ fails where a source is optimised more than the precompiled headers.
+    swarm_optimise(swarm_library_headers)
+    # Each header here costs every source some time, also those that do not use it: with JSON and the
+    # control API as well, an empty one takes a second more.
     target_precompile_headers(swarm_library_headers PRIVATE
       <algorithm> <chrono> <functional> <map> <memory> <mutex> <optional> <string> <unordered_map>
       <utility> <variant> <vector> <swarmkit/v1/objects.pb.h>)

@@ -39,10 +39,13 @@ endif()
 
 # -g1 keeps line numbers in stack traces; full debug information triples the build.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
-# g++ inlines less where it sees much at once, as it does with several sources at a time.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  string(APPEND CMAKE_CXX_FLAGS_RELEASE " --param=large-unit-insns=200000")
+# A release is built once, as a whole. Other builds are repeated after each change of a header.
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
+# Packages have no debug information anyway.
+set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
+if(SWARM_BUILT_ONCE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # In kilobytes: below that, g++ does not look for memory that it could use again.
+  add_compile_options(--param=ggc-min-heapsize=1000000)
 endif()
 
 # Boost 1.74's Asio uses std::exchange without including <utility> in C++20 mode. Where a precompiled
@@ -65,9 +68,14 @@ if(SWARM_SANITIZE)
   add_compile_definitions(SWARM_SANITIZE="${SWARM_SANITIZE}")
 endif()
 
-# Warnings for our own code; generated code gets none of them.
+# Warnings for our own code; generated code gets none of them, and neither does a release: looking for
+# them takes time, and other builds do it.
 add_library(swarm_warnings INTERFACE)
-target_compile_options(swarm_warnings INTERFACE -Wall -Wextra -Wpedantic
+set(warnings -Wall -Wextra -Wpedantic)
+if(SWARM_BUILT_ONCE)
+  set(warnings -w)
+endif()
+target_compile_options(swarm_warnings INTERFACE ${warnings}
   $<$<BOOL:${SWARM_WERROR}>:-Werror>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 if(SWARM_SANITIZE MATCHES "thread")
@@ -76,8 +84,7 @@ if(SWARM_SANITIZE MATCHES "thread")
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 warns about the insides of its own std::string when optimising or instrumenting.
-  target_compile_options(swarm_warnings INTERFACE -Wno-maybe-uninitialized -Wno-restrict
-    "$<$<CONFIG:Release>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>")
+  target_compile_options(swarm_warnings INTERFACE -Wno-maybe-uninitialized -Wno-restrict)
   if(CMAKE_UNITY_BUILD)
     # It takes a source that another one includes for a header, where no type may be local.
     target_compile_options(swarm_warnings INTERFACE -Wno-subobject-linkage)

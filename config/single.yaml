@@ -30,9 +30,11 @@ listen:
   remote: 0.0.0.0:4242
   # host:port at which other nodes reach this one. Empty: detected.
   advertise: ""
-  # Accepted for compatibility with SwarmKit. There is no metrics page yet.
+  # host:port of the HTTP pages /metrics, /healthz and /readyz for monitoring. Everybody who reaches
+  # it can read them. Empty: none.
   metrics: ""
-  # Accepted for compatibility with SwarmKit. There are no debug pages yet.
+  # Loopback address and port of the same pages and of /loops and /log, which changes log levels.
+  # Empty: none.
   debug: ""
 
   # Local socket for swarmctl and other clients.
@@ -278,12 +280,22 @@ plugins:
       # # under the same path. If it is not in memory, swarmd mounts a tmpfs there. Empty: copy
       # # secrets and configs into the containers.
       # payload_dir: /run/swarmd/docker
+      # # Path of the program swarm-gate, which containers on the node's own networks run first. The
+      # # engine must see it under the same path. Empty: look for it next to the plugin and next to
+      # # swarmd.
+      # gate: ""
       # # What tasks of this node may ask for by label beyond Docker Swarm: privileged,
       # # device:/dev/ttyUSB*, gpus. Empty: nothing.
       # allow: []
       # # Also copy secrets into containers if payload_dir cannot be used. They are then stored on
       # # the engine's disk.
       # remote_secrets: false
+      # # Offer tasks only what other running containers leave: their limits of memory and
+      # # processors are subtracted.
+      # others_reserve: false
+      # # By how many percent the reservations of tasks may exceed the machine's processors and
+      # # memory. Allowed: -90 to 1000.
+      # overcommit: 0
     # # Simulates tasks without running anything, with delays and failures as configured.
     # - use: sim
       # # Name by which tasks select this executor.
@@ -329,6 +341,35 @@ plugins:
       # # Exit code of tasks that fail at random. Allowed: 1 to 255.
       # failure_exit_code: 1
 
+  # Networks that connect tasks across nodes. none: only Docker Engines have them.
+  network:
+    use: none
+  # network:
+    # # Connects tasks by plugins of the Container Network Interface (CNI).
+    # use: cni
+    # # Folder with the configurations of this node's networks. Changes take effect without a
+    # # restart.
+    # config_dir: /etc/cni/net.d
+    # # Folders to search for the CNI plugins, in this order.
+    # plugin_dirs: [/usr/lib/cni, /opt/cni/bin]
+    # # Folder that remembers how tasks are connected. Empty: a folder in the node's state folder.
+    # state_dir: ""
+    # # Longest time that one call of a CNI plugin may take. Allowed: 1s to 1h.
+    # call_limit: 1m
+  # network:
+    # # Connects this node's tasks to the overlay networks of Docker Engines and of other nodes.
+    # use: overlay
+    # # IPv4 address of this machine to which other nodes send the traffic of tasks. Empty: the
+    # # address that the managers see.
+    # address: ""
+    # # Addresses of the tasks on the way out of this node. Only this node sees them.
+    # gateway_subnet: 169.254.64.0/18
+    # # Path of the program swarm-switch. Empty: found automatically.
+    # helper: ""
+    # # How often the kernel's entries are compared with what the nodes tell each other. Allowed: 1s
+    # # to 1h.
+    # repair_interval: 10s
+
   # APIs for clients.
   control:
     # Serves SwarmKit's control API to swarmctl and other clients.
@@ -355,6 +396,20 @@ plugins:
       plain_http: []
       # PEM file with the authorities that registries are trusted by. Empty: the machine's.
       registry_ca: ""
+    # # Shows the cluster in a browser.
+    # - use: webview
+      # # Address of the page, as 127.0.0.1:8080. Others than loopback addresses need
+      # # tls_certificate. Empty: there is no page.
+      # listen: ""
+      # # File with the token that the page asks for. Empty: webview-token in the state folder,
+      # # which is made at the first start.
+      # token_file: ""
+      # # PEM file with the certificate that browsers are shown. Empty: no TLS.
+      # tls_certificate: ""
+      # # PEM file with its key.
+      # tls_key: ""
+      # # PEM file with an authority. Browsers with a certificate that it has signed need no token.
+      # tls_ca: ""
 
   # Components that turn services into running tasks. To add one to these, write [{use: defaults},
   # {use: my-component}].
@@ -401,6 +456,27 @@ plugins:
       # volume names one of them as its driver. List the same ones on all managers, because any of
       # them may lead.
       csi_plugins: {}
+    # Makes nodes of Docker Engines that are known by their addresses.
+    - use: engine-pool
+      # Addresses of the engines: tcp://host:port or unix:///path. 10.0.0.[1:20]:2376 names twenty.
+      engines: []
+      # File with more of them, one a line. It is read again when it changes.
+      engines_file: ""
+      # Name and port, as engines.example.com:2376. Each of the name's addresses is an engine.
+      engines_dns: ""
+      # PEM file with the authorities that sign the engines' certificates.
+      tls_ca: ""
+      # PEM file with the certificate that the engines are shown.
+      tls_cert: ""
+      # PEM file with its key.
+      tls_key: ""
+      # Name in the engines' certificates. Empty: the host in each engine's address.
+      tls_name: ""
+      # Also speak to engines over TCP without TLS. Whoever can reach such an engine is root on its
+      # machine.
+      allow_unencrypted_root_access: false
+      # Settings of executor-docker for these engines, such as {pull: missing}.
+      docker: {}
     # # Decides which services may have devices, privileges and folders.
     # - use: admission-policy
       # # Who may have what, each as "service=vpn-* allow=privileged,device:/dev/net/tun". A service

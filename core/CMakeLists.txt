@@ -42,7 +42,7 @@ add_subdirectory(src/node)
 swarm_compile_alone(swarm_core src/host/registry.cpp src/tls/gate.cpp)
 add_subdirectory(tests)
 
-# The component sdk is what a plugin is built against and loaded into; it installs without the rest.
-install(TARGETS swarm_core EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT sdk)
+install(TARGETS swarm_core EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
+  COMPONENT libraries NAMELINK_COMPONENT headers)
 install(DIRECTORY include/ ${CMAKE_CURRENT_BINARY_DIR}/include/ DESTINATION include
-  COMPONENT sdk FILES_MATCHING PATTERN "*.h")
+  COMPONENT headers FILES_MATCHING PATTERN "*.h")

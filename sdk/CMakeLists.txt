@@ -1,8 +1,13 @@
 # add_subdirectory(...) one line a folder
-add_subdirectory(fakes)
+if(SWARM_TESTS)
+  add_subdirectory(fakes)
+else()
+  add_subdirectory(fakes EXCLUDE_FROM_ALL) # it is installed as sources
+endif()
 add_subdirectory(conformance/store)
 add_subdirectory(conformance/consensus)
 add_subdirectory(conformance/executor)
+add_subdirectory(conformance/network)
 add_subdirectory(conformance/placement)
 add_subdirectory(conformance/proxy)
 add_subdirectory(templates)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "etcd/raftpb.pb.h"
+#include "swarmd/v1/engine_hosts.pb.h"
 #include "swarmd/v1/managers.pb.h"
 #include "swarmkit/v1/access.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -151,9 +152,10 @@ TEST(WireTest, DescriptorsEqualTheGoldenTable) {
   Compare(golden, actual.lines);
 }
 
-// What managers of this make tell each other, in a package of its own: SwarmKit's stay as they are.
+// What nodes of this make tell each other, in a package of its own: SwarmKit's stay as they are.
 TEST(WireTest, DescriptorsOfOurOwnEqualTheirTable) {
   Actual actual;
+  actual.Add(swarmd::v1::AttendRequest::descriptor()->file());
   actual.Add(swarmd::v1::GetTimingRequest::descriptor()->file());
   Compare(Golden("SWARM_OWN_GOLDEN"), actual.lines);
 }

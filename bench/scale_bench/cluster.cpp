@@ -23,6 +23,9 @@ void Must(bool good, const char* what) {
   std::exit(1);
 }
 
+// Longer than the rebalancer waits for anything.
+constexpr Duration kQuiet = std::chrono::minutes(20);
+
 std::string ServiceId(std::uint64_t number) { return "service" + std::to_string(number); }
 
 }  // namespace
@@ -189,16 +192,21 @@ double Cluster::Update() {
   return SecondsUntilStarted(before + tasks_);
 }
 
-double Cluster::Rebalance(std::uint64_t moves) {
+Cluster::Moved Cluster::Rebalance() {
   AddNodes(nodes_);
   Start({"rebalancer", {Table::kNode, Table::kService, Table::kTask}},
         [](ComponentContext& context) {
           rebalancer::Options options;
+          options.moves = 1000;
           options.pause = std::chrono::seconds(1);
           options.patience = std::chrono::minutes(10);
           return std::make_unique<rebalancer::Rebalancer>(context, options);
         });
-  return SecondsUntilStarted(started_ + moves);
+  const std::uint64_t before = started_;
+  std::uint64_t last = started_;
+  const std::clock_t begin = std::clock();
+  while (simulation_.RunUntil([this, last] { return started_ > last; }, kQuiet)) last = started_;
+  return {static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC, started_ - before};
 }
 
 }  // namespace swarm::bench

@@ -27,8 +27,12 @@ class Cluster {
   double Create(std::uint64_t tasks);
   // The same until all tasks have been replaced by those of a new version, a tenth at a time.
   double Update();
-  // As many nodes again join. The same until the rebalancer has moved so many tasks to them.
-  double Rebalance(std::uint64_t moves);
+  // As many nodes again join. The same until the rebalancer has nothing more to move to them.
+  struct Moved {
+    double seconds;
+    std::uint64_t tasks;
+  };
+  Moved Rebalance();
 
  private:
   void Start(ComponentOptions options,

@@ -1,4 +1,4 @@
-// What creating and updating tasks costs the manager, as tasks and nodes become more.
+// What creating, updating and moving tasks costs the manager, as tasks and nodes become more.
 //
 //   scale_bench [--svg FILE]                      up to 100,000 tasks and 10,000 nodes
 //   scale_bench --tasks N --nodes N [--strategy S]   one measurement
@@ -25,34 +25,34 @@ struct Options {
   std::string svg;
 };
 
-constexpr std::uint64_t kMoves = 50;
-
 // Microseconds of processor time a task.
 struct Cost {
   double create;
   double update;
+  double move;  // 0: there was nothing to move
 };
 
 Cost Measure(std::uint64_t tasks, std::uint64_t nodes, const std::string& strategy) {
   Cluster cluster(nodes, kServices, strategy);
   const double count = static_cast<double>(tasks);
-  const Cost cost{cluster.Create(tasks) * 1e6 / count, cluster.Update() * 1e6 / count};
-  const double move = cluster.Rebalance(kMoves) * 1e3 / kMoves;
-  std::printf(
-      "%8llu tasks on %6llu nodes: create %6.1f us, update %6.1f us a task, move %5.1f ms\n",
-      static_cast<unsigned long long>(tasks), static_cast<unsigned long long>(nodes), cost.create,
-      cost.update, move);
+  Cost cost{cluster.Create(tasks) * 1e6 / count, cluster.Update() * 1e6 / count, 0};
+  const Cluster::Moved moved = cluster.Rebalance();
+  cost.move = moved.tasks > 0 ? moved.seconds * 1e6 / static_cast<double>(moved.tasks) : 0;
+  std::printf("%8llu tasks on %6llu nodes: create %6.1f, update %6.1f, move %6.1f us a task\n",
+              static_cast<unsigned long long>(tasks), static_cast<unsigned long long>(nodes),
+              cost.create, cost.update, cost.move);
   std::fflush(stdout);
   return cost;
 }
 
 Panel Series(std::string title, std::string x_name, const std::vector<std::uint64_t>& sizes,
              const std::function<Cost(std::uint64_t)>& measure) {
-  Panel panel{std::move(title), std::move(x_name), {{"update", {}}, {"create", {}}}};
+  Panel panel{std::move(title), std::move(x_name), {{"move", {}}, {"update", {}}, {"create", {}}}};
   for (const std::uint64_t size : sizes) {
     const Cost cost = measure(size);
-    panel.lines[0].points.emplace_back(size, cost.update);
-    panel.lines[1].points.emplace_back(size, cost.create);
+    if (cost.move > 0) panel.lines[0].points.emplace_back(size, cost.move);
+    panel.lines[1].points.emplace_back(size, cost.update);
+    panel.lines[2].points.emplace_back(size, cost.create);
   }
   return panel;
 }

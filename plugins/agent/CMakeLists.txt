@@ -2,13 +2,13 @@ swarm_add_plugin(agent
   SOURCES src/agent_unit.cpp src/bolt_tasks.cpp src/connecting.cpp src/core.cpp src/csi_plugins.cpp src/dependencies.cpp src/log_intake.cpp
           src/log_reader.cpp src/log_subscription.cpp src/log_subscriptions.cpp src/options.cpp
           src/reporter.cpp src/session.cpp src/state_machine.cpp src/take_over.cpp src/task_log.cpp
-          src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp src/volume_reports.cpp
-          src/volumes.cpp src/worker.cpp
+          src/task_connection.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
+          src/volume_reports.cpp src/volumes.cpp src/worker.cpp
   LINK swarm::api swarm_component swarm_csi swarm_template)
 
 swarm_add_test(agent_parts_test LABEL unit
   SOURCES tests/bolt_tasks_test.cpp tests/state_machine_test.cpp tests/task_log_test.cpp tests/dependencies_test.cpp
   LINK agent_lib)
 swarm_add_test(agent_test LABEL unit
-  SOURCES tests/logs_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp
+  SOURCES tests/logs_test.cpp tests/networks_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp
   LINK agent_lib swarm_csi_fake swarm_fakes swarm_core_internal spdlog::spdlog)

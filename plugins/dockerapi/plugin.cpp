@@ -25,7 +25,9 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    swarm::UnitOf<swarm::dockerapi::DockerApi>(swarm::Scope::kManager, "", "controlapi"),
+    swarm::UnitOf<swarm::dockerapi::DockerApi>(
+        swarm::Scope::kManager, swarm::dockerapi::Reception::kRole, "controlapi,engine-pool"),
+    swarm::UnitOf<swarm::dockerapi::ReceptionUnit>(swarm::Scope::kNode),
 };
 
 }  // namespace
@@ -38,4 +40,4 @@ SWARM_PLUGIN(dockerapi) = {SWARM_PLUGIN_HEADER,
                            kSettings,
                            std::size(kSettings),
                            kUnits,
-                           1};
+                           std::size(kUnits)};

@@ -1,22 +1,39 @@
 swarm_add_plugin(executor-docker
-  SOURCES src/allowance.cpp src/core.cpp src/create_body.cpp src/describe.cpp src/docker_controller.cpp
-          src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp src/host_config.cpp
-          src/image_reference.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
-          src/log_reader.cpp src/mounts.cpp src/names.cpp src/networking.cpp src/networks.cpp
-          src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp src/puller.cpp
-          src/run.cpp src/spec_check.cpp src/stop.cpp src/sweep.cpp
-  LINK swarm_engine_client swarm_mount_options swarm_privileges)
+  SOURCES src/allowance.cpp src/connect.cpp src/core.cpp src/create_body.cpp src/describe.cpp
+          src/docker_controller.cpp src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp
+          src/host_config.cpp src/image_reference.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
+          src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp
+          src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
+          src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp src/start_gate.cpp
+          src/stop.cpp src/sweep.cpp
+  LINK swarm_engine_client swarm_mount_options swarm_privileges ${CMAKE_DL_LIBS})
+
+# Runs in containers, with whatever files they have.
+add_executable(swarm-gate helper/swarm_gate.cpp)
+target_link_libraries(swarm-gate PRIVATE swarm_warnings)
+target_link_options(swarm-gate PRIVATE -static)
+if(SWARM_SANITIZE)
+  target_compile_options(swarm-gate PRIVATE -fno-sanitize=all)
+  target_link_options(swarm-gate PRIVATE -fno-sanitize=all)
+endif()
+install(TARGETS swarm-gate RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_dependencies(swarm_executor_docker swarm-gate)
 if(SWARM_TESTS)
   swarm_add_test(executor_docker_parts_test LABEL unit
-    SOURCES tests/translation_test.cpp tests/parts_test.cpp LINK executor_docker_lib)
+    SOURCES tests/translation_test.cpp tests/parts_test.cpp tests/start_gate_test.cpp
+    LINK executor_docker_lib swarm_test_support)
+  add_dependencies(executor_docker_parts_test swarm-gate)
   swarm_add_test(executor_docker_test LABEL unit
-    SOURCES tests/allowance_test.cpp tests/controller_test.cpp tests/outage_test.cpp tests/fake_engine.cpp
+    SOURCES tests/allowance_test.cpp tests/connect_test.cpp tests/controller_test.cpp
+            tests/outage_test.cpp tests/fake_engine.cpp
     LINK executor_docker_lib swarm_executor_conformance_rigs)
   swarm_add_test(executor_docker_conformance_test LABEL conformance
     SOURCES tests/docker_conformance_test.cpp tests/fake_engine.cpp
     LINK executor_docker_lib swarm_executor_conformance)
   swarm_add_test(docker_engine_test LABEL interop TIMEOUT 900 NO_MAIN
-    SOURCES tests/docker_engine_test.cpp
+    SOURCES tests/docker_engine_test.cpp tests/docker_networks_test.cpp
     LINK executor_docker_lib swarm_executor_conformance swarm_test_engine swarm_core_internal)
+  add_dependencies(docker_engine_test swarm-gate)
+  swarm_with_newer_engine(docker_engine_test "DockerNetworksTest.*")
 endif()
 swarm_compile_alone(executor_docker_lib src/create_body.cpp src/inspect.cpp src/run.cpp src/stop.cpp)

@@ -45,12 +45,23 @@ constexpr SettingDescriptor kSettings[] = {
      "Folder for secrets and configs if the engine runs on this machine. The engine must see it "
      "under the same path. If it is not in memory, swarmd mounts a tmpfs there. Empty: copy "
      "secrets and configs into the containers."},
+    {"gate", SettingType::kString, "\"\"",
+     "Path of the program swarm-gate, which containers on the node's own networks run first. The "
+     "engine must see it under the same path. Empty: look for it next to the plugin and next to "
+     "swarmd."},
     {"allow", SettingType::kStringList, "[]",
      "What tasks of this node may ask for by label beyond Docker Swarm: privileged, "
      "device:/dev/ttyUSB*, gpus. Empty: nothing."},
     {"remote_secrets", SettingType::kBool, "false",
      "Also copy secrets into containers if payload_dir cannot be used. They are then stored on the "
      "engine's disk."},
+    {"others_reserve", SettingType::kBool, "false",
+     "Offer tasks only what other running containers leave: their limits of memory and processors "
+     "are subtracted."},
+    {"overcommit", SettingType::kInteger, "0",
+     "By how many percent the reservations of tasks may exceed the machine's processors and "
+     "memory.",
+     -90, 1000},
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {

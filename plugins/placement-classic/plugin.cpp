@@ -27,8 +27,8 @@ class Filter final : public swarm::Provides<swarm::PlacementFilter> {
   std::string_view name() const noexcept override { return "placement-classic"; }
   swarm::Result<std::unique_ptr<swarm::NodeJudge>> JudgeFor(
       const swarm::Task& task) noexcept override {
-    SWARM_ASSIGN_OR_RETURN(auto wishes, swarm::placement_classic::WishesOf(
-                                            *task.service_annotations, task.spec->container()));
+    SWARM_ASSIGN_OR_RETURN(
+        auto wishes, swarm::classic::WishesOf(*task.service_annotations, task.spec->container()));
     return Judge::For(wishes);
   }
 };
@@ -44,7 +44,7 @@ class ExpressionCheck final : public swarm::Provides<swarm::Admission> {
   }
   void Stop(swarm::Function<void()> done) noexcept override { done(); }
   swarm::Status Check(const swarm::ServiceRequest& request) noexcept override {
-    return swarm::placement_classic::CheckWishes(request.spec, request.stored);
+    return swarm::classic::CheckWishes(request.spec, request.stored);
   }
 };
 

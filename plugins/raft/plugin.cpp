@@ -2,11 +2,13 @@
 
 #include <iterator>
 #include <memory>
+#include <utility>
 
 #include "raft_consensus.h"
 #include "settings.h"
 #include "swarm/consensus.h"
 #include "swarm/fatal.h"
+#include "swarm/metrics.h"
 #include "timing_unit.h"
 
 namespace {
@@ -19,11 +21,11 @@ swarm::raft::Surroundings Around(swarm::InstanceContext& context) {
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& context) {
-  SWARM_RETURN_IF_ERROR(
-      swarm::raft::CheckOptions(swarm::raft::ReadOptions(context.settings(), context.node())));
+  swarm::raft::MemberOptions options = swarm::raft::ReadOptions(context.settings(), context.node());
+  SWARM_RETURN_IF_ERROR(swarm::raft::CheckOptions(options));
+  options.metrics = &swarm::FindMetrics(context);
   return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::raft::RaftConsensus>(
-      context.runtime(), swarm::raft::ReadOptions(context.settings(), context.node()),
-      context.logger(), Around(context),
+      context.runtime(), std::move(options), context.logger(), Around(context),
       [&context](swarm::Status why) { swarm::ReportFatal(context, std::move(why)); }));
 }
 

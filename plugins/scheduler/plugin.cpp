@@ -2,6 +2,7 @@
 #include "swarm/plugin.h"
 #include "scheduler.h"
 #include "swarm/component.h"
+#include "swarm/metrics.h"
 #include "swarm/provides.h"
 
 namespace {
@@ -46,7 +47,9 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       .strategy = host.settings().GetString("strategy"),
       .rankings = AllOf<swarm::PlacementRanking>(host),
       .filters = AllOf<swarm::PlacementFilter>(host),
-      .node_id = host.node().node_id};
+      .node_id = host.node().node_id,
+      .round_times = swarm::FindMetrics(host).GetHistogram(
+          {"swarm_scheduler_round_seconds", "Time to look for nodes for the tasks that wait"})};
   return swarm::MakeComponent(
       host,
       {"scheduler",

@@ -1,6 +1,6 @@
 # The cluster's objects, in memory, durable through consensus.
 swarm_add_plugin(store
-  SOURCES src/index.cpp src/landing.cpp src/object.cpp src/pipeline.cpp src/store_impl.cpp
+  SOURCES src/index.cpp src/landing.cpp src/numbers.cpp src/object.cpp src/pipeline.cpp src/store_impl.cpp
           src/table.cpp src/transaction.cpp src/watchers.cpp src/wire.cpp)
 
 if(SWARM_TESTS)

@@ -18,7 +18,8 @@ class StoreInstance final : public swarm::Instance {
  public:
   StoreInstance(swarm::InstanceContext& context, swarm::Consensus& consensus,
                 swarm::store::PipelineLimits limits)
-      : store_(context.runtime(), consensus, context.logger(), limits) {}
+      : store_(context.runtime(), consensus, context.logger(), limits,
+               swarm::FindMetrics(context)) {}
 
   void* role() noexcept override { return static_cast<swarm::Store*>(&store_); }
   // It works from the moment it is attached.

@@ -9,11 +9,9 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion
   VERSION ${PROJECT_VERSION} COMPATIBILITY ExactVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfig.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion.cmake
-  ${CMAKE_SOURCE_DIR}/cmake/SwarmTargets.cmake DESTINATION ${package} COMPONENT sdk)
+  ${CMAKE_SOURCE_DIR}/cmake/SwarmTargets.cmake DESTINATION ${package} COMPONENT headers)
 install(EXPORT swarmd FILE swarmdTargets.cmake NAMESPACE swarm:: DESTINATION ${package}
-  COMPONENT sdk)
-install(DIRECTORY ../fakes ../conformance DESTINATION ${SWARMD_SDK_DIR} COMPONENT sdk)
-# The headers refer to these pages.
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION share/doc/swarmd COMPONENT sdk)
+  COMPONENT headers)
+install(DIRECTORY ../fakes ../conformance DESTINATION ${SWARMD_SDK_DIR} COMPONENT headers)
 
 swarm_add_test(sdk_test LABEL loader SOURCES tests/outside_test.cpp LINK swarm_core_internal)

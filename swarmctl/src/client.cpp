@@ -57,9 +57,11 @@ Result<Payload> Client::Wait(const std::string& method, Payload request) {
   return box->Take();
 }
 
-Result<Answers> Client::Open(const std::string& method, Payload request) {
+Result<Answers> Client::Open(const std::string& method, Payload request, Metadata metadata) {
   SWARM_RETURN_IF_ERROR(Reach());
-  auto stream = channel_->Open(kPackage + method, Options());
+  CallOptions options = Options();
+  options.metadata = std::move(metadata);
+  auto stream = channel_->Open(kPackage + method, std::move(options));
   stream->Send(std::move(request), [](bool) {});
   stream->CloseSend();
   return Answers(std::move(stream));

@@ -109,7 +109,7 @@ class Client {
     return std::shared_ptr<Response>(std::move(arena), response);
   }
   // Sends the only request of a call with many answers.
-  Result<Answers> Open(const std::string& method, Payload request);
+  Result<Answers> Open(const std::string& method, Payload request, Metadata metadata = {});
 
   // Names for ids, for showing; the id itself when it has none. Each is asked for once.
   std::string NodeName(const std::string& id);

@@ -18,7 +18,7 @@
 namespace swarm::ctl {
 namespace {
 
-Status List(Invocation& run) {
+Status ListClusters(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListClustersRequest request;
@@ -62,13 +62,7 @@ void PrintAuthority(const pb::Cluster& cluster, const std::string& rotation, Tab
   table.Line("    Manager: " + cluster.root_ca().join_tokens().manager());
 }
 
-Status Inspect(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "inspect"));
-  if (form == Form::kJson) {
-    run.out += ToJson(cluster) + "\n";
-    return Status::Ok();
-  }
+Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   std::string rotation;
   if (cluster.root_ca().has_root_rotation()) {
     SWARM_ASSIGN_OR_RETURN(rotation, RotationText(run.client, cluster));
@@ -95,6 +89,11 @@ Status Inspect(Invocation& run) {
   }
   run.out += table.Text();
   return Status::Ok();
+}
+
+Status InspectCluster(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "inspect"));
+  return ShowOne(run, cluster, [&] { return SummarizeCluster(run, cluster); });
 }
 
 Result<std::string> ReadPem(Invocation& run, const std::string& what, const std::string& path) {
@@ -185,7 +184,7 @@ Status UnlockKey(Invocation& run) {
   return PrintUnlockKey(run);
 }
 
-Status Update(Invocation& run) {
+Status UpdateCluster(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "update"));
   pb::UpdateClusterRequest request;
   request.set_cluster_id(cluster.id());
@@ -251,24 +250,37 @@ std::vector<FlagSpec> UpdateFlags() {
 
 Command ClusterCommands() {
   constexpr auto kNames = Completes::kClusters;
-  return {
-      "cluster",
-      {},
-      "",
-      "Cluster management",
-      {},
-      {{"inspect", {}, "[cluster name]", "Inspect a cluster", {FormatFlag()}, {}, Inspect, kNames},
-       {"ls", {}, "", "List clusters", ListFlags(kCommonFilters), {}, List},
-       {"unlock-key",
-        {},
-        "[cluster name]",
-        "Print the key that unlocks managers",
-        {},
-        {},
-        UnlockKey,
-        kNames},
-       {"update", {}, "[cluster name]", "Update a cluster", UpdateFlags(), {}, Update, kNames}},
-      nullptr};
+  return {"cluster",
+          {},
+          "",
+          "Cluster management",
+          {},
+          {{"inspect",
+            {},
+            "[cluster name]",
+            "Inspect a cluster",
+            {FormatFlag()},
+            {},
+            InspectCluster,
+            kNames},
+           {"ls", {"list"}, "", "List clusters", ListFlags(kCommonFilters), {}, ListClusters},
+           {"unlock-key",
+            {},
+            "[cluster name]",
+            "Print the key that unlocks managers",
+            {},
+            {},
+            UnlockKey,
+            kNames},
+           {"update",
+            {},
+            "[cluster name]",
+            "Update a cluster",
+            UpdateFlags(),
+            {},
+            UpdateCluster,
+            kNames}},
+          nullptr};
 }
 
 }  // namespace swarm::ctl

@@ -84,6 +84,24 @@ Result<std::string> Invocation::OneArgument(std::string_view missing, std::strin
   return arguments[0];
 }
 
+Status Invocation::ForEach(const std::string& missing,
+                           const std::function<Status(const std::string& argument)>& change) {
+  if (arguments.empty()) return Misused(missing);
+  for (const std::string& argument : arguments) {
+    Status status = change(argument);
+    const bool nobody_answers =
+        status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;
+    if (nobody_answers || show_usage) return status;
+    if (!status.ok()) Complain(std::move(status));
+  }
+  return Status::Ok();
+}
+
+std::size_t Invocation::Width() const {
+  if (flags.Bool("no-trunc") || !environment.output_columns) return 0;
+  return static_cast<std::size_t>(environment.output_columns());
+}
+
 void Invocation::Flush() {
   if (!environment.show) return;
   environment.show(out, err);

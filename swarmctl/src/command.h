@@ -24,6 +24,14 @@ class Invocation {
         arguments(std::move(arguments)),
         now(environment.now()) {}
 
+  // For a command that goes on after an error: it is shown at the end, and the command has failed.
+  void Complain(Status error) { complaints.push_back(std::move(error)); }
+  // Calls `change` with every argument, also after one that it fails with, as long as a manager
+  // answers. `missing`: the error if there is none.
+  Status ForEach(const std::string& missing,
+                 const std::function<Status(const std::string& argument)>& change);
+  // How many characters a line of a table may have; 0: any number.
+  std::size_t Width() const;
   // The error, to be followed by the command's usage line.
   Status Misused(std::string text) {
     show_usage = true;
@@ -42,7 +50,9 @@ class Invocation {
   const WallTime now;
   std::string out;  // what it prints
   std::string err;
+  std::vector<Status> complaints;
   bool show_usage = false;
+  int exit_code = 0;  // of a command that has not failed
 };
 
 struct Command {
@@ -55,18 +65,24 @@ struct Command {
   std::function<Status(Invocation&)> run;     // null: a group
   Completes completes = Completes::kNothing;  // its arguments
   std::string about = {};                     // shown by its help, below the summary
+  // No flags follow behind this many words and one more: the rest is the command of a container.
+  std::size_t words_before_command = kAnyNumber;
 };
 
 // The groups, each in a file of its own.
 Command ClusterCommands();
 Command CompletionCommands();
 Command ConfigCommands();
+Command EngineCommands();
+Command EventsCommand();
+Command InfoCommand();
 Command NetworkCommands();
 Command NodeCommands();
 Command SecretCommands();
 Command ServiceCommands();
 Command StackCommands();
 Command TaskCommands();
+Command TopCommand();
 Command VersionCommand();
 Command VolumeCommands();
 

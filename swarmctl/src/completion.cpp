@@ -30,6 +30,13 @@ Candidates Names(Client& client, const char* method, List list, Name name) {
   return out;
 }
 
+// "web.1", which only the task that is meant to run there is known by.
+std::string NameOfPlace(const pb::Task& task) {
+  if (task.desired_state() > pb::COMPLETE) return task.id();
+  return task.service_annotations().name() + "." +
+         (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id());
+}
+
 Candidates Objects(Client& client, Completes kind) {
   const auto named = [](const auto& object) { return object.spec().annotations().name(); };
   switch (kind) {
@@ -42,8 +49,7 @@ Candidates Objects(Client& client, Completes kind) {
           client, "ListServices", [](const auto& r) { return r.services(); }, named);
     case Completes::kTasks:
       return Names<pb::ListTasksResponse, pb::ListTasksRequest>(
-          client, "ListTasks", [](const auto& r) { return r.tasks(); },
-          [](const pb::Task& task) { return task.id(); });
+          client, "ListTasks", [](const auto& r) { return r.tasks(); }, NameOfPlace);
     case Completes::kClusters:
       return Names<pb::ListClustersResponse, pb::ListClustersRequest>(
           client, "ListClusters", [](const auto& r) { return r.clusters(); }, named);
@@ -59,6 +65,8 @@ Candidates Objects(Client& client, Completes kind) {
     case Completes::kVolumes:
       return Names<pb::ListVolumesResponse, pb::ListVolumesRequest>(
           client, "ListVolumes", [](const auto& r) { return r.volumes(); }, named);
+    case Completes::kRoles:
+      return {{"manager", ""}, {"worker", ""}};
     case Completes::kNothing:
     case Completes::kFiles:
       break;

@@ -27,6 +27,8 @@ _swarmctl() {
     mapfile -t COMPREPLY < <(compgen -f -- "${COMP_WORDS[COMP_CWORD]#=}")
     return
   fi
+  # The value of a filter follows at once.
+  [[ ${COMPREPLY[0]} == *= ]] && compopt -o nospace 2> /dev/null
   prefix=${word%"${word##*[=:]}"}
   if [[ -n $prefix && $COMP_WORDBREAKS == *[=:]* ]]; then
     COMPREPLY=("${COMPREPLY[@]#"$prefix"}")

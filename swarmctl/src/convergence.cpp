@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "task_reason.h"
 #include "words.h"
 
 namespace swarm::ctl {
@@ -24,29 +25,6 @@ std::pair<std::int64_t, std::int32_t> Created(const pb::Task& task) {
 }
 
 bool Ended(const pb::Task& task) { return task.status().state() > pb::RUNNING; }
-
-bool Broken(const pb::Task& task) {
-  return task.status().state() == pb::FAILED || task.status().state() == pb::REJECTED;
-}
-
-// What takes several lines, such as the output of a check, is to stay part of one.
-std::string OneLine(const std::string& text) {
-  std::string out;
-  for (const char c : text) {
-    const bool space = static_cast<unsigned char>(c) <= ' ';
-    if (!space) out += c;
-    if (space && !out.empty() && out.back() != ' ') out += ' ';
-  }
-  return Trim(out);
-}
-
-// The error, or the message where that is what tells.
-std::string Reason(const pb::Task& task) {
-  const pb::TaskStatus& status = task.status();
-  if (!status.err().empty()) return OneLine(status.err());
-  return status.message().empty() ? Lower(pb::TaskState_Name(status.state()))
-                                  : OneLine(status.message());
-}
 
 // What keeps tasks from running; those with the same reason together.
 class Troubles {
@@ -129,17 +107,18 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
     active += alive ? 1 : 0;
     const pb::Task& newest = *tasks.front();
     // A job's task that was only stopped is made again where there is a node for it.
-    const bool over = job ? Broken(newest) && newest.desired_state() > pb::COMPLETE : Ended(newest);
+    const bool over =
+        job ? HasFailed(newest) && newest.desired_state() > pb::COMPLETE : Ended(newest);
     if (!alive && over && newest.desired_state() <= pb::SHUTDOWN) {
-      dead = name + ": " + Reason(newest);
+      dead = name + ": " + ReasonOf(newest);
       ++given_up;
     }
     const bool waits = newest.status().state() <= pb::PENDING && !newest.status().err().empty();
-    if (Broken(newest) || waits) troubles.Add(name, Reason(newest));
+    if (HasFailed(newest) || waits) troubles.Add(name, ReasonOf(newest));
     // While its successor waits to be started, the one before tells why.
     if (tasks.size() > 1 && !Ended(newest) && newest.status().state() < pb::RUNNING &&
-        Broken(*tasks[1]) && !waits) {
-      troubles.Add(name, Reason(*tasks[1]));
+        HasFailed(*tasks[1]) && !waits) {
+      troubles.Add(name, ReasonOf(*tasks[1]));
     }
   }
   out->troubles = troubles.Texts();
@@ -189,14 +168,14 @@ void Judge::CountFailures(const Observation& seen, const Slots& slots, Progress*
     auto& failed = failures_[name];
     std::string reason;
     for (const pb::Task* task : tasks) {
-      if (!Broken(*task)) continue;
+      if (!HasFailed(*task)) continue;
       if (first_) before_.insert(task->id());
       if (before_.contains(task->id())) continue;
-      if (noted_.insert(task->id()).second) latest_failure_ = name + ": " + Reason(*task);
+      if (noted_.insert(task->id()).second) latest_failure_ = name + ": " + ReasonOf(*task);
       // What failed before the last change says nothing about what comes.
       if (!seen.up_to_date.contains(task->id())) continue;
       failed.insert(task->id());
-      if (reason.empty()) reason = Reason(*task);
+      if (reason.empty()) reason = ReasonOf(*task);
     }
     const bool runs = std::any_of(tasks.begin(), tasks.end(), [](const pb::Task* t) {
       return t->status().state() == pb::RUNNING;

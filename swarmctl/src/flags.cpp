@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "errors.h"
 #include "gotext/gotext.h"
 #include "pairs.h"
 #include "words.h"
 
 namespace swarm::ctl {
 namespace {
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 Result<bool> ParseBool(std::string_view text) {
   for (const char* yes : {"1", "t", "T", "TRUE", "true", "True"}) {
@@ -81,8 +80,9 @@ Status CheckText(const std::string& text) {
 Flags::Flags(std::vector<FlagSpec> specs) : specs_(std::move(specs)) {}
 
 const FlagSpec* Flags::Find(std::string_view name) const {
-  const auto found = std::find_if(specs_.begin(), specs_.end(),
-                                  [name](const FlagSpec& s) { return s.name == name; });
+  const auto found = std::find_if(specs_.begin(), specs_.end(), [name](const FlagSpec& s) {
+    return s.name == name || std::find(s.aliases.begin(), s.aliases.end(), name) != s.aliases.end();
+  });
   return found == specs_.end() ? nullptr : &*found;
 }
 
@@ -143,11 +143,11 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
   return Status::Ok();
 }
 
-Status Flags::Parse(std::vector<std::string>& arguments) {
+Status Flags::Parse(std::vector<std::string>& arguments, std::size_t words) {
   for (std::size_t at = 0; at < arguments.size();) {
     const std::string& argument = arguments[at];
     if (argument.size() < 2 || argument[0] != '-') {
-      ++at;
+      if (at++ == words) return Status::Ok();
       continue;
     }
     if (argument == "--") {

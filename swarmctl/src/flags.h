@@ -37,6 +37,7 @@ enum class Completes : unsigned char {
   kSecrets,
   kConfigs,
   kVolumes,
+  kRoles,
   kFiles,
 };
 
@@ -49,14 +50,18 @@ struct FlagSpec {
   std::string group = {};  // the heading in the help; empty: "Flags"
   std::vector<std::string> choices = {};
   Completes completes = Completes::kNothing;
+  std::vector<std::string> aliases = {};  // other names, which help does not show
 };
+
+inline constexpr std::size_t kAnyNumber = static_cast<std::size_t>(-1);
 
 class Flags {
  public:
   explicit Flags(std::vector<FlagSpec> specs);
 
-  // Takes the flags out of `arguments` and leaves what is no flag.
-  Status Parse(std::vector<std::string>& arguments);
+  // Takes the flags out of `arguments` and leaves what is no flag; also everything behind the first
+  // `words` words and one more.
+  Status Parse(std::vector<std::string>& arguments, std::size_t words = kAnyNumber);
 
   // Whether the flag was given.
   bool Given(std::string_view name) const;

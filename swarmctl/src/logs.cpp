@@ -94,7 +94,8 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run) {
 
 }  // namespace
 
-Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now) {
+Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
+                                               const std::string& flag) {
   google::protobuf::Timestamp out;
   if (google::protobuf::util::TimeUtil::FromString(text, &out)) return out;
   if (const auto seconds = ParseInt(text, 10, 64); seconds.ok()) {
@@ -107,10 +108,10 @@ Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime
     out.set_nanos(static_cast<std::int32_t>((since % 1s).count()));
     return out;
   }
-  return Status(Code::kInvalidArgument,
-                "--since must be a time (2030-01-31T12:00:00Z), seconds "
-                "since 1970, or how long ago (10m): " +
-                    text);
+  return Status(Code::kInvalidArgument, flag +
+                                            " must be a time (2030-01-31T12:00:00Z), seconds "
+                                            "since 1970, or how long ago (10m): " +
+                                            text);
 }
 
 Result<std::int64_t> ParseTail(const std::string& text) {

@@ -20,7 +20,8 @@ inline constexpr const char* kLogsAbout =
 Status ShowLogs(Invocation& run, const pb::LogSelector& selector);
 
 // What --since says: a time in RFC 3339, seconds since 1970, or how long ago (10m).
-Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now);
+Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
+                                               const std::string& flag = "--since");
 // What --tail says, as the protocol counts.
 Result<std::int64_t> ParseTail(const std::string& text);
 

@@ -17,6 +17,7 @@
 #include "rpc/network.h"
 #include "run.h"
 #include "runtime/process_end.h"
+#include "terminal_screen.h"
 
 namespace {
 
@@ -52,11 +53,12 @@ void Show(std::string_view out, std::string_view err) {
   std::fwrite(err.data(), 1, err.size(), stderr);
 }
 
-int Columns() {
+// Of the terminal that the file is; 0: it is none.
+int ColumnsOf(int file) {
   constexpr int kUsual = 80;
-  if (isatty(STDERR_FILENO) == 0) return 0;
+  if (isatty(file) == 0) return 0;
   winsize size{};
-  return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : kUsual;
+  return ioctl(file, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : kUsual;
 }
 
 int interrupts[2] = {-1, -1};  // a pipe that the signal handler writes to
@@ -93,7 +95,9 @@ int main(int argc, char** argv) {
   environment.pause = Pause;
   environment.show = Show;
   environment.read = Read;
-  environment.columns = Columns;
+  environment.columns = [] { return ColumnsOf(STDERR_FILENO); };
+  environment.output_columns = [] { return ColumnsOf(STDOUT_FILENO); };
+  environment.full_screen = swarm::ctl::OpenTerminal;
   // Threads and all: made by commands that call somebody only.
   environment.connect = [&network](const std::string& socket) {
     if (!network) network = swarm::rpc::MakeNetwork({});

@@ -3,13 +3,12 @@
 #include <string>
 #include <utility>
 
+#include "errors.h"
 #include "service_flags.h"
 #include "words.h"
 
 namespace swarm::ctl {
 namespace {
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 template <class Enum>
 Status SetWord(const std::string& key, const std::string& value,

@@ -1,4 +1,4 @@
-// swarmctl network: create, inspect, ls, remove.
+// swarmctl network: check, create, inspect, ls, remove.
 #include <algorithm>
 #include <map>
 
@@ -6,6 +6,7 @@
 #include "filters.h"
 #include "ip_ranges.h"
 #include "listing.h"
+#include "network_check.h"
 #include "resolve.h"
 #include "table.h"
 #include "words.h"
@@ -13,24 +14,28 @@
 namespace swarm::ctl {
 namespace {
 
-Status List(Invocation& run) {
+Status ListNetworks(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListNetworksRequest request;
   SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
-  SWARM_ASSIGN_OR_RETURN(const auto found,
+  SWARM_ASSIGN_OR_RETURN(auto found,
                          run.client.Call<pb::ListNetworksResponse>("ListNetworks", request));
-  ShowObjects(run, form, found.networks(), ListTable(), {"ID", "Name", "Driver"},
+  SortByName(found.mutable_networks());
+  ShowObjects(run, form, found.networks(), ListTable(),
+              {"ID", "Name", "Driver", {"Labels", Column::Use::kField}},
               [](const pb::Network& network) {
-                return std::vector<std::string>{network.id(), network.spec().annotations().name(),
-                                                network.driver_state().name()};
+                const pb::Annotations& annotations = network.spec().annotations();
+                return std::vector<std::string>{network.id(), annotations.name(),
+                                                network.driver_state().name(),
+                                                PairText(annotations.labels(), ",")};
               });
   return Status::Ok();
 }
 
 // Lines without a tab, which stand apart from the columns.
 template <class Map>
-void PrintPairs(const std::string& indent, const Map& map, Table& table) {
+void PrintNetworkPairs(const std::string& indent, const Map& map, Table& table) {
   for (const auto& [key, value] : std::map<std::string, std::string>(map.begin(), map.end())) {
     table.Line(indent + key + " = " + value);
   }
@@ -42,7 +47,7 @@ void PrintIpam(const pb::IPAMOptions& ipam, Table& table) {
     table.Line("  Driver:\t");
     table.Line("    Name\t: " + ipam.driver().name());
     if (!ipam.driver().options().empty()) table.Line("    Options:\t");
-    PrintPairs("      ", ipam.driver().options(), table);
+    PrintNetworkPairs("      ", ipam.driver().options(), table);
   }
   for (const pb::IPAMConfig& config : ipam.configs()) {
     table.Line("  IPAM Config:\t");
@@ -51,7 +56,7 @@ void PrintIpam(const pb::IPAMOptions& ipam, Table& table) {
     if (!config.range().empty()) table.Line("    Range\t: " + config.range());
     if (!config.gateway().empty()) table.Line("    Gateway\t: " + config.gateway());
     if (!config.reserved().empty()) table.Line("    Reserved:\t");
-    PrintPairs("      ", config.reserved(), table);
+    PrintNetworkPairs("      ", config.reserved(), table);
   }
 }
 
@@ -63,27 +68,28 @@ std::string NetworkSummary(const pb::Network& network) {
   table.Line("Name\t: " + spec.annotations().name());
   table.Line("Spec:\t");
   if (!spec.annotations().labels().empty()) table.Line("  Labels:\t");
-  PrintPairs("    ", spec.annotations().labels(), table);
+  PrintNetworkPairs("    ", spec.annotations().labels(), table);
   table.Line("  IPv6Enabled\t: " + word(spec.ipv6_enabled()));
   table.Line("  Internal\t: " + word(spec.internal()));
   if (network.has_driver_state()) {
     table.Line("Driver:\t");
     table.Line("  Name\t: " + network.driver_state().name());
     if (!network.driver_state().options().empty()) table.Line("  Options:\t");
-    PrintPairs("    ", network.driver_state().options(), table);
+    PrintNetworkPairs("    ", network.driver_state().options(), table);
   }
   if (network.has_ipam()) PrintIpam(network.ipam(), table);
   return table.Text();
 }
 
-Status Inspect(Invocation& run) {
+Status InspectNetwork(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("network ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(run.client, text));
-  run.out += form == Form::kJson ? ToJson(network) + "\n" : NetworkSummary(network);
-  return Status::Ok();
+  return ShowOne(run, network, [&] {
+    run.out += NetworkSummary(network);
+    return Status::Ok();
+  });
 }
 
 // Takes the first of `left` that is inside of `subnet`.
@@ -146,7 +152,7 @@ Status SetDriver(Invocation& run, pb::NetworkSpec* spec) {
   return Status::Ok();
 }
 
-Status SetLabels(Invocation& run, pb::NetworkSpec* spec) {
+Status SetLabelsOfNetwork(Invocation& run, pb::NetworkSpec* spec) {
   for (const std::string& label : run.flags.Strings("label")) {
     const auto equal = label.find('=');
     if (equal == std::string::npos) return run.Misused("malformed label: " + label);
@@ -156,15 +162,16 @@ Status SetLabels(Invocation& run, pb::NetworkSpec* spec) {
   return Status::Ok();
 }
 
-Status Create(Invocation& run) {
-  SWARM_RETURN_IF_ERROR(run.NoArguments("create"));
-  if (!run.flags.Given("name")) return run.Misused("--name is required");
+Status CreateNetwork(Invocation& run) {
+  const bool by_word = run.arguments.size() == 1 && !run.flags.Given("name");
+  if (!by_word) SWARM_RETURN_IF_ERROR(run.NoArguments("create"));
+  if (!by_word && !run.flags.Given("name")) return run.Misused("--name is required");
   pb::CreateNetworkRequest request;
   pb::NetworkSpec* spec = request.mutable_spec();
-  spec->mutable_annotations()->set_name(run.flags.String("name"));
+  spec->mutable_annotations()->set_name(by_word ? run.arguments[0] : run.flags.String("name"));
   SWARM_RETURN_IF_ERROR(SetDriver(run, spec));
   SWARM_RETURN_IF_ERROR(SetIpam(run, spec));
-  SWARM_RETURN_IF_ERROR(SetLabels(run, spec));
+  SWARM_RETURN_IF_ERROR(SetLabelsOfNetwork(run, spec));
   spec->set_attachable(run.flags.Bool("attachable"));
   spec->set_ingress(run.flags.Bool("ingress"));
   spec->set_internal(run.flags.Bool("internal"));
@@ -175,20 +182,19 @@ Status Create(Invocation& run) {
   return Status::Ok();
 }
 
-Status Remove(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string text,
-      run.OneArgument("network ID missing", "remove command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(run.client, text));
-  pb::RemoveNetworkRequest request;
-  request.set_network_id(network.id());
-  SWARM_RETURN_IF_ERROR(
-      run.client.Call<pb::RemoveNetworkResponse>("RemoveNetwork", request).status());
-  run.out += text + "\n";
-  return Status::Ok();
+Status RemoveNetwork(Invocation& run) {
+  return run.ForEach("network ID missing", [&run](const std::string& text) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(run.client, text));
+    pb::RemoveNetworkRequest request;
+    request.set_network_id(network.id());
+    SWARM_RETURN_IF_ERROR(
+        run.client.Call<pb::RemoveNetworkResponse>("RemoveNetwork", request).status());
+    run.out += text + "\n";
+    return Status::Ok();
+  });
 }
 
-std::vector<FlagSpec> CreateFlags() {
+std::vector<FlagSpec> CreateNetworkFlags() {
   using K = FlagKind;
   return {
       {"name", 0, K::kString, "", "Network name"},
@@ -209,17 +215,24 @@ std::vector<FlagSpec> CreateFlags() {
 
 Command NetworkCommands() {
   constexpr auto kNames = Completes::kNetworks;
-  return {
-      "network",
-      {},
-      "",
-      "Network management",
-      {},
-      {{"create", {}, "", "Create a network", CreateFlags(), {}, Create},
-       {"inspect", {}, "<network ID>", "Inspect a network", {FormatFlag()}, {}, Inspect, kNames},
-       {"ls", {}, "", "List networks", ListFlags(kCommonFilters), {}, List},
-       {"remove", {"rm"}, "<network ID>", "Remove a network", {}, {}, Remove, kNames}},
-      nullptr};
+  return {"network",
+          {},
+          "",
+          "Network management",
+          {},
+          {NetworkCheckCommand(),
+           {"create", {}, "[name]", "Create a network", CreateNetworkFlags(), {}, CreateNetwork},
+           {"inspect",
+            {},
+            "<network ID>",
+            "Inspect a network",
+            {FormatFlag()},
+            {},
+            InspectNetwork,
+            kNames},
+           {"ls", {"list"}, "", "List networks", ListFlags(kCommonFilters), {}, ListNetworks},
+           {"remove", {"rm"}, "<network ID...>", "Remove networks", {}, {}, RemoveNetwork, kNames}},
+          nullptr};
 }
 
 }  // namespace swarm::ctl

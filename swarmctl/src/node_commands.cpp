@@ -1,8 +1,14 @@
 // swarmctl node: ls, inspect, ps, update, remove, and the changes of availability and role.
+#include <algorithm>
+#include <functional>
 #include <map>
+#include <tuple>
 
 #include "command.h"
+#include "engine_reasons.h"
 #include "filters.h"
+#include "join_command.h"
+#include "list_changes.h"
 #include "listing.h"
 #include "node_summary.h"
 #include "resolve.h"
@@ -13,7 +19,7 @@
 namespace swarm::ctl {
 namespace {
 
-std::string ShownName(const pb::Node& node) {
+const std::string& ShownName(const pb::Node& node) {
   const std::string& name = node.spec().annotations().name();
   return name.empty() ? node.description().hostname() : name;
 }
@@ -26,7 +32,14 @@ std::string ShownManagerStatus(const pb::Node& node) {
   return node.spec().desired_role() == pb::MANAGER ? "UNKNOWN" : "";
 }
 
-Status List(Invocation& run) {
+std::string WhyDown(const pb::Node& node, const std::map<std::string, std::string>& reasons) {
+  if (node.status().state() == pb::NodeStatus::READY) return "";
+  const auto reason = reasons.find(node.id());
+  return reason != reasons.end() && !reason->second.empty() ? reason->second
+                                                            : node.status().message();
+}
+
+Status ListNodes(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListNodesRequest request;
@@ -37,49 +50,78 @@ Status List(Invocation& run) {
   keys.push_back(WordFilter("membership", *pb::NodeSpec::Membership_descriptor(),
                             filters->mutable_memberships()));
   SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         run.client.Call<pb::ListNodesResponse>("ListNodes", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call<pb::ListNodesResponse>("ListNodes", request));
+  SortByName(found.mutable_nodes(), ShownName);
+  const bool all_ready = std::all_of(
+      found.nodes().begin(), found.nodes().end(),
+      [](const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; });
+  const auto reasons = all_ready ? std::map<std::string, std::string>() : EngineReasons(run.client);
+  using Use = Column::Use;
   ShowObjects(run, form, found.nodes(), ListTable(),
-              {"ID", "Name", "Membership", "Status", "Availability", "Manager Status"},
-              [](const pb::Node& node) {
+              {"ID",
+               "Name",
+               {"Membership", Use::kExpendable},
+               "Status",
+               "Availability",
+               "Manager Status",
+               {"Hostname", Use::kField},
+               {"Role", Use::kField},
+               {"Address", Use::kField},
+               {"Engine Version", Use::kField},
+               {"Labels", Use::kField},
+               {"Error", all_ready ? Use::kField : Use::kExpendable}},
+              [&reasons](const pb::Node& node) {
                 return std::vector<std::string>{
                     node.id(),
                     ShownName(node),
                     pb::NodeSpec::Membership_Name(node.spec().membership()),
                     pb::NodeStatus::State_Name(node.status().state()),
                     pb::NodeSpec::Availability_Name(node.spec().availability()),
-                    ShownManagerStatus(node)};
+                    ShownManagerStatus(node),
+                    node.description().hostname(),
+                    Lower(pb::NodeRole_Name(node.spec().desired_role())),
+                    node.status().addr(),
+                    node.description().engine().engine_version(),
+                    PairText(node.spec().annotations().labels(), ","),
+                    WhyDown(node, reasons)};
               });
   return Status::Ok();
 }
 
-Status Inspect(Invocation& run) {
+Status InspectNode(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("node ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
-  if (form == Form::kJson) {
-    run.out += ToJson(node) + "\n";
+  return ShowOne(run, node, [&]() -> Status {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_node_ids(node.id());
+    SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
+    run.out += NodeSummary(node);
+    if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
     return Status::Ok();
-  }
-  pb::ListTasksRequest::Filters filters;
-  filters.add_node_ids(node.id());
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
-  run.out += NodeSummary(node);
-  if (!tasks.empty()) {
-    run.out += "\n" + TaskTable(run.client, std::move(tasks), run.flags.Bool("all"), run.now);
-  }
-  return Status::Ok();
+  });
 }
 
-Status Tasks(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const std::string text,
-                         run.OneArgument("node ID missing", "ps command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+Status TasksOfNode(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("node ID missing");
   pb::ListTasksRequest request;
-  request.mutable_filters()->add_node_ids(node.id());
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+    request.mutable_filters()->add_node_ids(node.id());
+  }
   return ShowTasks(run, std::move(request));
+}
+
+// A node's object changes with its state, so the version that was read may be old by now.
+Status WithNewestVersion(const std::function<Status()>& change) {
+  constexpr int kAttempts = 5;
+  Status status;
+  for (int i = 0; i < kAttempts; ++i) {
+    status = change();
+    if (status.message().find("update out of sequence") == std::string::npos) break;
+  }
+  return status;
 }
 
 Status Write(Invocation& run, const pb::Node& read, const pb::NodeSpec& spec) {
@@ -92,35 +134,56 @@ Status Write(Invocation& run, const pb::Node& read, const pb::NodeSpec& spec) {
 
 Status SetAvailability(Invocation& run, pb::NodeSpec::Availability availability,
                        std::string_view already) {
-  SWARM_ASSIGN_OR_RETURN(const std::string text,
-                         run.OneArgument("missing node ID", "command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
-  if (node.spec().availability() == availability) {
-    return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
-  }
-  pb::NodeSpec spec = node.spec();
-  spec.set_availability(availability);
-  return Write(run, node, spec);
+  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+    return WithNewestVersion([&]() -> Status {
+      SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+      if (node.spec().availability() == availability) {
+        return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
+      }
+      pb::NodeSpec spec = node.spec();
+      spec.set_availability(availability);
+      return Write(run, node, spec);
+    });
+  });
 }
 
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
-  SWARM_ASSIGN_OR_RETURN(const std::string text,
-                         run.OneArgument("missing node ID", "command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
-  if (node.spec().desired_role() == role) {
-    return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
-  }
-  pb::NodeSpec spec = node.spec();
-  spec.set_desired_role(role);
-  return Write(run, node, spec);
+  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+    return WithNewestVersion([&]() -> Status {
+      SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+      if (node.spec().desired_role() == role) {
+        return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
+      }
+      pb::NodeSpec spec = node.spec();
+      spec.set_desired_role(role);
+      return Write(run, node, spec);
+    });
+  });
 }
 
-Status Update(Invocation& run) {
+Status UpdateNode(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("node ID missing", "update command takes exactly 1 argument"));
   SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
   pb::NodeSpec spec = node.spec();
+  if (run.flags.Given("availability")) {
+    const std::string wanted = run.flags.String("availability");
+    std::string word = wanted;
+    std::transform(word.begin(), word.end(), word.begin(), ::toupper);
+    pb::NodeSpec::Availability availability{};
+    if (!pb::NodeSpec::Availability_Parse(word, &availability)) {
+      return run.Misused("--availability must be active, pause or drain: " + wanted);
+    }
+    spec.set_availability(availability);
+  }
+  if (run.flags.Given("role")) {
+    const std::string wanted = run.flags.String("role");
+    if (wanted != "worker" && wanted != "manager") {
+      return run.Misused("--role must be worker or manager: " + wanted);
+    }
+    spec.set_desired_role(wanted == "manager" ? pb::MANAGER : pb::WORKER);
+  }
   if (run.flags.Given("label")) {
     auto* labels = spec.mutable_annotations()->mutable_labels();
     labels->clear();
@@ -132,32 +195,33 @@ Status Update(Invocation& run) {
       (*labels)[Trim(label.substr(0, equal))] = Trim(label.substr(equal + 1));
     }
   }
-  const auto sorted = [](const pb::NodeSpec& s) {
-    return std::map<std::string, std::string>(s.annotations().labels().begin(),
-                                              s.annotations().labels().end());
+  const Status changed =
+      ChangePairs(ChangeOf(run.flags, "label"), spec.mutable_annotations()->mutable_labels());
+  if (!changed.ok()) return run.Misused(changed.message());
+  const auto shown = [](const pb::NodeSpec& s) {
+    return std::tuple(PairText(s.annotations().labels(), "\n"), s.availability(), s.desired_role());
   };
-  if (sorted(spec) == sorted(node.spec())) {
+  if (shown(spec) == shown(node.spec())) {
     return {Code::kFailedPrecondition, "No change for node " + text};
   }
   return Write(run, node, spec);
 }
 
-Status Remove(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string text,
-      run.OneArgument("missing node ID", "remove command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
-  pb::RemoveNodeRequest request;
-  request.set_node_id(node.id());
-  request.set_force(run.flags.Bool("force"));
-  const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
-  if (status.message().find("is not down") == std::string::npos) return status;
-  return {status.code(),
-          status.message() + "\nwait until `swarmctl node ls` shows it as DOWN, or add --force"};
+Status RemoveNode(Invocation& run) {
+  return run.ForEach("missing node ID", [&run](const std::string& text) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+    pb::RemoveNodeRequest request;
+    request.set_node_id(node.id());
+    request.set_force(run.flags.Bool("force"));
+    const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
+    if (status.message().find("is not down") == std::string::npos) return status;
+    return {status.code(),
+            status.message() + "\nwait until `swarmctl node ls` shows it as DOWN, or add --force"};
+  });
 }
 
 Command Change(std::string name, std::string summary, std::function<Status(Invocation&)> fn) {
-  return {std::move(name),  {}, "<node ID>", std::move(summary), {}, {}, std::move(fn),
+  return {std::move(name),  {}, "<node ID...>", std::move(summary), {}, {}, std::move(fn),
           Completes::kNodes};
 }
 
@@ -168,6 +232,13 @@ Command NodeCommands() {
   const FlagSpec label{"label", 0, FlagKind::kPairs, "",
                        "Node labels (key=value); they replace the current ones"};
   constexpr auto kNames = Completes::kNodes;
+  FlagSpec availability{"availability", 0, FlagKind::kString, "",
+                        "Availability of the node (active|pause|drain)"};
+  availability.choices = {"active", "pause", "drain"};
+  FlagSpec role{"role", 0, FlagKind::kString, "", "Role of the node (worker|manager)"};
+  role.choices = {"worker", "manager"};
+  std::vector<FlagSpec> update = {label, availability, role};
+  for (FlagSpec& flag : PairChangeFlags("label", "a label")) update.push_back(flag);
   using Spec = pb::NodeSpec;
   return {
       "node",
@@ -188,25 +259,33 @@ Command NodeCommands() {
         {},
         "<node ID>",
         "Inspect a node",
-        {AllTasksFlag(), FormatFlag()},
+        {AllTasksFlag(), FormatFlag(), WholeTextFlag()},
         {},
-        Inspect,
+        InspectNode,
         kNames},
+       JoinCommand(),
        {"ls",
-        {},
+        {"list"},
         "",
         "List nodes",
         ListFlags(std::string(kCommonFilters) + ", node.label, role, membership"),
         {},
-        List},
+        ListNodes},
        Change(
            "pause", "Pause a node: it keeps its tasks but gets no new ones",
            [](Invocation& run) { return SetAvailability(run, Spec::PAUSE, "was already paused"); }),
        Change("promote", "Promote a node to a manager",
               [](Invocation& run) { return SetRole(run, pb::MANAGER, "is already a manager"); }),
-       {"ps", {}, "<node ID>", "List the tasks of a node", TaskListFlags(), {}, Tasks, kNames},
-       {"remove", {"rm"}, "<node ID>", "Remove a node", {force}, {}, Remove, kNames},
-       {"update", {}, "<node ID>", "Update a node", {label}, {}, Update, kNames}},
+       {"ps",
+        {},
+        "<node ID...>",
+        "List the tasks of nodes",
+        TaskListFlags(),
+        {},
+        TasksOfNode,
+        kNames},
+       {"remove", {"rm"}, "<node ID...>", "Remove nodes", {force}, {}, RemoveNode, kNames},
+       {"update", {}, "<node ID>", "Update a node", update, {}, UpdateNode, kNames}},
       nullptr};
 }
 

@@ -7,19 +7,10 @@
 #include "words.h"
 
 namespace swarm::ctl {
-namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-template <class Labels>
-std::string LabelText(const Labels& labels) {
-  std::vector<std::string> parts;
-  for (const auto& [key, value] :
-       std::map<std::string, std::string>(labels.begin(), labels.end())) {
-    parts.push_back(key + "=" + value);
-  }
-  return Join(parts, " ");
-}
+namespace {
 
 void PrintResources(const pb::Resources& resources, Table& table) {
   constexpr std::int64_t kNanosPerCpu = 1'000'000'000;
@@ -48,7 +39,7 @@ void PrintEngine(const pb::EngineDescription& engine, Table& table) {
   if (!engine.engine_version().empty()) {
     table.Line("Engine Version\t: " + engine.engine_version());
   }
-  if (!engine.labels().empty()) table.Line("Engine Labels\t: " + LabelText(engine.labels()));
+  if (!engine.labels().empty()) table.Line("Engine Labels\t: " + PairText(engine.labels(), " "));
 }
 
 void PrintStatus(const pb::Node& node, Table& table) {
@@ -72,7 +63,7 @@ std::string NodeSummary(const pb::Node& node) {
   table.Line("ID\t: " + node.id());
   if (node.has_description()) table.Line("Hostname\t: " + node.description().hostname());
   const auto& labels = node.spec().annotations().labels();
-  if (!labels.empty()) table.Line("Node Labels\t: " + LabelText(labels));
+  if (!labels.empty()) table.Line("Node Labels\t: " + PairText(labels, " "));
   PrintStatus(node, table);
   const pb::NodeDescription& description = node.description();
   if (description.has_platform()) {

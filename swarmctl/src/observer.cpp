@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "service/up_to_date.h"
+#include "watch.h"
 
 namespace swarm::ctl {
 namespace {
@@ -14,23 +15,13 @@ namespace {
 using namespace std::chrono_literals;
 using google::protobuf::util::MessageDifferencer;
 
-// A manager that serves the method says so at once.
-constexpr Duration kMostPatience = 5s;
 // While nodes are asked for because of tasks that still have to stop.
 constexpr Duration kAskNodesAgain = 2s;
 
 pb::WatchRequest RequestFor(const std::string& service_id) {
-  constexpr auto kAll = static_cast<pb::WatchActionKind>(
-      pb::WATCH_ACTION_CREATE | pb::WATCH_ACTION_UPDATE | pb::WATCH_ACTION_REMOVE);
   pb::WatchRequest out;
-  auto* service = out.add_entries();
-  service->set_kind("service");
-  service->set_action(kAll);
-  service->add_filters()->set_id(service_id);
-  auto* tasks = out.add_entries();
-  tasks->set_kind("task");
-  tasks->set_action(kAll);
-  tasks->add_filters()->set_service_id(service_id);
+  AddKind("service", &out)->add_filters()->set_id(service_id);
+  AddKind("task", &out)->add_filters()->set_service_id(service_id);
   return out;
 }
 
@@ -56,21 +47,12 @@ Result<const Observation*> Observer::Look() {
 }
 
 Status Observer::Subscribe() {
-  SWARM_ASSIGN_OR_RETURN(Answers answers,
-                         client_.Open("Watch/Watch", Payload::Of(RequestFor(id_))));
-  mute_ = true;
-  if (!answers.Wait(kMostPatience)) return Status::Ok();
-  const auto first = answers.Next();
-  // There may be another manager soon.
-  if (!first.ok() && first.status().code() == Code::kUnavailable) {
-    mute_ = false;
-    return first.status();
-  }
-  if (!first.ok() || !*first) return Status::Ok();
-  mute_ = false;
+  SWARM_ASSIGN_OR_RETURN(auto watch, OpenWatch(client_, RequestFor(id_)));
+  mute_ = !watch;
+  if (mute_) return Status::Ok();
   // Whatever happens from now on will be reported.
   SWARM_RETURN_IF_ERROR(AskForAll());
-  changes_.emplace(std::move(answers));
+  changes_.emplace(std::move(watch->answers));
   return Status::Ok();
 }
 

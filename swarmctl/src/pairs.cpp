@@ -24,23 +24,13 @@ bool BeginsWithName(const std::string& text) {
   });
 }
 
-std::vector<std::string> SplitAtCommas(std::string_view text) {
-  std::vector<std::string> out;
-  for (;;) {
-    const auto comma = text.find(',');
-    out.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) return out;
-    text.remove_prefix(comma + 1);
-  }
-}
-
 }  // namespace
 
 Result<std::vector<std::string>> ParsePairs(std::string_view text) {
   auto fields = gotext::ParseCsv(text);
   if (!fields.ok()) {
     if (text.starts_with('"')) return fields.status();
-    fields = SplitAtCommas(text);
+    fields = Split(text, ',');
   }
   std::vector<std::string> out;
   for (std::string& field : *fields) {

@@ -21,15 +21,16 @@ std::vector<FlagSpec> GlobalFlags(const std::string& socket) {
 
 Command Root(const std::string& program) {
   Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{program,
-               {},
-               "",
-               "Control a swarm cluster",
-               {},
-               {ClusterCommands(), CompletionCommands(), ConfigCommands(), help, NetworkCommands(),
-                NodeCommands(), SecretCommands(), ServiceCommands(), StackCommands(),
-                TaskCommands(), VersionCommand(), VolumeCommands()},
-               nullptr};
+  Command root{
+      program,
+      {},
+      "",
+      "Control a swarm cluster",
+      {},
+      {ClusterCommands(), CompletionCommands(), ConfigCommands(), EngineCommands(), EventsCommand(),
+       help, InfoCommand(), NetworkCommands(), NodeCommands(), SecretCommands(), ServiceCommands(),
+       StackCommands(), TaskCommands(), TopCommand(), VersionCommand(), VolumeCommands()},
+      nullptr};
   root.about =
       "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
       "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
@@ -61,7 +62,8 @@ class Session {
     specs.insert(specs.end(), path_.back()->flags.begin(), path_.back()->flags.end());
     specs.push_back({"help", 'h', FlagKind::kBool, "", ""});
     Flags flags(std::move(specs));
-    if (const Status bad = flags.Parse(arguments_); !bad.ok()) return Fail(bad.message(), true);
+    const Status bad = flags.Parse(arguments_, path_.back()->words_before_command);
+    if (!bad.ok()) return Fail(bad.message(), true);
     if (flags.Given("help") && flags.Bool("help")) return Help();
     if (!path_.back()->run) return Help();
     for (const std::string& argument : arguments_) {
@@ -98,15 +100,23 @@ class Session {
     const std::string timeout = flags.String("timeout");
     Client client([&] { return environment_.connect(socket); }, Options(flags));
     Invocation run(client, environment_, std::move(flags), arguments_);
-    const Status status = path_.back()->run(run);
-    if (status.ok()) return {0, std::move(run.out), std::move(run.err)};
+    Status status = path_.back()->run(run);
+    std::string complaints;
+    for (const Status& complaint : run.complaints) {
+      if (status.ok() && &complaint == &run.complaints.back()) {
+        status = complaint;
+      } else {
+        complaints += "Error: " + ErrorText(complaint, socket) + "\n";
+      }
+    }
+    if (status.ok()) return {run.exit_code, std::move(run.out), std::move(run.err)};
     std::string text = ErrorText(status, socket);
     if (status.code() == Code::kDeadlineExceeded && !timeout.empty()) {
       text += "\ngave up after " + timeout + ", as --timeout says";
     }
     Outcome failed = Fail(text, run.show_usage);
     failed.out = std::move(run.out);
-    failed.err = std::move(run.err) + failed.err;
+    failed.err = std::move(run.err) + complaints + failed.err;
     return failed;
   }
 

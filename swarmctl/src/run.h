@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "full_screen.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -28,6 +29,10 @@ struct Environment {
   std::function<Result<std::string>(const std::string& path)> read;
   // Of the terminal that standard error is; 0 when it is none. Null: none.
   std::function<int()> columns;
+  // The same of standard output.
+  std::function<int()> output_columns;
+  // The whole terminal, if standard input and output are one; else null.
+  std::function<std::unique_ptr<FullScreen>()> full_screen;
 };
 
 struct Outcome {

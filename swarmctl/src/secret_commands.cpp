@@ -5,6 +5,7 @@
 #include "command.h"
 #include "filters.h"
 #include "listing.h"
+#include "payloads.h"
 #include "resolve.h"
 #include "table.h"
 #include "words.h"
@@ -12,77 +13,24 @@
 namespace swarm::ctl {
 namespace {
 
-// What differs between the two.
-struct Secrets {
-  using Object = pb::Secret;
-  static constexpr const char* kWord = "secret";
+std::vector<Column> ColumnsOf(const pb::Secret&) {
+  return {"ID", "Name", "Driver", "Created", {"Labels", Column::Use::kField}};
+}
+std::vector<Column> ColumnsOf(const pb::Config&) {
+  return {"ID", "Name", "Created", {"Labels", Column::Use::kField}};
+}
 
-  static Result<Object> Find(Client& client, const std::string& text, Purpose purpose) {
-    return FindSecret(client, text, purpose);
-  }
-  static Result<std::string> Create(Client& client, const pb::SecretSpec& spec) {
-    pb::CreateSecretRequest request;
-    *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto response,
-                           client.Call<pb::CreateSecretResponse>("CreateSecret", request));
-    return response.secret().id();
-  }
-  static Status Remove(Client& client, const std::string& id) {
-    pb::RemoveSecretRequest request;
-    request.set_secret_id(id);
-    return client.Call<pb::RemoveSecretResponse>("RemoveSecret", request).status();
-  }
-  static Result<std::vector<Object>> List(Invocation& run) {
-    pb::ListSecretsRequest request;
-    SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
-    SWARM_ASSIGN_OR_RETURN(const auto response,
-                           run.client.Call<pb::ListSecretsResponse>("ListSecrets", request));
-    return std::vector<Object>(response.secrets().begin(), response.secrets().end());
-  }
-  static std::vector<std::string> Titles() { return {"ID", "Name", "Driver", "Created"}; }
-  static std::vector<std::string> Row(const Object& secret, std::string created) {
-    return {secret.id(), secret.spec().annotations().name(), secret.spec().driver().name(),
-            std::move(created)};
-  }
-  static void SetDriver(pb::SecretSpec* spec, const std::string& name) {
-    spec->mutable_driver()->set_name(name);
-  }
-};
+std::vector<std::string> RowOf(const pb::Secret& secret, std::string created) {
+  const pb::Annotations& annotations = secret.spec().annotations();
+  return {secret.id(), annotations.name(), secret.spec().driver().name(), std::move(created),
+          PairText(annotations.labels(), ",")};
+}
+std::vector<std::string> RowOf(const pb::Config& config, std::string created) {
+  const pb::Annotations& annotations = config.spec().annotations();
+  return {config.id(), annotations.name(), std::move(created), PairText(annotations.labels(), ",")};
+}
 
-struct Configs {
-  using Object = pb::Config;
-  static constexpr const char* kWord = "config";
-
-  static Result<Object> Find(Client& client, const std::string& text, Purpose purpose) {
-    return FindConfig(client, text, purpose);
-  }
-  static Result<std::string> Create(Client& client, const pb::ConfigSpec& spec) {
-    pb::CreateConfigRequest request;
-    *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto response,
-                           client.Call<pb::CreateConfigResponse>("CreateConfig", request));
-    return response.config().id();
-  }
-  static Status Remove(Client& client, const std::string& id) {
-    pb::RemoveConfigRequest request;
-    request.set_config_id(id);
-    return client.Call<pb::RemoveConfigResponse>("RemoveConfig", request).status();
-  }
-  static Result<std::vector<Object>> List(Invocation& run) {
-    pb::ListConfigsRequest request;
-    SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
-    SWARM_ASSIGN_OR_RETURN(const auto response,
-                           run.client.Call<pb::ListConfigsResponse>("ListConfigs", request));
-    return std::vector<Object>(response.configs().begin(), response.configs().end());
-  }
-  static std::vector<std::string> Titles() { return {"ID", "Name", "Created"}; }
-  static std::vector<std::string> Row(const Object& config, std::string created) {
-    return {config.id(), config.spec().annotations().name(), std::move(created)};
-  }
-  static void SetDriver(pb::ConfigSpec*, const std::string&) {}  // has none
-};
-
-Status SetLabels(Invocation& run, pb::Annotations* annotations) {
+Status SetLabelsOfObject(Invocation& run, pb::Annotations* annotations) {
   for (const std::string& label : run.flags.Strings("label")) {
     const auto equal = label.find('=');
     if (equal == std::string::npos) return run.Misused("malformed label: " + label);
@@ -91,20 +39,25 @@ Status SetLabels(Invocation& run, pb::Annotations* annotations) {
   return Status::Ok();
 }
 
+// As words: the name, and a file unless the data comes from standard input.
 template <class Kind>
-Status Create(Invocation& run) {
+Status CreateObject(Invocation& run) {
   const std::string word = Kind::kWord;
-  if (run.arguments.size() != 1) {
+  if (run.arguments.empty() || run.arguments.size() > 2) {
     return run.Misused("create command takes a unique " + word +
                        " name as an argument, and accepts " + word +
                        " data via stdin or via a file");
   }
-  std::decay_t<decltype(typename Kind::Object().spec())> spec;
+  const bool two_files = run.arguments.size() > 1 && run.flags.Given("file");
+  if (two_files) return run.Misused("the file is named twice: as an argument and by --file");
+  typename Kind::Spec spec;
   spec.mutable_annotations()->set_name(run.arguments[0]);
-  SWARM_RETURN_IF_ERROR(SetLabels(run, spec.mutable_annotations()));
-  const std::string path = run.flags.String("file");
-  if (run.flags.Given("driver")) Kind::SetDriver(&spec, run.flags.String("driver"));
-  if (!path.empty() || !run.flags.Given("driver")) {
+  SWARM_RETURN_IF_ERROR(SetLabelsOfObject(run, spec.mutable_annotations()));
+  std::string path = run.arguments.size() > 1 ? run.arguments[1] : run.flags.String("file");
+  const bool has_file = !path.empty();
+  if (path == "-") path.clear();
+  if (run.flags.Given("driver")) Kind::SetDriver(run.flags.String("driver"), &spec);
+  if (has_file || !run.flags.Given("driver")) {
     const auto data = run.environment.read(path);
     if (!data.ok()) {
       return data.status().WithContext(path.empty() ? "Error reading content from STDIN"
@@ -112,26 +65,29 @@ Status Create(Invocation& run) {
     }
     spec.set_data(*data);
   }
-  SWARM_ASSIGN_OR_RETURN(const std::string id, Kind::Create(run.client, spec));
-  run.out += id + "\n";
+  SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
+  run.out += made.id() + "\n";
   return Status::Ok();
 }
 
 // The newest first.
 template <class Kind>
-Status List(Invocation& run) {
+Status ListObjects(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(auto objects, Kind::List(run));
+  typename Kind::ListRequest request;
+  SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
+  SWARM_ASSIGN_OR_RETURN(auto objects, Kind::List(run.client, request));
   const auto created = [](const auto& object) {
     const auto& time = object.meta().created_at();
     return std::pair(time.seconds(), time.nanos());
   };
   std::stable_sort(objects.begin(), objects.end(),
                    [&created](const auto& a, const auto& b) { return created(a) > created(b); });
-  ShowObjects(run, form, objects, Table(0, 4), Kind::Titles(), [&run](const auto& object) {
+  const auto columns = ColumnsOf(typename Kind::Object());
+  ShowObjects(run, form, objects, Table(0, 4), columns, [&run](const auto& object) {
     const bool known = object.meta().has_created_at();
-    return Kind::Row(object, known ? RelativeTime(object.meta().created_at(), run.now) : "");
+    return RowOf(object, known ? RelativeTime(object.meta().created_at(), run.now) : "");
   });
   return Status::Ok();
 }
@@ -142,19 +98,8 @@ void PrintPayload(const pb::Config& config, Invocation& run) {
   if (!config.spec().data().ends_with('\n')) run.out += '\n';
 }
 
-template <class Kind>
-Status Inspect(Invocation& run) {
-  if (run.arguments.size() != 1) {
-    return run.Misused(std::string("inspect command takes a single ") + Kind::kWord +
-                       " ID or name");
-  }
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(const auto object,
-                         Kind::Find(run.client, run.arguments[0], Purpose::kShow));
-  if (form == Form::kJson) {
-    run.out += ToJson(object) + "\n";
-    return Status::Ok();
-  }
+template <class Object>
+Status SummarizeObject(Invocation& run, const Object& object) {
   const pb::Annotations& annotations = object.spec().annotations();
   Table table = SummaryTable();
   table.Line("ID\t: " + object.id());
@@ -171,16 +116,25 @@ Status Inspect(Invocation& run) {
 }
 
 template <class Kind>
-Status Remove(Invocation& run) {
-  if (run.arguments.empty()) {
-    return run.Misused(std::string("remove command takes a ") + Kind::kWord + " ID or name");
+Status InspectObject(Invocation& run) {
+  if (run.arguments.size() != 1) {
+    return run.Misused(std::string("inspect command takes a single ") + Kind::kWord +
+                       " ID or name");
   }
-  for (const std::string& text : run.arguments) {
+  SWARM_ASSIGN_OR_RETURN(const auto object,
+                         Kind::Find(run.client, run.arguments[0], Purpose::kShow));
+  return ShowOne(run, object, [&] { return SummarizeObject(run, object); });
+}
+
+template <class Kind>
+Status RemoveObject(Invocation& run) {
+  const std::string missing = std::string("remove command takes a ") + Kind::kWord + " ID or name";
+  return run.ForEach(missing, [&run](const std::string& text) -> Status {
     SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(run.client, text, Purpose::kChange));
     SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, object.id()));
     run.out += object.id() + "\n";
-  }
-  return Status::Ok();
+    return Status::Ok();
+  });
 }
 
 template <class Kind>
@@ -192,16 +146,31 @@ Command Commands(const std::string& group_summary, Completes names, const FlagSp
   file.completes = Completes::kFiles;
   std::vector<FlagSpec> create = {file, {"label", 0, FlagKind::kPairs, "", "Label (key=value)"}};
   if (driver) create.push_back(*driver);
-  return {word,
-          {},
-          "",
-          group_summary,
-          {},
-          {{"create", {}, "<" + word + " name>", "Create a " + word, create, {}, Create<Kind>},
-           {"inspect", {}, usage, "Inspect a " + word, {FormatFlag()}, {}, Inspect<Kind>, names},
-           {"ls", {}, "", "List " + word + "s", ListFlags(kCommonFilters), {}, List<Kind>},
-           {"remove", {"rm"}, usage, "Remove a " + word, {}, {}, Remove<Kind>, names}},
-          nullptr};
+  return {
+      word,
+      {},
+      "",
+      group_summary,
+      {},
+      {{"create",
+        {},
+        "<" + word + " name> [file|-]",
+        "Create a " + word,
+        create,
+        {},
+        CreateObject<Kind>,
+        Completes::kFiles},
+       {"inspect", {}, usage, "Inspect a " + word, {FormatFlag()}, {}, InspectObject<Kind>, names},
+       {"ls", {"list"}, "", "List " + word + "s", ListFlags(kCommonFilters), {}, ListObjects<Kind>},
+       {"remove",
+        {"rm"},
+        "<" + word + " ID or name...>",
+        "Remove " + word + "s",
+        {},
+        {},
+        RemoveObject<Kind>,
+        names}},
+      nullptr};
 }
 
 }  // namespace

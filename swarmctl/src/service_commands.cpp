@@ -1,6 +1,8 @@
 // swarmctl service: ls, inspect, ps, logs, create, update, rollback, remove.
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
+#include <cctype>
 #include <map>
 
 #include "command.h"
@@ -20,51 +22,46 @@
 namespace swarm::ctl {
 namespace {
 
-Status List(Invocation& run) {
+Status ListServices(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListServicesRequest request;
   auto keys = CommonFilters(request.mutable_filters());
   keys.push_back(TextFilter("runtime", request.mutable_filters()->mutable_runtimes()));
   SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(const auto found,
+  SWARM_ASSIGN_OR_RETURN(auto found,
                          run.client.Call<pb::ListServicesResponse>("ListServices", request));
-  return ShowServices(run, form, found);
+  return ShowServices(run, form, std::move(found));
 }
 
-Status Inspect(Invocation& run) {
+Status InspectService(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("service ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
-  if (form == Form::kJson) {
-    run.out += ToJson(service) + "\n";
+  return ShowOne(run, service, [&]() -> Status {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_service_ids(service.id());
+    SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
+    TaskCounts counts;
+    for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
+    run.out += ServiceSummary(service, counts, run.now);
+    if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
     return Status::Ok();
-  }
-  pb::ListTasksRequest::Filters filters;
-  filters.add_service_ids(service.id());
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
-  TaskCounts counts;
-  for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
-  run.out += ServiceSummary(service, counts, run.now);
-  if (!tasks.empty()) {
-    run.out += "\n" + TaskTable(run.client, std::move(tasks), run.flags.Bool("all"), run.now);
-  }
-  return Status::Ok();
+  });
 }
 
-Status Tasks(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string text,
-      run.OneArgument("service ID missing", "ps command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+Status TasksOfService(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("service ID missing");
   pb::ListTasksRequest request;
-  request.mutable_filters()->add_service_ids(service.id());
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+    request.mutable_filters()->add_service_ids(service.id());
+  }
   return ShowTasks(run, std::move(request));
 }
 
-Status Logs(Invocation& run) {
+Status ServiceLogs(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("missing service IDs");
   pb::LogSelector selector;
   for (const std::string& text : run.arguments) {
@@ -91,16 +88,58 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, bool fresh)
   return AwaitService(run, service, aim, fresh);
 }
 
-Status Create(Invocation& run) {
-  if (!run.arguments.empty()) return run.Misused("create command takes no arguments");
-  if (!run.flags.Given("name") || !run.flags.Given("image")) {
-    return run.Misused("--name and --image are mandatory");
+// As words: the image, unless --image names it, and the command's arguments.
+Status TakeWords(Invocation& run, pb::ContainerSpec* container) {
+  auto word = run.arguments.begin();
+  if (!run.flags.Given("image")) {
+    if (word == run.arguments.end()) {
+      return run.Misused("image missing: name it as an argument or by --image");
+    }
+    container->set_image(*word++);
   }
+  if (word == run.arguments.end()) return Status::Ok();
+  if (run.flags.Given("args")) {
+    return run.Misused("the container's arguments are given twice: as words and by --args");
+  }
+  container->mutable_args()->Assign(word, run.arguments.end());
+  return Status::Ok();
+}
+
+// The image's own name, as far as a service may have it: "nginx" of "docker.io/library/nginx:1.27".
+std::string NameFor(const std::string& image) {
+  constexpr std::size_t kLongest = 55;  // leaves room for a number
+  const std::string last = image.substr(image.rfind('/') + 1);
+  std::string out;
+  for (const char c : last.substr(0, std::min(last.find_first_of(":@"), kLongest))) {
+    out += std::isalnum(static_cast<unsigned char>(c)) != 0 ? c : '-';
+  }
+  const auto first = out.find_first_not_of('-');
+  if (first == std::string::npos) return "service";
+  return out.substr(first, out.find_last_not_of('-') - first + 1);
+}
+
+// With another name as long as the one that was found for it is taken.
+Result<pb::CreateServiceResponse> CreateNamed(Invocation& run, pb::CreateServiceRequest request) {
+  constexpr int kMostNames = 1000;
+  pb::Annotations* annotations = request.mutable_spec()->mutable_annotations();
+  const bool named = run.flags.Given("name");
+  const std::string name = NameFor(request.spec().task().container().image());
+  if (!named) annotations->set_name(name);
+  for (int number = 2;; ++number) {
+    auto response = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
+    const bool taken = response.status().code() == Code::kAlreadyExists;
+    if (named || !taken || number > kMostNames) return response;
+    annotations->set_name(name + "-" + std::to_string(number));
+  }
+}
+
+Status CreateService(Invocation& run) {
   pb::CreateServiceRequest request;
-  request.mutable_spec()->mutable_replicated()->set_replicas(1);
-  SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kCreate, request.mutable_spec()));
-  SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::CreateServiceResponse>("CreateService", request));
+  pb::ServiceSpec* spec = request.mutable_spec();
+  spec->mutable_replicated()->set_replicas(1);
+  SWARM_RETURN_IF_ERROR(TakeWords(run, spec->mutable_task()->mutable_container()));
+  SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kCreate, spec));
+  SWARM_ASSIGN_OR_RETURN(const auto response, CreateNamed(run, std::move(request)));
   return Written(run, response.service(), Aim::kSpec, true);
 }
 
@@ -112,10 +151,31 @@ pb::UpdateServiceRequest UpdateOf(const pb::Service& service) {
   return request;
 }
 
-Status Update(Invocation& run) {
+Status RollBack(Invocation& run, const std::string& text) {
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  pb::UpdateServiceRequest request = UpdateOf(service);
+  request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
+  SWARM_ASSIGN_OR_RETURN(const auto response,
+                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  return Written(run, response.service(), Aim::kRollback, false);
+}
+
+// Whether any flag says what the service is to be like.
+bool ChangesSpec(const Flags& flags) {
+  const auto specs = ServiceFlags(ServiceVerb::kUpdate);
+  return std::any_of(specs.begin(), specs.end(), [&flags](const FlagSpec& flag) {
+    return flag.name != "rollback" && flags.Given(flag.name);
+  });
+}
+
+Status UpdateService(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("service ID missing", "update command takes exactly 1 argument"));
+  if (run.flags.Bool("rollback")) {
+    if (ChangesSpec(run.flags)) return run.Misused("--rollback does not go with other changes");
+    return RollBack(run, text);
+  }
   SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
   pb::UpdateServiceRequest request = UpdateOf(service);
   SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kUpdate, request.mutable_spec()));
@@ -172,27 +232,26 @@ Status Rollback(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("service ID missing", "rollback command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
-  pb::UpdateServiceRequest request = UpdateOf(service);
-  request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
-  SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
-  return Written(run, response.service(), Aim::kRollback, false);
+  return RollBack(run, text);
 }
 
-Status Remove(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string text,
-      run.OneArgument("service ID missing", "remove command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
-  pb::RemoveServiceRequest request;
-  request.set_service_id(service.id());
+Status RemoveService(Invocation& run) {
+  std::vector<pb::Service> removed;
   SWARM_RETURN_IF_ERROR(
-      run.client.Call<pb::RemoveServiceResponse>("RemoveService", request).status());
-  run.out += text + "\n";
+      run.ForEach("service ID missing", [&run, &removed](const std::string& text) -> Status {
+        SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
+        pb::RemoveServiceRequest request;
+        request.set_service_id(service.id());
+        SWARM_RETURN_IF_ERROR(
+            run.client.Call<pb::RemoveServiceResponse>("RemoveService", request).status());
+        run.out += text + "\n";
+        removed.push_back(std::move(service));
+        return Status::Ok();
+      }));
   if (!ShallWait(run)) return Status::Ok();
   run.Flush();
-  return AwaitRemoval(run, service);
+  for (const pb::Service& service : removed) SWARM_RETURN_IF_ERROR(AwaitRemoval(run, service));
+  return Status::Ok();
 }
 
 std::vector<FlagSpec> WithWaiting(std::vector<FlagSpec> flags) {
@@ -202,97 +261,108 @@ std::vector<FlagSpec> WithWaiting(std::vector<FlagSpec> flags) {
 
 constexpr const char* kCreateAbout =
     "For example:\n"
-    "  swarmctl service create --name web --image nginx --replicas 3 --ports http:80:8080 --wait\n"
-    "  swarmctl service create --name agent --image alpine --mode global --args sleep,infinity\n"
+    "  swarmctl service create --name web --replicas 3 --publish 8080:80 --wait nginx\n"
+    "  swarmctl service create --name agent --mode global alpine sleep infinity\n"
+    "Without --name, the service is named after its image. Flags can also follow the image, but\n"
+    "not its command.\n"
     "If a flag takes several strings, separate them with commas or repeat the flag. Put a\n"
     "string that contains a comma in double quotes: --tmpfs '\"/tmp:size=1m,ro\"'. Between\n"
     "NAME=value strings, a comma separates only if another NAME= follows, so\n"
     "--env LIST=1,2,3 is one variable.";
 constexpr const char* kUpdateAbout =
+    "For example:\n"
+    "  swarmctl service update web --image nginx:1.27 --env-add MODE=fast --wait\n"
     "Changes only what the flags name. --label, --env, --args and other lists replace the\n"
-    "current list; mounts, secrets and configs are added. Tasks are replaced one at a time\n"
-    "unless --update-parallelism is set.";
+    "current list; --label-add, --env-rm and so on change a part of it. Tasks are replaced one\n"
+    "at a time unless --update-parallelism is set.";
 constexpr const char* kScaleAbout = "For example:\n  swarmctl service scale web=5 api=2 --wait";
 
 }  // namespace
 
 Command ServiceCommands() {
   constexpr auto kNames = Completes::kServices;
-  return {
-      "service",
-      {"svc"},
-      "",
-      "Service management",
-      {},
-      {{"create",
-        {},
-        "",
-        "Create a service",
-        WithWaiting(ServiceFlags(ServiceVerb::kCreate)),
-        {},
-        Create,
-        Completes::kNothing,
-        kCreateAbout},
-       {"inspect",
-        {},
-        "<service ID>",
-        "Inspect a service",
-        {AllTasksFlag(), FormatFlag()},
-        {},
-        Inspect,
-        kNames},
-       {"logs",
-        {"log"},
-        "<service ID...>",
-        "Obtain log output of services",
-        LogFlags(),
-        {},
-        Logs,
-        kNames,
-        kLogsAbout},
-       {"ls",
-        {},
-        "",
-        "List services",
-        ListFlags(std::string(kCommonFilters) + ", runtime"),
-        {},
-        List},
-       {"ps",
-        {},
-        "<service ID>",
-        "List the tasks of a service",
-        TaskListFlags(),
-        {},
-        Tasks,
-        kNames},
-       {"remove", {"rm"}, "<service ID>", "Remove a service", WithWaiting({}), {}, Remove, kNames},
-       {"rollback",
-        {},
-        "<service ID>",
-        "Return a service to its specification before the last update",
-        WithWaiting({}),
-        {},
-        Rollback,
-        kNames},
-       {"scale",
-        {},
-        "<service ID>=<replicas>...",
-        "Change the number of replicas of services",
-        WithWaiting({}),
-        {},
-        Scale,
-        kNames,
-        kScaleAbout},
-       {"update",
-        {},
-        "<service ID>",
-        "Update a service",
-        WithWaiting(ServiceFlags(ServiceVerb::kUpdate)),
-        {},
-        Update,
-        kNames,
-        kUpdateAbout}},
-      nullptr};
+  return {"service",
+          {"svc"},
+          "",
+          "Service management",
+          {},
+          {{"create",
+            {},
+            "[image [argument...]]",
+            "Create a service",
+            WithWaiting(ServiceFlags(ServiceVerb::kCreate)),
+            {},
+            CreateService,
+            Completes::kNothing,
+            kCreateAbout,
+            1},
+           {"inspect",
+            {},
+            "<service ID>",
+            "Inspect a service",
+            {AllTasksFlag(), FormatFlag(), WholeTextFlag()},
+            {},
+            InspectService,
+            kNames},
+           {"logs",
+            {"log"},
+            "<service ID...>",
+            "Obtain log output of services",
+            LogFlags(),
+            {},
+            ServiceLogs,
+            kNames,
+            kLogsAbout},
+           {"ls",
+            {"list"},
+            "",
+            "List services",
+            ListFlags(std::string(kCommonFilters) + ", runtime"),
+            {},
+            ListServices},
+           {"ps",
+            {},
+            "<service ID...>",
+            "List the tasks of services",
+            TaskListFlags(),
+            {},
+            TasksOfService,
+            kNames},
+           {"remove",
+            {"rm"},
+            "<service ID...>",
+            "Remove services",
+            WithWaiting({}),
+            {},
+            RemoveService,
+            kNames},
+           {"rollback",
+            {},
+            "<service ID>",
+            "Return a service to its specification before the last update",
+            WithWaiting({}),
+            {},
+            Rollback,
+            kNames},
+           {"scale",
+            {},
+            "<service ID>=<replicas>...",
+            "Change the number of replicas of services",
+            WithWaiting({}),
+            {},
+            Scale,
+            kNames,
+            kScaleAbout},
+           {"update",
+            {},
+            "<service ID>",
+            "Update a service",
+            WithWaiting(ServiceFlags(ServiceVerb::kUpdate)),
+            {},
+            UpdateService,
+            kNames,
+            kUpdateAbout}},
+          nullptr};
 }
 
 }  // namespace swarm::ctl

@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "errors.h"
 #include "ip_ranges.h"
+#include "list_changes.h"
 #include "service_flags.h"
 #include "words.h"
 
@@ -12,8 +14,6 @@ namespace {
 
 using Texts = google::protobuf::RepeatedPtrField<std::string>;
 using Pairs = google::protobuf::Map<std::string, std::string>;
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 void SetText(const Flags& flags, std::string_view name, std::string* out) {
   if (flags.Given(name)) *out = flags.String(name);
@@ -78,19 +78,43 @@ Status ApplyHealth(const Flags& flags, pb::ContainerSpec* container) {
   return Status::Ok();
 }
 
-Status ApplyNames(const Flags& flags, pb::ContainerSpec* container) {
-  SetText(flags, "hostname", container->mutable_hostname());
-  for (const std::string& line : flags.Strings("host")) {
-    const auto space = line.find(' ');
-    const std::string address = line.substr(0, space);
+// "10.0.0.1 db", as a hosts file has it, or Docker's "db:10.0.0.1"; the former comes out.
+Result<std::string> HostLine(const std::string& text) {
+  const auto is_address = [](const std::string& word) {
     // An engine puts an address of its own machine in place of the word.
-    if (space == std::string::npos || (!IsIp(address) && address != "host-gateway")) {
-      return Bad("--host must be an address and a name, such as \"10.0.0.1 db\": " + line);
+    return IsIp(word) || word == "host-gateway";
+  };
+  const auto space = text.find(' ');
+  if (space != std::string::npos && is_address(text.substr(0, space))) return text;
+  const auto colon = text.find(':');
+  if (space == std::string::npos && colon != std::string::npos && colon > 0 &&
+      is_address(text.substr(colon + 1))) {
+    return text.substr(colon + 1) + " " + text.substr(0, colon);
+  }
+  return Bad("--host must be an address and a name, such as \"10.0.0.1 db\": " + text);
+}
+
+Status ApplyHosts(const Flags& flags, pb::ContainerSpec* container) {
+  if (flags.Given("host")) container->clear_hosts();
+  for (const std::string& text : flags.Strings("host")) {
+    SWARM_ASSIGN_OR_RETURN(*container->add_hosts(), HostLine(text));
+  }
+  ListChange change = ChangeOf(flags, "host");
+  for (auto* texts : {&change.remove, &change.add}) {
+    for (std::string& text : *texts) {
+      SWARM_ASSIGN_OR_RETURN(text, HostLine(text));
     }
   }
-  SetList(flags, "host", container->mutable_hosts());
-  for (const std::string& address : flags.Strings("dns")) {
-    if (!IsIp(address)) return Bad("--dns must be an address: " + address);
+  return ChangeTexts(change, container->mutable_hosts());
+}
+
+Status ApplyNames(const Flags& flags, pb::ContainerSpec* container) {
+  SetText(flags, "hostname", container->mutable_hostname());
+  SWARM_RETURN_IF_ERROR(ApplyHosts(flags, container));
+  for (const char* flag : {"dns", "dns-add"}) {
+    for (const std::string& address : flags.Strings(flag)) {
+      if (!IsIp(address)) return Bad("--dns must be an address: " + address);
+    }
   }
   if (flags.Given("dns")) {
     SetList(flags, "dns", container->mutable_dns_config()->mutable_nameservers());
@@ -101,16 +125,26 @@ Status ApplyNames(const Flags& flags, pb::ContainerSpec* container) {
   if (flags.Given("dns-option")) {
     SetList(flags, "dns-option", container->mutable_dns_config()->mutable_options());
   }
-  return Status::Ok();
+  const ListChange servers = ChangeOf(flags, "dns");
+  const ListChange domains = ChangeOf(flags, "dns-search");
+  const ListChange options = ChangeOf(flags, "dns-option");
+  if (!servers.any() && !domains.any() && !options.any()) return Status::Ok();
+  auto* dns = container->mutable_dns_config();
+  SWARM_RETURN_IF_ERROR(ChangeTexts(servers, dns->mutable_nameservers()));
+  SWARM_RETURN_IF_ERROR(ChangeTexts(domains, dns->mutable_search()));
+  return ChangeTexts(options, dns->mutable_options());
 }
 
 Status ApplyEnvironment(const Flags& flags, pb::ContainerSpec* container) {
-  for (const std::string& entry : flags.Strings("env")) {
-    const auto equal = entry.find('=');
-    if (equal == std::string::npos || equal == 0) return Bad("--env must be NAME=value: " + entry);
+  for (const std::string flag : {"env", "env-add"}) {
+    for (const std::string& entry : flags.Strings(flag)) {
+      const auto equal = entry.find('=');
+      if (equal != std::string::npos && equal != 0) continue;
+      return Bad("--" + flag + " must be NAME=value: " + entry);
+    }
   }
   SetList(flags, "env", container->mutable_env());
-  return Status::Ok();
+  return ChangeTexts(ChangeOf(flags, "env"), container->mutable_env(), '=');
 }
 
 void ApplyProcess(const Flags& flags, pb::ContainerSpec* container) {
@@ -162,6 +196,10 @@ Status ApplyContainer(const Flags& flags, pb::ContainerSpec* container) {
   SWARM_RETURN_IF_ERROR(ApplyNames(flags, container));
   SWARM_RETURN_IF_ERROR(SetPairs(flags, "container-label", container->mutable_labels()));
   SWARM_RETURN_IF_ERROR(SetPairs(flags, "sysctl", container->mutable_sysctls()));
+  SWARM_RETURN_IF_ERROR(
+      ChangePairs(ChangeOf(flags, "container-label"), container->mutable_labels()));
+  SWARM_RETURN_IF_ERROR(ChangePairs(ChangeOf(flags, "sysctl"), container->mutable_sysctls()));
+  SWARM_RETURN_IF_ERROR(ChangeTexts(ChangeOf(flags, "group"), container->mutable_groups()));
   SWARM_RETURN_IF_ERROR(ApplyLimits(flags, container));
   SWARM_RETURN_IF_ERROR(ApplyHealth(flags, container));
   return ApplyMounts(flags, container);

@@ -1,6 +1,7 @@
 // The flags of `service create` and `service update`, as help shows them.
 #include <utility>
 
+#include "list_changes.h"
 #include "service_flags.h"
 
 namespace swarm::ctl {
@@ -22,6 +23,45 @@ void Describe(Specs* specs, const std::string& name, std::vector<std::string> ch
     if (spec.name != name) continue;
     spec.choices = choices;
     spec.completes = completes;
+  }
+}
+
+void SetAliases(Specs* specs) {
+  // The names and letters that Docker's client has for them.
+  constexpr struct {
+    std::string_view name;
+    char letter;
+    std::string_view alias;
+  } kDocker[] = {
+      {"label", 'l', ""},
+      {"env", 'e', ""},
+      {"dir", 'w', "workdir"},
+      {"user", 'u', ""},
+      {"tty", 't', ""},
+      {"publish", 'p', ""},
+      {"add-capability", 0, "cap-add"},
+      {"rm-capability", 0, "cap-drop"},
+      {"memory-limit", 0, "limit-memory"},
+      {"memory-reservation", 0, "reserve-memory"},
+      {"cpu-limit", 0, "limit-cpu"},
+      {"cpu-reservation", 0, "reserve-cpu"},
+      {"pids-limit", 0, "limit-pids"},
+      {"generic-resources", 0, "generic-resource"},
+      {"update-on-failure", 0, "update-failure-action"},
+      {"rollback-on-failure", 0, "rollback-failure-action"},
+      // What SwarmKit's tool calls otherwise.
+      {"mount-rm", 0, "rm-mount"},
+      {"secret-add", 0, "add-secret"},
+      {"secret-rm", 0, "rm-secret"},
+      {"config-add", 0, "add-config"},
+      {"config-rm", 0, "rm-config"},
+  };
+  for (const auto& [name, letter, alias] : kDocker) {
+    for (FlagSpec& spec : *specs) {
+      if (spec.name != name) continue;
+      spec.shorthand = letter;
+      if (!alias.empty()) spec.aliases.emplace_back(alias);
+    }
   }
 }
 
@@ -143,9 +183,9 @@ Specs Networking() {
   return {
       {"ports", 0, K::kStrings, "",
        "Ports to publish, name:target[/protocol][:published] (e.g. web:80:8080)"},
-      {"publish-mode", 0, K::kString, "", "How to publish the ports (host|ingress)"},
+      {"publish-mode", 0, K::kString, "", "How to publish the ports of --ports (host|ingress)"},
       {"endpoint-mode", 0, K::kString, "", "How clients find the tasks (vip|dnsrr)"},
-      {"network", 0, K::kString, "", "Network name"},
+      {"network", 0, K::kStrings, "", "Network names"},
       {"hostname", 0, K::kString, "", "Container hostname"},
       {"host", 0, K::kStrings, "", "Additional line for the hosts file (e.g. \"10.0.0.1 db\")"},
       {"dns", 0, K::kStrings, "", "Name servers"},
@@ -168,11 +208,36 @@ Specs Files(ServiceVerb verb) {
     out.push_back({"config", 0, K::kStrings, "", "Add a config from swarm, name[:target]"});
     return out;
   }
-  out.push_back({"rm-mount", 0, K::kStrings, "", "Remove a mount by its target"});
-  out.push_back({"add-secret", 0, K::kStrings, "", "Add a secret, name[:target]"});
-  out.push_back({"rm-secret", 0, K::kStrings, "", "Remove a secret by name or ID"});
-  out.push_back({"add-config", 0, K::kStrings, "", "Add a config, name[:target]"});
-  out.push_back({"rm-config", 0, K::kStrings, "", "Remove a config by name or ID"});
+  out.push_back({"mount-rm", 0, K::kStrings, "", "Remove a mount by its target"});
+  out.push_back({"secret-add", 0, K::kStrings, "", "Add a secret, name[:target]"});
+  out.push_back({"secret-rm", 0, K::kStrings, "", "Remove a secret by name or ID"});
+  out.push_back({"config-add", 0, K::kStrings, "", "Add a config, name[:target]"});
+  out.push_back({"config-rm", 0, K::kStrings, "", "Remove a config by name or ID"});
+  for (FlagSpec& spec : out) {
+    if (spec.name == "mount") spec.aliases.emplace_back("mount-add");
+  }
+  return out;
+}
+
+// What changes a part of a list that another flag replaces.
+Specs PartialChanges() {
+  Specs out = {
+      {"publish-rm", 0, K::kStrings, "", "Remove a published port by the port of the tasks"}};
+  const auto add = [&out](Specs specs) {
+    for (FlagSpec& spec : specs) out.push_back(std::move(spec));
+  };
+  add(PairChangeFlags("label", "a label of the service"));
+  add(PairChangeFlags("container-label", "a label of the containers"));
+  add(PairChangeFlags("env", "an environment variable"));
+  add(PairChangeFlags("sysctl", "a kernel parameter"));
+  add(TextChangeFlags("constraint", "a placement constraint"));
+  add(TextChangeFlags("placement-pref", "a placement preference"));
+  add(TextChangeFlags("network", "a network"));
+  add(TextChangeFlags("host", "a line of the hosts file (name:address)"));
+  add(TextChangeFlags("dns", "a name server"));
+  add(TextChangeFlags("dns-search", "a DNS search domain"));
+  add(TextChangeFlags("dns-option", "a DNS resolver option"));
+  add(TextChangeFlags("group", "a group of the user"));
   return out;
 }
 
@@ -187,6 +252,9 @@ std::vector<FlagSpec> ServiceFlags(ServiceVerb verb) {
     Describe(&out, "mode", {"replicated", "global", "replicated-job", "global-job"});
   } else {
     out.push_back({"force", 0, K::kBool, "", "Force tasks to restart even if nothing has changed"});
+    out.push_back({"rollback", 0, K::kBool, "",
+                   "Return to the specification before the last update, as `service rollback`"});
+    Add(&out, "Parts of lists", PartialChanges());
   }
   Add(&out, "Container", Container());
   Add(&out, "Health", Health());
@@ -195,6 +263,9 @@ std::vector<FlagSpec> ServiceFlags(ServiceVerb verb) {
   Add(&out, "Restarts", Restarting());
   Add(&out, "Placement", Placement());
   Add(&out, "Network", Networking());
+  Add(&out, "Network",
+      {{verb == ServiceVerb::kCreate ? "publish" : "publish-add", 0, K::kRepeated, "",
+        "Publish a port, published:target[/protocol] (e.g. 8080:80)"}});
   Add(&out, "Files", Files(verb));
   Add(&out, "Logging",
       {{"log-driver", 0, K::kString, "", "Specify a log driver"},
@@ -208,9 +279,12 @@ std::vector<FlagSpec> ServiceFlags(ServiceVerb verb) {
   Describe(&out, "publish-mode", {"host", "ingress"});
   Describe(&out, "endpoint-mode", {"vip", "dnsrr"});
   Describe(&out, "isolation", {"default", "process", "hyperv"});
-  Describe(&out, "network", {}, Completes::kNetworks);
-  for (const char* name : {"secret", "add-secret"}) Describe(&out, name, {}, Completes::kSecrets);
-  for (const char* name : {"config", "add-config"}) Describe(&out, name, {}, Completes::kConfigs);
+  for (const char* name : {"network", "network-add", "network-rm"}) {
+    Describe(&out, name, {}, Completes::kNetworks);
+  }
+  for (const char* name : {"secret", "secret-add"}) Describe(&out, name, {}, Completes::kSecrets);
+  for (const char* name : {"config", "config-add"}) Describe(&out, name, {}, Completes::kConfigs);
+  SetAliases(&out);
   return out;
 }
 

@@ -2,8 +2,11 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "errors.h"
+#include "list_changes.h"
 #include "log_driver.h"
 #include "resolve.h"
 #include "words.h"
@@ -11,18 +14,17 @@
 namespace swarm::ctl {
 namespace {
 
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
-
 Status ApplyLabels(const Flags& flags, pb::ServiceSpec* spec) {
-  if (!flags.Given("label")) return Status::Ok();
+  const ListChange change = ChangeOf(flags, "label");
+  if (!flags.Given("label") && !change.any()) return Status::Ok();
   auto* labels = spec->mutable_annotations()->mutable_labels();
-  labels->clear();
+  if (flags.Given("label")) labels->clear();
   for (const std::string& label : flags.Strings("label")) {
     const auto equal = label.find('=');
     if (equal == std::string::npos) return Bad("malformed label: " + label);
     (*labels)[Trim(label.substr(0, equal))] = Trim(label.substr(equal + 1));
   }
-  return Status::Ok();
+  return ChangePairs(change, labels);
 }
 
 Status SetMode(const std::string& mode, pb::ServiceSpec* spec) {
@@ -74,22 +76,45 @@ Status ApplyMode(const Flags& flags, pb::ServiceSpec* spec) {
   return Status::Ok();
 }
 
+Result<pb::PlacementPreference> ParsePreference(const std::string& text) {
+  constexpr std::string_view kSpread = "spread=";
+  if (!text.starts_with(kSpread)) {
+    return Bad("--placement-pref must be spread=<node label>: " + text);
+  }
+  pb::PlacementPreference out;
+  out.mutable_spread()->set_spread_descriptor(text.substr(kSpread.size()));
+  return out;
+}
+
+Status ApplyPreferences(const Flags& flags, pb::TaskSpec* task) {
+  const auto preferences = [task] { return task->mutable_placement()->mutable_preferences(); };
+  if (flags.Given("placement-pref")) preferences()->Clear();
+  for (const std::string& text : flags.Strings("placement-pref-rm")) {
+    SWARM_ASSIGN_OR_RETURN(const auto unwanted, ParsePreference(text));
+    const auto end =
+        std::remove_if(preferences()->begin(), preferences()->end(), [&](const auto& preference) {
+          return google::protobuf::util::MessageDifferencer::Equals(preference, unwanted);
+        });
+    if (end == preferences()->end()) return Bad("the service has no preference " + text);
+    preferences()->erase(end, preferences()->end());
+  }
+  for (const char* flag : {"placement-pref", "placement-pref-add"}) {
+    for (const std::string& text : flags.Strings(flag)) {
+      SWARM_ASSIGN_OR_RETURN(*preferences()->Add(), ParsePreference(text));
+    }
+  }
+  return Status::Ok();
+}
+
 Status ApplyPlacement(const Flags& flags, pb::TaskSpec* task) {
   if (flags.Given("constraint")) {
     const auto values = flags.Strings("constraint");
     task->mutable_placement()->mutable_constraints()->Assign(values.begin(), values.end());
   }
-  if (flags.Given("placement-pref")) {
-    constexpr std::string_view kSpread = "spread=";
-    task->mutable_placement()->clear_preferences();
-    for (const std::string& text : flags.Strings("placement-pref")) {
-      if (!text.starts_with(kSpread)) {
-        return Bad("--placement-pref must be spread=<node label>: " + text);
-      }
-      task->mutable_placement()->add_preferences()->mutable_spread()->set_spread_descriptor(
-          text.substr(kSpread.size()));
-    }
+  if (const ListChange change = ChangeOf(flags, "constraint"); change.any()) {
+    SWARM_RETURN_IF_ERROR(ChangeTexts(change, task->mutable_placement()->mutable_constraints()));
   }
+  SWARM_RETURN_IF_ERROR(ApplyPreferences(flags, task));
   if (!flags.Given("platform")) return Status::Ok();
   task->mutable_placement()->clear_platforms();
   for (const std::string& text : flags.Strings("platform")) {
@@ -126,6 +151,26 @@ Status ApplyPublishing(const Flags& flags, pb::ServiceSpec* spec) {
   return Status::Ok();
 }
 
+Status ApplyNetworks(const Flags& flags, Client& client, pb::TaskSpec* task) {
+  auto* networks = task->mutable_networks();
+  if (flags.Given("network")) networks->Clear();
+  for (const std::string& text : flags.Strings("network-rm")) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(client, text));
+    const auto end = std::remove_if(
+        networks->begin(), networks->end(),
+        [&network](const pb::NetworkAttachmentConfig& n) { return n.target() == network.id(); });
+    if (end == networks->end()) return Bad("the service is not in network " + text);
+    networks->erase(end, networks->end());
+  }
+  for (const char* flag : {"network", "network-add"}) {
+    for (const std::string& text : flags.Strings(flag)) {
+      SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(client, text));
+      networks->Add()->set_target(network.id());
+    }
+  }
+  return Status::Ok();
+}
+
 Status ApplyEndpoint(const Flags& flags, Client& client, pb::ServiceSpec* spec) {
   if (flags.Given("ports")) {
     spec->mutable_endpoint()->clear_ports();
@@ -133,14 +178,8 @@ Status ApplyEndpoint(const Flags& flags, Client& client, pb::ServiceSpec* spec) 
       SWARM_ASSIGN_OR_RETURN(*spec->mutable_endpoint()->add_ports(), ParsePort(text));
     }
   }
-  if (flags.Given("network") && flags.String("network").empty()) {
-    spec->mutable_task()->clear_networks();
-  } else if (flags.Given("network")) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(client, flags.String("network")));
-    spec->mutable_task()->clear_networks();
-    spec->mutable_task()->add_networks()->set_target(network.id());
-  }
-  return Status::Ok();
+  SWARM_RETURN_IF_ERROR(ApplyPublished(flags, spec));
+  return ApplyNetworks(flags, client, spec->mutable_task());
 }
 
 // The tasks of a service may also be something else, which must not become a container.

@@ -24,6 +24,7 @@ Status ApplyResources(const Flags& flags, pb::ServiceSpec* spec);
 Status ApplyPolicies(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec);
 Status ApplyMounts(const Flags& flags, pb::ContainerSpec* spec);
 Status ApplyReferences(const Flags& flags, Client& client, pb::ContainerSpec* spec);
+Status ApplyPublished(const Flags& flags, pb::ServiceSpec* spec);
 Result<pb::PortConfig> ParsePort(std::string_view text);
 // "64m", "1.5 GiB" and so on, in binary units.
 Result<std::int64_t> ParseMemory(std::string_view text);

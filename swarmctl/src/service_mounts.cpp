@@ -4,7 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "resolve.h"
+#include "errors.h"
+#include "payloads.h"
 #include "service_flags.h"
 #include "words.h"
 
@@ -12,8 +13,6 @@ namespace swarm::ctl {
 namespace {
 
 constexpr std::uint32_t kReadAll = 0444;
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 Status AddPairs(const Flags& flags, const std::string& flag, pb::Mount::Type type,
                 pb::ContainerSpec* spec) {
@@ -77,51 +76,86 @@ Status ApplyTmpfsOption(const std::string& option, pb::Mount* mount) {
   return Status::Ok();
 }
 
-struct NameAndTarget {
-  std::string name;
-  std::string target;  // empty: the object's name
+// A secret or config, and the file in which tasks see it.
+struct Use {
+  std::string source;
+  pb::FileTarget file;  // without a name: the object's
 };
 
-// "name" or "name:target".
-Result<NameAndTarget> ParseReference(const std::string& text, const std::string& word) {
-  const auto colon = text.find(':');
-  NameAndTarget out{text.substr(0, colon), ""};
-  if (out.name.empty()) return Bad("invalid " + word + " name provided");
-  if (colon == std::string::npos) return out;
-  out.target = text.substr(colon + 1);
-  if (out.target.empty()) return Bad("invalid presentation name provided");
+// With an owner, since a Docker Engine starts no container without.
+Use UseOf(std::string source) {
+  Use out{std::move(source), {}};
+  out.file.set_uid("0");
+  out.file.set_gid("0");
+  out.file.set_mode(kReadAll);
   return out;
 }
 
-// With an owner, since a Docker Engine starts no container without.
-void SetFile(const std::string& target, pb::FileTarget* file) {
-  file->set_name(target);
-  file->set_uid("0");
-  file->set_gid("0");
-  file->set_mode(kReadAll);
+// "name" or "name:target".
+Result<Use> ParseShortUse(const std::string& text, const std::string& word) {
+  const auto colon = text.find(':');
+  Use out = UseOf(text.substr(0, colon));
+  if (out.source.empty()) return Bad("invalid " + word + " name provided");
+  if (colon == std::string::npos) return out;
+  out.file.set_name(text.substr(colon + 1));
+  if (out.file.name().empty()) return Bad("invalid presentation name provided");
+  return out;
 }
 
-Status AddSecret(Client& client, const std::string& text, pb::ContainerSpec* spec) {
-  SWARM_ASSIGN_OR_RETURN(const NameAndTarget wanted, ParseReference(text, "secret"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Secret secret,
-                         FindSecret(client, wanted.name, Purpose::kChange));
-  auto* reference = spec->add_secrets();
-  reference->set_secret_id(secret.id());
-  reference->set_secret_name(secret.spec().annotations().name());
-  SetFile(wanted.target.empty() ? reference->secret_name() : wanted.target,
-          reference->mutable_file());
+Status SetUseField(const std::string& field, Use* use) {
+  const auto equal = field.find('=');
+  const std::string key = field.substr(0, equal);
+  const std::string value = field.substr(equal + 1);
+  if (key == "target") {
+    use->file.set_name(value);
+  } else if (key == "uid") {
+    use->file.set_uid(value);
+  } else if (key == "gid") {
+    use->file.set_gid(value);
+  } else if (key == "mode") {
+    SWARM_ASSIGN_OR_RETURN(const auto mode, ParseUint(value, 8, 32));
+    use->file.set_mode(static_cast<std::uint32_t>(mode));
+  } else {
+    return Bad("a secret or config has source, target, uid, gid and mode, not " + key);
+  }
   return Status::Ok();
 }
 
-Status AddConfig(Client& client, const std::string& text, pb::ContainerSpec* spec) {
-  SWARM_ASSIGN_OR_RETURN(const NameAndTarget wanted, ParseReference(text, "config"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Config config,
-                         FindConfig(client, wanted.name, Purpose::kChange));
-  auto* reference = spec->add_configs();
-  reference->set_config_id(config.id());
-  reference->set_config_name(config.spec().annotations().name());
-  SetFile(wanted.target.empty() ? reference->config_name() : wanted.target,
-          reference->mutable_file());
+// Also Docker's "source=name,target=file,mode=0400", which comes as several strings.
+Result<std::vector<Use>> ParseUses(const std::vector<std::string>& texts, const std::string& word) {
+  std::vector<Use> out;
+  bool in_long_form = false;
+  for (const std::string& text : texts) {
+    const auto equal = text.find('=');
+    const std::string key = text.substr(0, equal);
+    if (equal != std::string::npos && (key == "source" || key == "src")) {
+      in_long_form = true;
+      out.push_back(UseOf(text.substr(equal + 1)));
+    } else if (in_long_form && equal != std::string::npos) {
+      SWARM_RETURN_IF_ERROR(SetUseField(text, &out.back()));
+    } else {
+      in_long_form = false;
+      SWARM_ASSIGN_OR_RETURN(out.emplace_back(), ParseShortUse(text, word));
+    }
+  }
+  return out;
+}
+
+template <class Kind, class References>
+Status AddUses(const Flags& flags, Client& client, References* references) {
+  const std::string word = Kind::kWord;
+  for (const std::string& flag : {word, word + "-add"}) {
+    SWARM_ASSIGN_OR_RETURN(const auto uses, ParseUses(flags.Strings(flag), word));
+    for (const Use& use : uses) {
+      SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(client, use.source, Purpose::kChange));
+      auto* reference = references->Add();
+      Kind::Point(object, reference);
+      *reference->mutable_file() = use.file;
+      if (use.file.name().empty()) {
+        reference->mutable_file()->set_name(object.spec().annotations().name());
+      }
+    }
+  }
   return Status::Ok();
 }
 
@@ -130,22 +164,22 @@ void Erase(List* list, Fits fits) {
   list->erase(std::remove_if(list->begin(), list->end(), fits), list->end());
 }
 
-// Takes away what each of `texts` names: by name, by id, or by an id cut short.
-template <class List, class Name, class Id>
-Status TakeAway(const std::vector<std::string>& texts, const std::string& word, Name name, Id id,
-                List* list) {
-  for (const std::string& text : texts) {
+// Takes away what the flag names: by name, by id, or by an id cut short.
+template <class Kind, class References>
+Status RemoveUses(const Flags& flags, References* list) {
+  const std::string word = Kind::kWord;
+  for (const std::string& text : flags.Strings(word + "-rm")) {
     std::set<std::string> ids;
     for (const auto& r : *list) {
-      if (name(r) == text || id(r) == text) ids.insert(id(r));
+      if (Kind::NameOf(r) == text || Kind::IdOf(r) == text) ids.insert(Kind::IdOf(r));
     }
     const bool prefix = ids.empty() && MayBePrefix(text);
     for (const auto& r : *list) {
-      if (prefix && id(r).starts_with(text)) ids.insert(id(r));
+      if (prefix && Kind::IdOf(r).starts_with(text)) ids.insert(Kind::IdOf(r));
     }
     if (ids.empty()) return Bad("the service has no " + word + " " + text);
     if (ids.size() > 1) return Bad(word + " " + text + " is ambiguous");
-    Erase(list, [&](const auto& r) { return id(r) == *ids.begin(); });
+    Erase(list, [&](const auto& r) { return Kind::IdOf(r) == *ids.begin(); });
   }
   return Status::Ok();
 }
@@ -169,7 +203,7 @@ Result<pb::Mount> ParseTmpfs(std::string_view text) {
 }
 
 Status ApplyMounts(const Flags& flags, pb::ContainerSpec* spec) {
-  for (const std::string& target : flags.Strings("rm-mount")) {
+  for (const std::string& target : flags.Strings("mount-rm")) {
     const int before = spec->mounts_size();
     Erase(spec->mutable_mounts(), [&](const pb::Mount& m) { return m.target() == target; });
     if (spec->mounts_size() == before) return Bad("the service has no mount at " + target);
@@ -194,25 +228,10 @@ Status ApplyMounts(const Flags& flags, pb::ContainerSpec* spec) {
 }
 
 Status ApplyReferences(const Flags& flags, Client& client, pb::ContainerSpec* spec) {
-  using Secret = pb::SecretReference;
-  using Config = pb::ConfigReference;
-  SWARM_RETURN_IF_ERROR(TakeAway(
-      flags.Strings("rm-secret"), "secret", [](const Secret& r) { return r.secret_name(); },
-      [](const Secret& r) { return r.secret_id(); }, spec->mutable_secrets()));
-  SWARM_RETURN_IF_ERROR(TakeAway(
-      flags.Strings("rm-config"), "config", [](const Config& r) { return r.config_name(); },
-      [](const Config& r) { return r.config_id(); }, spec->mutable_configs()));
-  for (const char* flag : {"secret", "add-secret"}) {
-    for (const std::string& text : flags.Strings(flag)) {
-      SWARM_RETURN_IF_ERROR(AddSecret(client, text, spec));
-    }
-  }
-  for (const char* flag : {"config", "add-config"}) {
-    for (const std::string& text : flags.Strings(flag)) {
-      SWARM_RETURN_IF_ERROR(AddConfig(client, text, spec));
-    }
-  }
-  return Status::Ok();
+  SWARM_RETURN_IF_ERROR(RemoveUses<Secrets>(flags, spec->mutable_secrets()));
+  SWARM_RETURN_IF_ERROR(RemoveUses<Configs>(flags, spec->mutable_configs()));
+  SWARM_RETURN_IF_ERROR(AddUses<Secrets>(flags, client, spec->mutable_secrets()));
+  return AddUses<Configs>(flags, client, spec->mutable_configs());
 }
 
 }  // namespace swarm::ctl

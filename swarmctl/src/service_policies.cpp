@@ -4,13 +4,12 @@
 #include <string>
 #include <utility>
 
+#include "errors.h"
 #include "service_flags.h"
 #include "words.h"
 
 namespace swarm::ctl {
 namespace {
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 bool AnyGiven(const Flags& flags, const std::string& prefix) {
   return std::any_of(flags.specs().begin(), flags.specs().end(), [&](const FlagSpec& spec) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "errors.h"
 #include "gotext/gotext.h"
 #include "ip_ranges.h"
 #include "service_flags.h"
@@ -12,8 +13,6 @@
 
 namespace swarm::ctl {
 namespace {
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 constexpr const char* kPortForm =
     "\nwrite NAME:TARGET[/PROTOCOL][:PUBLISHED]; web:80:8080 publishes port 80 of the tasks as "
@@ -49,16 +48,6 @@ Wide PowerOfTen(int exponent) {
   Wide out = 1;
   while (exponent-- > 0) out *= 10;
   return out;
-}
-
-std::vector<std::string> Split(std::string_view text, char separator) {
-  std::vector<std::string> out;
-  for (;;) {
-    const auto at = text.find(separator);
-    out.emplace_back(text.substr(0, at));
-    if (at == std::string_view::npos) return out;
-    text.remove_prefix(at + 1);
-  }
 }
 
 struct PortAndProtocol {

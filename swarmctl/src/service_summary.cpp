@@ -8,9 +8,10 @@
 #include "words.h"
 
 namespace swarm::ctl {
-namespace {
 
 namespace pb = ::docker::swarmkit::v1;
+
+namespace {
 
 template <class List>
 std::string Bracketed(const List& list) {

@@ -7,6 +7,6 @@
 
 namespace swarm::ctl {
 
-Status ShowServices(Invocation& run, Form form, const pb::ListServicesResponse& found);
+Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found);
 
 }  // namespace swarm::ctl

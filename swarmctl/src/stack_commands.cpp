@@ -88,7 +88,7 @@ Status Deploy(Invocation& run) {
   return DeployStack(run, stack, run.flags.Bool("prune"));
 }
 
-Status List(Invocation& run) {
+Status ListStacks(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOf(run.client, ""));
   std::map<std::string, int> stacks;
@@ -113,13 +113,13 @@ Result<pb::ListServicesResponse> ServicesOfStack(Invocation& run, const std::str
   return Status(Code::kNotFound, "no service belongs to a stack named " + name);
 }
 
-Status Services(Invocation& run) {
+Status ListServicesOfStack(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOfStack(run, "services"));
   return ShowServices(run, form, found);
 }
 
-Status Tasks(Invocation& run) {
+Status ListTasksOfStack(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOfStack(run, "ps"));
   pb::ListTasksRequest request;
   for (const pb::Service& service : found.services()) {
@@ -128,10 +128,9 @@ Status Tasks(Invocation& run) {
   return ShowTasks(run, std::move(request));
 }
 
-Status Remove(Invocation& run) {
-  if (run.arguments.empty()) return run.Misused("stack name missing");
-  for (const std::string& name : run.arguments) SWARM_RETURN_IF_ERROR(RemoveStack(run, name));
-  return Status::Ok();
+Status RemoveStacks(Invocation& run) {
+  return run.ForEach("stack name missing",
+                     [&run](const std::string& name) { return RemoveStack(run, name); });
 }
 
 constexpr const char* kDeployAbout =
@@ -160,10 +159,16 @@ Command StackCommands() {
         Deploy,
         Completes::kNothing,
         kDeployAbout},
-       {"ls", {}, "", "List stacks", {}, {}, List},
-       {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, Tasks},
-       {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, Remove},
-       {"services", {}, "<stack>", "List the services of a stack", {FormatFlag()}, {}, Services}},
+       {"ls", {"list"}, "", "List stacks", {}, {}, ListStacks},
+       {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
+       {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, RemoveStacks},
+       {"services",
+        {},
+        "<stack>",
+        "List the services of a stack",
+        ListFlags(""),
+        {},
+        ListServicesOfStack}},
       nullptr};
 }
 

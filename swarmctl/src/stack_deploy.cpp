@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "payloads.h"
 #include "service/payload_version.h"
 #include "wait.h"
 
@@ -16,89 +17,6 @@ using compose::kNamespace;
 
 constexpr Duration kRetryPause = std::chrono::milliseconds(200);
 constexpr int kRetries = 150;  // of what is in use by tasks that are ending
-
-// What differs between secrets and configs.
-struct Secrets {
-  using Object = pb::Secret;
-  using Spec = pb::SecretSpec;
-  static constexpr const char* kWord = "secret";
-  static Result<std::vector<Object>> List(Client& client) {
-    SWARM_ASSIGN_OR_RETURN(const auto all, client.Call<pb::ListSecretsResponse>(
-                                               "ListSecrets", pb::ListSecretsRequest()));
-    return std::vector<Object>(all.secrets().begin(), all.secrets().end());
-  }
-  static Result<Object> Create(Client& client, const Spec& spec) {
-    pb::CreateSecretRequest request;
-    *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto made,
-                           client.Call<pb::CreateSecretResponse>("CreateSecret", request));
-    return made.secret();
-  }
-  static Status Update(Client& client, const Object& there, const Spec& spec) {
-    pb::UpdateSecretRequest request;
-    request.set_secret_id(there.id());
-    *request.mutable_secret_version() = there.meta().version();
-    *request.mutable_spec() = spec;
-    return client.Call<pb::UpdateSecretResponse>("UpdateSecret", request).status();
-  }
-  static Status Remove(Client& client, const std::string& id) {
-    pb::RemoveSecretRequest request;
-    request.set_secret_id(id);
-    return client.Call<pb::RemoveSecretResponse>("RemoveSecret", request).status();
-  }
-  static auto* Uses(pb::ServiceSpec* spec) {
-    return spec->mutable_task()->mutable_container()->mutable_secrets();
-  }
-  static const std::string& KeyOf(const pb::SecretReference& use) { return use.secret_name(); }
-  static const std::string& IdOf(const pb::SecretReference& use) { return use.secret_id(); }
-  static void Point(const Object& object, pb::SecretReference* use) {
-    use->set_secret_id(object.id());
-    use->set_secret_name(object.spec().annotations().name());
-  }
-  static void SetDriver(const std::string& name, Spec* spec) {
-    if (!name.empty()) spec->mutable_driver()->set_name(name);
-  }
-};
-
-struct Configs {
-  using Object = pb::Config;
-  using Spec = pb::ConfigSpec;
-  static constexpr const char* kWord = "config";
-  static Result<std::vector<Object>> List(Client& client) {
-    SWARM_ASSIGN_OR_RETURN(const auto all, client.Call<pb::ListConfigsResponse>(
-                                               "ListConfigs", pb::ListConfigsRequest()));
-    return std::vector<Object>(all.configs().begin(), all.configs().end());
-  }
-  static Result<Object> Create(Client& client, const Spec& spec) {
-    pb::CreateConfigRequest request;
-    *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto made,
-                           client.Call<pb::CreateConfigResponse>("CreateConfig", request));
-    return made.config();
-  }
-  static Status Update(Client& client, const Object& there, const Spec& spec) {
-    pb::UpdateConfigRequest request;
-    request.set_config_id(there.id());
-    *request.mutable_config_version() = there.meta().version();
-    *request.mutable_spec() = spec;
-    return client.Call<pb::UpdateConfigResponse>("UpdateConfig", request).status();
-  }
-  static Status Remove(Client& client, const std::string& id) {
-    pb::RemoveConfigRequest request;
-    request.set_config_id(id);
-    return client.Call<pb::RemoveConfigResponse>("RemoveConfig", request).status();
-  }
-  static auto* Uses(pb::ServiceSpec* spec) {
-    return spec->mutable_task()->mutable_container()->mutable_configs();
-  }
-  static const std::string& KeyOf(const pb::ConfigReference& use) { return use.config_name(); }
-  static const std::string& IdOf(const pb::ConfigReference& use) { return use.config_id(); }
-  static void Point(const Object& object, pb::ConfigReference* use) {
-    use->set_config_id(object.id());
-    use->set_config_name(object.spec().annotations().name());
-  }
-  static void SetDriver(const std::string&, Spec*) {}
-};
 
 template <class Object>
 bool BelongsTo(const Object& object, const std::string& stack) {
@@ -163,7 +81,7 @@ Result<std::map<std::string, typename Kind::Object>> Provide(
 
 template <class Kind>
 void Point(const std::map<std::string, typename Kind::Object>& objects, pb::ServiceSpec* spec) {
-  for (auto& use : *Kind::Uses(spec)) Kind::Point(objects.at(Kind::KeyOf(use)), &use);
+  for (auto& use : *Kind::Uses(spec)) Kind::Point(objects.at(Kind::NameOf(use)), &use);
 }
 
 // Versions that no service uses any more, nor could go back to.

@@ -1,9 +1,18 @@
 #include "table.h"
 
 #include <algorithm>
+#include <numeric>
+
+#include "gotext/runes.h"
+#include "words.h"
 
 namespace swarm::ctl {
 namespace {
+
+// An ID is known by fewer characters, and nobody reads the rest.
+constexpr std::size_t kShortId = 12;
+// What is cut further says nothing.
+constexpr std::size_t kLeastCell = 8;
 
 std::size_t Width(std::string_view cell) {
   return static_cast<std::size_t>(
@@ -66,16 +75,7 @@ class Layout {
 
 }  // namespace
 
-void Table::Line(std::string_view line) {
-  std::vector<std::string> cells;
-  for (;;) {
-    const auto tab = line.find('\t');
-    cells.emplace_back(line.substr(0, tab));
-    if (tab == std::string_view::npos) break;
-    line.remove_prefix(tab + 1);
-  }
-  lines_.push_back(std::move(cells));
-}
+void Table::Line(std::string_view line) { lines_.push_back(Split(line, '\t')); }
 
 void Table::Header(const std::vector<std::string>& titles) {
   Row(titles);
@@ -85,6 +85,47 @@ void Table::Header(const std::vector<std::string>& titles) {
 }
 
 void Table::Row(const std::vector<std::string>& cells) { lines_.push_back(cells); }
+
+std::size_t Table::ExcessOver(std::size_t width, const std::vector<std::size_t>& widths) const {
+  const std::size_t all =
+      std::accumulate(widths.begin(), widths.end(), padding_ * (widths.size() - 1));
+  return all > width ? all - width : 0;
+}
+
+void Table::Narrow(std::size_t width, const std::vector<std::string>& expendable) {
+  std::vector<std::size_t> widths(lines_.front().size());
+  for (const auto& line : lines_) {
+    for (std::size_t i = 0; i < widths.size(); ++i) widths[i] = std::max(widths[i], Width(line[i]));
+  }
+  if (width == 0 || ExcessOver(width, widths) == 0) return;
+  padding_ = std::min<std::size_t>(padding_, 2);
+  least_width_ = 0;
+  std::vector<std::string> titles = lines_.front();
+  for (std::size_t i = 0; i < widths.size(); ++i) {
+    if (!titles[i].ends_with("ID")) continue;
+    widths[i] = std::min(widths[i], kShortId);
+    for (auto& line : lines_) line[i] = gotext::FirstRunes(line[i], kShortId);
+  }
+  for (const std::string& title : expendable) {
+    const auto found = std::find(titles.begin(), titles.end(), title);
+    if (found == titles.end() || ExcessOver(width, widths) == 0) continue;
+    const auto at = found - titles.begin();
+    titles.erase(found);
+    widths.erase(widths.begin() + at);
+    for (auto& line : lines_) line.erase(line.begin() + at);
+  }
+  for (std::size_t excess = ExcessOver(width, widths); excess > 0; --excess) {
+    const auto widest = std::max_element(widths.begin(), widths.end());
+    if (*widest <= kLeastCell) break;
+    --*widest;
+  }
+  for (auto& line : lines_) {
+    for (std::size_t i = 0; i < widths.size(); ++i) line[i] = Shortened(line[i], widths[i]);
+  }
+  for (std::size_t i = 0; i < widths.size(); ++i) {
+    lines_[1][i] = std::string(Width(lines_[0][i]), '-');
+  }
+}
 
 std::string Table::Text() const { return Layout(lines_, least_width_, padding_).Text(); }
 

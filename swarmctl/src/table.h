@@ -19,11 +19,17 @@ class Table {
   void Header(const std::vector<std::string>& titles);
   // Joined by tabs.
   void Row(const std::vector<std::string>& cells);
+  // Only of a header and rows with as many cells: makes the lines fit into `width` characters, if
+  // that is not 0. IDs are cut first. Then the `expendable` columns are left out, one after the
+  // other, and then the widest cells are cut.
+  void Narrow(std::size_t width, const std::vector<std::string>& expendable = {});
   std::string Text() const;
 
  private:
-  const std::size_t least_width_;
-  const std::size_t padding_;
+  std::size_t ExcessOver(std::size_t width, const std::vector<std::size_t>& widths) const;
+
+  std::size_t least_width_;
+  std::size_t padding_;
   std::vector<std::vector<std::string>> lines_;
 };
 

@@ -10,19 +10,19 @@
 namespace swarm::ctl {
 namespace {
 
-Status List(Invocation& run) {
+Status PrintTasks(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   return ShowTasks(run, {});
 }
 
-void PrintStatus(const pb::Task& task, WallTime now, Table& table) {
+void PrintTaskStatus(const pb::Task& task, WallTime now, Table& table) {
   const pb::TaskStatus& status = task.status();
   table.Line("Status\t");
   table.Line("  Desired State\t: " + pb::TaskState_Name(task.desired_state()));
   table.Line("  Last State\t: " + pb::TaskState_Name(status.state()));
   if (status.has_timestamp()) {
     table.Line("  Timestamp\t: " + AbsoluteTime(status.timestamp()) + " (" +
-               RelativeTime(ReportedAt(status), now) + ")");
+               RelativeTime(ReportedAt(task), now) + ")");
   }
   if (!status.message().empty()) table.Line("  Message\t: " + status.message());
   if (!status.err().empty()) table.Line("  Error\t: " + status.err());
@@ -47,19 +47,19 @@ void PrintPorts(const pb::Task& task, Table& table) {
 }
 
 template <class List>
-std::string Bracketed(const List& list) {
+std::string InBrackets(const List& list) {
   return "[" + Join({list.begin(), list.end()}, ", ") + "]";
 }
 
-void PrintContainer(const pb::ContainerSpec& spec, Table& table) {
+void PrintTaskContainer(const pb::ContainerSpec& spec, Table& table) {
   table.Line("Spec\t");
   table.Line("  Image\t: " + spec.image());
   if (!spec.command().empty()) {
     table.Line("  Command\t: \"" + Join({spec.command().begin(), spec.command().end()}, " ") +
                "\"");
   }
-  if (!spec.args().empty()) table.Line("  Args\t: " + Bracketed(spec.args()));
-  if (!spec.env().empty()) table.Line("  Env\t: " + Bracketed(spec.env()));
+  if (!spec.args().empty()) table.Line("  Args\t: " + InBrackets(spec.args()));
+  if (!spec.env().empty()) table.Line("  Env\t: " + InBrackets(spec.env()));
   if (!spec.secrets().empty()) {
     table.Line("  Secrets:");
     for (const auto& r : spec.secrets()) {
@@ -74,16 +74,7 @@ void PrintContainer(const pb::ContainerSpec& spec, Table& table) {
   }
 }
 
-Status Inspect(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string id,
-      run.OneArgument("task ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
-  if (form == Form::kJson) {
-    run.out += ToJson(task) + "\n";
-    return Status::Ok();
-  }
+Status SummarizeTask(Invocation& run, const pb::Task& task) {
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(task.service_id());
   SWARM_ASSIGN_OR_RETURN(auto siblings, ListTasks(run.client, filters));
@@ -91,17 +82,25 @@ Status Inspect(Invocation& run) {
   table.Line("ID\t: " + task.id());
   table.Line("Slot\t: " + std::to_string(task.slot()));
   table.Line("Service\t: " + run.client.ServiceName(task.service_id()));
-  PrintStatus(task, run.now, table);
+  PrintTaskStatus(task, run.now, table);
   PrintPorts(task, table);
   table.Line("Node\t: " + run.client.NodeName(task.node_id()));
-  if (task.spec().has_container()) PrintContainer(task.spec().container(), table);
+  if (task.spec().has_container()) PrintTaskContainer(task.spec().container(), table);
   run.out += table.Text();
   std::erase_if(siblings, [&task](const pb::Task& t) { return t.slot() != task.slot(); });
-  run.out += "\n===> Task Parents\n" + TaskTable(run.client, siblings, true, run.now);
+  run.out += "\n===> Task Parents\n" + TaskTable(run, siblings, true);
   return Status::Ok();
 }
 
-Status Logs(Invocation& run) {
+Status InspectTask(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string id,
+      run.OneArgument("task ID missing", "inspect command takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
+  return ShowOne(run, task, [&] { return SummarizeTask(run, task); });
+}
+
+Status TaskLogs(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("missing task IDs");
   pb::LogSelector selector;
   for (const std::string& text : run.arguments) {
@@ -111,16 +110,15 @@ Status Logs(Invocation& run) {
   return ShowLogs(run, selector);
 }
 
-Status Remove(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string id,
-      run.OneArgument("task ID missing", "remove command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
-  pb::RemoveTaskRequest request;
-  request.set_task_id(task.id());
-  SWARM_RETURN_IF_ERROR(run.client.Call<pb::RemoveTaskResponse>("RemoveTask", request).status());
-  run.out += id + "\n";
-  return Status::Ok();
+Status RemoveTask(Invocation& run) {
+  return run.ForEach("task ID missing", [&run](const std::string& id) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
+    pb::RemoveTaskRequest request;
+    request.set_task_id(task.id());
+    SWARM_RETURN_IF_ERROR(run.client.Call<pb::RemoveTaskResponse>("RemoveTask", request).status());
+    run.out += id + "\n";
+    return Status::Ok();
+  });
 }
 
 }  // namespace
@@ -132,18 +130,25 @@ Command TaskCommands() {
           "",
           "Task management",
           {},
-          {{"inspect", {}, "<task ID>", "Inspect a task", {FormatFlag()}, {}, Inspect, kNames},
+          {{"inspect",
+            {},
+            "<task ID>",
+            "Inspect a task",
+            {FormatFlag(), WholeTextFlag()},
+            {},
+            InspectTask,
+            kNames},
            {"logs",
             {"log"},
             "<task ID...>",
             "Obtain log output of tasks",
             LogFlags(),
             {},
-            Logs,
+            TaskLogs,
             kNames,
             kLogsAbout},
-           {"ls", {}, "", "List tasks", TaskListFlags(), {}, List},
-           {"remove", {"rm"}, "<task ID>", "Remove a task", {}, {}, Remove, kNames}},
+           {"ls", {"list"}, "", "List tasks", TaskListFlags(), {}, PrintTasks},
+           {"remove", {"rm"}, "<task ID...>", "Remove tasks", {}, {}, RemoveTask, kNames}},
           nullptr};
 }
 

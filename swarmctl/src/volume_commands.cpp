@@ -122,7 +122,7 @@ Status ReadPlaces(Invocation& run, const std::string& flag,
   return Status::Ok();
 }
 
-Status Create(Invocation& run) {
+Status CreateVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string name,
       run.OneArgument("volume name missing", "create command takes exactly 1 argument"));
@@ -151,13 +151,13 @@ Status Create(Invocation& run) {
   return Status::Ok();
 }
 
-std::string StateOf(const pb::Volume& volume) {
+std::string StateOfVolume(const pb::Volume& volume) {
   if (volume.pending_delete()) return "removing";
   if (volume.volume_info().volume_id().empty()) return "creating";
   return volume.publish_status().empty() ? "unused" : "in use";
 }
 
-Status List(Invocation& run) {
+Status ListVolumes(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListVolumesRequest request;
@@ -165,19 +165,21 @@ Status List(Invocation& run) {
   keys.push_back(TextFilter("group", request.mutable_filters()->mutable_groups()));
   keys.push_back(TextFilter("driver", request.mutable_filters()->mutable_drivers()));
   SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(const auto found,
+  SWARM_ASSIGN_OR_RETURN(auto found,
                          run.client.Call<pb::ListVolumesResponse>("ListVolumes", request));
-  ShowObjects(run, form, found.volumes(), ListTable(),
-              {"ID", "Name", "Group", "Driver", "Availability", "State"},
-              [](const pb::Volume& volume) {
-                const pb::VolumeSpec& spec = volume.spec();
-                return std::vector<std::string>{volume.id(),
-                                                spec.annotations().name(),
-                                                spec.group(),
-                                                spec.driver().name(),
-                                                WordOf(kAvailabilities, spec.availability()),
-                                                StateOf(volume)};
-              });
+  SortByName(found.mutable_volumes());
+  ShowObjects(
+      run, form, found.volumes(), ListTable(),
+      {"ID", "Name", {"Group", Column::Use::kExpendable}, "Driver", "Availability", "State"},
+      [](const pb::Volume& volume) {
+        const pb::VolumeSpec& spec = volume.spec();
+        return std::vector<std::string>{volume.id(),
+                                        spec.annotations().name(),
+                                        spec.group(),
+                                        spec.driver().name(),
+                                        WordOf(kAvailabilities, spec.availability()),
+                                        StateOfVolume(volume)};
+      });
   return Status::Ok();
 }
 
@@ -185,7 +187,7 @@ std::string PairLine(const std::string& key, const std::string& value) {
   return "  " + key + "\t: " + value;
 }
 
-void PrintPairs(const std::string& title, const Pairs& pairs, Table& table) {
+void PrintVolumePairs(const std::string& title, const Pairs& pairs, Table& table) {
   if (pairs.empty()) return;
   table.Line(title + "\t");
   for (const auto& [key, value] : std::map<std::string, std::string>(pairs.begin(), pairs.end())) {
@@ -198,15 +200,15 @@ std::string Summary(Invocation& run, const pb::Volume& volume) {
   Table table = SummaryTable();
   table.Line("ID\t: " + volume.id());
   table.Line("Name\t: " + spec.annotations().name());
-  PrintPairs("Labels", spec.annotations().labels(), table);
+  PrintVolumePairs("Labels", spec.annotations().labels(), table);
   if (!spec.group().empty()) table.Line("Group\t: " + spec.group());
   table.Line("Driver\t: " + spec.driver().name());
-  PrintPairs("Options", spec.driver().options(), table);
+  PrintVolumePairs("Options", spec.driver().options(), table);
   table.Line("Scope\t: " + WordOf(kScopes, spec.access_mode().scope()));
   table.Line("Sharing\t: " + WordOf(kSharings, spec.access_mode().sharing()));
   table.Line(std::string("Type\t: ") + (spec.access_mode().has_block() ? "block" : "mount"));
   table.Line("Availability\t: " + WordOf(kAvailabilities, spec.availability()));
-  table.Line("State\t: " + StateOf(volume));
+  table.Line("State\t: " + StateOfVolume(volume));
   if (const auto bytes = volume.volume_info().capacity_bytes(); bytes > 0) {
     table.Line("Capacity\t: " + IecBytes(static_cast<std::uint64_t>(bytes)));
   }
@@ -219,17 +221,18 @@ std::string Summary(Invocation& run, const pb::Volume& volume) {
   return table.Text();
 }
 
-Status Inspect(Invocation& run) {
+Status InspectVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("volume ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, text));
-  run.out += form == Form::kJson ? ToJson(volume) + "\n" : Summary(run, volume);
-  return Status::Ok();
+  return ShowOne(run, volume, [&] {
+    run.out += Summary(run, volume);
+    return Status::Ok();
+  });
 }
 
-Status Update(Invocation& run) {
+Status UpdateVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("volume ID missing", "update command takes exactly 1 argument"));
@@ -253,9 +256,8 @@ Status Update(Invocation& run) {
   return run.client.Call<pb::UpdateVolumeResponse>("UpdateVolume", request).status();
 }
 
-Status Remove(Invocation& run) {
-  if (run.arguments.empty()) return run.Misused("volume ID missing");
-  for (const std::string& text : run.arguments) {
+Status RemoveVolume(Invocation& run) {
+  return run.ForEach("volume ID missing", [&run](const std::string& text) -> Status {
     SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, text));
     pb::RemoveVolumeRequest request;
     request.set_volume_id(volume.id());
@@ -271,8 +273,8 @@ Status Remove(Invocation& run) {
     }
     SWARM_RETURN_IF_ERROR(status);
     run.out += text + "\n";
-  }
-  return Status::Ok();
+    return Status::Ok();
+  });
 }
 
 FlagSpec AvailabilityFlag() {
@@ -282,7 +284,7 @@ FlagSpec AvailabilityFlag() {
   return out;
 }
 
-std::vector<FlagSpec> CreateFlags() {
+std::vector<FlagSpec> CreateVolumeFlags() {
   using K = FlagKind;
   FlagSpec scope{"scope", 0, K::kString, "single",
                  "Nodes that may have it at a time: single, multi"};
@@ -320,22 +322,35 @@ Command VolumeCommands() {
           "",
           "Cluster volume management",
           {},
-          {{"create", {}, "<volume name>", "Create a cluster volume", CreateFlags(), {}, Create},
-           {"inspect", {}, "<volume ID>", "Inspect a volume", {FormatFlag()}, {}, Inspect, kNames},
-           {"ls",
+          {{"create",
             {},
+            "<volume name>",
+            "Create a cluster volume",
+            CreateVolumeFlags(),
+            {},
+            CreateVolume},
+           {"inspect",
+            {},
+            "<volume ID>",
+            "Inspect a volume",
+            {FormatFlag()},
+            {},
+            InspectVolume,
+            kNames},
+           {"ls",
+            {"list"},
             "",
             "List cluster volumes",
             ListFlags(std::string(kCommonFilters) + ", group, driver"),
             {},
-            List},
+            ListVolumes},
            {"remove",
             {"rm"},
-            "<volume ID>",
-            "Remove a volume and its storage",
+            "<volume ID...>",
+            "Remove volumes and their storage",
             {force},
             {},
-            Remove,
+            RemoveVolume,
             kNames},
            {"update",
             {},
@@ -343,7 +358,7 @@ Command VolumeCommands() {
             "Update a volume",
             {AvailabilityFlag(), label},
             {},
-            Update,
+            UpdateVolume,
             kNames}},
           nullptr,
           Completes::kNothing,

@@ -5,9 +5,11 @@
 #include <cctype>
 #include <cmath>
 #include <cstdio>
+#include <cstring>
 #include <ctime>
 
 #include "gotext/gotext.h"
+#include "gotext/runes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -130,6 +132,16 @@ std::string Join(const std::vector<std::string>& parts, const std::string& separ
   return out;
 }
 
+std::vector<std::string> Split(std::string_view text, char separator) {
+  std::vector<std::string> out;
+  for (;;) {
+    const auto at = text.find(separator);
+    out.emplace_back(text.substr(0, at));
+    if (at == std::string_view::npos) return out;
+    text.remove_prefix(at + 1);
+  }
+}
+
 std::string Lower(std::string text) {
   std::transform(text.begin(), text.end(), text.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -140,6 +152,25 @@ std::string Trim(const std::string& text) {
   const auto first = text.find_first_not_of(" \t\n\r");
   if (first == std::string::npos) return "";
   return text.substr(first, text.find_last_not_of(" \t\n\r") - first + 1);
+}
+
+bool Precedes(const std::string& a, const std::string& b) {
+  return strverscmp(a.c_str(), b.c_str()) < 0;
+}
+
+std::string Shortened(const std::string& text, std::size_t width) {
+  if (gotext::CountRunes(text) <= width) return text;
+  return std::string(gotext::FirstRunes(text, std::max<std::size_t>(width, 1) - 1)) + "\u2026";
+}
+
+std::string OneLine(const std::string& text) {
+  std::string out;
+  for (const char c : text) {
+    const bool space = static_cast<unsigned char>(c) <= ' ' || c == 0x7f;
+    if (!space) out += c;
+    if (space && !out.empty() && out.back() != ' ') out += ' ';
+  }
+  return Trim(out);
 }
 
 std::vector<std::string> NearWords(std::string_view text, const std::vector<std::string>& known) {

@@ -5,6 +5,7 @@
 #include <google/protobuf/timestamp.pb.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,9 +26,26 @@ std::string IecBytes(std::uint64_t bytes);
 std::string DurationText(const google::protobuf::Duration& duration);
 void SetDuration(Duration duration, google::protobuf::Duration* out);
 std::string Join(const std::vector<std::string>& parts, const std::string& separator);
+// "a=1 b=2", in the order of the keys.
+template <class Map>
+std::string PairText(const Map& map, const std::string& separator) {
+  std::vector<std::string> parts;
+  for (const auto& [key, value] : std::map<std::string, std::string>(map.begin(), map.end())) {
+    parts.push_back(key + "=" + value);
+  }
+  return Join(parts, separator);
+}
+// At least one part.
+std::vector<std::string> Split(std::string_view text, char separator);
 std::string Lower(std::string text);
 // Without white space at both ends.
 std::string Trim(const std::string& text);
+// Whether `a` comes before `b` in the order that people expect: web2 before web10.
+bool Precedes(const std::string& a, const std::string& b);
+// At most `width` characters; a longer text ends in an ellipsis.
+std::string Shortened(const std::string& text, std::size_t width);
+// Without line breaks and other control characters.
+std::string OneLine(const std::string& text);
 // Those of `known` that `text` is probably meant to be, the nearest first.
 std::vector<std::string> NearWords(std::string_view text, const std::vector<std::string>& known);
 

@@ -128,9 +128,9 @@ TEST_F(ArgumentsTest, ListsTheTasksOfOneServiceAndOneNode) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
     tasks { id: "t" service_id: "s" slot: 1 desired_state: RUNNING status { state: RUNNING } })"));
   EXPECT_EQ(Run({"service", "ps", "web"}).out,
-            "ID  Service  Desired State  Last State  Node\n"
-            "--  -------  -------------  ----------  ----\n"
-            "t   web.1    RUNNING        RUNNING     \n");
+            "ID  Service  Desired State  Last State  Node  Error\n"
+            "--  -------  -------------  ----------  ----  -----\n"
+            "t   web.1    RUNNING        RUNNING           \n");
   EXPECT_EQ(Request<pb::ListTasksRequest>("ListTasks").filters().service_ids(0), "s");
   pb::GetNodeResponse node;
   node.mutable_node()->set_id("n");
@@ -146,6 +146,10 @@ TEST_F(ArgumentsTest, CreatesSecretsAndConfigsFromFilesAndInput) {
   files_[""] = "from input";
   files_["/f"] = "from a file";
   EXPECT_EQ(Run({"secret", "create", "pw"}).out, "sid\n");
+  EXPECT_EQ(Request<pb::CreateSecretRequest>("CreateSecret").spec().data(), "from input");
+  EXPECT_EQ(Run({"secret", "create", "pw", "/f"}).out, "sid\n");
+  EXPECT_EQ(Request<pb::CreateSecretRequest>("CreateSecret").spec().data(), "from a file");
+  EXPECT_EQ(Run({"secret", "create", "pw", "-"}).out, "sid\n");
   EXPECT_EQ(Request<pb::CreateSecretRequest>("CreateSecret").spec().data(), "from input");
   EXPECT_EQ(Run({"secret", "create", "pw", "-f", "/f", "--label", "a=b"}).out, "sid\n");
   const auto spec = Request<pb::CreateSecretRequest>("CreateSecret").spec();
@@ -189,7 +193,7 @@ TEST_F(ArgumentsTest, CreatesNetworks) {
     return err.substr(0, err.find('\n'));
   };
   EXPECT_EQ(error({}), "Error: --name is required");
-  EXPECT_EQ(error({"x"}), "Error: create command takes no arguments");
+  EXPECT_EQ(error({"x", "y"}), "Error: create command takes no arguments");
   EXPECT_EQ(error({"--name", "n", "--subnet", "10.0.0.0"}),
             "Error: invalid CIDR address: 10.0.0.0");
   EXPECT_EQ(error({"--name", "n", "--subnet", "10.1.3.0/24", "--gateway", "10.1.4.1"}),
@@ -281,6 +285,25 @@ TEST_F(ArgumentsTest, ScalesServices) {
   EXPECT_TRUE(replicas.empty()) << "one that is wrong leaves all as they are";
 }
 
+TEST_F(ArgumentsTest, UpdatesANodeByEachFlag) {
+  Answer("GetNode",
+         Make<pb::GetNodeResponse>(R"(node { id: "n" spec { desired_role: MANAGER } })"));
+  Answer("UpdateNode", pb::UpdateNodeResponse());
+  const auto updated = [this](std::vector<std::string> flags) {
+    flags.insert(flags.begin(), {"node", "update", "n"});
+    const Outcome outcome = Run(flags);
+    EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+    return Request<pb::UpdateNodeRequest>("UpdateNode").spec();
+  };
+  EXPECT_EQ(updated({"--label-add", "a=b"}).annotations().labels().at("a"), "b");
+  EXPECT_EQ(updated({"--availability", "drain"}).availability(), pb::NodeSpec::DRAIN);
+  EXPECT_EQ(updated({"--role", "worker"}).desired_role(), pb::WORKER);
+  EXPECT_EQ(Run({"node", "update", "n"}).err, "Error: No change for node n\n");
+  EXPECT_EQ(Run({"node", "update", "n", "--role", "manager"}).exit_code, 255);
+  EXPECT_TRUE(Run({"node", "update", "n", "--label-rm", "x"})
+                  .err.starts_with("Error: there is no label x to remove\n"));
+}
+
 TEST_F(ArgumentsTest, SaysHowToRemoveANodeThatIsUp) {
   Answer("GetNode", Make<pb::GetNodeResponse>(R"(node { id: "n" })"));
   Refuse("RemoveNode", {Code::kFailedPrecondition, "node n is not down and can't be removed"});
@@ -300,6 +323,58 @@ TEST_F(ArgumentsTest, ReturnsAServiceToItsPreviousSpec) {
   EXPECT_EQ(request.rollback(), pb::UpdateServiceRequest::PREVIOUS);
   EXPECT_EQ(request.service_version().index(), 9U);
   EXPECT_EQ(request.spec().annotations().name(), "web");
+  EXPECT_EQ(Run({"service", "update", "--rollback", "web"}).out, "s\n");
+  EXPECT_EQ(Request<pb::UpdateServiceRequest>("UpdateService").rollback(),
+            pb::UpdateServiceRequest::PREVIOUS);
+  EXPECT_TRUE(Run({"service", "update", "--rollback", "web", "--image", "x"})
+                  .err.starts_with("Error: --rollback does not go with other changes\n"));
+}
+
+TEST_F(ArgumentsTest, GoesOnAfterAnArgumentThatIsWrong) {
+  Keep(R"(services { id: "w" spec { annotations { name: "web" } } }
+          services { id: "a" spec { annotations { name: "api" } } })");
+  const Outcome outcome = Run({"service", "rm", "web", "nope", "neither", "api"});
+  EXPECT_EQ(outcome.exit_code, 255);
+  EXPECT_EQ(outcome.out, "web\napi\n");
+  EXPECT_EQ(outcome.err, "Error: service nope not found\nError: service neither not found\n");
+  Refuse("RemoveService", {Code::kUnavailable, "this manager is stopping; ask another one"});
+  EXPECT_EQ(Run({"service", "rm", "web", "api"}).err,
+            "Error: this manager is stopping; ask another one\n")
+      << "nobody would answer the next one either";
+}
+
+TEST_F(ArgumentsTest, CreatesAServiceFromAnImageAndACommand) {
+  pb::CreateServiceResponse created;
+  created.mutable_service()->set_id("id");
+  Answer("CreateService", created);
+  const auto spec = [this](std::vector<std::string> words) {
+    words.insert(words.begin(), {"service", "create"});
+    EXPECT_EQ(Run(words).out, "id\n") << testing::PrintToString(words);
+    return Request<pb::CreateServiceRequest>("CreateService").spec();
+  };
+  const auto args = [](const pb::ServiceSpec& s) {
+    const auto& all = s.task().container().args();
+    return std::vector<std::string>(all.begin(), all.end());
+  };
+  using Words = std::vector<std::string>;
+  const auto sh = spec({"--replicas", "2", "reg/alpine:3", "--env", "A=1", "sh", "-c", "sleep 9"});
+  EXPECT_EQ(sh.annotations().name(), "alpine");
+  EXPECT_EQ(sh.task().container().image(), "reg/alpine:3");
+  EXPECT_EQ(sh.task().container().env(0), "A=1") << "flags may follow the image";
+  EXPECT_EQ(args(sh), (Words{"sh", "-c", "sleep 9"})) << "but not the command";
+  EXPECT_EQ(args(spec({"alpine", "--", "-x"})), Words{"-x"});
+  EXPECT_EQ(args(spec({"--image", "i", "--name", "n", "--", "ls", "-l"})), (Words{"ls", "-l"}));
+  EXPECT_EQ(spec({"__my_app__@sha256:1"}).annotations().name(), "my-app");
+  EXPECT_TRUE(Run({"service", "create", "i", "--args", "a", "b"})
+                  .err.starts_with("Error: the container's arguments are given twice"));
+
+  manager_->answers["CreateService"] = [created](const Payload& payload) -> Result<Payload> {
+    const auto request = *payload.As<pb::CreateServiceRequest>();
+    if (request->spec().annotations().name() == "nginx-3") return Payload::Of(created);
+    return Status(Code::kAlreadyExists, "service exists already");
+  };
+  EXPECT_EQ(spec({"nginx"}).annotations().name(), "nginx-3") << "the others are taken";
+  EXPECT_EQ(Run({"service", "create", "--name", "n", "nginx"}).exit_code, 255);
 }
 
 TEST_F(ArgumentsTest, RepeatsAfterSomebodyElseChangedTheObject) {

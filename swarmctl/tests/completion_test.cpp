@@ -44,6 +44,16 @@ TEST_F(CompletionTest, OffersFlagsAndTheirChoices) {
   EXPECT_EQ(Complete({"--socket", ""}), ":files\n");
 }
 
+TEST_F(CompletionTest, OffersKeysOfFiltersAndPlacesOfTasks) {
+  EXPECT_EQ(Complete({"network", "ls", "--filter", "na"}), "name-prefix=\nname=\n");
+  EXPECT_EQ(Complete({"node", "join-command", ""}), "manager\nworker\n");
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
+    tasks { id: "1" slot: 2 service_annotations { name: "web" } desired_state: RUNNING }
+    tasks { id: "2" slot: 2 service_annotations { name: "web" } desired_state: SHUTDOWN })"));
+  EXPECT_EQ(Complete({"task", "inspect", "w"}), "web.2\t1\n");
+  EXPECT_EQ(Complete({"task", "inspect", ""}), "2\t2\nweb.2\t1\n");
+}
+
 TEST_F(CompletionTest, OffersNamesOfTheManagerThatTheLineNames) {
   Answer("ListServices", Make<pb::ListServicesResponse>(R"(
     services { id: "1" spec { annotations { name: "web" } } }

@@ -46,6 +46,18 @@ class ComposeTest : public testing::Test {
   Sources sources_;
 };
 
+TEST_F(ComposeTest, WhatStoodInQuotesKeepsThem) {
+  files_["/stack/compose.yaml"] =
+      "services:\n  web:\n    image: web\n    labels:\n      a: \"3.8\"\n      b: 'yes'\n      c: "
+      "x\n";
+  const auto project = ReadProject(sources_);
+  ASSERT_TRUE(project.ok()) << project.status();
+  const std::string yaml = ToYaml(project->root);
+  EXPECT_THAT(yaml, HasSubstr("a: \"3.8\"\n"));
+  EXPECT_THAT(yaml, HasSubstr("b: \"yes\"\n"));
+  EXPECT_THAT(yaml, HasSubstr("c: x\n"));
+}
+
 TEST_F(ComposeTest, VariablesComeFromTheEnvironmentAndFiles) {
   files_["/stack/.env"] = "# versions\nexport TAG=3 # newest\nNAME='a $b'\nBOTH=\"${TAG}\\n$$\"\n";
   environment_["TAG"] = "4";

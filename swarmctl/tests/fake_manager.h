@@ -146,6 +146,8 @@ class CommandTest : public testing::Test {
       return Status(Code::kInvalidArgument, "open " + path + ": no such file or directory");
     };
     environment.columns = [this] { return columns_; };
+    environment.output_columns = [this] { return output_columns_; };
+    environment.full_screen = full_screen_;
     return RunCtl(std::move(arguments), environment);
   }
 
@@ -170,6 +172,8 @@ class CommandTest : public testing::Test {
   std::function<bool()> paused_;  // called for every pause that takes time; false: interrupted
   std::map<std::string, std::string> files_;
   int columns_ = 0;
+  int output_columns_ = 0;
+  std::function<std::unique_ptr<FullScreen>()> full_screen_;
 };
 
 }  // namespace swarm::ctl

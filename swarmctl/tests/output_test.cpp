@@ -136,7 +136,7 @@ TEST_F(OutputTest, JobsShowHowManyTasksHaveCompleted) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(tasks));
   EXPECT_EQ(Run({"service", "ls"}).out,
             "ID    Name    Image  Replicas\n--    ----    -----  --------\n"
-            "j     import         1/5 completed\neach                 0/1 completed\n");
+            "each                 0/1 completed\nj     import         1/5 completed\n");
   Refuse("ListServiceStatuses", {Code::kUnimplemented, "unknown method ListServiceStatuses"});
   EXPECT_NE(Run({"service", "ls"}).out.find("each                 0/1 completed\n"),
             std::string::npos);
@@ -379,7 +379,7 @@ TEST_F(OutputTest, SummarisesATaskWithThoseBeforeIt) {
   *tasks.add_tasks() = Make<pb::Task>(R"(
     id: "t1" service_id: "s" slot: 1 desired_state: SHUTDOWN meta { created_at { seconds: 100 } }
     service_annotations { name: "web" } spec { container { image: "busybox" } }
-    status { state: FAILED timestamp { seconds: 8800 } })");
+    status { state: FAILED timestamp { seconds: 8800 } err: "exit 1" })");
   *tasks.add_tasks() = task;
   tasks.add_tasks()->set_slot(2);
   Answer("ListTasks", tasks);
@@ -401,10 +401,10 @@ Spec
   Args                 : [date]
 
 ===> Task Parents
-Task ID    Service    Slot    Image      Desired State    Last State               Node
--------    -------    ----    -----      -------------    ----------               ----
-t2         web        1       busybox    RUNNING          RUNNING 1 minute ago     n
-t1         web        1       busybox    SHUTDOWN         FAILED 20 minutes ago    
+Task ID    Service    Slot    Image      Desired State    Last State               Node    Error
+-------    -------    ----    -----      -------------    ----------               ----    -----
+t2         web        1       busybox    RUNNING          RUNNING 1 minute ago     n       
+t1         web        1       busybox    SHUTDOWN         FAILED 20 minutes ago            exit 1
 )");
 }
 
@@ -412,6 +412,10 @@ t1         web        1       busybox    SHUTDOWN         FAILED 20 minutes ago
 TEST_F(OutputTest, NoTaskRunsSinceTheFuture) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" desired_state: RUNNING
     status { state: RUNNING timestamp { seconds: 11800 } applied_at { seconds: 9940 } } })"));
+  EXPECT_NE(Run({"task", "ls"}).out.find("RUNNING 1 minute ago"), std::string::npos);
+  // Nor since a time before it was made.
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" desired_state: RUNNING
+    meta { created_at { seconds: 9940 } } status { state: RUNNING timestamp { seconds: 10 } } })"));
   EXPECT_NE(Run({"task", "ls"}).out.find("RUNNING 1 minute ago"), std::string::npos);
 }
 
@@ -425,6 +429,104 @@ TEST_F(OutputTest, ListsTasksByTheirPlaces) {
     tasks { id: "d" node_id: "n2" service_id: "g" service_annotations { name: "agent" } }
     tasks { id: "e" node_id: "n1" service_id: "g" service_annotations { name: "agent" } })"));
   EXPECT_EQ(Run({"task", "ls", "-q"}).out, "e\nd\nc\nb\na\n");
+}
+
+TEST_F(OutputTest, TellsWhyTasksDoNotRun) {
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
+    tasks { id: "old" slot: 1 service_id: "s" desired_state: SHUTDOWN
+            status { state: FAILED err: "exit\n 1" } }
+    tasks { id: "new" slot: 1 service_id: "s" desired_state: RUNNING status { state: READY }
+            meta { created_at { seconds: 5 } } }
+    tasks { id: "up" slot: 2 service_id: "s" desired_state: RUNNING status { state: RUNNING } }
+    tasks { id: "no" slot: 3 service_id: "s" desired_state: RUNNING
+            status { state: PENDING err: "no suitable node" } })"));
+  const std::string format = "--format={{.ID}}: {{.Error}}";
+  EXPECT_EQ(Run({"task", "ls", format}).out, "new: exit 1\nup: \nno: no suitable node\n");
+  EXPECT_EQ(Run({"task", "ls", format, "-f", "state=failed"}).out, "old: exit 1\n");
+  EXPECT_EQ(Run({"task", "ls", "-q", "-f", "state=running", "-f", "state=ready"}).out, "new\nup\n");
+}
+
+TEST_F(OutputTest, FormatsByTemplates) {
+  Answer("ListNetworks", Make<pb::ListNetworksResponse>(R"(
+    networks { id: "1" spec { annotations { name: "net10" } } driver_state { name: "overlay" } }
+    networks { id: "2" spec { annotations { name: "net9" labels { key: "a" value: "b" } } } })"));
+  EXPECT_EQ(Run({"network", "ls", "--format", "{{.Name}}={{.Driver}}"}).out,
+            "net9=\nnet10=overlay\n")
+      << "in the order that people count in";
+  EXPECT_EQ(Run({"network", "ls", "--format", "table {{.ID}}\\t{{.Name}}"}).out,
+            "ID  Name\n--  ----\n2   net9\n1   net10\n");
+  EXPECT_EQ(Run({"network", "ls", "--format", "{{json .Labels}}"}).out, "\"a=b\"\n\"\"\n");
+  const Outcome wrong = Run({"network", "ls", "--format", "{{.Nome}}"});
+  EXPECT_EQ(wrong.exit_code, 255);
+  EXPECT_NE(wrong.err.find("no entry for key \"Nome\"\nthe fields are .ID, .Name, .Driver"),
+            std::string::npos)
+      << wrong.err;
+  EXPECT_EQ(wrong.err.find("Error", 1), std::string::npos) << "once is enough";
+  Answer("GetNetwork", Make<pb::GetNetworkResponse>(R"(network {
+    id: "1" spec { annotations { name: "n" } } ipam { configs { subnet: "10.0.0.0/24" } } })"));
+  EXPECT_EQ(Run({"network", "inspect", "n", "--format",
+                 "{{.ID}} {{.Spec.Annotations.Name}} {{range .ipam.configs}}{{.subnet}}{{end}}"})
+                .out,
+            "1 n 10.0.0.0/24\n");
+}
+
+TEST_F(OutputTest, ListsFitTheTerminal) {
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
+    tasks { id: "463m3y9gtpbdjqona7of4mr8r" slot: 1 service_id: "web" node_id: "node-1"
+            desired_state: RUNNING
+            status { state: REJECTED timestamp { seconds: 9000 }
+                     err: "No such image: registry/team/application:1.2.3, and nobody knows it" } })"));
+  output_columns_ = 80;
+  const std::string fitted = Run({"task", "ls"}).out;
+  EXPECT_EQ(
+      fitted,
+      "ID            Service  Last State               Node    Error\n"
+      "--            -------  ----------               ----    -----\n"
+      "463m3y9gtpbd  web.1    REJECTED 16 minutes ago  node-1  No such image: registry\u2026\n");
+  const std::string whole = Run({"task", "ls", "--no-trunc"}).out;
+  EXPECT_NE(whole.find("nobody knows it"), std::string::npos);
+  output_columns_ = 0;
+  EXPECT_EQ(Run({"task", "ls"}).out, whole) << "a pipe has no width";
+}
+
+TEST_F(OutputTest, TellsHowToJoin) {
+  pb::ListClustersResponse clusters;
+  clusters.add_clusters()->mutable_root_ca()->mutable_join_tokens()->set_worker("SWMTKN-1-w");
+  clusters.mutable_clusters(0)->mutable_root_ca()->mutable_join_tokens()->set_manager("SWMTKN-1-m");
+  Answer("ListClusters", clusters);
+  Answer("ListNodes", Make<pb::ListNodesResponse>(R"(
+    nodes { manager_status { addr: "10.0.0.1:4242" reachability: REACHABLE } }
+    nodes { manager_status { addr: "10.0.0.2:4242" reachability: REACHABLE leader: true } })"));
+  EXPECT_EQ(Run({"node", "join-command", "worker"}).out,
+            "To add a worker, run one of these on its machine:\n\n"
+            "    swarmd --join-addr 10.0.0.2:4242 --join-token SWMTKN-1-w\n"
+            "    docker swarm join --token SWMTKN-1-w 10.0.0.2:4242\n");
+  EXPECT_EQ(Run({"node", "join-command", "-q"}).out, "SWMTKN-1-w\nSWMTKN-1-m\n");
+  Answer("UpdateCluster", pb::UpdateClusterResponse());
+  EXPECT_EQ(Run({"node", "join-command", "manager", "--rotate"}).exit_code, 0);
+  const auto rotation = Request<pb::UpdateClusterRequest>("UpdateCluster").rotation();
+  EXPECT_TRUE(rotation.manager_join_token());
+  EXPECT_FALSE(rotation.worker_join_token());
+  EXPECT_EQ(Run({"node", "join-command", "boss"}).exit_code, 255);
+}
+
+TEST_F(OutputTest, SumsUpTheCluster) {
+  Answer("ListClusters", Make<pb::ListClustersResponse>(R"(clusters { id: "c"
+    spec { annotations { name: "default" } } meta { created_at { seconds: 9000 } } })"));
+  Answer("ListNodes", Make<pb::ListNodesResponse>(R"(
+    nodes { id: "n" description { hostname: "m1" } status { state: READY }
+            manager_status { leader: true addr: "10.0.0.1:4242" reachability: REACHABLE } }
+    nodes { id: "d" status { state: DOWN } })"));
+  Answer("ListServices", Make<pb::ListServicesResponse>(R"(services { id: "s" })"));
+  Answer("ListServiceStatuses",
+         Make<pb::ListServiceStatusesResponse>(R"(statuses { service_id: "s" running_tasks: 3 })"));
+  Answer("ListTasks", pb::ListTasksResponse());
+  EXPECT_EQ(
+      Run({"info", "--format", "{{.Leader}} {{.Nodes}} {{.NodesDown}} {{.TasksRunning}}"}).out,
+      "m1 2 1 3\n");
+  EXPECT_TRUE(Run({"info"}).out.starts_with("Cluster                   : default\n"))
+      << Run({"info"}).out;
+  EXPECT_NE(Run({"info", "--format", "json"}).out.find("\"NodesDown\": \"1\""), std::string::npos);
 }
 
 // The manager counts; only tasks of nodes that are down are looked at.

@@ -71,10 +71,11 @@ TEST_F(RunTest, ListsTasks) {
   pb::GetNodeResponse node;
   node.mutable_node()->mutable_description()->set_hostname("node-1");
   Answer("GetNode", node);
-  EXPECT_EQ(Run({"task", "ls"}).out,
-            "ID                         Service  Desired State  Last State              Node\n"
-            "--                         -------  -------------  ----------              ----\n"
-            "463m3y9gtpbdjqona7of4mr8r  web.1    RUNNING        RUNNING 13 minutes ago  node-1\n");
+  EXPECT_EQ(
+      Run({"task", "ls"}).out,
+      "ID                         Service  Desired State  Last State              Node    Error\n"
+      "--                         -------  -------------  ----------              ----    -----\n"
+      "463m3y9gtpbdjqona7of4mr8r  web.1    RUNNING        RUNNING 13 minutes ago  node-1  \n");
   EXPECT_NE(Run({"-n", "task", "ls"}).out.find("  s.1 "), std::string::npos);
 }
 
@@ -118,10 +119,11 @@ TEST_F(RunTest, WarnsOfAServiceThatAsksForSomethingInVain) {
 // A small terminal still shows the error after it.
 TEST_F(RunTest, SaysWhatIsMissingWithTheUsageLineAlone) {
   EXPECT_EQ(Run({"service", "create", "--name", "web"}).err,
-            "Error: --name and --image are mandatory\nUsage: swarmctl service create [flags]\n"
+            "Error: image missing: name it as an argument or by --image\n"
+            "Usage: swarmctl service create [image [argument...]] [flags]\n"
             "See also: swarmctl service create --help\n");
   EXPECT_EQ(Run({"service", "rm"}).err,
-            "Error: service ID missing\nUsage: swarmctl service remove <service ID> [flags]\n"
+            "Error: service ID missing\nUsage: swarmctl service remove <service ID...> [flags]\n"
             "See also: swarmctl service remove --help\n");
 }
 

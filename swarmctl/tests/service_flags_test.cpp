@@ -3,6 +3,7 @@
 
 #include "fake_manager.h"
 #include "objects.h"
+#include "words.h"
 
 namespace swarm::ctl {
 namespace {
@@ -158,6 +159,17 @@ const std::vector<FlagCase>& CreateCases() {
       {{"--config", "app"},
        R"(task { container { configs { config_id: "cid" config_name: "app"
           file { name: "app" uid: "0" gid: "0" mode: 292 } } } })"},
+      {{"--secret", "source=pw,target=t,uid=7,mode=0400"},
+       R"(task { container { secrets { secret_id: "sid" secret_name: "pw"
+          file { name: "t" uid: "7" gid: "0" mode: 256 } } } })"},
+      {{"--publish", "8080:80", "-p", "53:53/udp"},
+       R"(endpoint { ports { protocol: UDP target_port: 53 published_port: 53 }
+          ports { target_port: 80 published_port: 8080 } })"},
+      {{"--publish", "target=80,published=8080,mode=host"},
+       R"(endpoint { ports { target_port: 80 published_port: 8080 publish_mode: HOST } })"},
+      {{"--limit-memory", "1m", "--host", "db:10.0.0.1"},
+       R"(task { resources { limits { memory_bytes: 1048576 } }
+          container { hosts: "10.0.0.1 db" } })"},
       {{"--log-driver", "syslog", "--log-opt", "env=a,b,max-size=1m", "--log-opt", "c"},
        R"(task { log_driver { name: "syslog" options { key: "env" value: "a,b" }
           options { key: "max-size" value: "1m" } options { key: "c" value: "" } } })"},
@@ -252,6 +264,54 @@ TEST_F(ServiceFlagsTest, UpdateChangesWhatItNames) {
   EXPECT_EQ(updated({"--no-healthcheck=false"}).container().healthcheck().test_size(), 0);
   EXPECT_EQ(updated({"--force"}).force_update(), 5U);
   EXPECT_EQ(updated({"--volume", "/w"}).container().mounts_size(), 2) << "mounts are added";
+}
+
+TEST_F(ServiceFlagsTest, UpdateChangesPartsOfLists) {
+  Answer("GetService", Make<pb::GetServiceResponse>(R"(service { id: "id" spec {
+    annotations { name: "web" labels { key: "a" value: "1" } labels { key: "b" value: "2" } }
+    endpoint { ports { target_port: 80 published_port: 8080 } ports { target_port: 90 } }
+    task { container { env: "A=1" env: "B=2" hosts: "10.0.0.1 db" }
+           placement { constraints: "node.role==manager" preferences { spread {
+             spread_descriptor: "node.labels.x" } } }
+           networks { target: "nid" } } } })"));
+  const auto updated = [this](std::vector<std::string> flags) {
+    flags.insert(flags.begin(), {"service", "update", "id"});
+    const Outcome outcome = Run(flags);
+    EXPECT_EQ(outcome.out, "id\n") << testing::PrintToString(flags) << outcome.err;
+    return Request<pb::UpdateServiceRequest>("UpdateService").spec();
+  };
+  using Texts = std::vector<std::string>;
+  const auto texts = [](const auto& list) { return Texts(list.begin(), list.end()); };
+  EXPECT_EQ(texts(updated({"--env-add", "B=3", "--env-add", "C=4"}).task().container().env()),
+            (Texts{"A=1", "B=3", "C=4"}));
+  EXPECT_EQ(texts(updated({"--env-rm", "A"}).task().container().env()), Texts{"B=2"});
+  EXPECT_EQ(
+      PairText(updated({"--label-add", "c=3", "--label-rm", "a"}).annotations().labels(), " "),
+      "b=2 c=3");
+  EXPECT_EQ(
+      texts(updated({"--constraint-add", "node.labels.z==1"}).task().placement().constraints()),
+      (Texts{"node.role==manager", "node.labels.z==1"}));
+  EXPECT_EQ(
+      updated({"--constraint-rm", "node.role==manager"}).task().placement().constraints_size(), 0);
+  EXPECT_EQ(updated({"--placement-pref-rm", "spread=node.labels.x"})
+                .task()
+                .placement()
+                .preferences_size(),
+            0);
+  EXPECT_EQ(updated({"--publish-rm", "8080:80", "--publish-add", "443:443"})
+                .endpoint()
+                .ports(1)
+                .target_port(),
+            443U);
+  EXPECT_EQ(updated({"--network-rm", "net"}).task().networks_size(), 0);
+  EXPECT_EQ(updated({"--network-add", "net"}).task().networks_size(), 2);
+  EXPECT_EQ(updated({"--host-rm", "db:10.0.0.1"}).task().container().hosts_size(), 0);
+  EXPECT_EQ(updated({"--mount-add", "type=volume,target=/v"}).task().container().mounts_size(), 1);
+  EXPECT_EQ(updated({"--secret-add", "pw"}).task().container().secrets_size(), 1);
+  EXPECT_TRUE(Run({"service", "update", "id", "--env-rm", "X"})
+                  .err.starts_with("Error: there is no env X to remove\n"));
+  EXPECT_TRUE(Run({"service", "update", "id", "--publish-rm", "81"})
+                  .err.starts_with("Error: the service does not publish port 81\n"));
 }
 
 TEST_F(ServiceFlagsTest, WordsMistakesAsKnown) {

@@ -33,8 +33,9 @@ constexpr KeyFlag kKeyFlags[] = {
      "External authority that signs certificates for a new cluster: "
      "protocol=cfssl,url=https://...; repeatable"},
     {"--listen-metrics", "listen.metrics",
-     "Accepted for compatibility; there is no metrics page yet"},
-    {"--listen-debug", "listen.debug", "Accepted for compatibility; there are no debug pages yet"},
+     "host:port for monitoring: /metrics, /healthz and /readyz (none)"},
+    {"--listen-debug", "listen.debug",
+     "Loopback address and port for debugging: /loops, /log and the others (none)"},
     {"-l,--log-level", "log.level", "Lowest level to log: debug, info, warn or error (info)"},
     {"--log-format", "log.format", "Format of the log: text or json (text)"},
     {"--engine-addr", "plugins.executor.docker.engine",
@@ -72,6 +73,34 @@ std::string DidYouMean(const std::string& word) {
   return "; did you mean \"" + commands[found - last_words.begin()] + "\"?";
 }
 
+// Empty if a command may stand with these words. `command`: "config", "plugins" or none.
+std::string Complaint(const std::string& command, const std::vector<std::string>& words) {
+  if (command == "config" && words.empty()) {
+    return "config needs another word: \"config default\" or \"config check FILE\"";
+  }
+  if (words.empty()) return "";
+  if (command == "plugins") return "plugins takes no arguments: " + words.front();
+  return "unknown command \"" + (command.empty() ? "" : command + " ") + words.front() + "\"" +
+         DidYouMean(words.front());
+}
+
+// The first flag that does not exist, and what may have been meant; empty if all do.
+std::string UnknownFlag(const CLI::App& app, int argc, char** argv) {
+  std::vector<std::string> names;
+  for (const CLI::Option* option : app.get_options()) {
+    for (const std::string& name : option->get_lnames()) names.push_back(name);
+  }
+  for (int i = 1; i < argc; ++i) {
+    const std::string_view argument = argv[i];
+    if (!argument.starts_with("--") || argument.size() == 2) continue;
+    const std::string name(argument.substr(2, argument.find('=') - 2));
+    if (std::find(names.begin(), names.end(), name) != names.end()) continue;
+    const std::string near = host::Nearest(name, names);
+    return "unknown flag --" + name + (near.empty() ? "" : "; did you mean --" + near + "?");
+  }
+  return "";
+}
+
 }  // namespace
 
 Parsed ParseFlags(int argc, char** argv) {
@@ -104,7 +133,6 @@ Parsed ParseFlags(int argc, char** argv) {
   auto* plugins =
       app.add_subcommand("plugins", "List the available plugins and whether each is used");
   auto* config = app.add_subcommand("config", "Print or check a configuration");
-  config->require_subcommand(1);
   auto* print =
       config->add_subcommand("default", "Print the complete default configuration with comments");
   auto* check =
@@ -112,6 +140,16 @@ Parsed ParseFlags(int argc, char** argv) {
   check->add_option("file", flags.check_file, "Configuration file")->required();
   auto* help = app.add_subcommand("help", "Print this help")->group("");
   for (auto* sub : {plugins, config}) sub->fallthrough();
+
+  app.footer(
+      "Signals:\n"
+      "  TERM, INT, HUP              Stop. Tasks keep running, unless node.on_stop is leave\n"
+      "  QUIT                        Remove this node's tasks, then stop\n"
+      "  any of them again           End at once\n\n"
+      "Exit codes:\n"
+      "  0                           Stopped by a signal\n"
+      "  1                           The node could not start or go on\n"
+      "  3                           A part failed while it ran, such as the disk\n");
 
   // Once a subcommand was parsed, help() prints that one's.
   const std::string usage = app.help();
@@ -121,16 +159,20 @@ Parsed ParseFlags(int argc, char** argv) {
     app.exit(success);
     return {{}, true, 0};
   } catch (const CLI::ParseError& error) {
-    std::cerr << "Error: " << error.what() << "\nTry '" << argv[0] << " --help'.\n";
+    const bool extra = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
+    const std::string flag = extra ? UnknownFlag(app, argc, argv) : "";
+    std::cerr << "Error: " << (flag.empty() ? error.what() : flag) << "\nTry '" << argv[0]
+              << " --help'.\n";
     return {{}, true, 1};
   }
   if (*help) {
     std::cout << usage;
     return {{}, true, 0};
   }
-  if (!words.empty()) {
-    std::cerr << "Error: unknown command \"" << words.front() << "\"" << DidYouMean(words.front())
-              << "\nTry '" << argv[0] << " --help'.\n";
+  const bool incomplete = *config && !*print && !*check;
+  const std::string complaint = Complaint(incomplete ? "config" : *plugins ? "plugins" : "", words);
+  if (!complaint.empty()) {
+    std::cerr << "Error: " << complaint << "\nTry '" << argv[0] << " --help'.\n";
     return {{}, true, 1};
   }
 

@@ -97,7 +97,7 @@ class Program {
       case Flags::Command::kConfigCheck:
         return Check(config);
       default:
-        return FitTogether(config) ? RunNode(std::move(config)) : 1;
+        return FitTogether(config) ? RunNode(std::move(config), Finder()) : 1;
     }
   }
 
@@ -112,16 +112,19 @@ class Program {
       }
       text = std::move(*read);
     }
-    config::LoadResult loaded =
-        config::Load(text, file.empty() ? "built-in configuration" : file, flags_.overrides,
-                     [this](std::string_view name, const std::vector<std::string>& path) {
-                       std::vector<std::string> folders = own_;
-                       folders.insert(folders.end(), path.begin(), path.end());
-                       return registry_.Load(PresentName(name), folders);
-                     });
+    config::LoadResult loaded = config::Load(text, file.empty() ? "built-in configuration" : file,
+                                             flags_.overrides, Finder());
     for (const std::string& error : loaded.errors) std::cerr << "Error: " << error << "\n";
     *out = std::move(loaded.config);
     return loaded.errors.empty();
+  }
+
+  config::FindPlugin Finder() {
+    return [this](std::string_view name, const std::vector<std::string>& path) {
+      std::vector<std::string> folders = own_;
+      folders.insert(folders.end(), path.begin(), path.end());
+      return registry_.Load(PresentName(name), folders);
+    };
   }
 
   std::string_view PresentName(std::string_view name) {

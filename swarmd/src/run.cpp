@@ -7,25 +7,32 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
 #include <cstring>
 #include <fstream>
+#include <functional>
 #include <iostream>
 #include <mutex>
 #include <optional>
 #include <thread>
 
 #include "base/log.h"
+#include "base/log_levels.h"
 #include "generic/parse.h"
+#include "monitoring.h"
+#include "node/kept_sockets.h"
 #include "node/node.h"
 #include "rpc/network.h"
 #include "runtime/production.h"
+#include "service_manager.h"
 #include "swarm/check.h"
 
 namespace swarm::daemon {
 namespace {
 
 // SIGINT, SIGTERM and SIGHUP: the first asks the node to stop, a second ends the process at once.
+// SIGQUIT does the same, but the node removes its tasks first.
 // The handlers pass the signal's number through a pipe to a thread. They are handlers, not a mask
 // and ignored signals, because programs that plugins start would inherit those and could not be
 // stopped in order.
@@ -34,7 +41,7 @@ class Signals {
   Signals() {
     SWARM_CHECK(pipe2(pipe_, O_CLOEXEC) == 0, "a pipe is there for the signals");
     Handle(SIGPIPE, [](int) {});
-    for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) {
       struct sigaction present {};
       // Ignored from the start, as nohup does: it stays so.
       if (sigaction(number, nullptr, &present) == 0 && present.sa_handler == SIG_IGN) continue;
@@ -42,15 +49,18 @@ class Signals {
     }
   }
 
-  void Start(node::Node& node, const Logger& logger) {
-    thread_ = std::thread([&node, logger] {
+  // `stop` asks the node to.
+  void Start(std::function<Status(node::StopMode)> stop, const Logger& logger) {
+    thread_ = std::thread([stop = std::move(stop), logger] {
       bool stopping = false;
       for (unsigned char number = Next(); number != kEnd; number = Next()) {
         if (stopping) _exit(128 + number);
         stopping = true;
         logger.Info("stopping; a second signal ends at once",
                     {{"signal", "SIG" + std::string(sigabbrev_np(number))}});
-        if (const Status status = node.Stop(); !status.ok()) logger.Warn(status.message());
+        const auto mode =
+            number == SIGQUIT ? node::StopMode::kLeave : node::StopMode::kAsConfigured;
+        if (const Status status = stop(mode); !status.ok()) logger.Warn(status.message());
       }
     });
   }
@@ -111,16 +121,9 @@ void WarnOfLocalAddress(const std::string& address, const Logger& logger) {
               {{"address", address}});
 }
 
-// Accepted since the Go swarmd has them, but not served.
-void WarnOfUnserved(const config::NodeConfig::Listen& listen, const Logger& logger) {
-  const auto warn = [&logger](const char* key, const std::string& address) {
-    if (address.empty()) return;
-    logger.Warn("nothing listens there: this version has no such page; remove the key",
-                {{"key", key}, {"address", address}});
-  };
-  warn("listen.metrics", listen.metrics);
-  warn("listen.debug", listen.debug);
-}
+// A node that still waits for its managers or for the unlock key after that time has started too:
+// whoever started the service need not wait with it.
+constexpr std::chrono::seconds kLongestStart(5);
 
 constexpr int kFailed = 1;
 constexpr int kFatal = 3;
@@ -147,14 +150,16 @@ Status ReadUnlockKey(config::NodeConfig::Node& node) {
 
 }  // namespace
 
-int RunNode(config::NodeConfig config) {
+int RunNode(config::NodeConfig config, config::FindPlugin find) {
   // Secrets and keys are in this memory: a crash must not put it on a disk.
   prctl(PR_SET_DUMPABLE, 0);
+  const ServiceManager service_manager;
   Signals signals;
   const auto level = ParseLogLevel(config.log.level);
   const LogFormat format = config.log.format == "json" ? LogFormat::kJson : LogFormat::kText;
   if (!level.ok()) return Fail(Logger(), LogFormat::kText, level.status());
-  const Logger logger = MakeLogger({*level, format});
+  const auto levels = std::make_shared<LogLevels>();
+  const Logger logger = MakeLogger({*level, format, levels});
   RouteProtobufLog(logger);
   const auto fail = [&logger, format](const Status& status, int code = kFailed) {
     return Fail(logger, format, status, code);
@@ -163,44 +168,90 @@ int RunNode(config::NodeConfig config) {
   if (!generic_resources.ok()) return fail(generic_resources.status());
   if (const Status read = ReadUnlockKey(config.node); !read.ok()) return fail(read);
   WarnOfLocalAddress(config.listen.remote, logger);
-  WarnOfUnserved(config.listen, logger);
 
   auto runtime = MakeRuntime({});
+  Monitoring monitoring(config.listen, *runtime, logger.ForModule("monitoring"), *levels);
   rpc::NetworkOptions network_options;
   network_options.logger = logger;
   auto credentials = std::make_shared<Present>();
   network_options.credentials = [credentials] { return credentials->Get(); };
   auto network = rpc::MakeNetwork(std::move(network_options));
 
+  // A node that has left its cluster is made again, to wait or to enter another one.
+  const auto kept_sockets = std::make_shared<node::KeptSockets>();
+  // There may be a thousand, with little to do each.
+  const auto guest_runtime = MakeRuntime({.threads = 8, .blocking_together = true});
   std::mutex mutex;
   std::condition_variable changed;
-  std::optional<Status> closed;
+  std::unique_ptr<node::Node> node;  // guarded by mutex
+  bool stopping = false;             // guarded by mutex
   std::atomic<bool> fatal = false;
-  node::NodeSetup setup;
-  setup.config = std::move(config);
-  setup.runtime = runtime.get();
-  setup.network = network.get();
-  setup.listeners = node::MakeListeners(*runtime, logger);
-  setup.logger = logger;
-  setup.generic_resources = std::move(*generic_resources);
-  setup.on_credentials = [credentials](auto now) { credentials->Set(std::move(now)); };
-  setup.on_fatal = [&] { fatal = true; };
-  setup.on_closed = [&](Status why) {
-    const std::lock_guard lock(mutex);
-    closed = std::move(why);
-    changed.notify_all();
-  };
-  auto node = node::Node::Make(std::move(setup));
-  if (!node.ok()) return fail(node.status());
-  if (const Status started = (*node)->Start(); !started.ok()) return fail(started);
-  signals.Start(**node, logger);
-
-  std::unique_lock lock(mutex);
-  changed.wait(lock, [&] { return closed.has_value(); });
-  lock.unlock();
+  std::atomic<bool> ready = false;
+  signals.Start(
+      [&](node::StopMode mode) {
+        service_manager.Tell("STOPPING=1\nSTATUS=stopping");
+        const std::lock_guard lock(mutex);
+        stopping = true;
+        return node ? node->Stop(mode) : Status::Ok();
+      },
+      logger);
+  Status end;
+  for (bool again = true; again;) {
+    again = false;
+    std::optional<Status> closed;
+    node::NodeSetup setup;
+    setup.config = config;
+    setup.runtime = runtime.get();
+    setup.network = network.get();
+    setup.listeners = node::MakeListeners(*runtime, logger);
+    setup.logger = logger;
+    setup.generic_resources = *generic_resources;
+    setup.on_credentials = [credentials](auto now) { credentials->Set(std::move(now)); };
+    setup.on_ready = [&] {
+      ready = true;
+      service_manager.Tell("READY=1\nSTATUS=the node is ready");
+    };
+    setup.on_fatal = [&] { fatal = true; };
+    setup.on_left = [&] {
+      const std::lock_guard lock(mutex);
+      again = !stopping;
+    };
+    setup.kept_sockets = kept_sockets;
+    // They come from the same folders as this node's.
+    setup.guest_plugins = [&find, &config](std::string_view name, const auto&) {
+      return find(name, config.plugin_path);
+    };
+    setup.guest_runtime = guest_runtime.get();
+    setup.metrics = &monitoring.metrics();
+    setup.on_closed = [&](Status why) {
+      const std::lock_guard lock(mutex);
+      closed = std::move(why);
+      changed.notify_all();
+    };
+    auto made = node::Node::Make(std::move(setup));
+    end = made.status();
+    if (!made.ok()) break;
+    std::unique_lock lock(mutex);
+    if (stopping) break;
+    node = std::move(*made);
+    end = node->Start();
+    if (!end.ok()) break;
+    monitoring.SetNode(
+        [asked = node.get()](Function<void(Status)> done) { asked->CheckReady(std::move(done)); });
+    const auto is_closed = [&] { return closed.has_value(); };
+    if (!changed.wait_for(lock, kLongestStart, is_closed)) {
+      if (!ready)
+        service_manager.Tell("READY=1\nSTATUS=the node is not ready yet; its log says why");
+      changed.wait(lock, is_closed);
+    }
+    end = std::move(*closed);
+    monitoring.SetNode(nullptr);
+    const auto done = std::move(node);
+    lock.unlock();  // the node ends its loop, which may be about to take it
+    if (again) credentials->Set(nullptr);
+  }
   signals.Join();
-  node->reset();
-  return closed->ok() ? 0 : fail(*closed, fatal ? kFatal : kFailed);
+  return end.ok() ? 0 : fail(end, fatal ? kFatal : kFailed);
 }
 
 }  // namespace swarm::daemon

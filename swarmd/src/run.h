@@ -6,6 +6,7 @@
 namespace swarm::daemon {
 
 // Exit code: 0 after a signal, 1 when the node could not start or go on.
-int RunNode(config::NodeConfig config);
+// `find`: for the plugins of further nodes in this process.
+int RunNode(config::NodeConfig config, config::FindPlugin find);
 
 }  // namespace swarm::daemon

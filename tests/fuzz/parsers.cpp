@@ -1,17 +1,19 @@
 #include "parsers.h"
 
 #include "base/log.h"
+#include "classic/wishes.h"
 #include "clients.h"
 #include "config/config.h"
 #include "constraint/constraint.h"
 #include "cron/expression.h"
 #include "describe.h"
 #include "generic/parse.h"
+#include "gossip/lzw.h"
+#include "gossip/push_pull.h"
 #include "http2_input.h"
 #include "image_reference.h"
 #include "inspect.h"
 #include "log_lines.h"
-#include "lzw.h"
 #include "pki/certificate.h"
 #include "pki/chain.h"
 #include "pki/key_file.h"
@@ -19,14 +21,12 @@
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "prometheus.h"
-#include "push_pull.h"
 #include "registry/reference.h"
 #include "registry/token.h"
 #include "swarm/check.h"
 #include "swarm/task.h"
 #include "template/expand.h"
 #include "text/utf8.h"
-#include "wishes.h"
 
 namespace swarm::fuzz {
 namespace {
@@ -83,10 +83,10 @@ void Wishes(std::string_view input) {
   docker::swarmkit::v1::Annotations service;
   docker::swarmkit::v1::ContainerSpec container;
   container.add_env("affinity:" + std::string(input));
-  Ignore(placement_classic::WishesOf(service, container));
+  Ignore(classic::WishesOf(service, container));
   container.clear_env();
   (*service.mutable_labels())["com.docker.swarm.constraints"] = input;
-  const auto wishes = placement_classic::WishesOf(service, container);
+  const auto wishes = classic::WishesOf(service, container);
   if (!wishes.ok()) return;
   for (const auto& expression : wishes->constraints) Ignore(expression.value.Matches(input));
 }

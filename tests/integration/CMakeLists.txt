@@ -15,15 +15,25 @@ swarm_add_test(swarmctl_wait_test LABEL integration TIMEOUT 600
   SOURCES swarmctl_wait_test.cpp terminal.cpp LINK swarm_test_support)
 swarm_add_test(docker_client_test LABEL interop TIMEOUT 600 SOURCES docker_client_test.cpp
   LINK swarm_joined swarm_test_engine)
+swarm_add_test(docker_membership_test LABEL integration TIMEOUT 300
+  SOURCES docker_membership_test.cpp LINK swarm_test_support)
 swarm_add_test(docker_tools_test LABEL integration TIMEOUT 300 SOURCES docker_tools_test.cpp
   LINK swarm_test_support)
 swarm_add_test(stacks_test LABEL integration TIMEOUT 600 SOURCES stacks_test.cpp
   LINK swarm_test_support)
+swarm_add_test(engine_pool_integration_test LABEL interop TIMEOUT 600
+  SOURCES engine_pool_test.cpp LINK swarm_test_engine)
+swarm_add_test(engine_faults_test LABEL interop TIMEOUT 600
+  SOURCES engine_faults_test.cpp LINK swarm_test_engine)
+swarm_add_test(engine_takeover_test LABEL interop TIMEOUT 600
+  SOURCES engine_takeover_test.cpp LINK swarm_test_engine)
 swarm_add_test(docker_comparison_test LABEL interop TIMEOUT 600
   SOURCES docker_comparison_test.cpp LINK swarm_test_engine)
 swarm_with_newer_engine(docker_comparison_test)
 swarm_add_test(docker_engine_client_test LABEL interop TIMEOUT 600
   SOURCES docker_engine_client_test.cpp LINK swarm_test_engine)
+swarm_add_test(docker_engines_test LABEL interop TIMEOUT 600 SOURCES docker_engines_test.cpp
+  LINK swarm_test_engine)
 swarm_add_test(swarmctl_docker_test LABEL interop TIMEOUT 900
   SOURCES swarmctl_docker_test.cpp LINK swarm_test_engine)
 swarm_add_test(engine_test LABEL integration TIMEOUT 300 SOURCES engine_test.cpp
@@ -58,10 +68,16 @@ set_target_properties(failing_sync PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${SWARM_T
 swarm_add_test(operator_test LABEL integration TIMEOUT 600 SOURCES operator_test.cpp
   LINK swarm_test_support)
 add_dependencies(operator_test failing_sync)
+swarm_add_test(monitoring_test LABEL integration TIMEOUT 300 SOURCES monitoring_test.cpp
+  LINK swarm_test_support swarm_core_internal swarm_http)
+swarm_add_test(webview_page_test LABEL integration TIMEOUT 300 SOURCES webview_test.cpp
+  LINK swarm_test_support swarm_core_internal swarm_http)
 
 # Nodes of several makes in one cluster.
 add_library(swarm_joined STATIC joined.cpp)
 target_link_libraries(swarm_joined PUBLIC swarm_test_engine PRIVATE swarm_warnings)
+swarm_add_test(engine_hosts_test LABEL interop TIMEOUT 600 SOURCES engine_hosts_test.cpp
+  LINK swarm_joined)
 swarm_add_test(engine_join_test LABEL interop TIMEOUT 900 SOURCES engine_join_test.cpp hello_watcher.cpp
   LINK swarm_joined)
 swarm_with_newer_engine(engine_join_test "EngineJoinTest.Serves*:EngineJoinTest.ARemoved*")
@@ -103,7 +119,13 @@ swarm_add_test(agents_scale_test LABEL integration TIMEOUT 1800 SOURCES agents_s
   LINK swarm_minted)
 
 # Networks over several engines, and what a manager of Docker's stores for the same.
+swarm_add_test(networks_test LABEL integration TIMEOUT 600 SOURCES networks_test.cpp
+  LINK swarm_joined)
+swarm_add_test(mixed_networks_test LABEL interop TIMEOUT 600 SOURCES mixed_networks_test.cpp
+  LINK swarm_joined)
 swarm_add_test(overlay_test LABEL interop TIMEOUT 900 SOURCES overlay_test.cpp LINK swarm_joined)
+swarm_add_test(engine_gossip_test LABEL interop TIMEOUT 300 SOURCES gossip_test.cpp
+  LINK swarm_test_engine swarm_gossip_cluster swarm_core_internal)
 swarm_add_test(allocation_interop_test LABEL interop TIMEOUT 600
   SOURCES allocation_interop_test.cpp LINK swarm_joined)
 

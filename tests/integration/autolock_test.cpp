@@ -48,10 +48,11 @@ bool Stopped(Manager& manager) {
   manager.process().Signal(SIGTERM);
   return manager.process().Wait(60s) == 0;
 }
-// Why a start did not succeed.
+// Why a start did not succeed. Without any key the node waits for one.
 std::string Refusal(Manager& manager, const std::vector<std::string>& arguments) {
   const std::size_t from = manager.log().size();
   if (manager.Start(arguments)) return "it started";
+  if (manager.process().running()) manager.process().Signal(SIGTERM);
   manager.process().Wait();
   return manager.log().substr(from);
 }

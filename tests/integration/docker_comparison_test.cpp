@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <regex>
 
@@ -238,6 +239,50 @@ TEST_F(DockerComparisonTest, NodesAndTheCluster) {
       {"info", "--format",
        "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.Nodes}} {{.Swarm.Managers}} "
        "{{json .Swarm.Cluster.Spec.Orchestration}} {{json .Swarm.Cluster.Spec.EncryptionConfig}}"});
+}
+
+TEST_F(DockerComparisonTest, StacksAndEvents) {
+  const auto at = [](std::chrono::system_clock::time_point time) {
+    return std::to_string(std::chrono::system_clock::to_time_t(time));
+  };
+  const std::string begin = at(std::chrono::system_clock::now());
+  const std::string file = manager_.folder() / "compose.yaml";
+  // One of each kind: the client takes several in any order.
+  WriteText(file,
+            "version: '3.8'\n"
+            "services:\n"
+            "  web:\n"
+            "    image: busybox:latest\n"
+            "    command: serve\n"
+            "    deploy: {replicas: 2}\n"
+            "    configs: [settings]\n"
+            "configs: {settings: {file: " +
+                file + "}}\n");
+  Same({"stack", "deploy", "--resolve-image", "never", "-c", file, "shop"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 2/2\n"));
+  Same({"stack", "ls", "--format", "{{.Name}} {{.Services}}"});
+  Same({"stack", "services", "--format", "{{.Name}} {{.Mode}} {{.Replicas}} {{.Image}}", "shop"});
+  Same({"stack", "services", "nothing"});
+  Same({"stack", "ps", "--format", "{{.Name}} {{.Image}} {{.DesiredState}} {{.Error}}", "shop"});
+  Same({"stack", "ps", "nothing"});
+  SameJson({"service", "inspect", "shop_web"});
+  Same({"service", "scale", "--detach", "shop_web=3"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 3/3\n"));
+  Same({"stack", "rm", "shop"});
+  Same({"stack", "rm", "nothing"});
+  Same({"stack", "ls"});
+  // Of the past, and to its end. Without tasks, of which Docker's managers do not tell.
+  const std::string end = at(std::chrono::system_clock::now() + std::chrono::seconds(1));
+  const Words events = {"events", "--since", begin, "--until", end, "--filter", "scope=swarm"};
+  for (const char* type : {"service", "secret", "config"}) {
+    Words command = events;
+    for (const char* word :
+         {"--filter", type, "--format", "{{.Type}} {{.Action}} {{json .Actor}}"}) {
+      command.push_back(word == type ? "type=" + std::string(type) : word);
+    }
+    Same(command);
+  }
+  Same({"events", "--since", "yesterday"});
 }
 
 }  // namespace

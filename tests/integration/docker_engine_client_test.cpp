@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <ctime>
+
+#include "support/certificates.h"
 #include "support/cluster.h"
 #include "support/docker_engine.h"
 
@@ -63,6 +66,13 @@ TEST_F(DockerEngineClientTest, ContainersOfTasksAreThere) {
   EXPECT_EQ(engine_.DockerAt(ours_, {"exec", id, "sh", "-c", "exit 7"}).code, 7);
   EXPECT_THAT(engine_.DockerAt(ours_, {"inspect", "nothing"}).err, HasSubstr("No such object"));
 
+  // The engine's events and the cluster's, in one stream.
+  const std::string now = std::to_string(std::time(nullptr) + 1);
+  const std::string events =
+      Good({"events", "--since", "10m", "--until", now, "--format", "{{.Type}} {{.Action}}"});
+  EXPECT_THAT(events, HasSubstr("service create\n"));
+  EXPECT_THAT(events, HasSubstr("container start\n"));
+
   Good({"volume", "create", "data"});
   EXPECT_THAT(Good({"volume", "ls"}), ContainsRegex("local +data"));
   EXPECT_THAT(Good({"volume", "inspect", "data"}), HasSubstr("Mountpoint"));
@@ -75,25 +85,9 @@ TEST_F(DockerEngineClientTest, ContainersOfTasksAreThere) {
   EXPECT_THAT(Good({"service", "ls"}), HasSubstr("NAME"));
 }
 
-// As people make them for an engine.
-void MakeCertificates(const std::string& folder) {
-  const std::string script = R"(set -e; cd "$0"
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout ca-key.pem -out ca.pem -subj /CN=authority -days 2
-    printf 'subjectAltName = IP:127.0.0.1\n' > names
-    for who in server client stranger; do
-      openssl req -newkey rsa:2048 -nodes -keyout $who-key.pem -out $who.csr -subj /CN=$who
-      openssl x509 -req -in $who.csr -CA ca.pem -CAkey ca-key.pem -CAcreateserial -extfile names \
-        -out $who.pem -days 2
-    done
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout stranger-key.pem -out stranger.pem \
-      -subj /CN=stranger -days 2)";
-  const Finished done = Execute({"bash", "-c", script, folder});
-  EXPECT_EQ(done.code, 0) << done.err;
-}
-
 TEST_F(DockerEngineClientTest, ClientsElsewhereNeedACertificate) {
   const TemporaryFolder keys;
-  MakeCertificates(keys / "");
+  ASSERT_TRUE(MakeCertificates(keys / "", "127.0.0.1"));
   const std::string address = "127.0.0.1:" + std::to_string(FreePort());
   StartManager("    listen: '" + address + "'\n    tls_certificate: '" + (keys / "server.pem") +
                "'\n    tls_key: '" + (keys / "server-key.pem") + "'\n    tls_ca: '" +

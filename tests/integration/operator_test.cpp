@@ -1,4 +1,4 @@
-// What an operator meets at the edges: a disk that fails, keys that nothing serves, several
+// What an operator meets at the edges: a disk that fails, an address that nobody reaches, several
 // executors.
 #include <gtest/gtest.h>
 
@@ -34,13 +34,6 @@ TEST(OperatorTest, ADiskThatFailsEndsTheManagerWithACodeOfItsOwn) {
   EXPECT_NE(said.find("Error: "), std::string::npos) << said;
   EXPECT_NE(said.find(folder / "state/raft"), std::string::npos) << said;
   EXPECT_NE(said.find("check the disk"), std::string::npos) << said;
-}
-
-TEST(OperatorTest, KeysThatNothingServesAreNamedAtTheStart) {
-  Manager manager;
-  ASSERT_TRUE(manager.StartWithConfig("listen: {metrics: \"127.0.0.1:9323\"}\n")) << manager.log();
-  EXPECT_NE(manager.log().find("listen.metrics"), std::string::npos) << manager.log();
-  EXPECT_EQ(manager.log().find("listen.debug"), std::string::npos) << manager.log();
 }
 
 // The warning is one more line of the log, also for programs that read it.

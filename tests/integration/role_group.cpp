@@ -3,7 +3,6 @@
 #include <signal.h>
 
 #include <future>
-#include <iterator>
 #include <sstream>
 
 namespace swarm::test {
@@ -69,27 +68,22 @@ Finished RoleGroup::Ctl(const std::string& name, std::vector<std::string> argume
   return (*this)[name].Ctl(std::move(arguments));
 }
 
-std::vector<std::string> RoleGroup::Row(const std::string& through, const std::string& name) {
-  std::istringstream lines(Ctl(through, {"node", "ls"}).out);
+std::string RoleGroup::Field(const std::string& through, const std::string& name,
+                             const std::string& field) {
+  const std::string format = "{{.Name}} {{." + field + "}}";
+  std::istringstream lines(Ctl(through, {"node", "ls", "--format", format}).out);
   for (std::string line; std::getline(lines, line);) {
-    std::istringstream words(line);
-    std::vector<std::string> row{std::istream_iterator<std::string>(words), {}};
-    if (row.size() >= 5 && row[1] == name) return row;
+    if (line.starts_with(name + " ")) return line.substr(name.size() + 1);
   }
-  return {};
+  return "absent";
 }
 
 std::string RoleGroup::StateOf(const std::string& through, const std::string& name) {
-  const auto row = Row(through, name);
-  return row.empty() ? "absent" : row[3];
+  return Field(through, name, "Status");
 }
 
 std::string RoleGroup::ManagerStatus(const std::string& through, const std::string& name) {
-  const auto row = Row(through, name);
-  if (row.empty()) return "absent";
-  std::string status = row.size() > 5 ? row[5] : "";
-  if (row.size() > 6) status += " " + row[6];
-  return status;
+  return Field(through, name, "ManagerStatus");
 }
 
 bool RoleGroup::Shows(const std::string& through, const std::string& name,

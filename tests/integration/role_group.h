@@ -53,8 +53,8 @@ class RoleGroup {
     bool started = false;
   };
   static std::string NewAddress() { return "127.0.0.1:" + std::to_string(FreePort()); }
-  // The words of its line in `node ls`.
-  std::vector<std::string> Row(const std::string& through, const std::string& name);
+  // Of its line in `node ls`; "absent": it has none.
+  std::string Field(const std::string& through, const std::string& name, const std::string& field);
 
   const std::string executor_;
   std::string lines_;

@@ -422,6 +422,27 @@ TEST_F(SwarmctlDockerTest, TasksAreShownAndRemoved) {
   }));
 }
 
+TEST_F(SwarmctlDockerTest, ShowsTheWholeClusterAndWhatHappens) {
+  const TemporaryFolder folder;
+  Process events({BuildDirectory() + "/bin/swarmctl", "--socket", engine_->control_socket(),
+                  "events", "--filter", "service=web"},
+                 folder / "events");
+  // Nothing tells when it has begun to listen, so there is something to hear until it does.
+  Good(engine_->Ctl(Web({"--args", "sleep,3600", "--stop-grace-period", "1s"})));
+  int replicas = 1;
+  EXPECT_TRUE(Eventually([&] {
+    engine_->Ctl({"service", "scale", "web=" + std::to_string(++replicas % 3)});
+    return ReadText(folder / "events").find("service update ") != std::string::npos;
+  })) << ReadText(folder / "events");
+  Good(engine_->Ctl({"service", "scale", "web=2", "--wait", "--timeout", "50s"}));
+  EXPECT_THAT(Good(engine_->Ctl({"top"})).out, HasSubstr("web.2"));
+  EXPECT_THAT(Good(engine_->Ctl({"info"})).out, HasSubstr("Services                  : 1\n"));
+  EXPECT_THAT(Good(engine_->Ctl({"node", "join-command", "worker"})).out,
+              HasSubstr("docker swarm join --token SWMTKN-1-"));
+  EXPECT_EQ(Good(engine_->Ctl({"node", "join-command", "worker", "-q"})).out,
+            engine_->Docker({"swarm", "join-token", "-q", "worker"}).out);
+}
+
 TEST_F(SwarmctlDockerTest, TellsTheEnginesOtherSocketFromItsControlSocket) {
   const Finished wrong =
       Execute({BuildDirectory() + "/bin/swarmctl", "-s", engine_->socket(), "node", "ls"});

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "support/cluster.h"
 #include "terminal.h"
@@ -58,6 +59,35 @@ TEST_F(SwarmctlWaitTest, AnInterruptEndsTheWaitButNotTheService) {
   EXPECT_EQ(program.Wait(), 255) << program.bytes();
   EXPECT_THAT(program.bytes(), HasSubstr("no longer waiting for service web, which goes on"));
   EXPECT_THAT(manager_.Ctl({"service", "ls"}).out, HasSubstr("web"));
+}
+
+TEST_F(SwarmctlWaitTest, TopTakesTheWholeScreenAndGivesItBack) {
+  setenv("TERM", "xterm", 1);
+  const Finished created = Execute(Line("web", {"--replicas", "2", "--args", "sleep,3600"}));
+  ASSERT_EQ(created.code, 0) << created.err;
+  TerminalProgram program(
+      {BuildDirectory() + "/bin/swarmctl", "--socket", manager_.socket(), "top"});
+  ASSERT_TRUE(program.AwaitLine("web.2 ")) << program.bytes();
+  EXPECT_LE(program.screen().Lines().size(), 24U);
+  program.Type("2");
+  ASSERT_TRUE(program.AwaitLine("2/2")) << program.bytes();
+  EXPECT_EQ(manager_.Ctl({"service", "scale", "web=3", "--wait"}).code, 0);
+  EXPECT_TRUE(program.AwaitLine("3/3")) << "it follows: " << program.bytes();
+  program.Type("q");
+  EXPECT_EQ(program.Wait(), 0);
+  EXPECT_THAT(program.bytes(), testing::EndsWith("\x1b[?25h\x1b[?1049l"));
+}
+
+TEST_F(SwarmctlWaitTest, TellsWhatHappened) {
+  ASSERT_EQ(Execute(Line("web", {"--args", "sleep,3600"})).code, 0);
+  ASSERT_EQ(manager_.Ctl({"service", "rm", "web", "--wait"}).code, 0);
+  const Finished past =
+      manager_.Ctl({"events", "--since", "1h", "--until", "0s", "--filter", "service=web",
+                    "--format", "{{.Type}} {{.Action}} {{.Actor.Attributes.name}}"});
+  EXPECT_EQ(past.code, 0) << past.err;
+  EXPECT_THAT(past.out, HasSubstr("service create web\n"));
+  EXPECT_THAT(past.out, HasSubstr("task update web.1\n"));
+  EXPECT_THAT(past.out, HasSubstr("service remove web\n"));
 }
 
 TEST_F(SwarmctlWaitTest, PrintsLinesElsewhere) {

@@ -23,8 +23,15 @@ void Screen::Put(char c) {
 }
 
 void Screen::Control(char final) {
+  if (final == 'm' || parameters_.starts_with('?')) return;
   const std::size_t count = parameters_.empty() ? 1 : std::stoul(parameters_);
   if (final == 'A') row_ -= std::min(row_, count);
+  if (final == 'H') {
+    const auto semicolon = parameters_.find(';');
+    row_ = count - 1;
+    column_ = semicolon == parameters_.npos ? 0 : std::stoul(parameters_.substr(semicolon + 1)) - 1;
+  }
+  if (final == 'J' && parameters_ == "2") rows_.clear();
   if (final == 'K') Row().resize(std::min(Row().size(), column_));
   if (final == 'J') {
     Row().resize(std::min(Row().size(), column_));
@@ -36,7 +43,7 @@ void Screen::Write(const std::string& bytes) {
   for (const char c : bytes) {
     if (in_escape_) {
       if (c == '[' && parameters_.empty()) continue;
-      if (c >= '0' && c <= '9') {
+      if ((c >= '0' && c <= '9') || c == ';' || c == '?') {
         parameters_ += c;
         continue;
       }

@@ -9,8 +9,8 @@
 
 namespace swarm::test {
 
-// Understands what swarmctl writes: text, carriage return, line feed, cursor up, erase line, erase
-// what is below. Lines never scroll away.
+// Understands what swarmctl writes: text, carriage return, line feed, moves of the cursor, erasing
+// a line, what is below or everything. Colours and modes are left out. Lines never scroll away.
 class Screen {
  public:
   void Write(const std::string& bytes);

@@ -1,6 +1,6 @@
 # What tests of real processes share.
 add_library(swarm_test_support STATIC
-  src/cluster.cpp src/cut_network.cpp src/guardian.cpp src/process.cpp)
+  src/certificates.cpp src/cluster.cpp src/cut_network.cpp src/guardian.cpp src/process.cpp)
 target_include_directories(swarm_test_support PUBLIC include)
 target_link_libraries(swarm_test_support PUBLIC swarm::core PRIVATE swarm_warnings)
 

@@ -67,6 +67,8 @@ struct AgentParameters final : InstanceParameters {
   std::vector<pb::GenericResource> generic_resources;
   // Borrowed. The first is the default; a task chooses another one with the label "swarm.executor".
   std::vector<std::pair<std::string, Executor*>> executors;
+  // Borrowed. Null: this node connects tasks to no networks.
+  TaskNetworks* networks = nullptr;
 };
 
 // Threading: [any].

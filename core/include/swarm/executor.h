@@ -19,6 +19,8 @@
 
 namespace swarm {
 
+class TaskNetworks;
+
 namespace pb = ::docker::swarmkit::v1;
 
 // How an operation ended. An error ends the task, unless `temporary` is set.
@@ -139,6 +141,9 @@ class SWARM_EXPORT TaskKeeper {
 struct ExecutorParameters final : InstanceParameters {
   std::string state_dir;  // for this instance's files alone; create it if it is absent
   std::string hostname;   // the node's name; empty: the executor chooses one
+  // The node's networks, see swarm/task_networks.h. Borrowed. Null: it has none, so tasks have only
+  // what the executor itself gives them.
+  TaskNetworks* networks = nullptr;
 };
 
 inline constexpr std::string_view kExecutorRole = Executor::kRole;

@@ -5,6 +5,8 @@
 #include <string_view>
 
 #include "swarm/export.h"
+#include "swarm/guests.h"
+#include "swarm/membership.h"
 #include "swarm/plugin.h"
 #include "swarm/rpc.h"
 #include "swarm/status.h"
@@ -22,6 +24,10 @@ class SWARM_EXPORT Gateway {
   // swarmd.sock, with the same mode and group. The caller owns the descriptor, which does not
   // block. FailedPrecondition if the node has no control socket.
   virtual Result<int> ListenBesideControl(std::string_view name) noexcept = 0;
+  // Null if there is no node.
+  virtual Membership* membership() noexcept { return nullptr; }
+  // Null if this process runs no other nodes, as in a guest.
+  virtual Guests* guests() noexcept { return nullptr; }
 };
 
 // Null if the host has none.

@@ -82,7 +82,8 @@ class SWARM_EXPORT Loop {
 
 enum class LoopKind : unsigned char {
   kShared,    // callbacks must not block; a process may have many thousands of these
-  kBlocking,  // has a thread of its own, for reading and writing files
+  kBlocking,  // callbacks may wait for files and for others
+  kThread,    // has a thread of its own, which one callback may keep until the end
 };
 
 // Threading: [any]. Outlives every plugin instance.

@@ -4,11 +4,14 @@
 #include "swarm/agent.h"
 #include "swarm/ca.h"
 #include "swarm/consensus.h"
+#include "swarm/engine_pool.h"
 #include "swarm/executor.h"
 #include "swarm/fatal.h"
 #include "swarm/files.h"
 #include "swarm/gateway.h"
+#include "swarm/guests.h"
 #include "swarm/leadership.h"
+#include "swarm/membership.h"
 #include "swarm/network.h"
 #include "swarm/placement.h"
 #include "swarm/plugin.h"
@@ -18,12 +21,19 @@
 #include "swarm/simulation.h"
 #include "swarm/store.h"
 #include "swarm/store_errors.h"
+#include "swarm/task_networks.h"
+#include "swarm/worker_duty.h"
 
 namespace swarm {
 
 Clock::~Clock() = default;
 FatalSink::~FatalSink() = default;
 Gateway::~Gateway() = default;
+Guest::~Guest() = default;
+Guests::~Guests() = default;
+WorkerDuty::~WorkerDuty() = default;
+EnginePool::~EnginePool() = default;
+Membership::~Membership() = default;
 LeadershipCheck::~LeadershipCheck() = default;
 Random::~Random() = default;
 Timer::~Timer() = default;
@@ -79,6 +89,8 @@ Admission::~Admission() = default;
 bool Admission::DecidesPrivileges() const noexcept { return false; }
 Dependencies::~Dependencies() = default;
 Controller::~Controller() = default;
+TaskNetworks::~TaskNetworks() = default;
+void TaskNetworks::SetManagers(const std::vector<std::string>& /*addresses*/) noexcept {}
 LogSource::~LogSource() = default;
 TaskKeeper::~TaskKeeper() = default;
 Executor::~Executor() = default;

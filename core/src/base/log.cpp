@@ -7,42 +7,19 @@
 
 #include <cstdio>
 
+#include "base/log_levels.h"
+#include "base/spdlog_level.h"
+
 namespace swarm {
 namespace {
 
 // The format travels in the logger's name, the one property a child can read back cheaply.
 constexpr const char* kJsonName = "json";
+constexpr std::string_view kModuleKey = "module";
 
-spdlog::level::level_enum ToSpdlog(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return spdlog::level::debug;
-    case LogLevel::kInfo:
-      return spdlog::level::info;
-    case LogLevel::kWarn:
-      return spdlog::level::warn;
-    case LogLevel::kError:
-      return spdlog::level::err;
-    case LogLevel::kOff:
-      break;
-  }
-  return spdlog::level::off;
-}
-
+// As SwarmKit's lines have it.
 std::string_view LevelWord(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return "debug";
-    case LogLevel::kInfo:
-      return "info";
-    case LogLevel::kWarn:
-      return "warning";
-    case LogLevel::kError:
-      return "error";
-    case LogLevel::kOff:
-      break;
-  }
-  return "off";
+  return level == LogLevel::kWarn ? "warning" : LogLevelName(level);
 }
 
 void AppendQuoted(std::string& out, std::string_view text) {
@@ -120,10 +97,11 @@ Logger Logger::With(std::string_view key, std::string_view value) const {
   if (fields_) fields = *fields_;
   std::erase_if(fields, [&](const LogField& f) { return f.key == key; });
   fields.push_back({std::string(key), std::string(value)});
-  return Logger(backend_, std::move(fields));
+  return Logger(key == kModuleKey ? LogLevels::ForModule(backend_, value) : backend_,
+                std::move(fields));
 }
 
-Logger Logger::ForModule(std::string_view module) const { return With("module", module); }
+Logger Logger::ForModule(std::string_view module) const { return With(kModuleKey, module); }
 
 bool Logger::Enabled(LogLevel level) const {
   return backend_ && backend_->should_log(ToSpdlog(level));
@@ -160,6 +138,7 @@ Logger MakeLogger(const LogOptions& options) {
   backend->set_pattern(
       json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ",%v})" : R"(time="%Y-%m-%dT%H:%M:%S.%fZ" %v)",
       spdlog::pattern_time_type::utc);
+  if (options.levels) backend = options.levels->Begin(backend, options.level);
   return Logger(std::move(backend));
 }
 

@@ -1,6 +1,7 @@
 // Making the root logger: where lines go and how they look.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "swarm/log.h"
@@ -8,11 +9,15 @@
 
 namespace swarm {
 
+class LogLevels;
+
 enum class LogFormat : unsigned char { kText, kJson };
 
 struct LogOptions {
   LogLevel level = LogLevel::kInfo;
   LogFormat format = LogFormat::kText;
+  // To change levels with later; null: they stay.
+  std::shared_ptr<LogLevels> levels = nullptr;
 };
 
 // Lines go to standard error.

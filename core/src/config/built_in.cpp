@@ -76,9 +76,10 @@ std::string_view BuiltInConfig() {
   ca: {use: ca}
   agent: {use: agent}
   executor: [{use: process, default: true}]
+  network: {use: none}
   control: [{use: controlapi}, {use: dockerapi}]
   components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
-    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}]
+    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool}]
 )";
 }
 

@@ -11,9 +11,6 @@
 namespace swarm::config {
 namespace {
 
-// The name by which a section says that it wants nothing.
-constexpr std::string_view kNone = "none";
-
 bool Provides(const PluginDescriptor& descriptor, const char* roles) {
   const std::vector<std::string> wanted = host::SplitList(roles);
   if (wanted.empty()) return true;

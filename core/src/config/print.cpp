@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "config/built_in.h"
 #include "config/check.h"
 #include "config/config.h"
 #include "config/schema.h"
@@ -128,6 +129,10 @@ class DefaultPrinter {
     const std::vector<Node> one = {node};
     for (const Node& item : section.list ? node.items : one) {
       const Node* use = item.Find("use");
+      if (use->scalar == kNone) {
+        out_.Line(2, "use: " + use->scalar);
+        continue;
+      }
       SWARM_ASSIGN_OR_RETURN(const PluginDescriptor* descriptor,
                              find_(PluginName(section.key, use->scalar), {}));
       PrintPlugin(section, {use->scalar, item.Find("default") != nullptr, descriptor});
@@ -176,9 +181,8 @@ class DefaultPrinter {
 
   static std::string UseOf(const PluginSection& section, const PluginDescriptor& descriptor) {
     const std::string_view name = descriptor.name;
-    const std::string_view prefix = "executor-";
-    const bool executor = section.key == "executor" && name.starts_with(prefix);
-    return std::string(executor ? name.substr(prefix.size()) : name);
+    const std::string_view prefix = PluginPrefix(section.key);
+    return std::string(name.starts_with(prefix) ? name.substr(prefix.size()) : name);
   }
 
   const FindPlugin& find_;

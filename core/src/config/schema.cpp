@@ -46,9 +46,11 @@ constexpr std::array<SettingDescriptor, 4> kListen = {{
     Text("remote", "0.0.0.0:4242", "host:port to listen on for managers and agents."),
     Text("advertise", "\"\"", "host:port at which other nodes reach this one. Empty: detected."),
     Text("metrics", "\"\"",
-         "Accepted for compatibility with SwarmKit. There is no metrics page yet."),
+         "host:port of the HTTP pages /metrics, /healthz and /readyz for monitoring. Everybody who "
+         "reaches it can read them. Empty: none."),
     Text("debug", "\"\"",
-         "Accepted for compatibility with SwarmKit. There are no debug pages yet."),
+         "Loopback address and port of the same pages and of /loops and /log, which changes log "
+         "levels. Empty: none."),
 }};
 
 constexpr std::array<SettingDescriptor, 4> kControl = {{
@@ -87,7 +89,7 @@ constexpr SettingDescriptor kPluginPath = {
     "path", SettingType::kStringList, "[]",
     "Folders to search for plugins, in this order, before swarmd's own folder."};
 
-constexpr std::array<PluginSection, 9> kPluginSections = {{
+constexpr std::array<PluginSection, 10> kPluginSections = {{
     {"consensus", "Agreement of the managers on one log of changes.", "consensus"},
     {"store", "The cluster's state.", "store"},
     {"proxy", "Forwarding of calls that only the leader can answer.", "proxy"},
@@ -98,6 +100,8 @@ constexpr std::array<PluginSection, 9> kPluginSections = {{
      "Ways to run tasks. A task selects one with the label swarm.executor. The default one runs "
      "all others.",
      "executor", true},
+    {"network", "Networks that connect tasks across nodes. none: only Docker Engines have them.",
+     "network"},
     {"control", "APIs for clients.", "control", true},
     {"components",
      "Components that turn services into running tasks. To add one to these, write "
@@ -227,10 +231,14 @@ const SettingDescriptor& PluginPathSetting() { return kPluginPath; }
 
 std::span<const PluginSection> PluginSections() { return kPluginSections; }
 
+std::string_view PluginPrefix(std::string_view section) {
+  if (section == "executor") return "executor-";
+  return section == "network" ? "network-" : "";
+}
+
 std::string PluginName(std::string_view section, std::string_view use) {
-  const std::string_view prefix = "executor-";
-  if (section != "executor" || use.starts_with(prefix)) return std::string(use);
-  return std::string(prefix) + std::string(use);
+  const std::string_view prefix = PluginPrefix(section);
+  return std::string(use.starts_with(prefix) ? "" : prefix) + std::string(use);
 }
 
 Node* FindPluginEntry(Node& list, std::string_view name) {

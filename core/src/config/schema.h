@@ -35,6 +35,8 @@ struct PluginSection {
 };
 std::span<const PluginSection> PluginSections();
 
+// What the names of a section's plugins begin with, and `use` may leave out: "executor-".
+std::string_view PluginPrefix(std::string_view section);
 // "executor-sim" for `use: sim` of an executor.
 std::string PluginName(std::string_view section, std::string_view use);
 

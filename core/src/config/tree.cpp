@@ -72,10 +72,11 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     Add(Make(Node::Kind::kNull, mark), false);
   }
-  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     Node node = Make(Node::Kind::kScalar, mark);
     node.scalar = value;
+    node.quoted = tag == "!";
     const auto at = static_cast<std::size_t>(mark.pos);
     if (!QuoteIsClosed(text_, at))
       Refuse(node.place, "not valid YAML: a quote that is never closed");

@@ -30,6 +30,7 @@ struct SWARM_EXPORT Node {
   std::string scalar;
   bool from_flag = false;      // text of a flag: stands for a list of one as well
   bool if_known = false;       // no error when nothing knows the key
+  bool quoted = false;         // a scalar that is text, whatever it looks like
   std::vector<Node> items;     // of a list
   std::vector<Entry> entries;  // of a map, in the order of the file, duplicates included
 

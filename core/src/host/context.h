@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "host/host.h"
@@ -20,7 +22,7 @@ struct RoleFinder {
   virtual std::vector<void*> FindAllRoles(std::string_view role) = 0;
 };
 
-class Context final : public InstanceContext, public FatalSink, public Gateway {
+class Context final : public InstanceContext, public FatalSink, public Gateway, public Metrics {
  public:
   // Everything borrowed; outlives the context.
   Context(const Environment& environment, const ConfiguredPlugin& plugin, const NodeInfo& node,
@@ -55,6 +57,23 @@ class Context final : public InstanceContext, public FatalSink, public Gateway {
   Result<int> ListenBesideControl(std::string_view name) noexcept override {
     if (environment_.gateway != nullptr) return environment_.gateway->ListenBesideControl(name);
     return Status(Code::kFailedPrecondition, "there is no node around this plugin");
+  }
+  Membership* membership() noexcept override {
+    return environment_.gateway != nullptr ? environment_.gateway->membership() : nullptr;
+  }
+  Guests* guests() noexcept override {
+    return environment_.gateway != nullptr ? environment_.gateway->guests() : nullptr;
+  }
+  bool shown() const noexcept override { return environment_.metrics->shown(); }
+  std::shared_ptr<Counter> GetCounter(MetricName name) noexcept override {
+    return environment_.metrics->GetCounter(std::move(name));
+  }
+  std::shared_ptr<Gauge> GetGauge(MetricName name) noexcept override {
+    return environment_.metrics->GetGauge(std::move(name));
+  }
+  std::shared_ptr<Histogram> GetHistogram(MetricName name,
+                                          std::vector<double> bounds) noexcept override {
+    return environment_.metrics->GetHistogram(std::move(name), std::move(bounds));
   }
 
  private:

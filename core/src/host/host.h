@@ -17,6 +17,7 @@
 
 #include "swarm/export.h"
 #include "swarm/gateway.h"
+#include "swarm/metrics.h"
 #include "swarm/plugin.h"
 #include "swarm/status.h"
 
@@ -45,6 +46,8 @@ struct Environment {
   Network* proxy_network = nullptr;
   // Null: plugins cannot serve clients of this node in other protocols.
   Gateway* gateway = nullptr;
+  // What operators watch.
+  Metrics* metrics = &NoMetrics();
 };
 
 enum class ScopeState : std::uint8_t { kStopped, kStarting, kRunning, kStopping };

@@ -11,8 +11,8 @@ namespace swarm::host {
 namespace {
 
 // Roles of which a node has one provider.
-constexpr std::array<std::string_view, 6> kSingleRoles = {"consensus", "store",      "proxy",
-                                                          "identity",  "dispatcher", "agent"};
+constexpr std::array<std::string_view, 7> kSingleRoles = {
+    "consensus", "store", "proxy", "identity", "dispatcher", "agent", "network"};
 
 std::string_view RoleName(std::string_view role) { return role.substr(0, role.find('/')); }
 

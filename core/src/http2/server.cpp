@@ -11,7 +11,7 @@
 
 #include "http2/deadlines.h"
 #include "http2/session.h"
-#include "http2/workers.h"
+#include "runtime/thread_pool.h"
 
 namespace swarm::http2 {
 namespace {
@@ -28,7 +28,8 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
         options_(options),
         mailbox_(std::make_shared<Mailbox>(io, [this] { Flush(); })),
         deadlines_(std::make_shared<Deadlines>(io, *options_.clock)),
-        workers_(std::make_unique<Workers>(WorkerThreads())) {}
+        workers_(std::make_unique<runtime::ThreadPool>("swarm-calls", WorkerThreads(),
+                                                       runtime::ThreadPool::AtEnd::kFinish)) {}
 
   std::shared_ptr<tls::Session> Serve(const std::shared_ptr<tls::ServedConnection>& connection,
                                       const std::string& peer_address) {
@@ -59,7 +60,6 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
     deadlines_->Stop();
     mailbox_->Close();
     changed_.clear();
-    dispatched_.clear();
   }
   // On another thread.
   void StopWorkers() { workers_.reset(); }
@@ -70,14 +70,7 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
   SteadyTime now() const override { return options_.clock->SteadyNow(); }
 
   void Dispatch(std::shared_ptr<Call> call, Payload request) override {
-    // All that one turn of the thread brings is handed over together: waking others is dear.
-    if (dispatched_.empty()) {
-      boost::asio::post(io_.context(), [weak = weak_from_this()] {
-        const auto self = weak.lock();
-        if (self && !self->dispatched_.empty()) self->workers_->Post(self->dispatched_);
-      });
-    }
-    dispatched_.push_back(
+    workers_->Submit(
         [target = options_.target, call = std::move(call), request = std::move(request)]() mutable {
           auto reply = call->Reply();
           target->Unary(call->context(), std::move(request), std::move(reply));
@@ -117,14 +110,13 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
   const std::shared_ptr<Deadlines> deadlines_;
   std::unordered_set<Http2Session*> sessions_;
   std::vector<std::shared_ptr<Http2Session>> changed_;
-  std::vector<Function<void()>> dispatched_;
   bool draining_ = false;
 
   std::mutex mutex_;  // guards the next two
   std::condition_variable no_calls_;
   std::size_t calls_ = 0;
 
-  std::unique_ptr<Workers> workers_;
+  std::unique_ptr<runtime::ThreadPool> workers_;
 };
 
 Server::Server(std::shared_ptr<tls::IoThread> io, ServerOptions options)

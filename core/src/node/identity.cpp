@@ -57,7 +57,7 @@ Status Node::Life::Identify() {
   logger_.Info("joining a cluster", {{"manager", request.join_address}});
   identities_->Join(request, Then<Result<NodeIdentity>>([address = request.join_address](
                                                             Life& life, Result<NodeIdentity> got) {
-                      if (!got.ok()) return life.End(got.status(), StopMode::kDetach);
+                      if (!got.ok()) return life.Refuse(got.status());
                       const std::vector<Peer> managers = {{"", address}};
                       // A crash may come before any manager tells of the others.
                       life.SaveManagers(managers);
@@ -68,6 +68,7 @@ Status Node::Life::Identify() {
 
 void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
   UseIdentity(std::move(identity));
+  waiting_.reset();
   info_.node_id = identity_.node_id;
   info_.cluster_id = identity_.cluster_id;
   info_.root_key_pem = identity_.root_key_pem;
@@ -106,6 +107,8 @@ void Node::Life::UseJoinAddress(const std::vector<Peer>& known) {
   const bool manages = identity_.role == pb::MANAGER;
   if (known.empty() || !manages) managers_->AddLastResort({"", address});
   only_join_address_ = known.empty();
+  // A guest names none that is meant.
+  if (only_worker_) return;
   logger_.Write(
       manages ? LogLevel::kWarn : LogLevel::kInfo,
       "this node is a member of a cluster already, which it goes on with: the join address "
@@ -174,6 +177,8 @@ void Node::Life::UseIdentity(NodeIdentity identity) {
   const bool manages = identity_.role == pb::MANAGER;
   router_.SetSelf(
       {identity_.node_id, identity_.cluster_id, {manages ? "swarm-manager" : "swarm-worker"}});
+  membership_.Set(manages ? Standing::kManager : Standing::kWorker, identity_.node_id);
+  numbers_.SetIdentity(identity_.cluster_id, identity_.node_id);
   if (on_credentials_) on_credentials_(identity_.credentials);
 }
 
@@ -191,7 +196,12 @@ void Node::Life::OnNode(const pb::Node& node) noexcept {
 }
 
 void Node::Life::FollowNode(const pb::Node& node) {
-  OnRole({RoleEvent::kNode, node.spec().desired_role(), node.role()});
+  node_ = node;
+  if (on_duty_) {
+    for (WorkerDuty* duty : Duties()) duty->OnNode(node);
+  }
+  const pb::NodeRole desired = only_worker_ ? pb::WORKER : node.spec().desired_role();
+  OnRole({RoleEvent::kNode, desired, node.role()});
   if (node.certificate().status().state() == pb::IssuanceStatus::ROTATE) Renew(std::nullopt);
 }
 
@@ -202,6 +212,7 @@ void Node::Life::OnRootCa(const std::string& roots_pem) noexcept {
 }
 
 void Node::Life::OnSessionEnd(const Status& why) noexcept {
+  numbers_.session->Set(0);
   // SwarmKit's text, which managers send.
   if (why.message().find("was removed from swarm") != std::string::npos) {
     return Post([](Life& life) { life.OnExpelled(); });
@@ -243,6 +254,8 @@ void Node::Life::OnExpelled() {
       "again stop it, remove certificates, raft and state.json from the state directory " +
           config_.node.state_dir + ", and start it with a join address and token");
   logger_.Error("this node was removed from its cluster", {{"error", why.message()}});
+  // Whoever runs a guest decides what follows.
+  if (only_worker_) return End({Code::kNotFound, why.message()}, StopMode::kDetach);
   bystander_.SetReason(why);
   OnRole({RoleEvent::kExpelled});
 }

@@ -6,6 +6,7 @@
 
 #include "node/refusal_log.h"
 #include "swarm/files.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::node {
 namespace {
@@ -27,6 +28,7 @@ Status MakeStateFolder(FileSystem& files, const std::string& path) {
 
 Node::Life::Life(NodeSetup setup)
     : config_(std::move(setup.config)),
+      configured_address_(config_.join.address),
       runtime_(*setup.runtime),
       network_(*setup.network),
       logger_(setup.logger.ForModule("node")),
@@ -35,14 +37,30 @@ Node::Life::Life(NodeSetup setup)
       on_fatal_(std::move(setup.on_fatal)),
       on_closed_(std::move(setup.on_closed)),
       on_credentials_(std::move(setup.on_credentials)),
+      on_left_(std::move(setup.on_left)),
       generic_resources_(std::move(setup.generic_resources)),
+      only_worker_(setup.only_worker),
+      metrics_(*setup.metrics),
+      numbers_(metrics_),
       leader_calls_(router_, runtime_, network_),
       listeners_(std::move(setup.listeners)),
       loop_(runtime_.NewLoop("node", LoopKind::kBlocking)),
       loopback_(std::make_unique<rpc::Loopback>(runtime_, router_)),
-      gateway_(*loopback_, config_.listen.control) {
+      membership_([this](Decision decision, Function<void(Status)> done) {
+        Post([decision = std::move(decision), done = std::move(done)](Life& life) mutable {
+          life.Decide(std::move(decision), std::move(done));
+        });
+      }),
+      guests_(setup.guest_plugins
+                  ? std::make_unique<GuestHouse>(
+                        setup.guest_runtime != nullptr ? *setup.guest_runtime : runtime_,
+                        root_logger_, std::move(setup.guest_plugins), network_, *loopback_, info_)
+                  : nullptr),
+      gateway_(*loopback_, config_.listen.control, membership_, std::move(setup.kept_sockets),
+               guests_.get()) {
   // From the first call on: that it is not implemented is what other makes answer.
   router_.Declare("swarmd.v1.Managers");
+  router_.Measure(metrics_, runtime_.clock());
   router_.OnRefusal(
       [log = std::make_shared<RefusalLog>(runtime_.clock(), root_logger_.ForModule("rpc"))](
           const CallContext& context, const Status& why) { log->Note(context, why); });
@@ -54,6 +72,7 @@ Status Node::Life::Prepare() {
   host::Environment environment{root_logger_, &runtime_, &network_, &router_};
   environment.proxy_network = &leader_calls_.guarded_network();
   environment.gateway = &gateway_;
+  environment.metrics = &metrics_;
   environment.fatal = [self = weak_from_this()](Status why) {
     auto life = self.lock();
     if (!life) return;
@@ -78,6 +97,7 @@ Status Node::Life::Stop(StopMode mode) {
 }
 
 void Node::Life::OnSession() noexcept {
+  numbers_.session->Set(1);
   Post([](Life& life) {
     life.had_session_ = true;
     life.strangers_ = 0;
@@ -104,8 +124,7 @@ void Node::Life::Begin() {
   info_.force_new_cluster = forced_->wanted();
   host_->node().Start(info_, Then<Status>([](Life& life, const Status& status) {
                         if (!status.ok()) return life.End(status, StopMode::kDetach);
-                        const Status known = life.Identify();
-                        if (!known.ok()) life.End(known, StopMode::kDetach);
+                        life.Enter();
                       }));
 }
 
@@ -116,6 +135,7 @@ void Node::Life::StartExecutors(std::size_t next) {
   auto parameters = std::make_unique<ExecutorParameters>();
   parameters->state_dir = config_.node.state_dir + "/executor-" + name;
   parameters->hostname = info_.hostname;
+  parameters->networks = host_->node().FindAs<TaskNetworks>(TaskNetworks::kRole);
   StartInstance(name, std::move(parameters), [next, name](Life& life, Instance& instance) {
     life.executors_.emplace_back(name, static_cast<Executor*>(instance.role()));
     life.StartExecutors(next + 1);
@@ -132,6 +152,7 @@ void Node::Life::StartAgent() {
   parameters->tls_info = identity_.tls_info;
   parameters->executors = executors_;
   parameters->generic_resources = generic_resources_;
+  parameters->networks = host_->node().FindAs<TaskNetworks>(TaskNetworks::kRole);
   StartInstance("agent", std::move(parameters), [](Life& life, Instance& instance) {
     life.agent_ = static_cast<Agent*>(instance.role());
     // It may have changed while the agent was made.
@@ -154,6 +175,7 @@ void Node::Life::StartInstance(const std::string& name,
 }
 
 void Node::Life::Ready() {
+  if (deciding_) std::exchange(deciding_, nullptr)(Status::Ok());
   if (ready_ || ending_) return;
   ready_ = true;
   logger_.Info("node is ready");
@@ -170,6 +192,10 @@ void Node::Life::End(Status why, StopMode mode) {
   if (ending_) return;
   ending_ = true;
   why_ = std::move(why);
+  if (deciding_) {
+    std::exchange(deciding_,
+                  nullptr)(why_.ok() ? Status(Code::kUnavailable, "this node is stopping") : why_);
+  }
   const bool leave =
       mode == StopMode::kLeave || (mode == StopMode::kAsConfigured && config_.node.leave_on_stop);
   if (leave && agent_ != nullptr) {
@@ -193,6 +219,7 @@ void Node::Life::End(Status why, StopMode mode) {
     listeners_->Stop();
     if (managers_) managers_->SetLocal(nullptr);
     loopback_.reset();
+    Depart();
     host_->node().Stop(std::move(next));
   });
   NextStep();

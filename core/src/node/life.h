@@ -10,11 +10,15 @@
 #include <vector>
 
 #include "node/bystander.h"
+#include "node/departure.h"
 #include "node/forced_start.h"
+#include "node/guests.h"
 #include "node/known_managers.h"
 #include "node/leader_scope.h"
 #include "node/node.h"
+#include "node/numbers.h"
 #include "node/own_gateway.h"
+#include "node/own_membership.h"
 #include "node/removed_nodes.h"
 #include "node/role.h"
 #include "rpc/forwarding/leader_calls.h"
@@ -22,6 +26,7 @@
 #include "swarm/agent.h"
 #include "swarm/ca.h"
 #include "swarm/store.h"
+#include "swarm/worker_duty.h"
 
 namespace swarm::node {
 
@@ -35,8 +40,10 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   Status Prepare();
   Status Start();
   Status Stop(StopMode mode);
+  std::string id() const { return membership_.Look().node_id; }
   rpc::RouterImpl& router() { return router_; }
   void Quiesce() { loop_->Stop(); }
+  void CheckReady(Function<void(Status)> done);
 
   // AgentEvents, on the agent's loop.
   void OnSession() noexcept override;
@@ -92,6 +99,18 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void NextStep();
   void Close();
 
+  // entering.cpp: whether it enters a cluster at all
+  void Enter();
+  void TryToEnter();
+  void Refuse(const Status& why);
+  void Wait(Standing standing, const Status& why);
+  void Decide(Decision decision, Function<void(Status)> done);
+  void Leave(Function<void(Status)> done);
+  void Depart();
+
+  // readiness.cpp
+  Status Readiness() const;
+
   // identity.cpp: who this node is, and whom it knows
   Status Identify();
   IdentityRequest Request() const;
@@ -114,6 +133,10 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   // managing.cpp: carries out what role.h decides
   void OnRole(const RoleEvent& event);
   void Act(RoleAction action);
+  void BeginDuties();
+  // Ends these, the last one first; then the manager starts.
+  void EndDuties(std::vector<WorkerDuty*> duties);
+  std::vector<WorkerDuty*> Duties();
   void StartManager();
   Status PrepareManager();
   void OnManagerStarted(const Status& status);
@@ -127,7 +150,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void ForgetLog();
   void AddManagerSteps();
 
-  const config::NodeConfig config_;
+  config::NodeConfig config_;  // a person's decision changes how the node enters a cluster
+  const std::string configured_address_;  // to join at
   Runtime& runtime_;
   Network& network_;
   Logger logger_;
@@ -136,8 +160,12 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   Function<void()> on_fatal_;
   Function<void(Status)> on_closed_;
   Function<void(std::shared_ptr<const Credentials>)> on_credentials_;
+  Function<void()> on_left_;
   const std::vector<pb::GenericResource> generic_resources_;
+  const bool only_worker_;
   std::atomic<bool> started_ = false;
+  Metrics& metrics_;
+  Numbers numbers_;
 
   Bystander bystander_;  // outlives the router that it is given to
   rpc::RouterImpl router_;
@@ -145,11 +173,17 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<Listeners> listeners_;
   const std::unique_ptr<Loop> loop_;
   std::unique_ptr<rpc::Loopback> loopback_;
+  OwnMembership membership_;
+  const std::unique_ptr<GuestHouse> guests_;  // null: it has none
   OwnGateway gateway_;
   std::unique_ptr<host::PluginHost> host_;
 
   NodeInfo info_;
   std::optional<ForcedStart> forced_;
+  std::optional<Departure> departure_;
+  std::optional<Standing> waiting_;  // for a decision, or for the outcome of one
+  Function<void(Status)> deciding_;  // told whether the decision led into a cluster
+  Function<void(Status)> leaving_;   // told once the node has left its cluster
   std::string join_token_;
   IdentityProvider* identities_ = nullptr;
   NodeIdentity identity_;
@@ -161,6 +195,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   RoleState role_;
   std::unique_ptr<Timer> role_timer_;  // for the limit of the role's phase
+  std::optional<pb::Node> node_;       // as the cluster has last told it
+  bool on_duty_ = false;               // what WorkerDuty says
   std::unique_ptr<LeaderScope> leader_;
   std::unique_ptr<Subscription> leadership_;
   std::unique_ptr<RemovedNodes> removed_;

@@ -12,6 +12,7 @@ void Node::Life::OnRole(const RoleEvent& event) {
   const RolePhase before = role_.phase;
   const RoleStep step = NextRole(role_, event);
   role_ = step.state;
+  numbers_.manager->Set(role_.phase == RolePhase::kManaging ? 1 : 0);
   if (role_.phase != before) {
     const Duration limit = PhaseLimit(role_);
     role_timer_ =
@@ -25,7 +26,8 @@ void Node::Life::OnRole(const RoleEvent& event) {
 void Node::Life::Act(RoleAction action) {
   switch (action) {
     case RoleAction::kStart:
-      return StartManager();
+      on_duty_ = false;
+      return EndDuties(Duties());
     case RoleAction::kStop:
       return StopManager();
     case RoleAction::kStandBy:
@@ -40,7 +42,32 @@ void Node::Life::Act(RoleAction action) {
   }
 }
 
+std::vector<WorkerDuty*> Node::Life::Duties() {
+  std::vector<WorkerDuty*> out;
+  for (void* duty : host_->node().FindAll(WorkerDuty::kRole)) {
+    out.push_back(static_cast<WorkerDuty*>(duty));
+  }
+  return out;
+}
+
+void Node::Life::BeginDuties() {
+  if (std::exchange(on_duty_, true)) return;
+  if (guests_) guests_->UseManagers(managers_);
+  for (WorkerDuty* duty : Duties()) {
+    duty->BeginDuty(info_, managers_);
+    if (node_) duty->OnNode(*node_);
+  }
+}
+
+void Node::Life::EndDuties(std::vector<WorkerDuty*> duties) {
+  if (duties.empty()) return StartManager();
+  WorkerDuty* last = duties.back();
+  duties.pop_back();
+  last->EndDuty(Then<>([duties = std::move(duties)](Life& life) { life.EndDuties(duties); }));
+}
+
 void Node::Life::StartManager() {
+  if (guests_) guests_->UseManagers(nullptr);
   if (!instances_.empty()) logger_.Info("this node becomes a manager");
   listeners_->Stop();
   leader_calls_.End();
@@ -52,6 +79,10 @@ void Node::Life::StartManager() {
 }
 
 Status Node::Life::PrepareManager() {
+  if (only_worker_) {
+    return {Code::kFailedPrecondition,
+            "others cannot reach this node, so it cannot manage: demote it"};
+  }
   // Alone it would begin a group of its own, with nothing in it.
   if (!instances_.empty() && !managers_->Other(info_.advertise_address))
     return {Code::kUnavailable, "no other manager is known whose group it could join"};
@@ -93,6 +124,7 @@ void Node::Life::StandBy() {
     logger_.Info("this node has no control socket while it does not manage",
                  {{"reason", listening.message()}});
   }
+  BeginDuties();
 }
 
 std::string Node::Life::OwnAddressForOthers() {
@@ -125,7 +157,9 @@ void Node::Life::Manage() {
     leadership_ =
         store->WatchLeadership(*loop_, [self = weak_from_this()](std::optional<LeaderEpoch> epoch) {
           auto life = self.lock();
-          if (life && !life->ending_ && life->leader_) life->leader_->OnLeadership(epoch);
+          if (!life || life->ending_ || !life->leader_) return;
+          life->numbers_.leader->Set(epoch ? 1 : 0);
+          life->leader_->OnLeadership(epoch);
         });
   }
   managers_->SetLocal(loopback_->NewChannel({Listener::kLocal, std::nullopt, "@"}));
@@ -154,6 +188,7 @@ void Node::Life::StopManager() {
   RememberManagers();
   managers_->SetLocal(nullptr);
   leadership_.reset();
+  numbers_.leader->Set(0);
   removed_.reset();
   leader_->Stop(Then<>([](Life& life) {
     life.leader_calls_.End();
@@ -197,6 +232,9 @@ void Node::Life::ForgetLog() {
 }
 
 void Node::Life::AddManagerSteps() {
+  for (WorkerDuty* duty : Duties()) {
+    Add([duty](Function<void()> next) { duty->EndDuty(std::move(next)); });
+  }
   Add([this](Function<void()> next) {
     leadership_.reset();
     removed_.reset();

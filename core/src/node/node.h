@@ -18,10 +18,13 @@
 #include "swarm/ca.h"
 #include "swarm/export.h"
 #include "swarm/function.h"
+#include "swarm/metrics.h"
 #include "swarm/network.h"
 #include "swarm/runtime.h"
 
 namespace swarm::node {
+
+class KeptSockets;
 
 enum class StopMode : unsigned char {
   kAsConfigured,  // node.on_stop
@@ -43,6 +46,19 @@ struct NodeSetup {
   // What connections made from now on are to show; also on the node's loop.
   Function<void(std::shared_ptr<const Credentials>)> on_credentials = nullptr;
   Function<void(Status)> on_closed;
+  // Before on_closed, when the node has left its cluster: it is to be made again, with the same
+  // configuration.
+  Function<void()> on_left = nullptr;
+  // For the sockets of plugins that serve clients of their own; null: they end with the node.
+  std::shared_ptr<KeptSockets> kept_sockets;
+  // Finds the plugins of guests (swarm/guests.h); null: there can be none.
+  config::FindPlugin guest_plugins = nullptr;
+  // What guests run on; null: the node's.
+  Runtime* guest_runtime = nullptr;
+  // What operators watch; outlives the node.
+  Metrics* metrics = &NoMetrics();
+  // Others cannot reach it, so it stays a worker whatever the cluster says.
+  bool only_worker = false;
 };
 
 // Threading: [any] but construction and destruction. Destroyed after on_closed, or before Start.
@@ -59,6 +75,11 @@ class SWARM_EXPORT Node {
   // Begins to stop; on_closed tells when it has. FailedPrecondition "node: not started".
   Status Stop(StopMode mode = StopMode::kAsConfigured);
 
+  // Empty before it is a member of a cluster.
+  std::string id() const;
+  // Calls `done` on the node's loop: OK if the node can do its job, as a manager with a leader or
+  // as a worker with a session; else what is in the way. Never after on_closed.
+  void CheckReady(Function<void(Status)> done);
   // The rpc table, for a simulation that calls the node from outside.
   rpc::RouterImpl& router();
 

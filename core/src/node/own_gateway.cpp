@@ -18,9 +18,15 @@ Result<int> OwnGateway::ListenBesideControl(std::string_view name) noexcept {
   const std::filesystem::path control = control_.socket;
   const std::string file =
       control.stem().string() + "-" + std::string(name) + control.extension().string();
-  SWARM_ASSIGN_OR_RETURN(
-      tls::Fd fd, tls::ListenUnix({control.parent_path() / file, control_.mode, control_.group}));
+  const tls::UnixSocketOptions options{control.parent_path() / file, control_.mode, control_.group};
+  if (kept_) return kept_->Listen(options);
+  SWARM_ASSIGN_OR_RETURN(tls::Fd fd, tls::ListenUnix(options));
   return fd.Release();
+}
+
+Membership* OwnGateway::membership() noexcept {
+  membership_.Use();
+  return &membership_;
 }
 
 }  // namespace swarm::node

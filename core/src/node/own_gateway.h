@@ -3,8 +3,11 @@
 
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "config/config.h"
+#include "node/kept_sockets.h"
+#include "node/own_membership.h"
 #include "rpc/loopback.h"
 #include "swarm/gateway.h"
 
@@ -13,15 +16,25 @@ namespace swarm::node {
 // Threading: [any]. The loopback outlives its use.
 class OwnGateway final : public Gateway {
  public:
-  OwnGateway(rpc::Loopback& loopback, const config::NodeConfig::Listen::Control& control)
-      : loopback_(loopback), control_(control) {}
+  OwnGateway(rpc::Loopback& loopback, const config::NodeConfig::Listen::Control& control,
+             OwnMembership& membership, std::shared_ptr<KeptSockets> kept, Guests* guests)
+      : loopback_(loopback),
+        control_(control),
+        membership_(membership),
+        kept_(std::move(kept)),
+        guests_(guests) {}
 
   std::shared_ptr<Channel> OpenChannel() noexcept override;
   Result<int> ListenBesideControl(std::string_view name) noexcept override;
+  Membership* membership() noexcept override;
+  Guests* guests() noexcept override { return guests_; }
 
  private:
   rpc::Loopback& loopback_;
   const config::NodeConfig::Listen::Control& control_;
+  OwnMembership& membership_;
+  const std::shared_ptr<KeptSockets> kept_;  // null: each plugin has its own
+  Guests* const guests_;                     // may be null
 };
 
 }  // namespace swarm::node

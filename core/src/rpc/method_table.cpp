@@ -2,6 +2,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include "swarmd/v1/engine_hosts.pb.h"
 #include "swarmd/v1/managers.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -28,6 +29,7 @@ std::vector<const google::protobuf::FileDescriptor*> ServiceFiles() {
           pb::JoinRequest::descriptor()->file(),
           pb::AttachNetworkRequest::descriptor()->file(),
           pb::WatchRequest::descriptor()->file(),
+          swarmd::v1::AttendRequest::descriptor()->file(),
           swarmd::v1::GetTimingRequest::descriptor()->file()};
 }
 

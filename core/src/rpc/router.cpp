@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "rpc/call_meter.h"
+
 namespace swarm::rpc {
 namespace {
 
@@ -93,6 +95,7 @@ struct RouterImpl::Slot {
   const std::shared_ptr<Service> service;
   std::atomic<std::uint64_t> calls{0};
   std::atomic<std::uint64_t> refused{0};
+  std::unique_ptr<CallMeter> meter;  // null: nobody looks
 
   std::mutex mutex;  // guards the handlers, held only to copy or set one
   std::shared_ptr<UnaryHandler> unary;
@@ -241,6 +244,13 @@ void RouterImpl::OnRefusal(std::function<void(const CallContext&, const Status&)
   refused_ = std::move(told);
 }
 
+void RouterImpl::Measure(Metrics& metrics, const Clock& clock) {
+  if (!metrics.shown()) return;
+  for (const Entry& entry : entries_) {
+    entry.slot->meter = std::make_unique<CallMeter>(metrics, clock, entry.slot->method);
+  }
+}
+
 void RouterImpl::Declare(std::string_view service) noexcept {
   for (const auto& entry : entries_) {
     if (entry.slot->method.service != service) continue;
@@ -296,6 +306,7 @@ Result<CallContextPtr> RouterImpl::Admit(const Entry& entry, CallContextPtr cont
 void RouterImpl::Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept {
   const auto entry = Find(*context);
   if (!entry.ok()) return reply(entry.status());
+  if (CallMeter* meter = (*entry)->slot->meter.get()) reply = meter->Watch(std::move(reply));
   const auto& here = (*entry)->here_unary;
   const Method& method = (*entry)->slot->method;
   auto admitted = Admit(**entry, std::move(context));
@@ -311,6 +322,7 @@ void RouterImpl::Unary(CallContextPtr context, Payload request, UnaryReply reply
 void RouterImpl::Stream(ServerStreamPtr stream) noexcept {
   const auto entry = Find(*stream->context());
   if (!entry.ok()) return stream->Finish(entry.status());
+  if (CallMeter* meter = (*entry)->slot->meter.get()) stream = meter->Watch(std::move(stream));
   const auto& here = (*entry)->here_stream;
   const Method& method = (*entry)->slot->method;
   auto admitted = Admit(**entry, stream->context());

@@ -15,6 +15,7 @@
 #include "rpc/call_target.h"
 #include "rpc/method_table.h"
 #include "swarm/export.h"
+#include "swarm/metrics.h"
 #include "swarm/proxy.h"
 #include "swarm/rpc.h"
 
@@ -53,6 +54,9 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallTarget {
   // Told of every remote call that its caller may not make, on the call's thread. Once, before
   // anybody calls.
   void OnRefusal(std::function<void(const CallContext&, const Status&)> told) noexcept;
+  // Counts calls for operators. Once, before anybody calls; `metrics` and `clock` outlive all
+  // calls.
+  void Measure(Metrics& metrics, const Clock& clock);
   // "docker.swarmkit.v1.Control": served by this build, also while nothing is registered.
   void Declare(std::string_view service) noexcept;
   // Who answers what only the leader answers; null: this node. When it returns no thread is inside

@@ -1,10 +1,9 @@
 #include "runtime/loop_queue.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <utility>
 
+#include "runtime/steady_now.h"
 #include "swarm/check.h"
 
 namespace swarm::runtime {
@@ -18,56 +17,6 @@ thread_local const LoopQueue* current_queue = nullptr;
 
 }  // namespace
 
-WorkPool::WorkPool(const std::string& name, unsigned threads) {
-  const std::string short_name = name.substr(0, 15);
-  for (unsigned i = 0; i < threads; ++i) {
-    threads_.emplace_back([this] { Run(); });
-    pthread_setname_np(threads_.back().native_handle(), short_name.c_str());
-  }
-}
-
-WorkPool::~WorkPool() {
-  {
-    const std::lock_guard lock(mutex_);
-    closing_ = true;
-  }
-  wake_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
-}
-
-void WorkPool::Submit(std::shared_ptr<LoopQueue> queue) {
-  bool wake = false;
-  {
-    const std::lock_guard lock(mutex_);
-    ready_.push_back(std::move(queue));
-    wake = idle_ > 0;
-  }
-  if (wake) wake_.notify_one();
-}
-
-void WorkPool::Resubmit(std::shared_ptr<LoopQueue> queue) {
-  const std::lock_guard lock(mutex_);
-  ready_.push_back(std::move(queue));
-}
-
-void WorkPool::Run() {
-  std::unique_lock lock(mutex_);
-  while (!closing_) {
-    if (ready_.empty()) {
-      ++idle_;
-      wake_.wait(lock, [this] { return closing_ || !ready_.empty(); });
-      --idle_;
-      continue;
-    }
-    std::shared_ptr<LoopQueue> queue = std::move(ready_.front());
-    ready_.pop_front();
-    lock.unlock();
-    queue->Run();
-    queue.reset();
-    lock.lock();
-  }
-}
-
 void LoopQueue::Post(Function<void()> fn) {
   bool wake = false;
   {
@@ -76,7 +25,7 @@ void LoopQueue::Post(Function<void()> fn) {
     pending_.push_back(std::move(fn));
     wake = !std::exchange(scheduled_, true);
   }
-  if (wake) pool_.Submit(shared_from_this());
+  if (wake) pool_.Submit([self = shared_from_this()] { self->Run(); });
 }
 
 bool LoopQueue::InLoop() const { return current_queue == this; }
@@ -93,12 +42,23 @@ void LoopQueue::Stop() {
   next_ = 0;
 }
 
+LoopQueue::Load LoopQueue::Look() const {
+  const SteadyTime now = SteadyNow();
+  const std::lock_guard lock(mutex_);
+  return {pending_.size() + taken_,
+          running_ ? std::max(now - turn_began_, Duration(1)) : Duration()};
+}
+
 void LoopQueue::Run() {
+  // Once a turn: a look at the clock for each callback would cost as much as a short callback.
+  const SteadyTime now = SteadyNow();
   {
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
     running_ = true;
     if (batch_.empty()) batch_.swap(pending_);
+    taken_ = batch_.size() - next_;
+    turn_began_ = now;
   }
   current_queue = this;
   const std::size_t end = std::min(batch_.size(), next_ + kTurn);
@@ -117,12 +77,13 @@ void LoopQueue::Run() {
   {
     const std::lock_guard lock(mutex_);
     running_ = false;
+    taken_ = batch_.size() - next_;
     more = !stopped_ && (!batch_.empty() || !pending_.empty());
     scheduled_ = more;
     // Under the lock: once Stop has seen it, the queue may be gone.
     idle_.notify_all();
   }
-  if (more) pool_.Resubmit(shared_from_this());
+  if (more) pool_.SubmitNext([self = shared_from_this()] { self->Run(); });
 }
 
 }  // namespace swarm::runtime

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "swarm/export.h"
 #include "swarm/runtime.h"
@@ -11,9 +13,23 @@ namespace swarm {
 struct RuntimeOptions {
   // Threads that run the shared loops. 0: half as many as there are processors.
   unsigned threads = 0;
+  // Loops that may block share these threads, too.
+  bool blocking_together = false;
 };
 
 // Destroy it after every loop and timer it made; not from one of its own threads.
 SWARM_EXPORT std::unique_ptr<Runtime> MakeRuntime(RuntimeOptions options = {});
+
+// What a loop does at the moment.
+struct LoopLoad {
+  std::string name;
+  LoopKind kind = LoopKind::kShared;
+  std::size_t waiting = 0;  // callbacks
+  // How long it has been at its present callbacks, of which it takes up to 256 in one go. Zero: it
+  // is idle.
+  Duration busy{};
+};
+// [any] Of all loops of a runtime that MakeRuntime has made.
+SWARM_EXPORT std::vector<LoopLoad> LoadOfLoops(const Runtime& runtime);
 
 }  // namespace swarm

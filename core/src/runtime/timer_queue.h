@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "runtime/loop_queue.h"
+#include "runtime/steady_now.h"
 #include "swarm/runtime.h"
 
 namespace swarm::runtime {
@@ -52,7 +53,5 @@ class TimerQueue {
 
 // Hands the timer's function to its loop, which runs it unless it is cancelled before.
 void Fire(std::shared_ptr<PendingTimer> timer);
-
-SteadyTime SteadyNow();
 
 }  // namespace swarm::runtime

@@ -21,7 +21,7 @@ Result<std::shared_ptr<Multi>> Multi::Make(Runtime& runtime) {
 }
 
 Multi::Multi(Runtime& runtime)
-    : clock_(runtime.clock()), loop_(runtime.NewLoop("engine-io", LoopKind::kBlocking)) {
+    : clock_(runtime.clock()), loop_(runtime.NewLoop("engine-io", LoopKind::kThread)) {
   // Counted and thread-safe: each part of the process that uses curl does this.
   curl_global_init(CURL_GLOBAL_DEFAULT);
 }

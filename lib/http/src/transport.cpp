@@ -89,7 +89,7 @@ class CurlTransport final : public Transport {
   CurlTransport(Runtime& runtime, Options options)
       : options_(std::move(options)),
         multi_(curl_multi_init()),
-        loop_(runtime.NewLoop(options_.name, LoopKind::kBlocking)) {}
+        loop_(runtime.NewLoop(options_.name, LoopKind::kThread)) {}
   ~CurlTransport() override {
     stopping_ = true;
     curl_multi_wakeup(multi_);

@@ -58,6 +58,7 @@ struct Client::Question {
   bool logged_in = false;
   std::string authorization;
 
+  bool only_login() const { return image.repository.empty(); }
   // Mirrors get no login.
   const Login& login_here() const {
     static const Login kNobody;
@@ -89,6 +90,17 @@ void Client::Resolve(Reference image, Login login, Pinned known,
   AskNext(question);
 }
 
+void Client::Check(std::string registry, Login login, Function<void(Status)> done) {
+  auto question = std::make_shared<Question>();
+  question->hosts.push_back(registry);
+  question->image.registry = std::move(registry);
+  question->login = std::move(login);
+  question->done = [done = std::move(done)](const Result<Pinned>& answer) mutable {
+    done(answer.status());
+  };
+  AskNext(question);
+}
+
 void Client::AskNext(const QuestionPtr& question) {
   if (question->hosts.empty()) return question->done(question->why);
   question->host = std::move(question->hosts.front());
@@ -107,9 +119,11 @@ void Client::AskNext(const QuestionPtr& question) {
 
 void Client::AskManifest(const QuestionPtr& question) {
   http::Request request;
-  request.method = question->whole ? "GET" : "HEAD";
-  request.url = BaseOf(question->host) + "/v2/" + question->image.repository + "/manifests/" +
-                question->image.tag;
+  request.method = question->whole || question->only_login() ? "GET" : "HEAD";
+  request.url = BaseOf(question->host) + "/v2/";
+  if (!question->only_login()) {
+    request.url += question->image.repository + "/manifests/" + question->image.tag;
+  }
   request.headers.emplace_back("Accept", kAccept);
   const Pinned& known = question->known;
   if (!question->whole && !known.etag.empty() && known.host == question->host) {
@@ -128,6 +142,10 @@ void Client::OnManifest(const QuestionPtr& question, Result<http::Reply> reply) 
     return question->done(question->known);
   }
   if (reply->status == 401 && !question->logged_in) return Authenticate(question, *reply);
+  if (question->only_login()) {
+    return reply->status == 200 ? question->done(Pinned())
+                                : GiveUp(question, ErrorOf(reply->status));
+  }
   // Not every registry answers HEAD, and not every answer has the digest.
   std::string digest = HeaderOf(*reply, "docker-content-digest");
   const bool incomplete = reply->status == 405 || (reply->status == 200 && !IsDigest(digest));

@@ -43,10 +43,11 @@ Result<Origin> OriginOf(std::string_view url) {
 http::Request TokenRequest(const Challenge& challenge, const Login& login,
                            const std::string& repository) {
   std::string scope = ValueOf(challenge, "scope");
-  if (scope.empty()) scope = "repository:" + repository + ":pull";
+  if (scope.empty() && !repository.empty()) scope = "repository:" + repository + ":pull";
   const std::string service = ValueOf(challenge, "service");
-  std::string query = "scope=" + http::Escape(scope);
-  if (!service.empty()) query += "&service=" + http::Escape(service);
+  std::string query;
+  if (!scope.empty()) query = "scope=" + http::Escape(scope);
+  if (!service.empty()) query += (query.empty() ? "service=" : "&service=") + http::Escape(service);
   http::Request request;
   request.url = ValueOf(challenge, "realm");
   if (!login.identity_token.empty()) {

@@ -138,6 +138,24 @@ TEST_F(ClientTest, SendsNoLoginWithoutTls) {
   EXPECT_TRUE(Ask("h.example/app", login).ok());
 }
 
+TEST_F(ClientTest, ChecksALogin) {
+  const std::string wants = R"(Bearer realm="https://auth.example/token",service="r")";
+  const auto check = [this](const std::string& password) {
+    Client client(std::make_unique<Scripted>(script_), machine_.runtime().clock(), {});
+    std::optional<Status> answer;
+    client.Check("h.example", {"joe", password, "", ""},
+                 [&](const Status& status) { answer = status; });
+    return answer.value_or(Status(Code::kInternal, "no answer"));
+  };
+  script_.replies = {Wants(wants), kToken, http::Reply{200, {}, ""}};
+  EXPECT_EQ(check("right"), Status::Ok());
+  EXPECT_EQ(script_.asked[0].url, "https://h.example/v2/");
+  EXPECT_EQ(script_.asked[1].url, "https://auth.example/token?service=r&account=joe");
+  EXPECT_EQ(script_.Header(2, "Authorization"), "Bearer t1");
+  script_.replies = {Wants(wants), http::Reply{401, {}, ""}};
+  EXPECT_EQ(check("wrong"), Status(Code::kUnauthenticated, "h.example: the login is refused"));
+}
+
 TEST_F(ClientTest, MirrorsAreAskedFirstAndWithoutALogin) {
   options_.mirrors["docker.io"] = {"m1.example", "m2.example:5000"};
   options_.plain_http = {"m2.example:5000"};

@@ -17,7 +17,7 @@ std::string WrongCount(const Function& function, std::size_t count, std::size_t 
 
 Result<Value> Evaluator::Call(const Operand& operand, const Value& dot, const Arguments& arguments,
                               const Command* call) {
-  const Function& function = *FindFunction(operand.text);
+  const Function& function = *expander_.FunctionOf(operand.text);
   const bool chooses = function.name == "and" || function.name == "or";
   if (chooses && arguments.any()) return Choose(dot, arguments, function.name == "or");
   SWARM_ASSIGN_OR_RETURN(const std::vector<Value> values, Gather(function, dot, arguments));

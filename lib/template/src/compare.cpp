@@ -4,12 +4,12 @@
 #include <optional>
 #include <string>
 
+#include "bad.h"
 #include "format.h"
 
 namespace swarm::templates {
 namespace {
 
-Status Bad(std::string what) { return {Code::kInvalidArgument, std::move(what)}; }
 Status Incompatible() { return Bad("incompatible types for comparison"); }
 
 bool IsBasic(const Value& value) { return !value.is_nil() && !value.members(); }
@@ -22,11 +22,12 @@ std::optional<std::int64_t> WholeNumber(const Value& value) {
 
 bool IsNil(const Value& value) {
   const Members* members = value.members();
-  return value.is_nil() || (members && members->is_map && members->entries.empty());
+  return value.is_nil() ||
+         (members && (members->is_map || members->is_list) && members->entries.empty());
 }
 
 bool HasMap(const Members& members) {
-  if (members.is_map) return true;
+  if (members.is_map || members.is_list) return true;
   for (const auto& [name, field] : members.entries) {
     if (field.members() && HasMap(*field.members())) return true;
   }
@@ -54,7 +55,7 @@ bool Same(const Members& a, const Members& b) {
 // Neither is a number or text.
 Result<bool> EqualMembers(const Value& a, const Value& b) {
   const auto kind = [](const Value& value) {
-    return value.is_pointer ? 2 : value.members()->is_map ? 1 : 0;
+    return value.is_pointer ? 3 : value.members()->is_list ? 2 : value.members()->is_map ? 1 : 0;
   };
   if (!a.is_nil() && !b.is_nil() && kind(a) != kind(b)) {
     return Bad("non-comparable types " + TextOf(a, "s") + ": " + a.Type() + ", " + b.Type() + ": " +

@@ -6,13 +6,13 @@
 #include <cstdlib>
 #include <utility>
 
+#include "bad.h"
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
 
 namespace swarm::templates {
 namespace {
 
-Status Bad(std::string what) { return {Code::kInvalidArgument, std::move(what)}; }
 Status BadSyntax() { return Bad("invalid syntax"); }
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }

@@ -134,10 +134,12 @@ Status Evaluator::Range(const Action& action, const Value& dot) {
       const Value value = over.number() ? Value{i} : Value{static_cast<Value::Byte>(i)};
       SWARM_RETURN_IF_ERROR(Iterate(action, {}, value));
     }
-  } else if (members && members->is_map) {
-    for (const auto& [key, value] : members->entries) {
+  } else if (members && (members->is_map || members->is_list)) {
+    std::int64_t place = 0;
+    for (const auto& [name, value] : members->entries) {
       any = true;
-      SWARM_RETURN_IF_ERROR(Iterate(action, MakeText(key), value));
+      const Value key = members->is_list ? Value{place++} : MakeText(name);
+      SWARM_RETURN_IF_ERROR(Iterate(action, key, value));
       if (jump_ == Jump::kBreak) break;
     }
   } else if (!over.is_nil()) {

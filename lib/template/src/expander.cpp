@@ -40,6 +40,11 @@ Value MakeContext(const Context& c) {
                     std::string(kContextType));
 }
 
+const Context& NoContext() {
+  static const Context none;
+  return none;
+}
+
 Value PointerTo(Value value) {
   value.is_pointer = true;
   return value;
@@ -52,6 +57,13 @@ Expander::Expander(const Context& context)
       has_functions_(context.secret || context.config || context.env),
       plain_(MakeContext(context)),
       payload_(MakeStruct({{"Context", plain_}}, std::string(kPayloadType))),
+      steps_(kSteps) {}
+
+Expander::Expander(Value data)
+    : context_(NoContext()),
+      for_output_(true),
+      has_functions_(false),
+      plain_(std::move(data)),
       steps_(kSteps) {}
 
 const Context::Lookup* Expander::Find(std::string_view name) const {
@@ -86,12 +98,13 @@ Result<std::string> Expander::ExpandInner(std::string_view text, bool with_funct
 Result<std::string> Expander::Run(std::string_view text, bool with_functions) {
   if (text.find("{{") == text.npos) return std::string(text);
   const auto knows = [this, with_functions](std::string_view name) {
-    const Function* function = FindFunction(name);
+    const Function* function = FunctionOf(name);
     const bool of_payloads = name == "secret" || name == "config" || name == "env";
     return function && (!of_payloads || (with_functions && Find(name)));
   };
   SWARM_ASSIGN_OR_RETURN(const Definitions parsed, Parse(text, knows));
-  return Evaluator(text, parsed, *this).Run(PointerTo(with_functions ? payload_ : plain_));
+  const Value& root = with_functions ? payload_ : plain_;
+  return Evaluator(text, parsed, *this).Run(for_output_ ? root : PointerTo(root));
 }
 
 }  // namespace swarm::templates

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "functions.h"
 #include "swarm/status.h"
 #include "template/expand.h"
 #include "value.h"
@@ -13,11 +14,17 @@ namespace swarm::templates {
 
 inline constexpr std::string_view kContextType = "template.Context";
 inline constexpr std::string_view kPayloadType = "template.PayloadContext";
+// Of the maps that Render is given.
+inline constexpr std::string_view kDataType = "map[string]interface {}";
+// Their names are the protocol's, and may be written as in Go: "node_id" for "NodeID".
+std::string DataName(std::string_view name);
 
 // All work counts against one budget, so many small texts cannot take longer than a large one.
 class Expander {
  public:
   explicit Expander(const Context& context);
+  // For Render: with any data in place of a context.
+  explicit Expander(Value data);
 
   // The text may use the functions of payloads if the context has any.
   Result<std::string> Expand(std::string_view text);
@@ -25,6 +32,10 @@ class Expander {
   Result<std::string> ExpandInner(std::string_view text, bool with_functions);
 
   const Context& context() const { return context_; }
+  // Null if there is none.
+  const Function* FunctionOf(std::string_view name) const {
+    return for_output_ ? FindOutputFunction(name) : FindFunction(name);
+  }
   // Of secret, config and env; null if the context does not have it.
   const Context::Lookup* Find(std::string_view name) const;
 
@@ -40,6 +51,7 @@ class Expander {
   Result<std::string> Run(std::string_view text, bool with_functions);
 
   const Context& context_;
+  const bool for_output_ = false;
   const bool has_functions_;
   Value plain_;    // what texts see
   Value payload_;  // what payloads see

@@ -91,15 +91,15 @@ void Formatter::Entries(const Members& members, std::string_view verb) {
     Write(members.type);
     if (members.is_map && members.entries.empty()) return Write("(nil)");
   }
-  const bool brackets = members.is_map && !flags.syntax;
-  Write(brackets ? "map[" : "{");
+  const bool brackets = (members.is_map || members.is_list) && !flags.syntax;
+  Write(!brackets ? "{" : members.is_list ? "[" : "map[");
   bool first = true;
   for (const auto& [name, entry] : members.entries) {
     if (!std::exchange(first, false)) Write(flags.syntax ? ", " : " ");
     if (members.is_map) {
       Show(MakeText(name), verb);
       Write(":");
-    } else if (flags.names || flags.syntax) {
+    } else if (!members.is_list && (flags.names || flags.syntax)) {
       Write(name + ':');
     }
     Show(entry, verb);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "bad.h"
 #include "compare.h"
 #include "escape.h"
 #include "format.h"
@@ -12,8 +13,6 @@ namespace swarm::templates {
 namespace {
 
 using Arguments = std::vector<Value>;
-
-Status Bad(std::string what) { return {Code::kInvalidArgument, std::move(what)}; }
 
 // A position in a text that is `size` long.
 Result<std::size_t> Position(const Value& value, std::size_t size) {
@@ -34,6 +33,11 @@ Result<Value> Element(const Value& value, const Value& index) {
     return Value{static_cast<Value::Byte>((*text)[position])};
   }
   const Members* members = value.members();
+  if (members && members->is_list) {
+    SWARM_ASSIGN_OR_RETURN(const std::size_t position, Position(index, members->entries.size()));
+    if (position < members->entries.size()) return members->entries[position].second;
+    return Bad("reflect: slice index out of range");
+  }
   if (!members || !members->is_map)
     return Bad("can't index item of type " + value.Pointee().Type());
   if (index.is_nil()) return Bad("value is nil; should be of type string");
@@ -57,7 +61,9 @@ Result<Value> Length(const Arguments& arguments) {
   if (value.is_nil()) return Bad("reflect: call of reflect.Value.Type on zero Value");
   if (value.text()) return Value{static_cast<std::int64_t>(value.text()->size())};
   const Members* members = value.members();
-  if (!members || !members->is_map) return Bad("len of type " + value.Pointee().Type());
+  if (!members || !(members->is_map || members->is_list)) {
+    return Bad("len of type " + value.Pointee().Type());
+  }
   return Value{static_cast<std::int64_t>(members->entries.size())};
 }
 

@@ -26,5 +26,7 @@ struct Function {
 
 // Null if there is none.
 const Function* FindFunction(std::string_view name);
+// The same for Render, which has more of them.
+const Function* FindOutputFunction(std::string_view name);
 
 }  // namespace swarm::templates

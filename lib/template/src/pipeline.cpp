@@ -91,6 +91,7 @@ Result<Value> Evaluator::Field(const std::string& name, const Value& value,
   if (value.is_nil()) return Error("nil data; no entry for key " + gotext::Quote(name));
   const Members* members = value.members();
   const Value* found = members ? members->Find(name) : nullptr;
+  if (!found && members && members->type == kDataType) found = members->Find(DataName(name));
   if (members && members->is_map) {
     if (arguments.any()) return Error(name + " is not a method but has arguments");
     if (!found) return Error("map has no entry for key " + gotext::Quote(name));

@@ -18,7 +18,7 @@ struct Truths {
   bool operator()(Value::Nil) const { return false; }
   bool operator()(const Value::Text& text) const { return !text->empty(); }
   bool operator()(const std::shared_ptr<const Members>& members) const {
-    return !members->is_map || !members->entries.empty();
+    return !(members->is_map || members->is_list) || !members->entries.empty();
   }
   template <class Number>
   bool operator()(Number number) const {

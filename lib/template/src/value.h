@@ -14,11 +14,13 @@ namespace swarm::templates {
 
 struct Value;
 
-// The fields of a struct, or the entries of a map from text to text, sorted by key.
+// The fields of a struct, the entries of a map from texts, sorted by key, or the items of a list,
+// which have no names.
 struct Members {
   bool is_map = false;
   std::string type;
   std::vector<std::pair<std::string, Value>> entries;
+  bool is_list = false;
 
   const Value* Find(std::string_view name) const;
 };

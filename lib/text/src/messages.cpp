@@ -2,6 +2,7 @@
 #include <google/protobuf/message.h>
 
 #include <optional>
+#include <unordered_map>
 #include <vector>
 
 #include "gotext/gotext.h"
@@ -10,6 +11,7 @@
 namespace swarm::text {
 namespace {
 
+using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
@@ -33,16 +35,32 @@ struct Broken {
   std::string text;
 };
 
+// The fields of a type that are or may hold text. They are looked up once, because asking each
+// message which fields it has takes longer than reading its texts.
+using TextFields = std::vector<const FieldDescriptor*>;
+
+const TextFields& TextFieldsOf(const Descriptor* type) {
+  thread_local std::unordered_map<const Descriptor*, TextFields> known;
+  const auto [entry, is_new] = known.try_emplace(type);
+  for (int i = 0; is_new && i < type->field_count(); ++i) {
+    const FieldDescriptor::Type kind = type->field(i)->type();
+    const bool may_hold_text =
+        kind == FieldDescriptor::TYPE_STRING || kind == FieldDescriptor::TYPE_MESSAGE;
+    if (may_hold_text) entry->second.push_back(type->field(i));
+  }
+  return entry->second;
+}
+
 // The first text that is not UTF-8. Its place is put together only once there is one, as nearly all
 // messages have none.
 std::optional<Broken> FindBroken(const Message& message) {
   const Reflection& of = *message.GetReflection();
   std::string space;
-  for (const auto* field : SetFields(message)) {
-    const bool is_text = field->type() == FieldDescriptor::TYPE_STRING;
-    if (!is_text && field->type() != FieldDescriptor::TYPE_MESSAGE) continue;
+  for (const auto* field : TextFieldsOf(message.GetDescriptor())) {
+    const bool is_text = field->cpp_type() == FieldDescriptor::CPPTYPE_STRING;
     const bool several = field->is_repeated();
     const int count = several ? of.FieldSize(message, field) : 1;
+    if (!is_text && !several && !of.HasField(message, field)) continue;
     for (int i = 0; i < count; ++i) {
       if (is_text) {
         const std::string& value = several

@@ -42,7 +42,7 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
   core_ = std::make_shared<Core>(Core::Parts{*loop_, component::Poster(loop_), context_.runtime(),
                                              context_.logger().With("node.id", parameters.node_id),
                                              Options::From(context_.settings()), parameters_,
-                                             std::move(plugins)});
+                                             std::move(plugins), FindMetrics(context)});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

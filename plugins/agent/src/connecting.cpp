@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::agent {
 namespace {
@@ -118,6 +119,11 @@ void Core::OnManagers(const pb::SessionMessage& message) {
   }
   if (managers.empty() || managers == managers_) return;
   managers_ = managers;
+  if (parts_.parameters.networks) {
+    std::vector<std::string> addresses;
+    for (const Peer& manager : managers) addresses.push_back(manager.address);
+    parts_.parameters.networks->SetManagers(addresses);
+  }
   parts_.parameters.managers->SetManagers(std::move(managers));
 }
 
@@ -129,9 +135,7 @@ void Core::OnNode(const pb::SessionMessage& message) {
     plain.clear_meta();
     if (!MessageDifferencer::Equals(plain, node_)) {
       node_ = std::move(plain);
-      for (auto& [name, executor] : parts_.parameters.executors) {
-        executor->Configure(message.node());
-      }
+      ConfigureAll(message.node());
       if (events) events->OnNode(message.node());
     }
   }
@@ -153,6 +157,9 @@ void Core::OnKeys(const pb::SessionMessage& message) {
   const auto& keys = message.network_bootstrap_keys();
   for (auto& [name, executor] : parts_.parameters.executors) {
     executor->SetNetworkKeys({keys.begin(), keys.end()});
+  }
+  if (parts_.parameters.networks) {
+    parts_.parameters.networks->SetNetworkKeys({keys.begin(), keys.end()});
   }
 }
 

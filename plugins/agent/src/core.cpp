@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "swarm/placement.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::agent {
 namespace {
@@ -53,12 +54,13 @@ void Core::Start(Function<void(Status)> done) {
   reporter_ = std::make_shared<Reporter>(parts_.post, parts_.log);
   MakeVolumes();
   worker_ = std::make_shared<Worker>(Worker::Parts{
-      parts_.loop, parts_.post, clock, parts_.log, parts_.options, p.node_id, p.executors, writer_,
-      dependencies_, volumes_,
+      parts_.loop, parts_.post, clock, parts_.log, parts_.options, p.node_id, p.executors,
+      p.networks, writer_, dependencies_, volumes_,
       [this](const std::string& id, const pb::TaskStatus& s) { reporter_->Report(id, s); },
       [this](const std::string& id) { reporter_->Forget(id); },
       [this](const std::string& id) { logs_->OnTask(id); },
-      [this](const std::string& id) { logs_->OnTaskGoing(id); }});
+      [this](const std::string& id) { logs_->OnTaskGoing(id); },
+      parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"})});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
       parts_.loop, parts_.post, parts_.log, parts_.options, p.node_id, *worker_});
   // Tasks that were here before need the description for their templates.
@@ -74,11 +76,12 @@ void Core::Start(Function<void(Status)> done) {
 void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   if (stopped_) return done({Code::kCancelled, "agent: closed"});
   if (!tasks.ok()) return done(tasks.status().WithContext("the agent's task file"));
-  // Executors hear of their node before the first task, also while no manager can be reached.
+  // Executors and networks hear of their node before the first task, also while no manager can be
+  // reached.
   pb::Node node;
   node.set_id(parts_.parameters.node_id);
   *node.mutable_description() = *description_;
-  for (auto& [name, executor] : parts_.parameters.executors) executor->Configure(node);
+  ConfigureAll(node);
   started_ = true;
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
@@ -86,6 +89,11 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   begun_ = parts_.runtime.clock().SteadyNow();
   Connect(Duration::zero());
   done({});
+}
+
+void Core::ConfigureAll(const pb::Node& node) {
+  for (auto& [name, executor] : parts_.parameters.executors) executor->Configure(node);
+  if (parts_.parameters.networks) parts_.parameters.networks->Configure(node);
 }
 
 // `then` runs when the executor has answered, or has not for too long.
@@ -129,6 +137,7 @@ void Core::OnDescribed(const Result<pb::NodeDescription>& described) {
       labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
     }
     plugins_->Describe(fresh.get());
+    if (p.networks) p.networks->Describe(fresh.get());
   }
   *fresh->mutable_tls_info() = p.tls_info;
   description_ = std::move(fresh);

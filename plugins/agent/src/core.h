@@ -16,6 +16,7 @@
 #include "session.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "volume_reports.h"
 #include "volumes.h"
@@ -33,6 +34,7 @@ class Core : public std::enable_shared_from_this<Core> {
     Options options;
     AgentParameters parameters;
     CsiPlugins::ByName csi_plugins;
+    Metrics& metrics = NoMetrics();
   };
   explicit Core(Parts parts);
 
@@ -45,6 +47,8 @@ class Core : public std::enable_shared_from_this<Core> {
   // core.cpp: beginning and end
   void MakeVolumes();
   void OnStored(Result<StoredTasks> tasks, Function<void(Status)> done);
+  // Tells executors and networks.
+  void ConfigureAll(const pb::Node& node);
   void Describe(Function<void()> then);
   void OnDescribed(const Result<pb::NodeDescription>& described);
   void ScheduleDescribe();

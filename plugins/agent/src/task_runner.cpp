@@ -49,8 +49,16 @@ bool TaskRunner::IsReady(const Step& step) {
   return false;
 }
 
+bool TaskRunner::IsWithdrawn() {
+  return !parts_.connection || parts_.connection->Withdraw([weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->Run();
+  });
+}
+
 void TaskRunner::Launch(const Step& step) {
   if (!IsReady(step)) return;
+  if (step.operation == Operation::kShutdown && !IsWithdrawn()) return;
+  if (step.operation == Operation::kWait && parts_.connection) parts_.connection->Announce();
   if (update_) {
     auto task = std::exchange(update_, nullptr);
     if (Status updated = controller_->Update(*task); !updated.ok()) {
@@ -84,6 +92,7 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
   Outcome outcome = ApplyResult(step, result, &status_, std::exchange(cancelled_, false));
   Observe(result);
   Publish(before);
+  if (status_.state() >= pb::COMPLETE && parts_.connection) parts_.connection->Disconnect(nullptr);
   if (outcome == Outcome::kRetry) return Retry();
   retry_wait_ = Duration::zero();
   Run();
@@ -139,8 +148,8 @@ void TaskRunner::Close(bool remove, Function<void()> done) {
 }
 
 void TaskRunner::ContinueClosing() {
-  if (remove_) return RemoveTraces(kRemoveAttempts);
-  LetGo();
+  if (!remove_) return LetGo();
+  if (IsWithdrawn()) RemoveTraces(kRemoveAttempts);
 }
 
 void TaskRunner::RemoveTraces(int attempts_left) {
@@ -154,13 +163,21 @@ void TaskRunner::RemoveTraces(int attempts_left) {
 }
 
 void TaskRunner::OnRemoved(int attempts_left, const Status& status) {
-  if (status.ok()) return LetGo();
+  if (status.ok()) return Disconnect();
   parts_.log.Warn("Removing a task failed", {{"error", status.ToString()}});
-  if (attempts_left <= 1) return LetGo();
+  if (attempts_left <= 1) return Disconnect();
   retry_ = parts_.loop.After(parts_.retry_initial, [this, attempts_left] {
     auto fired = std::move(retry_);
     RemoveTraces(attempts_left - 1);
   });
+}
+
+// The task goes only afterwards, so that a node that leaves its cluster leaves nothing behind.
+void TaskRunner::Disconnect() {
+  const auto let_go = [weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->LetGo();
+  };
+  if (!parts_.connection || parts_.connection->Disconnect(let_go)) LetGo();
 }
 
 void TaskRunner::LetGo() {

@@ -12,6 +12,7 @@
 #include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
+#include "task_connection.h"
 
 namespace swarm::agent {
 
@@ -27,6 +28,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
     // Whether what the task needs besides its executor is there; an error says what is missing, and
     // Continue follows. Null: it needs nothing.
     Function<Status()> ready;
+    // Null: the task is on no network of the node.
+    std::shared_ptr<TaskConnection> connection;
     // The status has changed.
     Function<void(const pb::TaskStatus&)> changed;
   };
@@ -52,6 +55,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   void Run();
   void Launch(const Step& step);
   bool IsReady(const Step& step);
+  // Whether nobody looks for the task here any more. If not, Run follows.
+  bool IsWithdrawn();
   void OnDone(const Step& step, StepResult result);
   void Observe(const StepResult& result);
   void Publish(const pb::TaskStatus& before);
@@ -60,6 +65,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   void ContinueClosing();
   void RemoveTraces(int attempts_left);
   void OnRemoved(int attempts_left, const Status& status);
+  void Disconnect();
   void LetGo();
 
   Parts parts_;

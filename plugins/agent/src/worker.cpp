@@ -68,6 +68,7 @@ void Worker::Restore(StoredTasks tasks) {
       continue;
     }
     Entry& entry = tasks_[id];
+    CountTasks();
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
     Resolve(id, &entry, std::move(task));
@@ -100,6 +101,7 @@ void Worker::Apply(const pb::AssignmentsMessage& message) {
   }
   for (const std::string& id : gone) Remove(id);
   TellKeepers();
+  TellNetworks();
 }
 
 // Executors then find what earlier lives of this node have left behind.
@@ -114,6 +116,17 @@ void Worker::TellKeepers() {
   }
 }
 
+// Of those that end from now on they hear one by one.
+void Worker::TellNetworks() {
+  if (!parts_.networks || std::exchange(networks_told_, true)) return;
+  std::vector<std::string> ids;
+  for (const auto& [id, entry] : tasks_) {
+    if (!IsTerminal(entry.status.state())) ids.push_back(id);
+  }
+  for (const auto& [id, runner] : ending_) ids.push_back(id);
+  parts_.networks->Retain(std::move(ids));
+}
+
 void Worker::Assign(const pb::Task& task) {
   if (!task.node_id().empty() && task.node_id() != parts_.node_id) {
     // Its status would have all our reports refused.
@@ -123,6 +136,7 @@ void Worker::Assign(const pb::Task& task) {
   if (ending_.contains(task.id())) return;
   auto data = std::make_shared<const std::string>(Encode(task));
   auto [found, fresh] = tasks_.try_emplace(task.id());
+  CountTasks();
   Entry& entry = found->second;
   // What runs here knows its status better than the manager does.
   if (fresh) entry.status = task.status();
@@ -165,6 +179,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
                           parts_.options.retry_initial,
                           parts_.options.retry_maximum,
                           ReadyOf(id, entry->volumes),
+                          ConnectionOf(task),
                           [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); }};
   entry->runner = std::make_shared<TaskRunner>(std::move(parts), std::move(*controller), desired,
                                                std::move(status));
@@ -194,6 +209,13 @@ Result<Executor*> Worker::ExecutorOf(const pb::Task& task) const {
                                      ? "this node has no executor"
                                      : "this node has no executor \"" + name + "\" (label " +
                                            kExecutorLabel + "), only: " + all);
+}
+
+std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const {
+  if (!parts_.networks || !parts_.networks->Carries(task)) return nullptr;
+  const bool known = task.status().state() == pb::RUNNING;
+  return std::make_shared<TaskConnection>(parts_.loop, parts_.post, *parts_.networks, task.id(),
+                                          known);
 }
 
 Function<Status()> Worker::ReadyOf(const std::string& id,
@@ -258,6 +280,7 @@ void Worker::ReportAll() {
 void Worker::Remove(const std::string& id) {
   auto entry = tasks_.extract(id);
   if (entry.empty()) return;
+  CountTasks();
   parts_.forget(id);
   if (!entry.mapped().runner) {
     parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});

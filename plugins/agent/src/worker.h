@@ -15,6 +15,7 @@
 #include "options.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "task_runner.h"
 #include "task_writer.h"
@@ -32,6 +33,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     Options options;
     std::string node_id;
     std::vector<std::pair<std::string, Executor*>> executors;
+    TaskNetworks* networks;  // null: none
     std::shared_ptr<TaskWriter> writer;
     std::shared_ptr<DependencyStore> dependencies;
     std::shared_ptr<Volumes> volumes;
@@ -41,6 +43,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     // A task is new or its status has changed; its controller is about to be closed.
     Function<void(const std::string& id)> touched;
     Function<void(const std::string& id)> going;
+    std::shared_ptr<Gauge> task_count;
   };
   explicit Worker(Parts parts) : parts_(std::move(parts)) {}
 
@@ -76,11 +79,14 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
 
   void Assign(const pb::Task& task);
   void TellKeepers();
+  void TellNetworks();
   void Resolve(const std::string& id, Entry* entry, pb::Task task);
   Result<std::unique_ptr<Controller>> MakeController(const Entry& entry, pb::Task* task);
   // Makes the task what the executor is to see, in place: templates are expanded, and cluster
   // volumes are folders of this node.
   Status Localize(pb::Task* task) const;
+  // Null if the task is on none of the node's networks.
+  std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
   // What the task's runner asks before an operation that needs the volumes.
   Function<Status()> ReadyOf(const std::string& id, const std::vector<std::string>& volumes) const;
   Result<Executor*> ExecutorOf(const pb::Task& task) const;
@@ -89,12 +95,14 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void Remove(const std::string& id);
   void EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner, bool remove);
   void OnEnded(const std::string& id, bool remove);
+  void CountTasks() { parts_.task_count->Set(static_cast<double>(tasks_.size())); }
 
   Parts parts_;
   std::shared_ptr<const pb::NodeDescription> node_;
   std::unordered_map<std::string, Entry> tasks_;
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
   bool refusing_ = false;
+  bool networks_told_ = false;
   std::vector<Function<void()>> when_ended_;
 };
 

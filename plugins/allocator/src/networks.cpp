@@ -10,7 +10,10 @@ namespace swarm::allocator {
 namespace {
 
 constexpr std::string_view kOverlay = "overlay";
-constexpr std::array<std::string_view, 4> kLocalDrivers = {"bridge", "host", "macvlan", "ipvlan"};
+// Whose networks are made from a configuration of that name, which only some nodes may have.
+constexpr std::string_view kCni = "cni";
+constexpr std::array<std::string_view, 5> kLocalDrivers = {"bridge", "host", "macvlan", "ipvlan",
+                                                           kCni};
 constexpr const char* kVxlanIdList = "com.docker.network.driver.overlay.vxlanid_list";
 constexpr const char* kSerialOption = "com.docker.network.ipam.serial";
 constexpr const char* kInternalLabel = "com.docker.swarm.internal";
@@ -30,6 +33,12 @@ std::string Lower(std::string text) {
 std::string DriverOf(const pb::Network& network) {
   const std::string& name = network.spec().driver_config().name();
   return name.empty() ? std::string(kOverlay) : name;
+}
+
+// As nodes list it among their plugins.
+std::string PluginOf(const pb::Network& network) {
+  const std::string driver = DriverOf(network);
+  return driver == kCni ? driver + "/" + network.spec().annotations().name() : driver;
 }
 
 Status Wrong(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
@@ -99,7 +108,7 @@ Result<std::shared_ptr<pb::Network>> Networks::Allocate(const pb::Network& netwo
   State state;
   if (IsNodeLocal(network)) {
     state.local = true;
-    out->mutable_driver_state()->set_name(DriverOf(network));
+    out->mutable_driver_state()->set_name(PluginOf(network));
     // Empty, but engines insist on it.
     out->mutable_ipam()->mutable_driver();
   } else {

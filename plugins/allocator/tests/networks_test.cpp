@@ -56,6 +56,16 @@ TEST(NetworksTest, AnOverlayNetworkGetsWhatEnginesExpect) {
   EXPECT_FALSE(networks.Allocate(Overlay("a")).ok()) << "it is allocated already";
 }
 
+TEST(NetworksTest, ACniNetworkNeedsANodeWithItsConfiguration) {
+  Networks networks;
+  pb::Network network = Overlay("lan");
+  network.mutable_spec()->mutable_driver_config()->set_name("cni");
+  const auto allocated = networks.Allocate(network);
+  ASSERT_TRUE(allocated.ok()) << allocated.status();
+  EXPECT_EQ((*allocated)->driver_state().name(), "cni/lan");
+  EXPECT_EQ(*networks.TakeAddress("lan", ""), "") << "the node gives them";
+}
+
 // Pinned by SwarmKit: networks that nodes make themselves have no addresses, but a driver of IPAM.
 TEST(NetworksTest, ALocalNetworkHasAnEmptyDriverOfAddresses) {
   Networks networks;

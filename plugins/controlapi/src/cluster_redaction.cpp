@@ -1,9 +1,10 @@
 #include "cluster_redaction.h"
 
 namespace swarm::controlapi {
-namespace {
 
 namespace pb = ::docker::swarmkit::v1;
+
+namespace {
 
 constexpr const char* kDefaultPool = "10.0.0.0/8";
 constexpr std::uint32_t kDefaultSubnetSize = 24;

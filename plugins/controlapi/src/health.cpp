@@ -4,9 +4,10 @@
 #include "swarmkit/v1/health.pb.h"
 
 namespace swarm::controlapi {
-namespace {
 
 namespace pb = ::docker::swarmkit::v1;
+
+namespace {
 
 // Being asked here at all means that consensus and store have started.
 Result<Payload> Check(const Backend&, const pb::HealthCheckRequest& request) {

@@ -12,8 +12,8 @@
 namespace swarm::controlapi {
 namespace {
 
-constexpr std::array<std::string_view, 5> kBuiltInDrivers = {"overlay", "bridge", "macvlan",
-                                                             "ipvlan", "host"};
+constexpr std::array<std::string_view, 6> kBuiltInDrivers = {"overlay", "bridge", "macvlan",
+                                                             "ipvlan",  "host",   "cni"};
 
 std::string Lower(std::string text) {
   std::transform(text.begin(), text.end(), text.begin(),

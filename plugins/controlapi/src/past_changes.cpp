@@ -70,6 +70,28 @@ bool TakeTarget(pb::StoreAction& action, Event& event) {
 
 }  // namespace
 
+void FindOldest(Consensus& consensus, Index newest, Function<void(Index)> done) {
+  struct Search : std::enable_shared_from_this<Search> {
+    Consensus& log;
+    Index low;   // not known yet
+    Index high;  // can be resumed from
+    Function<void(Index)> done;
+
+    Search(Consensus& consensus, Index newest, Function<void(Index)> end)
+        : log(consensus), high(newest), done(std::move(end)) {}
+    void Halve() {
+      if (low == high) return done(high);
+      const Index middle(low.value() + (high.value() - low.value()) / 2);
+      // An empty part of the log, which costs no read.
+      log.ReadLog(middle, middle, [self = shared_from_this(), middle](const auto& entries) {
+        (entries.ok() ? self->high : self->low) = entries.ok() ? middle : Index(middle.value() + 1);
+        self->Halve();
+      });
+    }
+  };
+  std::make_shared<Search>(consensus, newest, std::move(done))->Halve();
+}
+
 std::vector<Event> EventsOf(std::string_view entry) {
   std::vector<Event> out;
   pb::InternalRaftRequest request;

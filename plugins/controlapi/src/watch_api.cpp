@@ -30,11 +30,17 @@ class WatchApi::Clients : public std::enable_shared_from_this<Clients> {
     auto watcher = std::make_shared<Watcher>(source_, *std::move(selector),
                                              request.include_old_object(), limits_.waiting, stream);
     watchers_.insert(watcher);
+    auto ended = [weak = weak_from_this(), raw = std::weak_ptr(watcher)] {
+      if (const auto self = weak.lock()) self->watchers_.erase(raw.lock());
+    };
+    const Metadata& metadata = stream->context()->metadata();
+    const auto resume = metadata.find("swarm-resume");
+    if (resume != metadata.end() && resume->second == "oldest") {
+      return watcher->BeginWithPast(std::move(ended));
+    }
     std::optional<Index> from;
     if (request.has_resume_from()) from = Index(request.resume_from().index());
-    watcher->Begin(from, [weak = weak_from_this(), raw = std::weak_ptr(watcher)] {
-      if (const auto self = weak.lock()) self->watchers_.erase(raw.lock());
-    });
+    watcher->Begin(from, std::move(ended));
   }
 
   void Close() {

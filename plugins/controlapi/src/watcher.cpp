@@ -56,10 +56,25 @@ void Watcher::Begin(std::optional<Index> from, Function<void()> ended) {
   if (from) {
     past_ = *from;
     past_end_ = view->index();
-    return ReadPast();
+    if (!greets_late_) return ReadPast();
+    busy_ = true;
+    return FindOldest(*source_.consensus, past_,
+                      [weak = weak_from_this(), post = source_.post](Index oldest) {
+                        post([weak, oldest] {
+                          const auto self = weak.lock();
+                          if (!self || !self->stream_) return;
+                          self->past_ = oldest;
+                          self->ReadPast();
+                        });
+                      });
   }
   greeted_ = true;
   Send({});
+}
+
+void Watcher::BeginWithPast(Function<void()> ended) {
+  greets_late_ = true;
+  Begin(source_.store.Read()->index(), std::move(ended));
 }
 
 void Watcher::End(Status why) {
@@ -123,7 +138,7 @@ void Watcher::OnPast(Result<std::vector<CommittedEntry>> entries) {
   // SwarmKit gives such errors no code.
   if (!entries.ok()) return End(Plain(entries.status().message()));
   std::ranges::move(*entries, std::back_inserter(entries_));
-  if (!std::exchange(greeted_, true)) return Send({});
+  if (!greets_late_ && !std::exchange(greeted_, true)) return Send({});
   SendNext();
 }
 
@@ -150,6 +165,7 @@ void Watcher::SendNext() {
     });
   }
   if (past_ < past_end_) return ReadPast();
+  if (!std::exchange(greeted_, true)) return Send({});
   if (waiting_.empty()) return;
   Batch next = std::move(waiting_.front());
   waiting_.pop_front();

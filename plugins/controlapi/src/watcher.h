@@ -38,6 +38,8 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   // `from`: first come the changes after this version, as far as the log has them. `ended` runs
   // once when the client leaves or is let go.
   void Begin(std::optional<Index> from, Function<void()> ended);
+  // The same with all changes that the log still has, and the empty message behind them.
+  void BeginWithPast(Function<void()> ended);
   void End(Status why);
 
  private:
@@ -76,6 +78,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   Index past_end_;
   std::deque<CommittedEntry> entries_;
   bool greeted_ = false;
+  bool greets_late_ = false;
 };
 
 }  // namespace swarm::controlapi

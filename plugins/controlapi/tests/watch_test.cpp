@@ -215,6 +215,18 @@ TEST_F(WatchTest, ResumesOverMoreThanOneReadOfTheLog) {
   EXPECT_EQ(Told(*client).back(), Line{"create s5x"});
 }
 
+TEST_F(WatchTest, BeginsWithAllThatTheLogHas) {
+  for (const char* id : {"a", "b", "c", "d"}) PutService(id);
+  log_.first = Index(Now() - 2);
+  CallOptions options;
+  options.metadata.emplace("swarm-resume", "oldest");
+  const auto client = rig_.Open<pb::WatchMessage>(rig_.As("client", ""), "Watch/Watch",
+                                                  All("service"), true, options);
+  PutService("e");
+  EXPECT_THAT(Told(*client),
+              ElementsAre(Line{"create c"}, Line{"create d"}, Line{}, Line{"create e"}));
+}
+
 TEST_F(WatchTest, SaysWhenItCannotResume) {
   PutService("a");
   PutService("b");

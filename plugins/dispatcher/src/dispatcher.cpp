@@ -81,10 +81,10 @@ void Dispatcher::Start(Function<void(Status)> done) noexcept {
   loop_ = context_.runtime().NewLoop("dispatcher", LoopKind::kShared);
   auto drivers = std::make_shared<secret_driver::Drivers>(
       context_.runtime(), context_.settings().GetString(secret_driver::kFolderSetting.key));
-  hub_ = std::make_shared<Hub>(
-      Hub::Parts{*loop_, component::Poster(loop_), context_.runtime(), context_.logger(), **store,
-                 std::move(*writer), static_cast<Consensus*>(context_.Find(kConsensusRole)),
-                 context_.node(), Options::From(context_.settings()), std::move(drivers)});
+  hub_ = std::make_shared<Hub>(Hub::Parts{
+      *loop_, component::Poster(loop_), context_.runtime(), context_.logger(), **store,
+      std::move(*writer), static_cast<Consensus*>(context_.Find(kConsensusRole)), context_.node(),
+      Options::From(context_.settings()), std::move(drivers), FindMetrics(context_)});
   // The methods answer only once the nodes are known, or agents would be told that they are not.
   loop_->Post([this, hub = hub_, done = std::move(done)]() mutable {
     hub->Start();

@@ -18,6 +18,11 @@ bool IsOlder(const Commit& commit, Index since) { return commit.index && *commit
 
 Hub::Hub(Parts parts)
     : parts_(std::move(parts)),
+      node_count_(parts_.metrics.GetGauge(
+          {"swarm_dispatcher_nodes", "Nodes that this leader expects to hear from"})),
+      scheduling_delay_(
+          parts_.metrics.GetHistogram({"swarm_dispatcher_scheduling_delay_seconds",
+                                       "Time from the creation of a task until it runs"})),
       random_(parts_.runtime.NewRandom()),
       period_(parts_.options.heartbeat_period) {
   writes_ = std::make_shared<WriteQueue>(
@@ -62,6 +67,7 @@ void Hub::Stop() {
     record->EndStreams({Code::kCancelled, "dispatcher is stopped"});
   }
   nodes_.clear();
+  CountNodes();
   for (auto& [id, record] : dismissed_) record->EndStreams(why);
   dismissed_.clear();
   down_.clear();

@@ -16,6 +16,7 @@
 #include "secret_driver/drivers.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
+#include "swarm/metrics.h"
 #include "swarm/plugin.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
@@ -36,6 +37,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
     NodeInfo node;
     Options options;
     std::shared_ptr<secret_driver::Drivers> drivers;
+    Metrics& metrics = NoMetrics();
   };
   explicit Hub(Parts parts);
 
@@ -97,8 +99,11 @@ class Hub : public std::enable_shared_from_this<Hub> {
                Result<secret_driver::Value> value);
   Feed::Parts FeedParts(Duration interval) const;
   NodeRecord* Find(const std::string& node_id);
+  void CountNodes() { node_count_->Set(static_cast<double>(nodes_.size())); }
 
   Parts parts_;
+  const std::shared_ptr<Gauge> node_count_;
+  const std::shared_ptr<Histogram> scheduling_delay_;
   std::unique_ptr<Random> random_;
   std::shared_ptr<WriteQueue> writes_;
   std::unique_ptr<Subscription> subscription_;

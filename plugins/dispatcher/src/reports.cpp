@@ -23,6 +23,12 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
     bool news = writes_->HasTask(task->id) || (task->status.state <= update.status().state() &&
                                                !SameReport(*task, update.status()));
     if (news) accepted.push_back(&update);
+    if (task->status.state < pb::RUNNING && update.status().state() == pb::RUNNING) {
+      const Duration age = parts_.runtime.clock().Now().time_since_epoch() -
+                           std::chrono::seconds(task->created_at.seconds) -
+                           Duration(task->created_at.nanos);
+      scheduling_delay_->Observe(age);
+    }
   }
   for (const auto* update : accepted) writes_->ReportTask(update->task_id(), update->status());
   reply(Payload::Of(pb::UpdateTaskStatusResponse()));

@@ -115,6 +115,7 @@ void Hub::Register(const std::string& node_id, ServerStreamPtr stream) {
   if (!record) {
     record = std::make_unique<NodeRecord>();
     record->id = node_id;
+    CountNodes();
   }
   record->EndStreams(InvalidSession());
   record->session_id = NewId(*random_);
@@ -172,6 +173,7 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   record = std::make_unique<NodeRecord>();
   record->id = node->id();
   record->node = node;
+  CountNodes();
   NodeReport report;
   report.state = pb::NodeStatus::UNKNOWN;
   report.message = kLeaderChange;
@@ -213,6 +215,7 @@ void Hub::Drop(const std::string& node_id, const Status& why) {
   if (found == nodes_.end()) return;
   found->second->EndStreams(why);
   nodes_.erase(found);
+  CountNodes();
 }
 
 // Its tasks run elsewhere by now, and nothing but this tells the node to end them: its calls are
@@ -220,6 +223,7 @@ void Hub::Drop(const std::string& node_id, const Status& why) {
 void Hub::Dismiss(const std::string& node_id) {
   auto found = nodes_.extract(node_id);
   if (found.empty()) return;
+  CountNodes();
   auto& record = dismissed_[node_id] = std::move(found.mapped());
   for (auto& assignee : record->assignees) {
     assignee->set.WithdrawAll();

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <initializer_list>
 
+#include "machine.h"
+
 namespace swarm::dockerapi {
 namespace {
 
@@ -20,10 +22,12 @@ std::optional<std::string> Match(const Route& route, const Request& request) {
   return std::string(between);
 }
 
-const Route* Find(const Request& request, std::string* object) {
+const Route* Find(const Request& request, bool pooled, std::string* object) {
+  const Routes none;
   for (const auto* routes :
-       {&kSystemRoutes, &kSwarmRoutes, &kNodeRoutes, &kLogRoutes, &kServiceRoutes, &kTaskRoutes,
-        &kSecretRoutes, &kNetworkRoutes, &kVolumeRoutes, &kEventRoutes}) {
+       {pooled ? &kContainerRoutes : &none, pooled ? &kImageRoutes : &none, &kSystemRoutes,
+        &kSwarmRoutes, &kNodeRoutes, &kLogRoutes, &kServiceRoutes, &kTaskRoutes, &kSecretRoutes,
+        &kNetworkRoutes, &kVolumeRoutes, &kEventRoutes}) {
     for (const Route& route : *routes) {
       if (auto found = Match(route, request)) {
         *object = *std::move(found);
@@ -34,24 +38,17 @@ const Route* Find(const Request& request, std::string* object) {
   return nullptr;
 }
 
-Answer Complete(Answer answer) {
-  answer.headers.emplace_back("Api-Version", kApiVersion);
-  answer.headers.emplace_back("Docker-Experimental", "false");
-  answer.headers.emplace_back("Ostype", "linux");
-  answer.headers.emplace_back("Server", "swarmd (linux)");
-  return answer;
-}
-
 }  // namespace
 
 void Serve(Api& api, const std::shared_ptr<Exchange>& exchange) {
   const Request& request = exchange->request();
   std::string object;
-  const Route* route = Find(request, &object);
+  const Route* route = Find(request, IsForEngines(request) && api.engines->pooled(), &object);
   if (route == nullptr) {
     const char* why = IsForEngines(request)
                           ? "this manager has no engine for containers and images. Set engine of "
-                            "the plugin dockerapi, and restart it"
+                            "the plugin dockerapi, and restart it, or add engines with "
+                            "`swarmctl engine add`"
                           : "page not found";
     return exchange->Reply(Complete(ErrorAnswer({Code::kNotFound, why})));
   }
@@ -60,8 +57,11 @@ void Serve(Api& api, const std::shared_ptr<Exchange>& exchange) {
     if (!begun.ok()) exchange->Reply(Complete(ErrorAnswer(begun)));
     return;
   }
-  auto answer = route->answer(api, request, object);
-  exchange->Reply(Complete(answer.ok() ? *std::move(answer) : ErrorAnswer(answer.status())));
+  const auto reply = [&api, exchange, route, object] {
+    auto answer = route->answer(api, exchange->request(), object);
+    exchange->Reply(Complete(answer.ok() ? *std::move(answer) : ErrorAnswer(answer.status())));
+  };
+  route->takes_long ? api.patient_workers.Post(reply) : reply();
 }
 
 Result<std::uint64_t> VersionOf(const Request& request) {

@@ -6,31 +6,40 @@
 #include <string>
 #include <string_view>
 
-#include "engine.h"
+#include "engines.h"
 #include "manager.h"
 #include "registries.h"
 #include "request.h"
 #include "server.h"
+#include "swarm/membership.h"
 #include "swarm/plugin.h"
+#include "underway.h"
+#include "workers.h"
 
 namespace swarm::dockerapi {
 
-// The version that clients are told. They use it or, if they are older, their own.
-inline constexpr std::string_view kApiVersion = "1.50";
-
 struct Api {
-  Api(std::shared_ptr<Channel> channel, NodeInfo self, const Clock& time,
-      std::unique_ptr<Engine> own_engine, std::unique_ptr<Registries> of_images)
+  Api(Runtime& runtime, std::shared_ptr<Channel> channel, Membership& of_node, NodeInfo self,
+      std::unique_ptr<Engines> all_engines, std::unique_ptr<Registries> of_images)
       : manager(std::move(channel)),
-        engine(std::move(own_engine)),
+        membership(of_node),
+        engines(std::move(all_engines)),
         registries(std::move(of_images)),
         node(std::move(self)),
-        clock(time) {}
+        clock(runtime.clock()),
+        underway(clock),
+        patient_workers(runtime, kPatientWorkers) {}
+  // Each may wait for an engine that fetches an image.
+  static constexpr std::size_t kPatientWorkers = 16;
+
   Manager manager;
-  const std::unique_ptr<Engine> engine;
+  Membership& membership;
+  const std::unique_ptr<Engines> engines;
   const std::unique_ptr<Registries> registries;
   const NodeInfo node;
   const Clock& clock;
+  Underway underway;
+  Workers patient_workers;
 };
 
 // `object`: what stands in the path between `before` and `after`.
@@ -45,6 +54,7 @@ struct Route {
   std::string_view after;   // "/update"
   AnswerFn answer = nullptr;
   StreamFn stream = nullptr;
+  bool takes_long = false;  // minutes are possible
 };
 
 using Routes = std::span<const Route>;
@@ -63,6 +73,9 @@ extern const Routes kNetworkRoutes;
 extern const Routes kVolumeRoutes;
 extern const Routes kLogRoutes;
 extern const Routes kEventRoutes;
+// For several engines only.
+extern const Routes kContainerRoutes;
+extern const Routes kImageRoutes;
 
 // The query `version`, which updates must have.
 Result<std::uint64_t> VersionOf(const Request& request);

@@ -18,49 +18,48 @@ RegistryOptions RegistriesIn(const Settings& settings) {
 Result<std::unique_ptr<DockerApi>> DockerApi::Create(InstanceContext& context) {
   Gateway* gateway = FindGateway(context);
   auto channel = gateway != nullptr ? gateway->OpenChannel() : nullptr;
-  if (!channel) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
-  SWARM_ASSIGN_OR_RETURN(auto engine,
-                         Engine::Open(context.runtime(), context.settings().GetString("engine")));
-  return std::make_unique<DockerApi>(context, *gateway, std::move(channel), std::move(engine));
+  if (!channel || gateway->membership() == nullptr) {
+    return Status(Code::kFailedPrecondition, "there is no node around this plugin");
+  }
+  SWARM_ASSIGN_OR_RETURN(Reception * reception, context.Require<Reception>());
+  Engines::Options options{std::nullopt, context.node().node_id, nullptr, context.logger()};
+  SWARM_ASSIGN_OR_RETURN(options.own, WayToOwn(context.settings().GetString("engine")));
+  for (void* pool : context.FindAll(EnginePool::kRole)) {
+    options.pool = static_cast<EnginePool*>(pool);
+  }
+  SWARM_ASSIGN_OR_RETURN(auto engines, Engines::Open(context.runtime(), std::move(options)));
+  return std::make_unique<DockerApi>(context, *reception, *gateway->membership(),
+                                     std::move(channel), std::move(engines));
 }
 
-DockerApi::DockerApi(InstanceContext& context, Gateway& gateway, std::shared_ptr<Channel> channel,
-                     std::unique_ptr<Engine> engine)
-    : gateway_(gateway),
-      logger_(context.logger()),
-      address_(context.settings().GetString("listen")),
-      files_{context.settings().GetString("tls_certificate"),
-             context.settings().GetString("tls_key"), context.settings().GetString("tls_ca")},
-      api_(std::move(channel), context.node(), context.runtime().clock(), std::move(engine),
+DockerApi::DockerApi(InstanceContext& context, Reception& reception, Membership& membership,
+                     std::shared_ptr<Channel> channel, std::unique_ptr<Engines> engines)
+    : reception_(reception),
+      api_(context.runtime(), std::move(channel), membership, context.node(), std::move(engines),
            std::make_unique<Registries>(context.runtime(), RegistriesIn(context.settings()))),
-      workers_(context.runtime(), kMostWorkers),
-      server_(
-          context.runtime(),
-          [this](std::shared_ptr<Exchange> exchange) {
-            workers_.Post([this, exchange = std::move(exchange)] { Serve(api_, exchange); });
-          },
-          [this](const Request& request) {
-            return IsForEngines(request) ? api_.engine->socket() : "";
-          }) {}
+      guide_(*api_.engines),
+      workers_(context.runtime(), kMostWorkers) {}
 
 DockerApi::~DockerApi() = default;
 
 void DockerApi::Start(Function<void(Status)> done) noexcept {
-  const auto socket = gateway_.ListenBesideControl("docker");
-  if (socket.ok()) {
-    server_.Listen(*socket);
-  } else {
-    // Most nodes run this plugin without having asked for it: they work without the socket too.
-    logger_.Warn("Docker's clients have no socket here", {{"error", socket.status().message()}});
-  }
-  done(address_.empty() ? Status::Ok() : server_.ListenOnTcp(address_, files_));
+  reception_.SetManager(
+      [this](std::shared_ptr<Exchange> exchange) {
+        workers_.Post([this, exchange = std::move(exchange)] { Serve(api_, exchange); });
+      },
+      [this](const Request& request, std::function<void(Destination)> go) {
+        guide_.Show(request, std::move(go));
+      });
+  done(Status::Ok());
 }
 
 void DockerApi::Stop(Function<void()> done) noexcept {
+  reception_.SetManager(nullptr, nullptr);
   api_.manager.Close();
   api_.registries->Close();
+  api_.engines->Close();
   workers_.Stop();
-  server_.Stop();
+  api_.patient_workers.Stop();
   done();
 }
 

@@ -1,10 +1,11 @@
-// Serves Docker's clients on a socket beside the control socket.
+// Answers Docker's clients on a manager.
 #pragma once
 
 #include <memory>
 
 #include "api.h"
-#include "swarm/gateway.h"
+#include "guide.h"
+#include "reception.h"
 #include "swarm/provides.h"
 #include "workers.h"
 
@@ -16,21 +17,18 @@ class DockerApi final : public Provides<void> {
   // FailedPrecondition if there is no node to be called.
   static Result<std::unique_ptr<DockerApi>> Create(InstanceContext& context);
 
-  DockerApi(InstanceContext& context, Gateway& gateway, std::shared_ptr<Channel> channel,
-            std::unique_ptr<Engine> engine);
+  DockerApi(InstanceContext& context, Reception& reception, Membership& membership,
+            std::shared_ptr<Channel> channel, std::unique_ptr<Engines> engines);
   ~DockerApi() override;
 
   void Start(Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override;
 
  private:
-  Gateway& gateway_;
-  const Logger logger_;
-  const std::string address_;
-  const TlsFiles files_;
+  Reception& reception_;
   Api api_;
+  PoolGuide guide_;
   Workers workers_;
-  Server server_;
 };
 
 }  // namespace swarm::dockerapi

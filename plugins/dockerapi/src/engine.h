@@ -1,36 +1,69 @@
-// This node's Docker Engine, whose containers, images and local volumes clients see besides the
-// cluster.
+// A Docker Engine that this manager can ask: its node's own, or one of the cluster's pool.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <vector>
 
-#include "http/transport.h"
+#include "engine_client/client.h"
+#include "held_call.h"
+#include "json_message.h"
 #include "request.h"
-#include "swarm/runtime.h"
-#include "swarm/status.h"
+#include "swarm/log.h"
+#include "way.h"
 
 namespace swarm::dockerapi {
 
 // Whether only an engine can answer this, as for containers and images.
 bool IsForEngines(const Request& request);
 
+// Path and query of a request, without the version, as they are sent.
+std::string Target(const Request& request);
+// The same question to an engine.
+engine::Request QuestionOf(const Request& request);
+// The engine's own answer, of whatever status; or why it gave none.
+Result<Answer> AnswerOf(engine::Reply reply);
+
 // Threading: [any].
-class Engine {
+class Engine : public std::enable_shared_from_this<Engine> {
  public:
-  // `address`: as the setting `engine` has it. InvalidArgument if it is no unix socket's.
-  static Result<std::unique_ptr<Engine>> Open(Runtime& runtime, const std::string& address);
+  // `client` is there as long as anybody asks.
+  Engine(Way way, std::string node_id, engine::Client& client, Logger logger);
 
-  Engine(Runtime& runtime, std::string socket);
+  const Way& way() const { return way_; }
+  const std::string& address() const { return way_.address.text; }
+  // In the cluster.
+  const std::string& node_id() const { return node_id_; }
+  // What it last said of itself, as to /info; null before its first answer.
+  std::shared_ptr<const Json> info() const;
+  // Its host's; its address before its first answer.
+  std::string name() const;
+  // Whether it did not answer the last question.
+  bool silent() const { return silent_; }
 
-  // Empty if this node has none.
-  const std::string& socket() const { return socket_; }
-  // The engine's own answer, of whatever status. NotFound if there is no engine. [blocking]
-  Result<Answer> Ask(const Request& request);
+  // `done` runs on the thread of all engines and must not block.
+  void Ask(engine::Request request, engine::ReplyDone done);
+  // `call` holds it until its end.
+  void Listen(engine::Request request, engine::JsonStream stream,
+              const std::shared_ptr<HeldCall>& call);
+  // Waits for the answer. [blocking]
+  Result<Answer> Pass(const Request& request, Duration patience = std::chrono::seconds(10));
 
  private:
-  const std::string socket_;
-  const std::unique_ptr<http::Transport> transport_;
+  void Send(engine::Request request, engine::ReplyDone done);
+  void Note(const engine::Reply& reply);
+
+  const Way way_;
+  const std::string node_id_;
+  engine::Client& client_;
+  const Logger logger_;
+  std::atomic<bool> silent_ = false;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Json> info_;  // guarded by mutex_
 };
+using EnginePtr = std::shared_ptr<Engine>;
 
 }  // namespace swarm::dockerapi

@@ -1,119 +1,32 @@
 // /events: what changes in the cluster, a JSON object a line.
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <optional>
+#include <utility>
 
 #include "answers.h"
 #include "api.h"
+#include "changes/changes.h"
+#include "engine_events.h"
 #include "filters.h"
+#include "joint.h"
 #include "objects.h"
 #include "pump.h"
+#include "swarm/times.h"
 #include "swarmkit/v1/watch.pb.h"
 
 namespace swarm::dockerapi {
 namespace {
 
-using Attributes = std::map<std::string, std::string>;
+using changes::Change;
 
-struct ObjectEvent {
-  std::string type;
-  std::string id;
-  Attributes attributes;  // with the name
-};
+// The past is read from the log, in pieces, which other clients may hold up.
+constexpr Duration kPastPatience = std::chrono::seconds(30);
+constexpr Duration kLeastListening = std::chrono::seconds(2);
 
-// "x.new", and "x.old" where it is known; only what changed.
-void NoteChange(const std::string& name, const std::string& before, const std::string& after,
-                Attributes* out) {
-  if (before == after) return;
-  if (!before.empty()) (*out)[name + ".old"] = before;
-  if (!after.empty()) (*out)[name + ".new"] = after;
-}
-
-void NoteNode(const pb::Node& old, const pb::Node& node, Attributes* out) {
-  const auto compare = [&](const std::string& name, auto get) {
-    NoteChange(name, WordFor(get(old)), WordFor(get(node)), out);
-  };
-  compare("availability", [](const pb::Node& n) { return n.spec().availability(); });
-  compare("role", [](const pb::Node& n) { return n.spec().desired_role(); });
-  compare("state", [](const pb::Node& n) { return n.status().state(); });
-  if (old.manager_status().leader() != node.manager_status().leader()) {
-    NoteChange("leader", old.manager_status().leader() ? "true" : "false",
-               node.manager_status().leader() ? "true" : "false", out);
-  }
-  if (node.has_manager_status()) {
-    compare("reachability", [](const pb::Node& n) { return n.manager_status().reachability(); });
-  }
-}
-
-void NoteService(const pb::Service& old, const pb::Service& service, Attributes* out) {
-  NoteChange("image", old.spec().task().container().image(),
-             service.spec().task().container().image(), out);
-  if (service.spec().has_replicated() && old.spec().has_replicated()) {
-    NoteChange("replicas", std::to_string(old.spec().replicated().replicas()),
-               std::to_string(service.spec().replicated().replicas()), out);
-  }
-  const auto state = [](const pb::Service& s) {
-    return s.has_update_status() ? WordFor(s.update_status().state()) : "";
-  };
-  NoteChange("updatestate", state(old), state(service), out);
-}
-
-// Tasks change many times on their way; only the states are told.
-bool NoteTask(const pb::Task& old, const pb::Task& task, Attributes* out) {
-  NoteChange("state", WordFor(old.status().state()), WordFor(task.status().state()), out);
-  (*out)["service"] = task.service_annotations().name();
-  (*out)["serviceid"] = task.service_id();
-  if (!task.node_id().empty()) (*out)["nodeid"] = task.node_id();
-  if (!task.status().err().empty()) (*out)["error"] = task.status().err();
-  return old.status().state() != task.status().state();
-}
-
-ObjectEvent Describe(const pb::WatchMessage::Event& event) {
-  const pb::Object& now = event.object();
-  const bool changed = event.action() == pb::WATCH_ACTION_UPDATE && event.has_old_object();
-  ObjectEvent out;
-  const auto name = [&out](const char* type, const auto& object) {
-    out.type = type;
-    out.id = object.id();
-    out.attributes["name"] = object.spec().annotations().name();
-  };
-  if (now.has_node()) {
-    name("node", now.node());
-    out.attributes["name"] = now.node().description().hostname();
-    if (changed) NoteNode(event.old_object().node(), now.node(), &out.attributes);
-  } else if (now.has_service()) {
-    name("service", now.service());
-    if (changed) NoteService(event.old_object().service(), now.service(), &out.attributes);
-  } else if (now.has_task()) {
-    const pb::Task& task = now.task();
-    out.type = "task";
-    out.id = task.id();
-    out.attributes["name"] = task.service_annotations().name() + "." +
-                             (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id());
-    const pb::Task& old = changed ? event.old_object().task() : pb::Task::default_instance();
-    if (!NoteTask(old, task, &out.attributes) && changed) out.type.clear();
-  } else if (now.has_network()) {
-    name("network", now.network());
-  } else if (now.has_secret()) {
-    name("secret", now.secret());
-  } else if (now.has_config()) {
-    name("config", now.config());
-  }
-  return out;
-}
-
-const char* ActionOf(const pb::WatchMessage::Event& event) {
-  switch (event.action()) {
-    case pb::WATCH_ACTION_CREATE:
-      return "create";
-    case pb::WATCH_ACTION_REMOVE:
-      return "remove";
-    default:
-      return "update";
-  }
-}
-
-bool FitsFilters(const Filters& filters, const ObjectEvent& object, const std::string& action) {
-  if (!filters.Fits("type", object.type) || !filters.Fits("event", action)) return false;
+bool FitsFilters(const Filters& filters, const Change& object) {
+  if (!filters.Fits("type", object.type) || !filters.Fits("event", object.action)) return false;
   if (!filters.Fits("scope", "swarm")) return false;
   for (const char* type : {"node", "service", "task", "network", "secret", "config"}) {
     if (!filters.Has(type)) continue;
@@ -126,13 +39,13 @@ bool FitsFilters(const Filters& filters, const ObjectEvent& object, const std::s
          !filters.Has("plugin") && !filters.Has("daemon");
 }
 
-std::string Line(const ObjectEvent& object, const char* action, WallTime now) {
+std::string Line(const Change& object, WallTime now) {
   const auto nanos = static_cast<std::uint64_t>(now.time_since_epoch().count());
   std::string json;
   {
     ObjectWriter out(json);
     out.Text("Type", object.type);
-    out.Text("Action", action);
+    out.Text("Action", object.action);
     {
       ObjectWriter actor(out.Key("Actor"));
       actor.Text("ID", object.id);
@@ -145,9 +58,90 @@ std::string Line(const ObjectEvent& object, const char* action, WallTime now) {
   return json + "\n";
 }
 
+// What a client hears: first the past, if it asked for that, then what happens.
+class Teller {
+ public:
+  struct Span {
+    std::optional<WallTime> since;
+    std::optional<WallTime> until;
+  };
+
+  Teller(Filters filters, Span span, const Clock& clock)
+      : filters_(std::move(filters)),
+        span_(span),
+        clock_(clock),
+        in_past_(span.since.has_value()) {}
+
+  // Nothing: that was all.
+  std::optional<std::string> operator()(const pb::WatchMessage& message) {
+    // The log says no more of what happened before now.
+    if (message.events().empty() && std::exchange(in_past_, false)) {
+      before_.clear();
+      if (span_.until && *span_.until <= clock_.Now()) return std::nullopt;
+    }
+    std::string out;
+    for (pb::WatchMessage::Event event : message.events()) {
+      if (in_past_) Remember(&event);
+      const WallTime when = in_past_ ? last_ : clock_.Now();
+      const auto object = changes::Describe(event);
+      const bool told =
+          object && (!in_past_ || when >= *span_.since) && (!span_.until || when <= *span_.until);
+      if (told && FitsFilters(filters_, *object)) out += Line(*object, when);
+    }
+    return out;
+  }
+
+ private:
+  // The log has neither the time of a change nor what was before. The changed object has the time;
+  // one that was removed does not, but the changes before it do.
+  void Remember(pb::WatchMessage::Event* event) {
+    const auto id_and_time = [this](const auto& object) {
+      if (object.meta().has_updated_at()) {
+        last_ = std::max(last_, ToWallTime(object.meta().updated_at()));
+      }
+      return object.id();
+    };
+    const pb::Object& now = event->object();
+    const std::string id = now.has_node()      ? id_and_time(now.node())
+                           : now.has_service() ? id_and_time(now.service())
+                           : now.has_task()    ? id_and_time(now.task())
+                           : now.has_network() ? id_and_time(now.network())
+                           : now.has_secret()  ? id_and_time(now.secret())
+                                               : id_and_time(now.config());
+    auto [before, is_new] = before_.try_emplace(id, now);
+    if (!is_new) {
+      *event->mutable_old_object() = std::move(before->second);
+      before->second = now;
+    }
+    if (event->action() == pb::WATCH_ACTION_REMOVE) {
+      // The log names only its ID.
+      if (event->has_old_object()) *event->mutable_object() = event->old_object();
+      before_.erase(before);
+    }
+  }
+
+  const Filters filters_;
+  const Span span_;
+  const Clock& clock_;
+  bool in_past_;
+  WallTime last_;
+  std::map<std::string, pb::Object> before_;  // by ID, while in the past
+};
+
 Status Events(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string&) {
   const Request& request = exchange->request();
   SWARM_ASSIGN_OR_RETURN(Filters filters, Filters::Read(request.Query("filters"), {}));
+  Teller::Span span;
+  SWARM_ASSIGN_OR_RETURN(span.since, TimeOf(request, "since"));
+  SWARM_ASSIGN_OR_RETURN(span.until, TimeOf(request, "until"));
+  CallOptions options;
+  if (span.until) {
+    const Duration left = *span.until - api.clock.Now();
+    // Up to a time that is over, only the past can be meant.
+    if (left <= Duration::zero() && !span.since) span.since = WallTime();
+    options.timeout = left <= Duration::zero() ? kPastPatience : std::max(left, kLeastListening);
+  }
+  if (span.since) options.metadata.emplace("swarm-resume", "oldest");
   pb::WatchRequest watch;
   watch.set_include_old_object(true);
   for (const char* kind : {"node", "service", "task", "network", "secret", "config"}) {
@@ -157,19 +151,15 @@ Status Events(Api& api, const std::shared_ptr<Exchange>& exchange, const std::st
         pb::WATCH_ACTION_CREATE | pb::WATCH_ACTION_UPDATE | pb::WATCH_ACTION_REMOVE));
   }
   const bool lines = request.Header("accept").find("application/jsonl") != std::string_view::npos;
-  const auto tell = [filters = std::move(filters), &clock = api.clock](const pb::WatchMessage& m) {
-    std::string out;
-    for (const auto& event : m.events()) {
-      const ObjectEvent object = Describe(event);
-      const char* action = ActionOf(event);
-      const bool fits = !object.type.empty() && FitsFilters(filters, object, action);
-      if (fits) out += Line(object, action, clock.Now());
-    }
-    return out;
-  };
-  return Stream<pb::WatchMessage>(api.manager, "Watch/Watch", std::move(watch), exchange,
-                                  lines ? "application/jsonl" : "application/json",
-                                  {tell, nullptr});
+  const auto teller = std::make_shared<Teller>(std::move(filters), span, api.clock);
+  const bool alone = !api.engines->own() && !api.engines->pooled();
+  const std::shared_ptr<Exchange> answer = alone ? exchange : std::make_shared<Joint>(exchange, 2);
+  const Status begun = Stream<pb::WatchMessage>(
+      api.manager, "Watch/Watch", std::move(watch), answer,
+      lines ? "application/jsonl" : "application/json",
+      {[teller](const pb::WatchMessage& message) { return (*teller)(message); }, nullptr}, options);
+  if (begun.ok() && !alone) TellEvents(*api.engines, answer);
+  return begun;
 }
 
 constexpr Route kOfEvents[] = {{"GET", "/events", "", nullptr, Events}};

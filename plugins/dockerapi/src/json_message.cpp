@@ -325,6 +325,11 @@ class ValueReader {
 
 }  // namespace
 
+std::string TextIn(const Json& object, std::string_view name) {
+  const Json* field = FindField(object, name);
+  return field != nullptr && field->is_string() ? field->get<std::string>() : "";
+}
+
 const Json* FindField(const Json& object, std::string_view name) {
   if (!object.is_object()) return nullptr;
   const auto exact = object.find(name);

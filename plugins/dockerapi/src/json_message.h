@@ -88,6 +88,8 @@ void Append(const Message& message, const Shape& shape, std::string& out);
 
 // Names may differ in case, as some clients write them. Null if there is no such field, or null.
 const Json* FindField(const Json& object, std::string_view name);
+// Empty if there is no such field, or it is no text.
+std::string TextIn(const Json& object, std::string_view name);
 // InvalidArgument names the field. Unknown fields are ignored, and names may differ in case.
 Status Read(const Json& json, const Shape& shape, Message* out);
 

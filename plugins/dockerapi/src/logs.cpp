@@ -9,6 +9,7 @@
 #include "http/transport.h"
 #include "objects.h"
 #include "pump.h"
+#include "swarm/times.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "text/json.h"
 
@@ -18,25 +19,6 @@ namespace {
 constexpr char kStdout = 1;
 constexpr char kStderr = 2;
 constexpr char kSystemError = 3;
-
-// Reads the times of clients: seconds since 1970 with a fraction.
-bool ReadSeconds(std::string_view text, google::protobuf::Timestamp* out) {
-  std::int64_t seconds = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, seconds);
-  if (error != std::errc()) return false;
-  out->set_seconds(seconds);
-  if (stop == end) return true;
-  if (*stop != '.') return false;
-  std::int32_t nanos = 0;
-  std::int32_t unit = 100'000'000;
-  for (const char* digit = stop + 1; digit != end; ++digit, unit /= 10) {
-    if (*digit < '0' || *digit > '9') return false;
-    nanos += (*digit - '0') * unit;
-  }
-  out->set_nanos(nanos);
-  return true;
-}
 
 struct Look {
   bool timestamps = false;
@@ -93,10 +75,8 @@ Status ReadOptions(const Request& request, pb::LogSubscriptionOptions* out) {
     return {Code::kInvalidArgument, "Bad parameters: you must choose at least one stream"};
   }
   out->set_follow(request.Switch("follow"));
-  const std::string_view since = request.Query("since");
-  if (!since.empty() && since != "0" && !ReadSeconds(since, out->mutable_since())) {
-    return {Code::kInvalidArgument, "invalid since '" + std::string(since) + "'"};
-  }
+  SWARM_ASSIGN_OR_RETURN(const auto since, TimeOf(request, "since"));
+  if (since) SetTimestamp(*since, out->mutable_since());
   const std::string_view tail = request.Query("tail");
   std::int64_t lines = 0;
   const auto [end, error] = std::from_chars(tail.data(), tail.data() + tail.size(), lines);

@@ -23,10 +23,11 @@ Result<Payload> Manager::Wait(const std::string& method, Payload request) {
   return answer.get();
 }
 
-std::shared_ptr<ClientStream> Manager::Open(std::string_view method, Payload request) {
+std::shared_ptr<ClientStream> Manager::Open(std::string_view method, Payload request,
+                                            CallOptions options) {
   const std::lock_guard lock(mutex_);
   if (!channel_) return nullptr;
-  auto stream = channel_->Open(kPackage + std::string(method), CallOptions());
+  auto stream = channel_->Open(kPackage + std::string(method), std::move(options));
   stream->Send(std::move(request), [](bool) {});
   stream->CloseSend();
   return stream;

@@ -34,7 +34,8 @@ class Manager {
     return reply.As<Response>();
   }
   // A call with one request and many answers; null once closed.
-  std::shared_ptr<ClientStream> Open(std::string_view method, Payload request);
+  std::shared_ptr<ClientStream> Open(std::string_view method, Payload request,
+                                     CallOptions options = {});
   // Waits so long; false once closed.
   bool Pause(Duration duration);
   // Ends what is under way; later calls fail.

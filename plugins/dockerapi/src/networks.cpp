@@ -4,6 +4,8 @@
 
 #include "answers.h"
 #include "api.h"
+#include "creation.h"
+#include "everywhere.h"
 #include "filters.h"
 #include "objects.h"
 #include "shapes.h"
@@ -86,12 +88,29 @@ bool IsPredefined(const pb::Network& network) {
   return network.spec().annotations().labels().contains(kPredefined);
 }
 
+// Those that people made on engines, as JSON objects with commas between them.
+std::string LocalNetworks(Engines& engines, const Request& request) {
+  Request custom = request;
+  Json filters = Json::parse(request.Query("filters"), nullptr, false);
+  if (!filters.is_object()) filters = Json::object();
+  if (!filters.contains("type")) filters["type"] = {"custom"};
+  custom.query.erase("filters");
+  custom.query.emplace("filters", filters.dump());
+  const auto all =
+      AskAll(engines.Ready(), [&custom](const Engine&) { return QuestionOf(custom); }).get();
+  std::string out;
+  for (const auto& [engine, network] : ObjectsOf(engines, all)) {
+    if (TextIn(network, "Scope") == "local") out += (out.empty() ? "" : ",") + network.dump();
+  }
+  return out;
+}
+
 Result<Answer> ListNetworks(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Filters filters,
                          Filters::Read(request.Query("filters"), {"id", "name", "driver", "label",
                                                                   "scope", "type", "dangling"}));
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Networks>(api.manager, {}));
-  return All(
+  Answer out = All(
       listed->networks(),
       [&filters](const pb::Network& network) {
         const std::string& name = network.spec().annotations().name();
@@ -104,12 +123,26 @@ Result<Answer> ListNetworks(Api& api, const Request& request, const std::string&
                      [&network](const auto& begin) { return network.id().starts_with(begin); });
       },
       WriteNetwork);
+  const std::string local = api.engines->pooled() ? LocalNetworks(*api.engines, request) : "";
+  if (local.empty()) return out;
+  // Into the list: before its closing bracket.
+  const std::size_t end = out.body.rfind(']');
+  out.body.insert(end, (end > 1 ? "," : "") + local);
+  return out;
 }
 
-Result<Answer> InspectNetwork(Api& api, const Request&, const std::string& name) {
-  SWARM_ASSIGN_OR_RETURN(const pb::Network network, Find<Networks>(api.manager, name));
+// Asks the engine that has it where the cluster has no such network.
+Result<Answer> OfEngine(Api& api, const Request& request, const std::string& name,
+                        const Status& not_here) {
+  if (not_here.code() != Code::kNotFound || !api.engines->pooled()) return not_here;
+  return AskItsEngine(*api.engines, Thing::kNetwork, name, request, "/networks/");
+}
+
+Result<Answer> InspectNetwork(Api& api, const Request& request, const std::string& name) {
+  const auto network = Find<Networks>(api.manager, name);
+  if (!network.ok()) return OfEngine(api, request, name, network.status());
   std::string json;
-  WriteNetwork(network, json);
+  WriteNetwork(*network, json);
   return Whole(std::move(json));
 }
 
@@ -135,6 +168,9 @@ Result<Answer> CreateNetwork(Api& api, const Request& request, const std::string
   const std::string& driver = spec->driver_config().name();
   const Json* scope = FindField(body, "Scope");
   const bool of_swarm = scope != nullptr && *scope == "swarm";
+  if (api.engines->pooled() && !of_swarm && driver != "overlay") {
+    return CreateNetworkSomewhere(api, request, body);
+  }
   if (driver == "bridge" && !of_swarm) {
     return Status(Code::kInvalidArgument,
                   "network " + spec->annotations().name() +
@@ -173,14 +209,15 @@ Status RemoveById(Api& api, const std::string& id) {
   return api.manager.Call<pb::RemoveNetworkResponse>("RemoveNetwork", remove).status();
 }
 
-Result<Answer> RemoveNetwork(Api& api, const Request&, const std::string& name) {
-  SWARM_ASSIGN_OR_RETURN(const pb::Network network, Find<Networks>(api.manager, name));
+Result<Answer> RemoveNetwork(Api& api, const Request& request, const std::string& name) {
+  const auto network = Find<Networks>(api.manager, name);
+  if (!network.ok()) return OfEngine(api, request, name, network.status());
   // `docker stack rm` does not wait for the tasks that still use it.
-  Status removed = RemoveById(api, network.id());
+  Status removed = RemoveById(api, network->id());
   for (int i = 0; i < kTries && removed.code() == Code::kFailedPrecondition; ++i) {
     const bool by_task = removed.message().find("in use by task") != std::string::npos;
     if (!by_task || !api.manager.Pause(kTryAgain)) break;
-    removed = RemoveById(api, network.id());
+    removed = RemoveById(api, network->id());
   }
   SWARM_RETURN_IF_ERROR(removed);
   return Empty(204);
@@ -190,24 +227,43 @@ Result<Answer> RemoveNetwork(Api& api, const Request&, const std::string& name) 
 Result<Answer> PruneNetworks(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Filters filters,
                          Filters::Read(request.Query("filters"), {"label", "label!", "until"}));
+  Json whole = {{"NetworksDeleted", Json::array()}};
+  if (api.engines->pooled()) {
+    SWARM_ASSIGN_OR_RETURN(const Json local, AskEverywhere(api.engines->Ready(), request));
+    Join(local, &whole);
+  }
   if (filters.Has("label!") || filters.Has("until")) {
     return Status(Code::kUnimplemented, "only the filter label is possible here");
   }
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Networks>(api.manager, {}));
-  Json removed = Json::array();
   for (const pb::Network& network : listed->networks()) {
     const bool fits = !IsPredefined(network) && !network.spec().ingress() &&
                       FitsLabels(network, filters.Of("label"));
     if (fits && RemoveById(api, network.id()).ok()) {
-      removed.push_back(network.spec().annotations().name());
+      whole["NetworksDeleted"].push_back(network.spec().annotations().name());
     }
   }
-  return Whole(Json{{"NetworksDeleted", removed}}.dump());
+  return Whole(whole.dump());
+}
+
+// `docker network connect` and `disconnect`: where the container is.
+Result<Answer> ChangeMember(Api& api, const Request& request, const std::string& network) {
+  SWARM_ASSIGN_OR_RETURN(Json body, BodyOf(request));
+  SWARM_ASSIGN_OR_RETURN(const Found container,
+                         FindOne(*api.engines, Thing::kContainer, TextIn(body, "Container")));
+  body["Container"] = container.id;
+  Request there = request;
+  const std::string_view what = request.path.ends_with("/connect") ? "/connect" : "/disconnect";
+  there.path = "/networks/" + PlaceOf(network).name + std::string(what);
+  there.body = body.dump();
+  return container.engine->Pass(there, kLongPatience);
 }
 
 constexpr Route kOfNetworks[] = {{"GET", "/networks", "", ListNetworks},
                                  {"POST", "/networks/create", "", CreateNetwork},
-                                 {"POST", "/networks/prune", "", PruneNetworks},
+                                 {"POST", "/networks/prune", "", PruneNetworks, nullptr, true},
+                                 {"POST", "/networks/", "/connect", ChangeMember, nullptr, true},
+                                 {"POST", "/networks/", "/disconnect", ChangeMember, nullptr, true},
                                  {"GET", "/networks/", "", InspectNetwork},
                                  {"DELETE", "/networks/", "", RemoveNetwork}};
 

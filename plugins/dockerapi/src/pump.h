@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,8 +18,9 @@ template <class Message>
 class Pump : public std::enable_shared_from_this<Pump<Message>> {
  public:
   struct Forms {
-    std::function<std::string(const Message&)> message;  // empty: nothing to tell
-    std::function<std::string(const Status&)> error;     // the last words, if the stream fails
+    // Empty: nothing to tell. Nothing: that was all.
+    std::function<std::optional<std::string>(const Message&)> message;
+    std::function<std::string(const Status&)> error;  // the last words, if the stream fails
   };
 
   Pump(std::shared_ptr<Exchange> exchange, std::shared_ptr<ClientStream> source, Forms forms)
@@ -38,12 +40,18 @@ class Pump : public std::enable_shared_from_this<Pump<Message>> {
       if (!*read) return self->exchange_->End();
       const auto message = (*read)->template As<Message>();
       if (!message.ok()) return self->Fail(message.status());
-      std::string bytes = self->forms_.message(**message);
-      if (bytes.empty()) return self->Next();
-      self->exchange_->Write(std::move(bytes), [self](bool sent) {
+      std::optional<std::string> bytes = self->forms_.message(**message);
+      if (!bytes) return self->Stop();
+      if (bytes->empty()) return self->Next();
+      self->exchange_->Write(*std::move(bytes), [self](bool sent) {
         if (sent) self->Next();
       });
     });
+  }
+
+  void Stop() {
+    source_->Cancel();
+    exchange_->End();
   }
 
   void Fail(const Status& why) {
@@ -61,8 +69,8 @@ class Pump : public std::enable_shared_from_this<Pump<Message>> {
 template <class Message, class Request>
 Status Stream(Manager& manager, std::string_view method, Request request,
               const std::shared_ptr<Exchange>& exchange, std::string type,
-              typename Pump<Message>::Forms forms) {
-  auto source = manager.Open(method, Payload::Of(std::move(request)));
+              typename Pump<Message>::Forms forms, const CallOptions& options = {}) {
+  auto source = manager.Open(method, Payload::Of(std::move(request)), options);
   if (!source) return {Code::kUnavailable, "this manager is stopping"};
   Answer begin;
   begin.type = std::move(type);

@@ -34,35 +34,52 @@ void Registries::Close() {
   loop_->Post([this] { client_.reset(); });
 }
 
+template <class T>
+Result<T> Registries::Wait(std::function<void(std::function<void(Result<T>)> done)> ask) {
+  auto promise = std::make_shared<std::promise<Result<T>>>();
+  auto answer = promise->get_future();
+  loop_->Post([this, promise = std::move(promise), ask = std::move(ask)] {
+    if (client_) ask([promise](Result<T> result) { promise->set_value(std::move(result)); });
+  });
+  try {
+    return answer.get();
+  } catch (const std::future_error&) {
+    return Status(Code::kUnavailable, "this manager is stopping");
+  }
+}
+
 Result<std::string> Registries::DigestOf(const std::string& image, const std::string& login) {
   SWARM_ASSIGN_OR_RETURN(registry::Reference reference, registry::ParseReference(image));
   if (!reference.digest.empty()) return reference.digest;
   SWARM_ASSIGN_OR_RETURN(registry::Login who, registry::ParseServiceLogin(login));
-  using Found = Result<std::string>;
-  auto promise = std::make_shared<std::promise<Found>>();
-  auto found = promise->get_future();
-  const std::string key = image + '\n' + login;
-  loop_->Post([this, key, promise, reference = std::move(reference), who = std::move(who)] {
-    if (!client_) return;
+  return Wait<std::string>([&, key = image + '\n' + login](auto done) {
     const auto refusal = refusals_.find(key);
     if (refusal != refusals_.end() && clock_.SteadyNow() < refusal->second.until) {
-      return promise->set_value(refusal->second.why);
+      return done(refusal->second.why);
     }
-    client_->Resolve(reference, who, {}, [this, key, promise](Result<registry::Pinned> pinned) {
+    client_->Resolve(reference, who, {}, [this, key, done](Result<registry::Pinned> pinned) {
       if (pinned.ok()) {
         refusals_.erase(key);
-        return promise->set_value(std::move(pinned->digest));
+        return done(std::move(pinned->digest));
       }
       if (refusals_.size() >= kMostRemembered) refusals_.clear();
       refusals_.insert_or_assign(key, Refusal{pinned.status(), clock_.SteadyNow() + kRemembered});
-      promise->set_value(pinned.status());
+      done(pinned.status());
     });
   });
-  try {
-    return found.get();
-  } catch (const std::future_error&) {
-    return Status(Code::kUnavailable, "this manager is stopping");
-  }
+}
+
+Status Registries::CheckLogin(const std::string& server, const registry::Login& login) {
+  std::string host = server;
+  if (const std::size_t scheme = host.find("://"); scheme != host.npos) host.erase(0, scheme + 3);
+  host.erase(std::min(host.find('/'), host.size()));
+  if (host.empty() || host == "index.docker.io") host = registry::kDockerHub;
+  return Wait<bool>([&](auto done) {
+           client_->Check(host, login, [done](const Status& status) {
+             done(status.ok() ? Result<bool>(true) : Result<bool>(status));
+           });
+         })
+      .status();
 }
 
 std::string Registries::Pin(const std::string& image, const std::string& before,

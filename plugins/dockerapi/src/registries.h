@@ -1,6 +1,7 @@
 // What tags mean at their registries, so that all nodes run the same image.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -27,6 +28,9 @@ class Registries {
   // "sha256:...". `login`: the header X-Registry-Auth. What a registry would not say is remembered
   // for half a minute, as clients ask again when they use the image. [blocking]
   Result<std::string> DigestOf(const std::string& image, const std::string& login);
+  // Whether the registry takes the login. `server`: as clients name it, "https://host/v1/". Empty:
+  // the usual one. [blocking]
+  Status CheckLogin(const std::string& server, const registry::Login& login);
   // The image to run: with the digest that its tag means now. `before`: the image that the service
   // has, or empty. It stays if nothing else was asked for, and if no registry answers.
   std::string Pin(const std::string& image, const std::string& before, const std::string& login);
@@ -36,6 +40,10 @@ class Registries {
     Status why;
     SteadyTime until;
   };
+
+  // Waits for what `ask` is told. [blocking]
+  template <class T>
+  Result<T> Wait(std::function<void(std::function<void(Result<T>)> done)> ask);
 
   const Clock& clock_;
   const std::shared_ptr<Loop> loop_;

@@ -5,6 +5,7 @@
 #include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/socket_base.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/stream_traits.hpp>
 #include <functional>
@@ -22,16 +23,19 @@ class Closable {
 };
 
 // Runs on the streams' thread, and lives until it has ended.
-template <class Client>
-class Relay final : public Closable, public std::enable_shared_from_this<Relay<Client>> {
+template <class Client, class Server = boost::asio::local::stream_protocol::socket>
+class Relay final : public Closable, public std::enable_shared_from_this<Relay<Client, Server>> {
  public:
-  using Socket = boost::asio::local::stream_protocol::socket;
-
   // Tells the client that nothing follows, where its protocol has words for it.
   using Farewell = std::function<void(Client&, std::function<void()> done)>;
+  // Tells the server that the client says no more, but still listens. Null: it is a plain socket.
+  using Silence = std::function<void(Server&)>;
 
-  Relay(Client client, Socket server, Farewell farewell = nullptr)
-      : client_(std::move(client)), server_(std::move(server)), farewell_(std::move(farewell)) {}
+  Relay(Client client, Server server, Farewell farewell = nullptr, Silence silence = nullptr)
+      : client_(std::move(client)),
+        server_(std::move(server)),
+        farewell_(std::move(farewell)),
+        silence_(std::move(silence)) {}
 
   // Sends `to_client` and `to_server` first.
   void Begin(std::string to_client, std::string to_server) {
@@ -42,7 +46,7 @@ class Relay final : public Closable, public std::enable_shared_from_this<Relay<C
   void Close() override {
     boost::system::error_code ignored;
     boost::beast::get_lowest_layer(client_).close(ignored);
-    server_.close(ignored);
+    boost::beast::get_lowest_layer(server_).close(ignored);
   }
 
  private:
@@ -62,9 +66,14 @@ class Relay final : public Closable, public std::enable_shared_from_this<Relay<C
                                 return self->WriteToServer({self->from_client_.data(), size});
                               }
                               // The answer may still be on its way.
-                              Error ignored;
-                              self->server_.shutdown(Socket::shutdown_send, ignored);
+                              self->EndToServer();
                             });
+  }
+  void EndToServer() {
+    if (silence_) return silence_(server_);
+    Error ignored;
+    boost::beast::get_lowest_layer(server_).shutdown(boost::asio::socket_base::shutdown_send,
+                                                     ignored);
   }
   void ReadFromServer() {
     server_.async_read_some(boost::asio::buffer(from_server_),
@@ -89,8 +98,9 @@ class Relay final : public Closable, public std::enable_shared_from_this<Relay<C
   }
 
   Client client_;
-  Socket server_;
+  Server server_;
   const Farewell farewell_;
+  const Silence silence_;
   std::array<char, 16384> from_client_;
   std::array<char, 16384> from_server_;
 };

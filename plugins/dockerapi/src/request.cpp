@@ -4,6 +4,8 @@
 #include <array>
 #include <cctype>
 #include <charconv>
+#include <chrono>
+#include <limits>
 
 #include "text/json.h"
 
@@ -48,10 +50,10 @@ int TakeVersion(std::string_view* path) {
   return version;
 }
 
-std::string_view ValueIn(const std::map<std::string, std::string, std::less<>>& all,
-                         std::string_view name) {
-  const auto found = all.find(name);
-  return found == all.end() ? std::string_view() : found->second;
+template <class Map>
+std::string_view ValueIn(const Map& all, std::string_view name) {
+  const auto found = all.lower_bound(name);
+  return found == all.end() || found->first != name ? std::string_view() : found->second;
 }
 
 int HttpStatusOf(const Status& status) {
@@ -91,6 +93,28 @@ bool Request::Switch(std::string_view name) const {
   return !word.empty() && word != "0" && word != "no" && word != "false" && word != "none";
 }
 
+Result<std::optional<WallTime>> TimeOf(const Request& request, std::string_view name) {
+  const std::string_view text = request.Query(name);
+  if (text.empty() || text == "0") return std::optional<WallTime>();
+  const Status wrong(Code::kInvalidArgument,
+                     "invalid " + std::string(name) + " '" + std::string(text) +
+                         "': it is written in seconds since 1970, as 1760000000.5");
+  std::int64_t seconds = 0;
+  const char* end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, seconds);
+  // What a time has room for.
+  constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max() / 1'000'000'000 - 1;
+  if (error != std::errc() || seconds > kMost || seconds < -kMost) return wrong;
+  if (stop != end && *stop != '.') return wrong;
+  std::int64_t nanos = 0;
+  std::int64_t unit = 100'000'000;
+  for (const char* digit = stop == end ? end : stop + 1; digit != end; ++digit, unit /= 10) {
+    if (*digit < '0' || *digit > '9') return wrong;
+    nanos += (*digit - '0') * unit;
+  }
+  return std::optional(WallTime(std::chrono::seconds(seconds) + std::chrono::nanoseconds(nanos)));
+}
+
 bool ReadTarget(std::string_view target, Request* out) {
   const std::size_t question = target.find('?');
   std::string_view path = target.substr(0, question);
@@ -109,7 +133,7 @@ bool ReadTarget(std::string_view target, Request* out) {
     auto name = Decode(pair.substr(0, equal), true);
     auto value = Decode(equal == pair.npos ? "" : pair.substr(equal + 1), true);
     if (!name || !value) return false;
-    out->query.emplace(*std::move(name), *std::move(value));  // the first one counts
+    out->query.emplace(*std::move(name), *std::move(value));
   }
   return true;
 }

@@ -1,6 +1,7 @@
 #include "server.h"
 
 #include <atomic>
+#include <boost/asio/dispatch.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -16,6 +17,8 @@
 #include <unordered_set>
 #include <utility>
 
+#include "broadcast.h"
+#include "tls_door.h"
 #include "tunnel.h"
 
 namespace swarm::dockerapi {
@@ -31,9 +34,8 @@ using Stream = beast::basic_stream<asio::local::stream_protocol>;
 constexpr std::uint32_t kLargestHeader = 64 << 10;
 // A config of 1000 KiB in base64, with room for the rest.
 constexpr std::uint64_t kLargestBody = 4 << 20;
-constexpr auto kRequestTime = std::chrono::seconds(30);
-constexpr auto kIdleTime = std::chrono::minutes(10);
-constexpr auto kAnswerTime = std::chrono::minutes(2);
+// Read at once when a request begins.
+constexpr std::size_t kFirstBytes = 4096;
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr auto kAcceptAgain = std::chrono::milliseconds(100);
 
@@ -50,8 +52,8 @@ std::string_view ToView(beast::string_view text) { return {text.data(), text.siz
 // Lives on the thread that runs `io`; others post to it.
 class Server::Core : public std::enable_shared_from_this<Core> {
  public:
-  Core(Handler handler, EngineFor engine_for)
-      : handler_(std::move(handler)), engine_for_(std::move(engine_for)) {}
+  Core(Handler handler, Guide guide, Patience patience)
+      : handler_(std::move(handler)), guide_(std::move(guide)), patience_(patience) {}
 
   void Run() { io.run(); }
   void Listen(int fd);
@@ -70,7 +72,8 @@ class Server::Core : public std::enable_shared_from_this<Core> {
   void Keep(const std::shared_ptr<Closable>& open);
 
   const Handler handler_;
-  const EngineFor engine_for_;
+  const Guide guide_;
+  const Patience patience_;
   asio::executor_work_guard<asio::io_context::executor_type> work_{io.get_executor()};
   std::vector<std::shared_ptr<Acceptor>> acceptors_;
   std::unordered_set<Connection*> connections_;
@@ -93,7 +96,18 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
     parser_->header_limit(kLargestHeader);
     // What goes to an engine may be of any size.
     parser_->body_limit(std::numeric_limits<std::uint64_t>::max());
-    stream_.expires_after(buffer_.size() > 0 ? kRequestTime : std::chrono::seconds(kIdleTime));
+    if (buffer_.size() > 0) return ReadHeader();
+    stream_.expires_after(core_->patience_.idle);
+    stream_.async_read_some(buffer_.prepare(kFirstBytes),
+                            [self = shared_from_this()](error_code error, std::size_t size) {
+                              if (error) return self->Close();
+                              self->buffer_.commit(size);
+                              self->ReadHeader();
+                            });
+  }
+
+  void ReadHeader() {
+    stream_.expires_after(core_->patience_.request);
     http::async_read_header(
         stream_, buffer_, *parser_,
         [self = shared_from_this()](error_code error, std::size_t) { self->OnHeader(error); });
@@ -107,7 +121,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
     // What HEAD asks for has the length that GET would give it, and no body.
     response->content_length(answer.body.size());
     if (!head) response->body() = std::move(answer.body);
-    stream_.expires_after(kAnswerTime);
+    stream_.expires_after(core_->patience_.answer);
     http::async_write(stream_, *response,
                       [self = shared_from_this(), response](error_code error, std::size_t) {
                         self->OnAnswered(error, response->keep_alive());
@@ -151,6 +165,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
     stream_.socket().close(ignored);
     for (auto& piece : std::exchange(pieces_, {})) piece.done(false);
     if (auto gone = std::exchange(on_gone_, nullptr)) gone();
+    const auto self = std::exchange(undecided_, nullptr);  // destroyed last
   }
 
  private:
@@ -169,9 +184,12 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   }
 
   void OnHeader(error_code error);
-  void ReadBody(Request request);
-  void OnRequest(error_code error, Request request);
-  void PassOn(const std::string& engine, int version);
+  void AskWhereTo();
+  void Go(Destination to);
+  void Receive();
+  void ReadBody();
+  void OnRequest(error_code error);
+  void PassOn(const Destination& to);
   void Refuse(int status, const char* why);
 
   void OnAnswered(error_code error, bool keep) {
@@ -228,6 +246,8 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   Stream stream_;
   beast::flat_buffer buffer_;
   std::optional<http::request_parser<http::string_body>> parser_;
+  Request request_;                        // that is being read
+  std::shared_ptr<Connection> undecided_;  // itself, while it is open where the request goes
 
   // An answer in pieces
   bool begun_ = false;
@@ -300,46 +320,79 @@ void Server::Core::Connection::OnHeader(error_code error) {
   if (error == http::error::header_limit) return Refuse(431, "the request's header is too large");
   if (error) return Close();
   const auto& message = parser_->get();
-  Request request;
-  request.method = ToView(message.method_string());
+  request_ = Request();
+  request_.method = ToView(message.method_string());
   for (const auto& field : message) {
-    request.headers[InLowerCase(ToView(field.name_string()))] = ToView(field.value());
+    request_.headers[InLowerCase(ToView(field.name_string()))] = ToView(field.value());
   }
-  if (!ReadTarget(ToView(message.target()), &request)) return Refuse(400, "the URL is wrong");
-  const std::string engine = core_->engine_for_ ? core_->engine_for_(request) : "";
-  if (!engine.empty()) return PassOn(engine, request.version);
+  if (!ReadTarget(ToView(message.target()), &request_)) return Refuse(400, "the URL is wrong");
+  core_->guide_ ? AskWhereTo() : Receive();
+}
+
+void Server::Core::Connection::AskWhereTo() {
+  undecided_ = shared_from_this();
+  core_->guide_(request_,
+                [core = core_->weak_from_this(), self = weak_from_this()](const Destination& to) {
+                  const auto alive = core.lock();
+                  if (!alive) return;
+                  // At once, if this is the thread already.
+                  asio::dispatch(alive->io, [self, to] {
+                    if (const auto connection = self.lock()) connection->Go(to);
+                  });
+                });
+}
+
+void Server::Core::Connection::Go(Destination to) {
+  const auto self = std::exchange(undecided_, nullptr);
+  if (!self) return;
+  if (to.refusal) {
+    parser_->get().keep_alive(false);  // its body may follow
+    return Reply(*std::move(to.refusal));
+  }
+  to.engines.empty() ? Receive() : PassOn(to);
+}
+
+void Server::Core::Connection::Receive() {
   if (parser_->content_length().value_or(0) > kLargestBody) {
     return Refuse(413, "the request is larger than 4 MiB");
   }
   parser_->body_limit(kLargestBody);
-  stream_.expires_after(kRequestTime);
-  if (request.Header("expect") != "100-continue") return ReadBody(std::move(request));
+  if (request_.Header("expect") != "100-continue") return ReadBody();
   asio::async_write(stream_, asio::buffer(kContinue),
-                    [self = shared_from_this(), request](error_code, std::size_t) mutable {
-                      self->ReadBody(std::move(request));
-                    });
+                    [self = shared_from_this()](error_code, std::size_t) { self->ReadBody(); });
 }
 
-void Server::Core::Connection::ReadBody(Request request) {
-  http::async_read(stream_, buffer_, *parser_,
-                   [self = shared_from_this(), request](error_code error, std::size_t) mutable {
-                     self->OnRequest(error, std::move(request));
-                   });
+void Server::Core::Connection::ReadBody() {
+  http::async_read(
+      stream_, buffer_, *parser_,
+      [self = shared_from_this()](error_code error, std::size_t) { self->OnRequest(error); });
 }
 
-void Server::Core::Connection::OnRequest(error_code error, Request request) {
+void Server::Core::Connection::OnRequest(error_code error) {
   if (error == http::error::body_limit) return Refuse(413, "the request is larger than 4 MiB");
   if (error) return Close();
-  request.body = std::move(parser_->get().body());
+  request_.body = std::move(parser_->get().body());
   stream_.expires_never();
-  core_->handler_(std::make_shared<ExchangeOf>(core_, shared_from_this(), std::move(request)));
+  core_->handler_(std::make_shared<ExchangeOf>(core_, shared_from_this(), std::move(request_)));
 }
 
-void Server::Core::Connection::PassOn(const std::string& engine, int version) {
-  const auto tunnel = std::make_shared<Tunnel>(stream_.release_socket(), parser_->get().base(),
-                                               beast::buffers_to_string(buffer_.data()), version);
-  core_->Keep(tunnel);
-  tunnel->Begin(engine);
+void Server::Core::Connection::PassOn(const Destination& to) {
+  RequestHeader header = parser_->get().base();
+  const int version = request_.version;
+  if (!to.target.empty()) {
+    header.target((version > 0 ? "/v1." + std::to_string(version) : "") + to.target);
+  }
+  std::string rest = beast::buffers_to_string(buffer_.data());
+  if (to.engines.size() == 1) {
+    const auto tunnel = std::make_shared<Tunnel>(stream_.release_socket(), std::move(header),
+                                                 std::move(rest), version);
+    core_->Keep(tunnel);
+    return tunnel->Begin(to.engines.front().way);
+  }
+  const auto broadcast = std::make_shared<Broadcast>(stream_.release_socket(), std::move(header),
+                                                     std::move(rest), version);
+  core_->Keep(broadcast);
+  broadcast->Begin(to.engines, to.note);
 }
 
 void Server::Core::Serve(asio::local::stream_protocol::socket client) {
@@ -401,9 +454,9 @@ void Server::Core::Close() {
   work_.reset();
 }
 
-Server::Server(Runtime& runtime, Handler handler, EngineFor engine_for)
-    : core_(std::make_shared<Core>(std::move(handler), std::move(engine_for))),
-      loop_(runtime.NewLoop("dockerapi", LoopKind::kBlocking)) {
+Server::Server(Runtime& runtime, Handler handler, Guide guide, Patience patience)
+    : core_(std::make_shared<Core>(std::move(handler), std::move(guide), patience)),
+      loop_(runtime.NewLoop("dockerapi", LoopKind::kThread)) {
   loop_->Post([core = core_] { core->Run(); });
 }
 

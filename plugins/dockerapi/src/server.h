@@ -2,15 +2,17 @@
 // for as long as the client listens.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 
+#include "destination.h"
 #include "request.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
-#include "tls_door.h"
+#include "tls_files.h"
 
 namespace swarm::dockerapi {
 
@@ -30,15 +32,19 @@ class Exchange {
   virtual void OnGone(Function<void()> fn) = 0;
 };
 
+// How long a client may take. Streams last as long as it listens.
+struct Patience {
+  std::chrono::milliseconds idle = std::chrono::minutes(10);     // until a request begins
+  std::chrono::milliseconds request = std::chrono::seconds(30);  // for a request that has begun
+  std::chrono::milliseconds answer = std::chrono::minutes(2);    // to read an answer
+};
+
 class Server {
  public:
   using Handler = std::function<void(std::shared_ptr<Exchange>)>;
-  // The unix socket of the engine to which a request goes, without its body so far. Empty: to the
-  // handler.
-  using EngineFor = std::function<std::string(const Request&)>;
 
-  // Both run on the server's thread and must not block.
-  Server(Runtime& runtime, Handler handler, EngineFor engine_for = nullptr);
+  // Both run on the server's thread and must not block. Without a guide the handler answers all.
+  Server(Runtime& runtime, Handler handler, Guide guide = nullptr, Patience patience = {});
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

@@ -1,63 +1,18 @@
-// What clients ask before anything else, and what only engines have.
-#include <sys/utsname.h>
-
+// What clients ask of a manager before anything else, and what only engines have.
 #include "answers.h"
 #include "api.h"
 #include "cluster.h"
+#include "engines_info.h"
+#include "everywhere.h"
+#include "machine.h"
 #include "objects.h"
 
 namespace swarm::dockerapi {
 namespace {
 
-constexpr const char* kOldestVersion = "1.24";
+Result<Answer> Ping(Api&, const Request&, const std::string&) { return Pong("active/manager"); }
 
-struct Kernel {
-  Kernel() { uname(&names); }
-  utsname names{};
-};
-
-// In the words of images.
-std::string Architecture(const Kernel& kernel) {
-  const std::string machine = kernel.names.machine;
-  if (machine == "x86_64") return "amd64";
-  return machine == "aarch64" ? "arm64" : machine;
-}
-
-Result<Answer> Ping(Api&, const Request&, const std::string&) {
-  Answer out;
-  out.body = "OK";
-  out.type = "text/plain; charset=utf-8";
-  out.headers = {{"Swarm", "active/manager"},
-                 {"Cache-Control", "no-cache, no-store, must-revalidate"},
-                 {"Pragma", "no-cache"}};
-  return out;
-}
-
-Result<Answer> Version(Api&, const Request&, const std::string&) {
-  const Kernel kernel;
-  std::string json;
-  {
-    ObjectWriter out(json);
-    ObjectWriter(out.Key("Platform")).Text("Name", "swarmd");
-    {
-      std::string& list = out.Key("Components");
-      list += '[';
-      {
-        ObjectWriter component(list);
-        component.Text("Name", "swarmd");
-        component.Text("Version", SWARM_VERSION);
-      }
-      list += ']';
-    }
-    out.Text("Version", SWARM_VERSION);
-    out.Text("ApiVersion", kApiVersion);
-    out.Text("MinAPIVersion", kOldestVersion);
-    out.Text("Os", "linux");
-    out.Text("Arch", Architecture(kernel));
-    out.Text("KernelVersion", kernel.names.release);
-  }
-  return Whole(std::move(json));
-}
+Result<Answer> Version(Api&, const Request&, const std::string&) { return VersionAnswer(); }
 
 void WriteSwarm(const Api& api, const pb::Cluster& cluster, const pb::ListNodesResponse& nodes,
                 ObjectWriter* out) {
@@ -95,10 +50,15 @@ void WriteNoSwarm(const Api& api, const Status& why, ObjectWriter* out) {
   swarm.Text("Error", why.message());
 }
 
+Json InfoOfOwn(Api& api, const Request& request) {
+  const EnginePtr own = api.engines->own();
+  const auto answer = own ? own->Pass(request) : Result<Answer>(Answer());
+  return answer.ok() ? Json::parse(answer->body, nullptr, false) : Json();
+}
+
 Result<Answer> Info(Api& api, const Request& request, const std::string&) {
-  const auto of_engine = api.engine->Ask(request);
-  const Json engine = of_engine.ok() ? Json::parse(of_engine->body, nullptr, false) : Json();
-  const Kernel kernel;
+  const bool pooled = api.engines->pooled();
+  const Json of_engines = pooled ? InfoOfAll(*api.engines) : InfoOfOwn(api, request);
   const auto nodes = List<Nodes>(api.manager, {});
   const auto cluster = TheCluster(api.manager);
   const pb::Node* self = nullptr;
@@ -111,34 +71,24 @@ Result<Answer> Info(Api& api, const Request& request, const std::string&) {
   {
     ObjectWriter out(json);
     out.Text("ID", api.node.node_id);
-    for (const char* count :
-         {"Containers", "ContainersRunning", "ContainersPaused", "ContainersStopped", "Images"}) {
-      const Json* number = FindField(engine, count);
-      out.Key(count) += number != nullptr ? number->dump() : "0";
+    WriteMachine(of_engines, &out);
+    if (pooled) {
+      for (const char* field : {"DriverStatus", "NCPU", "MemTotal"}) {
+        out.Key(field) += of_engines.value(field, Json(0)).dump();
+      }
+    } else {
+      const auto& resources =
+          self != nullptr ? self->description().resources() : pb::Resources::default_instance();
+      out.Number("NCPU", static_cast<std::uint64_t>(resources.nano_cpus() / 1'000'000'000));
+      out.Number("MemTotal", static_cast<std::uint64_t>(resources.memory_bytes()));
     }
-    const Json* driver = FindField(engine, "Driver");
-    out.Key("Driver") += driver != nullptr ? driver->dump() : "\"\"";
-    const Json* plugins = FindField(engine, "Plugins");
-    out.Key("Plugins") += plugins != nullptr
-                              ? plugins->dump()
-                              : R"({"Volume":null,"Network":null,"Authorization":null,"Log":null})";
-    out.Text("KernelVersion", kernel.names.release);
-    out.Text("OperatingSystem", "Linux");
-    out.Text("OSType", "linux");
-    out.Text("Architecture", kernel.names.machine);
-    const auto& resources =
-        self != nullptr ? self->description().resources() : pb::Resources::default_instance();
-    out.Number("NCPU", static_cast<std::uint64_t>(resources.nano_cpus() / 1'000'000'000));
-    out.Number("MemTotal", static_cast<std::uint64_t>(resources.memory_bytes()));
     out.Text("Name", api.node.hostname);
-    out.Key("Labels") += "[]";
-    out.Text("ServerVersion", SWARM_VERSION);
     if (nodes.ok() && cluster.ok()) {
       WriteSwarm(api, *cluster, **nodes, &out);
     } else {
       WriteNoSwarm(api, nodes.ok() ? cluster.status() : nodes.status(), &out);
     }
-    out.Key("Warnings") += "null";
+    out.Key("Warnings") += pooled ? of_engines["Warnings"].dump() : "null";
   }
   return Whole(std::move(json));
 }
@@ -159,33 +109,35 @@ Result<Answer> Distribution(Api& api, const Request& request, const std::string&
   return Whole(std::move(json));
 }
 
-// Who could answer otherwise runs the node, and has to be asked there.
-Result<Answer> AlreadyMember(Api&, const Request&, const std::string&) {
-  return Status(Code::kUnavailable,
-                "This node is already part of a swarm. Use \"docker swarm leave\" to leave this "
-                "swarm and join another one.");
+Result<Answer> Login(Api& api, const Request& request, const std::string&) {
+  SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
+  const auto login = registry::ParseServiceLogin(registry::EncodeBase64(body.dump()));
+  if (!login.ok()) return Status(Code::kInvalidArgument, "the login cannot be read");
+  const Json* server = FindField(body, "serveraddress");
+  const bool named = server != nullptr && server->is_string();
+  SWARM_RETURN_IF_ERROR(api.registries->CheckLogin(
+      named ? server->get_ref<const std::string&>() : std::string(), *login));
+  return Whole(R"({"Status":"Login Succeeded","IdentityToken":""})");
 }
 
-Result<Answer> StaysMember(Api&, const Request&, const std::string&) {
-  return Status(
-      Code::kUnavailable,
-      "This manager does not leave by itself. If it is the only one, stop swarmd, and start "
-      "it with another state directory. Else run \"docker node demote\" with its name on "
-      "another manager, stop swarmd, and run \"docker node rm\" there");
-}
-
-Result<Answer> NotLocked(Api&, const Request&, const std::string&) {
-  return Status(Code::kAlreadyExists, "swarm is not locked");
+// Without an engine there is nothing that takes up a disk.
+Result<Answer> DiskUsage(Api& api, const Request& request, const std::string&) {
+  Json whole = {{"LayersSize", 0},
+                {"Images", Json::array()},
+                {"Containers", Json::array()},
+                {"Volumes", Json::array()},
+                {"BuildCache", Json::array()}};
+  SWARM_ASSIGN_OR_RETURN(const Json used, AskEverywhere(api.engines->Ready(), request));
+  Join(used, &whole);
+  return Whole(whole.dump());
 }
 
 constexpr Route kOfSystem[] = {{"GET", "/_ping", "", Ping},
                                {"GET", "/version", "", Version},
                                {"GET", "/info", "", Info},
                                {"GET", "/distribution/", "/json", Distribution},
-                               {"POST", "/swarm/init", "", AlreadyMember},
-                               {"POST", "/swarm/join", "", AlreadyMember},
-                               {"POST", "/swarm/leave", "", StaysMember},
-                               {"POST", "/swarm/unlock", "", NotLocked},
+                               {"POST", "/auth", "", Login},
+                               {"GET", "/system/df", "", DiskUsage, nullptr, true},
                                {"GET", "/containers/json", "", NoneOfThem},
                                {"GET", "/images/json", "", NoneOfThem},
                                {"GET", "/plugins", "", NoneOfThem}};

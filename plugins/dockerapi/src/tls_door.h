@@ -12,14 +12,9 @@
 
 #include "relay.h"
 #include "swarm/status.h"
+#include "tls_files.h"
 
 namespace swarm::dockerapi {
-
-struct TlsFiles {
-  std::string certificate;  // PEM files
-  std::string key;
-  std::string authority;  // that signs clients' certificates
-};
 
 // Created on any thread, then used on the thread of `io`.
 class TlsDoor final : public Closable, public std::enable_shared_from_this<TlsDoor> {

@@ -2,45 +2,42 @@
 #pragma once
 
 #include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/beast/http/message.hpp>
 #include <memory>
 #include <string>
 
+#include "reach.h"
 #include "relay.h"
 
 namespace swarm::dockerapi {
+
+using RequestHeader = boost::beast::http::request_header<>;
+
+// The request's header as this engine is to get it: in a version that the engine has, and as the
+// last request on its connection. `version`: of the client, as in Request.
+std::string HeaderFor(RequestHeader header, int version, int newest);
 
 // Runs on the client's thread, and lives until both have ended.
 class Tunnel final : public Closable, public std::enable_shared_from_this<Tunnel> {
  public:
   using Socket = boost::asio::local::stream_protocol::socket;
-  using Header = boost::beast::http::request_header<>;
 
   // `rest`: what the client has sent after the header. `version`: of the API, as in Request.
-  Tunnel(Socket client, Header header, std::string rest, int version);
+  Tunnel(Socket client, RequestHeader header, std::string rest, int version);
 
-  // `engine`: its unix socket.
-  void Begin(const std::string& engine);
+  void Begin(const Way& engine);
   void Close() override;
 
  private:
-  using Error = boost::system::error_code;
-
-  void AskVersion();
-  void PassOn(int newest);
-  void Refuse(const std::string& why);
+  void PassOn(Contact engine);
+  void Refuse(const Status& why);
 
   Socket client_;
-  Socket engine_;
-  Header header_;
+  const RequestHeader header_;
   const std::string rest_;
   const int version_;
-  std::string engine_name_;
-  boost::asio::steady_timer patience_;  // for the engine's first answer
-  boost::beast::flat_buffer buffer_;
-  boost::beast::http::response_parser<boost::beast::http::empty_body> pong_;
+  std::weak_ptr<Closable> attempt_;
+  std::weak_ptr<Closable> carrier_;
   std::weak_ptr<Closable> relay_;
 };
 

@@ -1,6 +1,8 @@
-// /volumes: those of the cluster, and the local ones of this node's engine.
+// /volumes: those of the cluster, and the local ones of the engines.
 #include "answers.h"
 #include "api.h"
+#include "creation.h"
+#include "everywhere.h"
 #include "filters.h"
 #include "objects.h"
 #include "shapes.h"
@@ -22,10 +24,11 @@ void WriteVolume(const pb::Volume& volume, std::string& json) {
   ObjectWriter(out.Key("ClusterVolume")).Fields(volume, kVolumeShape);
 }
 
-// Asks the engine where the cluster has no such volume.
-Result<Answer> OfEngine(Api& api, const Request& request, const Status& not_here) {
-  if (not_here.code() != Code::kNotFound || api.engine->socket().empty()) return not_here;
-  return api.engine->Ask(request);
+// Asks the engine that has it where the cluster has no such volume.
+Result<Answer> OfEngine(Api& api, const Request& request, const std::string& name,
+                        const Status& not_here) {
+  if (not_here.code() != Code::kNotFound || api.engines->Ready().empty()) return not_here;
+  return AskItsEngine(*api.engines, Thing::kVolume, name, request, "/volumes/");
 }
 
 Result<Answer> ListAll(Api& api, const Request& request, const std::string&) {
@@ -41,20 +44,17 @@ Result<Answer> ListAll(Api& api, const Request& request, const std::string&) {
   std::string all;
   const auto next = [&all]() -> std::string& { return all += all.empty() ? "" : ","; };
   for (const pb::Volume& volume : listed->volumes()) WriteVolume(volume, next());
-  const auto local = api.engine->Ask(request);
-  if (local.ok() && local->status == 200) {
-    const Json json = Json::parse(local->body, nullptr, false);
-    const auto volumes = json.is_object() ? json.find("Volumes") : json.end();
-    if (volumes != json.end() && volumes->is_array()) {
-      for (const Json& volume : *volumes) next() += volume.dump();
-    }
+  const auto local =
+      AskAll(api.engines->Ready(), [&request](const Engine&) { return QuestionOf(request); }).get();
+  for (const auto& [engine, volume] : ObjectsOf(*api.engines, local, "Volumes")) {
+    next() += volume.dump();
   }
   return Whole(R"({"Volumes":[)" + all + R"(],"Warnings":null})");
 }
 
 Result<Answer> Inspect(Api& api, const Request& request, const std::string& name) {
   const auto volume = Find<Volumes>(api.manager, name);
-  if (!volume.ok()) return OfEngine(api, request, volume.status());
+  if (!volume.ok()) return OfEngine(api, request, name, volume.status());
   std::string json;
   WriteVolume(*volume, json);
   return Whole(std::move(json));
@@ -64,7 +64,7 @@ Result<Answer> Create(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
   const Json* of_cluster = FindField(body, "ClusterVolumeSpec");
   if (of_cluster == nullptr) {
-    if (!api.engine->socket().empty()) return api.engine->Ask(request);
+    if (!api.engines->Ready().empty()) return CreateVolumeSomewhere(api, request, body);
     return Status(Code::kInvalidArgument,
                   "this manager creates volumes of the cluster only. Add --scope and --sharing to "
                   "create one");
@@ -102,7 +102,7 @@ Result<Answer> Update(Api& api, const Request& request, const std::string& name)
 
 Result<Answer> Remove(Api& api, const Request& request, const std::string& name) {
   const auto stored = Find<Volumes>(api.manager, name);
-  if (!stored.ok()) return OfEngine(api, request, stored.status());
+  if (!stored.ok()) return OfEngine(api, request, name, stored.status());
   pb::RemoveVolumeRequest remove;
   remove.set_volume_id(stored->id());
   remove.set_force(request.Switch("force"));
@@ -113,14 +113,18 @@ Result<Answer> Remove(Api& api, const Request& request, const std::string& name)
 
 // The cluster's volumes are never removed for want of a user.
 Result<Answer> Prune(Api& api, const Request& request, const std::string&) {
-  if (!api.engine->socket().empty()) return api.engine->Ask(request);
-  return Whole(R"({"VolumesDeleted":[],"SpaceReclaimed":0})");
+  Json whole = {{"VolumesDeleted", Json::array()}, {"SpaceReclaimed", 0}};
+  SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(api.engines->Ready(), request));
+  Join(removed, &whole);
+  return Whole(whole.dump());
 }
 
-constexpr Route kOfVolumes[] = {
-    {"GET", "/volumes", "", ListAll},      {"POST", "/volumes/create", "", Create},
-    {"POST", "/volumes/prune", "", Prune}, {"GET", "/volumes/", "", Inspect},
-    {"PUT", "/volumes/", "", Update},      {"DELETE", "/volumes/", "", Remove}};
+constexpr Route kOfVolumes[] = {{"GET", "/volumes", "", ListAll},
+                                {"POST", "/volumes/create", "", Create},
+                                {"POST", "/volumes/prune", "", Prune, nullptr, true},
+                                {"GET", "/volumes/", "", Inspect},
+                                {"PUT", "/volumes/", "", Update},
+                                {"DELETE", "/volumes/", "", Remove}};
 
 }  // namespace
 

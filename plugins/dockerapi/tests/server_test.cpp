@@ -2,6 +2,7 @@
 #include "server.h"
 
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -25,7 +26,7 @@ class ServerTest : public testing::Test {
     const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const sockaddr_un address = Address();
     EXPECT_EQ(bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
-    EXPECT_EQ(listen(listener, 16), 0);
+    EXPECT_EQ(listen(listener, SOMAXCONN), 0);
     server_.Listen(listener);
   }
   ~ServerTest() override {
@@ -73,6 +74,9 @@ class ServerTest : public testing::Test {
       return;
     }
     if (request.path == "/dropped") return;
+    if (request.path == "/large") {  // than a socket holds
+      return exchange->Reply({200, std::string(16 << 20, 'x'), "text/plain", {}});
+    }
     exchange->Reply(
         {200, request.method + " " + request.path + " " + request.body, "text/plain", {}});
   }
@@ -83,7 +87,10 @@ class ServerTest : public testing::Test {
   std::mutex mutex_;
   std::shared_ptr<Exchange> stream_;  // guarded by mutex_
   std::unique_ptr<http::Transport> client_ = http::MakeTransport(*runtime_, {});
-  Server server_{*runtime_, [this](const std::shared_ptr<Exchange>& e) { Handle(e); }};
+  static constexpr Patience kPatience{std::chrono::seconds(2), std::chrono::seconds(1),
+                                      std::chrono::seconds(1)};
+  Server server_{*runtime_, [this](const std::shared_ptr<Exchange>& e) { Handle(e); }, nullptr,
+                 kPatience};
 };
 
 TEST_F(ServerTest, AnswersOneRequestAfterAnother) {
@@ -111,6 +118,37 @@ TEST_F(ServerTest, ARequestThatIsTooLargeIsRefused) {
 
 TEST_F(ServerTest, ADroppedRequestClosesTheConnection) {
   EXPECT_EQ(Ask({"GET", "http://x/dropped", {}, "", ""}).status().code(), Code::kUnavailable);
+}
+
+// Whoever begins and does not go on, or reads nothing, is let go; others get their answers
+// meanwhile.
+TEST_F(ServerTest, SlowAndHalfOpenClientsHoldUpNobody) {
+  const std::string post = "POST /a HTTP/1.1\r\nHost: x\r\n";
+  std::vector<int> slow;
+  for (const std::string& begin : {
+           std::string(),
+           std::string("G"),
+           std::string("GET /a HTTP/1.1\r\nHost: "),
+           post + "Content-Length: 9\r\n\r\nhalf",
+           post + "Transfer-Encoding: chunked\r\n\r\n5\r\nab",
+           std::string("GET /large HTTP/1.1\r\nHost: x\r\n\r\n"),
+       }) {
+    for (int i = 0; i < 20; ++i) {
+      slow.push_back(Connect());
+      ASSERT_EQ(write(slow.back(), begin.data(), begin.size()), static_cast<ssize_t>(begin.size()));
+    }
+  }
+  for (int i = 0; i < 50; ++i) {
+    const auto reply = Ask({"GET", "http://x/a", {}, "", ""});
+    ASSERT_TRUE(reply.ok()) << reply.status();
+    EXPECT_EQ(reply->status, 200);
+  }
+  for (const int fd : slow) {
+    pollfd closed{fd, 0, 0};
+    EXPECT_EQ(poll(&closed, 1, -1), 1);
+    EXPECT_TRUE(closed.revents & POLLHUP);
+    close(fd);
+  }
 }
 
 TEST_F(ServerTest, AStreamGoesOnUntilTheClientLeaves) {

@@ -8,11 +8,7 @@
 #include "names.h"
 
 namespace swarm::executor_docker {
-namespace {
-
-constexpr Duration kDescribeTimeout = std::chrono::seconds(4);
-
-}  // namespace
+namespace {}  // namespace
 
 StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
 
@@ -192,6 +188,9 @@ Flow<Result<pb::NodeDescription>> Core::AskDescription() {
   }
   pb::NodeDescription out = DescriptionOf(*info_body, plugins_body);
   if (!parts_.options.hostname.empty()) out.set_hostname(parts_.options.hostname);
+  Reserved others;
+  if (parts_.options.others_reserve) others = co_await AskOthers();
+  Reduce(others, parts_.options.overcommit, out.mutable_resources());
   co_return out;
 }
 

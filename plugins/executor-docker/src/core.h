@@ -22,11 +22,16 @@
 #include "options.h"
 #include "payload.h"
 #include "puller.h"
+#include "reservations.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::executor_docker {
+
+// For each question about the node.
+inline constexpr Duration kDescribeTimeout = std::chrono::seconds(4);
 
 // What the engine answered to the question for a task's container.
 struct Look {
@@ -36,6 +41,17 @@ struct Look {
   bool ok() const { return reply.ok(); }
 };
 
+// The engine's machine, if that is this one.
+struct EngineMachine {
+  // Null: payloads are written into containers.
+  std::unique_ptr<PayloadStore> payloads = nullptr;
+  // The node's own, for tasks that they carry. Null: the engine has all networks.
+  TaskNetworks* networks = nullptr;
+  // Path of the program swarm-gate. Empty: there is none.
+  std::string gate = {};
+  std::string proc = "/proc";
+};
+
 // Threading: [loop] unless tagged.
 class Core : public std::enable_shared_from_this<Core> {
  public:
@@ -43,8 +59,7 @@ class Core : public std::enable_shared_from_this<Core> {
     Runtime& runtime;
     Logger log;
     DockerOptions options;
-    // Null: payloads are written into containers.
-    std::unique_ptr<PayloadStore> payloads;
+    EngineMachine machine;
   };
   explicit Core(Parts parts);
   ~Core();
@@ -101,16 +116,26 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<StepResult> SendCreate(Handle& handle, Status pulled);
   Flow<StepResult> Upload(Handle& handle);
   Flow<Result<CreateContext>> ContextOf(Handle& handle);
+  static StepResult NotCreated(const engine::Reply& reply, const Status& pulled,
+                               const pb::Task& task);
   Flow<Result<FileAccess>> AskFileAccess();
   // Of Begin.
   Flow<StepResult> SendStart(Handle& handle);
   Flow<StepResult> AwaitHealth(Handle& handle);
+  // connect.cpp: of containers whose networks the node has.
+  bool Connects(const pb::Task& task) const;
+  static bool NeedsConnection(const Handle& handle, const ContainerView& container);
+  bool HasBegun(const Handle& handle, const ContainerView& container) const;
+  Flow<StepResult> ConnectContainer(Handle& handle, const ContainerView& container);
+  Flow<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
+  Flow<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
   // Of the others.
   Flow<StepResult> Unhealthy(Handle& handle);
   Flow<StepResult> SendStop(std::string container, Duration grace);
   Flow<StepResult> SendRemove(std::string container);
 
-  // networks.cpp
+  // networks.cpp: networks that the engine has.
+  std::vector<TaskNetwork> EngineNetworksOf(const pb::Task& task) const;
   struct NetworkLook {
     engine::Reply reply;
     std::vector<NetworkRow> rows;
@@ -135,6 +160,8 @@ class Core : public std::enable_shared_from_this<Core> {
   void OnConnected();
   void OnChanged(const std::string& task_id);
   Flow<Result<pb::NodeDescription>> AskDescription();
+  // reservations.cpp
+  Flow<Reserved> AskOthers();
 
   Parts parts_;
   const std::unique_ptr<Random> random_;

@@ -6,6 +6,7 @@
 
 #include "names.h"
 #include "networking.h"
+#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -45,6 +46,34 @@ void AddGenericResources(const pb::Task& task, json* env) {
 void AddCommand(const pb::ContainerSpec& spec, json* body) {
   if (spec.command_size() > 0) (*body)["Entrypoint"] = List(spec.command());
   if (spec.args_size() > 0) (*body)["Cmd"] = List(spec.args());
+}
+
+// What the container runs: the service's words, and where it has none the image's. Arguments of an
+// image belong to its own entrypoint.
+json CommandOf(const pb::ContainerSpec& spec, const StartGate& gate) {
+  const bool own_entrypoint = spec.command_size() > 0;
+  json out = own_entrypoint ? List(spec.command()) : List(gate.entrypoint);
+  // This is how one asks for no entrypoint.
+  if (out == json::array({""})) out = json::array();
+  const json arguments =
+      spec.args_size() > 0 || own_entrypoint ? List(spec.args()) : List(gate.command);
+  out.insert(out.end(), arguments.begin(), arguments.end());
+  return out;
+}
+
+// The container gets a network namespace with nothing in it, and a program that waits until there
+// is something.
+void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
+  json& host = (*body)["HostConfig"];
+  host["NetworkMode"] = "none";
+  host.erase("PortBindings");
+  host["Mounts"].push_back(
+      {{"Type", "bind"}, {"Source", gate.program}, {"Target", kGateProgram}, {"ReadOnly", true}});
+  json command = CommandOf(spec, gate);
+  // The engine refuses a container without a command, and says so best itself.
+  if (command.empty()) return;
+  (*body)["Entrypoint"] = json::array({kGateProgram, kGatePipe});
+  (*body)["Cmd"] = std::move(command);
 }
 
 json Health(const pb::HealthConfig& health) {
@@ -110,8 +139,12 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.open_stdin()) body["OpenStdin"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = Health(spec.healthcheck());
   AddPorts(task, &body);
-  AddFirstNetwork(task, &body);
-  MoveInterfaceSysctls(context, &body);
+  if (context.gate) {
+    AddGate(spec, *context.gate, &body);
+  } else {
+    AddFirstNetwork(task, &body);
+    MoveInterfaceSysctls(context, &body);
+  }
   SWARM_RETURN_IF_ERROR(AddMounts(spec, context, &body["HostConfig"]));
   return body;
 }

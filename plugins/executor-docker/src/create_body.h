@@ -22,6 +22,15 @@ struct BoundFile {
   std::string target;
 };
 
+// For a container that the node connects to networks: its program begins only then, see
+// start_gate.h.
+struct StartGate {
+  std::string program;  // swarm-gate's path on the engine's machine
+  // The image's own.
+  std::vector<std::string> entrypoint;
+  std::vector<std::string> command;
+};
+
 // What the body depends on besides the task.
 struct CreateContext {
   engine::ApiVersion api{1, 41};
@@ -33,6 +42,8 @@ struct CreateContext {
   bool label_files = false;
   // Networks of the task that were made here and bear no label: the cluster's id, the engine's.
   std::map<std::string, std::string> unmarked_networks;
+  // Unset: the engine has the task's networks.
+  std::optional<StartGate> gate;
 };
 
 // The task is one that CheckTask accepts. FailedPrecondition when it needs a newer engine.

@@ -4,9 +4,24 @@
 #include <utility>
 
 #include "docker_controller.h"
+#include "networking.h"
 #include "spec_check.h"
+#include "start_gate.h"
 
 namespace swarm::executor_docker {
+namespace {
+
+std::string WhyNoNetworks(const DockerOptions& options, const EngineMachine& machine) {
+  if (!options.engine.address.local()) {
+    return "the engine " + options.engine.address.text +
+           " must run on the node's machine and be reached by a Unix socket";
+  }
+  if (!machine.payloads) return "the setting payload_dir must name a folder";
+  if (machine.gate.empty()) return "the program swarm-gate is missing";
+  return "";
+}
+
+}  // namespace
 
 Connect ConnectTo(Runtime& runtime, engine::ClientOptions options) {
   return [&runtime, options = std::move(options)]() -> Result<Connection> {
@@ -21,23 +36,34 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
   SWARM_ASSIGN_OR_RETURN(DockerOptions options, OptionsFromSettings(context.settings()));
   SWARM_ASSIGN_OR_RETURN(Allowance allowance,
                          Allowance::Parse(context.settings().GetStringList("allow")));
-  std::unique_ptr<PayloadStore> payloads;
+  EngineMachine machine;
   if (options.engine.address.local() && !options.payload_dir.empty()) {
-    payloads = MakePayloadStore(options.payload_dir);
+    machine.payloads = MakePayloadStore(options.payload_dir);
+  }
+  const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
+  if (given) machine.networks = given->networks;
+  const std::string& configured = context.settings().GetString("gate");
+  auto gate = FindGate(configured);
+  if (gate.ok()) {
+    machine.gate = *std::move(gate);
+  } else if (!configured.empty() || (machine.networks && machine.payloads)) {
+    return gate.status();
   }
   Connect connect = ConnectTo(context.runtime(), options.engine);
   return std::make_unique<DockerExecutor>(context.runtime(), context.logger(), std::move(options),
-                                          std::move(connect), std::move(payloads),
+                                          std::move(connect), std::move(machine),
                                           std::move(allowance));
 }
 
 DockerExecutor::DockerExecutor(Runtime& runtime, Logger logger, DockerOptions options,
-                               Connect connect, std::unique_ptr<PayloadStore> payloads,
-                               Allowance allowance)
-    : allowance_(std::move(allowance)), connect_(std::move(connect)) {
+                               Connect connect, EngineMachine machine, Allowance allowance)
+    : allowance_(std::move(allowance)),
+      networks_(machine.networks),
+      no_networks_(WhyNoNetworks(options, machine)),
+      connect_(std::move(connect)) {
   Logger log = logger.ForModule("executor-docker").With("engine", options.engine.address.text);
   core_ = std::make_shared<Core>(
-      Core::Parts{runtime, std::move(log), std::move(options), std::move(payloads)});
+      Core::Parts{runtime, std::move(log), std::move(options), std::move(machine)});
 }
 
 DockerExecutor::~DockerExecutor() {
@@ -78,10 +104,30 @@ Result<std::unique_ptr<Controller>> DockerExecutor::NewController(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
   SWARM_RETURN_IF_ERROR(CheckTask(task));
   SWARM_RETURN_IF_ERROR(allowance_.Check(task));
+  SWARM_RETURN_IF_ERROR(CheckNetworks(task));
   auto handle = std::make_shared<Handle>(*core_->loop(), std::make_shared<const pb::Task>(task),
                                          std::move(dependencies));
   core_->loop()->Post([core = core_, handle] { core->Add(handle); });
   return std::unique_ptr<Controller>(std::make_unique<DockerController>(core_, std::move(handle)));
+}
+
+Status DockerExecutor::CheckNetworks(const pb::Task& task) const {
+  if (!networks_ || !networks_->Carries(task)) return {};
+  if (!no_networks_.empty()) {
+    return {Code::kFailedPrecondition,
+            "the node cannot connect the task's container to its networks: " + no_networks_};
+  }
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    if (IsIngress(attachment.network())) continue;
+    pb::Task alone;
+    *alone.add_networks() = attachment;
+    if (networks_->Carries(alone)) continue;
+    return {Code::kUnimplemented,
+            "network " + attachment.network().spec().annotations().name() +
+                " belongs to the engine; a container cannot have it together with networks or "
+                "published ports of the cluster"};
+  }
+  return {};
 }
 
 void DockerExecutor::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {

@@ -26,9 +26,8 @@ Connect ConnectTo(Runtime& runtime, engine::ClientOptions options);
 class DockerExecutor final : public Provides<Executor>, public TaskKeeper {
  public:
   static Result<std::unique_ptr<DockerExecutor>> Create(InstanceContext& context);
-  // `payloads` null: secrets and configs are written into containers.
   DockerExecutor(Runtime& runtime, Logger logger, DockerOptions options, Connect connect,
-                 std::unique_ptr<PayloadStore> payloads, Allowance allowance = {});
+                 EngineMachine machine, Allowance allowance = {});
   ~DockerExecutor() override;
 
   void Start(Function<void(Status)> done) noexcept override;
@@ -42,7 +41,13 @@ class DockerExecutor final : public Provides<Executor>, public TaskKeeper {
   void Retain(std::vector<std::string> tasks) noexcept override;
 
  private:
+  // Whether the node's networks can be connected to the task's container.
+  Status CheckNetworks(const pb::Task& task) const;
+
   const Allowance allowance_;
+  TaskNetworks* const networks_;
+  // Why containers cannot be connected to them; empty if they can.
+  const std::string no_networks_;
   Connect connect_;
   Connection connection_;
   std::shared_ptr<Core> core_;

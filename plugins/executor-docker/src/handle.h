@@ -37,6 +37,9 @@ struct Handle {
   bool looked = false;
   // The container may be another than when it was looked at.
   Signal changed;
+  // The start of the container that was connected to the task's networks, and its ports there.
+  std::string connected_start;
+  pb::PortStatus published;
   // It is or was stopped because it was unhealthy.
   bool unhealthy = false;
   // The agent has been told that the engine is away.
@@ -67,6 +70,10 @@ inline void Record(Handle& handle, const ContainerView* view) {
   for (const pb::PortConfig& port : view->ports) {
     if (!handle.ports) handle.ports.emplace();
     *handle.ports->add_ports() = port;
+  }
+  const bool connected = view->gated && view->started_at == handle.connected_start;
+  if (connected && view->state == RunState::kRunning && handle.published.ports_size() > 0) {
+    handle.ports = handle.published;
   }
 }
 

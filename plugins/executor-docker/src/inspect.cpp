@@ -9,6 +9,7 @@
 
 #include "json_read.h"
 #include "names.h"
+#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -84,6 +85,11 @@ Result<std::vector<pb::PortConfig>> PortsOf(const json& ports) {
   return out;
 }
 
+std::string First(const json& words) {
+  const std::vector<std::string> texts = Texts(words);
+  return texts.empty() ? "" : texts.front();
+}
+
 }  // namespace
 
 std::map<std::string, std::string> UnmarkedNetworksOf(const json& labels) {
@@ -102,6 +108,7 @@ Result<ContainerView> ParseContainer(const json& body) {
   if (out.id.empty()) return Status(Code::kDataLoss, "the engine described a container with no id");
   const json& state = At(body, "State");
   out.state = StateOf(Text(At(state, "Status")));
+  out.started_at = Text(At(state, "StartedAt"));
   out.pid = static_cast<int>(Number(At(state, "Pid")));
   out.exit_code = static_cast<int>(Number(At(state, "ExitCode")));
   out.out_of_memory = Flag(At(state, "OOMKilled"));
@@ -113,6 +120,12 @@ Result<ContainerView> ParseContainer(const json& body) {
     for (const auto& [key, value] : labels.items()) out.labels[key] = Text(value);
   }
   out.unmarked_networks = UnmarkedNetworksOf(At(config, "Labels"));
+  out.hostname = Text(At(config, "Hostname"));
+  out.domain = Text(At(config, "Domainname"));
+  out.hosts_path = Text(At(body, "HostsPath"));
+  out.resolv_conf_path = Text(At(body, "ResolvConfPath"));
+  out.gated = First(At(config, "Entrypoint")) == kGateProgram;
+  if (out.gated) out.program = First(At(config, "Cmd"));
   const json& network = At(body, "NetworkSettings");
   if (const json& networks = At(network, "Networks"); networks.is_object()) {
     for (const auto& [name, settings] : networks.items()) out.networks.insert(name);

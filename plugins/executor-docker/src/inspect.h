@@ -30,6 +30,8 @@ struct ContainerView {
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> unmarked_networks;
   RunState state = RunState::kCreated;
+  // When it was started last, in the engine's words; no two starts have the same.
+  std::string started_at;
   int pid = 0;
   int exit_code = 0;
   bool out_of_memory = false;
@@ -38,6 +40,14 @@ struct ContainerView {
   bool terminal = false;
   std::set<std::string> networks;  // names
   std::vector<pb::PortConfig> ports;
+  std::string hostname;
+  std::string domain;
+  // The container's /etc/hosts and /etc/resolv.conf on the engine's machine.
+  std::string hosts_path;
+  std::string resolv_conf_path;
+  // Its program waits until the container is connected to networks, see start_gate.h.
+  bool gated = false;
+  std::string program;  // known only then
 };
 
 // The networks that a container's labels name since they have no label of their own: the cluster's

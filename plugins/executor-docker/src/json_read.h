@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -18,6 +19,13 @@ inline const nlohmann::json& At(const nlohmann::json& object, const char* key) {
 
 inline std::string Text(const nlohmann::json& value) {
   return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+inline std::vector<std::string> Texts(const nlohmann::json& list) {
+  std::vector<std::string> out;
+  if (!list.is_array()) return out;
+  for (const nlohmann::json& value : list) out.push_back(Text(value));
+  return out;
 }
 
 inline std::int64_t Number(const nlohmann::json& value) {

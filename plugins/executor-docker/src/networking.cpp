@@ -11,12 +11,6 @@ using nlohmann::json;
 
 constexpr const char* kOverlay = "overlay";
 
-bool IsIngress(const pb::Network& network) {
-  const pb::Annotations& annotations = network.spec().annotations();
-  return network.spec().ingress() || (annotations.name() == "ingress" &&
-                                      annotations.labels().contains("com.docker.swarm.internal"));
-}
-
 // For networks of a single node the cluster stores an empty state: then the specification counts.
 pb::Driver DriverOf(const pb::Network& network) {
   const pb::Driver& wanted = network.spec().driver_config();
@@ -114,6 +108,12 @@ json Endpoint(const pb::Task& task, const pb::NetworkAttachment& attachment, boo
 }
 
 }  // namespace
+
+bool IsIngress(const pb::Network& network) {
+  const pb::Annotations& annotations = network.spec().annotations();
+  return network.spec().ingress() || (annotations.name() == "ingress" &&
+                                      annotations.labels().contains("com.docker.swarm.internal"));
+}
 
 std::vector<TaskNetwork> NetworksOf(const pb::Task& task) {
   std::vector<TaskNetwork> out;

@@ -24,6 +24,9 @@ struct TaskNetwork {
   nlohmann::json endpoint;
 };
 
+// The cluster's network for published ports.
+bool IsIngress(const pb::Network& network);
+
 // Without the cluster's ingress network.
 std::vector<TaskNetwork> NetworksOf(const pb::Task& task);
 

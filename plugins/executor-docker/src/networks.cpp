@@ -8,6 +8,10 @@
 
 namespace swarm::executor_docker {
 
+std::vector<TaskNetwork> Core::EngineNetworksOf(const pb::Task& task) const {
+  return Connects(task) ? std::vector<TaskNetwork>() : NetworksOf(task);
+}
+
 Flow<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value) {
   engine::Request list = engine::Request::Get("/networks");
   list.query.emplace_back("filters", engine::Filters({{filter, {value}}}));
@@ -31,7 +35,7 @@ Flow<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value
 }
 
 Flow<StepResult> Core::EnsureNetworks(Handle& handle) {
-  const std::vector<TaskNetwork> networks = NetworksOf(*handle.task);
+  const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (const TaskNetwork& network : networks) {
     if (network.predefined) continue;
     StepResult ensured = co_await EnsureNetwork(network);
@@ -95,7 +99,7 @@ Flow<engine::Reply> Core::DeleteNetwork(std::string id) {
 }
 
 Flow<StepResult> Core::ConnectNetworks(Handle& handle, std::set<std::string> connected) {
-  const std::vector<TaskNetwork> networks = NetworksOf(*handle.task);
+  const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (std::size_t i = 1; i < networks.size(); ++i) {
     const TaskNetwork& network = networks[i];
     if (connected.contains(network.name)) continue;
@@ -123,7 +127,7 @@ bool Core::NeedsNetwork(const std::string& cluster_id) const {
 }
 
 Flow<bool> Core::RemoveNetworks(Handle& handle) {
-  const std::vector<TaskNetwork> networks = NetworksOf(*handle.task);
+  const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (const TaskNetwork& network : networks) {
     if (network.predefined) continue;
     const NetworkLook look = co_await ListNetworks("name", network.name);

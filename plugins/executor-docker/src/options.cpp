@@ -41,6 +41,8 @@ Result<DockerOptions> OptionsFromSettings(const Settings& settings) {
   out.reconnect_maximum = settings.GetDuration("reconnect_maximum");
   out.payload_dir = settings.GetString("payload_dir");
   out.remote_secrets = settings.GetBool("remote_secrets");
+  out.others_reserve = settings.GetBool("others_reserve");
+  out.overcommit = settings.GetInteger("overcommit");
   return out;
 }
 

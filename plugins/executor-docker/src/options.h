@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 
 #include "engine_client/reactor.h"
@@ -28,6 +29,9 @@ struct DockerOptions {
   std::string payload_dir;
   // Secrets may be written into containers on engines of other machines.
   bool remote_secrets = false;
+  // Tasks get only what other containers leave, and then so many percent more.
+  bool others_reserve = false;
+  std::int64_t overcommit = 0;
 };
 
 // InvalidArgument names the key that is wrong.

@@ -20,6 +20,7 @@ struct PayloadFile {
   std::uint32_t gid = 0;
   std::uint32_t mode = 0;
   bool secret = false;
+  bool pipe = false;  // a named pipe, without data
 };
 
 // The files of a task, with their content. Errors name the secret or config. References without a
@@ -28,6 +29,9 @@ Result<std::vector<PayloadFile>> PayloadsOf(const pb::Task& task, const Dependen
 
 // As a tar archive to be unpacked at "/". InvalidArgument when a path is too long for one.
 Result<std::string> TarOf(const std::vector<PayloadFile>& files);
+
+// The name of a task's pipe in its folder.
+inline constexpr const char* kPipeName = "/pipe";
 
 // Keeps files where the engine can mount them into containers: in memory, never on a disk.
 // Threading: [loop].
@@ -38,6 +42,8 @@ class PayloadStore {
   virtual Result<std::vector<BoundFile>> Put(const pb::Task& task,
                                              const std::vector<PayloadFile>& files,
                                              const FileAccess& access) noexcept = 0;
+  // Where the task's files are, on this machine.
+  virtual std::string FolderOf(const pb::Task& task) const noexcept = 0;
   virtual void Remove(const pb::Task& task) noexcept = 0;
   // Removes what belongs to none of these tasks.
   virtual void Retain(const std::string& node_id, const std::set<std::string>& tasks) noexcept = 0;

@@ -1,27 +1,20 @@
 // Payload files in a folder of this machine that is in memory.
-#include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "payload.h"
+#include "posix_file.h"
 
 namespace swarm::executor_docker {
 namespace {
 
 namespace fs = std::filesystem;
-
-Status SystemError(const std::string& what) {
-  return {Code::kFailedPrecondition, what + ": " + std::strerror(errno)};
-}
 
 bool InMemory(const std::string& folder) {
   struct statfs found {};
@@ -45,30 +38,17 @@ Result<std::pair<uid_t, gid_t>> OwnerOf(const PayloadFile& file, const FileAcces
   return std::pair<uid_t, gid_t>(access.root_uid + file.uid, access.root_gid + file.gid);
 }
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  int get() const { return fd_; }
-
- private:
-  const int fd_;
-};
-
 Status WriteFile(const std::string& path, const PayloadFile& file, const FileAccess& access) {
   SWARM_ASSIGN_OR_RETURN(const auto owner, OwnerOf(file, access));
   unlink(path.c_str());
-  const Descriptor out(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (file.pipe && mkfifo(path.c_str(), 0600) != 0) return SystemError("cannot make " + path);
+  // A pipe opens at once only for reading.
+  const Descriptor out(
+      open(path.c_str(),
+           file.pipe ? O_RDONLY | O_NONBLOCK | O_CLOEXEC : O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+           0600));
   if (out.get() < 0) return SystemError("cannot make " + path);
-  std::string_view rest = file.data;
-  while (!rest.empty()) {
-    const ssize_t count = write(out.get(), rest.data(), rest.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return SystemError("cannot write " + path);
-    rest.remove_prefix(static_cast<std::size_t>(count));
-  }
+  if (!file.pipe && !WriteAll(out.get(), file.data)) return SystemError("cannot write " + path);
   if (owner != std::pair(geteuid(), getegid()) &&
       fchown(out.get(), owner.first, owner.second) != 0) {
     const Status error =
@@ -88,25 +68,29 @@ class LinuxPayloadStore final : public PayloadStore {
                                      const FileAccess& access) noexcept override {
     const std::string root = RootOf(task.node_id());
     SWARM_RETURN_IF_ERROR(Prepare(root));
-    const std::string folder = root + "/" + task.id();
+    const std::string folder = FolderOf(task);
     if (mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
       return SystemError("cannot make " + folder);
     }
     for (const std::string& one : {root, folder}) SWARM_RETURN_IF_ERROR(GiveFolder(one, access));
     std::vector<BoundFile> out;
     for (const PayloadFile& file : files) {
-      const std::string path = folder + "/" + std::to_string(out.size());
+      const std::string path = folder + (file.pipe ? kPipeName : "/" + std::to_string(out.size()));
       SWARM_RETURN_IF_ERROR(WriteFile(path, file, access));
       out.push_back({path, file.target});
     }
     return out;
   }
 
+  std::string FolderOf(const pb::Task& task) const noexcept override {
+    return RootOf(task.node_id()) + "/" + task.id();
+  }
+
   void Remove(const pb::Task& task) noexcept override {
     const std::string root = RootOf(task.node_id());
     std::error_code ignored;
     if (task.id().empty() || !fs::exists(root, ignored)) return;
-    fs::remove_all(root + "/" + task.id(), ignored);
+    fs::remove_all(FolderOf(task), ignored);
     LetGo(root);
   }
 

@@ -6,6 +6,7 @@
 #include "image_reference.h"
 #include "json_read.h"
 #include "names.h"
+#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -106,18 +107,19 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
     if (!config.ok()) co_return config.status();
     context.credential_spec = (*config)->spec().data();
   }
-  for (const TaskNetwork& network : NetworksOf(*handle.task)) {
+  for (const TaskNetwork& network : EngineNetworksOf(*handle.task)) {
     const auto made = unmarked_networks_.find(network.id);
     if (network.unmarked && made != unmarked_networks_.end())
       context.unmarked_networks.insert(*made);
   }
-  const auto files = PayloadsOf(*handle.task, handle.dependencies.get());
+  auto files = PayloadsOf(*handle.task, handle.dependencies.get());
   if (!files.ok()) co_return files.status();
+  if (Connects(*handle.task)) files->push_back(GatePipe());
   if (files->empty()) co_return context;
-  if (parts_.payloads) {
+  if (parts_.machine.payloads) {
     const auto access = co_await AskFileAccess();
     if (!access.ok()) co_return access.status();
-    auto bound = parts_.payloads->Put(*handle.task, *files, *access);
+    auto bound = parts_.machine.payloads->Put(*handle.task, *files, *access);
     if (!bound.ok()) co_return bound.status();
     context.files = *std::move(bound);
     context.label_files = access->labelled;
@@ -134,9 +136,20 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
 }
 
 Flow<StepResult> Core::SendCreate(Handle& handle, Status pulled) {
-  const auto context = co_await ContextOf(handle);
+  auto context = co_await ContextOf(handle);
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
+  if (Connects(*handle.task)) {
+    const std::string& image = handle.task->spec().container().image();
+    engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
+    const engine::Reply found = co_await link_->Ask(std::move(ask));
+    if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);
+    const auto described = found.Json();
+    if (!described.ok()) co_return StepResult::Failed(described.status());
+    const nlohmann::json& config = At(*described, "Config");
+    context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),
+                     Texts(At(config, "Cmd"))};
+  }
   auto body = CreateBody(*handle.task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());
   engine::Request request = engine::Request::PostJson("/containers/create", *body);
@@ -158,16 +171,21 @@ Flow<StepResult> Core::SendCreate(Handle& handle, Status pulled) {
     const Look look = co_await Inspect(handle);
     if (look.ok() && look.view) co_return StepResult::Ok();
   }
-  if (made.failure == engine::Failure::kNotFound && !pulled.ok()) {
-    const std::string& image = handle.task->spec().container().image();
-    co_return StepResult::Failed(pulled.WithContext("pulling " + image + " failed"));
+  co_return NotCreated(made, pulled, *handle.task);
+}
+
+StepResult Core::NotCreated(const engine::Reply& reply, const Status& pulled,
+                            const pb::Task& task) {
+  if (reply.failure == engine::Failure::kNotFound && !pulled.ok()) {
+    const std::string& image = task.spec().container().image();
+    return StepResult::Failed(pulled.WithContext("pulling " + image + " failed"));
   }
-  co_return FailureOf(made, "");
+  return FailureOf(reply, "");
 }
 
 // Again each time until it is started: an earlier attempt may have been cut short.
 Flow<StepResult> Core::Upload(Handle& handle) {
-  if (parts_.payloads) co_return StepResult::Ok();
+  if (parts_.machine.payloads) co_return StepResult::Ok();
   auto files = PayloadsOf(*handle.task, handle.dependencies.get());
   if (!files.ok()) co_return StepResult::Failed(files.status());
   if (files->empty()) co_return StepResult::Ok();

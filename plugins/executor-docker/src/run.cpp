@@ -36,6 +36,23 @@ StepResult Outcome(const ContainerView& view, bool unhealthy) {
   return result;
 }
 
+// Of one whose program never began, since it ended before it was connected to its networks.
+StepResult NotStarted(const ContainerView& view) {
+  constexpr int kNotExecutable = 126;
+  constexpr int kNotFound = 127;
+  StepResult result = Outcome(view, false);
+  const bool is_path = view.program.find('/') != std::string::npos;
+  const char* why = view.exit_code == kNotExecutable ? "it cannot be executed"
+                    : view.exit_code != kNotFound    ? nullptr
+                    : is_path                        ? "no such file or directory"
+                                                     : "executable file not found in $PATH";
+  if (why) {
+    result.status = {Code::kUnknown,
+                     "starting container failed: exec: \"" + view.program + "\": " + why};
+  }
+  return result;
+}
+
 bool Ended(const ContainerView& view) {
   return view.state == RunState::kExited || view.state == RunState::kRemoving;
 }
@@ -83,10 +100,16 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!look.view) co_return Fail(kDestroyed);
     if (Ended(*look.view)) {
+      if (!HasBegun(handle, *look.view)) co_return NotStarted(*look.view);
       StepResult result = Outcome(*look.view, handle.unhealthy);
       // Without a check it has started, however shortly; waiting for it tells how it ended.
       if (look.view->health == Health::kNone) co_return StepResult::Ok();
       co_return result;
+    }
+    if (NeedsConnection(handle, *look.view)) {
+      StepResult connected = co_await ConnectContainer(handle, *look.view);
+      if (!connected.status.ok()) co_return connected;
+      continue;
     }
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
@@ -105,6 +128,12 @@ Flow<StepResult> Core::Wait(Handle& handle) {
     if (look.view->state == RunState::kCreated) {
       const std::string& why = look.view->error;
       co_return Fail("the container was never started" + (why.empty() ? "" : ": " + why));
+    }
+    // After a restart of swarmd, or of the container by somebody else.
+    if (NeedsConnection(handle, *look.view)) {
+      StepResult connected = co_await ConnectContainer(handle, *look.view);
+      if (!connected.status.ok()) co_return connected;
+      continue;
     }
     if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle);
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();

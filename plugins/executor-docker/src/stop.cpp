@@ -111,7 +111,7 @@ Flow<StepResult> Core::Remove(Handle& handle) {
     if (!removed.status.ok()) co_return removed;
     Record(handle, nullptr);
   }
-  if (parts_.payloads) parts_.payloads->Remove(*handle.task);
+  if (parts_.machine.payloads) parts_.machine.payloads->Remove(*handle.task);
   if (retained_) retained_->erase(handle.task_id);
   (void)co_await RemoveNetworks(handle);
   handle.removal = Removal::kDone;

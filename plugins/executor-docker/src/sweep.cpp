@@ -81,10 +81,10 @@ Flow<bool> Core::Sweep() {
     const StepResult removed = co_await SendRemove(row.id);
     clean = clean && removed.status.ok();
   }
-  if (parts_.payloads) {
+  if (parts_.machine.payloads) {
     std::set<std::string> keep = owned;
     for (const auto& [id, handle] : handles_) keep.insert(id);
-    parts_.payloads->Retain(node_id_, keep);
+    parts_.machine.payloads->Retain(node_id_, keep);
   }
   (void)co_await SweepNetworks();
   // A newer list may have come meanwhile.

@@ -22,13 +22,14 @@ class ControllerFixture : public testing::Test {
   using Method = void (Controller::*)(StepDone);
   using Pending = std::shared_ptr<std::optional<StepResult>>;
 
-  explicit ControllerFixture(DockerOptions options = {}) : rig(options) {
+  explicit ControllerFixture(DockerOptions options = {}, TaskNetworks* networks = nullptr)
+      : rig(options, {}, networks) {
     pb::Node node;
     node.set_id("nid");
     rig.executor().Configure(node);
   }
   ~ControllerFixture() override {
-    for (auto& controller : controllers_) Close(*controller);
+    while (!controllers_.empty()) Close(*controllers_.back());
   }
 
   FakeEngine& engine() { return rig.engine(); }
@@ -56,6 +57,7 @@ class ControllerFixture : public testing::Test {
     bool closed = false;
     controller.Close([&closed] { closed = true; });
     EXPECT_TRUE(rig.Until([&closed] { return closed; }));
+    std::erase_if(controllers_, [&](const auto& one) { return one.get() == &controller; });
   }
   static Pending Begin(Controller& controller, Method method) {
     auto pending = std::make_shared<std::optional<StepResult>>();

@@ -1,193 +1,19 @@
 // The executor on a real Docker Engine.
-#include <gmock/gmock.h>
-#include <google/protobuf/text_format.h>
-#include <gtest/gtest.h>
-
 #include <fstream>
 #include <iterator>
-#include <memory>
 
-#include "conformance/executor_suite.h"
-#include "docker_executor.h"
 #include "json_read.h"
-#include "names.h"
-#include "runtime/production.h"
-#include "support/docker_engine.h"
+#include "real_engine.h"
 
 namespace swarm::executor_docker {
 namespace {
 
 using conformance::ExecutorFactory;
 using conformance::ExecutorSuite;
-using nlohmann::json;
-using test::DockerEngine;
-using testing::HasSubstr;
-using namespace std::chrono_literals;
-
-// One engine for all tests of this program.
-class Engine : public testing::Environment {
- public:
-  static DockerEngine& Get() { return *engine_; }
-  void SetUp() override {
-    if (const auto why = DockerEngine::Unavailable()) {
-      FAIL() << *why;
-    }
-    engine_ = std::make_unique<DockerEngine>();
-    ASSERT_TRUE(engine_->Start({"--live-restore"})) << engine_->log();
-  }
-  void TearDown() override { engine_.reset(); }
-
- private:
-  static inline std::unique_ptr<DockerEngine> engine_;
-};
-
-DockerOptions OptionsOf(DockerEngine& engine) {
-  DockerOptions out;
-  out.engine.address = *engine::ParseAddress(engine.address());
-  out.pull = PullPolicy::kMissing;
-  out.payload_dir = engine.folder() + "/payloads";
-  out.reconnect_maximum = 500ms;
-  return out;
-}
-
-class EngineRig final : public conformance::ThreadedRig {
- public:
-  EngineRig() : runtime_(MakeRuntime()) { Open(); }
-  ~EngineRig() override { Shut(); }
-  Executor& executor() override { return *executor_; }
-  DockerExecutor& docker() { return *executor_; }
-  bool Restart() override {
-    Shut();
-    Open();
-    return true;
-  }
-  void RunForever(pb::ContainerSpec& container) override { Words(container, {"sleep", "3600"}); }
-  void ExitWith(pb::ContainerSpec& container, int code) override {
-    Words(container, {"sh", "-c", "exit " + std::to_string(code)});
-  }
-  void IgnoreStop(pb::ContainerSpec& container) override {
-    RunForever(container);
-    container.set_stop_signal("SIGWINCH");
-  }
-  void FailToStart(pb::ContainerSpec& container) override {
-    Words(container, {"/no/such/program"});
-    // An init process would start, and then fail.
-    container.clear_init();
-  }
-
- private:
-  // The first process of a container ignores signals it has no handler for.
-  static void Words(pb::ContainerSpec& container, const std::vector<std::string>& words) {
-    container.set_image("busybox");
-    container.mutable_init()->set_value(true);
-    for (const std::string& word : words) container.add_args(word);
-  }
-  void Open() {
-    DockerOptions options = OptionsOf(Engine::Get());
-    auto connect = ConnectTo(*runtime_, options.engine);
-    auto payloads = MakePayloadStore(options.payload_dir);
-    executor_ = std::make_unique<DockerExecutor>(
-        *runtime_, Logger(), std::move(options), std::move(connect), std::move(payloads),
-        *Allowance::Parse({"privileged", "device:/dev/null", "gpus"}));
-    executor_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
-  }
-  void Shut() {
-    executor_->Stop([] {});
-    executor_.reset();
-  }
-  std::unique_ptr<Runtime> runtime_;
-  std::unique_ptr<DockerExecutor> executor_;
-};
 
 INSTANTIATE_TEST_SUITE_P(RealEngine, ExecutorSuite,
                          testing::Values(ExecutorFactory{
                              "engine", [] { return std::make_unique<EngineRig>(); }}));
-
-class Given final : public Dependencies {
- public:
-  Result<std::shared_ptr<const pb::Secret>> Secret(std::string_view) const noexcept override {
-    auto secret = std::make_shared<pb::Secret>();
-    secret->mutable_spec()->set_data("hush\n");
-    return std::shared_ptr<const pb::Secret>(secret);
-  }
-  Result<std::shared_ptr<const pb::Config>> Config(std::string_view) const noexcept override {
-    auto config = std::make_shared<pb::Config>();
-    config->mutable_spec()->set_data("open\n");
-    return std::shared_ptr<const pb::Config>(config);
-  }
-};
-
-class RealEngineTest : public testing::Test {
- protected:
-  using Method = void (Controller::*)(StepDone);
-
-  ~RealEngineTest() override {
-    for (auto& controller : controllers_) {
-      EXPECT_TRUE(Run(*controller, &Controller::Remove).status.ok());
-      Close(*controller);
-    }
-    EXPECT_TRUE(engine_.Containers({std::string(kLabelTask)}).empty());
-  }
-  static pb::Task TaskOf(const std::string& text) {
-    pb::Task task;
-    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &task)) << text;
-    return task;
-  }
-  Controller& Control(const pb::Task& task) {
-    auto made = rig_.executor().NewController(task, std::make_shared<Given>());
-    EXPECT_TRUE(made.ok()) << made.status();
-    controllers_.push_back(*std::move(made));
-    return *controllers_.back();
-  }
-  void Close(Controller& controller) {
-    auto closed = std::make_shared<bool>(false);
-    controller.Close([this, closed] { rig_.Note([closed] { *closed = true; }); });
-    EXPECT_TRUE(rig_.Until([closed] { return *closed; }));
-  }
-  std::shared_ptr<std::optional<StepResult>> Begin(Controller& controller, Method method) {
-    auto out = std::make_shared<std::optional<StepResult>>();
-    (controller.*method)([this, out](StepResult result) {
-      rig_.Note([out, result = std::move(result)]() mutable { *out = std::move(result); });
-    });
-    return out;
-  }
-  StepResult Await(const std::shared_ptr<std::optional<StepResult>>& pending) {
-    EXPECT_TRUE(rig_.Until([&] { return pending->has_value(); })) << "did not end";
-    return pending->value_or(StepResult());
-  }
-  StepResult Run(Controller& controller, Method method) { return Await(Begin(controller, method)); }
-  // What it wrote, once it has ended.
-  std::string OutputOf(Controller& controller, bool* standard_error = nullptr) {
-    auto text = std::make_shared<std::string>();
-    auto end = std::make_shared<std::optional<Status>>();
-    const auto reading =
-        dynamic_cast<LogSource&>(controller)
-            .Logs(
-                true, 0, 0,
-                [this, text, standard_error](LogLine line) {
-                  rig_.Note([&] {
-                    *text += line.data;
-                    if (standard_error) *standard_error = line.standard_error;
-                  });
-                },
-                [this, end](Status status) { rig_.Note([&] { *end = std::move(status); }); });
-    EXPECT_TRUE(rig_.Until([end] { return end->has_value(); }));
-    EXPECT_TRUE((*end)->ok()) << **end;
-    return *text;
-  }
-  json InspectOf(Controller& controller) {
-    const auto status = controller.ContainerStatus();
-    EXPECT_TRUE(status.has_value());
-    const auto reply =
-        engine_.Call(engine::Request::Get("/containers/" + status->container_id() + "/json"));
-    EXPECT_TRUE(reply.ok()) << reply.status;
-    return *reply.Json();
-  }
-
-  DockerEngine& engine_ = Engine::Get();
-  EngineRig rig_;
-  std::vector<std::unique_ptr<Controller>> controllers_;
-};
 
 // All that this engine and this kernel can do, in one container.
 constexpr const char* kEveryField = R"(
@@ -328,19 +154,6 @@ TEST_F(RealEngineTest, HasEveryFieldOfATask) {
   EXPECT_TRUE(engine_.Call(engine::Request::Delete("/volumes/data")).ok());
 }
 
-pb::Task Shell(const std::string& id, const std::string& script) {
-  pb::Task task;
-  task.set_id(id);
-  task.set_node_id("nid");
-  auto* spec = task.mutable_spec()->mutable_container();
-  spec->set_image("busybox");
-  spec->mutable_init()->set_value(true);
-  spec->add_command("sh");
-  spec->add_command("-c");
-  spec->add_command(script);
-  return task;
-}
-
 // Engines give privileged containers all capabilities, which this machine may not have itself.
 bool HasAllCapabilities() {
   std::ifstream status("/proc/self/status");
@@ -443,8 +256,7 @@ TEST_F(RealEngineTest, SecretsCanBeWrittenIntoTheContainer) {
   const auto runtime = MakeRuntime();
   for (const bool allowed : {false, true}) {
     options.remote_secrets = allowed;
-    DockerExecutor executor(*runtime, Logger(), options, ConnectTo(*runtime, options.engine),
-                            nullptr);
+    DockerExecutor executor(*runtime, Logger(), options, ConnectTo(*runtime, options.engine), {});
     executor.Start([](const Status&) {});
     auto made = executor.NewController(spec, std::make_shared<Given>());
     ASSERT_TRUE(made.ok());

@@ -18,12 +18,16 @@ namespace swarm::executor_docker {
 
 class DockerRig final : public conformance::VirtualRig {
  public:
-  explicit DockerRig(DockerOptions options = {}, Allowance allowance = {})
+  // `networks`: the node's. The folder payload_dir then has the containers' files too.
+  explicit DockerRig(DockerOptions options = {}, Allowance allowance = {},
+                     TaskNetworks* networks = nullptr)
       : sim_(7),
         runtime_(sim_.AddMachine("node").runtime()),
         engine_(runtime_),
         options_(options),
-        allowance_(std::move(allowance)) {
+        allowance_(std::move(allowance)),
+        networks_(networks) {
+    if (networks) engine_.files = options.payload_dir + "/engine";
     engine_.images = {"busybox"};
     engine_.registry = {{"busybox:latest", ""}};
     Open();
@@ -63,13 +67,17 @@ class DockerRig final : public conformance::VirtualRig {
     for (const std::string& word : words) container.add_args(word);
   }
   void Open() {
+    EngineMachine machine;
+    if (!options_.payload_dir.empty()) machine.payloads = MakePayloadStore(options_.payload_dir);
+    machine.networks = networks_;
+    machine.gate = "/usr/bin/swarm-gate";
+    machine.proc = engine_.files + "/proc";
     executor_ = std::make_unique<DockerExecutor>(
         runtime_, Logger(), options_,
         [this]() -> Result<Connection> {
           return Connection{nullptr, engine_.Connect()};
         },
-        options_.payload_dir.empty() ? nullptr : MakePayloadStore(options_.payload_dir),
-        allowance_);
+        std::move(machine), allowance_);
     executor_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
   }
   void Shut() {
@@ -83,6 +91,7 @@ class DockerRig final : public conformance::VirtualRig {
   FakeEngine engine_;
   const DockerOptions options_;
   const Allowance allowance_;
+  TaskNetworks* const networks_;
   std::unique_ptr<DockerExecutor> executor_;
 };
 

@@ -1,11 +1,14 @@
 #include "fake_engine.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <regex>
 #include <utility>
 
 #include "json_read.h"
 #include "names.h"
+#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -88,6 +91,21 @@ Code CodeOf(Failure failure) {
 std::string IdOf(const std::string& network, const json& body) {
   const std::string id = Text(At(body, "Id"));
   return id.empty() ? "id-of-" + network : id;
+}
+
+bool IsGated(const FakeContainer& container) {
+  const json& entrypoint = At(container.body, "Entrypoint");
+  return entrypoint.is_array() && !entrypoint.empty() && Text(entrypoint[0]) == kGateProgram;
+}
+
+const json& WordsOf(const FakeContainer& container) {
+  const json& entrypoint = At(container.body, "Entrypoint");
+  return entrypoint.is_array() && !IsGated(container) ? entrypoint : At(container.body, "Cmd");
+}
+
+std::string FirstWord(const FakeContainer& container) {
+  const json& words = WordsOf(container);
+  return words.empty() ? "forever" : Text(words[0]);
 }
 
 Reply Broken(Failure failure, const std::string& message) {
@@ -339,7 +357,13 @@ void FakeEngine::ComeBack(bool killed) {
   }
 }
 
+void FakeEngine::Restart(FakeContainer& container) {
+  Exit(container, 143);
+  Start(container);
+}
+
 void FakeEngine::Exit(FakeContainer& container, int code) {
+  container.gate.reset();
   container.state = podman ? "stopped" : "exited";
   container.pid = 0;
   container.exit_code = code;
@@ -415,6 +439,7 @@ json FakeEngine::Inspect(const FakeContainer& container) const {
   }
   json state = {{"Status", container.state},
                 {"Pid", container.pid},
+                {"StartedAt", container.started_at},
                 {"ExitCode", container.exit_code},
                 {"OOMKilled", container.out_of_memory},
                 {"Error", container.error}};
@@ -430,8 +455,14 @@ json FakeEngine::Inspect(const FakeContainer& container) const {
   return {{"Id", container.id},
           {"Name", "/" + container.name},
           {"State", state},
+          {"HostsPath", files + "/" + container.id + "/hosts"},
+          {"ResolvConfPath", files + "/" + container.id + "/resolv.conf"},
           {"Config",
-           {{"Labels", At(container.body, "Labels")}, {"Tty", Flag(At(container.body, "Tty"))}}},
+           {{"Labels", At(container.body, "Labels")},
+            {"Tty", Flag(At(container.body, "Tty"))},
+            {"Hostname", container.id},
+            {"Entrypoint", At(container.body, "Entrypoint")},
+            {"Cmd", At(container.body, "Cmd")}}},
           {"NetworkSettings", {{"Ports", ports}, {"Networks", networks}}}};
 }
 
@@ -460,7 +491,7 @@ FakeEngine::Answer FakeEngine::Handle(const engine::Request& request) {
   }
   if (parts[0] == "images") {
     const std::string image = parts[1];
-    if (images.contains(image)) return {200, "{}", {}};
+    if (images.contains(image)) return {200, json{{"Config", image_config}}.dump(), {}};
     return {404, "No such image: " + image, {}};
   }
   return {404, "page not found", {}};
@@ -561,20 +592,64 @@ FakeEngine::Answer FakeEngine::Start(FakeContainer& container) {
   for (const std::string& network : container.networks) {
     if (!networks.contains(network)) return {404, "network " + network + " not found", {}};
   }
-  const json& words = At(container.body, "Entrypoint").is_array() ? At(container.body, "Entrypoint")
-                                                                  : At(container.body, "Cmd");
-  const std::string what = words.empty() ? "forever" : Text(words[0]);
-  if (what == "broken") {
+  const bool gated = IsGated(container);
+  if (FirstWord(container) == "broken" && !gated) {
     container.exit_code = 127;
     container.error = "exec: \"broken\": executable file not found in $PATH";
     return {400, container.error, {}};
   }
   container.state = "running";
   container.pid = 1000 + next_id_++;
+  container.started_at = "start " + std::to_string(next_id_++);
+  if (!files.empty()) MakeFiles(container);
   if (At(container.body, "Healthcheck").is_object()) container.health = "starting";
   Tell(container, "start");
-  if (what == "exit") {
-    const int code = std::stoi(Text(words[1]));
+  gated ? Approach(container) : Run(container);
+  return {204, "", {}};
+}
+
+// What swarmd reads and writes of a container on its own machine.
+void FakeEngine::MakeFiles(const FakeContainer& container) const {
+  const std::string folder = files + "/" + container.id;
+  const std::string process = files + "/proc/" + std::to_string(container.pid);
+  std::filesystem::create_directories(folder);
+  std::filesystem::create_directories(process);
+  std::ofstream(folder + "/hosts") << "127.0.0.1\tlocalhost\n";
+  std::ofstream(folder + "/resolv.conf") << "nameserver 192.0.2.1\n";
+  std::ofstream(process + "/cgroup") << "0::/docker/" << container.id << "\n";
+}
+
+// The program swarm-gate needs a moment before it waits.
+void FakeEngine::Approach(FakeContainer& container) {
+  container.end = loop_->After(std::chrono::milliseconds(20), [this, id = container.id] {
+    const auto found = containers.find(id);
+    if (found == containers.end()) return;
+    const auto fired = std::move(found->second.end);
+    if (FirstWord(found->second) == "broken") return Exit(found->second, 127);
+    for (const json& mount : At(At(found->second.body, "HostConfig"), "Mounts")) {
+      if (Text(At(mount, "Target")) != kGatePipe) continue;
+      found->second.gate = std::make_unique<FakeGate>(Text(At(mount, "Source")));
+    }
+    WaitAtGate(id);
+  });
+}
+
+void FakeEngine::WaitAtGate(const std::string& id) {
+  FakeContainer& container = containers.at(id);
+  container.end = loop_->After(std::chrono::milliseconds(1), [this, id] {
+    const auto found = containers.find(id);
+    if (found == containers.end()) return;
+    const auto fired = std::move(found->second.end);
+    if (!found->second.gate->Opened()) return WaitAtGate(id);
+    found->second.gate.reset();
+    Run(found->second);
+  });
+}
+
+void FakeEngine::Run(FakeContainer& container) {
+  ++container.begun;
+  if (FirstWord(container) == "exit") {
+    const int code = std::stoi(Text(WordsOf(container)[1]));
     container.end = loop_->After(std::chrono::seconds(1), [this, id = container.id, code] {
       const auto found = containers.find(id);
       if (found == containers.end()) return;
@@ -582,7 +657,6 @@ FakeEngine::Answer FakeEngine::Start(FakeContainer& container) {
       Exit(found->second, code);
     });
   }
-  return {204, "", {}};
 }
 
 FakeEngine::Answer FakeEngine::List(const engine::Request& request) {

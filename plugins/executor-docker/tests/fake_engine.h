@@ -15,6 +15,7 @@
 #include <nlohmann/json.hpp>
 
 #include "engine_client/client.h"
+#include "fake_gate.h"
 #include "swarm/runtime.h"
 
 namespace swarm::executor_docker {
@@ -32,6 +33,9 @@ struct FakeContainer {
   std::set<std::string> networks;
   std::string archive;
   std::unique_ptr<Timer> end;
+  std::string started_at;
+  std::unique_ptr<FakeGate> gate;  // where its program waits, if it does
+  int begun = 0;                   // how often its program has
 };
 
 class FakeEngine {
@@ -53,6 +57,8 @@ class FakeEngine {
   // Takes calls and never answers.
   void Hang(bool hung) { hung_ = hung; }
   void Exit(FakeContainer& container, int code);
+  // As `docker restart`.
+  void Restart(FakeContainer& container);
   void SetHealth(FakeContainer& container, const std::string& health);
   void Destroy(const std::string& id);
   // The next call whose "METHOD path" begins so is answered with this error.
@@ -67,7 +73,10 @@ class FakeEngine {
   // By name, each as it was created and with its Id; one that a test put here may lack that.
   std::map<std::string, nlohmann::json> networks;
   std::vector<nlohmann::json> volumes;
-  std::set<std::string> images;                 // present
+  std::set<std::string> images;  // present
+  nlohmann::json image_config;   // of all of them
+  // This machine's folder with its containers' files and processes. Empty: they have none.
+  std::string files;
   std::map<std::string, std::string> registry;  // image: "" or the error of a pull
   std::vector<std::string> auths;               // of pulls
   std::vector<std::string> calls;               // "METHOD path"
@@ -98,6 +107,10 @@ class FakeEngine {
   Answer CreateNetwork(const engine::Request& request);
   Answer Create(const engine::Request& request);
   Answer Start(FakeContainer& container);
+  void MakeFiles(const FakeContainer& container) const;
+  void Approach(FakeContainer& container);
+  void WaitAtGate(const std::string& id);
+  void Run(FakeContainer& container);
   Answer List(const engine::Request& request);
   nlohmann::json Inspect(const FakeContainer& container) const;
   void Tell(const FakeContainer& container, const std::string& action);

@@ -10,6 +10,7 @@
 #include "inspect.h"
 #include "log_lines.h"
 #include "payload.h"
+#include "reservations.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -87,6 +88,34 @@ TEST(DescribeTest, WhatPodmanCanDoIsClaimed) {
 }
 
 // --- a container ---
+
+TEST(ReservationsTest, OthersLeaveTheRest) {
+  const auto list = nlohmann::json::parse(R"([
+      {"Id": "own", "Labels": {"com.docker.swarm.node.id": "n1"}},
+      {"Id": "foreign", "Labels": {}},
+      {"Id": "elsewhere", "Labels": {"com.docker.swarm.node.id": "n2"}},
+      {"Id": "unlabelled"}])");
+  EXPECT_EQ(OthersIn(list, "n1"), (std::vector<std::string>{"foreign", "elsewhere", "unlabelled"}));
+  EXPECT_EQ(OthersIn(list, ""), (std::vector<std::string>{"foreign", "unlabelled"}));
+  const auto reserved = [](const char* host) {
+    const Reserved found = ReservedBy({{"HostConfig", nlohmann::json::parse(host)}});
+    return std::pair(found.nano_cpus, found.memory_bytes);
+  };
+  EXPECT_EQ(reserved(R"({"NanoCpus": 1500000000, "Memory": 1024})"),
+            std::pair(1'500'000'000L, 1024L));
+  EXPECT_EQ(reserved(R"({"CpuQuota": 50000, "CpuPeriod": 0, "Memory": -1})"),
+            std::pair(500'000'000L, 0L));
+  EXPECT_EQ(reserved(R"({"CpuQuota": -1})"), std::pair(0L, 0L));
+  pb::Resources resources;
+  resources.set_nano_cpus(2'000'000'000);
+  resources.set_memory_bytes(1024);
+  Reduce({500'000'000, 24}, 5, &resources);
+  EXPECT_EQ(resources.nano_cpus(), 1'600'000'000);
+  EXPECT_EQ(resources.memory_bytes(), 1051);
+  Reduce({9'000'000'000, 1 << 20}, 0, &resources);
+  EXPECT_EQ(resources.nano_cpus(), 0);
+  EXPECT_EQ(resources.memory_bytes(), 0);
+}
 
 TEST(InspectTest, ReadsState) {
   const auto view = ParseContainer(json::parse(R"({"Id":"abc","State":{"Status":"exited",

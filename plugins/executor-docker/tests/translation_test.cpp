@@ -148,6 +148,43 @@ TEST(TranslationTest, AssignedResourcesAreInTheEnvironment) {
             json({"A=1", "DOCKER_RESOURCE_APPLE=blue,red", "DOCKER_RESOURCE_ORANGE=3"}));
 }
 
+// --- a program that waits for its networks ---
+
+json GatedBody(const std::string& container, const std::vector<std::string>& entrypoint,
+               const std::vector<std::string>& command) {
+  CreateContext context;
+  context.gate = {"/usr/bin/swarm-gate", entrypoint, command};
+  pb::Task task = ContainerTask(container);
+  auto* port = task.mutable_endpoint()->add_ports();
+  port->set_target_port(80);
+  port->set_publish_mode(pb::PortConfig::HOST);
+  task.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("front");
+  return BodyOf(task, context);
+}
+
+TEST(TranslationTest, AGateStandsBeforeTheProgram) {
+  const json body = GatedBody("command: 'sh' args: '-c'", {"entry"}, {"own"});
+  EXPECT_EQ(body["Entrypoint"], json({"/.swarm/gate", "/.swarm/pipe"}));
+  EXPECT_EQ(body["HostConfig"]["NetworkMode"], "none");
+  EXPECT_FALSE(body["HostConfig"].contains("PortBindings"));
+  EXPECT_FALSE(body.contains("NetworkingConfig"));
+  EXPECT_EQ(body["HostConfig"]["Mounts"][0]["Source"], "/usr/bin/swarm-gate");
+}
+
+// As engines combine what the service and its image say.
+TEST(TranslationTest, BehindTheGateIsWhatTheEngineWouldRun) {
+  const auto command = [](const char* container) {
+    return GatedBody(container, {"entry", "-x"}, {"own"})["Cmd"];
+  };
+  EXPECT_EQ(command(""), json({"entry", "-x", "own"}));
+  EXPECT_EQ(command("args: 'other'"), json({"entry", "-x", "other"}));
+  EXPECT_EQ(command("command: 'sh'"), json({"sh"}));
+  EXPECT_EQ(command("command: 'sh' args: '-c' args: ''"), json({"sh", "-c", ""}));
+  EXPECT_EQ(command("command: '' args: 'ls'"), json({"ls"}));
+  EXPECT_EQ(GatedBody("", {}, {"own"})["Cmd"], json({"own"}));
+  EXPECT_FALSE(GatedBody("", {}, {}).contains("Entrypoint")) << "the engine says what is wrong";
+}
+
 // --- pinned fields ---
 
 // Pinned by SwarmKit.

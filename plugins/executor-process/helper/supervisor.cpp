@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "groups.h"
+#include "network_gate.h"
 #include "proc_stat.h"
 
 namespace swarm::executor_process {
@@ -24,7 +25,7 @@ Supervisor::Supervisor(Plan plan, std::string folder)
       log_(folder_ + "/log", static_cast<std::uint64_t>(plan_.output_size),
            static_cast<int>(plan_.output_files)) {}
 
-std::string Supervisor::Start() {
+std::string Supervisor::Start(const std::function<void()>& let_go) {
   setsid();
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   // Signals meant for the task go to its own process; this one only waits.
@@ -37,7 +38,7 @@ std::string Supervisor::Start() {
   sigprocmask(SIG_BLOCK, &child, nullptr);
   children_.Reset(signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK));
   for (const std::string& note : plan_.notes) log_.Note(note);
-  std::string failure = children_ ? Launch() : WithErrno("cannot wait for processes");
+  std::string failure = children_ ? Launch(let_go) : WithErrno("cannot wait for processes");
   // Whoever could read them has them.
   for (PlanFile& file : plan_.files) explicit_bzero(file.data.data(), file.data.size());
   if (failure.empty()) return failure;
@@ -75,7 +76,7 @@ std::string Supervisor::MakePipes(Streams* streams, std::vector<Descriptor>* chi
 
 // The record is durable before the command is executed: so whatever stops in between, no task is
 // ever begun twice.
-std::string Supervisor::Launch() {
+std::string Supervisor::Launch(const std::function<void()>& let_go) {
   if (std::string why = FindIdentity(plan_.user, plan_.groups, &identity_); !why.empty()) {
     return why;
   }
@@ -98,16 +99,25 @@ std::string Supervisor::Launch() {
   Descriptor go_write(go[1]);
   const Descriptor report_read(report[0]);
   Descriptor report_write(report[1]);
+  NetworkGate gate(folder_);
+  if (plan_.own_network) {
+    if (std::string why = gate.Close(); !why.empty()) return why;
+  }
   const pid_t child = fork();
   if (child < 0) return WithErrno("cannot fork");
   if (child == 0) {
     go_write.Reset();
+    if (plan_.own_network) let_go();
     RunCommand({plan_, folder_, identity_, score_}, streams, go[0], report[1]);
   }
   command_ = child;
   report_write.Reset();
   child_ends.clear();
   if (!WriteRecord()) return WithErrno("cannot write to " + folder_);
+  if (plan_.own_network) {
+    let_go();
+    if (std::string why = gate.Await(children_.get(), command_); !why.empty()) return why;
+  }
   if (!WriteAll(go_write.get(), "!")) return WithErrno("cannot start the process");
   if (std::string why = ReadAll(report_read.get()); !why.empty()) return why;
   namespaces_ = OpenNamespaces(plan_, command_);
@@ -116,6 +126,7 @@ std::string Supervisor::Launch() {
     TellHealth("");
   }
   ReserveExit();
+  if (plan_.own_network) gate.Remove();
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,8 +22,10 @@ class Supervisor {
  public:
   Supervisor(Plan plan, std::string folder);
 
-  // Starts the command. Why it could not, which is then also in FOLDER/error; or nothing.
-  std::string Start();
+  // Starts the command. Why it could not, which is then also in FOLDER/error; or nothing. If the
+  // command has to wait for its network, calls `let_go`, also in the new process: whoever waits for
+  // this to end need not do so any more.
+  std::string Start(const std::function<void()>& let_go);
   // Returns once everything of the task has ended and FOLDER/exit says how.
   void Run();
 
@@ -40,7 +43,7 @@ class Supervisor {
     bool timed_out = false;
   };
 
-  std::string Launch();
+  std::string Launch(const std::function<void()>& let_go);
   std::string MakePipes(Streams* streams, std::vector<Descriptor>* child_ends);
   bool WriteRecord();
   void ReserveExit();

@@ -4,8 +4,9 @@
 //   swarm-task FOLDER < PLAN
 //
 // Starts the plan's command (src/plan.h) in a session of its own, goes to the background and
-// returns once the command has been executed, or not, and then says why. While it lives it holds a
-// lock on FOLDER/lock. Writes:
+// returns once the command has been executed, or not, and then says why. It returns earlier if the
+// command has to wait for its network (network_gate.h). While it lives it holds a lock on
+// FOLDER/lock. Writes:
 //   FOLDER/pid     "<boot id> <own pid> <own start> <command's pid> <command's start>", before the
 //                  command is executed: a task that has it is never started again
 //   FOLDER/error   why the command could not be executed
@@ -94,7 +95,7 @@ int main(int argc, char** argv) {
   Detach();
   prctl(PR_SET_NAME, "swarm-task");
   Supervisor supervisor(std::move(*plan), folder);
-  const std::string failure = supervisor.Start();
+  const std::string failure = supervisor.Start([&told] { told.Reset(); });
   (void)WriteAll(told.get(), failure);
   told.Reset();
   if (failure.empty()) supervisor.Run();

@@ -1,6 +1,5 @@
 #include "launch.h"
 
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
@@ -18,20 +17,6 @@
 namespace swarm::executor_process {
 namespace {
 
-std::string OwnFolder() {
-  Dl_info info{};
-  if (dladdr(reinterpret_cast<void*>(&OwnFolder), &info) == 0 || !info.dli_fname) return ".";
-  const std::string path = info.dli_fname;
-  return path.find('/') == std::string::npos ? "." : FolderOf(path);
-}
-
-std::string ProgramFolder() {
-  std::string path(4096, '\0');
-  const ssize_t size = readlink("/proc/self/exe", path.data(), path.size());
-  path.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
-  return FolderOf(path);
-}
-
 // A file in memory that only its holders know.
 Descriptor MemoryFile(std::string_view data) {
   Descriptor file(memfd_create("swarm-task", MFD_CLOEXEC));
@@ -47,23 +32,6 @@ bool SignalVerified(std::int32_t pid, std::uint64_t start_time, int signal) {
 }
 
 }  // namespace
-
-Result<std::string> FindHelper(FileSystem& files, const std::string& configured) {
-  if (!configured.empty()) {
-    if (files.Exists(configured)) return configured;
-    return Status(Code::kNotFound, "setting helper: no file " + configured);
-  }
-  const std::string own = OwnFolder();
-  std::string looked;
-  for (const std::string& folder : {own, own + "/../bin", own + "/../../../bin", ProgramFolder(),
-                                    ProgramFolder() + "/../bin"}) {
-    const std::string path = folder + "/swarm-task";
-    if (files.Exists(path)) return path;
-    looked += (looked.empty() ? "" : ", ") + path;
-  }
-  return Status(Code::kNotFound, "the helper program swarm-task is at none of " + looked +
-                                     "; name it with the setting helper");
-}
 
 Result<LaunchedHelper> Launch(const std::string& helper, const std::string& folder,
                               std::string_view plan) {

@@ -5,16 +5,11 @@
 #include <string>
 #include <string_view>
 
-#include "swarm/files.h"
 #include "swarm/status.h"
 #include "system.h"
 #include "task_folder.h"
 
 namespace swarm::executor_process {
-
-// The helper program, by `configured` or beside the plugin, in ../bin or ../../../bin from there,
-// or beside the running program. NotFound names where it was looked for.
-Result<std::string> FindHelper(FileSystem& files, const std::string& configured);
 
 // The helper on its way to the background.
 struct LaunchedHelper {

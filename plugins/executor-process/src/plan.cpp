@@ -7,7 +7,7 @@
 namespace swarm::executor_process {
 namespace {
 
-constexpr std::string_view kMagic = "swarm-task plan 1\n";
+constexpr std::string_view kMagic = "swarm-task plan 2\n";
 
 // Both archives visit the same fields, so that what one writes the other reads.
 class Writer {
@@ -134,8 +134,8 @@ template <class Archive, IsA<Plan> T>
 void Fields(Archive& a, T& p) {
   All(a, p.command, p.environment, p.directory, p.user, p.groups, p.restrict_capabilities,
       p.capabilities, p.no_new_privileges, p.limits, p.oom_score_adjustment, p.hostname,
-      p.read_only, p.open_stdin, p.mounts, p.files, p.control_groups, p.oom_events, p.keep_output,
-      p.output_size, p.output_files, p.notes, p.health);
+      p.own_network, p.read_only, p.open_stdin, p.mounts, p.files, p.control_groups, p.oom_events,
+      p.keep_output, p.output_size, p.output_files, p.notes, p.health);
 }
 
 std::string EncodePlan(const Plan& plan) {

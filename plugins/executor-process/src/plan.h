@@ -75,7 +75,8 @@ struct Plan {
   bool no_new_privileges = false;
   std::vector<PlanLimit> limits;
   std::int64_t oom_score_adjustment = 0;
-  std::string hostname;  // empty: the machine's
+  std::string hostname;      // empty: the machine's
+  bool own_network = false;  // which the executor connects before the command begins
   bool read_only = false;
   bool open_stdin = false;
   std::vector<PlanMount> mounts;

@@ -27,13 +27,15 @@ std::string LastProbe(const std::string& words) {
   return line;
 }
 
-// Missing sources are found before anything is started, when they still reject the task.
-Status CheckSources(const std::string& encoded) {
+// Missing sources are found before anything is started, when they still reject the task. Those in
+// the task's own folder are made later.
+Status CheckSources(const std::string& encoded, const std::string& own_folder) {
   const std::optional<Plan> plan = DecodePlan(encoded);
   SWARM_CHECK(plan.has_value(), "a plan is read as written");
   for (const PlanMount& mount : plan->mounts) {
     struct stat info {};
     if (mount.kind != PlanMount::Kind::kBind || mount.create_source) continue;
+    if (mount.source.starts_with(own_folder + "/")) continue;
     if (stat(mount.source.c_str(), &info) != 0) {
       return {Code::kInvalidArgument,
               "invalid bind mount source, source path not found: " + mount.source};
@@ -51,20 +53,21 @@ ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::str
       core_(std::move(core)),
       task_id_(std::move(task_id)),
       dependencies_(std::move(dependencies)),
-      folder_(core_->files(), core_->FolderOf(task_id_)),
-      manners_(setup.manners),
-      beginning_(BeginningOf(std::move(setup))) {}
+      folder_(core_->files(), core_->FolderOf(task_id_)) {
+  Take(std::move(setup));
+}
 
-std::unique_ptr<ProcessController::Beginning> ProcessController::BeginningOf(TaskSetup setup) {
-  return std::make_unique<Beginning>(Beginning{EncodePlan(setup.plan), std::move(setup.sources)});
+void ProcessController::Take(TaskSetup setup) {
+  manners_ = std::move(setup.manners);
+  beginning_ =
+      std::make_unique<Beginning>(Beginning{EncodePlan(setup.plan), std::move(setup.sources)});
+  if (!setup.networked || (network_ && network_->connected())) return;
+  network_ = std::make_unique<TaskNetwork>(*core_->rules().networks, std::move(setup.networked));
 }
 
 Status ProcessController::Update(const pb::Task& task) noexcept {
   SWARM_ASSIGN_OR_RETURN(auto setup, SetUp(task, core_->rules()));
-  Post([this, setup = std::move(setup)]() mutable {
-    manners_ = setup.manners;
-    beginning_ = BeginningOf(std::move(setup));
-  });
+  Post([this, setup = std::move(setup)]() mutable { Take(std::move(setup)); });
   return Status::Ok();
 }
 
@@ -83,7 +86,7 @@ std::shared_ptr<void> ProcessController::Logs(bool follow, std::int64_t tail, st
 
 void ProcessController::OnPrepare() {
   if (beginning_) {
-    const Status sources = CheckSources(beginning_->plan);
+    const Status sources = CheckSources(beginning_->plan, folder_.path());
     if (!sources.ok()) return Finish(StepResult::Failed(sources));
   }
   const Status made = folder_.Create();
@@ -99,7 +102,7 @@ void ProcessController::OnStart() {
       return Finish(Fail("the task's folder is gone: " + folder_.path()));
     }
     // Running and ended ones are adopted; Wait tells how they end.
-    if (before.state != ProcessState::kPrepared) return Await(Then::kHealthy);
+    if (before.state != ProcessState::kPrepared) return ConnectAndAwait(before);
     const Status started = Launch();
     if (!started.ok()) return Finish(StepResult::Failed(started));
     OnceLaunched([this](const std::string& words) {
@@ -111,19 +114,25 @@ void ProcessController::OnStart() {
       if (after.state == ProcessState::kFailed) return Finish(Fail(after.error));
       core_->logger().Debug("process started",
                             {{"task.id", task_id_}, {"pid", std::to_string(after.record.process)}});
-      Await(Then::kHealthy);
+      ConnectAndAwait(after);
     });
   });
 }
 
 void ProcessController::OnWait() {
-  OnceLaunched([this](const std::string&) { Await(Then::kTellOutcome); });
+  OnceLaunched([this](const std::string&) {
+    then_ = Then::kTellOutcome;
+    Reconnect();
+    Await(Then::kTellOutcome);
+  });
 }
 
 void ProcessController::OnShutdown() {
   OnceLaunched([this](const std::string&) {
     const ProcessView view = Look();
     if (view.state == ProcessState::kRunning) StopGracefully(view);
+    // Its command has not begun.
+    if (view.state == ProcessState::kUnconnected) KillTask(view.record);
     Await(Then::kTellStopped);
   });
 }
@@ -144,7 +153,7 @@ void ProcessController::OnRemove() {
 
 void ProcessController::OnInterrupt() {
   exit_watch_.reset();
-  health_watch_.reset();
+  folder_watch_.reset();
 }
 
 void ProcessController::Finish(StepResult result) {
@@ -202,6 +211,7 @@ ProcessView ProcessController::Look() {
     ports.emplace();
     for (const pb::PortConfig& port : manners_.ports) *ports->add_ports() = port;
   }
+  if (running && network_) ports = network_->ports();
   // It is started once at most.
   if (view.state > ProcessState::kStarting) beginning_.reset();
   SetStatus(std::move(status), std::move(ports));
@@ -211,13 +221,18 @@ ProcessView ProcessController::Look() {
 void ProcessController::Await(Then then) {
   then_ = then;
   ProcessView view = Look();
+  if (view.state == ProcessState::kUnconnected && !folder_watch_) {
+    // Watched before it is read, so that no change is missed.
+    WatchFolder();
+    view = Look();
+  }
   if (view.state == ProcessState::kStarting) {
     return Finish(StepResult::Retry({Code::kUnavailable, kUnderWay}));
   }
-  if (view.state == ProcessState::kRunning) {
+  if (view.alive()) {
     if (AwaitRunning(then, view)) return;
     view = Look();
-    if (view.state == ProcessState::kRunning) {
+    if (view.alive()) {
       return Finish(StepResult::Retry({Code::kUnavailable, "cannot watch the process"}));
     }
   }
@@ -226,16 +241,15 @@ void ProcessController::Await(Then then) {
 
 bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
   const bool starting = then == Then::kHealthy;
-  const bool health = manners_.health && (starting || then == Then::kTellOutcome);
-  if (starting && !health) {
+  const bool begun = view.state == ProcessState::kRunning;
+  const bool health = begun && manners_.health && (starting || then == Then::kTellOutcome);
+  if (starting && begun && !health) {
     Finish(StepResult::Ok());
     return true;
   }
   if (health) {
-    // Watched before it is read, so that no change is missed.
-    if (!health_watch_) {
-      health_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_); }));
-    }
+    // Watched before it is read, as above.
+    if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
     if (state == "unhealthy") {
       StopUnhealthy(view);
@@ -250,7 +264,11 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     exit_watch_ = core_->watcher().Exit(view.record.supervisor, view.record.supervisor_start,
                                         Resume([this] { Await(then_); }));
   }
-  return exit_watch_ != nullptr && (!health || health_watch_ != nullptr);
+  return exit_watch_ != nullptr && ((begun && !health) || folder_watch_ != nullptr);
+}
+
+void ProcessController::WatchFolder() {
+  folder_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_); }));
 }
 
 void ProcessController::StopGracefully(const ProcessView& view) {
@@ -260,6 +278,7 @@ void ProcessController::StopGracefully(const ProcessView& view) {
 
 void ProcessController::StopUnhealthy(const ProcessView& view) {
   core_->logger().Debug("process is unhealthy", {{"task.id", task_id_}});
+  if (network_) network_->Withdraw();
   StopGracefully(view);
   Await(Then::kTellUnhealthy);
 }

@@ -8,6 +8,7 @@
 
 #include "process_core.h"
 #include "swarm/controller_base.h"
+#include "task_network.h"
 
 namespace swarm::executor_process {
 
@@ -38,7 +39,7 @@ class ProcessController final : public ControllerBase, public LogSource {
   void OnRemove() override;
   void OnInterrupt() override;
 
-  static std::unique_ptr<Beginning> BeginningOf(TaskSetup setup);
+  void Take(TaskSetup setup);
   Result<std::string> PlanWithFiles() const;
   Status Launch();
   // Runs `then` with what the helper program said, once no start of the task is under way. There is
@@ -46,9 +47,16 @@ class ProcessController final : public ControllerBase, public LogSource {
   void OnceLaunched(Function<void(const std::string& words)> then);
   // Looks at the process, and sets the status that the agent sees.
   ProcessView Look();
+  // Connects the task's network, for which its command waits, or which has forgotten it after a
+  // restart of the node; then awaits its health.
+  void ConnectAndAwait(const ProcessView& view);
+  void OnConnected(const Result<ConnectedTask>& connected);
+  // The same for a command that runs: it is not held up.
+  void Reconnect();
   void Await(Then then);
   // Returns whether there is something to wait for, or the operation has ended.
   bool AwaitRunning(Then then, const ProcessView& view);
+  void WatchFolder();
   void StopGracefully(const ProcessView& view);
   void StopUnhealthy(const ProcessView& view);
   void Settle(Then then, const ProcessView& view);
@@ -61,10 +69,11 @@ class ProcessController final : public ControllerBase, public LogSource {
   TaskFolder folder_;
   TaskManners manners_;
   std::unique_ptr<Beginning> beginning_;
+  std::unique_ptr<TaskNetwork> network_;  // null: the task has the machine's
   // Of the operation under way.
   Then then_ = Then::kHealthy;
   std::unique_ptr<Watch> exit_watch_;
-  std::unique_ptr<Watch> health_watch_;
+  std::unique_ptr<Watch> folder_watch_;
 };
 
 }  // namespace swarm::executor_process

@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "companion/program.h"
 #include "groups.h"
 #include "process_controller.h"
 #include "swarm/bind.h"
@@ -43,7 +44,7 @@ ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Durat
 ProcessCore::~ProcessCore() = default;
 
 Status ProcessCore::Start(const std::string& configured_helper) {
-  SWARM_ASSIGN_OR_RETURN(helper_, FindHelper(files_, configured_helper));
+  SWARM_ASSIGN_OR_RETURN(helper_, companion::FindProgram(files_, "swarm-task", configured_helper));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir, 0711));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/tasks", 0711));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/volumes", 0711));

@@ -33,6 +33,7 @@ void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
     options->hostname = given->hostname;
   }
   if (options->rules.state_dir.empty()) options->rules.state_dir = given->state_dir;
+  options->rules.networks = given->networks;
 }
 
 }  // namespace
@@ -127,7 +128,7 @@ Result<std::unique_ptr<Controller>> ProcessExecutor::NewController(
 }
 
 void ProcessExecutor::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {
-  // Processes use the machine's network as it is.
+  // The node's networks get them from the agent.
 }
 
 }  // namespace swarm::executor_process

@@ -37,37 +37,13 @@ void AddGenericResources(const pb::Task& task, std::vector<std::string>* out) {
   for (const auto& [kind, value] : values) out->push_back("DOCKER_RESOURCE_" + kind + "=" + value);
 }
 
-std::vector<std::string> Environment(const pb::Task& task) {
+std::vector<std::string> Environment(const pb::Task& task, const std::string& hostname) {
   const pb::ContainerSpec& container = task.spec().container();
   std::vector<std::string> out{std::string(kPath)};
-  if (!container.hostname().empty()) out.push_back("HOSTNAME=" + container.hostname());
+  if (!hostname.empty()) out.push_back("HOSTNAME=" + hostname);
   for (const std::string& entry : container.env()) AddVariable(entry, &out);
   AddGenericResources(task, &out);
   return out;
-}
-
-Status CheckNetworks(const pb::Task& task) {
-  for (const auto& attachment : task.networks()) {
-    const pb::NetworkSpec& spec = attachment.network().spec();
-    // The machine's network is what processes have.
-    if (spec.annotations().name() == "host") continue;
-    return Unsupported("network \"" + spec.annotations().name() + "\" (only \"host\")");
-  }
-  return Status::Ok();
-}
-
-Status SetUpPorts(const pb::Task& task, TaskManners* out) {
-  for (const pb::PortConfig& port : task.endpoint().ports()) {
-    if (port.publish_mode() != pb::PortConfig::HOST) continue;
-    // The process listens on the machine itself: nothing stands between two numbers.
-    if (port.published_port() != 0 && port.published_port() != port.target_port()) {
-      return Unsupported("port " + std::to_string(port.target_port()) + " published as " +
-                         std::to_string(port.published_port()) + ": publish it as itself");
-    }
-    out->ports.push_back(port);
-    out->ports.back().set_published_port(port.target_port());
-  }
-  return Status::Ok();
 }
 
 // Fields that would change what the program sees in ways that only a container can.
@@ -166,8 +142,8 @@ Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules) {
   }
   const pb::ContainerSpec& container = task.spec().container();
   SWARM_RETURN_IF_ERROR(CheckContainer(container));
-  SWARM_RETURN_IF_ERROR(CheckNetworks(task));
   TaskSetup out;
+  SWARM_RETURN_IF_ERROR(SetUpNetwork(task, rules, &out));
   Plan& plan = out.plan;
   plan.command.assign(container.command().begin(), container.command().end());
   plan.command.insert(plan.command.end(), container.args().begin(), container.args().end());
@@ -175,9 +151,8 @@ Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules) {
     return Status(Code::kInvalidArgument,
                   "the task names no command: a process has no image to take one from");
   }
-  plan.environment = Environment(task);
+  plan.environment = Environment(task, plan.hostname);
   plan.directory = container.dir();
-  plan.hostname = container.hostname();
   plan.open_stdin = container.open_stdin();
   plan.output_size = rules.output_size;
   plan.output_files = rules.output_files;
@@ -189,7 +164,6 @@ Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules) {
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, &out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan.health));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out.manners));
-  SWARM_RETURN_IF_ERROR(SetUpPorts(task, &out.manners));
   out.manners.health = !plan.health.command.empty();
   out.manners.memory_limit = task.spec().resources().limits().memory_bytes();
   return out;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,6 +36,7 @@ struct NodeRules {
   std::string group_suffix;    // tells this executor's control groups from others
   Permissions permissions;
   ControlGroups groups;
+  TaskNetworks* networks = nullptr;  // null: the node has none
 };
 
 // How a task's process is stopped and what is told of it, while it runs.
@@ -55,6 +57,8 @@ struct TaskSetup {
   Plan plan;  // without what its files hold
   std::vector<Source> sources;
   TaskManners manners;
+  // The task, if it gets a network of its own.
+  std::shared_ptr<const pb::Task> networked;
 };
 
 // InvalidArgument or Unimplemented when a process cannot be what the task asks for;
@@ -70,6 +74,7 @@ Result<std::uint64_t> ParseCapabilities(const std::vector<std::string>& names);
 
 Status Unsupported(std::string_view what);
 Status NotPermitted(std::string_view what);
+Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out);
 Status SetUpIdentity(const pb::ContainerSpec& container, const NodeRules& rules, Plan* plan);
 Status SetUpLimits(const pb::Task& task, const NodeRules& rules, Plan* plan);
 Status SetUpHealth(const pb::HealthConfig& config, PlanHealth* out);

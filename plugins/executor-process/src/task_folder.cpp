@@ -89,7 +89,10 @@ ProcessView TaskFolder::InspectOnce() {
       view.record = *std::move(record);
       const bool alive = view.record.boot_id == BootId() &&
                          StartTimeOf(view.record.supervisor) == view.record.supervisor_start;
-      if (alive) view.state = ProcessState::kRunning;
+      if (alive) {
+        view.state = files_->Exists(file("unconnected")) ? ProcessState::kUnconnected
+                                                         : ProcessState::kRunning;
+      }
     }
   }
   if (auto text = ReadFile(*files_, file("error")); text.ok()) {

@@ -20,9 +20,10 @@ struct ProcessRecord {
 };
 
 enum class ProcessState : std::uint8_t {
-  kAbsent,    // nothing prepared
-  kPrepared,  // not started
-  kStarting,  // a helper is at work and has not said yet what came of it
+  kAbsent,       // nothing prepared
+  kPrepared,     // not started
+  kStarting,     // a helper is at work and has not said yet what came of it
+  kUnconnected,  // its process waits for the task's network
   kRunning,
   kExited,  // and its status is known
   kFailed,  // could not be started
@@ -36,9 +37,13 @@ struct ExitStatus {
 
 struct ProcessView {
   ProcessState state = ProcessState::kAbsent;
-  ProcessRecord record;  // kRunning, and where known kExited and kLost
+  ProcessRecord record;  // kUnconnected, kRunning, and where known kExited and kLost
   ExitStatus exit;       // kExited
   std::string error;     // kFailed
+
+  bool alive() const {
+    return state == ProcessState::kUnconnected || state == ProcessState::kRunning;
+  }
 };
 
 struct HealthView {

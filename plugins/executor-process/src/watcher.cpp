@@ -77,7 +77,8 @@ class Watcher::State : public std::enable_shared_from_this<State> {
   }
 
   std::unique_ptr<Watch> AddFolder(const std::string& path, Function<void()> changed) {
-    constexpr std::uint32_t kEvents = IN_MOVED_TO | IN_MODIFY | IN_CREATE | IN_DELETE_SELF;
+    constexpr std::uint32_t kEvents =
+        IN_MOVED_TO | IN_MODIFY | IN_CREATE | IN_DELETE | IN_DELETE_SELF;
     const std::lock_guard lock(mutex_);
     if (stopped_) return nullptr;
     const int key = inotify_add_watch(folders_.get(), path.c_str(), kEvents | IN_ONLYDIR);
@@ -186,7 +187,7 @@ class Watcher::State : public std::enable_shared_from_this<State> {
 
 Watcher::Watcher(Runtime& runtime)
     : state_(std::make_shared<State>()),
-      thread_(runtime.NewLoop("process-events", LoopKind::kBlocking)) {}
+      thread_(runtime.NewLoop("process-events", LoopKind::kThread)) {}
 
 Watcher::~Watcher() { Stop(); }
 

@@ -34,7 +34,7 @@ class Watcher {
   // watched; then nothing is called. A start time of 0 is that of any: for own children, whose
   // number nobody else gets before they are waited for.
   std::unique_ptr<Watch> Exit(std::int32_t pid, std::uint64_t start_time, Function<void()> ended);
-  // Calls `changed` whenever files in the folder are written, made or renamed, or it is removed.
+  // Calls `changed` whenever files in the folder are written, made, renamed or removed, or it is.
   std::unique_ptr<Watch> Folder(const std::string& path, Function<void()> changed);
 
  private:

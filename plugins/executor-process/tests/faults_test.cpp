@@ -9,6 +9,7 @@
 #include <iostream>
 #include <random>
 
+#include "fakes/task_networks.h"
 #include "launch.h"
 #include "proc_stat.h"
 #include "process_fixture.h"
@@ -179,8 +180,15 @@ TEST_F(FullDiskTest, TheExitStatusHasItsPlace) {
 
 // --- swarmd is killed while it starts, runs or stops a task ---
 
-class KilledTest : public FaultsTest {
+// The parameter: whether the task also waits for a network.
+class KilledTest : public FaultsTest, public testing::WithParamInterface<bool> {
  protected:
+  KilledTest() {
+    if (!GetParam()) return;
+    rig_.options().rules.networks = &networks_;
+    rig_.Restart();
+    task_.add_networks();
+  }
   using Clock = std::chrono::steady_clock;
 
   // A process that walks a task through its life and tells of each step with a letter: p and s
@@ -188,6 +196,7 @@ class KilledTest : public FaultsTest {
   class Victim {
    public:
     Victim(const std::string& folder, const std::string& script, bool stops) {
+      const char* network = GetParam() ? "network" : nullptr;
       int told[2];
       EXPECT_EQ(pipe2(told, O_CLOEXEC), 0);
       const char* build = getenv("SWARM_BUILD_DIR");
@@ -196,7 +205,7 @@ class KilledTest : public FaultsTest {
       if (pid_ == 0) {
         dup2(told[1], 1);
         execl(program.c_str(), program.c_str(), folder.c_str(), script.c_str(),
-              stops ? "stop" : "run", nullptr);
+              stops ? "stop" : "run", network, nullptr);
         _exit(127);
       }
       close(told[1]);
@@ -262,12 +271,16 @@ class KilledTest : public FaultsTest {
     (void)rig_.runtime().files().Remove(starts_);
   }
 
+  fakes::FakeTaskNetworks networks_;
   const std::string starts_ = rig_.folder() + "/starts";
   const std::string script_ = "echo started >> " + starts_ + "; echo up; exec sleep 3600";
   std::minstd_rand random_{20261121};
 };
 
-TEST_F(KilledTest, NoTaskIsStartedTwiceAndNoneIsLost) {
+TEST_P(KilledTest, NoTaskIsStartedTwiceAndNoneIsLost) {
+  if (GetParam()) {
+    SWARM_NEEDS(CAP_SYS_ADMIN);
+  }
   const int rounds = getenv("SWARM_SOAK") != nullptr ? 200 : 12;
   const auto start_time = Length('p', 'r');
   TakeOver();
@@ -308,6 +321,7 @@ TEST_F(KilledTest, NoTaskIsStartedTwiceAndNoneIsLost) {
             << " with a process, " << ended << " of them stopped\n";
   EXPECT_GE(ran, rounds * 2 / 3) << "the kills come too early to put anything at stake";
 }
+INSTANTIATE_TEST_SUITE_P(Network, KilledTest, testing::Bool());
 
 }  // namespace
 }  // namespace swarm::executor_process

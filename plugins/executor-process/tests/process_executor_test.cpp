@@ -7,8 +7,8 @@
 #include <sstream>
 #include <thread>
 
+#include "companion/program.h"
 #include "fakes/instance_context.h"
-#include "launch.h"
 #include "proc_stat.h"
 #include "process_fixture.h"
 
@@ -178,7 +178,8 @@ TEST_F(ProcessExecutorTest, ANewNameOfTheMachineIsNoticed) {
 }
 
 TEST_F(ProcessExecutorTest, AMissingHelperIsNamed) {
-  const auto found = FindHelper(rig_.runtime().files(), "/no/such/helper");
+  const auto found =
+      companion::FindProgram(rig_.runtime().files(), "swarm-task", "/no/such/helper");
   EXPECT_EQ(found.status().message(), "setting helper: no file /no/such/helper");
 }
 

@@ -59,7 +59,9 @@ TEST_F(SetupTest, RefusesWhatAProcessCannotHave) {
               auto* spec = task_.add_networks()->mutable_network()->mutable_spec();
               spec->mutable_annotations()->set_name("overlay1");
             }),
-            "executor-process cannot give a process network \"overlay1\" (only \"host\")" + hint);
+            "executor-process cannot give a process network \"overlay1\" (only \"host\"); add "
+            "plugins.network: {use: overlay} to this node's configuration, or run the service on a "
+            "container executor");
   EXPECT_EQ(refusal([&] { task_.mutable_log_driver()->set_name("syslog"); }),
             "executor-process cannot give a process log driver \"syslog\" (only json-file, local "
             "and none)" +

@@ -14,7 +14,7 @@
 #include <cstring>
 #include <utility>
 
-#include "frame.h"
+#include "gossip/frame.h"
 
 namespace swarm::gossip {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "component/nodes.h"
-#include "frame.h"
+#include "gossip/frame.h"
 
 namespace swarm::gossip {
 namespace {

@@ -3,8 +3,9 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
+
+#include "gossip/address.h"
 
 namespace swarm::gossip {
 namespace {
@@ -26,16 +27,6 @@ std::set<std::string> AliveNames(const PushPull& view) {
 }
 
 }  // namespace
-
-std::string AddressText(const std::string& bytes) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const std::string mapped("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
-  std::string plain = bytes;
-  if (plain.size() == 16 && plain.starts_with(mapped)) plain = plain.substr(12);
-  if (plain.size() != 4 && plain.size() != 16) return "";
-  inet_ntop(plain.size() == 4 ? AF_INET : AF_INET6, plain.data(), text.data(), text.size());
-  return text.data();
-}
 
 bool IsUsable(const std::string& address) {
   in_addr four{};

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "push_pull.h"
+#include "gossip/push_pull.h"
 
 namespace swarm::gossip {
 
@@ -28,8 +28,6 @@ std::vector<std::vector<std::string>> GroupsOf(const Views& views);
 // was asked: that of a second interface, or its own behind a NAT.
 std::vector<Introduction> Introduce(const Views& views);
 
-// "10.0.0.1", from 4 or 16 bytes; empty when it is neither.
-std::string AddressText(const std::string& bytes);
 // Whether an engine may have it: not unspecified, of this machine alone, or of many.
 bool IsUsable(const std::string& address);
 

@@ -12,7 +12,7 @@
 #include <future>
 #include <thread>
 
-#include "frame.h"
+#include "gossip/frame.h"
 #include "runtime/production.h"
 
 namespace swarm::gossip {

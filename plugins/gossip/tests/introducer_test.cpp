@@ -8,7 +8,8 @@
 #include <map>
 
 #include "fakes/world.h"
-#include "frame.h"
+#include "gossip/address.h"
+#include "gossip/frame.h"
 
 namespace swarm::gossip {
 namespace {

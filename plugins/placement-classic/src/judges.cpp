@@ -1,38 +1,13 @@
 #include "judges.h"
 
-#include <algorithm>
-#include <charconv>
-#include <string_view>
+#include <string>
+
+#include "classic/match.h"
 
 namespace swarm::placement_classic {
+using classic::Pattern;
+
 namespace {
-
-// The label of the engine, or else of the node.
-const std::string* LabelOf(const pb::Node& node, const std::string& key) {
-  for (const auto* labels :
-       {&node.description().engine().labels(), &node.spec().annotations().labels()}) {
-    const auto found = labels->find(key);
-    if (found != labels->end()) return &found->second;
-  }
-  return nullptr;
-}
-
-std::string_view WithoutDigest(std::string_view image) { return image.substr(0, image.find('@')); }
-
-// A ":" before the last "/" belongs to the registry's port.
-std::string_view WithoutTag(std::string_view image) {
-  const std::size_t colon = image.rfind(':');
-  const std::size_t slash = image.rfind('/');
-  const bool is_tag =
-      colon != std::string_view::npos && (slash == std::string_view::npos || colon > slash);
-  return is_tag ? image.substr(0, colon) : image;
-}
-
-bool IsImage(const Pattern& pattern, const Task& task) {
-  const std::string_view image = task.spec->container().image();
-  const std::string_view tagged = WithoutDigest(image);
-  return pattern.Matches(image) || pattern.Matches(tagged) || pattern.Matches(WithoutTag(tagged));
-}
 
 bool HasLabel(const Pattern& pattern, const std::string& key, const Task& task) {
   for (const auto* labels :
@@ -78,7 +53,8 @@ class Search {
   static bool Matches(const Expression& wanted, const Task& task, bool like_last) {
     if (wanted.key == "container") return IsContainer(wanted.value, task);
     if (like_last) return false;  // the last one did not match
-    if (wanted.key == "image") return IsImage(wanted.value, task);
+    if (wanted.key == "image")
+      return classic::MatchesImage(wanted.value, task.spec->container().image());
     return HasLabel(wanted.value, wanted.key, task);
   }
 
@@ -88,27 +64,6 @@ class Search {
   const pb::TaskSpec* spec_ = nullptr;
   const pb::Annotations* service_ = nullptr;
 };
-
-// `matches(i)` tells whether expression i has found what it names.
-template <class Matches>
-Fit FitOf(const std::vector<Expression>& wanted, const Matches& matches) {
-  Fit fit = Fit::kYes;
-  for (std::size_t i = 0; i < wanted.size(); ++i) {
-    if (matches(i) == wanted[i].equal) continue;
-    if (!wanted[i].wish) return Fit::kNo;
-    fit = Fit::kIfNeeded;
-  }
-  return fit;
-}
-
-bool MatchesNode(const Expression& wanted, const pb::Node& node) {
-  if (wanted.key == "node") {
-    return wanted.value.Matches(node.id()) || wanted.value.Matches(node.description().hostname());
-  }
-  if (const std::string* label = LabelOf(node, wanted.key)) return wanted.value.Matches(*label);
-  if (wanted.key == "ostype") return wanted.value.Matches(node.description().platform().os());
-  return wanted.value.Matches("");
-}
 
 }  // namespace
 
@@ -120,7 +75,7 @@ std::unique_ptr<NodeJudge> AffinityJudge::For(Wishes& wishes) {
 Fit AffinityJudge::Judge(const NodeFacts& node) noexcept {
   Search search(wanted_);
   node.VisitTasks([&search](const Task& task) { return search.Look(task); });
-  return FitOf(wanted_, [&search](std::size_t i) { return search.Found(i); });
+  return classic::Judge(wanted_, [&search](std::size_t i) { return search.Found(i); }).fit;
 }
 
 std::unique_ptr<NodeJudge> ConstraintJudge::For(Wishes& wishes) {
@@ -129,7 +84,9 @@ std::unique_ptr<NodeJudge> ConstraintJudge::For(Wishes& wishes) {
 }
 
 Fit ConstraintJudge::Judge(const NodeFacts& node) noexcept {
-  return FitOf(wanted_, [&](std::size_t i) { return MatchesNode(wanted_[i], node.node()); });
+  return classic::Judge(
+             wanted_, [&](std::size_t i) { return classic::MatchesNode(wanted_[i], node.node()); })
+      .fit;
 }
 
 std::unique_ptr<NodeJudge> WhitelistJudge::For(Wishes& wishes) {
@@ -138,20 +95,12 @@ std::unique_ptr<NodeJudge> WhitelistJudge::For(Wishes& wishes) {
 }
 
 Fit WhitelistJudge::Judge(const NodeFacts& node) noexcept {
-  const std::string& name = node.node().description().hostname();
-  const bool listed = std::all_of(lists_.begin(), lists_.end(), [&name](const auto& list) {
-    return std::find(list.begin(), list.end(), name) != list.end();
-  });
-  return listed ? Fit::kYes : Fit::kNo;
+  return classic::IsListed(lists_, node.node()) ? Fit::kYes : Fit::kNo;
 }
 
 Fit SlotJudge::Judge(const NodeFacts& node) noexcept {
-  const std::string* label = LabelOf(node.node(), "containerslots");
-  if (!label) return Fit::kYes;
-  std::uint32_t slots = 0;
-  const auto [end, error] = std::from_chars(label->data(), label->data() + label->size(), slots);
-  if (error != std::errc{} || end != label->data() + label->size()) return Fit::kYes;
-  return node.task_count() < slots ? Fit::kYes : Fit::kNo;
+  const auto slots = classic::SlotsOf(node.node());
+  return !slots || node.task_count() < *slots ? Fit::kYes : Fit::kNo;
 }
 
 }  // namespace swarm::placement_classic

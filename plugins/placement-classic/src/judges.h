@@ -5,10 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include "classic/wishes.h"
 #include "swarm/placement.h"
-#include "wishes.h"
 
 namespace swarm::placement_classic {
+
+using classic::Expression;
+using classic::Wishes;
 
 // By what runs on the node already.
 class AffinityJudge final : public NodeJudge {

@@ -15,7 +15,7 @@ using fakes::FakeNode;
 std::vector<Expression> Parsed(const std::vector<std::string>& texts) {
   std::vector<Expression> out;
   out.reserve(texts.size());
-  for (const std::string& text : texts) out.push_back(ParseExpression(text).value());
+  for (const std::string& text : texts) out.push_back(classic::ParseExpression(text).value());
   return out;
 }
 

@@ -24,13 +24,13 @@ Driver::Driver(Runtime& runtime, MemberOptions options, Logger log, Function<voi
       options_(std::move(options)),
       log_(std::move(log)),
       proposals_(consensus::RequestIds(runtime.clock().Now())),
-      table_(runtime.clock()),
+      table_(runtime.clock(), *options_.metrics),
       fatal_(std::move(fatal)),
       loop_(runtime.NewLoop("raft", LoopKind::kShared)),
       timing_(options_, log_, loop_),
       random_(runtime.NewRandom()),
       ids_(runtime.clock().Now()),
-      disk_(runtime, options_.log, log_, loop_, *this) {}
+      disk_(runtime, options_.log, log_, loop_, *this, *options_.metrics) {}
 
 void Driver::Start(std::shared_ptr<Transport> transport, std::vector<RaftMember> peers,
                    Function<void(Status)> done) {

@@ -54,12 +54,17 @@ std::vector<CommittedEntry> ChangesIn(const std::vector<Entry>& entries) {
 }  // namespace
 
 MemberDisk::MemberDisk(Runtime& runtime, consensus::Options options, Logger log,
-                       std::shared_ptr<Loop> loop, Owner& owner)
+                       std::shared_ptr<Loop> loop, Owner& owner, Metrics& metrics)
     : runtime_(runtime),
       options_(std::move(options)),
       log_(std::move(log)),
       loop_(std::move(loop)),
       owner_(owner),
+      write_times_(
+          metrics.GetHistogram({"swarm_raft_log_write_seconds",
+                                "Time to write what was added to the log, with the disk's sync"})),
+      snapshot_times_(metrics.GetHistogram(
+          {"swarm_raft_snapshot_latency_seconds", "Time to write a snapshot of the store"})),
       key_(options_.storage.pending_key.empty() ? options_.storage.key
                                                 : options_.storage.pending_key),
       readable_(options_.storage),
@@ -179,7 +184,9 @@ void MemberDisk::SaveInstalled(std::vector<Ready> batches) {
 
 void MemberDisk::WriteLog(std::vector<Ready> batches) {
   ScheduleZeros();
+  const SteadyTime begun = runtime_.clock().SteadyNow();
   const Status written = AppendToLog(batches);
+  write_times_->Observe(runtime_.clock().SteadyNow() - begun);
   if (!written.ok()) return OnWriteFailed(std::move(batches), written);
   if (const SnapshotRef& installed = batches.front().snapshot) {
     wal_->ReleaseTo(installed->position.index);
@@ -346,9 +353,11 @@ void MemberDisk::MarkSnapshot(OwnSnapshot snapshot, std::string store) {
 
 void MemberDisk::SaveSnapshot(OwnSnapshot snapshot, const std::string& store) {
   snapshot.key = snapshot_key_;
+  const SteadyTime begun = runtime_.clock().SteadyNow();
   const Status saved = snapshots_->Save({snapshot.mark, snapshot.voters, snapshot.head, store},
                                         [this] { return stopping_.load(); });
   if (!saved.ok()) return RunOn(*loop_, &MemberDisk::OnSnapshotFailed, saved);
+  snapshot_times_->Observe(runtime_.clock().SteadyNow() - begun);
   RunOn(*disk_, &MemberDisk::ReleaseLog, std::move(snapshot));
 }
 

@@ -22,6 +22,7 @@
 #include "core/raft.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "wal/key_rotation.h"
 #include "wal/storage.h"
@@ -49,7 +50,7 @@ class MemberDisk {
 
   // `loop`: the owner's.
   MemberDisk(Runtime& runtime, consensus::Options options, Logger log, std::shared_ptr<Loop> loop,
-             Owner& owner);
+             Owner& owner, Metrics& metrics = NoMetrics());
 
   // Reads the member's folder, or creates it. `done` gets everything but the entries, which are in
   // entries() by then. `state` is the store that snapshots are taken of.
@@ -160,6 +161,8 @@ class MemberDisk {
   Owner& owner_;
   ReplicatedState* state_ = nullptr;
   std::atomic<bool> stopping_{false};
+  const std::shared_ptr<Histogram> write_times_;
+  const std::shared_ptr<Histogram> snapshot_times_;
 
   mutable std::mutex mutex_;  // guards what the owner's loop and the disk's share
   std::deque<Ready> queue_;   // to be written

@@ -9,10 +9,28 @@ std::int64_t Milliseconds(Duration time) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
 }
 
+std::shared_ptr<Gauge> MembersIn(Metrics& metrics, const char* state) {
+  return metrics.GetGauge({"swarm_raft_members",
+                           "Managers of the group, and whether this one reaches them",
+                           {{"state", state}}});
+}
+
 }  // namespace
 
-MemberTable::MemberTable(const Clock& clock)
-    : clock_(clock), leaderless_since_(clock.SteadyNow()) {}
+MemberTable::MemberTable(const Clock& clock, Metrics& metrics)
+    : clock_(clock),
+      reachable_(MembersIn(metrics, "reachable")),
+      unreachable_(MembersIn(metrics, "unreachable")),
+      leaderless_since_(clock.SteadyNow()) {}
+
+void MemberTable::Count() {
+  std::size_t silent = 0;
+  for (const auto& [id, known] : members_) {
+    if (id != RaftId(self_.raft_id()) && known.silent_since) ++silent;
+  }
+  unreachable_->Set(static_cast<double>(silent));
+  reachable_->Set(static_cast<double>(members_.size() - silent));
+}
 
 void MemberTable::SetSelf(const docker::swarmkit::v1::RaftMember& self) {
   const std::lock_guard lock(mutex_);
@@ -37,6 +55,7 @@ void MemberTable::SetMembership(const consensus::Membership& membership) {
   members_ = std::move(members);
   removed_.clear();
   for (const std::uint64_t id : membership.removed) removed_.insert(RaftId(id));
+  Count();
 }
 
 void MemberTable::SetLeader(RaftId leader, bool ready) {
@@ -50,11 +69,10 @@ void MemberTable::SetActive(RaftId id, bool active) {
   const std::lock_guard lock(mutex_);
   const auto member = members_.find(id);
   if (member == members_.end()) return;
-  if (active) {
-    member->second.silent_since.reset();
-  } else if (!member->second.silent_since) {
-    member->second.silent_since = clock_.SteadyNow();
-  }
+  std::optional<SteadyTime>& silent_since = member->second.silent_since;
+  if (silent_since.has_value() != active) return;
+  silent_since = active ? std::nullopt : std::optional(clock_.SteadyNow());
+  Count();
 }
 
 Member MemberTable::Describe(RaftId id, const Known& known, SteadyTime now) const {

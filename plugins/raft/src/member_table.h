@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -11,6 +12,7 @@
 
 #include "consensus/membership.h"
 #include "swarm/consensus.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 
 namespace swarm::raft {
@@ -18,7 +20,7 @@ namespace swarm::raft {
 // Threading: [any].
 class MemberTable {
  public:
-  explicit MemberTable(const Clock& clock);
+  explicit MemberTable(const Clock& clock, Metrics& metrics = NoMetrics());
 
   void SetSelf(const docker::swarmkit::v1::RaftMember& self);
   void SetMembership(const consensus::Membership& membership);
@@ -49,8 +51,12 @@ class MemberTable {
     std::optional<SteadyTime> silent_since;  // absent: it was reached
   };
   Member Describe(RaftId id, const Known& known, SteadyTime now) const;
+  // With mutex_.
+  void Count();
 
   const Clock& clock_;
+  const std::shared_ptr<Gauge> reachable_;
+  const std::shared_ptr<Gauge> unreachable_;
   mutable std::mutex mutex_;  // guards all below
   docker::swarmkit::v1::RaftMember self_;
   std::map<RaftId, Known> members_;

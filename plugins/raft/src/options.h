@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "consensus/options.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "swarm/settings.h"
 #include "swarm/status.h"
@@ -23,6 +24,8 @@ struct MemberOptions {
   // In ticks of a second as upstream counts, 0: not given. Given, the group never is fast.
   int heartbeat_tick = 0;
   int election_tick = 0;
+  // For what operators watch. Outlives the member.
+  Metrics* metrics = &NoMetrics();
 
   bool never_fast() const { return !pre_vote || heartbeat_tick > 0 || election_tick > 0; }
 };

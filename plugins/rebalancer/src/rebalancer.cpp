@@ -14,6 +14,9 @@ constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kRefusal = std::chrono::minutes(10);
 // Services that were changed are left alone for some seconds.
 constexpr Duration kAfterChange = std::chrono::seconds(10);
+// What is planned is checked again before it begins. But services that have become uneven since are
+// only found by the next search; few do, as the scheduler spreads new tasks.
+constexpr Duration kPlanLife = std::chrono::hours(1);
 
 bool IsOpen(const pb::Node& node) {
   return node.status().state() == pb::NodeStatus::READY &&
@@ -54,11 +57,10 @@ void Rebalancer::OnCommit(const Commit& commit) {
 
 void Rebalancer::OnNode(const Event& event) {
   const auto& node = static_cast<const pb::Node&>(*event.object);
-  if (event.change == Change::kRemove || !IsOpen(node)) {
-    open_since_.erase(node.id());
-  } else {
-    open_since_.try_emplace(node.id(), context_.SteadyNow());
-  }
+  const bool open = event.change != Change::kRemove && IsOpen(node);
+  const bool changed = open ? open_since_.try_emplace(node.id(), context_.SteadyNow()).second
+                            : open_since_.erase(node.id()) > 0;
+  if (changed) planned_.clear();
 }
 
 // There may be something to do until then.
@@ -72,17 +74,18 @@ void Rebalancer::Tick() {
   const SteadyTime now = context_.SteadyNow();
   for (const EntryPtr& entry : std::vector(moves_)) Advance(entry);
   std::erase_if(refused_, [now](const auto& refusal) { return refusal.second <= now; });
-  if (!search_ && now >= next_move_ && moves_.size() < options_.moves) BeginSearch();
-  const bool busy = search_ || !moves_.empty() || now <= quiet_after_;
+  if (now >= planned_until_) planned_.clear();
+  if (!search_ && now >= next_move_ && moves_.size() < options_.moves && !BeginPlanned()) {
+    BeginSearch();
+  }
+  const bool busy = search_ || !moves_.empty() || !planned_.empty() || now <= quiet_after_;
   if (busy) timer_ = context_.loop().After(kTick, [this] { Tick(); });
 }
 
 void Rebalancer::BeginSearch() {
   search_ = std::make_unique<Search>();
   search_->view = context_.Read();
-  for (const EntryPtr& entry : moves_) {
-    if (entry->move.leaving()) search_->leaving.insert(entry->move.tasks().old_id);
-  }
+  search_->leaving = Leaving();
   search_->loads = loads_.Now(*search_->view, search_->leaving);
   auto& services = search_->services;
   (void)search_->view->FindMessages(
@@ -90,9 +93,6 @@ void Rebalancer::BeginSearch() {
         services.push_back(static_cast<const pb::Service&>(*message).id());
         return true;
       });
-  // Begins behind the service that was last, so that each has its turn.
-  const auto last = std::upper_bound(services.begin(), services.end(), last_service_);
-  std::rotate(services.begin(), last, services.end());
   GoOn();
 }
 
@@ -103,17 +103,63 @@ void Rebalancer::GoOn() {
   for (; search.next < end; ++search.next) {
     const auto service = search.view->Get<pb::Service>(search.services[search.next]);
     if (!service || !MayMove(*service, wall)) continue;
-    const std::uint64_t limit = PaceOf(service->spec()).parallelism;
-    if (limit != 0 && MovesOf(service->id()) >= limit) continue;
-    const auto found =
-        FindMove(*service, *search.view, search.loads, search.leaving, RulesFor(service->id()));
-    if (found) return Found(*found);
+    auto moves =
+        FindMoves(*service, *search.view, search.loads, search.leaving, RulesFor(service->id()));
+    if (moves.empty()) continue;
+    search.found[service->id()] = {std::make_move_iterator(moves.begin()),
+                                   std::make_move_iterator(moves.end())};
   }
   if (search.next < search.services.size()) {
     return context_.loop().Post([this] { GoOn(); });
   }
-  next_move_ = context_.SteadyNow() + options_.pause;
+  planned_ = std::move(search.found);
+  const SteadyTime now = context_.SteadyNow();
+  planned_until_ = now + kPlanLife;
+  for (const auto& [id, since] : open_since_) {
+    const SteadyTime steady = since + options_.steady;
+    if (steady > now) planned_until_ = std::min(planned_until_, steady);
+  }
   search_.reset();
+  if (!BeginPlanned()) next_move_ = now + std::max(options_.pause, kAfterChange);
+}
+
+// Begins behind the service that was last, so that each has its turn.
+bool Rebalancer::BeginPlanned() {
+  const ViewPtr view = context_.Read();
+  const auto leaving = Leaving();
+  const WallTime wall = context_.Now();
+  bool waits = false;
+  auto next = planned_.upper_bound(last_service_);
+  for (std::size_t left = planned_.size(); left > 0; --left) {
+    if (next == planned_.end()) next = planned_.begin();
+    auto& [id, moves] = *next;
+    const auto service = view->Get<pb::Service>(id);
+    const bool may_move = service && MayMove(*service, wall);
+    const std::uint64_t limit = may_move ? PaceOf(service->spec()).parallelism : 0;
+    if (may_move && limit != 0 && MovesOf(id) >= limit) {
+      waits = true;
+      ++next;
+      continue;
+    }
+    while (may_move && !moves.empty()) {
+      const Proposal planned = std::move(moves.front());
+      moves.pop_front();
+      const auto good = Confirm(planned, *service, *view, loads_, leaving, RulesFor(id));
+      if (!good) continue;
+      Begin(*good);
+      return true;
+    }
+    next = planned_.erase(next);
+  }
+  return waits;
+}
+
+std::set<std::string> Rebalancer::Leaving() const {
+  std::set<std::string> out;
+  for (const EntryPtr& entry : moves_) {
+    if (entry->move.leaving()) out.insert(entry->move.tasks().old_id);
+  }
+  return out;
 }
 
 Rules Rebalancer::RulesFor(const std::string& service_id) const {
@@ -145,9 +191,8 @@ std::uint64_t Rebalancer::MovesOf(const std::string& service_id) const {
       }));
 }
 
-void Rebalancer::Found(const Proposal& proposal) {
+void Rebalancer::Begin(const Proposal& proposal) {
   const TaskPtr old = proposal.task;
-  search_.reset();
   last_service_ = old->service_id;
   const SteadyTime now = context_.SteadyNow();
   next_move_ = now + options_.pause;

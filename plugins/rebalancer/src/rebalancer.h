@@ -1,8 +1,9 @@
-// Spreads tasks again after nodes came back or joined: looks for good moves, one after another, and
-// sees them through.
+// Spreads tasks again after nodes came back or joined: looks for good moves, begins them one after
+// another, and sees them through.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -33,13 +34,17 @@ class Rebalancer final : public ComponentLogic {
   void OnCommit(const Commit& commit) override;
 
  private:
-  // A look at all services, some at a time.
+  using Plan = std::map<std::string, std::deque<Proposal>>;  // by service
+
+  // A look at all services, some at a time. It finds all good moves at once: with many tasks, a
+  // look for each move would take too long.
   struct Search {
     ViewPtr view;
     Loads loads;
     std::set<std::string> leaving;
     std::vector<std::string> services;
     std::size_t next = 0;
+    Plan found;
   };
   // One move, and whether a write of it is under way.
   struct Entry {
@@ -52,7 +57,10 @@ class Rebalancer final : public ComponentLogic {
   void Tick();
   void BeginSearch();
   void GoOn();
-  void Found(const Proposal& proposal);
+  // Whether one began, or has to wait for its service's earlier ones.
+  bool BeginPlanned();
+  void Begin(const Proposal& proposal);
+  std::set<std::string> Leaving() const;
   void Advance(const EntryPtr& entry);
   void Ended(const EntryPtr& entry);
   std::uint64_t MovesOf(const std::string& service_id) const;
@@ -67,7 +75,9 @@ class Rebalancer final : public ComponentLogic {
   // Nodes that could not take over a task of a service, and until when they are not asked again.
   std::map<std::pair<std::string, std::string>, SteadyTime> refused_;
   std::unique_ptr<Search> search_;
-  std::string last_service_;  // where the last move was found
+  Plan planned_;
+  SteadyTime planned_until_;
+  std::string last_service_;  // of the last move
   SteadyTime next_move_;
   // A search that begins later and finds nothing is the last one, until something changes.
   SteadyTime quiet_after_;

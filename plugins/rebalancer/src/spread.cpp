@@ -13,10 +13,13 @@ namespace {
 
 // A node in the eyes of one service.
 struct Place {
-  const Load* load = nullptr;
+  Load* load = nullptr;
   std::vector<std::string> groups;  // one for each preference, each within the one before
   std::uint64_t own = 0;            // tasks of the service
-  TaskPtr leaves;                   // that may leave; null: none
+  std::vector<TaskPtr> may_leave;   // the one with the least to lose last
+
+  std::tuple<std::uint64_t, std::uint64_t> fullness() const { return {own, load->tasks}; }
+  const std::string& id() const { return load->node->id(); }
 };
 
 using GroupSizes = std::map<std::string, std::uint64_t>;
@@ -37,12 +40,15 @@ bool Stays(const Task& task, const std::set<std::string>& leaving) {
          !IsTerminal(task.status.state) && !leaving.contains(task.id);
 }
 
+bool HasGroups(const pb::Service& service) {
+  return service.spec().task().placement().preferences_size() > 0;
+}
+
 // A quick look, which is enough for most services: no node has two of its tasks, and all nodes are
 // equally loaded.
 bool IsEven(const pb::Service& service, const Reader& reader, const Loads& loads,
             const Rules& rules) {
-  const bool grouped = service.spec().task().placement().preferences_size() > 0;
-  if (grouped || loads.gap >= std::max<std::uint64_t>(rules.difference, 2)) return false;
+  if (HasGroups(service) || loads.gap >= std::max<std::uint64_t>(rules.difference, 2)) return false;
   std::set<std::string_view> nodes;
   bool even = true;
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
@@ -90,6 +96,7 @@ class Fit {
   std::vector<constraint::Constraint> constraints_;
 };
 
+// `sizes`: of all groups that the places are in.
 bool Improves(const Place& from, const Place& to, const GroupSizes& sizes,
               std::uint64_t difference) {
   for (std::size_t level = 0; level < from.groups.size(); ++level) {
@@ -102,6 +109,96 @@ bool Improves(const Place& from, const Place& to, const GroupSizes& sizes,
   if (from.own != to.own + 1) return from.own > to.own + 1;
   return from.load->tasks >= to.load->tasks + std::max<std::uint64_t>(difference, 2);
 }
+
+struct Fuller {
+  bool operator()(const Place* a, const Place* b) const {
+    if (a->fullness() != b->fullness()) return a->fullness() > b->fullness();
+    return a->id() < b->id();
+  }
+};
+struct Emptier {
+  bool operator()(const Place* a, const Place* b) const {
+    if (a->fullness() != b->fullness()) return a->fullness() < b->fullness();
+    return a->id() < b->id();
+  }
+};
+
+// The places of a service whose tasks may leave, and those that may take one, in order.
+class Places {
+ public:
+  Places(const pb::Service& service, const Reader& reader, Loads& loads,
+         const std::set<std::string>& leaving, const Rules& rules)
+      : fits_(service, rules), rules_(rules) {
+    for (auto& [id, load] : loads.nodes) {
+      Place place;
+      place.load = &load;
+      place.groups = GroupsOf(service.spec().task().placement(), *load.node);
+      places_.emplace(id, std::move(place));
+    }
+    (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+      const auto found = places_.find(task->node_id);
+      if (found == places_.end() || !Stays(*task, leaving)) return true;
+      Place& place = found->second;
+      ++place.own;
+      for (const std::string& group : place.groups) ++sizes_[group];
+      if (rules.may_leave(*task)) place.may_leave.push_back(task);
+      return true;
+    });
+    for (auto& [id, place] : places_) {
+      std::sort(place.may_leave.begin(), place.may_leave.end(), [](const auto& a, const auto& b) {
+        return std::tie(a->created_at, a->id) < std::tie(b->created_at, b->id);
+      });
+      for (const std::string& group : place.groups) sizes_.try_emplace(group, 0);
+      Enter(place);
+    }
+  }
+
+  // Null: no move is good.
+  std::optional<std::pair<Place*, Place*>> Best() const {
+    for (Place* source : from_) {
+      for (Place* target : to_) {
+        if (Improves(*source, *target, sizes_, rules_.difference)) return std::pair(source, target);
+        // Without groups, no other pair is further apart than the first.
+        if (source->groups.empty()) return std::nullopt;
+      }
+    }
+    return std::nullopt;
+  }
+
+  Proposal Make(Place& source, Place& target) {
+    Leave(source);
+    Leave(target);
+    Proposal made{source.may_leave.back(), target.id()};
+    source.may_leave.pop_back();
+    const pb::Resources& reserved = made.task->spec->resources().reservations();
+    --source.own;
+    --source.load->tasks;
+    ++target.own;
+    ++target.load->tasks;
+    target.load->free_cpus -= reserved.nano_cpus();
+    target.load->free_memory -= reserved.memory_bytes();
+    Enter(source);
+    Enter(target);
+    return made;
+  }
+
+ private:
+  void Enter(Place& place) {
+    if (!place.may_leave.empty()) from_.insert(&place);
+    if (fits_(place)) to_.insert(&place);
+  }
+  void Leave(Place& place) {
+    from_.erase(&place);
+    to_.erase(&place);
+  }
+
+  const Fit fits_;
+  const Rules& rules_;
+  std::map<std::string_view, Place> places_;
+  GroupSizes sizes_;
+  std::set<Place*, Fuller> from_;
+  std::set<Place*, Emptier> to_;
+};
 
 }  // namespace
 
@@ -138,22 +235,41 @@ void LoadTable::Count(const Task& task, int sign) {
   if (task.node_id.empty() || IsTerminal(task.status.state)) return;
   const pb::Resources& reserved = task.spec->resources().reservations();
   Used& used = used_[task.node_id];
-  if (Stays(task, {})) used.tasks += static_cast<std::uint64_t>(sign);
+  if (Stays(task, {})) {
+    used.tasks += static_cast<std::uint64_t>(sign);
+    const auto own = used.by_service.try_emplace(task.service_id).first;
+    own->second += static_cast<std::uint64_t>(sign);
+    if (own->second == 0) used.by_service.erase(own);
+  }
   used.cpus += sign * reserved.nano_cpus();
   used.memory += sign * reserved.memory_bytes();
 }
 
+std::optional<Load> LoadTable::Of(const std::string& node_id) const {
+  const auto node = nodes_.find(node_id);
+  if (node == nodes_.end()) return std::nullopt;
+  const auto found = used_.find(node_id);
+  const auto& resources = node->second->description().resources();
+  Load load{node->second, 0, resources.nano_cpus(), resources.memory_bytes()};
+  if (found == used_.end()) return load;
+  const Used& used = found->second;
+  load.tasks = used.tasks;
+  // What asks for nothing fits on a node that has given away too much.
+  load.free_cpus = std::max<std::int64_t>(load.free_cpus - used.cpus, 0);
+  load.free_memory = std::max<std::int64_t>(load.free_memory - used.memory, 0);
+  return load;
+}
+
+std::uint64_t LoadTable::TasksOf(const std::string& service_id, const std::string& node_id) const {
+  const auto used = used_.find(node_id);
+  if (used == used_.end()) return 0;
+  const auto own = used->second.by_service.find(service_id);
+  return own == used->second.by_service.end() ? 0 : own->second;
+}
+
 Loads LoadTable::Now(const Reader& reader, const std::set<std::string>& leaving) const {
   Loads out;
-  for (const auto& [id, node] : nodes_) {
-    const auto found = used_.find(id);
-    const Used used = found == used_.end() ? Used() : found->second;
-    const auto& resources = node->description().resources();
-    // What asks for nothing fits on a node that has given away too much.
-    out.nodes.emplace(
-        id, Load{node, used.tasks, std::max<std::int64_t>(resources.nano_cpus() - used.cpus, 0),
-                 std::max<std::int64_t>(resources.memory_bytes() - used.memory, 0)});
-  }
+  for (const auto& [id, node] : nodes_) out.nodes.emplace(id, *Of(id));
   for (const std::string& id : leaving) {
     const TaskPtr task = reader.GetTask(id);
     if (!task || !Stays(*task, {})) continue;
@@ -170,56 +286,47 @@ Loads LoadTable::Now(const Reader& reader, const std::set<std::string>& leaving)
   return out;
 }
 
-std::optional<Proposal> FindMove(const pb::Service& service, const Reader& reader,
-                                 const Loads& loads, const std::set<std::string>& leaving,
-                                 const Rules& rules) {
-  if (IsEven(service, reader, loads, rules)) return std::nullopt;
-  std::map<std::string_view, Place> places;
-  for (const auto& [id, load] : loads.nodes) {
-    Place place;
-    place.load = &load;
-    place.groups = GroupsOf(service.spec().task().placement(), *load.node);
-    places.emplace(id, std::move(place));
+std::vector<Proposal> FindMoves(const pb::Service& service, const Reader& reader, Loads& loads,
+                                const std::set<std::string>& leaving, const Rules& rules) {
+  std::vector<Proposal> moves;
+  if (IsEven(service, reader, loads, rules)) return moves;
+  Places places(service, reader, loads, leaving, rules);
+  while (const auto best = places.Best()) {
+    moves.push_back(places.Make(*best->first, *best->second));
+    if (HasGroups(service)) break;
   }
-  GroupSizes sizes;
-  (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
-    const auto found = places.find(task->node_id);
-    if (found == places.end() || !Stays(*task, leaving)) return true;
-    Place& place = found->second;
-    ++place.own;
-    for (const std::string& group : place.groups) ++sizes[group];
-    // The youngest has the least to lose.
-    const bool younger = !place.leaves || place.leaves->created_at < task->created_at;
-    if (younger && rules.may_leave(*task)) place.leaves = task;
-    return true;
-  });
+  return moves;
+}
 
-  const Fit fits(service, rules);
-  std::vector<const Place*> from;
-  std::vector<const Place*> to;
-  for (auto& [id, place] : places) {
-    for (const std::string& group : place.groups) sizes.try_emplace(group, 0);
-    if (place.leaves) from.push_back(&place);
-    if (fits(place)) to.push_back(&place);
+std::optional<Proposal> Confirm(const Proposal& planned, const pb::Service& service,
+                                const Reader& reader, const LoadTable& loads,
+                                const std::set<std::string>& leaving, const Rules& rules) {
+  if (HasGroups(service)) {
+    Loads now = loads.Now(reader, leaving);
+    auto moves = FindMoves(service, reader, now, leaving, rules);
+    return moves.empty() ? std::nullopt : std::optional(std::move(moves.front()));
   }
-  const auto fullness = [](const Place* place) {
-    return std::tuple(place->own, place->load->tasks);
-  };
-  std::stable_sort(from.begin(), from.end(),
-                   [&](auto* a, auto* b) { return fullness(a) > fullness(b); });
-  std::stable_sort(to.begin(), to.end(),
-                   [&](auto* a, auto* b) { return fullness(a) < fullness(b); });
-  const bool grouped = !places.empty() && !places.begin()->second.groups.empty();
-  for (const Place* source : from) {
-    for (const Place* target : to) {
-      if (Improves(*source, *target, sizes, rules.difference)) {
-        return Proposal{source->leaves, target->load->node->id()};
-      }
-      // Without groups, no other pair is further apart than the first.
-      if (!grouped) return std::nullopt;
+  const TaskPtr task = reader.GetTask(planned.task->id);
+  if (!task || task->node_id != planned.task->node_id || !rules.may_leave(*task)) {
+    return std::nullopt;
+  }
+  auto from = loads.Of(task->node_id);
+  auto to = loads.Of(planned.to);
+  if (!from || !to) return std::nullopt;
+  Place source{&*from, {}, loads.TasksOf(service.id(), task->node_id), {}};
+  Place target{&*to, {}, loads.TasksOf(service.id(), planned.to), {}};
+  for (const std::string& id : leaving) {
+    const TaskPtr other = reader.GetTask(id);
+    if (!other || !Stays(*other, {})) continue;
+    for (Place* place : {&source, &target}) {
+      if (place->id() != other->node_id) continue;
+      --place->load->tasks;
+      if (other->service_id == service.id()) --place->own;
     }
   }
-  return std::nullopt;
+  const bool good =
+      Fit(service, rules)(target) && Improves(source, target, GroupSizes(), rules.difference);
+  return good ? std::optional(Proposal{task, planned.to}) : std::nullopt;
 }
 
 }  // namespace swarm::rebalancer

@@ -41,12 +41,17 @@ class LoadTable {
 
   // Tasks in `leaving` are about to stop, because others are to run in their place.
   Loads Now(const Reader& reader, const std::set<std::string>& leaving) const;
+  // Of one node, and its tasks of one service; both with those that are about to stop. Nothing: the
+  // node is gone.
+  std::optional<Load> Of(const std::string& node_id) const;
+  std::uint64_t TasksOf(const std::string& service_id, const std::string& node_id) const;
 
  private:
   struct Used {
     std::uint64_t tasks = 0;
     std::int64_t cpus = 0;
     std::int64_t memory = 0;
+    std::map<std::string, std::uint64_t> by_service;  // of `tasks`
   };
   void Count(const Task& task, int sign);
 
@@ -66,9 +71,15 @@ struct Proposal {
   std::string to;
 };
 
-// The best move of one of the service's tasks, or nothing. `leaving` as for LoadTable.
-std::optional<Proposal> FindMove(const pb::Service& service, const Reader& reader,
-                                 const Loads& loads, const std::set<std::string>& leaving,
-                                 const Rules& rules);
+// Good moves of the service's tasks, each one as it is once those before are made; `loads` follows
+// them. `leaving` as for LoadTable. With placement preferences, the best move alone.
+std::vector<Proposal> FindMoves(const pb::Service& service, const Reader& reader, Loads& loads,
+                                const std::set<std::string>& leaving, const Rules& rules);
+
+// What to do now where `planned` was found some time ago: the same if it is good still, or nothing.
+// With placement preferences, the move that is the best one now.
+std::optional<Proposal> Confirm(const Proposal& planned, const pb::Service& service,
+                                const Reader& reader, const LoadTable& loads,
+                                const std::set<std::string>& leaving, const Rules& rules);
 
 }  // namespace swarm::rebalancer

@@ -41,9 +41,9 @@ class SpreadTest : public testing::Test {
   }
   // "a>b", or "" if no move is good.
   std::string Next(const std::string& service, const Rules& rules = Anything()) {
-    const Loads loads = Measure(*world_.view());
-    const auto found = FindMove(*world_.Service(service), *world_.view(), loads, {}, rules);
-    return found ? found->task->node_id + ">" + found->to : "";
+    Loads loads = Measure(*world_.view());
+    const auto found = FindMoves(*world_.Service(service), *world_.view(), loads, {}, rules);
+    return found.empty() ? "" : found[0].task->node_id + ">" + found[0].to;
   }
 
   fakes::World world_;
@@ -135,9 +135,11 @@ std::vector<std::uint64_t> Unevenness(const Reader& reader, const std::set<std::
   std::map<std::string, std::uint64_t> own;
   std::map<std::string, std::uint64_t> all;
   for (const std::string& service : services) {
+    const bool grouped =
+        reader.Get<pb::Service>(service)->spec().task().placement().preferences_size() > 0;
     (void)reader.FindTasks(By::Service(service), [&](const TaskPtr& task) {
       const auto node = reader.Get<pb::Node>(task->node_id);
-      ++zones[service + node->spec().annotations().labels().at("zone")];
+      if (grouped) ++zones[service + node->spec().annotations().labels().at("zone")];
       ++own[service + task->node_id];
       ++all[task->node_id];
       return true;
@@ -170,7 +172,8 @@ TEST(SpreadPropertyTest, MovesEnd) {
     for (std::uint64_t i = 0; i < 4; ++i) {
       const std::string id = "s" + std::to_string(i);
       services.insert(id);
-      world.AddService(id, 1, [](pb::Service& service) {
+      world.AddService(id, 1, [i](pb::Service& service) {
+        if (i % 2 == 1) return;
         service.mutable_spec()
             ->mutable_task()
             ->mutable_placement()
@@ -191,15 +194,19 @@ TEST(SpreadPropertyTest, MovesEnd) {
     for (bool found = true; found;) {
       found = false;
       for (const std::string& id : services) {
-        const auto move =
-            FindMove(*world.Service(id), *world.view(), Measure(*world.view()), {}, rules);
-        if (!move) continue;
-        found = true;
-        ++moves;
-        world.EditTask(move->task->id, [&move](Task& task) { task.node_id = move->to; });
-        const auto after = Unevenness(*world.view(), services);
-        ASSERT_LT(after, before) << "seed " << seed;
-        before = after;
+        Loads loads = Measure(*world.view());
+        for (const Proposal& move :
+             FindMoves(*world.Service(id), *world.view(), loads, {}, rules)) {
+          found = true;
+          ++moves;
+          LoadTable table;
+          table.Begin(*world.view());
+          EXPECT_TRUE(Confirm(move, *world.Service(id), *world.view(), table, {}, rules));
+          world.EditTask(move.task->id, [&move](Task& task) { task.node_id = move.to; });
+          const auto after = Unevenness(*world.view(), services);
+          ASSERT_LT(after, before) << "seed " << seed;
+          before = after;
+        }
       }
     }
   }

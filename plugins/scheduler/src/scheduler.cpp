@@ -23,6 +23,7 @@ Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
     : context_(context),
       debounce_(options.debounce),
       node_id_(options.node_id),
+      round_times_(options.round_times),
       rankings_(options.rankings),
       strategy_(*rankings_.Find(options.strategy).value(), WatchOf(options, context)),
       filters_(options.filters, WatchOf(options, context), context.logger()),

@@ -18,6 +18,7 @@
 #include "rankings.h"
 #include "service_numbers.h"
 #include "swarm/component.h"
+#include "swarm/metrics.h"
 #include "volumes.h"
 #include "waiting.h"
 
@@ -32,6 +33,7 @@ struct SchedulerOptions {
   std::vector<PlacementFilter*> filters{};
   Stopwatch stopwatch = nullptr;  // null: the component's clock
   std::string node_id{};          // of this manager
+  std::shared_ptr<Histogram> round_times = std::make_shared<Histogram>(TimeRanges());
 };
 
 // Threading: [loop].
@@ -108,6 +110,7 @@ class Scheduler final : public ComponentLogic {
   ComponentContext& context_;
   const Duration debounce_;
   const std::string node_id_;  // of this manager
+  const std::shared_ptr<Histogram> round_times_;
   Rankings rankings_;
   Strategy strategy_;
   PluginFilters filters_;

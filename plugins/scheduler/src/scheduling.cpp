@@ -40,6 +40,7 @@ void Scheduler::Arm() {
 
 void Scheduler::Schedule() {
   armed_ = work_ = false;
+  const SteadyTime begun = context_.SteadyNow();
   const ViewPtr view = context_.Read();
   filters_.BeginRound();
   volumes_.SetWritable(view->Count(Table::kVolume) == 0 ||
@@ -59,6 +60,7 @@ void Scheduler::Schedule() {
     work_ = true;
   }
   Write();
+  round_times_->Observe(context_.SteadyNow() - begun);
 }
 
 Scheduler::News Scheduler::TakeNews() {

@@ -27,6 +27,7 @@ struct Pipeline::Landing {
   // Of the commits: those since the last run that has landed as a whole.
   std::vector<CommitPtr> unfinished;
   Index index;
+  SteadyTime now;
 };
 
 bool Pipeline::IsNextFlight(const CommittedEntry& entry) const {
@@ -37,6 +38,7 @@ bool Pipeline::IsNextFlight(const CommittedEntry& entry) const {
 void Pipeline::OnCommitted(const std::vector<CommittedEntry>& entries) {
   Landing landing;
   landing.index = committed_.index;
+  landing.now = TimeForNumbers();
   for (const CommittedEntry& entry : entries) {
     landing.index = entry.index;
     if (IsNextFlight(entry)) {
@@ -62,6 +64,7 @@ void Pipeline::Land(const CommittedEntry& entry, Landing& landing) {
     landing.unfinished.clear();
   }
   flight.index = entry.index;
+  if (numbers_) numbers_->OnCommitted(landing.now - flight.begun);
   landing.answered.push_back(std::move(flight));
 }
 
@@ -90,7 +93,7 @@ void Pipeline::Finish(Landing& landing) {
   if (landing.draft) committed_ = landing.draft->Take();
   committed_.index = landing.index;
   if (flights_.empty()) proposed_ = committed_;
-  watchers_.Publish(committed_, landing.commits);
+  Publish(landing.commits);
   for (Flight& flight : landing.answered) {
     if (flight.last_part) Done(flight.job, flight.index);
     for (Reply& reply : flight.replies) {
@@ -103,6 +106,11 @@ void Pipeline::Finish(Landing& landing) {
   }
 }
 
+void Pipeline::Publish(const std::vector<CommitPtr>& commits) {
+  watchers_.Publish(committed_, commits);
+  if (numbers_) numbers_->Count(committed_, commits);
+}
+
 void Pipeline::OnRestore(const StoreImage& image) {
   Draft draft(committed_, ++edits_);
   StoreTransaction tx(draft, std::nullopt);
@@ -111,7 +119,7 @@ void Pipeline::OnRestore(const StoreImage& image) {
   committed_ = draft.Take();
   committed_.index = image.index;
   proposed_ = committed_;
-  watchers_.Publish(committed_, {MakeCommit(tx.TakeEvents(), std::nullopt)});
+  Publish({MakeCommit(tx.TakeEvents(), std::nullopt)});
 }
 
 void Pipeline::OnLeader(LeaderEpoch epoch, Index commit) {

@@ -20,7 +20,7 @@ Status Pipeline::LostLeader() {
 }
 
 Pipeline::Pipeline(Consensus& consensus, const Clock& clock, Logger logger, Watchers& watchers,
-                   PipelineLimits limits, Function<void()> wake)
+                   PipelineLimits limits, Function<void()> wake, Metrics& metrics)
     : consensus_(consensus),
       clock_(clock),
       logger_(std::move(logger)),
@@ -28,7 +28,10 @@ Pipeline::Pipeline(Consensus& consensus, const Clock& clock, Logger logger, Watc
       limits_(limits),
       wake_(std::move(wake)),
       committed_(Root::Empty()),
-      proposed_(committed_) {}
+      proposed_(committed_),
+      numbers_(metrics.shown() ? std::make_unique<Numbers>(metrics) : nullptr) {}
+
+SteadyTime Pipeline::TimeForNumbers() const { return numbers_ ? clock_.SteadyNow() : SteadyTime(); }
 
 void Pipeline::Done(const JobPtr& job, Result<Index> outcome) {
   if (!job->done) return;
@@ -81,6 +84,7 @@ void Pipeline::Pump() {
     }
   }
   if (run) EndRun(*run);
+  if (numbers_) numbers_->SetQueue(waiting_.size(), flights_.size());
 }
 
 Status Pipeline::OpenEpoch() {
@@ -91,7 +95,7 @@ Status Pipeline::OpenEpoch() {
   return Status::Ok();
 }
 
-Pipeline::Run Pipeline::BeginRun() { return {Draft(proposed_, ++edits_), {}}; }
+Pipeline::Run Pipeline::BeginRun() { return {Draft(proposed_, ++edits_), {}, TimeForNumbers()}; }
 
 void Pipeline::EndRun(Run& run) {
   if (run.changes.empty()) return;
@@ -162,6 +166,7 @@ void Pipeline::Launch(const JobPtr& job, StoreTransaction& tx, Run& run, std::st
   flight.events = tx.TakeEvents();
   flight.job = job;
   flight.last_part = last_part;
+  flight.begun = run.begun;
   ++stats_.proposed;
   stats_.most_in_flight = std::max<std::uint64_t>(stats_.most_in_flight, flights_.size());
   run.changes.push_back(std::move(changes));

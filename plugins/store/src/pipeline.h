@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "numbers.h"
 #include "root.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
@@ -55,7 +56,7 @@ class Pipeline {
  public:
   // `wake` posts a call of Pump to the loop.
   Pipeline(Consensus& consensus, const Clock& clock, Logger logger, Watchers& watchers,
-           PipelineLimits limits, Function<void()> wake);
+           PipelineLimits limits, Function<void()> wake, Metrics& metrics = NoMetrics());
 
   void Add(JobPtr job);
   // Runs what waits, as far as there is room.
@@ -88,12 +89,14 @@ class Pipeline {
     bool last_part = false;  // answers the job
     std::vector<Reply> replies;
     Index index;  // once landed
+    SteadyTime begun;
   };
 
   // Transactions run one after another on one draft, then proposed.
   struct Run {
     Draft draft;
     std::vector<std::string> changes;  // of the last flights, to be proposed
+    SteadyTime begun;
   };
   // What commits in one go.
   struct Landing;
@@ -118,6 +121,10 @@ class Pipeline {
   void Land(const CommittedEntry& entry, Landing& landing);
   void Apply(const CommittedEntry& entry, Landing& landing);
   void Finish(Landing& landing);
+  // Makes committed_ visible, with the commits that led there.
+  void Publish(const std::vector<CommitPtr>& commits);
+  // Zero if no numbers are kept.
+  SteadyTime TimeForNumbers() const;
   void LoseFlightsFrom(Sequence first, const Status& why);
   void ResetProposed();
   // What the last flight leaves, of which the rest of the run was lost.
@@ -145,6 +152,7 @@ class Pipeline {
   bool pump_due_ = false;  // a call of Pump is on its way
   Sharing sharing_;
   PipelineStats stats_;
+  std::unique_ptr<Numbers> numbers_;  // null: nobody looks
 };
 
 }  // namespace swarm::store

@@ -33,10 +33,12 @@ class CaptureDone {
 }  // namespace
 
 struct StoreImpl::Core : std::enable_shared_from_this<StoreImpl::Core> {
-  Core(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits)
+  Core(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits,
+       Metrics& metrics)
       : clock(runtime.clock()),
-        pipeline(consensus, runtime.clock(), std::move(logger), watchers, limits,
-                 [this] { Wake(); }),
+        pipeline(
+            consensus, runtime.clock(), std::move(logger), watchers, limits, [this] { Wake(); },
+            metrics),
         loop(runtime.NewLoop("store", LoopKind::kShared)),
         capture_loop(runtime.NewLoop("store-capture", LoopKind::kShared)) {}
 
@@ -118,8 +120,9 @@ class StoreWriter final : public Writer {
 
 }  // namespace
 
-StoreImpl::StoreImpl(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits)
-    : core_(std::make_shared<Core>(runtime, consensus, std::move(logger), limits)) {
+StoreImpl::StoreImpl(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits,
+                     Metrics& metrics)
+    : core_(std::make_shared<Core>(runtime, consensus, std::move(logger), limits, metrics)) {
   consensus.Attach(*this);
 }
 

@@ -8,6 +8,7 @@
 #include "pipeline.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
+#include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 #include "watchers.h"
@@ -18,7 +19,8 @@ namespace swarm::store {
 class StoreImpl final : public Store, public ReplicatedState {
  public:
   // Attaches to `consensus`, which must outlive it.
-  StoreImpl(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits = {});
+  StoreImpl(Runtime& runtime, Consensus& consensus, Logger logger, PipelineLimits limits = {},
+            Metrics& metrics = NoMetrics());
   ~StoreImpl() override;
 
   // [any] but the store's loops. What still waits is answered Unavailable inside this call;

@@ -14,6 +14,7 @@ namespace swarm::store {
 namespace {
 
 using google::protobuf::Message;
+using google::protobuf::io::ArrayOutputStream;
 using google::protobuf::io::CodedOutputStream;
 using google::protobuf::io::StringOutputStream;
 
@@ -55,7 +56,10 @@ void AppendAction(Change change, Table table, const Message& object, std::string
   const std::size_t size = object.ByteSizeLong();
   // StoreAction.action is field 1, a number below 128; InternalRaftRequest.action is field 2.
   const std::size_t action = 2 + SizeOfField(ActionField(table), size);
-  StringOutputStream stream(&out);
+  const std::size_t before = out.size();
+  out.resize(before + SizeOfField(2, action));
+  // Into memory that is there: a stream that grows the text takes as long as the encoding.
+  ArrayOutputStream stream(out.data() + before, static_cast<int>(out.size() - before));
   CodedOutputStream coded(&stream);
   coded.SetSerializationDeterministic(true);
   coded.WriteTag(Tag(2));
@@ -66,12 +70,11 @@ void AppendAction(Change change, Table table, const Message& object, std::string
 }
 
 std::string ToBytes(const Message& message) {
-  std::string out;
-  StringOutputStream stream(&out);
+  std::string out(message.ByteSizeLong(), '\0');
+  ArrayOutputStream stream(out.data(), static_cast<int>(out.size()));
   CodedOutputStream coded(&stream);
   coded.SetSerializationDeterministic(true);
-  message.SerializeToCodedStream(&coded);
-  coded.Trim();
+  message.SerializeWithCachedSizes(&coded);
   return out;
 }
 

@@ -76,7 +76,7 @@ class OutsideTest : public testing::Test {
 TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
   host::PluginRegistry registry;
   std::string path;
-  for (const char* role : {"executor", "proxy", "consensus", "component"})
+  for (const char* role : {"executor", "network", "proxy", "consensus", "component"})
     path += (path.empty() ? "" : ", ") + Build(role, role);
   const auto find = [&registry](std::string_view name, const std::vector<std::string>& folders) {
     return registry.Load(name, folders);
@@ -87,12 +87,13 @@ TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
       "  consensus: {use: consensus-template, history: 5}\n"
       "  proxy: {use: proxy-template, maintenance: back at noon}\n"
       "  executor: [{use: template, cpus: 2, memory: 1GiB}]\n"
+      "  network: {use: template}\n"
       "  store: {use: none}\n  dispatcher: {use: none}\n"
       "  ca: {use: none}\n  agent: {use: none}\n"
       "  control: []\n  components: [{use: component-template, lifetime: 2h}]\n";
   const config::LoadResult loaded = config::Load(yaml, "outside.yaml", {}, find);
   ASSERT_THAT(loaded.errors, IsEmpty());
-  ASSERT_EQ(loaded.config.plugins.size(), 4u);
+  ASSERT_EQ(loaded.config.plugins.size(), 5u);
   EXPECT_THAT(host::CheckPlugins(loaded.config.plugins),
               ElementsAre(HasSubstr("component-template (scope leader) requires store/1, which no "
                                     "configured plugin provides")));

@@ -321,15 +321,15 @@ class Reader {
   std::set<std::string> missing_;
 };
 
-void Emit(const Node& node, YAML::Emitter* out, bool quoted = false) {
+void Emit(const Node& node, YAML::Emitter* out, bool text = false) {
   switch (node.kind) {
     case Kind::kNull:
       *out << YAML::Null;
       return;
     case Kind::kScalar: {
-      // Only what could be read as something else needs quotes.
+      // What stood in quotes keeps them: without, it could be read as something else.
       const bool plain = !node.scalar.empty() && Trim(node.scalar) == node.scalar;
-      *out << (plain && !quoted ? YAML::Auto : YAML::DoubleQuoted) << node.scalar;
+      *out << (plain && !text && !node.quoted ? YAML::Auto : YAML::DoubleQuoted) << node.scalar;
       return;
     }
     case Kind::kList:

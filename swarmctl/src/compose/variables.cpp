@@ -4,12 +4,11 @@
 #include <cctype>
 
 #include "config/text.h"
+#include "errors.h"
 #include "words.h"
 
 namespace swarm::ctl::compose {
 namespace {
-
-Status Bad(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 bool IsNameCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';

@@ -172,8 +172,10 @@ void Cluster::MakeManager() {
   auto made = host::MakePluginHost(
       {Logger(), manager_runtime_.get(), manager_network_.get(), router_.get()},
       Plugins(registry_,
-              "plugins: {ca: {use: none}, control: [], executor: [], agent: "
-              "{use: none}}",
+              "plugins: {ca: {use: none}, control: [], executor: [], agent: {use: none}, "
+              "components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, "
+              "{use: keymanager}, {use: rolemanager}, {use: gossip}, {use: logbroker}, "
+              "{use: volumes}]}",
               {"consensus", "store", "proxy", "dispatcher", "components"}),
       *manager_loop_);
   ASSERT_TRUE(made.ok()) << made.status();

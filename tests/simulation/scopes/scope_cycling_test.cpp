@@ -56,12 +56,14 @@ class ScopeCyclingTest : public testing::TestWithParam<RigFactory> {
       const Status added = registry_.Add(*plugin);
       EXPECT_TRUE(added.ok()) << added;
     }
-    config::LoadResult loaded =
-        config::Load("plugins: {control: [{use: controlapi}]}\n", "test.yaml",
-                     {{"--executor", "plugins.executor", "sim"}},
-                     [this](std::string_view name, const std::vector<std::string>& path) {
-                       return registry_.Load(name, path);
-                     });
+    config::LoadResult loaded = config::Load(
+        "plugins: {control: [{use: controlapi}], components: [{use: orchestrator}, "
+        "{use: scheduler}, {use: allocator}, {use: keymanager}, {use: rolemanager}, "
+        "{use: gossip}, {use: logbroker}, {use: volumes}]}\n",
+        "test.yaml", {{"--executor", "plugins.executor", "sim"}},
+        [this](std::string_view name, const std::vector<std::string>& path) {
+          return registry_.Load(name, path);
+        });
     for (const std::string& error : loaded.errors) ADD_FAILURE() << error;
     auto made = host::MakePluginHost({Logger(), &rig_->runtime(), &network_, &router_},
                                      std::move(loaded.config.plugins), *loop_);

@@ -57,13 +57,11 @@ bool Manager::StartWithConfig(const std::string& yaml) {
 }
 
 bool Manager::AwaitReady(std::size_t from) {
+  const auto says = [&](const char* text) { return log().find(text, from) != std::string::npos; };
   return Eventually(
-             [&] {
-               return log().find("node is ready", from) != std::string::npos ||
-                      !process_->running();
-             },
+             [&] { return says("node is ready") || says("waiting ") || !process_->running(); },
              60s) &&
-         process_->running();
+         process_->running() && says("node is ready");
 }
 
 Finished Manager::Ctl(std::vector<std::string> arguments) {

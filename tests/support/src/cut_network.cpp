@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <stdexcept>
+#include <utility>
 
 #include "support/process.h"
 
@@ -27,7 +28,8 @@ std::optional<std::string> CutNetwork::Unavailable() {
   return std::nullopt;
 }
 
-CutNetwork::CutNetwork(int hosts, const std::string& folder) : hosts_(hosts) {
+CutNetwork::CutNetwork(int hosts, const std::string& folder, std::string subnet)
+    : hosts_(hosts), subnet_(std::move(subnet)) {
   // Making the first namespace is what reserves the number.
   for (int number = 0; number < 10'000 && prefix_.empty(); ++number) {
     const std::string prefix = "swarm-cut-" + std::to_string(number) + "-";

@@ -179,6 +179,13 @@ void DockerEngine::Kill() {
 void DockerEngine::Freeze() { process_->Signal(SIGSTOP); }
 void DockerEngine::Thaw() { process_->Signal(SIGCONT); }
 
+void DockerEngine::Cut() {
+  Run({"nsenter", "--net=/run/netns/" + namespace_, "ip", "link", "set", "eth0", "down"});
+}
+void DockerEngine::Join() {
+  Run({"nsenter", "--net=/run/netns/" + namespace_, "ip", "link", "set", "eth0", "up"});
+}
+
 engine::Reply DockerEngine::Call(engine::Request request) {
   std::promise<engine::Reply> answer;
   const auto call = client_->Send(std::move(request),

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/log.h"
+#include "base/log_levels.h"
 #include "swarm/ids.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -98,6 +99,25 @@ TEST(LogTest, LevelsAreThoseOfTheCommandLine) {
   EXPECT_FALSE(ParseLogLevel("bogus").ok());
   EXPECT_NE(ParseLogLevel("bogus").status().message().find("\"bogus\""), std::string::npos);
   EXPECT_FALSE(Logger().Enabled(LogLevel::kError));
+}
+
+TEST(LogTest, LevelsChangeWhileLoggersAreInUse) {
+  const auto levels = std::make_shared<LogLevels>();
+  const Logger root = MakeLogger({LogLevel::kWarn, LogFormat::kText, levels});
+  const Logger raft = root.With("node.id", "n1").ForModule("raft");
+  const Logger store = raft.ForModule("store");
+  EXPECT_FALSE(raft.Enabled(LogLevel::kInfo));
+  ASSERT_TRUE(levels->SetFor("raft", LogLevel::kDebug).ok());
+  EXPECT_TRUE(raft.With("a", "b").Enabled(LogLevel::kDebug));
+  EXPECT_FALSE(store.Enabled(LogLevel::kInfo));
+  levels->Set(LogLevel::kError);
+  EXPECT_TRUE(root.ForModule("raft").Enabled(LogLevel::kDebug));
+  EXPECT_FALSE(store.Enabled(LogLevel::kWarn));
+  EXPECT_FALSE(root.Enabled(LogLevel::kWarn));
+  ASSERT_TRUE(levels->SetFor("raft", std::nullopt).ok());
+  EXPECT_FALSE(raft.Enabled(LogLevel::kWarn));
+  const Status unknown = levels->SetFor("rafd", LogLevel::kDebug);
+  EXPECT_NE(unknown.message().find("raft, store"), std::string::npos) << unknown;
 }
 
 pb::Task FullTask() {

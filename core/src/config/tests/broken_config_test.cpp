@@ -180,7 +180,8 @@ const Broken kBroken[] = {
     {"UnknownPluginSection",
      "plugins:\n  component: []\n",
      {"f.yaml:2:3: unknown key \"component\" in plugins; did you mean \"components\"? (allowed: "
-      "path, consensus, store, proxy, dispatcher, ca, agent, executor, control, components)"}},
+      "path, consensus, store, proxy, dispatcher, ca, agent, executor, network, control, "
+      "components)"}},
     {"PluginIsAWord",
      "plugins: {store: store}\n",
      {"f.yaml:1:18: plugins.store: expected a map such as {use: store}, got \"store\""}},

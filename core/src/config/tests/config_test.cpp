@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "config/check.h"
 #include "config/schema.h"
 #include "config/tests/fake_plugins.h"
@@ -53,10 +55,10 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_EQ(config.listen.control.socket, "/var/run/swarmd.sock");
   EXPECT_EQ(config.listen.control.mode, 0660u);
   EXPECT_EQ(config.log.level, "info");
-  EXPECT_THAT(Names(config),
-              ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
-                          "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator",
-                          "keymanager", "rolemanager", "gossip", "logbroker", "volumes"));
+  EXPECT_THAT(Names(config), ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent",
+                                         "process", "controlapi", "dockerapi", "orchestrator",
+                                         "scheduler", "allocator", "keymanager", "rolemanager",
+                                         "gossip", "logbroker", "volumes", "engine-pool"));
   EXPECT_TRUE(Plugin(config, "process").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }
@@ -115,6 +117,17 @@ TEST_F(ConfigTest, SectionsLeftOutAreTheBuiltInOnes) {
   const NodeConfig config = Good("plugins: {consensus: {use: raft}, components: []}\n");
   EXPECT_THAT(Names(config), ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent",
                                          "process", "controlapi", "dockerapi"));
+}
+
+TEST_F(ConfigTest, ANodeHasNetworksOnlyIfItsFileNamesThem) {
+  const auto networks = [](const NodeConfig& config) {
+    return std::count_if(config.plugins.begin(), config.plugins.end(), [](const auto& plugin) {
+      return std::string_view(plugin.descriptor->name) == "network-overlay";
+    });
+  };
+  EXPECT_EQ(networks(Good("")), 0);
+  EXPECT_EQ(networks(Good("plugins: {network: {use: none}}\n")), 0);
+  EXPECT_EQ(networks(Good("plugins: {network: {use: overlay}}\n")), 1);
 }
 
 TEST_F(ConfigTest, DefaultsInAListAreTheBuiltInEntries) {

@@ -25,6 +25,7 @@ class FakePlugins {
     Add("agent", "agent/1", {});
     Add("executor-process", "executor/1", {});
     Add("executor-sim", "executor/1", kSim);
+    Add("network-overlay", "network/1", {});
     Add("controlapi", "control/1", {});
     Add("dockerapi", "control/1", {});
     Add("orchestrator", "component/1", {});
@@ -35,6 +36,7 @@ class FakePlugins {
     Add("gossip", "component/1", {});
     Add("logbroker", "component/1", {});
     Add("volumes", "component/1", {});
+    Add("engine-pool", "component/1", {});
     Add("vault", "component/1", kVault);
   }
 

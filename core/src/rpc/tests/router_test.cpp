@@ -2,10 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <thread>
 
 #include "fake_call.h"
 #include "swarm/rpc_typed.h"
+#include "swarm/simulation.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/dispatcher.pb.h"
 
@@ -296,6 +298,41 @@ TEST(PayloadTest, MessagesPassUnconvertedAndBytesAreParsedOnDemand) {
   const auto bytes = Payload::FromBytes(request.SerializeAsString());
   EXPECT_EQ(bytes.As<pb::GetNodeRequest>().value()->node_id(), "n1");
   EXPECT_EQ(bytes.Bytes(), payload.Bytes());
+}
+
+// Keeps counters by name and outcome.
+class CountingMetrics final : public Metrics {
+ public:
+  bool shown() const noexcept override { return true; }
+  std::shared_ptr<Counter> GetCounter(MetricName name) noexcept override {
+    std::string key = name.name;
+    for (const auto& [label, value] : name.labels) {
+      if (label != "grpc_service") key += " " + value;
+    }
+    return counters[key] = std::make_shared<Counter>();
+  }
+  std::map<std::string, std::shared_ptr<Counter>> counters;
+};
+
+TEST(CallMeterTest, CountsCallsByOutcome) {
+  Simulation simulation(1);
+  CountingMetrics metrics;
+  RouterImpl router;
+  router.Measure(metrics, simulation.AddMachine("manager").runtime().clock());
+  router.SetSelf({"self", "cluster", {"swarm-manager"}});
+  const auto registration = router.Register(kGetNode, std::make_shared<Answering>());
+  const auto opening = router.Register(kSession, std::make_shared<Opening>());
+  FakeCall call;
+  call.method = kGetNode;
+  call.peer = Manager();
+  router.Unary(call.Context(), Payload(), [](const Result<Payload>&) {});
+  call.peer = std::nullopt;
+  for (int i = 0; i < 2; ++i)
+    router.Unary(call.Context(), Payload(), [](const Result<Payload>&) {});
+  EXPECT_EQ(metrics.counters.at("grpc_server_started_total unary GetNode")->value(), 3U);
+  EXPECT_EQ(metrics.counters.at("grpc_server_handled_total unary GetNode OK")->value(), 1U);
+  EXPECT_EQ(
+      metrics.counters.at("grpc_server_handled_total unary GetNode PermissionDenied")->value(), 2U);
 }
 
 TEST(PayloadTest, AnEmptyPayloadIsAnEmptyMessage) {

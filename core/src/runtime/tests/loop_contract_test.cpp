@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -343,6 +344,30 @@ TEST(ProductionLoopDeathTest, StopFromInsideAborts) {
         for (;;) std::this_thread::yield();
       },
       "not stopped from its own callbacks");
+}
+
+TEST(LoadOfLoopsTest, ShowsWhatLoopsDo) {
+  const auto runtime = MakeRuntime({.threads = 1});
+  const auto idle = runtime->NewLoop("idle", LoopKind::kShared);
+  const auto busy = runtime->NewLoop("busy", LoopKind::kBlocking);
+  std::promise<void> begun;
+  std::promise<void> go_on;
+  busy->Post([&] {
+    begun.set_value();
+    go_on.get_future().wait();
+  });
+  busy->Post([] {});
+  begun.get_future().wait();
+  const std::vector<LoopLoad> loads = LoadOfLoops(*runtime);
+  go_on.set_value();
+  ASSERT_EQ(loads.size(), 2U);
+  const LoopLoad& first = loads[loads[0].name == "busy" ? 0 : 1];
+  const LoopLoad& second = loads[loads[0].name == "busy" ? 1 : 0];
+  EXPECT_EQ(first.kind, LoopKind::kBlocking);
+  EXPECT_GE(first.waiting, 1U);
+  EXPECT_GT(first.busy, Duration::zero());
+  EXPECT_EQ(second.name, "idle");
+  EXPECT_EQ(second.busy, Duration::zero());
 }
 
 }  // namespace

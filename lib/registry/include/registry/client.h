@@ -42,6 +42,8 @@ class Client {
   // is wrong, or not enough. ResourceExhausted: too many questions. Unavailable,
   // DeadlineExceeded: the registry cannot be reached or is broken.
   void Resolve(Reference image, Login login, Pinned known, Function<void(Result<Pinned>)> done);
+  // Whether the registry takes the login. Errors as for Resolve.
+  void Check(std::string registry, Login login, Function<void(Status)> done);
 
  private:
   struct Question;

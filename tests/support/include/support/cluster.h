@@ -27,7 +27,8 @@ class Manager {
   void RunThrough(std::vector<std::string> prefix) { prefix_ = std::move(prefix); }
 
   // Starts swarmd on this folder and waits until the node is ready; `arguments` are added.
-  // Whether it got there; log() tells more.
+  // Whether it got there; log() tells more. A node that waits to be unlocked, or to be told which
+  // cluster to enter, goes on running.
   bool Start(const std::vector<std::string>& arguments = {});
   // The same with a YAML file's text.
   bool StartWithConfig(const std::string& yaml);

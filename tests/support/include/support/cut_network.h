@@ -17,11 +17,12 @@ class CutNetwork {
   static std::optional<std::string> Unavailable();
 
   // At most 200 hosts. When the test ends, processes with `folder` in their command lines are
-  // killed, what is mounted in it is unmounted, and it is removed.
-  CutNetwork(int hosts, const std::string& folder);
+  // killed, what is mounted in it is unmounted, and it is removed. `subnet`: what the hosts'
+  // addresses begin with.
+  CutNetwork(int hosts, const std::string& folder, std::string subnet = "10.0.0.");
   ~CutNetwork();
 
-  std::string Ip(int host) const { return "10.0.0." + std::to_string(host + 1); }
+  std::string Ip(int host) const { return subnet_ + std::to_string(host + 1); }
   // To be put before a command line, so that it runs on the host; the process stays the same.
   std::vector<std::string> On(int host) const;
 
@@ -38,6 +39,7 @@ class CutNetwork {
   std::string Space(int host) const { return prefix_ + std::to_string(host + 1); }
 
   const int hosts_;
+  const std::string subnet_;
   std::string prefix_;  // of the namespaces' names
   std::unique_ptr<Guardian> guardian_;
 };

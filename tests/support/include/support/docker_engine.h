@@ -44,6 +44,9 @@ class DockerEngine {
   // It neither answers nor ends (SIGSTOP), until Thaw.
   void Freeze();
   void Thaw();
+  // Nothing passes between it and the test, until Join. Its unix socket goes on working.
+  void Cut();
+  void Join();
   bool running() { return process_ && process_->running(); }
 
   std::string socket() const { return folder_ + "/docker.sock"; }
@@ -52,6 +55,10 @@ class DockerEngine {
   const std::string& ip() const { return ip_; }
   // The test's own address on the way there, where a manager can listen for the engine.
   const std::string& outside_ip() const { return outside_ip_; }
+  // To be put before a command line, so that it runs on the engine's host. The engine need not run.
+  std::vector<std::string> OnItsHost() const {
+    return {"nsenter", "--net=/run/netns/" + namespace_};
+  }
   // Gives the engine a second interface; its address, or nothing when that fails. Before ConnectTo.
   std::string AddInterface();
   // From now on both reach each other, and whatever listens on this machine.

@@ -149,8 +149,8 @@ class ManagerRig {
   // `method`: "Dispatcher/Session". Sends one request and settles.
   template <class M, class Request>
   std::unique_ptr<Received<M>> Open(Channel& channel, std::string_view method, Request request,
-                                    bool reads = true) {
-    auto stream = channel.Open(Full(method), {});
+                                    bool reads = true, CallOptions options = {}) {
+    auto stream = channel.Open(Full(method), std::move(options));
     stream->Send(Payload::Of(std::move(request)), [](bool) {});
     stream->CloseSend();
     auto received = std::make_unique<Received<M>>(std::move(stream), reads);

@@ -1,0 +1,222 @@
+#include "load.h"
+
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstdio>
+#include <cstring>
+#include <unordered_map>
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr const char* kAsk = "GET / HTTP/1.1\r\nHost: bench\r\n\r\n";
+constexpr const char* kAskLast = "GET / HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n";
+
+struct Connection {
+  int requests_left = 0;
+  bool waits = false;     // for an answer
+  bool answered = false;  // and the server is to close the connection
+  Clock::time_point begun;
+  std::string input;
+};
+
+struct Reply {
+  std::string body;
+  bool last = false;    // the server closes the connection
+  std::string problem;  // of a status other than 200
+};
+
+// Whether there is a whole answer.
+bool TakeReply(std::string& input, Reply& reply) {
+  const std::size_t end = input.find("\r\n\r\n");
+  if (end == std::string::npos) return false;
+  if (input.compare(0, 12, "HTTP/1.1 200") != 0) {
+    reply.problem = "status " + input.substr(9, 3);
+    return true;
+  }
+  std::string head = input.substr(0, end);
+  std::ranges::transform(head, head.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::size_t length = 0;
+  const std::size_t field = head.find("content-length: ");
+  if (field != std::string::npos)
+    std::from_chars(head.data() + field + 16, head.data() + head.size(), length);
+  if (input.size() < end + 4 + length) return false;
+  reply.body = input.substr(end + 4, length);
+  reply.last = head.find("\r\nconnection: close") != std::string::npos;
+  input.erase(0, end + 4 + length);
+  return true;
+}
+
+class Load {
+ public:
+  explicit Load(const LoadOptions& options)
+      : options_(options), poll_(epoll_create1(EPOLL_CLOEXEC)), begin_(Clock::now()) {}
+  ~Load() {
+    for (const auto& [socket, unused] : connections_) close(socket);
+    close(poll_);
+  }
+  Load(const Load&) = delete;
+  Load& operator=(const Load&) = delete;
+
+  LoadResult Run() {
+    const auto end = begin_ + options_.duration;
+    auto next_check = begin_;
+    while (Clock::now() < end || waiting_ > 0) {
+      const auto now = Clock::now();
+      if (now < end) SendDue(now);
+      if (now >= next_check) {
+        EndLate(now);
+        next_check = now + std::chrono::milliseconds(100);
+      }
+      std::array<epoll_event, 256> events{};
+      const int count = epoll_wait(poll_, events.data(), events.size(), 1);
+      for (int i = 0; i < count; ++i) {
+        const int socket = events[static_cast<std::size_t>(i)].data.fd;
+        if (connections_.contains(socket)) Receive(socket);
+      }
+    }
+    return std::move(result_);
+  }
+
+ private:
+  void SendDue(Clock::time_point now) {
+    const std::chrono::duration<double> elapsed = now - begin_;
+    const auto due = static_cast<std::uint64_t>(elapsed.count() * options_.rate);
+    while (sent_ < due && waiting_ < options_.most_at_once) {
+      // More than 50 ms behind.
+      if (due - sent_ > static_cast<std::uint64_t>(options_.rate) / 20) ++result_.late;
+      ++sent_;
+      Send();
+    }
+  }
+
+  void Send() {
+    int socket = -1;
+    if (!idle_.empty()) {
+      socket = idle_.back();
+      idle_.pop_back();
+    } else {
+      socket = Connect();
+      if (socket < 0) return;
+    }
+    Connection& connection = connections_.at(socket);
+    connection.begun = Clock::now();
+    connection.waits = true;
+    ++waiting_;
+    // On a new connection, the request is sent once it is writable.
+    if (connection.requests_left < options_.per_connection) Ask(socket, connection);
+  }
+
+  int Connect() {
+    const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const sockaddr_in& to = options_.targets[sent_ % options_.targets.size()];
+    if (socket < 0 || (connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0 &&
+                       errno != EINPROGRESS)) {
+      Count(std::strerror(errno));
+      if (socket >= 0) close(socket);
+      return -1;
+    }
+    const int on = 1;
+    setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    connections_[socket].requests_left = options_.per_connection;
+    epoll_event event{.events = EPOLLOUT, .data = {.fd = socket}};
+    epoll_ctl(poll_, EPOLL_CTL_ADD, socket, &event);
+    return socket;
+  }
+
+  void Ask(int socket, Connection& connection) {
+    const char* text = connection.requests_left == 1 ? kAskLast : kAsk;
+    --connection.requests_left;
+    const auto size = static_cast<ssize_t>(std::strlen(text));
+    if (send(socket, text, std::strlen(text), MSG_NOSIGNAL) != size)
+      End(socket, std::strerror(errno));
+  }
+
+  void Receive(int socket) {
+    Connection& connection = connections_.at(socket);
+    if (connection.requests_left == options_.per_connection) {
+      int error = 0;
+      socklen_t length = sizeof error;
+      getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &length);
+      if (error != 0) return End(socket, std::strerror(error));
+      epoll_event event{.events = EPOLLIN, .data = {.fd = socket}};
+      epoll_ctl(poll_, EPOLL_CTL_MOD, socket, &event);
+      return Ask(socket, connection);
+    }
+    std::array<char, 4096> buffer{};
+    const ssize_t size = recv(socket, buffer.data(), buffer.size(), 0);
+    if (size < 0 && errno == EAGAIN) return;
+    if (size < 0) return End(socket, std::strerror(errno));
+    if (size == 0) return End(socket, "closed without an answer");
+    connection.input.append(buffer.data(), static_cast<std::size_t>(size));
+    Reply reply;
+    if (!TakeReply(connection.input, reply)) return;
+    if (!reply.problem.empty()) return End(socket, reply.problem);
+    Answered(socket, connection, reply);
+  }
+
+  void Answered(int socket, Connection& connection, const Reply& reply) {
+    const auto took = Clock::now() - connection.begun;
+    result_.microseconds.push_back(static_cast<std::uint32_t>(
+        std::chrono::duration_cast<std::chrono::microseconds>(took).count()));
+    ++result_.answered;
+    // "NAME ADDRESS"; other servers say other things.
+    const std::string& body = reply.body;
+    const std::size_t space = body.find(' ');
+    ++result_.servers[body.substr(0, std::min<std::size_t>(space, 40))];
+    if (space != std::string::npos && body.size() < 100) ++result_.clients[body.substr(space + 1)];
+    connection.waits = false;
+    --waiting_;
+    // The server closes first, so that no port of ours stays in use.
+    connection.answered = reply.last || connection.requests_left == 0;
+    if (!connection.answered) idle_.push_back(socket);
+  }
+
+  // A connection that is not waiting for an answer may end at any time.
+  void End(int socket, const std::string& reason) {
+    const auto found = connections_.find(socket);
+    if (found->second.waits) {
+      --waiting_;
+      Count(reason);
+    } else if (!found->second.answered) {
+      std::erase(idle_, socket);
+    }
+    connections_.erase(found);
+    close(socket);
+  }
+
+  void EndLate(Clock::time_point now) {
+    std::vector<int> late;
+    for (const auto& [socket, connection] : connections_) {
+      if (connection.waits && now - connection.begun > options_.patience) late.push_back(socket);
+    }
+    for (const int socket : late) End(socket, "no answer in time");
+  }
+
+  void Count(const std::string& reason) {
+    const std::uint64_t count = ++result_.failures[reason];
+    const std::chrono::duration<double> elapsed = Clock::now() - begin_;
+    if (count <= 10) std::fprintf(stderr, "%.3f s: %s\n", elapsed.count(), reason.c_str());
+  }
+
+  const LoadOptions options_;
+  const int poll_;
+  const Clock::time_point begin_;
+  std::unordered_map<int, Connection> connections_;
+  std::vector<int> idle_;
+  std::size_t waiting_ = 0;
+  std::uint64_t sent_ = 0;
+  LoadResult result_;
+};
+
+}  // namespace
+
+LoadResult SendLoad(const LoadOptions& options) { return Load(options).Run(); }

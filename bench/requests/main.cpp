@@ -1,0 +1,115 @@
+// Requests to published ports and virtual IPs, while a service is changed: which failed, who
+// answered, and which client addresses the tasks saw.
+//
+//   requests_bench serve PORT [NAME]
+//   requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]
+#include <netdb.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <string_view>
+
+#include "load.h"
+#include "server.h"
+
+namespace {
+
+constexpr const char* kUsage =
+    "usage: requests_bench serve PORT [NAME]\n"
+    "       requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n";
+
+bool Resolve(const std::string& target, sockaddr_in& result) {
+  const std::size_t colon = target.rfind(':');
+  if (colon == std::string::npos) return false;
+  addrinfo hints{};
+  hints.ai_family = AF_INET;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(target.substr(0, colon).c_str(), target.substr(colon + 1).c_str(), &hints,
+                  &found) != 0)
+    return false;
+  std::memcpy(&result, found->ai_addr, sizeof result);
+  freeaddrinfo(found);
+  return true;
+}
+
+void PrintCounts(const char* title, const std::map<std::string, std::uint64_t>& counts) {
+  std::printf("%s\n", title);
+  for (const auto& [name, count] : counts) {
+    std::printf("  %10llu  %s\n", static_cast<unsigned long long>(count), name.c_str());
+  }
+}
+
+int Print(LoadResult result, std::chrono::seconds duration) {
+  std::uint64_t failed = 0;
+  for (const auto& [reason, count] : result.failures) failed += count;
+  std::printf("answered %llu (%llu a second), failed %llu, late %llu\n",
+              static_cast<unsigned long long>(result.answered),
+              static_cast<unsigned long long>(result.answered /
+                                              static_cast<std::uint64_t>(duration.count())),
+              static_cast<unsigned long long>(failed),
+              static_cast<unsigned long long>(result.late));
+  std::ranges::sort(result.microseconds);
+  if (!result.microseconds.empty()) {
+    const auto at = [&](double part) {
+      const auto last = static_cast<double>(result.microseconds.size() - 1);
+      return result.microseconds[static_cast<std::size_t>(part * last)] / 1000.0;
+    };
+    std::printf("milliseconds: median %.2f, 99%% %.2f, longest %.2f\n", at(0.5), at(0.99), at(1));
+  }
+  if (failed != 0) PrintCounts("failures", result.failures);
+  PrintCounts("servers", result.servers);
+  PrintCounts("clients, as servers saw them", result.clients);
+  return failed == 0 ? 0 : 1;
+}
+
+int Send(const std::vector<std::string>& arguments) {
+  LoadOptions options;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& argument = arguments[i];
+    if (argument.starts_with("--")) {
+      const int value = i + 1 < arguments.size() ? std::atoi(arguments[++i].c_str()) : 0;
+      if (value <= 0) return std::fputs(kUsage, stderr), 2;
+      if (argument == "--rate") {
+        options.rate = value;
+      } else if (argument == "--seconds") {
+        options.duration = std::chrono::seconds(value);
+      } else if (argument == "--per-connection") {
+        options.per_connection = value;
+      } else {
+        return std::fputs(kUsage, stderr), 2;
+      }
+      continue;
+    }
+    sockaddr_in target{};
+    if (!Resolve(argument, target)) {
+      std::fprintf(stderr, "cannot resolve %s; name a host and a port, as in 127.0.0.1:8080\n",
+                   argument.c_str());
+      return 2;
+    }
+    options.targets.push_back(target);
+  }
+  if (options.targets.empty()) return std::fputs(kUsage, stderr), 2;
+  return Print(SendLoad(options), options.duration);
+}
+
+}  // namespace
+
+int main(int count, char** values) {
+  const std::vector<std::string> arguments(values + 1, values + count);
+  if (arguments.size() >= 2 && arguments[0] == "send")
+    return Send({arguments.begin() + 1, arguments.end()});
+  if (arguments.size() >= 2 && arguments.size() <= 3 && arguments[0] == "serve") {
+    std::array<char, 65> host{};
+    gethostname(host.data(), host.size() - 1);
+    const int port = std::atoi(arguments[1].c_str());
+    if (port > 0 && port < 65536)
+      return Serve(static_cast<std::uint16_t>(port),
+                   arguments.size() == 3 ? arguments[2] : host.data());
+  }
+  return std::fputs(kUsage, stderr), 2;
+}

@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""Says which sources of a target can be compiled together, so that their headers are read once.
+
+usage: units.py LINES < LIST
+
+The list has lines "TARGET|SOURCE". The answer has lines "TARGET|UNIT|SOURCE", in the order in which the
+sources have to stand. A unit has about LINES lines at most, and no source in it can see a local name of
+an earlier one: it would be taken for its own, or hide what another header offers.
+"""
+import collections
+import functools
+import os
+import re
+import sys
+
+NOISE = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|//[^\n]*|/\*.*?\*/', re.DOTALL)
+NAMESPACE = re.compile(r"(?:inline )?namespace\b([^{;=]*)$")
+TYPE = re.compile(r"^(?:typedef )?(?:class|struct|union|enum)(?: class| struct)?\s+(\w+)")
+
+
+def declared(statement):
+    """The name that a declaration at the level of a namespace introduces."""
+    before = None
+    while before != statement:
+        before, statement = statement, re.sub(r"<[^<>]*>", " ", statement)
+    statement = re.sub(r"\[\[.*?\]\]|\btemplate\b|\balignas\(.*?\)", " ", statement).strip()
+    found = TYPE.match(statement)
+    if found:
+        return found.group(1)
+    found = re.search(r"(::\s*~?)?(\b\w+)\s*$", re.split(r"[(=\[]", statement)[0])
+    return found.group(2) if found and not found.group(1) else None
+
+
+def local_names(text):
+    """Macros, and what is static or in a namespace without a name: each name with its other name, if it
+    is only that."""
+    names = dict.fromkeys(re.findall(r"^#\s*define\s+(\w+)", text, re.MULTILINE))
+    text = re.sub(r"^#(?:[^\n]*\\\n)*[^\n]*", "", text, flags=re.MULTILINE)
+    scopes = []  # of each open brace: whether it is a namespace, and whether what is in it is local
+    start = 0
+    for mark in re.finditer(r"[{};]", text):
+        statement = text[start:mark.start()].strip()
+        at_level = all(is_namespace for is_namespace, _ in scopes)
+        local = bool(scopes) and scopes[-1][1]
+        space = NAMESPACE.search(statement)
+        if mark.group() == "}":
+            if scopes:
+                scopes.pop()
+        elif at_level and not (space and mark.group() == "{"):
+            if statement and (local or statement.startswith("static ")):
+                alias = re.match(r"(?:using|namespace) \w+ =", statement)
+                names[declared(statement)] = " ".join(statement.split()) if alias else None
+        if mark.group() == "{":
+            scopes.append((bool(space), local or bool(space and not space.group(1).strip())))
+        start = mark.end()
+    return {name: alias for name, alias in names.items() if name not in (None, "decltype", "operator", "static_assert")}
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+@functools.lru_cache(maxsize=None)
+def is_slow(path):
+    """Whether it includes the headers that take seconds to read, be it through one of ours."""
+    text = read(path)
+    if re.search(r"^#include <(boost/(asio|beast)|grpcpp)/", text, re.MULTILINE):
+        return True
+    for name in re.findall(r'^#include "(.*)"', text, re.MULTILINE):
+        folder = os.path.dirname(path)
+        while len(folder) > 1 and not os.path.exists(os.path.join(folder, name)):
+            folder = os.path.dirname(folder)
+        if len(folder) > 1 and is_slow(os.path.join(folder, name)):
+            return True
+    return False
+
+
+class Source:
+    def __init__(self, path):
+        text = read(path)
+        self.path = path
+        self.slow = is_slow(path)
+        self.lines = text.count("\n")
+        text = NOISE.sub(" ", text)
+        self.local = local_names(text)
+        # Not members, nor what is named in full.
+        self.words = set(re.findall(r"(?<![\w.:])(?<!->)[A-Za-z_]\w*",
+                                    re.sub(r"^#\s*include.*", "", text, flags=re.MULTILINE)))
+
+    def sees(self, other):
+        """Whether it would take a local name of the other one for something else."""
+        return any(name in self.words and not (alias and self.local.get(name) == alias)
+                   for name, alias in other.local.items())
+
+
+def units(sources, most):
+    """Puts each source into the first unit that takes it."""
+    seen = collections.Counter(word for source in sources for word in source.words)
+    # What reads the slow headers goes into few units. Names that many others use come last, where nobody
+    # sees them.
+    sources = sorted(sources, key=lambda source: (
+        not source.slow, sum(seen[name] - 1 for name in source.local), source.path))
+    found = []
+    for source in sources:
+        for unit in found:
+            if sum(other.lines for other in unit) + source.lines <= most and \
+                    not any(source.sees(other) for other in unit):
+                unit.append(source)
+                break
+        else:
+            found.append([source])
+    return found
+
+
+def main():
+    targets = collections.defaultdict(list)
+    for line in sys.stdin.read().splitlines():
+        target, path = line.split("|")
+        targets[target].append(Source(path))
+    for target, sources in targets.items():
+        for number, unit in enumerate(units(sources, int(sys.argv[1]))):
+            for source in unit:
+                print("%s|%d|%s" % (target, number, source.path))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,30 @@
+#include "node/departure.h"
+
+#include <utility>
+
+namespace swarm::node {
+
+Departure::Departure(FileSystem& files, std::string state_dir)
+    : files_(files), state_dir_(std::move(state_dir)), path_(state_dir_ + "/left") {}
+
+Result<std::optional<std::string>> Departure::Read() const {
+  if (!files_.Exists(path_)) return std::optional<std::string>();
+  SWARM_ASSIGN_OR_RETURN(std::string address, ReadFile(files_, path_));
+  return std::optional(std::move(address));
+}
+
+Status Departure::Leave(const std::string& join_address) {
+  // First, so that a crash leaves no half of a member that comes back.
+  SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
+  for (const char* part : {"/certificates", "/raft", "/worker", "/state.json"}) {
+    SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
+  }
+  return files_.SyncDirectory(state_dir_);
+}
+
+Status Departure::Forget() {
+  SWARM_RETURN_IF_ERROR(files_.RemoveAll(path_));
+  return files_.SyncDirectory(state_dir_);
+}
+
+}  // namespace swarm::node

@@ -1,0 +1,179 @@
+#include "node/guests.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "node/node.h"
+
+namespace swarm::node {
+namespace {
+
+// Leads a guest to the managers, whatever address it asks for.
+class GuestNetwork : public Network {
+ public:
+  // `who`: the guest's node ID, empty before it has one.
+  virtual void Introduce(std::function<std::string()>&& /*who*/) {}
+  virtual void Use(std::shared_ptr<const Credentials>) {}
+};
+
+// In a manager: that one forwards the guest's calls and says who makes them. That needs no
+// connection.
+class HouseNetwork final : public GuestNetwork {
+ public:
+  HouseNetwork(rpc::Loopback& loopback, std::string cluster_id, std::string address)
+      : loopback_(loopback), cluster_id_(std::move(cluster_id)), address_(std::move(address)) {}
+
+  Result<std::shared_ptr<Channel>> Dial(std::string_view, DialOptions options) noexcept override {
+    rpc::LoopbackPeer peer{Listener::kRemote, std::nullopt, address_};
+    // Without a name for the other side a node shows no certificate either.
+    const std::string id = options.server_name ? who_() : "";
+    if (!id.empty()) peer.identity = Identity{id, cluster_id_, {"swarm-worker"}};
+    return loopback_.NewChannel(std::move(peer));
+  }
+  void Introduce(std::function<std::string()>&& who) override { who_ = std::move(who); }
+
+ private:
+  rpc::Loopback& loopback_;
+  const std::string cluster_id_;
+  const std::string address_;
+  std::function<std::string()> who_;
+};
+
+// In a worker: the guest connects to the managers that the worker knows, with a certificate of its
+// own.
+class OutsideNetwork final : public GuestNetwork {
+ public:
+  OutsideNetwork(Network& network, std::shared_ptr<ManagerSource> managers)
+      : network_(network), managers_(std::move(managers)) {}
+
+  Result<std::shared_ptr<Channel>> Dial(std::string_view address,
+                                        DialOptions options) noexcept override {
+    if (options.server_name && !options.credentials) {
+      const std::lock_guard lock(mutex_);
+      // Without any, the worker's would be shown.
+      if (!credentials_) {
+        return Status(Code::kFailedPrecondition, "this guest has no certificate yet");
+      }
+      options.credentials = credentials_;
+    }
+    const auto manager = managers_->PickRemote();
+    return network_.Dial(manager ? std::string_view(manager->address) : address,
+                         std::move(options));
+  }
+  void Use(std::shared_ptr<const Credentials> credentials) override {
+    const std::lock_guard lock(mutex_);
+    credentials_ = std::move(credentials);
+  }
+
+ private:
+  Network& network_;
+  const std::shared_ptr<ManagerSource> managers_;
+  std::mutex mutex_;
+  std::shared_ptr<const Credentials> credentials_;  // guarded by mutex_
+};
+
+class GuestNode final : public Guest {
+ public:
+  GuestNode(std::unique_ptr<GuestNetwork> network, GuestEvents events)
+      : network_(std::move(network)), ended_(std::move(events.ended)) {
+    ready_ = std::move(events.ready);
+  }
+
+  Status Start(NodeSetup setup, const std::string& known_id) {
+    setup.network = network_.get();
+    setup.listeners = NoListeners();
+    setup.only_worker = true;
+    setup.on_ready = std::move(ready_);
+    setup.on_credentials = [this](auto now) { network_->Use(std::move(now)); };
+    setup.on_closed = [this](Status why) { OnClosed(std::move(why)); };
+    SWARM_ASSIGN_OR_RETURN(node_, Node::Make(std::move(setup)));
+    network_->Introduce([this, known_id] {
+      std::string own = node_->id();
+      return own.empty() ? known_id : own;
+    });
+    return node_->Start();
+  }
+
+  std::string node_id() const noexcept override { return node_->id(); }
+
+  void End(bool leaves, Function<void()> done) noexcept override {
+    {
+      const std::lock_guard lock(mutex_);
+      if (!closed_) {
+        done_ = std::move(done);
+        (void)node_->Stop(leaves ? StopMode::kLeave : StopMode::kDetach);
+        return;
+      }
+    }
+    done();
+  }
+
+ private:
+  void OnClosed(Status why) {
+    Function<void()> done;
+    {
+      const std::lock_guard lock(mutex_);
+      closed_ = true;
+      done = std::move(done_);
+    }
+    if (done) return done();
+    ended_(std::move(why));
+  }
+
+  const std::unique_ptr<GuestNetwork> network_;
+  Function<void()> ready_;
+  Function<void(Status)> ended_;
+  std::mutex mutex_;
+  Function<void()> done_;  // guarded by mutex_
+  bool closed_ = false;    // guarded by mutex_
+  std::unique_ptr<Node> node_;
+};
+
+}  // namespace
+
+GuestHouse::GuestHouse(Runtime& runtime, Logger logger, config::FindPlugin find, Network& network,
+                       rpc::Loopback& loopback, const NodeInfo& host)
+    : runtime_(runtime),
+      logger_(std::move(logger)),
+      find_(std::move(find)),
+      network_(network),
+      loopback_(loopback),
+      host_(host) {}
+
+void GuestHouse::UseManagers(std::shared_ptr<ManagerSource> managers) {
+  const std::lock_guard lock(mutex_);
+  managers_ = std::move(managers);
+}
+
+Result<std::unique_ptr<Guest>> GuestHouse::Start(const GuestOptions& options,
+                                                 GuestEvents events) noexcept {
+  config::LoadResult loaded;
+  std::shared_ptr<ManagerSource> managers;
+  {
+    const std::lock_guard lock(mutex_);
+    loaded = config::Load(options.config, "guest", {}, find_);
+    managers = managers_;
+  }
+  if (!loaded.errors.empty()) {
+    std::string all;
+    for (const std::string& error : loaded.errors) all += (all.empty() ? "" : "\n") + error;
+    return Status(Code::kInvalidArgument, std::move(all));
+  }
+  NodeSetup setup;
+  setup.logger = logger_.With("guest", loaded.config.node.hostname);
+  setup.config = std::move(loaded.config);
+  setup.runtime = &runtime_;
+  const std::string& address = options.address.empty() ? host_.advertise_address : options.address;
+  std::unique_ptr<GuestNetwork> network;
+  if (managers) {
+    network = std::make_unique<OutsideNetwork>(network_, std::move(managers));
+  } else {
+    network = std::make_unique<HouseNetwork>(loopback_, host_.cluster_id, address);
+  }
+  auto guest = std::make_unique<GuestNode>(std::move(network), std::move(events));
+  SWARM_RETURN_IF_ERROR(guest->Start(std::move(setup), options.node_id));
+  return std::unique_ptr<Guest>(std::move(guest));
+}
+
+}  // namespace swarm::node

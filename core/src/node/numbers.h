@@ -1,0 +1,36 @@
+// What operators watch of a node itself. The names are SwarmKit's where it has them.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "swarm/metrics.h"
+
+namespace swarm::node {
+
+class Numbers {
+ public:
+  explicit Numbers(Metrics& metrics)
+      : manager(metrics.GetGauge({"swarm_node_manager", "1 if this node is a manager"})),
+        leader(metrics.GetGauge({"swarm_manager_leader", "1 if this node leads the managers"})),
+        session(metrics.GetGauge(
+            {"swarm_node_session", "1 if this node's agent has a session with a manager"})),
+        metrics_(metrics) {}
+
+  void SetIdentity(const std::string& cluster_id, const std::string& node_id) {
+    info_ = metrics_.GetGauge({"swarm_node_info",
+                               "Which node this is, and of which cluster",
+                               {{"swarm_id", cluster_id}, {"node_id", node_id}}});
+    info_->Set(1);
+  }
+
+  const std::shared_ptr<Gauge> manager;
+  const std::shared_ptr<Gauge> leader;
+  const std::shared_ptr<Gauge> session;
+
+ private:
+  Metrics& metrics_;
+  std::shared_ptr<Gauge> info_;
+};
+
+}  // namespace swarm::node

@@ -1,0 +1,45 @@
+// How plugins of this node learn of its membership, and change it.
+#pragma once
+
+#include <functional>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "swarm/membership.h"
+
+namespace swarm::node {
+
+// What a person has decided.
+struct Decision {
+  enum Kind : unsigned char { kEnter, kUnlock, kLeave };
+  Kind kind;
+  Entrance entrance;
+  std::string unlock_key;
+};
+
+// Threading: [any].
+class OwnMembership final : public Membership {
+ public:
+  using Carry = std::function<void(Decision, Function<void(Status)>)>;
+  // `carry` hands a decision to the node.
+  explicit OwnMembership(Carry carry) : carry_(std::move(carry)) {}
+
+  Now Look() const noexcept override;
+  void Enter(Entrance how, Function<void(Status)> done) noexcept override;
+  void Unlock(std::string key, Function<void(Status)> done) noexcept override;
+  void Leave(Function<void(Status)> done) noexcept override;
+
+  void Set(Standing standing, std::string node_id, std::string why = "");
+  // Somebody can decide.
+  void Use();
+  bool used() const;
+
+ private:
+  const Carry carry_;
+  mutable std::mutex mutex_;
+  Now now_;            // guarded by mutex_
+  bool used_ = false;  // guarded by mutex_
+};
+
+}  // namespace swarm::node

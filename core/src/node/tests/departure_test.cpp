@@ -1,0 +1,43 @@
+// A node that has left its cluster keeps nothing of it, whenever the power fails.
+#include "node/departure.h"
+
+#include <gtest/gtest.h>
+
+#include "swarm/simulation.h"
+
+namespace swarm::node {
+namespace {
+
+class DepartureTest : public testing::Test {
+ protected:
+  DepartureTest() {
+    for (const char* folder : {"/state", "/state/certificates", "/state/raft"}) {
+      EXPECT_TRUE(files().CreateDirectory(folder, 0700).ok());
+    }
+    for (const char* file : {"/state/certificates/node.key", "/state/raft/log", "/state/mine"}) {
+      EXPECT_TRUE(WriteFileAtomically(files(), file, "x", 0600).ok());
+    }
+  }
+  FileSystem& files() { return machine_.runtime().files(); }
+  // Of the process that runs now.
+  Departure departure() { return {files(), "/state"}; }
+
+  Simulation simulation_{4};
+  Machine& machine_ = simulation_.AddMachine("m");
+};
+
+TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
+  EXPECT_EQ(*departure().Read(), std::nullopt);
+  ASSERT_EQ(departure().Leave("h:4242"), Status::Ok());
+  EXPECT_FALSE(files().Exists("/state/certificates"));
+  EXPECT_FALSE(files().Exists("/state/raft"));
+  EXPECT_TRUE(files().Exists("/state/mine"));
+  machine_.Crash();
+  EXPECT_EQ(*departure().Read(), "h:4242");
+  ASSERT_EQ(departure().Forget(), Status::Ok());
+  machine_.Crash();
+  EXPECT_EQ(*departure().Read(), std::nullopt);
+}
+
+}  // namespace
+}  // namespace swarm::node

@@ -1,0 +1,80 @@
+#include "runtime/thread_pool.h"
+
+#include <pthread.h>
+
+#include <utility>
+
+namespace swarm::runtime {
+
+ThreadPool::ThreadPool(const std::string& name, unsigned threads, AtEnd at_end) : at_end_(at_end) {
+  sem_init(&woken_, 0, 0);
+  const std::string short_name = name.substr(0, 15);
+  for (unsigned i = 0; i < threads; ++i) {
+    threads_.emplace_back([this] { Run(); });
+    pthread_setname_np(threads_.back().native_handle(), short_name.c_str());
+  }
+}
+
+ThreadPool::~ThreadPool() {
+  unsigned asleep = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
+    asleep = std::exchange(asleep_, 0);
+  }
+  for (; asleep > 0; --asleep) sem_post(&woken_);
+  for (std::thread& thread : threads_) thread.join();
+  sem_destroy(&woken_);
+}
+
+void ThreadPool::Submit(Job job) {
+  bool wake = false;
+  {
+    const std::lock_guard lock(mutex_);
+    jobs_.push_back(std::move(job));
+    wake = TakeSleeper();
+  }
+  if (wake) sem_post(&woken_);
+}
+
+void ThreadPool::SubmitNext(Job job) {
+  const std::lock_guard lock(mutex_);
+  jobs_.push_back(std::move(job));
+}
+
+bool ThreadPool::TakeSleeper() {
+  if (jobs_.empty() || asleep_ == 0 || waking_) return false;
+  --asleep_;
+  waking_ = true;
+  return true;
+}
+
+void ThreadPool::Sleep(std::unique_lock<std::mutex>& lock) {
+  ++asleep_;
+  lock.unlock();
+  while (sem_wait(&woken_) != 0) {  // a signal's handler has run
+  }
+  lock.lock();
+  waking_ = false;
+}
+
+void ThreadPool::Run() {
+  std::unique_lock lock(mutex_);
+  while (true) {
+    if (ending_ && (jobs_.empty() || at_end_ == AtEnd::kDrop)) return;
+    if (jobs_.empty()) {
+      Sleep(lock);
+      continue;
+    }
+    Job job = std::move(jobs_.front());
+    jobs_.pop_front();
+    const bool wake = TakeSleeper();
+    lock.unlock();
+    if (wake) sem_post(&woken_);
+    job();
+    job = nullptr;
+    lock.lock();
+  }
+}
+
+}  // namespace swarm::runtime

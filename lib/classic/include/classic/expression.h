@@ -1,0 +1,44 @@
+// Expressions of the classic Docker Swarm, such as "image==nginx*" and "zone!=/^eu-[12]$/".
+//
+//   key       two or more letters, digits, "-", "_" and "."
+//   operator  == or !=
+//   value     "~" at its beginning makes the expression a wish. Then a text in which "*" stands for
+//             any characters, or a regular expression between slashes
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "swarm/status.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace swarm::classic {
+
+// Threading: [any].
+class Pattern {
+ public:
+  // InvalidArgument if a regular expression is wrong or needs too much memory.
+  static Result<Pattern> Parse(std::string_view text);
+  bool Matches(std::string_view text) const;
+
+ private:
+  std::string exact_;  // without `expression_`
+  std::shared_ptr<const re2::RE2> expression_;
+};
+
+struct Expression {
+  std::string text;  // as it was written
+  std::string key;
+  bool equal = true;  // == or !=
+  bool wish = false;  // a node that does not satisfy it will do if there is no other
+  Pattern value;
+};
+
+// Errors are InvalidArgument and begin with the classic texts.
+Result<Expression> ParseExpression(std::string_view text);
+
+}  // namespace swarm::classic

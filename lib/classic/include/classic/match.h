@@ -1,0 +1,44 @@
+// What expressions match: nodes, and the images and containers on them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "classic/expression.h"
+#include "swarm/placement.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::classic {
+
+namespace pb = ::docker::swarmkit::v1;
+
+// By the node's name and labels.
+bool MatchesNode(const Expression& wanted, const pb::Node& node);
+// With and without tag and digest.
+bool MatchesImage(const Pattern& pattern, std::string_view image);
+// Whether the node's hostname is in each of the lists.
+bool IsListed(const std::vector<std::vector<std::string>>& lists, const pb::Node& node);
+// How many containers the node's label "containerslots" allows; nothing: any number.
+std::optional<std::uint32_t> SlotsOf(const pb::Node& node);
+
+struct Judgement {
+  Fit fit = Fit::kYes;
+  const Expression* missed = nullptr;  // the one that decided; null: all hold
+};
+
+// `matches(i)` tells whether expression i has found what it names.
+template <class Matches>
+Judgement Judge(const std::vector<Expression>& wanted, const Matches& matches) {
+  Judgement out;
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    if (matches(i) == wanted[i].equal) continue;
+    if (!wanted[i].wish) return {Fit::kNo, &wanted[i]};
+    if (out.missed == nullptr) out = {Fit::kIfNeeded, &wanted[i]};
+  }
+  return out;
+}
+
+}  // namespace swarm::classic

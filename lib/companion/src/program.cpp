@@ -1,0 +1,47 @@
+#include "companion/program.h"
+
+#include <dlfcn.h>
+#include <unistd.h>
+
+namespace swarm::companion {
+namespace {
+
+std::string FolderOf(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == std::string::npos ? "." : path.substr(0, slash);
+}
+
+std::string OwnFolder() {
+  Dl_info info{};
+  if (dladdr(reinterpret_cast<void*>(&OwnFolder), &info) == 0 || !info.dli_fname) return ".";
+  return FolderOf(info.dli_fname);
+}
+
+std::string ProgramFolder() {
+  std::string path(4096, '\0');
+  const ssize_t size = readlink("/proc/self/exe", path.data(), path.size());
+  path.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
+  return FolderOf(path);
+}
+
+}  // namespace
+
+Result<std::string> FindProgram(FileSystem& files, std::string_view name,
+                                const std::string& configured) {
+  if (!configured.empty()) {
+    if (files.Exists(configured)) return configured;
+    return Status(Code::kNotFound, "setting helper: no file " + configured);
+  }
+  const std::string own = OwnFolder();
+  std::string looked;
+  for (const std::string& folder : {own, own + "/../bin", own + "/../../../bin", ProgramFolder(),
+                                    ProgramFolder() + "/../bin"}) {
+    const std::string path = folder + "/" + std::string(name);
+    if (files.Exists(path)) return path;
+    looked += (looked.empty() ? "" : ", ") + path;
+  }
+  return Status(Code::kNotFound, "the helper program " + std::string(name) + " is at none of " +
+                                     looked + "; name it with the setting helper");
+}
+
+}  // namespace swarm::companion

@@ -1,0 +1,39 @@
+# A member of the gossip cluster of Docker Engines, and the format of its messages.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/networkdb.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/networkdb.pb.h)
+add_custom_command(
+  OUTPUT ${generated}
+  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
+          --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/proto/networkdb.proto
+  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/proto/networkdb.proto
+  COMMENT "Generating the protocol code of gossip")
+add_library(swarm_gossip_protocol STATIC ${generated})
+target_include_directories(swarm_gossip_protocol SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
+target_link_libraries(swarm_gossip_protocol PUBLIC protobuf::libprotobuf)
+target_compile_options(swarm_gossip_protocol PRIVATE -w -g0)
+
+swarm_add_library(swarm_gossip_cluster
+  SOURCES src/address.cpp src/broadcasts.cpp src/content.cpp src/finder.cpp src/frame.cpp
+          src/inbox.cpp src/lzw.cpp src/messages.cpp src/messenger.cpp src/msgpack.cpp
+          src/own_tables.cpp src/participant.cpp src/prober.cpp src/push_pull.cpp src/roster.cpp
+          src/rounds.cpp src/socket_stream.cpp src/socket_transport.cpp src/states.cpp
+          src/suspicion.cpp src/sync.cpp src/tables.cpp
+  LINK swarm_gossip_protocol OpenSSL::Crypto Boost::boost Boost::system)
+# Names of Asio are short, and its templates would fill the debug information.
+swarm_compile_alone(swarm_gossip_cluster src/socket_stream.cpp src/socket_transport.cpp)
+
+# A network in virtual time, for tests of whoever takes part.
+add_library(swarm_gossip_fakes STATIC EXCLUDE_FROM_ALL
+  tests/simulated_cluster.cpp tests/simulated_network.cpp)
+target_include_directories(swarm_gossip_fakes PUBLIC tests)
+target_link_libraries(swarm_gossip_fakes PUBLIC swarm_gossip_cluster PRIVATE swarm_warnings)
+
+if(SWARM_TESTS)
+  swarm_add_test(gossip_codec_test LABEL unit SOURCES tests/codec_test.cpp LINK swarm_gossip_cluster)
+  target_include_directories(gossip_codec_test PRIVATE src)
+  swarm_add_test(gossip_participant_test LABEL simulation SOURCES tests/participant_test.cpp
+    LINK swarm_gossip_fakes)
+  swarm_add_test(gossip_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_gossip_fakes)
+  target_include_directories(gossip_fuzz_test PRIVATE src)
+  swarm_add_test(gossip_socket_test LABEL unit TSAN SOURCES tests/socket_test.cpp
+    LINK swarm_gossip_cluster swarm_core_internal)
+endif()

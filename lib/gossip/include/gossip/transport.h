@@ -1,0 +1,48 @@
+// How members of a gossip cluster reach each other: packets, and streams of one question each. Real
+// sockets, or a simulated network.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::gossip {
+
+struct Endpoint {
+  std::string address;  // "10.0.0.7"
+  std::uint16_t port = 7946;
+
+  friend auto operator<=>(const Endpoint&, const Endpoint&) = default;
+};
+
+// Threading: [loop] of the participant that owns it; so are the callbacks. None runs inside of a
+// call, nor after the transport is gone.
+class Transport {
+ public:
+  struct Handlers {
+    Function<void(const Endpoint& from, std::string packet)> packet;
+    // A whole encrypted frame came over a stream. `answer` may be called once or not at all; the
+    // stream ends with it.
+    Function<void(const Endpoint& from, std::string frame, Function<void(std::string)> answer)>
+        frame;
+  };
+
+  virtual ~Transport() = default;
+  // Begins to listen. An error says which port is taken.
+  virtual Status Open(Handlers handlers) = 0;
+  virtual void Send(const Endpoint& to, std::string packet) = 0;
+  // Sends a frame over a stream of its own; an empty one is an error. `done` runs once: with the
+  // answer, or with an error. If no answer is awaited, it gets nothing once the other side has
+  // taken the frame and ended the stream.
+  virtual void Ask(const Endpoint& to, std::string frame, bool awaits_answer, Duration at_most,
+                   Function<void(Result<std::string>)> done) = 0;
+};
+
+// On `listen` ("0.0.0.0", "10.0.0.7"), with one thread.
+std::unique_ptr<Transport> MakeSocketTransport(Runtime& runtime, Loop& loop, Endpoint listen);
+
+}  // namespace swarm::gossip

@@ -1,0 +1,98 @@
+#include "finder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gossip/address.h"
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kLostFor = 24h;
+// A member is tried more seldom the longer it has been away.
+constexpr int kPartOfAbsence = 10;
+constexpr Duration kLostPause = 1s;
+constexpr Duration kLongLostPause = 30s;
+
+// While this member is alone.
+constexpr Duration kAlonePause = 1s;
+constexpr Duration kLongAlonePause = 10s;
+constexpr std::size_t kSoon = 30;
+// With others, but with none from these addresses: the cluster may be in two parts.
+constexpr Duration kApartPause = 60s;
+
+}  // namespace
+
+void Finder::Meet(std::vector<std::string> addresses) {
+  const std::string own = AddressText(roster_.self().address);
+  std::erase(addresses, own);
+  addresses_ = std::move(addresses);
+  tried_ = 0;
+  next_ = {};
+}
+
+void Finder::OnGone(const Known& known) {
+  const SteadyTime now = clock_.SteadyNow();
+  lost_.erase(known.member.name);
+  if (known.member.state == MemberState::kLeft) return;
+  lost_[known.member.name] = {known.endpoint, known.member.meta, now, now + kLostPause};
+}
+
+std::vector<std::string> Finder::TakeReplaced(const Known& known) {
+  std::vector<std::string> out;
+  std::erase_if(lost_, [&](const auto& lost) {
+    if (lost.second.endpoint != known.endpoint) return false;
+    out.push_back(lost.first);
+    return true;
+  });
+  return out;
+}
+
+void Finder::Look() {
+  LookForLost();
+  LookForFirst();
+}
+
+void Finder::LookForLost() {
+  const SteadyTime now = clock_.SteadyNow();
+  std::vector<Lost*> due;
+  std::erase_if(lost_, [now](const auto& lost) { return now - lost.second.since > kLostFor; });
+  for (auto& [name, lost] : lost_) {
+    if (lost.next <= now) due.push_back(&lost);
+  }
+  if (due.empty()) return;
+  Lost& lost = *due[random_.Below(due.size())];
+  lost.next = now + std::clamp((now - lost.since) / kPartOfAbsence, kLostPause, kLongLostPause);
+  Try(lost.endpoint, true);
+}
+
+void Finder::LookForFirst() {
+  const SteadyTime now = clock_.SteadyNow();
+  if (addresses_.empty() || now < next_) return;
+  bool alone = true;
+  for (const auto& known : roster_.others()) {
+    if (!known->alive()) continue;
+    alone = false;
+    const auto& address = known->endpoint.address;
+    if (std::find(addresses_.begin(), addresses_.end(), address) != addresses_.end()) return;
+  }
+  const std::string& address = addresses_[tried_ % addresses_.size()];
+  next_ = now + (!alone ? kApartPause : tried_ < kSoon ? kAlonePause : kLongAlonePause);
+  ++tried_;
+  Try({address, static_cast<std::uint16_t>(roster_.self().port)}, true);
+}
+
+void Finder::Try(const Endpoint& endpoint, bool again) {
+  const std::uint64_t denials = roster_.denials();
+  states_.Exchange(endpoint, true, Extent::kAll,
+                   [this, endpoint, again, denials](const Result<std::string>& name) {
+                     if (!name.ok() || !again) return;
+                     // Whoever was held for dead has something newer to say now.
+                     const bool met = name->empty() || roster_.FindAlive(*name) != nullptr;
+                     if (!met || denials != roster_.denials()) Try(endpoint, false);
+                   });
+}
+
+}  // namespace swarm::gossip

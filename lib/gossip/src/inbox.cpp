@@ -1,0 +1,132 @@
+#include "inbox.h"
+
+#include <utility>
+
+#include "messages.h"
+
+namespace swarm::gossip {
+namespace {
+
+// Events in a compound, that in a bulk sync, and that in a stream.
+constexpr int kMostNested = 4;
+
+template <class Message>
+bool Parse(const std::string& bytes, Message* out) {
+  return out->ParseFromString(bytes);
+}
+
+}  // namespace
+
+void Inbox::OnMessage(const Endpoint& from, std::string_view message) {
+  const std::string_view body = message.substr(1);
+  switch (static_cast<MessageType>(message.front())) {
+    case MessageType::kPing:
+      if (Ping ping; Decode(body, &ping)) OnPing(from, ping);
+      break;
+    case MessageType::kIndirectPing:
+      if (IndirectPing ping; Decode(body, &ping)) parts_.prober.OnIndirectPing(from, ping);
+      break;
+    case MessageType::kAck:
+      if (std::uint32_t number = 0; DecodeAnswer(body, &number)) parts_.prober.OnAck(number);
+      break;
+    case MessageType::kNack:
+      if (std::uint32_t number = 0; DecodeAnswer(body, &number)) parts_.prober.OnNack(number);
+      break;
+    case MessageType::kAlive:
+      if (Member member; DecodeAlive(body, &member)) parts_.roster.Alive(std::move(member));
+      break;
+    case MessageType::kSuspect:
+      if (Accusation accusation; Decode(body, &accusation)) parts_.roster.Suspect(accusation);
+      break;
+    case MessageType::kDead:
+      if (Accusation accusation; Decode(body, &accusation)) parts_.roster.Dead(accusation);
+      break;
+    case MessageType::kUser:
+      OnGossip(from, body, Way::kRounds, 0);
+      break;
+    default:
+      break;
+  }
+}
+
+void Inbox::OnPing(const Endpoint& from, const Ping& ping) {
+  parts_.prober.OnPing(from, ping);
+  // Members ask only those that they hold for alive.
+  if (parts_.roster.FindAlive(ping.source_node) != nullptr) parts_.sync.OnKnows(ping.source_node);
+}
+
+void Inbox::OnQuestion(const Endpoint& from, std::string_view message,
+                       Function<void(std::string)> answer) {
+  const std::string_view body = message.substr(1);
+  const auto type = static_cast<MessageType>(message.front());
+  if (type == MessageType::kPing) {
+    Ping ping;
+    if (!Decode(body, &ping)) return;
+    std::string ack = parts_.prober.OnQuestion(ping);
+    if (!ack.empty()) answer(std::move(ack));
+  } else if (type == MessageType::kPushPull) {
+    const auto theirs = Decode(message);
+    if (!theirs.ok()) return;
+    // What was known before, as the other one said what it knew before.
+    answer(parts_.states.Mine(theirs->join, Extent::kAll));
+    parts_.states.Merge(*theirs);
+  } else if (type == MessageType::kUser) {
+    std::string_view gossip;
+    if (DecodeStream(body, &gossip)) OnGossip(from, gossip, Way::kRounds, 0);
+  }
+}
+
+void Inbox::OnGossip(const Endpoint& from, std::string_view bytes, Way way, int depth) {
+  wire::Gossip gossip;
+  if (depth > kMostNested || !gossip.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return;
+  }
+  if (gossip.to_all() && way == Way::kRounds) way = Way::kToAll;
+  if (gossip.type() == wire::TABLE_EVENT) {
+    if (wire::TableEvent event; Parse(gossip.data(), &event)) OnTableEvent(event, bytes, way);
+  } else if (gossip.type() == wire::NETWORK_EVENT) {
+    if (wire::NetworkEvent event; Parse(gossip.data(), &event)) OnNetworkEvent(event, bytes, way);
+  } else if (gossip.type() == wire::NODE_EVENT) {
+    if (wire::NodeEvent event; Parse(gossip.data(), &event)) OnNodeEvent(event, bytes);
+  } else if (gossip.type() == wire::COMPOUND) {
+    wire::Compound compound;
+    if (!Parse(gossip.data(), &compound)) return;
+    for (const auto& part : compound.messages()) OnGossip(from, part.payload(), way, depth + 1);
+  } else if (gossip.type() == wire::BULK_SYNC) {
+    wire::BulkSync message;
+    if (!Parse(gossip.data(), &message)) return;
+    parts_.tables.SeeTime(message.l_time());
+    OnGossip(from, message.payload(), Way::kSync, depth + 1);
+    parts_.sync.OnBulkSync(message, from);
+  }
+}
+
+void Inbox::OnNodeEvent(const wire::NodeEvent& event, std::string_view bytes) {
+  const Known* known = parts_.roster.FindAlive(event.node_name());
+  if (event.type() != wire::CHANGE || known == nullptr || known->leaving) return;
+  parts_.roster.Leaving(event.node_name());
+  parts_.news.Queue(Broadcasts::Rank::kPassedOn, "leaving:" + event.node_name(),
+                    EncodePacket(bytes));
+}
+
+bool Inbox::Apply(const wire::NetworkEvent& event) {
+  if (!parts_.tables.Apply(event)) return false;
+  if (event.type() == wire::BEGIN) parts_.sync.OnJoined(event.node_name(), event.network_id());
+  return true;
+}
+
+void Inbox::OnNetworkEvent(const wire::NetworkEvent& event, std::string_view bytes, Way way) {
+  if (!Apply(event) || way == Way::kToAll) return;
+  parts_.news.Queue(Broadcasts::Rank::kPassedOn,
+                    "network:" + event.node_name() + "/" + event.network_id(), EncodePacket(bytes));
+}
+
+void Inbox::OnTableEvent(const wire::TableEvent& event, std::string_view bytes, Way way) {
+  if (!parts_.tables.Apply(event) || way == Way::kToAll) return;
+  // What this member learns when it is new on a network, the others know.
+  if (way == Way::kSync && parts_.sync.IsNewOn(event.network_id())) return;
+  parts_.rounds.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
+                            Broadcasts::Rank::kPassedOn, std::string(bytes));
+}
+
+}  // namespace swarm::gossip

@@ -1,0 +1,78 @@
+// What members tell each other about members: the messages of memberlist. Each begins with its
+// type.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gossip/push_pull.h"
+#include "gossip/transport.h"
+
+namespace swarm::gossip {
+
+enum class MessageType : std::uint8_t {
+  kPing = 0,
+  kIndirectPing = 1,
+  kAck = 2,
+  kSuspect = 3,
+  kAlive = 4,
+  kDead = 5,
+  kPushPull = 6,
+  kCompound = 7,
+  kUser = 8,
+  kNack = 11,
+  kError = 13,
+};
+constexpr char CodeOf(MessageType type) { return static_cast<char>(type); }
+
+struct Ping {
+  std::uint32_t number = 0;
+  std::string node;  // whom it is for; empty: whoever gets it
+  // Where the answer goes. Without an address it goes where the ping came from.
+  Endpoint source;
+  std::string source_node;
+};
+// Asks a third member to ping another one.
+struct IndirectPing {
+  std::uint32_t number = 0;
+  Endpoint target;
+  std::string node;
+  bool nack = false;  // an answer is wanted also when the other one is silent
+  Endpoint source;
+  std::string source_node;
+};
+// That a member is suspect or dead.
+struct Accusation {
+  std::uint32_t incarnation = 0;
+  std::string node;
+  std::string from;
+};
+
+std::string Encode(const Ping& ping);
+std::string Encode(const IndirectPing& ping);
+std::string EncodeAnswer(MessageType type, std::uint32_t number);    // kAck, kNack
+std::string Encode(MessageType type, const Accusation& accusation);  // kSuspect, kDead
+std::string EncodeAlive(const Member& member);
+std::string EncodePacket(std::string_view gossip);  // kUser, in a packet
+std::string EncodeStream(std::string_view gossip);  // kUser, over a stream
+
+// Each reads what follows the type; false when that is something else.
+bool Decode(std::string_view body, Ping* out);
+bool Decode(std::string_view body, IndirectPing* out);
+bool Decode(std::string_view body, Accusation* out);
+bool DecodeAnswer(std::string_view body, std::uint32_t* number);
+bool DecodeAlive(std::string_view body, Member* out);
+bool DecodeStream(std::string_view body, std::string_view* gossip);
+
+// Several messages as one, at most 255.
+std::string Join(const std::vector<std::string>& messages);
+// What each message takes there, and what all take together.
+inline constexpr std::size_t kJoinBytes = 2;
+inline constexpr std::size_t kJoinedBytes = 2;
+// Calls `use` with each message of a packet. Messages that are cut short are left out.
+void Split(std::string_view packet, const std::function<void(std::string_view message)>& use);
+
+}  // namespace swarm::gossip

@@ -1,0 +1,50 @@
+// Encrypts what this member says, and opens what others say.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gossip/frame.h"
+#include "gossip/transport.h"
+#include "swarm/runtime.h"
+
+namespace swarm::gossip {
+
+// Threading: [loop].
+class Messenger {
+ public:
+  struct Handlers {
+    Function<void(const Endpoint& from, std::string_view message)> message;  // of a packet
+    // `answer` may be called once or not at all.
+    Function<void(const Endpoint& from, std::string_view message,
+                  Function<void(std::string)> answer)>
+        question;
+  };
+
+  Messenger(std::unique_ptr<Transport> transport, Random& random)
+      : transport_(std::move(transport)), random_(random) {}
+
+  Status Open(Handlers handlers);
+  // The one to encrypt with first. Without any, nothing is sent or understood.
+  void SetKeys(std::vector<std::string> keys) { keys_ = std::move(keys); }
+  bool has_keys() const { return !keys_.empty(); }
+
+  void Send(const Endpoint& to, std::string_view message);
+  // Over a stream. `done` runs once, later, with the answer that was awaited.
+  void Ask(const Endpoint& to, std::string_view message, bool awaits_answer, Duration at_most,
+           Function<void(Result<std::string>)> done);
+  // The same without an answer: OK when the other one has taken it.
+  void Tell(const Endpoint& to, std::string_view gossip, Function<void(Status)> done);
+
+ private:
+  Nonce NewNonce();
+
+  const std::unique_ptr<Transport> transport_;
+  Random& random_;
+  Handlers handlers_;
+  std::vector<std::string> keys_;
+};
+
+}  // namespace swarm::gossip

@@ -1,0 +1,174 @@
+// What this member itself has in the tables. After a restart others still know it as it was: what
+// is written again goes on under the old times, and the rest is deleted after a while.
+#include <utility>
+
+#include "tables.h"
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kDeletedKept = 30min;
+constexpr std::int32_t kDeletedSeconds = kDeletedKept / 1s;
+constexpr Duration kLeftKept = kDeletedKept + 25s;
+// After the beginning, until which everything has been written again.
+constexpr Duration kClaimLimit = 15s;
+
+}  // namespace
+
+void Tables::AnnounceAttachment(const std::string& network, Attached& own, bool joined) {
+  ++changes_;
+  own.time = network_clock_.Next();
+  own.state = joined ? Attached::State::kJoined : Attached::State::kLeft;
+  own.until = joined ? SteadyTime::max() : clock_.SteadyNow() + kLeftKept;
+  wire::NetworkEvent event;
+  event.set_type(joined ? wire::BEGIN : wire::CHANGE);
+  event.set_l_time(own.time);
+  event.set_node_name(self_);
+  event.set_network_id(network);
+  output_.Announce(event);
+}
+
+void Tables::MarkDeleted(Entry& entry) {
+  ++changes_;
+  entry.time = table_clock_.Next();
+  entry.deleted = true;
+  entry.unclaimed = false;
+  entry.until = clock_.SteadyNow() + kDeletedKept;
+}
+
+void Tables::AnnounceRecord(const std::string& network, const std::string& table,
+                            const std::string& key, Entry& entry, wire::EventType type) {
+  MarkDeleted(entry);
+  if (type != wire::DELETE) {
+    entry.deleted = false;
+    entry.until = SteadyTime::max();
+  }
+  wire::TableEvent event;
+  event.set_type(type);
+  event.set_l_time(entry.time);
+  event.set_node_name(self_);
+  event.set_network_id(network);
+  event.set_table_name(table);
+  event.set_key(key);
+  event.set_value(entry.value);
+  if (entry.deleted) {
+    event.set_residual_reap_time(kDeletedSeconds);
+  }
+  output_.Announce(event);
+}
+
+void Tables::Attach(const std::string& id) {
+  Network& network = networks_[id];
+  if (std::exchange(network.attached, true)) return;
+  network.since = clock_.SteadyNow();
+  AnnounceAttachment(id, Own(network), true);
+  for (auto& [member, attached] : network.members) Show(id, member, attached);
+}
+
+void Tables::Detach(const std::string& id) {
+  if (FindAttached(id) == nullptr) return;
+  Network& network = networks_[id];
+  network.attached = false;
+  for (auto& [member, attached] : network.members) {
+    attached.shown = false;
+    if (member != self_) Drop(attached);
+  }
+  // Others delete these when they hear that this member has left. Those who miss that hear it when
+  // it is back.
+  for (auto& [name, table] : Own(network).tables) {
+    for (auto& [key, entry] : table) {
+      if (!entry.deleted) MarkDeleted(entry);
+    }
+  }
+  AnnounceAttachment(id, Own(network), false);
+}
+
+void Tables::Put(const Record& record) {
+  if (FindAttached(record.network) == nullptr) {
+    log_.Warn("a record of a network without this member is lost", {{"network", record.network}});
+    return;
+  }
+  Table& table = Own(networks_[record.network]).tables[record.table];
+  const auto place = table.find(record.key);
+  const bool known = place != table.end() && !place->second.deleted;
+  Entry& entry = At(table, record.key);
+  if (known && entry.value == record.value) {
+    entry.unclaimed = false;
+    entry.until = SteadyTime::max();
+    return;
+  }
+  SetValue(entry, record.value);
+  AnnounceRecord(record.network, record.table, record.key, entry,
+                 known ? wire::CHANGE : wire::BEGIN);
+}
+
+void Tables::Remove(const std::string& network, std::string_view table, const std::string& key) {
+  if (FindAttached(network) == nullptr) return;
+  auto& tables = Own(networks_[network]).tables;
+  const auto found = tables.find(table);
+  if (found == tables.end()) return;
+  const auto entry = found->second.find(key);
+  if (entry == found->second.end() || entry->second.deleted) return;
+  AnnounceRecord(network, found->first, key, entry->second, wire::DELETE);
+}
+
+void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
+  ++changes_;
+  const bool joined = event.type() == wire::BEGIN;
+  const auto found = networks_.find(event.network_id());
+  if (found == networks_.end() && (!joined || !HasRoom(0))) return;
+  Network& network = found == networks_.end() ? networks_[event.network_id()] : found->second;
+  Attached& own = Own(network);
+  if (network.attached) {
+    if (event.l_time() < own.time) return;
+    own.time = event.l_time();
+    if (!joined) AnnounceAttachment(event.network_id(), own, true);
+    return;
+  }
+  if (!joined || event.l_time() <= own.time) return;
+  own.time = event.l_time();
+  own.state = Attached::State::kJoined;
+  own.until = begun_ + kClaimLimit;
+  if (own.until <= clock_.SteadyNow()) AnnounceAttachment(event.network_id(), own, false);
+}
+
+void Tables::CorrectRecord(Network& network, const wire::TableEvent& event) {
+  ++changes_;
+  const bool deleted = event.type() == wire::DELETE;
+  Table& table = Own(network).tables[event.table_name()];
+  const auto found = table.find(event.key());
+  if (found == table.end()) {
+    if (deleted) return;
+    if (!HasRoom(event.value().size())) return;
+    Entry& entry = At(table, event.key());
+    SetValue(entry, event.value());
+    entry.time = event.l_time();
+    entry.unclaimed = true;
+    entry.until = network.since + kClaimLimit;
+    if (entry.until <= clock_.SteadyNow()) {
+      AnnounceRecord(event.network_id(), event.table_name(), event.key(), entry, wire::DELETE);
+    }
+    return;
+  }
+  Entry& entry = found->second;
+  if (event.l_time() < entry.time) return;
+  if (entry.unclaimed && deleted) {
+    entry.deleted = true;
+    entry.unclaimed = false;
+    entry.until = clock_.SteadyNow() + kDeletedKept;
+  }
+  const bool agreed = entry.deleted == deleted && (deleted || entry.value == event.value());
+  if (agreed || entry.unclaimed) {
+    entry.time = event.l_time();
+    return;
+  }
+  // Others believe something that is newer than this member's word, and wrong.
+  AnnounceRecord(event.network_id(), event.table_name(), event.key(), entry,
+                 entry.deleted ? wire::DELETE
+                 : deleted     ? wire::BEGIN
+                               : wire::CHANGE);
+}
+
+}  // namespace swarm::gossip

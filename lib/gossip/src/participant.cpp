@@ -1,0 +1,345 @@
+#include "gossip/participant.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <map>
+#include <utility>
+
+#include "broadcasts.h"
+#include "content.h"
+#include "finder.h"
+#include "gossip/address.h"
+#include "inbox.h"
+#include "messages.h"
+#include "messenger.h"
+#include "prober.h"
+#include "repeat.h"
+#include "roster.h"
+#include "rounds.h"
+#include "states.h"
+#include "sync.h"
+#include "tables.h"
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Of the protocol: the oldest, the newest and the one in use; the same for what is built on it.
+constexpr std::string_view kProtocol("\x01\x05\x02\0\0\0", 6);
+constexpr std::size_t kLongestMemberName = 256;
+constexpr std::size_t kLargestMeta = 500;  // members take 512, and ours have a beginning in common
+constexpr Duration kLook = 1s;
+constexpr Duration kRetry = 5s;
+constexpr Duration kClean = 5s;
+constexpr Duration kExchange = 30s;
+constexpr Duration kCompare = 10s;
+constexpr Duration kOversizeLimit = 10s;
+// Of the two steps of a farewell.
+constexpr Duration kLeaveLimit = 2s;
+constexpr Duration kDeadLimit = 1s;
+constexpr Duration kLeavePoll = 50ms;
+
+Status CheckOptions(const ParticipantOptions& options) {
+  if (options.name.empty() || options.name.size() > kLongestMemberName ||
+      options.name.find('/') != std::string::npos) {
+    return {Code::kInvalidArgument, "no member can have the name \"" + options.name + "\""};
+  }
+  if (AddressBytes(options.address).empty()) {
+    return {Code::kInvalidArgument, "not an address: \"" + options.address + "\""};
+  }
+  if (options.meta.size() > kLargestMeta) {
+    return {Code::kInvalidArgument,
+            "a member's meta has at most " + std::to_string(kLargestMeta) + " bytes"};
+  }
+  return Status::Ok();
+}
+
+Member SelfOf(const ParticipantOptions& options) {
+  Member self;
+  self.name = options.name;
+  self.address = AddressBytes(options.address);
+  self.port = options.port;
+  self.meta = std::string(kOwnKind) + options.meta;
+  self.incarnation = 1;
+  self.versions = kProtocol;
+  return self;
+}
+
+std::string MetaOf(const std::string& meta) {
+  return meta.starts_with(kOwnKind) ? meta.substr(kOwnKind.size()) : meta;
+}
+
+KnownMember Describe(const Known& known) {
+  return {known.member.name, known.endpoint.address, MetaOf(known.member.meta), known.alive(),
+          known.member.state == MemberState::kSuspect};
+}
+
+// In large clusters members tell each other everything more seldom.
+Duration ExchangePause(std::size_t members) {
+  constexpr double kFew = 32;
+  if (static_cast<double>(members) <= kFew) return kExchange;
+  return kExchange *
+         (1 + static_cast<int>(std::ceil(std::log2(static_cast<double>(members) / kFew))));
+}
+
+class ParticipantImpl final : public Participant, private Roster::Watcher, private Tables::Output {
+ public:
+  ParticipantImpl(Parts parts, ParticipantOptions options, ParticipantEvents& events)
+      : loop_(parts.loop),
+        clock_(parts.clock),
+        random_(std::move(parts.random)),
+        log_(std::move(parts.log)),
+        options_(std::move(options)),
+        events_(events),
+        messenger_(std::move(parts.transport), *random_),
+        news_([this] { rounds_.Wake(); }),
+        roster_(loop_, clock_, *random_, log_, news_, SelfOf(options_), *this),
+        tables_(options_.name, clock_, log_, *this),
+        states_(
+            messenger_, roster_, tables_,
+            [this](const wire::NetworkEvent& event) { (void)inbox_.Apply(event); },
+            [this](const std::string& member) {
+              if (roster_.FindAlive(member) != nullptr) sync_.OnKnows(member);
+            }),
+        rounds_(loop_, clock_, messenger_, roster_, tables_, news_),
+        sync_({loop_, clock_, *random_, messenger_, roster_, tables_, states_,
+               [this](Function<void()> fn) { Later(std::move(fn)); }}),
+        prober_(loop_, clock_, *random_, messenger_, roster_,
+                [this](const std::string& address, bool by_packet) {
+                  Later([this, address, by_packet] { events_.OnAnswer(address, by_packet); });
+                }),
+        finder_(clock_, *random_, roster_, states_),
+        inbox_({roster_, prober_, tables_, rounds_, states_, sync_, news_}) {
+    Every(kLook, [this] { OnSecond(); });
+    Every(kRetry, [this] { sync_.Retry(); });
+    Every(kClean, [this] { tables_.Clean(); });
+    Every(kCompare, [this] { sync_.Compare(); });
+    repeats_.push_back(std::make_unique<Repeat>(
+        loop_, *random_, [this] { return ExchangePause(roster_.size()); },
+        [this] { ExchangeWithOne(); }));
+  }
+
+  Status Open() {
+    return messenger_.Open({[this](const Endpoint& from, std::string_view message) {
+                              inbox_.OnMessage(from, message);
+                            },
+                            [this](const Endpoint& from, std::string_view message,
+                                   Function<void(std::string)> answer) {
+                              inbox_.OnQuestion(from, message, std::move(answer));
+                            }});
+  }
+
+  void SetKeys(std::vector<std::string> keys) override {
+    if (left_) return;
+    messenger_.SetKeys(std::move(keys));
+    Look();
+    sync_.Retry();
+  }
+  void Meet(std::vector<std::string> addresses) override {
+    finder_.Meet(std::move(addresses));
+    Look();
+  }
+
+  void Attach(const std::string& network) override {
+    if (tables_.FindAttached(network) != nullptr) return;
+    tables_.Attach(network);
+    sync_.OnAttach(network);
+  }
+  void Detach(const std::string& network) override {
+    tables_.Detach(network);
+    sync_.OnDetach(network);
+    rounds_.Forget(network);
+  }
+  void Put(Record record) override { tables_.Put(record); }
+  void Remove(const std::string& network, std::string_view table, const std::string& key) override {
+    tables_.Remove(network, table, key);
+  }
+  void Spread(const std::string& network, Duration at_most, Function<void()> done) override {
+    sync_.Spread(network, at_most, std::move(done));
+  }
+
+  std::vector<KnownMember> members() const override {
+    std::vector<KnownMember> out;
+    for (const auto& known : roster_.others()) {
+      if (known->member.state != MemberState::kLeft) out.push_back(Describe(*known));
+    }
+    for (const auto& [name, lost] : finder_.lost()) {
+      if (roster_.Find(name) == nullptr) {
+        out.push_back({name, lost.endpoint.address, MetaOf(lost.meta), false});
+      }
+    }
+    return out;
+  }
+  std::vector<std::string> MembersOf(const std::string& network) const override {
+    std::vector<std::string> out = tables_.OthersOn(network);
+    std::erase_if(out, [this](const std::string& m) { return roster_.FindAlive(m) == nullptr; });
+    return out;
+  }
+  std::vector<Record> RecordsOf(const std::string& network) const override {
+    return tables_.Shown(network);
+  }
+
+  void Leave(Function<void()> done) override {
+    wire::NodeEvent event;
+    event.set_type(wire::CHANGE);
+    event.set_l_time(tables_.NextNetworkTime());
+    event.set_node_name(options_.name);
+    const std::string key = "leaving:" + options_.name;
+    news_.Queue(Broadcasts::Rank::kMembers, key, EncodePacket(Wrap(wire::NODE_EVENT, event)));
+    // In this order, or engines look for this member for a day.
+    WhenSent(key, clock_.SteadyNow() + kLeaveLimit, [this, done = std::move(done)]() mutable {
+      roster_.Leave();
+      WhenSent("member:" + options_.name, clock_.SteadyNow() + kDeadLimit,
+               [this, done = std::move(done)]() mutable {
+                 left_ = true;
+                 repeats_.clear();
+                 messenger_.SetKeys({});
+                 Later(std::move(done));
+               });
+    });
+  }
+
+ private:
+  void Every(Duration period, std::function<void()> fn) {
+    repeats_.push_back(std::make_unique<Repeat>(loop_, *random_, period, std::move(fn)));
+  }
+
+  // The user's callbacks run alone: they may change what this member is at.
+  void Later(Function<void()> fn) {
+    later_.push_back(std::move(fn));
+    if (!later_timer_) {
+      later_timer_ = loop_.After(Duration::zero(), [this] {
+        later_timer_.reset();
+        for (auto& next : std::exchange(later_, {})) next();
+      });
+    }
+  }
+
+  void WhenSent(const std::string& key, SteadyTime limit, Function<void()> next) {
+    const bool alone = std::none_of(roster_.others().begin(), roster_.others().end(),
+                                    [](const auto& known) { return known->alive(); });
+    if (alone || !messenger_.has_keys() || !news_.Holds(key) || clock_.SteadyNow() >= limit) {
+      return next();
+    }
+    farewell_ = loop_.After(kLeavePoll, [this, key, limit, next = std::move(next)]() mutable {
+      WhenSent(key, limit, std::move(next));
+    });
+  }
+
+  void Look() {
+    if (messenger_.has_keys()) finder_.Look();
+  }
+
+  void OnSecond() {
+    Look();
+    const SteadyTime now = clock_.SteadyNow();
+    std::erase_if(dead_, [&](const auto& dead) {
+      if (dead.second > now) return false;
+      tables_.SetPresent(dead.first, false);
+      return true;
+    });
+  }
+
+  void ExchangeWithOne() {
+    if (!messenger_.has_keys()) return;
+    const auto one = roster_.Pick(
+        1, [](const Known& known) { return known.member.state == MemberState::kAlive; });
+    if (one.empty()) return;
+    states_.Exchange(one.front()->endpoint, false, Extent::kAll, [](const auto&) {});
+  }
+
+  // --- Roster::Watcher ---
+  void OnAlive(const Known& known) override {
+    const std::string& name = known.member.name;
+    TellOf(known);
+    const bool returned = finder_.OnAlive(known);
+    for (const std::string& replaced : finder_.TakeReplaced(known)) {
+      dead_.erase(replaced);
+      tables_.Forget(replaced);
+    }
+    dead_.erase(name);
+    tables_.SetPresent(name, true);
+    returned ? sync_.OnReturned(name) : sync_.OnMet(name);
+    log_.Debug(returned ? "a member is back" : "a new member", Fields(known));
+  }
+  void OnChanged(const Known& known) override { TellOf(known); }
+  void OnGone(const Known& known) override {
+    const std::string& name = known.member.name;
+    const bool left = known.member.state == MemberState::kLeft;
+    TellOf(known);
+    finder_.OnGone(known);
+    sync_.OnGone(name);
+    if (left) {
+      dead_.erase(name);
+      tables_.Forget(name);
+    } else {
+      dead_[name] = clock_.SteadyNow() + options_.patience;
+    }
+    log_.Info(left ? "a member of the overlay networks has left"
+                   : "a member of the overlay networks does not answer any more",
+              Fields(known));
+  }
+  void OnRevived() override { sync_.OnRevived(); }
+
+  static std::vector<LogField> Fields(const Known& known) {
+    return {{"member", known.member.name}, {"address", known.endpoint.address}};
+  }
+  void TellOf(const Known& known) {
+    Later([this, member = Describe(known)] { events_.OnMember(member); });
+  }
+
+  // --- Tables::Output ---
+  void OnShown(const Record& record) override {
+    Later([this, record] { events_.OnRecord(record); });
+  }
+  void OnHidden(const Record& record) override {
+    Later([this, record] { events_.OnRecordGone(record); });
+  }
+  void Announce(const wire::NetworkEvent& event) override {
+    news_.Queue(Broadcasts::Rank::kOwn, "network:" + event.node_name() + "/" + event.network_id(),
+                EncodePacket(Wrap(wire::NETWORK_EVENT, event)));
+  }
+  void Announce(const wire::TableEvent& event) override {
+    const bool fits =
+        rounds_.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
+                            Broadcasts::Rank::kOwn, Wrap(wire::TABLE_EVENT, event));
+    if (!fits) sync_.Spread(event.network_id(), kOversizeLimit, nullptr);
+  }
+
+  Loop& loop_;
+  const Clock& clock_;
+  const std::unique_ptr<Random> random_;
+  const Logger log_;
+  const ParticipantOptions options_;
+  ParticipantEvents& events_;
+  Messenger messenger_;
+  Broadcasts news_;
+  Roster roster_;
+  Tables tables_;
+  States states_;
+  Rounds rounds_;
+  Sync sync_;
+  Prober prober_;
+  Finder finder_;
+  Inbox inbox_;
+  std::map<std::string, SteadyTime> dead_;  // and until when their records are still shown
+  bool left_ = false;
+  std::vector<Function<void()>> later_;
+  std::unique_ptr<Timer> later_timer_;
+  std::unique_ptr<Timer> farewell_;
+  std::vector<std::unique_ptr<Repeat>> repeats_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Participant>> Participant::Make(Parts parts, ParticipantOptions options,
+                                                       ParticipantEvents& events) {
+  SWARM_RETURN_IF_ERROR(CheckOptions(options));
+  auto made = std::make_unique<ParticipantImpl>(std::move(parts), std::move(options), events);
+  SWARM_RETURN_IF_ERROR(made->Open());
+  return std::unique_ptr<Participant>(std::move(made));
+}
+
+}  // namespace swarm::gossip

@@ -1,0 +1,161 @@
+#include "prober.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gossip/address.h"
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kCycle = 1s;
+constexpr Duration kAckLimit = 500ms;
+constexpr std::size_t kHelpers = 3;
+constexpr std::size_t kMostErrands = 256;
+// From these versions of the protocol on a member answers pings over streams, and says that it got
+// no answer.
+constexpr int kPingsOverStreams = 3;
+constexpr int kNacks = 4;
+
+int VersionOf(const Member& member) { return member.versions[1]; }
+
+}  // namespace
+
+Prober::Prober(Loop& loop, const Clock& clock, Random& random, Messenger& messenger, Roster& roster,
+               OnAnswer on_answer)
+    : loop_(loop),
+      clock_(clock),
+      messenger_(messenger),
+      roster_(roster),
+      on_answer_(std::move(on_answer)),
+      // After a restart, late answers to the old process mean nothing.
+      last_number_(static_cast<std::uint32_t>(random.Next())) {
+  timer_ = loop_.After(random.Between(Duration::zero(), kCycle), [this] { Next(); });
+}
+
+Endpoint Prober::OwnEndpoint() const {
+  const Member& self = roster_.self();
+  return {AddressText(self.address), static_cast<std::uint16_t>(self.port)};
+}
+
+void Prober::Arm(Duration since_begin, void (Prober::*step)()) {
+  const Duration passed = clock_.SteadyNow() - probe_.begun;
+  timer_ = loop_.After(since_begin - passed, [this, step] { (this->*step)(); });
+}
+
+void Prober::Next() {
+  probe_ = {};
+  probe_.begun = clock_.SteadyNow();
+  const Known* known = messenger_.has_keys() ? roster_.NextToProbe() : nullptr;
+  if (known == nullptr) return Arm(kCycle, &Prober::Next);
+  probe_.number = ++last_number_;
+  probe_.name = known->member.name;
+  probe_.endpoint = known->endpoint;
+  probe_.incarnation = known->member.incarnation;
+  probe_.has_stream = VersionOf(known->member) >= kPingsOverStreams;
+  probe_.limit = kCycle * (roster_.slowness() + 1);
+  std::vector<std::string> messages{
+      Encode(Ping{probe_.number, probe_.name, OwnEndpoint(), roster_.self().name})};
+  // So that it can defend itself at once.
+  if (known->member.state == MemberState::kSuspect) {
+    messages.push_back(Encode(MessageType::kSuspect,
+                              Accusation{probe_.incarnation, probe_.name, roster_.self().name}));
+  }
+  messenger_.Send(probe_.endpoint, Join(messages));
+  Arm(kAckLimit, &Prober::AskOthers);
+}
+
+void Prober::AskOthers() {
+  const auto helpers = roster_.Pick(kHelpers, [this](const Known& known) {
+    return known.member.state == MemberState::kAlive && known.member.name != probe_.name;
+  });
+  for (const Known* helper : helpers) {
+    const bool nack = VersionOf(helper->member) >= kNacks;
+    probe_.awaited_nacks += nack ? 1 : 0;
+    messenger_.Send(helper->endpoint,
+                    Encode(IndirectPing{probe_.number, probe_.endpoint, probe_.name, nack,
+                                        OwnEndpoint(), roster_.self().name}));
+  }
+  if (probe_.has_stream) {
+    const std::uint32_t number = probe_.number;
+    messenger_.Ask(
+        probe_.endpoint, Encode(Ping{number, probe_.name, OwnEndpoint(), roster_.self().name}),
+        true, probe_.limit - kAckLimit, [this, number](const Result<std::string>& answer) {
+          std::uint32_t answered = 0;
+          if (number == probe_.number && answer.ok() &&
+              answer->starts_with(CodeOf(MessageType::kAck)) &&
+              DecodeAnswer(std::string_view(*answer).substr(1), &answered) && answered == number) {
+            probe_.answered_stream = true;
+            on_answer_(probe_.endpoint.address, false);
+          }
+        });
+  }
+  Arm(probe_.limit, &Prober::Judge);
+}
+
+void Prober::Judge() {
+  if (probe_.answered_stream) {
+    roster_.AddSlowness(-1);
+  } else {
+    // Helpers that are silent too say more about this member than about the other one.
+    roster_.AddSlowness(
+        probe_.awaited_nacks == 0 ? 1 : std::max(0, probe_.awaited_nacks - probe_.nacks));
+    roster_.DoesNotAnswer(probe_.name, probe_.incarnation);
+  }
+  Next();
+}
+
+void Prober::OnAck(std::uint32_t number) {
+  if (const auto errand = errands_.find(number); errand != errands_.end()) {
+    messenger_.Send(errand->second.asker, EncodeAnswer(MessageType::kAck, errand->second.number));
+    errands_.erase(errand);
+    return;
+  }
+  if (number != probe_.number || probe_.name.empty() || std::exchange(probe_.answered, true)) {
+    return;
+  }
+  roster_.AddSlowness(-1);
+  // A later answer may have come by way of a helper.
+  if (clock_.SteadyNow() - probe_.begun < kAckLimit) on_answer_(probe_.endpoint.address, true);
+  Arm(kCycle, &Prober::Next);
+}
+
+void Prober::OnNack(std::uint32_t number) {
+  if (number == probe_.number) ++probe_.nacks;
+}
+
+void Prober::OnPing(const Endpoint& from, const Ping& ping) {
+  const std::string answer = OnQuestion(ping);
+  const bool told = !ping.source.address.empty() && ping.source.port != 0;
+  if (!answer.empty()) messenger_.Send(told ? ping.source : from, answer);
+}
+
+std::string Prober::OnQuestion(const Ping& ping) const {
+  // Another member may have been here before, or may be here now.
+  if (!ping.node.empty() && ping.node != roster_.self().name) return "";
+  return EncodeAnswer(MessageType::kAck, ping.number);
+}
+
+void Prober::OnIndirectPing(const Endpoint& from, const IndirectPing& ping) {
+  // Only among members: nobody can make this one send to others.
+  const Known* target = roster_.Find(ping.node);
+  if (target == nullptr || target->endpoint != ping.target || errands_.size() >= kMostErrands) {
+    return;
+  }
+  const std::uint32_t number = ++last_number_;
+  Errand& errand = errands_[number];
+  const bool told = !ping.source.address.empty() && ping.source.port != 0;
+  errand.asker = told ? ping.source : from;
+  errand.number = ping.number;
+  if (ping.nack) {
+    errand.nack = loop_.After(kAckLimit, [this, asker = errand.asker, theirs = ping.number] {
+      messenger_.Send(asker, EncodeAnswer(MessageType::kNack, theirs));
+    });
+  }
+  errand.end = loop_.After(kCycle, [this, number] { errands_.erase(number); });
+  messenger_.Send(ping.target, Encode(Ping{number, ping.node, OwnEndpoint(), roster_.self().name}));
+}
+
+}  // namespace swarm::gossip

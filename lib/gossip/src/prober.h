@@ -1,0 +1,72 @@
+// Asks one member after the other whether it lives, and answers when others ask.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "messages.h"
+#include "messenger.h"
+#include "roster.h"
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+
+namespace swarm::gossip {
+
+// Threading: [loop].
+class Prober {
+ public:
+  // See ParticipantEvents::OnAnswer.
+  using OnAnswer = Function<void(const std::string& address, bool by_packet)>;
+
+  Prober(Loop& loop, const Clock& clock, Random& random, Messenger& messenger, Roster& roster,
+         OnAnswer on_answer);
+
+  void OnPing(const Endpoint& from, const Ping& ping);
+  // Over a stream. The answer; empty: none.
+  std::string OnQuestion(const Ping& ping) const;
+  void OnIndirectPing(const Endpoint& from, const IndirectPing& ping);
+  void OnAck(std::uint32_t number);
+  void OnNack(std::uint32_t number);
+
+ private:
+  // The question that is open now.
+  struct Probe {
+    std::uint32_t number = 0;
+    std::string name;
+    Endpoint endpoint;
+    std::uint32_t incarnation = 0;
+    bool has_stream = false;  // it answers pings over streams
+    SteadyTime begun;
+    Duration limit{};
+    int awaited_nacks = 0;
+    int nacks = 0;
+    bool answered = false;
+    bool answered_stream = false;
+  };
+  // A question of another member that this one passed on.
+  struct Errand {
+    Endpoint asker;
+    std::uint32_t number = 0;
+    std::unique_ptr<Timer> nack;
+    std::unique_ptr<Timer> end;
+  };
+
+  Endpoint OwnEndpoint() const;
+  void Next();
+  void AskOthers();
+  void Judge();
+  void Arm(Duration since_begin, void (Prober::*step)());
+
+  Loop& loop_;
+  const Clock& clock_;
+  Messenger& messenger_;
+  Roster& roster_;
+  OnAnswer on_answer_;
+  std::uint32_t last_number_;
+  Probe probe_;
+  std::unique_ptr<Timer> timer_;
+  std::map<std::uint32_t, Errand> errands_;
+};
+
+}  // namespace swarm::gossip

@@ -1,0 +1,85 @@
+#include "rounds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "content.h"
+#include "messages.h"
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kRound = 200ms;
+// News often come together.
+constexpr Duration kGather = 5ms;
+constexpr std::size_t kTold = 3;
+constexpr Duration kToldWhenDead = 30s;
+// As much as engines put into one packet, encryption included, and what is left of it.
+constexpr std::size_t kPacket = 1400;
+constexpr std::size_t kSealBytes = 29;
+constexpr std::size_t kNewsBytes = kPacket - kSealBytes - kJoinedBytes;
+// The type, and the compound with its length inside of a message with its own.
+constexpr std::size_t kRecordsBytes = kPacket - kSealBytes - 1 - 9;
+constexpr std::size_t kRecordOverhead = 6;
+
+}  // namespace
+
+void Rounds::Wake() {
+  if (timer_) return;
+  const Duration pause = last_ + kRound - clock_.SteadyNow();
+  timer_ = loop_.After(std::max(pause, kGather), [this] { Round(); });
+}
+
+bool Rounds::TellNetwork(const std::string& network, const std::string& key, Broadcasts::Rank rank,
+                         std::string event) {
+  if (event.size() + kRecordOverhead > kRecordsBytes) return false;
+  records_.try_emplace(network, [this] { Wake(); })
+      .first->second.Queue(rank, key, std::move(event));
+  return true;
+}
+
+void Rounds::Round() {
+  timer_.reset();
+  last_ = clock_.SteadyNow();
+  // With nobody to tell there is no other round until there are more news, such as a new member.
+  bool again = SendNews();
+  for (auto& [network, records] : records_) again = SendRecords(network, records) || again;
+  if (again) Wake();
+}
+
+bool Rounds::SendNews() {
+  if (news_.empty()) return false;
+  const SteadyTime now = clock_.SteadyNow();
+  // The dead too, for a while: they may be alive, and can say so.
+  const auto told = roster_.Pick(kTold, [now](const Known& known) {
+    return known.alive() ||
+           (known.member.state == MemberState::kDead && now - known.since <= kToldWhenDead);
+  });
+  for (const Known* known : told) {
+    const auto messages = news_.Take(kNewsBytes, kJoinBytes, SendsAmong(roster_.size()));
+    if (messages.empty()) break;
+    messenger_.Send(known->endpoint, Join(messages));
+  }
+  return !told.empty() && !news_.empty();
+}
+
+bool Rounds::SendRecords(const std::string& network, Broadcasts& records) {
+  if (records.empty()) return false;
+  const auto others = tables_.OthersOn(network);
+  const std::set<std::string> names(others.begin(), others.end());
+  const auto told = roster_.Pick(kTold, [&names](const Known& known) {
+    return known.alive() && names.contains(known.member.name);
+  });
+  if (told.empty()) return false;
+  const auto events = records.Take(kRecordsBytes, kRecordOverhead, SendsAmong(names.size() + 1));
+  if (events.empty()) return false;
+  wire::Compound compound;
+  for (const std::string& event : events) compound.add_messages()->set_payload(event);
+  const std::string packet = EncodePacket(Wrap(wire::COMPOUND, compound));
+  for (const Known* known : told) messenger_.Send(known->endpoint, packet);
+  return !records.empty();
+}
+
+}  // namespace swarm::gossip

@@ -1,0 +1,53 @@
+// Sends news to a few members at random, round after round. Those who hear them do the same, so
+// that soon everybody knows.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "broadcasts.h"
+#include "messenger.h"
+#include "roster.h"
+#include "swarm/runtime.h"
+#include "tables.h"
+
+namespace swarm::gossip {
+
+// Threading: [loop].
+class Rounds {
+ public:
+  // `news` are for all members. Its owner calls Wake for it.
+  Rounds(Loop& loop, const Clock& clock, Messenger& messenger, Roster& roster, const Tables& tables,
+         Broadcasts& news)
+      : loop_(loop),
+        clock_(clock),
+        messenger_(messenger),
+        roster_(roster),
+        tables_(tables),
+        news_(news) {}
+
+  // Something waits to be sent.
+  void Wake();
+  // A record's event, for the members of its network. False when it is too large for a packet.
+  bool TellNetwork(const std::string& network, const std::string& key, Broadcasts::Rank rank,
+                   std::string event);
+  void Forget(const std::string& network) { records_.erase(network); }
+
+ private:
+  void Round();
+  bool SendNews();
+  bool SendRecords(const std::string& network, Broadcasts& records);
+
+  Loop& loop_;
+  const Clock& clock_;
+  Messenger& messenger_;
+  Roster& roster_;
+  const Tables& tables_;
+  Broadcasts& news_;
+  std::map<std::string, Broadcasts> records_;  // by network
+  SteadyTime last_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::gossip

@@ -1,0 +1,104 @@
+#include "socket_stream.h"
+
+#include <boost/asio/write.hpp>
+#include <utility>
+
+#include "gossip/frame.h"
+
+namespace swarm::gossip {
+
+void SocketStream::Limit(Duration at_most) {
+  limit_.expires_after(at_most);
+  limit_.async_wait([self = shared_from_this()](error_code error) {
+    if (error) return;
+    self->End(Status(Code::kDeadlineExceeded, "it does not answer"));
+    self->Close();
+  });
+}
+
+void SocketStream::End(Result<std::string> result) {
+  if (!done_) return;
+  auto done = std::exchange(done_, nullptr);
+  done(std::move(result));
+}
+
+void SocketStream::Fail(const char* what, const error_code& error) {
+  End(Status(Code::kUnavailable, std::string(what) + ": " + error.message()));
+  Close();
+}
+
+void SocketStream::Close() {
+  error_code ignored;
+  limit_.cancel(ignored);
+  socket_.close(ignored);
+}
+
+void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpoint& to,
+                       std::string frame, bool awaits_answer, Duration at_most, Done done) {
+  done_ = std::move(done);
+  Limit(at_most);
+  error_code error;
+  socket_.open(to.protocol(), error);
+  if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
+  if (error) return Fail("no socket", error);
+  socket_.async_connect(to, [self = shared_from_this(), frame = std::move(frame),
+                             awaits_answer](error_code refused) mutable {
+    if (refused) return self->Fail("it cannot be reached", refused);
+    self->Write(std::move(frame),
+                [self, awaits_answer] { awaits_answer ? self->ReadFrame() : self->AwaitEnd(); });
+  });
+}
+
+void SocketStream::Write(std::string frame, Function<void()> then) {
+  frame_ = std::move(frame);
+  // Asio copies handlers.
+  auto shared = std::make_shared<Function<void()>>(std::move(then));
+  asio::async_write(socket_, asio::buffer(frame_),
+                    [self = shared_from_this(), shared](error_code error, std::size_t) {
+                      if (error) return self->Fail("it ended the stream", error);
+                      self->frame_.clear();
+                      (*shared)();
+                    });
+}
+
+void SocketStream::Read(Duration at_most, Done done) {
+  done_ = std::move(done);
+  Limit(at_most);
+  ReadFrame();
+}
+
+void SocketStream::ReadFrame() {
+  socket_.async_read_some(
+      asio::buffer(buffer_), [self = shared_from_this()](error_code error, std::size_t count) {
+        if (error) return self->Fail("it ended the stream without an answer", error);
+        self->frame_.append(self->buffer_.data(), count);
+        const auto size = FrameSize(self->frame_);
+        if (!size.ok()) {
+          self->End(size.status());
+          return self->Close();
+        }
+        if (!*size || self->frame_.size() < **size) return self->ReadFrame();
+        if (self->frame_.size() > **size) {
+          self->End(Status(Code::kInvalidArgument, "it says more than one thing"));
+          return self->Close();
+        }
+        self->End(std::exchange(self->frame_, {}));
+      });
+}
+
+void SocketStream::AwaitEnd() {
+  socket_.async_read_some(asio::buffer(buffer_),
+                          [self = shared_from_this()](error_code error, std::size_t) {
+                            if (error && error != asio::error::eof)
+                              return self->Fail("it did not take it", error);
+                            // Whatever it says, it has taken the frame.
+                            self->End(std::string());
+                            self->Close();
+                          });
+}
+
+void SocketStream::Answer(std::string frame) {
+  Write(std::move(frame), [this] { Close(); });
+}
+
+}  // namespace swarm::gossip

@@ -1,0 +1,51 @@
+// One stream between two members: a frame one way, and perhaps one back.
+#pragma once
+
+#include <array>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+#include <string>
+
+#include "gossip/transport.h"
+
+namespace swarm::gossip {
+
+namespace asio = boost::asio;
+using boost::system::error_code;
+
+// Threading: that of `io`. It lives until its end was reported.
+class SocketStream final : public std::enable_shared_from_this<SocketStream> {
+ public:
+  // Runs once: with a frame, or with why there is none.
+  using Done = Function<void(Result<std::string>)>;
+
+  explicit SocketStream(asio::io_context& io) : socket_(io), limit_(io) {}
+  explicit SocketStream(asio::ip::tcp::socket socket)
+      : socket_(std::move(socket)), limit_(socket_.get_executor()) {}
+
+  // From `from`, unless that is unspecified.
+  void Ask(const asio::ip::address& from, const asio::ip::tcp::endpoint& to, std::string frame,
+           bool awaits_answer, Duration at_most, Done done);
+  // What somebody has to say who has connected. It stays open for an answer.
+  void Read(Duration at_most, Done done);
+  void Answer(std::string frame);
+  void Close();
+
+ private:
+  void Write(std::string frame, Function<void()> then);
+  void ReadFrame();
+  void AwaitEnd();
+  void Limit(Duration at_most);
+  void End(Result<std::string> result);
+  void Fail(const char* what, const error_code& error);
+
+  asio::ip::tcp::socket socket_;
+  asio::steady_timer limit_;
+  Done done_;
+  std::string frame_;  // what is written, or has been read so far
+  std::array<char, 16 << 10> buffer_;
+};
+
+}  // namespace swarm::gossip

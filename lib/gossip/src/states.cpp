@@ -1,0 +1,53 @@
+#include "states.h"
+
+#include <utility>
+
+namespace swarm::gossip {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kExchangeLimit = 10s;
+
+}  // namespace
+
+std::string States::Mine(bool join, Extent extent) const {
+  const bool brief = extent == Extent::kOnlyThisOne;
+  PushPull state;
+  state.join = join;
+  state.members = brief ? std::vector<Member>{roster_.self()} : roster_.All();
+  state.node_name = roster_.self().name;
+  state.time = tables_.network_time();
+  state.attachments = tables_.Attachments(brief);
+  return Encode(state);
+}
+
+void States::Merge(const PushPull& theirs) {
+  // First the members: attachments of unknown ones say nothing.
+  roster_.Merge(theirs.members);
+  for (const Attachment& attachment : theirs.attachments) {
+    wire::NetworkEntry entry;
+    if (!entry.ParseFromString(attachment.bytes)) continue;
+    wire::NetworkEvent event;
+    event.set_type(entry.leaving() ? wire::CHANGE : wire::BEGIN);
+    event.set_l_time(entry.l_time());
+    event.set_node_name(entry.node_name());
+    event.set_network_id(entry.network_id());
+    apply_(event);
+  }
+  if (!theirs.node_name.empty()) met_(theirs.node_name);
+}
+
+void States::Exchange(const Endpoint& with, bool join, Extent extent,
+                      Function<void(const Result<std::string>& name)> done) {
+  messenger_.Ask(with, Mine(join, extent), true, kExchangeLimit,
+                 [this, done = std::move(done)](const Result<std::string>& answer) mutable {
+                   if (!answer.ok()) return done(answer.status());
+                   const auto theirs = Decode(*answer);
+                   if (!theirs.ok()) return done(theirs.status());
+                   Merge(*theirs);
+                   done(theirs->node_name);
+                 });
+}
+
+}  // namespace swarm::gossip

@@ -1,0 +1,45 @@
+// Two members tell each other everything about all members and who is on which network.
+#pragma once
+
+#include <string>
+
+#include "gossip/push_pull.h"
+#include "messenger.h"
+#include "networkdb.pb.h"
+#include "roster.h"
+#include "tables.h"
+
+namespace swarm::gossip {
+
+enum class Extent : std::uint8_t {
+  kAll,
+  kOnlyThisOne,  // what the other one must know to take this member's records
+};
+
+// Threading: [loop].
+class States {
+ public:
+  // `apply` gets who is on which network; `met` the name of each member that now knows this one.
+  States(Messenger& messenger, Roster& roster, const Tables& tables,
+         Function<void(const wire::NetworkEvent&)> apply, Function<void(const std::string&)> met)
+      : messenger_(messenger),
+        roster_(roster),
+        tables_(tables),
+        apply_(std::move(apply)),
+        met_(std::move(met)) {}
+
+  std::string Mine(bool join, Extent extent) const;
+  void Merge(const PushPull& theirs);
+  // `done` gets the other one's name, which is empty if it is no member.
+  void Exchange(const Endpoint& with, bool join, Extent extent,
+                Function<void(const Result<std::string>& name)> done);
+
+ private:
+  Messenger& messenger_;
+  Roster& roster_;
+  const Tables& tables_;
+  Function<void(const wire::NetworkEvent&)> apply_;
+  Function<void(const std::string&)> met_;
+};
+
+}  // namespace swarm::gossip

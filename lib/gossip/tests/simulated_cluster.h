@@ -1,0 +1,108 @@
+// Members of a gossip cluster in virtual time, and what each should know of the others.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "gossip/participant.h"
+#include "simulated_network.h"
+#include "swarm/simulation.h"
+
+namespace swarm::gossip {
+
+// Values by table and key, of one member.
+using OwnRecords = std::map<std::pair<std::string, std::string>, std::string>;
+// Records of all, as hashes of their places and of their values: clusters here are large.
+using RecordHashes = std::unordered_map<std::size_t, std::size_t>;
+
+// One member, with what it was told by events. Threading: the simulation's thread.
+class SimulatedMember final : public ParticipantEvents {
+ public:
+  SimulatedMember(SimulatedNetwork& network, Machine& machine, std::string name,
+                  std::string address);
+  ~SimulatedMember() override;
+
+  void Start(const std::vector<std::string>& keys, const std::vector<std::string>& others);
+  // As a crash, or a restart of its program: nobody is told.
+  void Stop();
+  // It goes for good, after saying so.
+  void Leave();
+  bool running() const { return participant_ != nullptr; }
+  bool has_left() const { return left_; }
+  Participant& operator*() { return *participant_; }
+  Participant* operator->() { return participant_.get(); }
+
+  void Attach(const std::string& id);
+  void Detach(const std::string& id);
+  void Put(const std::string& id, const std::string& table, const std::string& key,
+           const std::string& value);
+  void Remove(const std::string& id, const std::string& table, const std::string& key);
+
+  // What it has written, by network.
+  const std::map<std::string, OwnRecords>& own() const { return own_; }
+  // What events have told it.
+  const RecordHashes& Told(const std::string& id) const;
+  bool Knows(const Record& record) const;
+
+  void OnRecord(const Record& record) override;
+  void OnRecordGone(const Record& record) override;
+  void OnMember(const KnownMember& member) override;
+
+  const std::string name;
+  const std::string address;
+  std::map<std::string, bool> alive;  // members, as events have said
+  int deaths = 0;
+  int records_gone = 0;
+
+ private:
+  SimulatedNetwork& network_;
+  Machine& machine_;
+  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Participant> participant_;
+  std::map<std::string, OwnRecords> own_;
+  std::map<std::string, RecordHashes> told_;
+  bool left_ = false;
+};
+
+class SimulatedCluster {
+ public:
+  SimulatedCluster(std::uint64_t seed, int members);
+
+  Simulation& sim() { return simulation_; }
+  SimulatedNetwork& network() { return network_; }
+  SimulatedMember& operator[](int number) { return *members_[static_cast<std::size_t>(number)]; }
+  int size() const { return static_cast<int>(members_.size()); }
+  SimulatedMember& Add(const std::string& name, const std::string& address);
+
+  void Start(int number) { Start((*this)[number]); }
+  void Start(SimulatedMember& member);
+  void StartAll();
+  void SetKeys(std::vector<std::string> keys);
+
+  // Whether all that run know each other, and the truth; `why` says what differs.
+  bool AllAgree(std::string* why = nullptr) const;
+  // Until they do; the virtual time it took, or nothing.
+  std::optional<Duration> UntilAllAgree(Duration limit);
+
+ private:
+  bool IsThere(const SimulatedMember& member) const {
+    return member.running() && !member.has_left();
+  }
+  // What all that run have written.
+  std::map<std::string, RecordHashes> Truth() const;
+  // A record that the member has or lacks for no reason.
+  std::string Wrong(SimulatedMember& member, const std::string& id) const;
+
+  Simulation simulation_;
+  SimulatedNetwork network_;
+  std::vector<std::string> keys_ = {std::string(16, 'a'), std::string(16, 'b'),
+                                    std::string(16, 'c')};
+  std::vector<std::unique_ptr<SimulatedMember>> members_;
+};
+
+}  // namespace swarm::gossip

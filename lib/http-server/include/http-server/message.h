@@ -1,0 +1,44 @@
+// Requests to an HTTP server of ours, and its answers.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace swarm::http_server {
+
+struct Request {
+  std::string method;  // "GET"
+  std::string path;    // decoded
+  std::map<std::string, std::string, std::less<>> query;
+  std::map<std::string, std::string, std::less<>> headers;  // names in lower case
+  std::string body;
+  bool certified = false;  // the client has shown a certificate that the server trusts
+
+  // Empty if there is none.
+  std::string_view Query(std::string_view name) const;
+  std::string_view Header(std::string_view name) const;
+};
+
+struct Answer {
+  int status = 200;
+  std::string body;
+  std::string type = "text/plain; charset=utf-8";
+  std::vector<std::pair<std::string, std::string>> headers = {};
+};
+
+// Splits the target of a request: "/log?module=raft". False if it is none.
+bool ReadTarget(std::string_view target, Request* out);
+
+// Whether only this machine reaches the address: "127.0.0.1:80", "localhost:80", "[::1]".
+//
+// A server that trusts who reaches it asks this of the header Host too: a page in a browser can
+// have a name of its own lead to this machine, but cannot call itself localhost.
+bool IsLoopback(std::string_view address);
+
+// Whether a page of another site has made a browser send the request.
+bool IsCrossSite(const Request& request);
+
+}  // namespace swarm::http_server

@@ -1,0 +1,137 @@
+// The network interfaces of one namespace, with their addresses, routes and neighbours.
+//
+// Threading: one user at a time, on any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "links/network_namespace.h"
+#include "links/prefix.h"
+#include "swarm/status.h"
+
+namespace swarm::links {
+
+class NetlinkSocket;
+
+struct Tunnel {
+  std::uint32_t id = 0;  // VNI
+  std::uint16_t port = 0;
+  std::uint32_t local = 0;  // outer source address; 0: the kernel chooses
+
+  friend bool operator==(const Tunnel&, const Tunnel&) = default;
+};
+
+struct Link {
+  int index = 0;
+  std::string name;
+  std::string kind;   // "bridge", "veth", "vxlan"; empty: a real one
+  std::string alias;  // free text
+  std::string mac;
+  int mtu = 0;
+  bool up = false;
+  int bridge = 0;  // index of the bridge that it belongs to
+  int peer = 0;    // veth: index of the other end, in that one's namespace
+  Tunnel tunnel;   // vxlan
+};
+
+struct NewLink {
+  std::string name;
+  std::string mac = {};  // empty: the kernel chooses
+  int mtu = 0;           // 0: the kernel chooses
+  int bridge = 0;
+  bool up = false;
+  const NetworkNamespace* space = nullptr;  // where it is to be; null: here
+};
+
+struct LinkChange {
+  std::optional<bool> up = {};
+  std::optional<std::string> alias = {};
+  std::optional<int> mtu = {};
+  std::optional<std::string> mac = {};
+  // Of a bridge's port: reaches the bridge, but no other isolated port.
+  std::optional<bool> isolated = {};
+};
+
+struct Route {
+  Prefix to;                // 0.0.0.0/0: everything else
+  std::uint32_t via = 0;    // 0: the destination itself is on the link
+  int link = 0;             // 0: the one that leads to `via`
+  std::uint32_t table = 0;  // 0: the main one
+};
+
+// Packets with the mark take the routes of the table.
+struct MarkRule {
+  std::uint32_t mark = 0;
+  std::uint32_t table = 0;
+
+  friend auto operator<=>(const MarkRule&, const MarkRule&) = default;
+};
+
+struct Neighbour {
+  std::uint32_t address = 0;
+  std::string mac;
+};
+
+// Where a tunnel sends frames for a MAC.
+struct Forwarding {
+  std::string mac;
+  std::uint32_t node = 0;
+};
+
+class Links {
+ public:
+  // Those of the namespace, whichever thread calls.
+  static Result<Links> Of(const NetworkNamespace& space);
+  Links(Links&&) noexcept;
+  Links& operator=(Links&&) noexcept;
+  ~Links();
+
+  Result<std::vector<Link>> List() const;
+  Result<Link> Find(const std::string& name) const;  // kNotFound
+  Status AddBridge(const NewLink& link);
+  // Two ends of one cable. The other one is down at first.
+  Status AddPair(const NewLink& link, const NewLink& peer);
+  // Sends and receives here, also if the link itself is put elsewhere. It learns nothing: see
+  // SetNeighbour and SetForwarding. kAlreadyExists: another one has this id and port.
+  Status AddTunnel(const NewLink& link, const Tunnel& tunnel);
+  Status Change(int link, const LinkChange& change);
+  // A missing one is fine.
+  Status Remove(const std::string& name);
+
+  // All of the namespace, or those of one link, in order.
+  Result<std::vector<Prefix>> Addresses(int link = 0) const;
+  Status AddAddress(int link, const Prefix& address);
+  Status RemoveAddress(int link, const Prefix& address);
+  // Replaces the one to the same destination.
+  Status SetRoute(const Route& route);
+  // kAlreadyExists: there is one to the same destination.
+  Status AddRoute(const Route& route);
+  // All that were made with AddMarkRule.
+  Result<std::vector<MarkRule>> MarkRules() const;
+  Status AddMarkRule(const MarkRule& rule);
+  Status RemoveMarkRule(const MarkRule& rule);
+
+  // Permanent entries.
+  Result<std::vector<Neighbour>> Neighbours(int link) const;
+  Result<Neighbour> FindNeighbour(int link, std::uint32_t address) const;  // kNotFound
+  Status SetNeighbour(int link, const Neighbour& neighbour);
+  Status RemoveNeighbour(int link, std::uint32_t address);
+  Result<std::vector<Forwarding>> Forwardings(int tunnel) const;
+  Status SetForwarding(int tunnel, const Forwarding& forwarding);
+  Result<Forwarding> FindForwarding(int tunnel, const std::string& mac) const;  // kNotFound
+  // Does nothing if the MAC is behind another node.
+  Status RemoveForwarding(int tunnel, const Forwarding& forwarding);
+  // Forgets that a bridge has seen the MAC behind one of its ports.
+  Status ForgetLearnt(int port, const std::string& mac);
+
+ private:
+  explicit Links(std::unique_ptr<NetlinkSocket> socket);
+
+  std::unique_ptr<NetlinkSocket> socket_;
+};
+
+}  // namespace swarm::links

@@ -1,0 +1,30 @@
+// IPv4 addresses with the length of their subnet's prefix, as in "10.0.1.7/24".
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace swarm::links {
+
+struct Prefix {
+  std::uint32_t address = 0;  // 10.0.1.7 is 0x0a000107
+  int bits = 32;
+
+  std::uint32_t mask() const { return bits == 0 ? 0 : ~std::uint32_t{0} << (32 - bits); }
+  bool Contains(std::uint32_t other) const { return ((address ^ other) & mask()) == 0; }
+  // "10.0.1.0/24", also if the address is another one of the subnet.
+  Prefix Subnet() const { return {address & mask(), bits}; }
+  std::string ToString() const;  // with "/24"
+
+  friend bool operator==(const Prefix&, const Prefix&) = default;
+};
+
+// Without "/", the prefix is the whole address.
+std::optional<Prefix> ParsePrefix(std::string_view text);
+std::string AddressText(std::uint32_t address);
+// The MAC that overlay networks give to an address: "02:42:0a:00:01:07".
+std::string MacOf(std::uint32_t address);
+
+}  // namespace swarm::links

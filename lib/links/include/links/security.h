@@ -1,0 +1,60 @@
+// IPsec between hosts: the kernel encrypts chosen packets with ESP, in transport mode. Free of the
+// core, so that small programs can use it too; errors are those of errno.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace swarm::links {
+
+class NetlinkSocket;
+
+// How packets of one direction are encrypted.
+struct SecurityState {
+  std::uint32_t from = 0;
+  std::uint32_t to = 0;
+  std::uint32_t index = 0;  // SPI, by which the receiver finds the key
+  std::string key = {};     // of AES-GCM: 16 bytes and 4 of salt; not told by States
+
+  friend bool operator==(const SecurityState&, const SecurityState&) = default;
+};
+
+// Which packets are encrypted: UDP with this mark. Without a state for `index` they are dropped.
+struct SecurityPolicy {
+  std::uint32_t from = 0;
+  std::uint32_t to = 0;
+  std::uint16_t port = 0;  // of the receiver
+  std::uint32_t mark = 0;
+  std::uint32_t index = 0;
+
+  friend bool operator==(const SecurityPolicy&, const SecurityPolicy&) = default;
+};
+
+// Threading: one user at a time.
+class Security {
+ public:
+  // In the namespace of the calling thread. `group` tells the owner's states and policies from
+  // those of others. Null: errno says why.
+  static std::unique_ptr<Security> Open(std::uint32_t group);
+  ~Security();
+
+  int Add(const SecurityState& state);
+  int Remove(const SecurityState& state);
+  int List(std::vector<SecurityState>& out) const;
+  // Replaces the one for the same packets.
+  int Set(const SecurityPolicy& policy);
+  int Remove(const SecurityPolicy& policy);
+  int List(std::vector<SecurityPolicy>& out) const;
+  // Of the group.
+  void RemoveAll();
+
+ private:
+  Security(std::unique_ptr<NetlinkSocket> socket, std::uint32_t group);
+
+  std::unique_ptr<NetlinkSocket> socket_;
+  const std::uint32_t group_;
+};
+
+}  // namespace swarm::links

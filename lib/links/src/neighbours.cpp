@@ -1,0 +1,161 @@
+// Neighbours, and the entries by which tunnels and bridges forward.
+#include <arpa/inet.h>
+#include <linux/if_link.h>
+#include <linux/neighbour.h>
+#include <linux/rtnetlink.h>
+#include <netlink/attr.h>
+
+#include <array>
+#include <cerrno>
+
+#include "dump.h"
+#include "errors.h"
+#include "links/links.h"
+#include "netlink.h"
+
+namespace swarm::links {
+namespace {
+
+ndmsg EntryHeader(int family, int link, int flags = 0) {
+  ndmsg header{};
+  header.ndm_family = static_cast<std::uint8_t>(family);
+  header.ndm_ifindex = link;
+  header.ndm_state = NUD_PERMANENT;
+  header.ndm_flags = static_cast<std::uint8_t>(flags);
+  return header;
+}
+
+struct Entry {
+  const ndmsg* header = nullptr;
+  std::uint32_t destination = 0;
+  std::string mac;
+};
+
+Entry ReadEntry(nlmsghdr* answer) {
+  std::array<nlattr*, NDA_MAX + 1> fields{};
+  if (nlmsg_parse(answer, sizeof(ndmsg), fields.data(), NDA_MAX, nullptr) < 0) return {};
+  Entry entry{static_cast<const ndmsg*>(nlmsg_data(answer)), 0, MacText(fields[NDA_LLADDR])};
+  if (fields[NDA_DST] && nla_len(fields[NDA_DST]) == 4) {
+    entry.destination = ntohl(nla_get_u32(fields[NDA_DST]));
+  }
+  return entry;
+}
+
+}  // namespace
+
+Result<std::vector<Neighbour>> Links::Neighbours(int link) const {
+  return Dump<Neighbour>(
+      *socket_, "list neighbours",
+      [link] {
+        NetlinkMessage message(RTM_GETNEIGH, NLM_F_DUMP, EntryHeader(AF_INET, 0));
+        message.Put(NDA_IFINDEX, static_cast<std::uint32_t>(link));
+        return message;
+      },
+      [link](nlmsghdr* answer, std::vector<Neighbour>& out) {
+        const Entry entry = ReadEntry(answer);
+        if (!entry.header || entry.header->ndm_ifindex != link || entry.destination == 0 ||
+            (entry.header->ndm_state & NUD_PERMANENT) == 0) {
+          return;
+        }
+        out.push_back({entry.destination, entry.mac});
+      });
+}
+
+Result<Neighbour> Links::FindNeighbour(int link, std::uint32_t address) const {
+  ndmsg header{};
+  header.ndm_family = AF_INET;
+  header.ndm_ifindex = link;
+  NetlinkMessage message(RTM_GETNEIGH, 0, header);
+  message.Put(NDA_DST, htonl(address));
+  Neighbour found{address, {}};
+  const int error =
+      socket_->Ask(message, [&](nlmsghdr* answer) { found.mac = ReadEntry(answer).mac; });
+  if (error == 0) return found;
+  return Refusal(error, "find the neighbour " + AddressText(address));
+}
+
+Status Links::SetNeighbour(int link, const Neighbour& neighbour) {
+  NetlinkMessage message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE, EntryHeader(AF_INET, link));
+  message.Put(NDA_DST, htonl(neighbour.address));
+  if (!message.PutMac(NDA_LLADDR, neighbour.mac)) {
+    return {Code::kInvalidArgument, neighbour.mac + " is no MAC"};
+  }
+  const int error = socket_->Ask(message);
+  return error == 0 ? Status::Ok()
+                    : Refusal(error, "add the neighbour " + AddressText(neighbour.address));
+}
+
+Status Links::RemoveNeighbour(int link, std::uint32_t address) {
+  NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(AF_INET, link));
+  message.Put(NDA_DST, htonl(address));
+  const int error = socket_->Ask(message);
+  return error == 0 || error == ENOENT
+             ? Status::Ok()
+             : Refusal(error, "remove the neighbour " + AddressText(address));
+}
+
+Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
+  return Dump<Forwarding>(
+      *socket_, "list forwarding entries",
+      [tunnel] {
+        // The kernel wants a link's header here.
+        ifinfomsg header{};
+        header.ifi_family = AF_BRIDGE;
+        header.ifi_index = tunnel;
+        return NetlinkMessage(RTM_GETNEIGH, NLM_F_DUMP, header);
+      },
+      [tunnel](nlmsghdr* answer, std::vector<Forwarding>& out) {
+        const Entry entry = ReadEntry(answer);
+        if (!entry.header || entry.header->ndm_ifindex != tunnel || entry.destination == 0 ||
+            (entry.header->ndm_flags & NTF_SELF) == 0) {
+          return;
+        }
+        out.push_back({entry.mac, entry.destination});
+      });
+}
+
+Status Links::SetForwarding(int tunnel, const Forwarding& forwarding) {
+  NetlinkMessage message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE,
+                         EntryHeader(AF_BRIDGE, tunnel, NTF_SELF));
+  message.Put(NDA_DST, htonl(forwarding.node));
+  if (!message.PutMac(NDA_LLADDR, forwarding.mac)) {
+    return {Code::kInvalidArgument, forwarding.mac + " is no MAC"};
+  }
+  const int error = socket_->Ask(message);
+  return error == 0 ? Status::Ok() : Refusal(error, "forward to " + forwarding.mac);
+}
+
+Result<Forwarding> Links::FindForwarding(int tunnel, const std::string& mac) const {
+  ndmsg header = EntryHeader(AF_BRIDGE, tunnel, NTF_SELF);
+  header.ndm_state = 0;
+  NetlinkMessage message(RTM_GETNEIGH, 0, header);
+  if (!message.PutMac(NDA_LLADDR, mac)) return Status(Code::kInvalidArgument, mac + " is no MAC");
+  Forwarding found{mac, 0};
+  const int error =
+      socket_->Ask(message, [&](nlmsghdr* answer) { found.node = ReadEntry(answer).destination; });
+  if (error == 0) return found;
+  return Refusal(error, "find out where " + mac + " is");
+}
+
+Status Links::RemoveForwarding(int tunnel, const Forwarding& forwarding) {
+  NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(AF_BRIDGE, tunnel, NTF_SELF));
+  // With the destination, the kernel removes the entry only if it leads there.
+  message.Put(NDA_DST, htonl(forwarding.node));
+  if (!message.PutMac(NDA_LLADDR, forwarding.mac)) {
+    return {Code::kInvalidArgument, forwarding.mac + " is no MAC"};
+  }
+  const int error = socket_->Ask(message);
+  return error == 0 || error == ENOENT ? Status::Ok()
+                                       : Refusal(error, "stop forwarding to " + forwarding.mac);
+}
+
+Status Links::ForgetLearnt(int port, const std::string& mac) {
+  NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(AF_BRIDGE, port, NTF_MASTER));
+  if (!message.PutMac(NDA_LLADDR, mac)) {
+    return {Code::kInvalidArgument, mac + " is no MAC"};
+  }
+  const int error = socket_->Ask(message);
+  return error == 0 || error == ENOENT ? Status::Ok() : Refusal(error, "forget " + mac);
+}
+
+}  // namespace swarm::links

@@ -1,0 +1,69 @@
+#include "task_connection.h"
+
+#include <chrono>
+#include <utility>
+
+namespace swarm::agent {
+namespace {
+
+// Implementations themselves give up after two seconds.
+constexpr Duration kLongest = std::chrono::seconds(4);
+
+}  // namespace
+
+TaskConnection::TaskConnection(Loop& loop, component::Poster post, TaskNetworks& networks,
+                               std::string task_id, bool known)
+    : loop_(loop),
+      post_(std::move(post)),
+      networks_(networks),
+      task_id_(std::move(task_id)),
+      stage_(known ? Stage::kKnown : Stage::kUnknown) {}
+
+void TaskConnection::Announce() {
+  if (stage_ > Stage::kKnown || std::exchange(announced_, true)) return;
+  stage_ = Stage::kKnown;
+  networks_.Announce(task_id_);
+}
+
+bool TaskConnection::Withdraw(Function<void()> then) {
+  if (stage_ == Stage::kKnown) {
+    stage_ = Stage::kWithdrawing;
+    networks_.Withdraw(task_id_, Reaching(Stage::kWithdrawn));
+  }
+  if (stage_ != Stage::kWithdrawing) return true;
+  then_ = std::move(then);
+  return false;
+}
+
+bool TaskConnection::Disconnect(Function<void()> then) {
+  if (stage_ < Stage::kDisconnecting) {
+    // It has ended by itself: there is nothing that others could still wait for.
+    if (stage_ == Stage::kKnown) networks_.Withdraw(task_id_, [] {});
+    stage_ = Stage::kDisconnecting;
+    networks_.Disconnect(task_id_, Reaching(Stage::kDisconnected));
+  }
+  if (stage_ == Stage::kDisconnected) return true;
+  then_ = std::move(then);
+  return false;
+}
+
+Function<void()> TaskConnection::Reaching(Stage next) {
+  limit_ = loop_.After(kLongest, [this, next] {
+    auto fired = std::move(limit_);
+    Reach(next);
+  });
+  return [weak = weak_from_this(), post = post_, next] {
+    post([weak, next] {
+      if (auto self = weak.lock()) self->Reach(next);
+    });
+  };
+}
+
+void TaskConnection::Reach(Stage next) {
+  if (stage_ >= next) return;
+  stage_ = next;
+  limit_.reset();
+  if (then_) std::exchange(then_, nullptr)();
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,33 @@
+#include "progress.h"
+
+#include <algorithm>
+
+#include "json_message.h"
+
+namespace swarm::dockerapi {
+
+std::string NamedLine(std::string_view line, const std::string& engine, std::string* error) {
+  Json object = Json::parse(line, nullptr, false);
+  if (!object.is_object()) return "";
+  if (std::string text = TextIn(object, "error"); !text.empty()) {
+    *error = std::move(text);
+    return "";
+  }
+  const std::string id = TextIn(object, "id");
+  object["id"] = id.empty() ? engine : engine + " " + id;
+  return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\r\n";
+}
+
+std::string WordsOf(const std::vector<Refusal>& refusals) {
+  const bool alike = std::all_of(refusals.begin(), refusals.end(), [&refusals](const Refusal& one) {
+    return one.why == refusals.front().why;
+  });
+  if (alike && !refusals.empty()) return refusals.front().why;
+  std::string out;
+  for (const Refusal& one : refusals) {
+    out += (out.empty() ? "" : "; ") + one.engine + ": " + one.why;
+  }
+  return out;
+}
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,52 @@
+#include <iterator>
+
+#include "directory.h"
+#include "host_service.h"
+#include "manager_pool.h"
+#include "worker_pool.h"
+
+namespace {
+
+using swarm::SettingType;
+
+constexpr swarm::SettingDescriptor kSettings[] = {
+    {"engines", SettingType::kStringList, "[]",
+     "Addresses of the engines: tcp://host:port or unix:///path. 10.0.0.[1:20]:2376 names twenty."},
+    {"engines_file", SettingType::kString, "\"\"",
+     "File with more of them, one a line. It is read again when it changes."},
+    {"engines_dns", SettingType::kString, "\"\"",
+     "Name and port, as engines.example.com:2376. Each of the name's addresses is an engine."},
+    {"tls_ca", SettingType::kString, "\"\"",
+     "PEM file with the authorities that sign the engines' certificates."},
+    {"tls_cert", SettingType::kString, "\"\"",
+     "PEM file with the certificate that the engines are shown."},
+    {"tls_key", SettingType::kString, "\"\"", "PEM file with its key."},
+    {"tls_name", SettingType::kString, "\"\"",
+     "Name in the engines' certificates. Empty: the host in each engine's address."},
+    {"allow_unencrypted_root_access", SettingType::kBool, "false",
+     "Also speak to engines over TCP without TLS. Whoever can reach such an engine is root on its "
+     "machine."},
+    {"docker", SettingType::kStringMap, "{}",
+     "Settings of executor-docker for these engines, such as {pull: missing}."},
+};
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    swarm::UnitOf<swarm::engine_pool::ManagerPool>(swarm::Scope::kManager, swarm::EnginePool::kRole,
+                                                   "controlapi"),
+    swarm::UnitOf<swarm::engine_pool::Directory>(swarm::Scope::kManager),
+    swarm::UnitOf<swarm::engine_pool::WorkerPool>(swarm::Scope::kNode),
+    {"component/1", swarm::Scope::kLeader, "store/1", "ca",
+     &swarm::engine_pool::HostService::Create},
+};
+
+}  // namespace
+
+SWARM_PLUGIN(engine_pool) = {SWARM_PLUGIN_HEADER,
+                             "engine-pool",
+                             "0.1.0",
+                             "Makes nodes of Docker Engines that are known by their addresses",
+                             swarm::Maturity::kAlpha,
+                             kSettings,
+                             std::size(kSettings),
+                             kUnits,
+                             std::size(kUnits)};

@@ -1,0 +1,358 @@
+#include "host_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "addresses.h"
+#include "labels.h"
+#include "swarm/batch.h"
+#include "swarm/files.h"
+#include "swarm/gateway.h"
+#include "swarm/rpc_typed.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::engine_pool {
+namespace {
+
+using std::chrono::seconds;
+
+constexpr Duration kLookEach = seconds(1);
+// The nodes of its engines count as down after fifteen seconds. By then another host speaks for
+// them.
+constexpr Duration kSilent = seconds(4);
+constexpr Duration kNobodyWants = seconds(6);
+constexpr Duration kCertificateWithin = seconds(15);
+// A worker that ends an engine's tasks says when it is done.
+constexpr Duration kEndOfTasks = seconds(20);
+
+// Answers with an empty Response, or the error.
+template <class Response>
+auto Answer(UnaryReply reply) {
+  return [reply = std::move(reply)](const Status& status) mutable {
+    status.ok() ? reply(Payload::Of(Response())) : reply(status);
+  };
+}
+
+Result<own::GetEngineAccessResponse> Read(const Access& access, bool remote, FileSystem& files) {
+  own::GetEngineAccessResponse out;
+  out.set_plain(access.plain);
+  out.mutable_docker()->insert(access.docker.begin(), access.docker.end());
+  if (!remote || !access.tls) return out;
+  const auto read = [&files](const std::string& path, std::string* text) -> Status {
+    if (path.empty()) return Status::Ok();
+    SWARM_ASSIGN_OR_RETURN(*text, ReadFile(files, path));
+    return Status::Ok();
+  };
+  SWARM_RETURN_IF_ERROR(read(access.tls->ca, out.mutable_tls_ca()));
+  SWARM_RETURN_IF_ERROR(read(access.tls->cert, out.mutable_tls_cert()));
+  SWARM_RETURN_IF_ERROR(read(access.tls->key, out.mutable_tls_key()));
+  out.set_tls_name(access.tls->server_name);
+  return out;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Instance>> HostService::Create(InstanceContext& host) {
+  SWARM_ASSIGN_OR_RETURN(const Options options, ReadOptions(host.settings()));
+  return MakeComponent(host, {"engine-hosts", {Table::kResource, Table::kNode}},
+                       [&host, access = options.access](ComponentContext& context) {
+                         Gateway* gateway = FindGateway(host);
+                         return std::make_unique<HostService>(
+                             context, host, access,
+                             gateway != nullptr ? gateway->OpenChannel() : nullptr);
+                       });
+}
+
+HostService::HostService(ComponentContext& context, InstanceContext& host, Access access,
+                         std::shared_ptr<Channel> manager)
+    : context_(context),
+      host_(host),
+      access_(std::move(access)),
+      manager_(std::move(manager)),
+      files_(host.runtime().NewLoop("engine-access", LoopKind::kBlocking)),
+      epoch_(context.NewId()),
+      begun_(context.SteadyNow()) {}
+
+HostService::~HostService() {
+  methods_.clear();
+  files_->Stop();
+}
+
+template <class Request>
+void HostService::Serve(const char* method,
+                        void (HostService::*handle)(const std::string& worker, const Request&,
+                                                    UnaryReply)) {
+  auto handler = MakeUnaryHandler<Request>(context_.Bind(
+      [this, handle](const CallContextPtr& call, const std::shared_ptr<const Request>& request,
+                     UnaryReply reply) {
+        const std::string worker = call->caller() ? call->caller()->node_id : "";
+        const Status may = CheckWorker(*context_.Read(), worker);
+        if (!may.ok()) return reply(may);
+        (this->*handle)(worker, *request, std::move(reply));
+      }));
+  auto served =
+      host_.router().Register(std::string("/swarmd.v1.EngineHosts/") + method, std::move(handler));
+  if (served.ok()) return methods_.push_back(*std::move(served));
+  context_.logger().Error("workers cannot host engines", {{"error", served.status().message()}});
+}
+
+void HostService::Begin(const ViewPtr& view) {
+  if (const auto all = view->Find<pb::Resource>(By::OfKind(kKind)); all.ok()) {
+    for (const auto& record : *all) FollowEngine(*record, false);
+  }
+  Serve("Attend", &HostService::Attend);
+  Serve("OfferEngines", &HostService::Offer);
+  Serve("ClaimEngine", &HostService::Claim);
+  Serve("ReportEngine", &HostService::Report);
+  Serve("GetEngineAccess", &HostService::GetAccess);
+  Serve("AdmitEngine", &HostService::Admit);
+  Serve("RetireNode", &HostService::Retire);
+  Serve("GiveUpEngines", &HostService::GiveUp);
+  LookAround();
+}
+
+void HostService::OnCommit(const Commit& commit) {
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kResource) {
+      const auto& record = static_cast<const pb::Resource&>(*event.object);
+      if (record.kind() == kKind) FollowEngine(record, event.change == Change::kRemove);
+    } else if (event.table == Table::kNode) {
+      FollowNode(static_cast<const pb::Node&>(*event.object));
+    }
+  }
+}
+
+void HostService::FollowEngine(const pb::Resource& record, bool removed) {
+  ++revision_;
+  const std::string& address = record.annotations().name();
+  const std::string node_id = LabelOf(record, kNode);
+  const bool at_worker = LabelOf(record, kHostRole) == kWorker;
+  if (removed || !LabelOf(record, kHost).empty()) {
+    free_.erase(address);
+  } else {
+    free_.emplace(address, context_.SteadyNow());
+  }
+  if (node_id.empty()) return;
+  if (removed && at_worker) leavers_[node_id] = {LabelOf(record, kHost), context_.SteadyNow()};
+  if (removed || !at_worker) {
+    shown_.erase(node_id);
+  } else if (const std::string ip = IpOf(address); !ip.empty()) {
+    shown_[node_id] = ip;
+  }
+}
+
+// The managers see an engine's worker at the address of its host. The cluster shows the engine's.
+void HostService::FollowNode(const pb::Node& node) {
+  AnswerNewcomer(node.id());
+  const auto shown = shown_.find(node.id());
+  if (shown == shown_.end() || node.status().addr().empty()) return;
+  if (node.status().addr() == shown->second) return;
+  context_.Update(
+      [node_id = node.id(), ip = shown->second](Transaction& tx) -> Status {
+        const auto now = tx.Get<pb::Node>(node_id);
+        if (!now || now->status().addr() == ip) return Status::Ok();
+        auto changed = std::make_shared<pb::Node>(*now);
+        changed->mutable_status()->set_addr(ip);
+        return tx.Update(std::move(changed));
+      },
+      [](const Status&) {});
+}
+
+void HostService::Attend(const std::string& worker, const own::AttendRequest& request,
+                         UnaryReply reply) {
+  heard_[worker] = context_.SteadyNow();
+  own::AttendResponse response;
+  response.set_revision(epoch_ + "-" + std::to_string(revision_));
+  if (response.revision() != request.revision()) {
+    const auto all = context_.Read()->Find<pb::Resource>(By::OfKind(kKind));
+    if (!all.ok()) return reply(all.status());
+    for (const auto& record : *all) *response.add_engines() = *record;
+  }
+  reply(Payload::Of(std::move(response)));
+}
+
+void HostService::Offer(const std::string& worker, const own::OfferEnginesRequest& request,
+                        UnaryReply reply) {
+  auto taken = std::make_shared<std::vector<std::string>>();
+  const auto random = std::shared_ptr<Random>(host_.runtime().NewRandom());
+  context_.Update(
+      [worker, request, taken, random](Transaction& tx) {
+        return OfferEngines(
+            tx, worker, request, [&random] { return NewId(*random); }, taken.get());
+      },
+      [taken, reply = std::move(reply)](const Status& status) mutable {
+        if (!status.ok()) return reply(status);
+        own::OfferEnginesResponse response;
+        response.mutable_taken()->Add(taken->begin(), taken->end());
+        reply(Payload::Of(std::move(response)));
+      });
+}
+
+void HostService::Claim(const std::string& worker, const own::ClaimEngineRequest& request,
+                        UnaryReply reply) {
+  heard_[worker] = context_.SteadyNow();
+  context_.Update([worker, address = request.address(), claim = context_.NewId()](
+                      Transaction& tx) { return ClaimEngine(tx, worker, address, claim); },
+                  Answer<own::ClaimEngineResponse>(std::move(reply)));
+}
+
+void HostService::Report(const std::string& worker, const own::ReportEngineRequest& request,
+                         UnaryReply reply) {
+  context_.Update([worker, request](Transaction& tx) { return ReportEngine(tx, worker, request); },
+                  Answer<own::ReportEngineResponse>(std::move(reply)));
+}
+
+void HostService::GetAccess(const std::string& worker, const own::GetEngineAccessRequest& request,
+                            UnaryReply reply) {
+  const auto record = FindClaimed(*context_.Read(), worker, request.engine());
+  if (!record.ok()) return reply(record.status());
+  files_->Post([&files = host_.runtime().files(), access = access_,
+                remote = IsRemote(request.engine().address()), reply = std::move(reply)]() mutable {
+    auto read = Read(access, remote, files);
+    read.ok() ? reply(Payload::Of(*std::move(read)))
+              : reply(read.status().WithContext("on the leading manager"));
+  });
+}
+
+void HostService::Admit(const std::string& worker, const own::AdmitEngineRequest& request,
+                        UnaryReply reply) {
+  auto node_id = std::make_shared<std::string>();
+  context_.Update(
+      [worker, request, new_id = context_.NewId(), node_id](Transaction& tx) {
+        return AdmitEngine(tx, worker, request, new_id, node_id.get());
+      },
+      [this, node_id, csr = request.csr(), reply = std::move(reply)](const Status& status) mutable {
+        if (!status.ok()) return reply(status);
+        newcomers_[*node_id] = {csr, std::move(reply), context_.SteadyNow()};
+        AnswerNewcomer(*node_id);
+      });
+}
+
+// The certificate authority signs what it finds in the store.
+void HostService::AnswerNewcomer(const std::string& node_id) {
+  const auto found = newcomers_.find(node_id);
+  if (found == newcomers_.end()) return;
+  const ViewPtr view = context_.Read();
+  const auto node = view->Get<pb::Node>(node_id);
+  const auto state = node ? node->certificate().status().state() : pb::IssuanceStatus::FAILED;
+  const bool done = state == pb::IssuanceStatus::ISSUED || state == pb::IssuanceStatus::FAILED ||
+                    node->certificate().csr() != found->second.csr;
+  if (!done) return;
+  UnaryReply reply = std::move(found->second.reply);
+  const bool signed_now =
+      node && state == pb::IssuanceStatus::ISSUED && node->certificate().csr() == found->second.csr;
+  newcomers_.erase(found);
+  const auto clusters = view->Find<pb::Cluster>(By::Name("default"));
+  if (!signed_now || !clusters.ok() || clusters->empty()) {
+    const std::string why = node ? node->certificate().status().err() : "its node was removed";
+    return reply(Status(Code::kUnavailable, "the engine's node got no certificate: " + why));
+  }
+  own::AdmitEngineResponse response;
+  response.set_node_id(node_id);
+  response.set_certificate(node->certificate().certificate());
+  response.set_roots(clusters->front()->root_ca().ca_cert());
+  reply(Payload::Of(std::move(response)));
+}
+
+void HostService::Retire(const std::string& worker, const own::RetireNodeRequest& request,
+                         UnaryReply reply) {
+  const auto leaver = leavers_.find(request.node_id());
+  if (leaver != leavers_.end() && leaver->second.host == worker) {
+    leavers_.erase(leaver);
+    RemoveNode(request.node_id());
+  }
+  reply(Payload::Of(own::RetireNodeResponse()));
+}
+
+void HostService::RemoveNode(const std::string& node_id) {
+  if (!manager_) return;
+  pb::RemoveNodeRequest remove;
+  remove.set_node_id(node_id);
+  remove.set_force(true);
+  CallUnary<pb::RemoveNodeResponse>(
+      *manager_, "/docker.swarmkit.v1.Control/RemoveNode", {}, std::move(remove),
+      [logger = context_.logger(), node_id](const auto& removed) {
+        if (removed.ok() || removed.status().code() == Code::kNotFound) return;
+        logger.Warn("the node of a removed engine is still there",
+                    {{"node.id", node_id}, {"error", removed.status().message()}});
+      });
+}
+
+void HostService::GiveUp(const std::string& worker, const own::GiveUpEnginesRequest&,
+                         UnaryReply reply) {
+  Free(worker, Answer<own::GiveUpEnginesResponse>(std::move(reply)));
+}
+
+void HostService::Free(const std::string& worker, Function<void(Status)> done) {
+  std::vector<std::string> records;
+  if (const auto all = context_.Read()->Find<pb::Resource>(By::OfKind(kKind)); all.ok()) {
+    for (const auto& record : *all) {
+      if (LabelOf(*record, kHost) == worker) records.push_back(record->id());
+    }
+  }
+  context_.Batch(ForEach(std::move(records),
+                         [worker](Transaction& tx, const std::string& record_id) {
+                           return FreeEngine(tx, worker, record_id);
+                         }),
+                 std::move(done));
+}
+
+bool HostService::IsSilent(const std::string& worker) const {
+  const auto heard = heard_.find(worker);
+  // Who leads since a moment ago has heard nobody yet.
+  const SteadyTime last = heard == heard_.end() ? begun_ : std::max(begun_, heard->second);
+  return context_.SteadyNow() - last > kSilent;
+}
+
+void HostService::LookAround() {
+  look_ = context_.loop().After(kLookEach, [this] { LookAround(); });
+  const SteadyTime now = context_.SteadyNow();
+  const ViewPtr view = context_.Read();
+  const auto all = view->Find<pb::Resource>(By::OfKind(kKind));
+  if (!all.ok()) return;
+  std::set<std::string> workers;
+  for (const auto& record : *all) {
+    if (LabelOf(*record, kHostRole) == kWorker) workers.insert(LabelOf(*record, kHost));
+    const auto since = free_.find(record->annotations().name());
+    if (since != free_.end() && now - since->second > kNobodyWants) Explain(*record);
+  }
+  for (const std::string& worker : workers) {
+    const auto node = view->Get<pb::Node>(worker);
+    // One that was promoted takes its engines along.
+    if (node && node->role() == pb::MANAGER) continue;
+    if (!IsSilent(worker) && CheckWorker(*view, worker).ok()) continue;
+    if (!freeing_.insert(worker).second) continue;
+    context_.logger().Warn("a worker is gone that hosts engines: others may have them",
+                           {{"node.id", worker}});
+    Free(worker, [this, worker](const Status&) { freeing_.erase(worker); });
+  }
+  // Whoever waits is dropped with its entry, and asks again.
+  std::erase_if(newcomers_,
+                [now](const auto& entry) { return now - entry.second.since > kCertificateWithin; });
+  std::erase_if(leavers_, [this, now](const auto& entry) {
+    const bool late = now - entry.second.since > kEndOfTasks;
+    if (late) RemoveNode(entry.first);
+    return late;
+  });
+}
+
+void HostService::Explain(const pb::Resource& record) {
+  const std::string reason =
+      "none of the nodes takes it that may host it. Such a worker needs the plugin engine-pool in "
+      "its configuration, and the label " +
+      std::string(kMayHost) + "=true";
+  if (LabelOf(record, kReason) == reason) return;
+  context_.Update(
+      [id = record.id(), reason](Transaction& tx) -> Status {
+        const auto now = tx.Get<pb::Resource>(id);
+        if (!now || !LabelOf(*now, kHost).empty()) return Status::Ok();
+        auto changed = std::make_shared<pb::Resource>(*now);
+        SetLabel(kState, LabelOf(*now, kNode).empty() ? kPending : kLost, changed.get());
+        SetLabel(kReason, reason, changed.get());
+        return tx.Update(std::move(changed));
+      },
+      [](const Status&) {});
+}
+
+}  // namespace swarm::engine_pool

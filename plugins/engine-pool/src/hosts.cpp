@@ -1,0 +1,67 @@
+#include "hosts.h"
+
+#include <chrono>
+#include <utility>
+
+#include "swarm/bind.h"
+#include "swarm/rpc_typed.h"
+
+namespace swarm::engine_pool {
+namespace {
+
+// Nodes count as down after fifteen seconds without a word. By then another host speaks for them.
+constexpr Duration kHostPause = std::chrono::seconds(2);
+constexpr int kLostAfter = 2;  // looks
+
+}  // namespace
+
+Hosts::Hosts(std::shared_ptr<Loop> loop, std::shared_ptr<Channel> manager,
+             std::function<void()> lost)
+    : loop_(std::move(loop)), manager_(std::move(manager)), lost_(std::move(lost)) {}
+
+void Hosts::Follow(const std::map<std::string, bool>& hosts) {
+  std::erase_if(hosts_, [&hosts](const auto& entry) { return !hosts.contains(entry.first); });
+  for (const auto& [node_id, worker] : hosts) hosts_[node_id].worker = worker;
+  if (hosts_.empty()) {
+    timer_.reset();
+  } else if (!timer_) {
+    timer_ = loop_->After(kHostPause, [this] { Look(); });
+  }
+}
+
+bool Hosts::IsLost(const std::string& node_id) const {
+  const auto found = hosts_.find(node_id);
+  return found != hosts_.end() && found->second.absences >= kLostAfter;
+}
+
+void Hosts::Look() {
+  timer_ = loop_->After(kHostPause, [this] { Look(); });
+  pb::ListNodesRequest wanted;
+  for (const auto& [node_id, host] : hosts_) wanted.mutable_filters()->add_id_prefixes(node_id);
+  CallOptions options;
+  options.timeout = kHostPause;
+  CallUnary<pb::ListNodesResponse>(
+      *manager_, "/docker.swarmkit.v1.Control/ListNodes", std::move(options), std::move(wanted),
+      Bind(std::weak_ptr(loop_), std::weak_ptr(alive_), [this](const auto& listed) {
+        // Without a leader nothing is known of anybody.
+        if (listed.ok()) OnNodes(**listed);
+      }));
+}
+
+void Hosts::OnNodes(const pb::ListNodesResponse& nodes) {
+  std::map<std::string, const pb::Node*> present;
+  for (const pb::Node& node : nodes.nodes()) present[node.id()] = &node;
+  bool lost = false;
+  for (auto& [node_id, host] : hosts_) {
+    const auto node = present.find(node_id);
+    const bool there = node != present.end() &&
+                       (host.worker ? node->second->status().state() != pb::NodeStatus::DOWN
+                                    : node->second->manager_status().reachability() ==
+                                          pb::RaftMemberStatus::REACHABLE);
+    host.absences = there ? 0 : host.absences + 1;
+    lost = lost || host.absences >= kLostAfter;
+  }
+  if (lost) lost_();
+}
+
+}  // namespace swarm::engine_pool

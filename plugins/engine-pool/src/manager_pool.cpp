@@ -1,0 +1,38 @@
+#include "manager_pool.h"
+
+#include <utility>
+
+#include "directory.h"
+#include "records.h"
+#include "swarm/gateway.h"
+
+namespace swarm::engine_pool {
+
+Result<std::unique_ptr<ManagerPool>> ManagerPool::Create(InstanceContext& context) {
+  Gateway* gateway = FindGateway(context);
+  Guests* guests = gateway != nullptr ? gateway->guests() : nullptr;
+  if (guests == nullptr) {
+    return Status(Code::kFailedPrecondition, "this process runs no further nodes");
+  }
+  SWARM_ASSIGN_OR_RETURN(EnginePool * provided, context.Require<EnginePool>());
+  auto* directory = dynamic_cast<Directory*>(provided);
+  if (directory == nullptr) {
+    return Status(Code::kFailedPrecondition, "another plugin provides engine-pool/1");
+  }
+  SWARM_ASSIGN_OR_RETURN(const Options options, ReadOptions(context.settings()));
+  SWARM_RETURN_IF_ERROR(CheckTrust(options));
+  const auto make = [&](const Pool::Loops& loops, Ledger::Changed changed) {
+    Records::Parts parts{loops.own,        gateway->OpenChannel(),
+                         context.logger(), context.node().node_id,
+                         options,          context.runtime().NewRandom()};
+    return std::make_unique<Records>(
+        std::move(parts), [directory, changed = std::move(changed)](const Ledger::All& all) {
+          directory->Update(all);
+          changed(all);
+        });
+  };
+  return std::make_unique<ManagerPool>(std::make_unique<Pool>(
+      context, Pool::Role::kManager, context.node(), options, *guests, make));
+}
+
+}  // namespace swarm::engine_pool

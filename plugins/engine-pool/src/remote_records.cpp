@@ -1,0 +1,262 @@
+#include "remote_records.h"
+
+#include <chrono>
+
+#include "pki/key_file.h"
+#include "pki/node_files.h"
+#include "pki/private_key.h"
+#include "pki/root_ca.h"
+#include "swarm/bind.h"
+#include "swarm/files.h"
+#include "swarm/rpc_typed.h"
+
+namespace swarm::engine_pool {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+// The leader takes the engines of a worker that it has not heard of for four seconds.
+constexpr Duration kAttendEach = seconds(1);
+constexpr Duration kAttendAgain = milliseconds(300);
+constexpr Duration kAfterChange = milliseconds(30);
+// Nobody there understands these calls, or lets this worker make them.
+constexpr Duration kInVain = seconds(10);
+constexpr Duration kLeaderAnswers = seconds(5);
+constexpr Duration kAttendTime = seconds(2);
+constexpr Duration kFarewellTime = seconds(2);
+
+own::ClaimedEngine Claimed(const std::string& address, const std::string& claim) {
+  own::ClaimedEngine out;
+  out.set_address(address);
+  out.set_claim(claim);
+  return out;
+}
+
+// Keeps what the leader lends as files, which is what engines' clients read.
+Result<Access> KeepLent(const own::GetEngineAccessResponse& lent, FileSystem& files,
+                        const std::string& folder) {
+  Access out;
+  out.plain = lent.plain();
+  out.docker = {lent.docker().begin(), lent.docker().end()};
+  if (lent.tls_ca().empty() && lent.tls_cert().empty()) return out;
+  SWARM_RETURN_IF_ERROR(files.CreateDirectory(folder, 0700));
+  const auto write = [&](const char* name, const std::string& text, std::string* path) -> Status {
+    if (text.empty()) return Status::Ok();
+    *path = folder + "/" + name;
+    return WriteFileAtomically(files, *path, text, 0600);
+  };
+  out.tls.emplace().server_name = lent.tls_name();
+  SWARM_RETURN_IF_ERROR(write("ca.pem", lent.tls_ca(), &out.tls->ca));
+  SWARM_RETURN_IF_ERROR(write("cert.pem", lent.tls_cert(), &out.tls->cert));
+  SWARM_RETURN_IF_ERROR(write("key.pem", lent.tls_key(), &out.tls->key));
+  return out;
+}
+
+Status StoreIdentity(const own::AdmitEngineResponse& admitted, const pki::PrivateKey& key,
+                     Runtime& runtime, const std::string& folder) {
+  pki::NodeFiles files(runtime.files(), folder);
+  const auto random = runtime.NewRandom();
+  SWARM_ASSIGN_OR_RETURN(std::string key_pem, pki::KeyFile({key, {}, false}).Format("", *random));
+  SWARM_RETURN_IF_ERROR(files.WriteRoot(admitted.roots()));
+  return files.WritePair({admitted.certificate(), std::move(key_pem)});
+}
+
+}  // namespace
+
+RemoteRecords::RemoteRecords(Parts parts, Changed changed)
+    : parts_(std::move(parts)), changed_(std::move(changed)) {}
+
+template <class Response, class Request, class Done>
+void RemoteRecords::Call(const char* method, Duration within, Request request, Done done) {
+  using Reply = Result<std::shared_ptr<const Response>>;
+  if (!manager_) manager_ = parts_.managers->Select();
+  if (!manager_) {
+    return parts_.loop->Post(Bind(std::weak_ptr(alive_), [done = std::move(done)] {
+      done(Reply(Status(Code::kUnavailable, "this worker knows no manager")));
+    }));
+  }
+  CallOptions options;
+  options.timeout = within;
+  CallUnary<Response>(
+      *manager_, std::string("/swarmd.v1.EngineHosts/") + method, std::move(options),
+      std::move(request),
+      Bind(std::weak_ptr(parts_.loop), std::weak_ptr(alive_),
+           [this, asked = std::weak_ptr(manager_), done = std::move(done)](const Reply& reply) {
+             if (const auto manager = asked.lock()) Judge(manager, reply.status());
+             done(reply);
+           }));
+}
+
+// Another manager may do better.
+void RemoteRecords::Judge(const std::shared_ptr<Channel>& manager, const Status& status) {
+  const bool silent =
+      status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;
+  if (!silent && status.code() != Code::kUnimplemented) return;
+  if (silent) parts_.managers->Report(manager, false);
+  if (manager_ == manager) manager_.reset();
+}
+
+template <class Value>
+void RemoteRecords::Aside(std::function<Result<Value>()> work, Answer<Value> done) {
+  parts_.aside->Post(
+      [work = std::move(work), done = Bind(std::weak_ptr(parts_.loop), std::weak_ptr(alive_),
+                                           std::move(done))]() mutable { done(work()); });
+}
+
+void RemoteRecords::AttendLater(Duration delay) {
+  attend_ = parts_.loop->After(delay, [this] { Attend(); });
+}
+
+void RemoteRecords::Attend() {
+  attend_.reset();
+  own::AttendRequest request;
+  request.set_revision(revision_);
+  Call<own::AttendResponse>(
+      "Attend", kAttendTime, std::move(request), [this](const auto& response) {
+        const Status& status = response.status();
+        if (std::exchange(trouble_, status.message()) != status.message() && !status.ok()) {
+          parts_.logger.Warn("the managers do not answer this worker as a host of engines",
+                             {{"reason", status.message()}});
+        }
+        const bool in_vain =
+            status.code() == Code::kUnimplemented || status.code() == Code::kPermissionDenied;
+        if (!attend_) {
+          AttendLater(status.ok() ? kAttendEach : in_vain ? kInVain : kAttendAgain);
+        }
+        if (response.ok()) OnAttended(**response);
+      });
+}
+
+void RemoteRecords::OnAttended(const own::AttendResponse& response) {
+  if (!offered_) SendOffer();
+  if (response.revision() == revision_) return;
+  revision_ = response.revision();
+  all_.clear();
+  for (const pb::Resource& record : response.engines()) {
+    all_[record.annotations().name()] = record;
+  }
+  changed_(all_);
+}
+
+void RemoteRecords::Offer(const Lists& lists, bool complete) {
+  offer_.Clear();
+  std::set<std::string> all;
+  for (const auto& [source, engines] : lists) all.insert(engines.begin(), engines.end());
+  for (const std::string& address : all) offer_.add_addresses(address);
+  offer_.set_complete(complete);
+  offered_ = false;
+  SendOffer();
+}
+
+void RemoteRecords::SendOffer() {
+  offered_ = true;
+  Call<own::OfferEnginesResponse>(
+      "OfferEngines", kLeaderAnswers, offer_, [this](const auto& response) {
+        if (!response.ok()) {
+          offered_ = false;  // the next time that the leader answers
+          return;
+        }
+        for (const std::string& address : (*response)->taken()) {
+          parts_.logger.Warn(
+              "an engine cannot be a node: its socket's path stands for an engine of another node. "
+              "Name a link to the socket instead, with a path of its own",
+              {{"engine", address}});
+        }
+        AttendLater(kAfterChange);
+      });
+}
+
+void RemoteRecords::Claim(const std::string& address) {
+  if (!claiming_.insert(address).second) return;
+  own::ClaimEngineRequest request;
+  request.set_address(address);
+  // If somebody was quicker, the list says so.
+  Call<own::ClaimEngineResponse>("ClaimEngine", kLeaderAnswers, std::move(request),
+                                 [this, address](const auto&) {
+                                   claiming_.erase(address);
+                                   AttendLater(kAfterChange);
+                                 });
+}
+
+void RemoteRecords::Set(const std::string& address, const Labels& labels) {
+  const auto record = all_.find(address);
+  const auto state = labels.find(kState);
+  const auto reason = labels.find(kReason);
+  if (record == all_.end() || state == labels.end() || reason == labels.end()) return;
+  if (LabelOf(record->second, kState) == state->second &&
+      LabelOf(record->second, kReason) == reason->second) {
+    return;
+  }
+  own::ReportEngineRequest request;
+  *request.mutable_engine() = Claimed(address, LabelOf(record->second, kClaim));
+  request.set_state(state->second);
+  request.set_reason(reason->second);
+  // Not again for each change of another engine.
+  SetLabel(kState, state->second, &record->second);
+  SetLabel(kReason, reason->second, &record->second);
+  Call<own::ReportEngineResponse>("ReportEngine", kLeaderAnswers, std::move(request),
+                                  [this](const auto& response) {
+                                    // The whole list shows what is to be said again.
+                                    if (!response.ok()) revision_.clear();
+                                  });
+}
+
+void RemoteRecords::RemoveNode(const std::string& node_id) {
+  own::RetireNodeRequest request;
+  request.set_node_id(node_id);
+  // If it does not arrive, the leader removes the node a little later.
+  Call<own::RetireNodeResponse>("RetireNode", kLeaderAnswers, std::move(request),
+                                [](const auto&) {});
+}
+
+void RemoteRecords::GetAccess(const std::string& address, const std::string& claim,
+                              Answer<Access> done) {
+  own::GetEngineAccessRequest request;
+  *request.mutable_engine() = Claimed(address, claim);
+  Call<own::GetEngineAccessResponse>(
+      "GetEngineAccess", kLeaderAnswers, std::move(request),
+      [this, claim, done = std::move(done)](const auto& response) {
+        if (!response.ok()) return done(response.status());
+        Aside<Access>(
+            [&files = parts_.runtime.files(), own = parts_.options.access, lent = *response,
+             folder = parts_.folder + "/" + claim + "/tls"]() -> Result<Access> {
+              SWARM_ASSIGN_OR_RETURN(Access access, KeepLent(*lent, files, folder));
+              if (own.tls) access.tls = own.tls;
+              access.plain = access.plain || own.plain;
+              for (const auto& [name, value] : own.docker) access.docker[name] = value;
+              return access;
+            },
+            done);
+      });
+}
+
+void RemoteRecords::Admit(const Applicant& applicant, Answer<Admission> done) {
+  const auto key = pki::PrivateKey::Generate();
+  const auto csr = key.ok() ? pki::MakeCsr(*key) : Result<std::string>(key.status());
+  own::AdmitEngineRequest request;
+  *request.mutable_engine() = Claimed(applicant.address, applicant.claim);
+  request.set_engine_id(applicant.engine_id);
+  if (csr.ok()) request.set_csr(*csr);
+  Call<own::AdmitEngineResponse>(
+      "AdmitEngine", kLeaderAnswers, std::move(request),
+      [this, key, folder = applicant.folder, done = std::move(done)](const auto& response) {
+        if (!key.ok() || !response.ok()) return done(key.ok() ? response.status() : key.status());
+        Aside<Admission>(
+            [&runtime = parts_.runtime, key = *key, folder,
+             admitted = *response]() -> Result<Admission> {
+              SWARM_RETURN_IF_ERROR(StoreIdentity(*admitted, key, runtime, folder));
+              return Admission{"", admitted->node_id()};
+            },
+            done);
+      });
+}
+
+void RemoteRecords::End(Function<void()> done) {
+  attend_.reset();
+  Call<own::GiveUpEnginesResponse>(
+      "GiveUpEngines", kFarewellTime, own::GiveUpEnginesRequest(),
+      [done = std::make_shared<Function<void()>>(std::move(done))](const auto&) { (*done)(); });
+}
+
+}  // namespace swarm::engine_pool

@@ -1,0 +1,85 @@
+#include "worker_pool.h"
+
+#include <utility>
+
+#include "remote_records.h"
+#include "swarm/gateway.h"
+
+namespace swarm::engine_pool {
+
+Result<std::unique_ptr<WorkerPool>> WorkerPool::Create(InstanceContext& context) {
+  return std::make_unique<WorkerPool>(context);
+}
+
+WorkerPool::~WorkerPool() {
+  if (loop_) loop_->Stop();
+}
+
+// The node is the same whenever it is a worker, so a pool that still ends uses the same.
+void WorkerPool::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept {
+  if (loop_) return;
+  node_ = node;
+  managers_ = std::move(managers);
+}
+
+void WorkerPool::OnNode(const pb::Node& node) noexcept {
+  const bool allowed = IsAllowed(node);
+  if (!loop_) {
+    if (!allowed) return;
+    loop_ = context_.runtime().NewLoop("engine-duty", LoopKind::kBlocking);
+  }
+  loop_->Post([this, allowed] {
+    wanted_ = allowed;
+    Settle();
+  });
+}
+
+void WorkerPool::EndDuty(Function<void()> done) noexcept {
+  if (!loop_) return done();
+  loop_->Post([this, done = std::move(done)]() mutable {
+    wanted_ = false;
+    ended_.push_back(std::move(done));
+    Settle();
+  });
+}
+
+void WorkerPool::Settle() {
+  if (stopping_) return;
+  if (wanted_ && !pool_) {
+    pool_ = MakePool();
+    if (pool_) pool_->Start();
+  } else if (!wanted_ && pool_) {
+    context_.logger().Info("this worker hosts no engines any more");
+    stopping_ = true;
+    return pool_->Stop([this] {
+      loop_->Post([this] {
+        pool_.reset();
+        stopping_ = false;
+        Settle();
+      });
+    });
+  }
+  for (Function<void()>& done : std::exchange(ended_, {})) done();
+}
+
+std::unique_ptr<Pool> WorkerPool::MakePool() {
+  Gateway* gateway = FindGateway(context_);
+  Guests* guests = gateway != nullptr ? gateway->guests() : nullptr;
+  const auto options = ReadOptions(context_.settings());
+  if (guests == nullptr || !options.ok()) {
+    context_.logger().Warn("this worker cannot host engines",
+                           {{"reason", options.ok() ? "this process runs no further nodes"
+                                                    : options.status().message()}});
+    return nullptr;
+  }
+  context_.logger().Info("this worker may host engines now");
+  const auto make = [&](const Pool::Loops& loops, Ledger::Changed changed) {
+    return std::make_unique<RemoteRecords>(
+        RemoteRecords::Parts{loops.own, loops.aside, context_.runtime(), managers_,
+                             context_.logger(), node_.state_dir + "/engines", *options},
+        std::move(changed));
+  };
+  return std::make_unique<Pool>(context_, Pool::Role::kWorker, node_, *options, *guests, make);
+}
+
+}  // namespace swarm::engine_pool

@@ -1,0 +1,52 @@
+#include "examination.h"
+
+#include <gtest/gtest.h>
+
+namespace swarm::engine_pool {
+namespace {
+
+using nlohmann::json;
+
+// 2026-01-02T15:04:05Z
+const WallTime kNow{std::chrono::seconds(1'767'366'245)};
+
+json Good() {
+  return {{"ID", "a"},
+          {"Name", "n"},
+          {"ServerVersion", "28.5"},
+          {"OSType", "linux"},
+          {"NCPU", 2},
+          {"MemTotal", 1 << 30},
+          {"SystemTime", "2026-01-02T15:04:35.5Z"}};
+}
+
+TEST(ExaminationTest, TakesAnEngineThatCanRunTasks) {
+  const auto found = Examine(Good(), kNow);
+  ASSERT_TRUE(found.ok()) << found.status();
+  EXPECT_EQ(found->id, "a");
+  EXPECT_EQ(found->name, "n");
+  EXPECT_EQ(found->version, "28.5");
+}
+
+TEST(ExaminationTest, SaysWhatIsMissing) {
+  const auto why = [](const char* field, const json& value) {
+    json info = Good();
+    info[field] = value;
+    return Examine(info, kNow).status().message();
+  };
+  EXPECT_EQ(why("ID", ""), "it has no ID");
+  EXPECT_EQ(why("OSType", "windows"), "it runs containers of windows, not of linux");
+  EXPECT_EQ(why("Swarm", {{"LocalNodeState", "active"}}),
+            "it is a node of a swarm already. Run `docker swarm leave` on it first");
+  EXPECT_EQ(why("Swarm", {{"LocalNodeState", "inactive"}}), "");
+  EXPECT_EQ(why("NCPU", 0), "it offers no processors or no memory");
+  EXPECT_EQ(why("MemTotal", nullptr), "it offers no processors or no memory");
+  EXPECT_EQ(why("SystemTime", "2026-01-02T15:02:05Z"),
+            "its clock is 120 seconds behind this machine's");
+  EXPECT_EQ(why("SystemTime", "2026-01-02T16:04:05Z"),
+            "its clock is 3600 seconds ahead of this machine's");
+  EXPECT_EQ(Examine(json(), kNow).status().message(), "it does not say what it is");
+}
+
+}  // namespace
+}  // namespace swarm::engine_pool

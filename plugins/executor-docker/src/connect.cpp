@@ -1,0 +1,141 @@
+// Connecting a running container to its task's networks before its program begins.
+#include <algorithm>
+#include <coroutine>
+#include <memory>
+#include <utility>
+
+#include "core.h"
+#include "name_files.h"
+#include "posix_file.h"
+#include "start_gate.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+// Between looks at a program that is about to wait at the gate.
+constexpr Duration kFirstPause = std::chrono::milliseconds(5);
+constexpr Duration kLongestPause = std::chrono::seconds(1);
+
+// co_await Connecting(networks, loop, request)
+class Connecting {
+ public:
+  Connecting(TaskNetworks& networks, std::shared_ptr<Loop> loop, ConnectRequest request)
+      : networks_(networks), loop_(std::move(loop)), request_(std::move(request)) {}
+  bool await_ready() noexcept { return false; }
+  void await_suspend(std::coroutine_handle<> waiting) {
+    target_ = std::make_shared<Target>();
+    target_->waiting = waiting;
+    networks_.Connect(std::move(request_), [loop = loop_, weak = std::weak_ptr(target_)](
+                                               Result<ConnectedTask> connected) {
+      loop->Post([weak, connected = std::move(connected)]() mutable {
+        const auto target = weak.lock();
+        if (!target) return;
+        target->connected = std::move(connected);
+        target->waiting.resume();
+      });
+    });
+  }
+  Result<ConnectedTask> await_resume() { return std::move(target_->connected); }
+
+ private:
+  struct Target {
+    std::coroutine_handle<> waiting;
+    Result<ConnectedTask> connected = Status(Code::kUnknown, "not connected");
+  };
+  TaskNetworks& networks_;
+  const std::shared_ptr<Loop> loop_;
+  ConnectRequest request_;
+  std::shared_ptr<Target> target_;  // goes with the flow
+};
+
+// The engine may run on another machine, or count processes in a namespace of its own, although its
+// socket is here. Then its process number means another process here, or none.
+Status CheckProcess(const std::string& process, const ContainerView& container) {
+  for (const char* file : {"/cgroup", "/mountinfo"}) {
+    if (ReadAll(process + file).find(container.id) != std::string::npos) return {};
+  }
+  return {Code::kFailedPrecondition,
+          "the container's process " + std::to_string(container.pid) +
+              " cannot be seen: the engine must run on this machine, and swarmd must see its "
+              "processes"};
+}
+
+bool SameStart(const Look& look, const ContainerView& before) {
+  return look.view && look.view->state == RunState::kRunning &&
+         look.view->started_at == before.started_at;
+}
+
+}  // namespace
+
+bool Core::Connects(const pb::Task& task) const {
+  return parts_.machine.networks && parts_.machine.networks->Carries(task);
+}
+
+bool Core::NeedsConnection(const Handle& handle, const ContainerView& container) {
+  return container.gated && handle.connected_start != container.started_at;
+}
+
+bool Core::HasBegun(const Handle& handle, const ContainerView& container) const {
+  return !NeedsConnection(handle, container) ||
+         (parts_.machine.payloads &&
+          WasOpened(parts_.machine.payloads->FolderOf(*handle.task), container.started_at));
+}
+
+// Asks once in the life of this process for each start of the container, also if its program has
+// begun: the node's networks may have been started again as well.
+Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
+  auto connected = co_await ConnectNamespace(handle, container);
+  Status status = connected.status();
+  for (Duration pause = kFirstPause; status.ok(); pause = std::min(2 * pause, kLongestPause)) {
+    const auto opened =
+        OpenGate(parts_.machine.payloads->FolderOf(*handle.task), container.started_at);
+    status = opened.status();
+    if (opened.ok() && *opened) {
+      handle.connected_start = container.started_at;
+      handle.published = std::move(connected->ports);
+      co_return StepResult::Ok();
+    }
+    if (!opened.ok()) break;
+    co_await link_->Sleep(pause);
+    const Look look = co_await Inspect(handle);
+    if (!look.ok()) co_return LookFailure(look.reply);
+    if (!SameStart(look, container)) co_return StepResult::Ok();
+  }
+  const Look look = co_await Inspect(handle);
+  if (!look.ok()) co_return LookFailure(look.reply);
+  // It has ended, which explains the failure.
+  if (!SameStart(look, container)) co_return StepResult::Ok();
+  co_return co_await NotConnected(handle, container, status);
+}
+
+Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const ContainerView& container) {
+  if (!parts_.machine.networks || !parts_.machine.payloads) {
+    co_return Status(Code::kFailedPrecondition,
+                     "the node has no networks for containers any more; see its configuration");
+  }
+  const std::string process = parts_.machine.proc + "/" + std::to_string(container.pid);
+  if (Status seen = CheckProcess(process, container); !seen.ok()) co_return seen;
+  constexpr std::size_t kShortId = 12;
+  ConnectRequest request{*handle.task, process + "/ns/net", {container.id.substr(0, kShortId)}};
+  if (container.hostname != request.names.front()) request.names.push_back(container.hostname);
+  auto connected = co_await Connecting(*parts_.machine.networks, loop_, std::move(request));
+  if (!connected.ok()) co_return connected;
+  // The number may have passed to another process meanwhile.
+  if (Status seen = CheckProcess(process, container); !seen.ok()) co_return seen;
+  if (Status written = WriteNames(container, *connected); !written.ok()) co_return written;
+  co_return connected;
+}
+
+// A program that runs is left alone. One that waits for its networks ends, unless they may come.
+Flow<StepResult> Core::NotConnected(Handle& handle, const ContainerView& container, Status status) {
+  status = status.WithContext("connecting the container to its networks failed");
+  if (status.code() == Code::kUnavailable || HasBegun(handle, container)) {
+    co_return StepResult::Retry({Code::kAborted, status.message()});
+  }
+  StepResult stopped = co_await SendStop(handle.container_id, Duration::zero());
+  if (!stopped.status.ok()) co_return stopped;
+  (void)co_await Inspect(handle);
+  co_return StepResult::Failed(status);
+}
+
+}  // namespace swarm::executor_docker

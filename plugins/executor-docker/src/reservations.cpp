@@ -1,0 +1,73 @@
+#include "reservations.h"
+
+#include <algorithm>
+
+#include "core.h"
+#include "json_read.h"
+#include "names.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+constexpr std::int64_t kCpu = 1'000'000'000;
+constexpr std::int64_t kUsualPeriod = 100'000;  // of a quota, in microseconds
+
+std::int64_t Scale(std::int64_t value, std::int64_t percent) {
+  return value / 100 * percent + value % 100 * percent / 100;
+}
+
+}  // namespace
+
+std::vector<std::string> OthersIn(const nlohmann::json& list, const std::string& node_id) {
+  std::vector<std::string> ids;
+  if (!list.is_array()) return ids;
+  for (const nlohmann::json& row : list) {
+    const std::string owner = Text(At(At(row, "Labels"), std::string(kLabelNodeId).c_str()));
+    if (owner.empty() || (!node_id.empty() && owner != node_id)) ids.push_back(Text(At(row, "Id")));
+  }
+  return ids;
+}
+
+Reserved ReservedBy(const nlohmann::json& container) {
+  const nlohmann::json& host = At(container, "HostConfig");
+  Reserved out;
+  out.memory_bytes = std::max<std::int64_t>(Number(At(host, "Memory")), 0);
+  out.nano_cpus = std::max<std::int64_t>(Number(At(host, "NanoCpus")), 0);
+  const std::int64_t quota = Number(At(host, "CpuQuota"));
+  if (out.nano_cpus == 0 && quota > 0) {
+    const std::int64_t period = Number(At(host, "CpuPeriod"));
+    out.nano_cpus = quota * (kCpu / 1000) / (period > 0 ? period : kUsualPeriod) * 1000;
+  }
+  return out;
+}
+
+void Reduce(const Reserved& others, std::int64_t overcommit, pb::Resources* resources) {
+  const auto left = [overcommit](std::int64_t total, std::int64_t reserved) {
+    return std::max<std::int64_t>(Scale(total, 100 + overcommit) - reserved, 0);
+  };
+  resources->set_nano_cpus(left(resources->nano_cpus(), others.nano_cpus));
+  resources->set_memory_bytes(left(resources->memory_bytes(), others.memory_bytes));
+}
+
+// A container that ends meanwhile reserves nothing any more.
+Flow<Reserved> Core::AskOthers() {
+  Reserved all;
+  engine::Request list = engine::Request::Get("/containers/json");
+  list.timeout = kDescribeTimeout;
+  const engine::Reply reply = co_await link_->Ask(std::move(list));
+  const auto rows = reply.ok() ? reply.Json() : Result<nlohmann::json>(reply.status);
+  if (!rows.ok()) co_return all;
+  for (const std::string& id : OthersIn(*rows, node_id_)) {
+    engine::Request inspect = engine::Request::Get("/containers/" + engine::Escape(id) + "/json");
+    inspect.timeout = kDescribeTimeout;
+    const engine::Reply found = co_await link_->Ask(std::move(inspect));
+    const auto container = found.ok() ? found.Json() : Result<nlohmann::json>(found.status);
+    if (!container.ok()) continue;
+    const Reserved one = ReservedBy(*container);
+    all.nano_cpus += one.nano_cpus;
+    all.memory_bytes += one.memory_bytes;
+  }
+  co_return all;
+}
+
+}  // namespace swarm::executor_docker

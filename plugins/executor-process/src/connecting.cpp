@@ -1,0 +1,49 @@
+// A task's way to its networks, as far as its process goes.
+#include <chrono>
+#include <utility>
+
+#include "launch.h"
+#include "process_controller.h"
+
+namespace swarm::executor_process {
+namespace {
+
+// Until a running task is connected anew.
+constexpr Duration kReconnect = std::chrono::seconds(5);
+
+}  // namespace
+
+void ProcessController::ConnectAndAwait(const ProcessView& view) {
+  if (!network_ || network_->connected() || !view.alive()) return Await(Then::kHealthy);
+  network_->Connect(view.record.supervisor, Resume([this](const Result<ConnectedTask>& connected) {
+                      OnConnected(connected);
+                    }));
+}
+
+void ProcessController::OnConnected(const Result<ConnectedTask>& connected) {
+  const Status status = network_->Take(connected, folder_);
+  if (status.ok()) return Await(Then::kHealthy);
+  // It goes on waiting.
+  if (status.code() == Code::kUnavailable) return Finish(StepResult::Retry(status));
+  KillTask(Look().record);
+  Finish(StepResult::Failed(status));
+}
+
+void ProcessController::Reconnect() {
+  if (!network_ || network_->connected()) return;
+  const ProcessView view = Look();
+  if (!view.alive()) return;
+  network_->Connect(view.record.supervisor, Resume([this](const Result<ConnectedTask>& connected) {
+                      const Status status = network_->Take(connected, folder_);
+                      Look();  // for the published ports
+                      if (status.ok()) return;
+                      core_->logger().Warn(
+                          "A running task cannot be connected to its networks again",
+                          {{"task.id", task_id_}, {"error", status.ToString()}});
+                      // Unless it is being stopped.
+                      if (then_ == Then::kTellOutcome)
+                        SetTimer(kReconnect, [this] { Reconnect(); });
+                    }));
+}
+
+}  // namespace swarm::executor_process

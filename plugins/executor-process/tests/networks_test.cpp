@@ -1,0 +1,176 @@
+// Tasks with a network namespace of their own, which something else connects.
+#include <gmock/gmock.h>
+#include <limits.h>
+
+#include "fakes/task_networks.h"
+#include "process_fixture.h"
+
+namespace swarm::executor_process {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+// "net:[4026531840]"; empty if it is gone.
+std::string NamespaceAt(const std::string& path) {
+  char out[PATH_MAX] = {};
+  return readlink(path.c_str(), out, sizeof out - 1) > 0 ? out : "";
+}
+
+class NetworksTest : public ProcessFixture {
+ protected:
+  NetworksTest() {
+    rig_.options().rules.networks = &networks_;
+    rig_.Restart();
+    auto* attachment = task_.add_networks();
+    attachment->mutable_network()->mutable_spec()->mutable_annotations()->set_name("web");
+    networks_.connect = [this](const ConnectRequest& request) -> Result<ConnectedTask> {
+      namespaces_.push_back(NamespaceAt(request.network_namespace));
+      if (!refusal_.ok()) return refusal_;
+      ConnectedTask out;
+      out.addresses = {"10.0.1.7/24"};
+      out.resolv_conf = "nameserver 127.0.0.11\noptions ndots:0\n";
+      out.ports.add_ports()->set_published_port(30001);
+      return out;
+    };
+  }
+  void SetUp() override { SWARM_NEEDS(CAP_SYS_ADMIN); }
+  // While the networks are there.
+  void TearDown() override {
+    if (!controller_) return;
+    EXPECT_TRUE(Run(&Controller::Remove).status.ok());
+    Close();
+  }
+  // Begins to start a task that tells of each of its lives; it waits for its network.
+  Pending StartHeld() {
+    networks_.Hold();
+    MakeShell("echo up; exec sleep 3600");
+    EXPECT_TRUE(Run(&Controller::Prepare).status.ok());
+    const Pending start = Begin(&Controller::Start);
+    EXPECT_TRUE(Eventually([&] { return !networks_.requests().empty(); }));
+    return start;
+  }
+  void TakeOver() {
+    Close();
+    rig_.Restart();
+    networks_.Release();
+    networks_.Forget();
+    ASSERT_TRUE(TryMake().ok());
+  }
+
+  fakes::FakeTaskNetworks networks_;
+  std::vector<std::string> namespaces_;  // as they were when they were connected
+  Status refusal_;
+};
+
+TEST_F(NetworksTest, TheCommandBeginsWhenItsNetworkIsThere) {
+  const Pending start = StartHeld();
+  EXPECT_EQ(View().state, ProcessState::kUnconnected);
+  EXPECT_FALSE(start->has_value());
+  EXPECT_EQ(Output(), "");
+  networks_.Release();
+  EXPECT_TRUE(Await(start).status.ok());
+  EXPECT_EQ(View().state, ProcessState::kRunning);
+  EXPECT_TRUE(Eventually([&] { return Output() == "up\n"; }));
+  ASSERT_TRUE(controller_->PortStatus().has_value());
+  EXPECT_EQ(controller_->PortStatus()->ports(0).published_port(), 30001u);
+}
+
+TEST_F(NetworksTest, TheNamespaceIsTheTasksOwn) {
+  const std::string output =
+      OutputOf("readlink /proc/self/ns/net; ip -brief link show up | cut -d' ' -f1");
+  EXPECT_EQ(output, namespaces_.at(0) + "\nlo\n");
+  EXPECT_NE(namespaces_.at(0), NamespaceAt("/proc/self/ns/net"));
+}
+
+TEST_F(NetworksTest, NamesAndServers) {
+  task_.set_id("task");
+  container().set_hostname("web-1.example");
+  container().add_hosts("192.0.2.1 database db");
+  container().mutable_dns_config()->add_search("example");
+  EXPECT_EQ(OutputOf("hostname; echo $HOSTNAME; tail -n 2 /etc/hosts; cat /etc/resolv.conf"),
+            "web-1.example\nweb-1.example\n"
+            "192.0.2.1 database db\n10.0.1.7\tweb-1.example web-1\n"
+            "nameserver 127.0.0.11\nsearch example\noptions ndots:0\n");
+  EXPECT_THAT(networks_.requests().at(0).names, ElementsAre("task", "web-1.example"));
+}
+
+TEST_F(NetworksTest, AnyUserMayListenOnAnyPort) {
+  container().set_user("nobody");
+  EXPECT_EQ(OutputOf("cat /proc/sys/net/ipv4/ip_unprivileged_port_start"), "0\n");
+}
+
+TEST_F(NetworksTest, HealthChecksAreInTheNamespaceToo) {
+  const std::string own = rig_.folder() + "/own";
+  container().mutable_healthcheck()->add_test("CMD-SHELL");
+  container().mutable_healthcheck()->add_test("test $(readlink /proc/self/ns/net) = $(cat " + own +
+                                              ")");
+  container().mutable_healthcheck()->mutable_interval()->set_nanos(20'000'000);
+  container().mutable_healthcheck()->set_retries(1000);
+  MakeShell("readlink /proc/self/ns/net > " + own + "; exec sleep 3600");
+  EXPECT_TRUE(StartUp().status.ok());
+}
+
+TEST_F(NetworksTest, AnErrorOfTheNetworksFailsTheTaskBeforeItBegins) {
+  refusal_ = Status(Code::kFailedPrecondition, "the kernel has no VXLAN");
+  MakeShell("echo up");
+  EXPECT_EQ(StartUp().status.message(), "the kernel has no VXLAN");
+  EXPECT_TRUE(Eventually([&] { return View().state == ProcessState::kFailed; }));
+  EXPECT_EQ(Output(), "");
+}
+
+TEST_F(NetworksTest, ATaskWaitsForWhatIsNotThereYet) {
+  refusal_ = Status(Code::kUnavailable, "no address on network web yet");
+  MakeShell("echo up; exec sleep 3600");
+  const StepResult start = StartUp();
+  EXPECT_TRUE(start.temporary);
+  EXPECT_EQ(start.status.message(), "no address on network web yet");
+  const ProcessRecord before = View().record;
+  refusal_ = Status::Ok();
+  EXPECT_TRUE(Run(&Controller::Start).status.ok());
+  EXPECT_EQ(View().record.process, before.process);
+}
+
+TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
+  (void)StartHeld();
+  controller_->Cancel();
+  EXPECT_TRUE(Run(&Controller::Shutdown).status.ok());
+  networks_.Release();
+  EXPECT_EQ(Output(), "");
+  EXPECT_EQ(Run(&Controller::Wait).status.message(),
+            "it was stopped before it was connected to its networks");
+}
+
+TEST_F(NetworksTest, ATaskThatWaitsIsTakenOver) {
+  (void)StartHeld();
+  const ProcessRecord before = View().record;
+  TakeOver();
+  EXPECT_EQ(View().state, ProcessState::kUnconnected);
+  EXPECT_TRUE(StartUp().status.ok());
+  EXPECT_EQ(View().record.process, before.process);
+  EXPECT_TRUE(Eventually([&] { return Output() == "up\n"; }));
+}
+
+TEST_F(NetworksTest, ARunningTaskIsConnectedAgainAfterARestart) {
+  MakeShell("echo up; exec sleep 3600");
+  ASSERT_TRUE(StartUp().status.ok());
+  TakeOver();
+  const Pending wait = Begin(&Controller::Wait);
+  EXPECT_TRUE(Eventually([&] { return controller_->PortStatus().has_value(); }));
+  EXPECT_THAT(networks_.calls(), ElementsAre("connect task"));
+  ASSERT_EQ(namespaces_.size(), 2u);
+  EXPECT_EQ(namespaces_[0], namespaces_[1]);
+  EXPECT_FALSE(wait->has_value());
+  EXPECT_EQ(Output(), "up\n");
+}
+
+TEST_F(NetworksTest, OthersHaveTheMachinesNetwork) {
+  task_.clear_networks();
+  auto* host = task_.add_networks()->mutable_network()->mutable_spec();
+  host->mutable_annotations()->set_name("host");
+  EXPECT_EQ(OutputOf("readlink /proc/self/ns/net"), NamespaceAt("/proc/self/ns/net") + "\n");
+  EXPECT_TRUE(networks_.calls().empty());
+}
+
+}  // namespace
+}  // namespace swarm::executor_process

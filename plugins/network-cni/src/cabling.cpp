@@ -1,0 +1,197 @@
+#include "cabling.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "ports.h"
+
+namespace swarm::network_cni {
+namespace {
+
+constexpr std::string_view kEnding = ".json";
+
+// Says which namespace a path means at the moment. Numbers are used again after a restart of the
+// machine. Empty if there is none.
+std::string SpaceAt(FileSystem& files, const std::string& path) {
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return "";
+  const auto boot = ReadFile(files, "/proc/sys/kernel/random/boot_id");
+  return (boot.ok() ? boot->substr(0, 36) : "") + " " + std::to_string(info.st_dev) + ":" +
+         std::to_string(info.st_ino);
+}
+
+std::string NamesOf(const Configurations& all) {
+  std::string out;
+  for (const auto& [name, configuration] : all.networks) out += (out.empty() ? "" : ", ") + name;
+  for (const std::string& fault : all.faults) out += (out.empty() ? "" : "; ") + fault;
+  return out.empty() ? "nothing" : out;
+}
+
+// They become names of files, and ids of containers.
+bool IsTaskId(const std::string& id) {
+  return !id.empty() && id.size() < 200 &&
+         std::all_of(id.begin(), id.end(), [](unsigned char c) { return std::isalnum(c) != 0; });
+}
+
+}  // namespace
+
+Cabling::Cabling(FileSystem& files, Logger logger, CablingOptions options)
+    : files_(files),
+      logger_(std::move(logger)),
+      options_(std::move(options)),
+      programs_(options_.plugin_folders, options_.call_limit) {}
+
+std::optional<Cabling::Record> Cabling::Load(const std::string& task_id) const {
+  const auto text = ReadFile(files_, FileOf(task_id));
+  if (!text.ok()) return std::nullopt;
+  const Json json = Json::parse(*text, nullptr, false);
+  Record out{TextOf(json, "path"), TextOf(json, "space"), {}};
+  const auto attachments = json.find("attachments");
+  if (attachments == json.end() || !attachments->is_array()) return out;
+  for (const Json& one : *attachments) {
+    auto attachment = ReadAttachment(one);
+    if (attachment.ok()) out.attachments.push_back(*std::move(attachment));
+  }
+  return out;
+}
+
+Status Cabling::Save(const std::string& task_id, const Record& record) const {
+  Json attachments = Json::array();
+  for (const Attachment& attachment : record.attachments) {
+    attachments.push_back(ToJson(attachment));
+  }
+  const Json json = {
+      {"path", record.path}, {"space", record.space}, {"attachments", std::move(attachments)}};
+  return WriteFileAtomically(files_, FileOf(task_id), json.dump(), 0600);
+}
+
+Result<Cabling::Record> Cabling::Plan(const ConnectRequest& request) const {
+  Record out{request.network_namespace, SpaceAt(files_, request.network_namespace), {}};
+  if (out.space.empty()) {
+    return Status(Code::kNotFound,
+                  "no network namespace " + out.path + ": " + std::strerror(errno));
+  }
+  SWARM_ASSIGN_OR_RETURN(const Configurations all, Read());
+  for (const auto& attached : request.task.networks()) {
+    const pb::NetworkSpec& spec = attached.network().spec();
+    const std::string& name = spec.annotations().name();
+    if (spec.driver_config().name() != kDriver) {
+      return Status(Code::kFailedPrecondition,
+                    "network " + name + " has the driver \"" + spec.driver_config().name() +
+                        "\"; this node connects only networks with the driver cni");
+    }
+    const auto found = all.networks.find(name);
+    if (found == all.networks.end()) {
+      return Status(Code::kFailedPrecondition, "no CNI network " + name + " in " +
+                                                   options_.configurations +
+                                                   ", which has: " + NamesOf(all));
+    }
+    out.attachments.push_back(
+        {"eth" + std::to_string(out.attachments.size()), found->second, Json::object(), Json()});
+  }
+  SWARM_RETURN_IF_ERROR(PlanPorts(request.task, &out.attachments));
+  return out;
+}
+
+Result<ConnectedTask> Cabling::Connect(const ConnectRequest& request) {
+  const std::string& id = request.task.id();
+  if (!IsTaskId(id)) return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
+  std::optional<Record> record = Load(id);
+  if (record && !IsConnected(*record)) {
+    Detach(id, *record);
+    record.reset();
+  }
+  if (record) {
+    Check(id, *record);
+  } else {
+    SWARM_ASSIGN_OR_RETURN(record, Plan(request));
+    // Before the first plugin: what it makes is removed even if this process ends now.
+    SWARM_RETURN_IF_ERROR(Save(id, *record));
+    Status attached = Attach(id, &*record);
+    if (attached.ok()) attached = Save(id, *record);
+    if (!attached.ok()) {
+      Detach(id, *record);
+      return attached;
+    }
+  }
+  ConnectedTask out;
+  for (const Attachment& attachment : record->attachments) {
+    out.addresses.push_back(AddressOf(attachment));
+  }
+  out.resolv_conf = ResolvConfOf(record->attachments);
+  out.ports = PortsOf(request.task, record->attachments);
+  return out;
+}
+
+bool Cabling::IsConnected(const Record& record) const {
+  const auto& all = record.attachments;
+  return !all.empty() && SpaceAt(files_, record.path) == record.space &&
+         std::none_of(all.begin(), all.end(),
+                      [](const Attachment& one) { return one.result.is_null(); });
+}
+
+// Making it anew would break connections, and some plugins find faults where there are none.
+void Cabling::Check(const std::string& task_id, const Record& record) const {
+  const Attacher attacher(programs_, task_id, record.path);
+  for (const Attachment& attachment : record.attachments) {
+    const Status checked = attacher.Check(attachment);
+    if (checked.ok()) continue;
+    logger_.Warn("A task's network may not be as it was made; the task keeps it",
+                 {{"task.id", task_id}, {"error", checked.message()}});
+  }
+}
+
+Status Cabling::Attach(const std::string& task_id, Record* record) {
+  std::unique_lock alone(first_);
+  const bool begun = std::all_of(
+      record->attachments.begin(), record->attachments.end(),
+      [this](const Attachment& one) { return begun_.contains(one.configuration.name); });
+  if (begun) alone.unlock();
+  const Attacher attacher(programs_, task_id, record->path);
+  for (Attachment& attachment : record->attachments) {
+    const Status added = attacher.Add(&attachment);
+    if (!added.ok()) return added.WithContext("network " + attachment.configuration.name);
+    if (!begun) begun_.insert(attachment.configuration.name);
+  }
+  return Status::Ok();
+}
+
+void Cabling::Detach(const std::string& task_id, const Record& record) const {
+  // Plugins free addresses also without the namespace. Its path may mean another one by now.
+  const bool there = SpaceAt(files_, record.path) == record.space;
+  const Attacher attacher(programs_, task_id, there ? record.path : "");
+  Status first;
+  for (const Attachment& attachment : record.attachments) {
+    const Status deleted = attacher.Delete(attachment);
+    if (first.ok()) first = deleted;
+  }
+  if (!first.ok()) {
+    logger_.Warn("A task could not be disconnected completely",
+                 {{"task.id", task_id}, {"error", first.message()}});
+  }
+  // Trying again and again would not help: what is left goes with the namespace.
+  (void)files_.Remove(FileOf(task_id));
+}
+
+void Cabling::Disconnect(const std::string& task_id) {
+  if (!IsTaskId(task_id)) return;
+  if (const auto record = Load(task_id)) Detach(task_id, *record);
+}
+
+std::vector<std::string> Cabling::Tasks() const {
+  std::vector<std::string> out;
+  const auto names = files_.List(options_.state);
+  if (!names.ok()) return out;
+  for (const std::string& name : *names) {
+    if (name.ends_with(kEnding)) out.push_back(name.substr(0, name.size() - kEnding.size()));
+  }
+  return out;
+}
+
+}  // namespace swarm::network_cni

@@ -1,0 +1,130 @@
+#include "cabling.h"
+
+#include <gmock/gmock.h>
+
+#include "fake_programs.h"
+#include "runtime/production.h"
+
+namespace swarm::network_cni {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class CablingTest : public testing::Test {
+ protected:
+  CablingTest() {
+    place_.Add("bridge", R"(echo '{"ips": [{"address": "10.1.0.2/24"}]}')");
+    FakePrograms::Write(place_.folder() + "/net.conf",
+                        R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge"})");
+    Restart();
+    request_.task.set_id("t1");
+    request_.network_namespace = "/proc/self/ns/net";
+    AddNetwork("net");
+  }
+  void Restart() {
+    CablingOptions options{place_.folder(), {place_.folder()}, place_.folder() + "/state"};
+    cabling_ = std::make_unique<Cabling>(runtime_->files(), Logger(), std::move(options));
+    ASSERT_TRUE(cabling_->Open().ok());
+  }
+  void AddNetwork(const std::string& name) {
+    auto* spec = request_.task.add_networks()->mutable_network()->mutable_spec();
+    spec->mutable_annotations()->set_name(name);
+    spec->mutable_driver_config()->set_name("cni");
+  }
+  std::string Refusal() { return cabling_->Connect(request_).status().message(); }
+
+  const FakePrograms place_;
+  const std::unique_ptr<Runtime> runtime_ = MakeRuntime();
+  std::unique_ptr<Cabling> cabling_;
+  ConnectRequest request_;
+};
+
+TEST_F(CablingTest, ATaskIsConnectedOnce) {
+  const auto connected = cabling_->Connect(request_);
+  ASSERT_TRUE(connected.ok()) << connected.status();
+  EXPECT_THAT(connected->addresses, ElementsAre("10.1.0.2/24"));
+  EXPECT_THAT(cabling_->Tasks(), ElementsAre("t1"));
+  Restart();
+  EXPECT_THAT(cabling_->Connect(request_)->addresses, ElementsAre("10.1.0.2/24"));
+  EXPECT_THAT(place_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net",
+                                          "CHECK bridge t1 eth0 /proc/self/ns/net"));
+}
+
+TEST_F(CablingTest, ATaskKeepsItsNetworkWhateverTheCheckSays) {
+  ASSERT_TRUE(cabling_->Connect(request_).ok());
+  place_.Forget();
+  place_.Add("bridge", "exit 1");
+  EXPECT_THAT(cabling_->Connect(request_)->addresses, ElementsAre("10.1.0.2/24"));
+  EXPECT_THAT(place_.Calls(), ElementsAre("CHECK bridge t1 eth0 /proc/self/ns/net"));
+}
+
+// It ended in the middle of connecting the task.
+TEST_F(CablingTest, WhatAnEarlierRunLeftUnfinishedIsMadeAnew) {
+  ASSERT_TRUE(cabling_->Connect(request_).ok());
+  const std::string record = place_.folder() + "/state/t1.json";
+  Json json = Json::parse(*ReadFile(runtime_->files(), record));
+  json["attachments"][0]["result"] = nullptr;
+  FakePrograms::Write(record, json.dump());
+  place_.Forget();
+  ASSERT_TRUE(cabling_->Connect(request_).ok());
+  EXPECT_THAT(place_.Calls(), ElementsAre("DEL bridge t1 eth0 /proc/self/ns/net",
+                                          "ADD bridge t1 eth0 /proc/self/ns/net"));
+}
+
+TEST_F(CablingTest, DisconnectingNeedsNoConfigurationAndNoNamespace) {
+  ASSERT_TRUE(cabling_->Connect(request_).ok());
+  const std::string record = place_.folder() + "/state/t1.json";
+  std::string text = *ReadFile(runtime_->files(), record);
+  // Another namespace has the path now.
+  text.replace(text.find("\"space\":\"") + 9, 4, "gone");
+  FakePrograms::Write(record, text);
+  std::filesystem::remove(place_.folder() + "/net.conf");
+  place_.Forget();
+  cabling_->Disconnect("t1");
+  cabling_->Disconnect("t1");
+  EXPECT_THAT(place_.Calls(), ElementsAre("DEL bridge t1 eth0 "));
+  EXPECT_THAT(cabling_->Tasks(), IsEmpty());
+}
+
+TEST_F(CablingTest, AFailureLeavesNothing) {
+  FakePrograms::Write(place_.folder() + "/second.conf",
+                      R"({"cniVersion": "1.0.0", "name": "second", "type": "broken"})");
+  place_.Add("broken", R"(echo '{"msg": "no device"}'; exit 1)");
+  AddNetwork("second");
+  EXPECT_EQ(Refusal(), "network second: CNI plugin broken, ADD: no device");
+  EXPECT_THAT(
+      place_.Calls(),
+      ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net", "ADD broken t1 eth1 /proc/self/ns/net",
+                  "DEL bridge t1 eth0 /proc/self/ns/net", "DEL broken t1 eth1 /proc/self/ns/net"));
+  EXPECT_THAT(cabling_->Tasks(), IsEmpty());
+}
+
+TEST_F(CablingTest, WhatIsMissingIsNamed) {
+  AddNetwork("other");
+  EXPECT_EQ(Refusal(), "no CNI network other in " + place_.folder() + ", which has: net");
+  request_.network_namespace = "/none";
+  EXPECT_THAT(Refusal(), HasSubstr("no network namespace /none"));
+}
+
+TEST_F(CablingTest, PortsNeedAPluginForThem) {
+  auto* port = request_.task.mutable_endpoint()->add_ports();
+  port->set_publish_mode(pb::PortConfig::HOST);
+  port->set_target_port(80);
+  EXPECT_THAT(Refusal(), HasSubstr("the task's networks publish no ports; add"));
+  FakePrograms::Write(place_.folder() + "/net.conf",
+                      R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
+                          "capabilities": {"portMappings": true}})");
+  const auto connected = cabling_->Connect(request_);
+  ASSERT_TRUE(connected.ok()) << connected.status();
+  ASSERT_EQ(connected->ports.ports_size(), 1);
+  const unsigned published = connected->ports.ports(0).published_port();
+  EXPECT_NE(published, 0U);
+  const Json mapping = place_.Inputs().back().at("runtimeConfig").at("portMappings").at(0);
+  EXPECT_EQ(mapping, Json({{"hostPort", published}, {"containerPort", 80}, {"protocol", "tcp"}}));
+  EXPECT_EQ(cabling_->Connect(request_)->ports.ports(0).published_port(), published);
+}
+
+}  // namespace
+}  // namespace swarm::network_cni

@@ -1,0 +1,77 @@
+# Overlay networks on nodes of ours. Each part is a library with tests of its own.
+
+# Names: what tasks find each other by, and the server that answers them.
+swarm_add_library(network_overlay_names
+  SOURCES src/name_forwarder.cpp src/name_listener.cpp src/name_server.cpp src/names.cpp src/shares.cpp
+  LINK swarm_dns Boost::boost Boost::system)
+target_include_directories(network_overlay_names PUBLIC src)
+swarm_add_test(network_overlay_names_test LABEL unit TSAN
+  SOURCES tests/name_forwarding_test.cpp tests/name_server_test.cpp tests/names_test.cpp
+  LINK network_overlay_names swarm_core_internal resolv)
+# Which nodes this one reaches.
+swarm_add_library(network_overlay_reach SOURCES src/icmp_echoes.cpp src/reach.cpp)
+target_include_directories(network_overlay_reach PUBLIC src)
+swarm_add_test(network_overlay_reach_test LABEL unit SOURCES tests/reach_test.cpp
+  LINK network_overlay_reach swarm_core_internal)
+
+
+# Balancing: rules for virtual IPs and published ports.
+swarm_add_library(network_overlay_balancing
+  SOURCES src/host_rules.cpp src/ipv6_relay.cpp src/port_keeper.cpp src/rules_text.cpp
+          src/switch_rules.cpp src/task_rules.cpp
+  LINK Boost::boost Boost::system)
+target_include_directories(network_overlay_balancing PUBLIC src)
+swarm_add_test(balancing_rules_test LABEL unit
+  SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
+swarm_add_test(balancing_network_test LABEL integration TIMEOUT 300
+  SOURCES tests/balancing_network_test.cpp tests/nodes.cpp tests/spaces.cpp
+  LINK network_overlay_balancing swarm_test_support swarm_core_internal)
+swarm_add_test(port_keeper_test LABEL unit TSAN
+  SOURCES tests/port_keeper_test.cpp tests/spaces.cpp
+  LINK network_overlay_balancing swarm_test_support swarm_core_internal)
+
+
+# Switch: the part of the kernel that carries tasks.
+swarm_add_library(network_overlay_switch
+  SOURCES src/switch.cpp src/switch_calls.cpp src/switch_encryption.cpp
+          src/switch_forwarding.cpp src/switch_holder.cpp
+          src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
+          src/switch_traces.cpp src/switch_uplink.cpp
+  LINK swarm_links network_overlay_balancing)
+target_include_directories(network_overlay_switch PUBLIC src)
+
+# Holds the switch while swarmd is restarted; small, so it does not link the core.
+add_executable(swarm-switch helper/swarm_switch.cpp src/switch_traces.cpp)
+target_include_directories(swarm-switch PRIVATE src)
+target_link_libraries(swarm-switch PRIVATE swarm_links_small swarm_warnings)
+install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_dependencies(network_overlay_switch swarm-switch)
+swarm_add_test(network_overlay_switch_test LABEL integration
+  SOURCES tests/switch_faults_test.cpp tests/switch_hosts.cpp tests/switch_test.cpp
+          tests/switch_texts_test.cpp
+  LINK network_overlay_switch swarm_test_support)
+
+
+# The plugin.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/records.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/records.pb.h)
+add_custom_command(
+  OUTPUT ${generated}
+  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
+          --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/proto/records.proto
+  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/proto/records.proto
+  COMMENT "Generating the code of network records")
+add_library(network_overlay_records STATIC ${generated})
+target_include_directories(network_overlay_records SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
+target_link_libraries(network_overlay_records PUBLIC protobuf::libprotobuf)
+target_compile_options(network_overlay_records PRIVATE -w -g0)
+set_target_properties(network_overlay_records PROPERTIES POSITION_INDEPENDENT_CODE ON)
+swarm_add_plugin(network-overlay
+  SOURCES src/addresses.cpp src/exchange.cpp src/overlay.cpp
+          src/overlay_networks.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
+          src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
+          src/task_plan.cpp
+  LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
+       network_overlay_switch swarm_companion swarm_gossip_cluster swarm_privileges)
+swarm_add_test(network_overlay_parts_test LABEL unit
+  SOURCES tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
+  LINK network_overlay_lib swarm_core_internal)

@@ -1,0 +1,119 @@
+// swarm-switch: holds the network namespace through which the tasks of a node reach each other, so
+// that it survives a restart of swarmd.
+//
+//   swarm-switch FOLDER NAME < NAMESPACE
+//
+// Enters the namespace, goes to the background, and holds a lock on FOLDER/lock (switch_lock.h). It
+// ends when swarmd is gone and no task is connected, or when the folder is gone, or on SIGTERM.
+// Before that it removes the switch's rules from the host. The kernel removes the rest together
+// with the namespace.
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <string>
+
+#include "links/descriptor.h"
+#include "switch_lock.h"
+#include "switch_names.h"
+#include "switch_traces.h"
+
+namespace {
+
+using swarm::links::Descriptor;
+using swarm::network_overlay::kTaskPort;
+using swarm::network_overlay::LockPart;
+using swarm::network_overlay::LockRange;
+
+constexpr timespec kBetweenLooks{2, 0};
+
+int Fail(const char* what) {
+  perror(what);
+  return 1;
+}
+
+bool Lock(int file, LockPart part, short type) {
+  struct flock range = LockRange(part, type);
+  return fcntl(file, F_SETLK, &range) == 0;
+}
+
+// Another file there would belong to a later switch.
+bool StillAt(const std::string& path, int file) {
+  struct stat there {};
+  struct stat own {};
+  return stat(path.c_str(), &there) == 0 && fstat(file, &own) == 0 && there.st_ino == own.st_ino &&
+         there.st_dev == own.st_dev;
+}
+
+bool TasksConnected() {
+  FILE* links = fopen("/proc/self/net/dev", "re");
+  if (!links) return true;
+  bool found = false;
+  char line[512];
+  while (!found && fgets(line, sizeof line, links)) {
+    const char* name = line + strspn(line, " ");
+    found = strncmp(name, kTaskPort, strlen(kTaskPort)) == 0;
+  }
+  fclose(links);
+  return found;
+}
+
+// Returns when there is nothing left to hold the namespace for. Then no swarmd can use the folder.
+void Hold(const std::string& path, int lock) {
+  sigset_t end;
+  sigemptyset(&end);
+  sigaddset(&end, SIGTERM);
+  while (sigtimedwait(&end, nullptr, &kBetweenLooks) != SIGTERM && StillAt(path, lock)) {
+    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) continue;
+    if (!TasksConnected()) return;
+    Lock(lock, LockPart::kOwner, F_UNLCK);
+  }
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 3) {
+    fprintf(stderr,
+            "usage: swarm-switch FOLDER NAME < NAMESPACE (started by swarmd, not by hand)\n");
+    return 2;
+  }
+  close_range(3, ~0U, 0);
+  const std::string path = std::string(argv[1]) + "/lock";
+  const Descriptor lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
+  if (!lock) return Fail("swarm-switch: lock");
+  const Descriptor host(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
+  if (!host || setns(0, CLONE_NEWNET) != 0) return Fail("swarm-switch: namespace");
+  sigset_t end;
+  sigemptyset(&end);
+  sigaddset(&end, SIGTERM);
+  sigprocmask(SIG_BLOCK, &end, nullptr);
+  int ready[2];
+  if (pipe2(ready, O_CLOEXEC) != 0) return Fail("swarm-switch: pipe");
+  const pid_t background = fork();
+  if (background < 0) return Fail("swarm-switch: fork");
+  Descriptor told(ready[1]);
+  if (background > 0) {
+    told.Reset();
+    char byte = 0;
+    return read(ready[0], &byte, 1) == 1 ? 0 : 1;
+  }
+  close(ready[0]);
+  setsid();
+  if (!Lock(lock.get(), LockPart::kHolder, F_WRLCK)) return Fail("swarm-switch: lock");
+  const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
+  for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
+  if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
+  told.Reset();
+  prctl(PR_SET_NAME, "swarm-switch");
+  Hold(path, lock.get());
+  if (setns(host.get(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);
+  return 0;
+}

@@ -1,0 +1,49 @@
+// The descriptor of overlay networks on nodes of ours.
+#include "swarm/plugin.h"
+#include "overlay_unit.h"
+
+namespace {
+
+using swarm::SettingDescriptor;
+using swarm::SettingType;
+
+constexpr std::int64_t kSecond = 1'000'000'000;
+
+constexpr SettingDescriptor kSettings[] = {
+    {.key = "address",
+     .type = SettingType::kString,
+     .default_value = "\"\"",
+     .help = "IPv4 address of this machine to which other nodes send the traffic of tasks. Empty: "
+             "the address that the managers see."},
+    {.key = "gateway_subnet",
+     .type = SettingType::kString,
+     .default_value = "169.254.64.0/18",
+     .help = "Addresses of the tasks on the way out of this node. Only this node sees them."},
+    {.key = "helper",
+     .type = SettingType::kString,
+     .default_value = "\"\"",
+     .help = "Path of the program swarm-switch. Empty: found automatically."},
+    {.key = "repair_interval",
+     .type = SettingType::kDuration,
+     .default_value = "10s",
+     .help = "How often the kernel's entries are compared with what the nodes tell each other.",
+     .minimum = kSecond,
+     .maximum = 3'600 * kSecond},
+};
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    swarm::UnitOf<swarm::network_overlay::OverlayUnit>(swarm::Scope::kNode),
+};
+
+}  // namespace
+
+SWARM_PLUGIN(network_overlay) = {
+    SWARM_PLUGIN_HEADER,
+    "network-overlay",
+    "1.0.0",
+    "Connects this node's tasks to the overlay networks of Docker Engines and of other nodes",
+    swarm::Maturity::kAlpha,
+    kSettings,
+    std::size(kSettings),
+    kUnits,
+    std::size(kUnits)};

@@ -1,0 +1,50 @@
+// What the members of a network tell each other of its tasks: the records of Docker's tables.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace swarm::network_overlay {
+
+inline constexpr const char* kEndpointTable = "endpoint_table";
+inline constexpr const char* kPeerTable = "overlay_peer_table";
+// Ours: each swarmd's own address on the ingress network. Engines pass it on.
+inline constexpr const char* kNodeTable = "swarmd_node_table";
+
+enum class Protocol : std::uint8_t { kTcp = 0, kUdp = 1, kSctp = 2 };
+
+struct PublishedPort {
+  std::string name;
+  Protocol protocol = Protocol::kTcp;
+  std::uint16_t target = 0;
+  std::uint16_t published = 0;
+
+  friend bool operator==(const PublishedPort&, const PublishedPort&) = default;
+};
+
+// A task on a network.
+struct Endpoint {
+  std::string id;       // the record's key
+  std::string network;  // the cluster's id
+  std::string member;   // of the gossip cluster, that told of it
+  std::string name;     // "web.1.n7f0x..."
+  std::string service;  // empty: of no service
+  std::string service_id;
+  std::string virtual_ip;               // empty: the service has none
+  std::string address;                  // without prefix length
+  std::vector<PublishedPort> ports;     // on the ingress network only
+  std::vector<std::string> aliases;     // of the service
+  std::vector<std::string> task_names;  // short container id, hostname
+  bool ready = true;                    // false: no new connections
+  bool lost = false;                    // its node is dead
+  bool doubtful = false;                // its node may be dead
+  // Its node is one of ours, which needs no source translation for published ports.
+  bool on_swarmd = false;
+
+  bool Serves() const { return ready && !lost; }
+
+  friend bool operator==(const Endpoint&, const Endpoint&) = default;
+};
+
+}  // namespace swarm::network_overlay

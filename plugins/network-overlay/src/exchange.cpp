@@ -1,0 +1,199 @@
+#include "exchange.h"
+
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+// A Docker Engine that is a member of the same cluster keeps the port until it leaves.
+constexpr Duration kRetry = std::chrono::seconds(30);
+
+// Tells which nodes take streams.
+class WatchedTransport final : public gossip::Transport {
+ public:
+  using Seen = std::function<void(const gossip::Endpoint& to, bool works)>;
+
+  WatchedTransport(std::unique_ptr<gossip::Transport> transport, Seen seen)
+      : transport_(std::move(transport)), seen_(std::move(seen)) {}
+
+  Status Open(Handlers handlers) override { return transport_->Open(std::move(handlers)); }
+  void Send(const gossip::Endpoint& to, std::string packet) override {
+    transport_->Send(to, std::move(packet));
+  }
+  void Ask(const gossip::Endpoint& to, std::string frame, bool awaits_answer, Duration at_most,
+           Function<void(Result<std::string>)> done) override {
+    transport_->Ask(to, std::move(frame), awaits_answer, at_most,
+                    [this, to, done = std::move(done)](Result<std::string> answer) mutable {
+                      seen_(to, answer.ok());
+                      done(std::move(answer));
+                    });
+  }
+
+ private:
+  const std::unique_ptr<gossip::Transport> transport_;
+  const Seen seen_;
+};
+
+std::string PortText(const char* protocol, std::uint16_t port) {
+  return std::string(protocol) + "/" + std::to_string(port);
+}
+
+}  // namespace
+
+// [loop]
+struct Exchange::Inside : gossip::ParticipantEvents {
+  Inside(Runtime& runtime, Loop& loop, Logger log, Options options, std::atomic<bool>& listening,
+         Function<void(RecordNews)> news, Function<void(gossip::KnownMember)> member, PortSeen seen)
+      : runtime_(runtime),
+        loop_(loop),
+        log_(std::move(log)),
+        options_(std::move(options)),
+        listening_(listening),
+        news_(std::move(news)),
+        member_(std::move(member)),
+        seen_(std::move(seen)) {}
+
+  void Begin() {
+    gossip::Participant::Parts parts{
+        loop_, runtime_.clock(), runtime_.NewRandom(),
+        std::make_unique<WatchedTransport>(
+            gossip::MakeSocketTransport(runtime_, loop_, {options_.address, options_.port}),
+            [this](const gossip::Endpoint& to, bool works) {
+              seen_(to.address, PortText("tcp", to.port), works);
+            }),
+        log_};
+    auto made = gossip::Participant::Make(
+        std::move(parts), {options_.name, options_.address, options_.port, "swarmd"}, *this);
+    if (!made.ok()) {
+      if (!reported_) {
+        log_.Warn("This node is not on overlay networks yet", {{"error", made.status().message()}});
+      }
+      reported_ = true;
+      retry_ = loop_.After(kRetry, [this] { Begin(); });
+      return;
+    }
+    participant = *std::move(made);
+    participant->SetKeys(keys);
+    participant->Meet(others);
+    for (const std::string& network : networks) participant->Attach(network);
+    for (const auto& [key, record] : records) participant->Put(record);
+    listening_ = true;
+  }
+
+  void OnRecord(const gossip::Record& record) override { news_({record, false}); }
+  void OnRecordGone(const gossip::Record& record) override { news_({record, true}); }
+  void OnMember(const gossip::KnownMember& member) override { member_(member); }
+  void OnAnswer(const std::string& address, bool by_packet) override {
+    seen_(address, PortText("udp", options_.port), by_packet);
+  }
+
+  static std::string KeyOf(const std::string& network, const std::string& table,
+                           const std::string& key) {
+    return network + "/" + table + "/" + key;
+  }
+
+  Runtime& runtime_;
+  Loop& loop_;
+  const Logger log_;
+  const Options options_;
+  std::atomic<bool>& listening_;
+  Function<void(RecordNews)> news_;
+  Function<void(gossip::KnownMember)> member_;
+  PortSeen seen_;
+  bool reported_ = false;
+  std::unique_ptr<Timer> retry_;
+
+  // What the participant is told once it can listen.
+  std::vector<std::string> keys;
+  std::vector<std::string> others;
+  std::set<std::string> networks;
+  std::map<std::string, gossip::Record> records;
+  std::unique_ptr<gossip::Participant> participant;  // null: it does not listen yet
+};
+
+Exchange::Exchange(Runtime& runtime, Logger log, Options options, Function<void(RecordNews)> news,
+                   Function<void(gossip::KnownMember)> member, PortSeen seen)
+    : loop_(runtime.NewLoop("overlay-gossip", LoopKind::kShared)),
+      inside_(std::make_shared<Inside>(runtime, *loop_, std::move(log), std::move(options),
+                                       listening_, std::move(news), std::move(member),
+                                       std::move(seen))) {
+  Post([](Inside& inside) { inside.Begin(); });
+}
+
+Exchange::~Exchange() { loop_->Stop(); }
+
+template <class Fn>
+void Exchange::Post(Fn fn) {
+  loop_->Post([inside = inside_, fn = std::move(fn)]() mutable { fn(*inside); });
+}
+
+void Exchange::SetKeys(std::vector<std::string> keys) {
+  Post([keys = std::move(keys)](Inside& inside) mutable {
+    inside.keys = std::move(keys);
+    if (inside.participant) inside.participant->SetKeys(inside.keys);
+  });
+}
+
+void Exchange::Meet(std::vector<std::string> addresses) {
+  Post([addresses = std::move(addresses)](Inside& inside) mutable {
+    inside.others = std::move(addresses);
+    if (inside.participant) inside.participant->Meet(inside.others);
+  });
+}
+
+void Exchange::Attach(std::string network) {
+  Post([network = std::move(network)](Inside& inside) {
+    if (inside.networks.insert(network).second && inside.participant) {
+      inside.participant->Attach(network);
+    }
+  });
+}
+
+void Exchange::Detach(std::string network) {
+  Post([network = std::move(network)](Inside& inside) {
+    inside.networks.erase(network);
+    std::erase_if(inside.records,
+                  [&network](const auto& entry) { return entry.second.network == network; });
+    if (inside.participant) inside.participant->Detach(network);
+  });
+}
+
+void Exchange::Put(gossip::Record record) {
+  Post([record = std::move(record)](Inside& inside) {
+    inside.records[Inside::KeyOf(record.network, record.table, record.key)] = record;
+    if (inside.participant) inside.participant->Put(record);
+  });
+}
+
+void Exchange::Remove(std::string network, std::string table, std::string key) {
+  Post([network = std::move(network), table = std::move(table),
+        key = std::move(key)](Inside& inside) {
+    inside.records.erase(Inside::KeyOf(network, table, key));
+    if (inside.participant) inside.participant->Remove(network, table, key);
+  });
+}
+
+void Exchange::Spread(std::vector<std::string> networks, Duration at_most, Function<void()> done) {
+  Post([networks = std::move(networks), at_most, done = std::move(done)](Inside& inside) mutable {
+    if (!inside.participant || networks.empty()) return done();
+    // Runs when the last copy is gone, so once all have answered.
+    const auto all = std::shared_ptr<void>(
+        nullptr,
+        [done = std::make_shared<Function<void()>>(std::move(done))](void*) { (*done)(); });
+    for (const std::string& network : networks) {
+      inside.participant->Spread(network, at_most, [all] {});
+    }
+  });
+}
+
+void Exchange::Leave(Function<void()> done) {
+  Post([done = std::move(done)](Inside& inside) mutable {
+    if (!inside.participant) return done();
+    inside.participant->Leave(std::move(done));
+  });
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,64 @@
+// This node's member of the gossip cluster, on a loop of its own, so that it answers others in time
+// whatever the kernel is asked to do meanwhile.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "gossip/participant.h"
+#include "swarm/function.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+
+namespace swarm::network_overlay {
+
+struct RecordNews {
+  gossip::Record record;
+  bool gone = false;
+};
+
+// Threading: [any]. Calls are carried out in their order.
+class Exchange {
+ public:
+  struct Options {
+    std::string name;     // see gossip::ParticipantOptions
+    std::string address;  // at which others reach this node
+    std::uint16_t port = 7946;
+  };
+  // What was seen of another node's port: "tcp/7946".
+  using PortSeen = Function<void(const std::string& address, const std::string& port, bool works)>;
+  // `news`, `member` and `seen` run on a thread of the exchange.
+  Exchange(Runtime& runtime, Logger log, Options options, Function<void(RecordNews)> news,
+           Function<void(gossip::KnownMember)> member, PortSeen seen);
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+  // Ends without a goodbye.
+  ~Exchange();
+
+  // Whether others can reach this member: its port may be taken.
+  bool listening() const { return listening_; }
+
+  void SetKeys(std::vector<std::string> keys);
+  void Meet(std::vector<std::string> addresses);
+  void Attach(std::string network);
+  void Detach(std::string network);
+  void Put(gossip::Record record);
+  void Remove(std::string network, std::string table, std::string key);
+  // `done` runs once: when all members of these networks know the latest, or after `at_most`.
+  void Spread(std::vector<std::string> networks, Duration at_most, Function<void()> done);
+  void Leave(Function<void()> done);
+
+ private:
+  struct Inside;
+
+  template <class Fn>
+  void Post(Fn fn);
+
+  std::atomic<bool> listening_ = false;
+  const std::unique_ptr<Loop> loop_;
+  const std::shared_ptr<Inside> inside_;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,112 @@
+// What the host does for published ports: it passes them to the switch.
+#include "balancing.h"
+#include "rules_text.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// `arriving`: neighbours of the host must not reach the switch directly, where every port is
+// published, whatever its address; nor may tasks reach programs that listen at 127.0.0.1. A packet
+// that belongs to no connection would be refused by the host, which would end the connection; so it
+// is dropped.
+//
+// `own`: the kernel remembers UDP senders whose packets it refuses, and would go on refusing them
+// after their port is published. It does not remember those that a rule refuses. So this one
+// refuses what no program here receives, and comes after IPVS, which needs no programs.
+constexpr std::string_view kHostTable = R"(
+  ct timeout closed {
+    protocol tcp
+    policy = { time_wait : 5, close : 2 }
+  }
+  set ports {
+    type inet_proto . inet_service
+  }
+  set everywhere {
+    type inet_proto . inet_service
+  }
+  set at_address {
+    type ipv4_addr . inet_proto . inet_service
+  }
+  chain arriving {
+    type filter hook prerouting priority mangle
+    iifname != { "lo", $uplink } ip daddr { $host_end, $switch_end } drop
+    iifname $uplink ip daddr 127.0.0.0/8 drop
+    ct state invalid meta l4proto . th dport @ports drop
+  }
+  chain own {
+    type filter hook input priority 200
+    meta l4proto != udp accept
+    ct state != new accept
+    fib daddr type != local accept
+    socket transparent { 0, 1 } accept
+    reject with icmp port-unreachable
+  }
+  chain to_switch {
+    meta l4proto tcp ct timeout set "closed"
+    dnat to $switch_end
+  }
+  chain choose {
+    meta l4proto . th dport @everywhere fib daddr type local goto to_switch
+    ip daddr . meta l4proto . th dport @at_address goto to_switch
+  }
+  chain from_others {
+    type nat hook prerouting priority dstnat
+    jump choose
+  }
+  chain from_host {
+    type nat hook output priority -100
+    jump choose
+  }
+  chain leaving {
+    type nat hook postrouting priority srcnat
+    oifname $uplink ip saddr { 127.0.0.0/8, $switch_end } snat to $host_end
+    oifname != $uplink ip saddr $switch_end masquerade
+  }
+)";
+
+void AddPort(const PublishedService& service, Elements& elements) {
+  if (service.published == 0) return;
+  const std::string port =
+      std::string(ProtocolName(service.protocol)) + " . " + std::to_string(service.published);
+  elements.Add("ports", port);
+  if (service.address.empty()) {
+    elements.Add("everywhere", port);
+  } else if (const auto address = ValidAddress(service.address)) {
+    elements.Add("at_address", *address + " . " + port);
+  }
+}
+
+}  // namespace
+
+std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>& services) {
+  Elements elements;
+  std::set<std::pair<Protocol, std::uint16_t>> seen;
+  for (const PublishedService& service : services) {
+    if (seen.emplace(service.protocol, service.published).second) AddPort(service, elements);
+  }
+  return UplinkDefinitions(uplink) + NewTable(ValidName(uplink.name), kHostTable, elements);
+}
+
+std::string RemoveHostRules(const Uplink& uplink) { return RemoveTable(ValidName(uplink.name)); }
+
+std::string ReplaceOnHost(const Uplink& uplink, const PublishedService& before,
+                          const PublishedService& after) {
+  Elements old;
+  Elements now;
+  AddPort(before, old);
+  AddPort(after, now);
+  return now.ChangesFrom(old, ValidName(uplink.name));
+}
+
+std::vector<KernelSetting> HostSettings(const Uplink& uplink) {
+  const std::string interface = "net/ipv4/conf/" + ValidName(uplink.name) + "/";
+  return {
+      {"net/ipv4/ip_forward", "1"},
+      // Answers to connections from 127.0.0.1 come in there.
+      {interface + "route_localnet", "1"},
+      // Tasks that call a port of their own host are sent back the way they came.
+      {interface + "send_redirects", "0"},
+  };
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,15 @@
+// Echo requests as `ping` sends them, from the network namespace of the switch.
+#pragma once
+
+#include <memory>
+
+#include "reach.h"
+#include "swarm/function.h"
+#include "swarm/status.h"
+
+namespace swarm::network_overlay {
+
+// `in_switch` runs its argument in that namespace before it returns, as Switch::InSwitch does.
+Result<std::unique_ptr<Echoes>> OpenIcmpEchoes(Function<Status(Function<void()>)> in_switch);
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,94 @@
+// The switch as its parts see it. switch.cpp opens and removes it, switch_calls.cpp passes on what
+// concerns networks, peers and rules, switch_plug.cpp connects tasks.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "switch.h"
+#include "switch_encryption.h"
+#include "switch_holder.h"
+#include "switch_kernel.h"
+#include "switch_network.h"
+#include "switch_task.h"
+#include "switch_uplink.h"
+
+namespace swarm::network_overlay {
+
+// Makes or ends the rule that a task reaches nothing beyond the gateway. `action`: add, delete.
+std::string InsideElement(const char* action, std::uint32_t address);
+
+class KernelSwitch final : public Switch {
+ public:
+  KernelSwitch(SwitchOptions options, Logger log)
+      : options_(std::move(options)), log_(std::move(log)) {}
+
+  Status Open() override;
+  bool open() const override { return kernel_.has_value(); }
+  Status Maintain() override;
+  void Remove() override;
+
+  Status SetNetwork(const OverlayNetwork& network) override;
+  void RemoveNetwork(std::string_view id) override;
+  std::vector<std::string> Networks() const override;
+  Status SetPeer(std::string_view network, const RemotePeer& peer) override;
+  void RemovePeer(std::string_view network, const RemotePeer& peer) override;
+  Result<int> Repair(std::string_view network, const std::vector<RemotePeer>& peers) override;
+
+  Status SetKeys(const std::vector<TunnelKey>& keys) override;
+
+  Result<std::string> Plug(const TaskPlug& plug) override;
+  void Unplug(std::string_view task_id) override;
+  std::vector<std::string> Plugged() const override;
+
+  Status HoldAddress(std::string_view network, std::string_view address) override;
+  void DropAddress(std::string_view network, std::string_view address) override;
+
+  Status SetReturnRoutes(const std::vector<ReturnRoute>& routes) override;
+
+  std::string gateway_address() const override { return links::AddressText(gateway_.address); }
+  std::string host_end() const override { return links::AddressText(ends_.host); }
+  std::string switch_end() const override { return links::AddressText(ends_.inside); }
+  std::string name() const override { return holder_ ? holder_->name() : std::string(); }
+
+  Status RulesInSwitch(const std::string& script) override;
+  Status RulesOnHost(const std::string& script) override;
+  Status RulesInTask(std::string_view task_id, const std::string& script) override;
+  Status InSwitch(Function<void()> fn) override;
+  void ForgetConnections(const std::vector<std::string>& addresses) override;
+
+ private:
+  Status OpenKernel();
+  Status Adopt();
+  Status RemoveOrphans();
+  Status ReadTunnelAddress();
+  Result<std::uint32_t> FreeAddress();
+  Result<std::vector<Cable>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
+  Status Encrypt(const SwitchNetwork& network);
+  Status KeepInside(std::uint32_t address, bool inside);
+  void Forget(const PluggedTask& task);
+  void Report(const Status& status, std::string_view message, std::string_view object) const;
+  Status NotOpen() const;
+  Status Unknown(std::string_view network) const;
+
+  const SwitchOptions options_;
+  const Logger log_;
+  std::optional<SwitchHolder> holder_;
+  std::optional<SwitchKernel> kernel_;
+  links::Prefix gateway_;
+  UplinkEnds ends_;
+  std::uint32_t tunnel_address_ = 0;
+  std::map<std::string, SwitchNetwork, std::less<>> networks_;
+  std::map<std::string, PluggedTask, std::less<>> tasks_;
+  std::map<std::uint32_t, std::string> addresses_;  // at the gateway, with their tasks
+  std::uint32_t last_address_ = 0;
+  std::vector<TunnelKey> keys_;
+  std::optional<SwitchEncryption> encryption_;  // once there is an encrypted network
+  std::string advice_;                          // that the log has already
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,183 @@
+#include "name_forwarder.h"
+
+#include <algorithm>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ip/udp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <list>
+#include <span>
+#include <sstream>
+#include <utility>
+
+#include "name_listener.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using asio::ip::udp;
+using boost::system::error_code;
+
+constexpr std::size_t kMostServers = 3;
+
+}  // namespace
+
+// One question. It lives as long as it waits for something.
+class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry> {
+ public:
+  Inquiry(NameForwarder& forwarder, ForwardedQuestion question, Function<void(std::string)> done)
+      : forwarder_(forwarder),
+        question_(std::move(question)),
+        own_id_(dns::ReadHead(question_.message)->id),
+        done_(std::move(done)),
+        patience_(forwarder.io_) {}
+
+  // Servers that were asked before may still answer.
+  void AskNext() {
+    if (next_ == question_.servers.size()) {
+      if (waiting_for_ == 0) Finish({});
+      return;
+    }
+    error_code error;
+    const asio::ip::address server = asio::ip::make_address(question_.servers[next_++], error);
+    LimitTime();
+    ++waiting_for_;
+    if (error) return Fail();
+    // Who can see neither id nor port cannot send a false answer.
+    std::uint16_t id = 0;
+    forwarder_.random_->Fill(std::as_writable_bytes(std::span(&id, 1)));
+    dns::SetId(&question_.message, id);
+    question_.by_tcp ? AskByTcp(server, id) : AskByUdp(server, id);
+  }
+
+ private:
+  void LimitTime() {
+    const bool is_last = next_ == question_.servers.size();
+    patience_.expires_after(is_last ? forwarder_.options_.patience
+                                    : forwarder_.options_.next_after);
+    patience_.async_wait([self = shared_from_this(), is_last, limit = ++limits_](error_code error) {
+      // The time may have been prolonged just when it was over.
+      if (error || limit != self->limits_ || !self->done_) return;
+      is_last ? self->Finish({}) : self->AskNext();
+    });
+  }
+
+  void AskByUdp(const asio::ip::address& server, std::uint16_t id) {
+    udp::socket& socket = sockets_.emplace_back(forwarder_.io_);
+    error_code error;
+    // The kernel chooses a random port, and takes packets of this server only.
+    socket.connect({server, forwarder_.options_.port}, error);
+    if (!error) socket.non_blocking(true, error);
+    if (!error) socket.send(asio::buffer(question_.message), 0, error);
+    if (error) return Fail();
+    Receive(socket, id);
+  }
+
+  void Receive(udp::socket& socket, std::uint16_t id) {
+    socket.async_wait(
+        udp::socket::wait_read, [self = shared_from_this(), &socket, id](error_code error) {
+          if (!self->done_) return;
+          auto& room = self->forwarder_.room_;
+          const std::size_t size = error ? 0 : socket.receive(asio::buffer(room), 0, error);
+          if (error && error != asio::error::would_block) return self->Fail();
+          if (error || !self->Take({room.data(), size}, id)) {
+            self->Receive(socket, id);
+          }
+        });
+  }
+
+  void AskByTcp(const asio::ip::address& server, std::uint16_t id) {
+    Stream& stream = streams_.emplace_back(Stream{tcp::socket(forwarder_.io_), {}});
+    const auto next = [this](auto step) {
+      return [self = shared_from_this(), step](bool ok) {
+        if (!self->done_) return;
+        ok ? step() : self->Fail();
+      };
+    };
+    const auto take = [this, &stream, id] {
+      if (!Take(stream.answer, id)) Fail();
+    };
+    const auto read = [&stream, next, take] {
+      ReadMessage(stream.socket, stream.answer, next(take));
+    };
+    const auto write = [&stream, next, read, message = question_.message] {
+      WriteMessage(stream.socket, message, next(read));
+    };
+    stream.socket.async_connect({server, forwarder_.options_.port},
+                                [connected = next(write)](error_code error) { connected(!error); });
+  }
+
+  // Whether `message` is a server's answer to this question.
+  bool Take(std::string_view message, std::uint16_t id) {
+    const auto head = dns::ReadHead(message);
+    if (!head || !head->is_answer || head->id != id) return false;
+    // Servers that understand nothing do not repeat the question.
+    const bool is_error = !head->question && head->outcome != dns::Outcome::kOk;
+    if (!is_error && !(head->question && dns::Same(*head->question, question_.question))) {
+      return false;
+    }
+    if (is_error || head->outcome == dns::Outcome::kFailed ||
+        head->outcome == dns::Outcome::kRefused) {
+      Fail();
+      return true;
+    }
+    std::string answer(message);
+    dns::SetId(&answer, own_id_);
+    Finish(std::move(answer));
+    return true;
+  }
+
+  void Fail() {
+    --waiting_for_;
+    AskNext();
+  }
+
+  void Finish(std::string answer) {
+    error_code ignored;
+    for (udp::socket& socket : sockets_) socket.close(ignored);
+    for (Stream& stream : streams_) stream.socket.close(ignored);
+    patience_.cancel();
+    std::exchange(done_, nullptr)(std::move(answer));
+  }
+
+  struct Stream {
+    tcp::socket socket;
+    std::string answer;
+  };
+
+  NameForwarder& forwarder_;
+  ForwardedQuestion question_;
+  const std::uint16_t own_id_;        // of the asker
+  Function<void(std::string)> done_;  // null: finished
+  asio::steady_timer patience_;
+  int limits_ = 0;        // that were set
+  std::size_t next_ = 0;  // server
+  int waiting_for_ = 0;   // servers
+  std::list<udp::socket> sockets_;
+  std::list<Stream> streams_;
+};
+
+NameForwarder::NameForwarder(asio::io_context& io, std::unique_ptr<Random> random,
+                             NameServerOptions options)
+    : io_(io), random_(std::move(random)), options_(std::move(options)) {}
+
+void NameForwarder::Ask(ForwardedQuestion question, Function<void(std::string)> done) {
+  question.servers.resize(std::min(question.servers.size(), kMostServers));
+  std::make_shared<Inquiry>(*this, std::move(question), std::move(done))->AskNext();
+}
+
+std::vector<std::string> ReadNameServers(std::string_view resolv_conf) {
+  std::vector<std::string> servers;
+  std::istringstream lines{std::string(resolv_conf)};
+  for (std::string line; servers.size() < kMostServers && std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string word;
+    std::string server;
+    if (words >> word >> server && word == "nameserver") servers.push_back(server);
+  }
+  return servers;
+}
+
+}  // namespace swarm::network_overlay

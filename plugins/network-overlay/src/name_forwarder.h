@@ -1,0 +1,46 @@
+// Asks other name servers, one after the other, until one of them answers.
+#pragma once
+
+#include <array>
+#include <boost/asio/io_context.hpp>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dns/message.h"
+#include "name_server.h"
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+
+namespace swarm::network_overlay {
+
+struct ForwardedQuestion {
+  std::string message;
+  dns::Question question;  // the one in `message`
+  std::vector<std::string> servers;
+  bool by_tcp = false;
+};
+
+// Threading: the thread that runs `io`. What is under way ends with `io`.
+class NameForwarder {
+ public:
+  NameForwarder(boost::asio::io_context& io, std::unique_ptr<Random> random,
+                NameServerOptions options);
+
+  // `done` gets the answer, or nothing if no server gave one.
+  void Ask(ForwardedQuestion question, Function<void(std::string)> done);
+
+ private:
+  class Inquiry;
+
+  boost::asio::io_context& io_;
+  const std::unique_ptr<Random> random_;
+  const NameServerOptions options_;
+  std::array<char, dns::kLargestMessage> room_;  // for one datagram
+};
+
+// The first three servers in a file like /etc/resolv.conf.
+std::vector<std::string> ReadNameServers(std::string_view resolv_conf);
+
+}  // namespace swarm::network_overlay

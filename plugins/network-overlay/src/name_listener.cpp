@@ -1,0 +1,203 @@
+#include "name_listener.h"
+
+#include <array>
+#include <boost/asio/read.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
+#include <chrono>
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using asio::ip::udp;
+using boost::system::error_code;
+
+// Questions are shorter.
+constexpr std::size_t kLongestQuestion = 4096;
+// After an error that may last, such as too many open files.
+constexpr auto kAgainAfter = std::chrono::milliseconds(100);
+// For a client to send its next question, or to take an answer.
+constexpr auto kClientPatience = std::chrono::seconds(10);
+
+class UdpListener final : public NameListener, public std::enable_shared_from_this<UdpListener> {
+ public:
+  UdpListener(udp::socket socket, const NameHandler& handler)
+      : socket_(std::move(socket)), again_(socket_.get_executor()), handler_(handler) {
+    error_code ignored;
+    socket_.non_blocking(true, ignored);
+  }
+
+  void Receive() {
+    socket_.async_receive_from(asio::buffer(bytes_), from_,
+                               [self = shared_from_this()](error_code error, std::size_t size) {
+                                 self->Take(error, size);
+                               });
+  }
+
+  void Close() override {
+    error_code ignored;
+    socket_.close(ignored);
+    again_.cancel();
+  }
+
+ private:
+  void Take(error_code error, std::size_t size) {
+    if (!socket_.is_open()) return;
+    if (error) {
+      again_.expires_after(kAgainAfter);
+      again_.async_wait([self = shared_from_this()](error_code) {
+        if (self->socket_.is_open()) self->Receive();
+      });
+      return;
+    }
+    handler_({std::string(bytes_.data(), size), from_.address().to_string(), false,
+              [self = shared_from_this(), to = from_](const std::string& answer) {
+                // If the socket is full, the answer is lost, and the client asks again.
+                error_code ignored;
+                self->socket_.send_to(asio::buffer(answer), to, 0, ignored);
+              }});
+    Receive();
+  }
+
+  udp::socket socket_;
+  asio::steady_timer again_;
+  const NameHandler& handler_;
+  udp::endpoint from_;
+  std::array<char, kLongestQuestion> bytes_;
+};
+
+// Answers one question after the other. Lives as long as something is under way.
+class TcpClient final : public std::enable_shared_from_this<TcpClient> {
+ public:
+  TcpClient(tcp::socket socket, std::string address, std::shared_ptr<void> place,
+            const NameHandler& handler)
+      : socket_(std::move(socket)),
+        patience_(socket_.get_executor()),
+        address_(std::move(address)),
+        place_(std::move(place)),
+        handler_(handler) {}
+
+  void Read() {
+    LimitTime();
+    ReadMessage(socket_, message_, [self = shared_from_this()](bool ok) {
+      self->patience_.cancel();
+      if (!ok) return;
+      self->handler_({self->message_, self->address_, true,
+                      [self](std::string answer) { self->Write(std::move(answer)); }});
+    });
+  }
+
+ private:
+  void Write(std::string answer) {
+    LimitTime();
+    WriteMessage(socket_, std::move(answer), [self = shared_from_this()](bool ok) {
+      if (ok) self->Read();
+    });
+  }
+
+  void LimitTime() {
+    patience_.expires_after(kClientPatience);
+    patience_.async_wait([weak = weak_from_this()](error_code error) {
+      const auto self = weak.lock();
+      error_code ignored;
+      if (!error && self) self->socket_.close(ignored);
+    });
+  }
+
+  tcp::socket socket_;
+  asio::steady_timer patience_;
+  const std::string address_;
+  const std::shared_ptr<void> place_;
+  const NameHandler& handler_;
+  std::string message_;
+};
+
+class TcpListener final : public NameListener, public std::enable_shared_from_this<TcpListener> {
+ public:
+  TcpListener(tcp::acceptor acceptor, Shares clients, const NameHandler& handler)
+      : acceptor_(std::move(acceptor)),
+        again_(acceptor_.get_executor()),
+        clients_(std::move(clients)),
+        handler_(handler) {}
+
+  void Accept() {
+    acceptor_.async_accept([self = shared_from_this()](error_code error, tcp::socket socket) {
+      if (!self->acceptor_.is_open()) return;
+      if (!error) {
+        self->Serve(std::move(socket));
+        return self->Accept();
+      }
+      self->again_.expires_after(kAgainAfter);
+      self->again_.async_wait([self](error_code) {
+        if (self->acceptor_.is_open()) self->Accept();
+      });
+    });
+  }
+
+  void Close() override {
+    error_code ignored;
+    acceptor_.close(ignored);
+    again_.cancel();
+  }
+
+ private:
+  void Serve(tcp::socket socket) {
+    error_code error;
+    const tcp::endpoint from = socket.remote_endpoint(error);
+    if (error) return;
+    std::string address = from.address().to_string();
+    auto place = clients_.Take(address);
+    if (place == nullptr) return;
+    std::make_shared<TcpClient>(std::move(socket), std::move(address), std::move(place), handler_)
+        ->Read();
+  }
+
+  tcp::acceptor acceptor_;
+  asio::steady_timer again_;
+  Shares clients_;
+  const NameHandler& handler_;
+};
+
+}  // namespace
+
+std::shared_ptr<NameListener> ListenByUdp(udp::socket socket, const NameHandler& handler) {
+  auto listener = std::make_shared<UdpListener>(std::move(socket), handler);
+  listener->Receive();
+  return listener;
+}
+
+std::shared_ptr<NameListener> ListenByTcp(tcp::acceptor acceptor, Shares clients,
+                                          const NameHandler& handler) {
+  auto listener = std::make_shared<TcpListener>(std::move(acceptor), std::move(clients), handler);
+  listener->Accept();
+  return listener;
+}
+
+void ReadMessage(tcp::socket& stream, std::string& message, Function<void(bool)> done) {
+  message.resize(2);
+  asio::async_read(
+      stream, asio::buffer(message),
+      [&stream, &message, done = std::move(done)](error_code error, std::size_t) mutable {
+        if (error) return done(false);
+        message.resize(static_cast<std::size_t>(static_cast<unsigned char>(message[0])) << 8 |
+                       static_cast<unsigned char>(message[1]));
+        asio::async_read(
+            stream, asio::buffer(message),
+            [done = std::move(done)](error_code body, std::size_t) mutable { done(!body); });
+      });
+}
+
+void WriteMessage(tcp::socket& stream, std::string message, Function<void(bool)> done) {
+  const char size[] = {static_cast<char>(message.size() >> 8), static_cast<char>(message.size())};
+  message.insert(0, size, sizeof size);
+  auto kept = std::make_unique<const std::string>(std::move(message));
+  const auto bytes = asio::buffer(*kept);
+  asio::async_write(stream, bytes,
+                    [kept = std::move(kept), done = std::move(done)](
+                        error_code error, std::size_t) mutable { done(!error); });
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,256 @@
+#include "name_server.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+
+#include "dns/message.h"
+#include "name_forwarder.h"
+#include "name_listener.h"
+#include "shares.h"
+#include "swarm/files.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using asio::ip::udp;
+using boost::system::error_code;
+
+// A virtual IP stays as long as its service. An address of a task may be gone at any time.
+constexpr std::uint32_t kSecondsOfVirtualIps = 600;
+constexpr std::uint32_t kSecondsOfTasks = 1;
+// Enough for any client, without trouble from packets in many pieces.
+constexpr std::size_t kMostByUdp = 4096;
+constexpr std::size_t kForwardedAtOnce = 1024;
+constexpr std::size_t kForwardedOfOneTask = 256;
+constexpr std::size_t kClients = 512;
+constexpr std::size_t kClientsOfOneTask = 64;
+constexpr std::size_t kLongestResolvConf = 64 << 10;
+// Of questions that wait while many tasks start. The kernel keeps fewer for others.
+constexpr int kWaitingBytes = 1 << 20;
+constexpr auto kBetweenWarnings = std::chrono::minutes(1);
+
+class Server final : public NameServer {
+ public:
+  Server(Runtime& runtime, Logger log, NameServerOptions options)
+      : log_(std::move(log)),
+        files_(runtime.files()),
+        clock_(runtime.clock()),
+        random_(runtime.NewRandom()),
+        resolv_conf_(options.resolv_conf),
+        forwarder_(io_, runtime.NewRandom(), std::move(options)),
+        handler_([this](NameQuery query) { Answer(std::move(query)); }),
+        loop_(runtime.NewLoop("names", LoopKind::kThread)) {
+    loop_->Post([this] { io_.run(); });
+  }
+  ~Server() override {
+    io_.stop();
+    loop_->Stop();
+  }
+
+  void Listen(Sockets sockets) override {
+    udp::socket by_udp(io_);
+    tcp::acceptor by_tcp(io_);
+    TakeOver(by_udp, udp::v4(), sockets.udp);
+    TakeOver(by_tcp, tcp::v4(), sockets.tcp);
+    asio::post(io_, [this, by_udp = std::move(by_udp), by_tcp = std::move(by_tcp)]() mutable {
+      for (const auto& listener : listeners_) listener->Close();
+      listeners_.clear();
+      if (by_udp.is_open()) listeners_.push_back(ListenByUdp(std::move(by_udp), handler_));
+      if (by_tcp.is_open()) {
+        listeners_.push_back(
+            ListenByTcp(std::move(by_tcp), Shares(kClients, kClientsOfOneTask), handler_));
+      }
+    });
+  }
+
+  void Change(Function<void(Names&)> change) override {
+    asio::post(io_, [this, change = std::move(change)]() mutable { change(names_); });
+  }
+  void SetAsker(const std::string& gateway_address, Asker asker) override {
+    asio::post(io_, [this, gateway_address, asker = std::move(asker)]() mutable {
+      askers_.insert_or_assign(gateway_address, std::move(asker));
+    });
+  }
+  void RemoveAsker(const std::string& gateway_address) override {
+    asio::post(io_, [this, gateway_address] { askers_.erase(gateway_address); });
+  }
+
+ private:
+  template <class Socket, class Protocol>
+  void TakeOver(Socket& socket, Protocol protocol, int fd) {
+    error_code error;
+    if (fd >= 0) socket.assign(protocol, fd, error);
+    if (!error) return;
+    close(fd);
+    log_.Error("The name server cannot use its socket", {{"error", error.message()}});
+  }
+
+  // Everything below runs on the server's thread.
+  void Answer(NameQuery query);
+  // Nothing: others may know the name.
+  std::optional<dns::Reply> Find(const Asker& asker, const dns::Question& question);
+  void Forward(const Asker& asker, const dns::Head& head, NameQuery query, std::size_t limit);
+  std::vector<std::string> HostServers();
+  void WarnOfTooMany(const std::string& asker);
+
+  const Logger log_;
+  FileSystem& files_;
+  const Clock& clock_;
+  const std::unique_ptr<Random> random_;
+  const std::string resolv_conf_;
+  asio::io_context io_{1};
+  const asio::executor_work_guard<asio::io_context::executor_type> work_{io_.get_executor()};
+  NameForwarder forwarder_;
+  Shares forwarded_{kForwardedAtOnce, kForwardedOfOneTask};
+  const NameHandler handler_;
+  std::vector<std::shared_ptr<NameListener>> listeners_;
+  Names names_;
+  std::unordered_map<std::string, Asker> askers_;  // by address at the gateway
+  std::optional<SteadyTime> warned_;
+  const std::unique_ptr<Loop> loop_;
+};
+
+void Server::Answer(NameQuery query) {
+  const auto head = dns::ReadHead(query.message);
+  // If servers answered answers, two of them would never end.
+  if (!head || head->is_answer) return;
+  const std::size_t limit =
+      query.by_tcp ? dns::kLargestMessage
+                   : std::min(head->udp_limit.value_or(dns::kSmallestUdpLimit), kMostByUdp);
+  const auto reply = [&](const dns::Reply& text) { query.answer(dns::Write(*head, text, limit)); };
+  const auto asker = askers_.find(query.asker);
+  if (asker == askers_.end()) return reply({dns::Outcome::kRefused, {}});
+  if (head->operation != 0) return reply({dns::Outcome::kNotImplemented, {}});
+  if (!head->question) return reply({dns::Outcome::kMalformed, {}});
+  if (const auto found = Find(asker->second, *head->question)) return reply(*found);
+  if (!asker->second.outside) return reply({dns::Outcome::kNoSuchName, {}});
+  Forward(asker->second, *head, std::move(query), limit);
+}
+
+std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& question) {
+  if (question.family != dns::kInternet || question.type == dns::Type::kService) {
+    return std::nullopt;
+  }
+  dns::Reply reply;
+  if (question.type == dns::Type::kPointer) {
+    const auto address = dns::AddressInPointer(question.name);
+    if (!address) return std::nullopt;
+    const NameAnswer found = names_.FindAddress(asker.networks, *address);
+    if (!found.known) return std::nullopt;
+    if (auto record = dns::PointerRecord(found.pointer, kSecondsOfTasks)) {
+      reply.records.push_back(std::move(*record));
+    }
+    return reply;
+  }
+  NameAnswer found = names_.Find(asker.networks, question.name);
+  if (!found.known) return std::nullopt;
+  if (question.type != dns::Type::kAddress) return reply;
+  // Many clients take the first address, and each task should get its part of them.
+  for (std::size_t i = found.addresses.size(); i > 1; --i) {
+    std::swap(found.addresses[i - 1], found.addresses[random_->Below(i)]);
+  }
+  for (const std::string& address : found.addresses) {
+    auto record =
+        dns::AddressRecord(address, found.changes_soon ? kSecondsOfTasks : kSecondsOfVirtualIps);
+    if (record) reply.records.push_back(std::move(*record));
+  }
+  return reply;
+}
+
+void Server::Forward(const Asker& asker, const dns::Head& head, NameQuery query,
+                     std::size_t limit) {
+  auto place = forwarded_.Take(query.asker);
+  if (place == nullptr) {
+    WarnOfTooMany(query.asker);
+    return query.answer(dns::Write(head, {dns::Outcome::kFailed, {}}, limit));
+  }
+  ForwardedQuestion question{std::move(query.message), *head.question,
+                             asker.servers.empty() ? HostServers() : asker.servers, query.by_tcp};
+  // The client may take longer answers by UDP than we give it ourselves.
+  const std::size_t longest = std::max(limit, head.udp_limit.value_or(0));
+  forwarder_.Ask(std::move(question),
+                 [head, longest, place = std::move(place),
+                  reply = std::move(query.answer)](std::string answer) mutable {
+                   if (answer.empty()) return reply(dns::Write(head, {dns::Outcome::kFailed, {}}));
+                   if (answer.size() > longest)
+                     return reply(dns::Write(head, {dns::Outcome::kOk, {}, true}));
+                   reply(std::move(answer));
+                 });
+}
+
+std::vector<std::string> Server::HostServers() {
+  const auto file = files_.Open(resolv_conf_, {});
+  if (!file.ok()) return {};
+  const auto text = (*file)->Read(0, kLongestResolvConf);
+  return text.ok() ? ReadNameServers(*text) : std::vector<std::string>();
+}
+
+void Server::WarnOfTooMany(const std::string& asker) {
+  const SteadyTime now = clock_.SteadyNow();
+  if (warned_ && now - *warned_ < kBetweenWarnings) return;
+  warned_ = now;
+  log_.Warn("A task asks for more names at once than are passed on to other servers",
+            {{"task.address", asker}});
+}
+
+// -1: errno says why.
+int BindSocket(int type, const sockaddr_in& to) {
+  const int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
+  if (fd < 0) return -1;
+  const int yes = 1;
+  const bool is_tcp = type == SOCK_STREAM;
+  if (!is_tcp) setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &kWaitingBytes, sizeof kWaitingBytes);
+  if ((!is_tcp || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0) &&
+      bind(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0 &&
+      (!is_tcp || listen(fd, SOMAXCONN) == 0)) {
+    return fd;
+  }
+  const int why = errno;
+  close(fd);
+  errno = why;
+  return -1;
+}
+
+}  // namespace
+
+std::unique_ptr<NameServer> NameServer::Make(Runtime& runtime, Logger log,
+                                             NameServerOptions options) {
+  return std::make_unique<Server>(runtime, std::move(log), std::move(options));
+}
+
+Result<NameServer::Sockets> BindNameServer(const std::string& address) {
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(53);
+  if (inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) {
+    return Status(Code::kInvalidArgument,
+                  "the name server cannot listen on \"" + address + "\": it is no IPv4 address");
+  }
+  const auto failed = [&address](const char* protocol) {
+    return Status(Code::kUnavailable, "the name server cannot listen on " + address + ":53 (" +
+                                          protocol + "): " + std::strerror(errno));
+  };
+  NameServer::Sockets sockets;
+  sockets.udp = BindSocket(SOCK_DGRAM, to);
+  if (sockets.udp < 0) return failed("UDP");
+  sockets.tcp = BindSocket(SOCK_STREAM, to);
+  if (sockets.tcp >= 0) return sockets;
+  const Status status = failed("TCP");
+  close(sockets.udp);
+  return status;
+}
+
+}  // namespace swarm::network_overlay

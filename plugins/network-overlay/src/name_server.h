@@ -1,0 +1,61 @@
+// Answers the tasks of this node at 127.0.0.11. It listens once, in the switch, and knows who asks
+// by the task's address at the gateway. Names that it does not know it asks from others.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "names.h"
+#include "swarm/function.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::network_overlay {
+
+struct Asker {
+  std::vector<std::string> networks;  // ids, in order
+  std::vector<std::string> servers;   // for other names; empty: the host's
+  // False: it is on internal networks only, so other names do not exist for it. Otherwise it could
+  // send data out in questions.
+  bool outside = true;
+};
+
+struct NameServerOptions {
+  // Names the host's servers. Read for each question that is passed on, so changes count at once.
+  std::string resolv_conf = "/etc/resolv.conf";
+  std::uint16_t port = 53;  // of the other servers
+  // If a server has not answered for so long, the next one is asked as well.
+  std::chrono::milliseconds next_after{1500};
+  // How long the last one may take.
+  std::chrono::milliseconds patience{4000};
+};
+
+// Threading: [any].
+class NameServer {
+ public:
+  struct Sockets {
+    int udp = -1;
+    int tcp = -1;
+  };
+  // Call it in the host's network namespace: its thread stays there and asks other servers from it.
+  static std::unique_ptr<NameServer> Make(Runtime& runtime, Logger log,
+                                          NameServerOptions options = {});
+  virtual ~NameServer() = default;
+
+  // Takes over sockets that are bound in the switch. Replaces earlier ones.
+  virtual void Listen(Sockets sockets) = 0;
+  // Changes the names, on the thread that answers.
+  virtual void Change(Function<void(Names&)> change) = 0;
+  // Others than those set here are refused.
+  virtual void SetAsker(const std::string& gateway_address, Asker asker) = 0;
+  virtual void RemoveAsker(const std::string& gateway_address) = 0;
+};
+
+// Binds both sockets to port 53 of `address`, in the namespace of the calling thread.
+Result<NameServer::Sockets> BindNameServer(const std::string& address);
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,145 @@
+#include "names.h"
+
+#include <algorithm>
+#include <compare>
+#include <unordered_map>
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+std::string Lower(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return out;
+}
+
+}  // namespace
+
+struct Names::Network {
+  // What a name leads to.
+  struct Target {
+    std::string address;
+    bool is_virtual_ip = false;
+
+    friend auto operator<=>(const Target&, const Target&) = default;
+  };
+  // Several endpoints may give the same name the same meaning; it lasts until the last of them
+  // goes.
+  template <class Meaning>
+  using Counted = std::unordered_map<std::string, std::map<Meaning, int>>;
+
+  // `change`: 1 or -1.
+  template <class Meaning>
+  static void Count(Counted<Meaning>& all, const std::string& name, const Meaning& meaning,
+                    int change) {
+    auto& meanings = all[name];
+    if ((meanings[meaning] += change) > 0) return;
+    meanings.erase(meaning);
+    if (meanings.empty()) all.erase(name);
+  }
+  void CountName(const std::string& text, const Target& target, int change) {
+    if (!text.empty()) Count(targets, Lower(text), target, change);
+  }
+  void CountService(const Endpoint& endpoint, const std::string& service, int change) {
+    if (service.empty()) return;
+    const Target task{endpoint.address};
+    if (endpoint.Serves()) CountName("tasks." + service, task, change);
+    if (!endpoint.virtual_ip.empty()) {
+      CountName(service, {endpoint.virtual_ip, true}, change);
+    } else if (endpoint.Serves()) {
+      CountName(service, task, change);
+    }
+  }
+  // All names that the endpoint gives.
+  void CountNames(const Endpoint& endpoint, int change) {
+    CountService(endpoint, endpoint.service, change);
+    for (const std::string& alias : endpoint.aliases) CountService(endpoint, alias, change);
+    if (!endpoint.Serves()) return;
+    CountName(endpoint.name, {endpoint.address}, change);
+    for (const std::string& other : endpoint.task_names) {
+      CountName(other, {endpoint.address}, change);
+    }
+    if (!endpoint.name.empty()) Count(pointers, endpoint.address, endpoint.name, change);
+  }
+
+  std::string name;  // empty: not set
+  std::unordered_map<std::string, Endpoint> endpoints;
+  Counted<Target> targets;        // by name in lower case
+  Counted<std::string> pointers;  // by address
+};
+
+void Names::SetNetwork(const std::string& id, const std::string& name) {
+  auto& network = networks_[id];
+  if (!network) network = std::make_shared<Network>();
+  network->name = name;
+}
+
+void Names::RemoveNetwork(const std::string& id) { networks_.erase(id); }
+
+void Names::Set(const Endpoint& endpoint) {
+  auto& network = networks_[endpoint.network];
+  if (!network) network = std::make_shared<Network>();
+  const auto [place, is_new] = network->endpoints.try_emplace(endpoint.id, endpoint);
+  if (!is_new) {
+    if (place->second == endpoint) return;
+    network->CountNames(place->second, -1);
+    place->second = endpoint;
+  }
+  network->CountNames(endpoint, 1);
+}
+
+void Names::Remove(const std::string& network, const std::string& endpoint_id) {
+  const auto found = networks_.find(network);
+  if (found == networks_.end()) return;
+  auto& endpoints = found->second->endpoints;
+  const auto endpoint = endpoints.find(endpoint_id);
+  if (endpoint == endpoints.end()) return;
+  found->second->CountNames(endpoint->second, -1);
+  endpoints.erase(endpoint);
+}
+
+NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_view name) const {
+  std::string wanted = Lower(name);
+  if (wanted.ends_with('.')) wanted.pop_back();
+  // Names of tasks and of networks may have dots. So "a.b.c" is "a.b.c" on any network, then "a.b"
+  // on the network "c", then "a" on the network "b.c".
+  for (std::size_t end = wanted.size(); end != 0 && end != wanted.npos;
+       end = wanted.rfind('.', end - 1)) {
+    const std::string part = wanted.substr(0, end);
+    const std::string on = end == wanted.size() ? "" : wanted.substr(end + 1);
+    for (const std::string& id : networks) {
+      const auto network = networks_.find(id);
+      if (network == networks_.end() || network->second->name.empty()) continue;
+      if (!on.empty() && Lower(network->second->name) != on) continue;
+      const auto targets = network->second->targets.find(part);
+      if (targets == network->second->targets.end()) continue;
+      NameAnswer answer{.known = true, .addresses = {}, .pointer = {}, .changes_soon = false};
+      for (const auto& [target, count] : targets->second) {
+        answer.addresses.push_back(target.address);
+        if (!target.is_virtual_ip) answer.changes_soon = true;
+      }
+      return answer;
+    }
+  }
+  return {};
+}
+
+NameAnswer Names::FindAddress(const std::vector<std::string>& networks,
+                              std::string_view address) const {
+  for (const std::string& id : networks) {
+    const auto network = networks_.find(id);
+    if (network == networks_.end() || network->second->name.empty()) continue;
+    const auto names = network->second->pointers.find(std::string(address));
+    if (names == network->second->pointers.end()) continue;
+    return {.known = true,
+            .addresses = {},
+            .pointer = names->second.begin()->first + "." + network->second->name,
+            .changes_soon = true};
+  }
+  return {};
+}
+
+}  // namespace swarm::network_overlay

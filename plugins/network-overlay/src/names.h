@@ -1,0 +1,43 @@
+// The names that tasks find each other by, with the rules of Docker Engines.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "endpoint.h"
+
+namespace swarm::network_overlay {
+
+struct NameAnswer {
+  bool known = false;                  // false: ask elsewhere
+  std::vector<std::string> addresses;  // IPv4
+  std::string pointer;                 // for the reverse of an address: "web.1.n7f0x.net"
+  bool changes_soon = true;            // a list of tasks, not a virtual IP: clients keep it shortly
+};
+
+// Threading: one user at a time.
+class Names {
+ public:
+  // A network that was not set, such as the ingress network, has no names.
+  void SetNetwork(const std::string& id, const std::string& name);
+  // Removes its endpoints, too.
+  void RemoveNetwork(const std::string& id);
+  // An endpoint that is not ready has no names. Its service keeps its virtual IP, which refuses
+  // connections while no task is ready.
+  void Set(const Endpoint& endpoint);
+  void Remove(const std::string& network, const std::string& endpoint_id);
+
+  // `networks`: ids of those that the asking task is on, in order. The first that knows the name
+  // answers. Case does not matter.
+  NameAnswer Find(const std::vector<std::string>& networks, std::string_view name) const;
+  NameAnswer FindAddress(const std::vector<std::string>& networks, std::string_view address) const;
+
+ private:
+  struct Network;
+  std::map<std::string, std::shared_ptr<Network>> networks_;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,252 @@
+#include "overlay.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "addresses.h"
+#include "icmp_echoes.h"
+#include "records.h"
+#include "swarm/bind.h"
+#include "swarm/files.h"
+#include "swarm/ids.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr std::string_view kGossipKeys = "networking:gossip";
+constexpr std::string_view kTunnelKeys = "networking:ipsec";
+
+bool IsLoopback(std::string_view address) {
+  const auto value = ParseAddress(address);
+  return !value || *value >> 24 == 127;
+}
+
+std::string HostOf(const std::string& address) {
+  const std::size_t colon = address.rfind(':');
+  return address.find(':') == colon ? address.substr(0, colon) : address;
+}
+
+}  // namespace
+
+Overlay::Overlay(Parts parts)
+    : parts_(std::move(parts)),
+      random_(parts_.runtime.NewRandom()),
+      saved_(parts_.runtime.files(), parts_.options.state_dir),
+      published_(parts_.runtime, parts_.log) {}
+
+Overlay::~Overlay() = default;
+
+void Overlay::Configure(const pb::Node& node) {
+  if (stopped_) return;
+  // The first time, the agent has not reached a manager yet.
+  const pb::Node known = node.has_status() ? node : saved_.Node();
+  if (known.id() != node.id()) return;
+  const std::string& configured = parts_.options.address;
+  Begin(configured.empty() ? HostOf(known.status().addr()) : configured);
+  if (!switch_) return;
+  UseIngress(known);
+  if (!std::exchange(restored_, true)) Restore();
+  if (node.has_status()) saved_.SaveNode(node);
+}
+
+void Overlay::Begin(const std::string& address) {
+  if (address.empty() || address == address_) return;
+  if (switch_) {
+    parts_.log.Warn("This node's address has changed; restart its tasks to connect them anew",
+                    {{"old", address_}, {"new", address}});
+    return;
+  }
+  address_ = address;
+  // Nodes that have only a loopback address are alone on their machine, or are tried out there.
+  const bool reachable = !IsLoopback(address);
+  switch_ = Switch::Make({.state_dir = parts_.options.state_dir,
+                          .helper = parts_.options.helper,
+                          .tunnel_address = reachable ? address : "",
+                          .gateway_subnet = parts_.options.gateway_subnet},
+                         parts_.log);
+  UseTunnelKeys();
+  if (reachable) {
+    const auto name = saved_.NameFor(address, NewRecordId().substr(0, 12));
+    if (!name.ok()) {
+      parts_.log.Error("Overlay networks do not reach other nodes",
+                       {{"error", name.status().message()}});
+      return;
+    }
+    exchange_ = std::make_unique<Exchange>(
+        parts_.runtime, parts_.log, Exchange::Options{*name, address},
+        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+             [this](const RecordNews& news) { OnNews(news); }),
+        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+             [this](const gossip::KnownMember& member) { OnMember(member); }),
+        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+             [this](const std::string& node, const std::string& port, bool works) {
+               if (reach_) reach_->Tell(node, port, works);
+             }));
+    exchange_->SetKeys(keys_);
+    exchange_->Meet(managers_);
+  }
+  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+}
+
+// Every node is on the ingress network, so that published ports answer on all of them.
+void Overlay::UseIngress(const pb::Node& node) {
+  for (const pb::NetworkAttachment& attachment : node.attachments()) {
+    if (!IsOverlay(attachment.network()) || attachment.addresses().empty()) continue;
+    auto network = NetworkOf(attachment.network());
+    if (!network.ok() || !network->ingress) continue;
+    network->node_address = attachment.addresses(0);
+    const auto known = networks_.find(network->id);
+    if (known != networks_.end() && known->second.network.node_address == network->node_address) {
+      return;
+    }
+    if (ingress_ != network->id) LetGo(ingress_);
+    ingress_ = network->id;
+    Network& ingress = Know(*network);
+    ingress.network = *network;
+    ingress.installed = false;
+    Changed(ingress);
+    if (!exchange_) return;
+    if (ingress_record_.empty()) ingress_record_ = NewRecordId();
+    const std::string& address = network->node_address;
+    exchange_->Put({ingress_, kPeerTable, ingress_record_,
+                    EncodePeer({address, MacOf(address), address_}), ""});
+    exchange_->Put({ingress_, kNodeTable, ingress_record_, WithoutPrefix(address), ""});
+    return;
+  }
+}
+
+void Overlay::SetManagers(const std::vector<std::string>& addresses) {
+  managers_.clear();
+  for (const std::string& address : addresses) {
+    if (HostOf(address) != address_) managers_.push_back(HostOf(address));
+  }
+  if (exchange_) exchange_->Meet(managers_);
+}
+
+void Overlay::SetKeys(std::vector<pb::EncryptionKey> keys) {
+  std::sort(keys.begin(), keys.end(),
+            [](const auto& a, const auto& b) { return a.lamport_time() < b.lamport_time(); });
+  keys_.clear();
+  tunnel_keys_.clear();
+  for (const auto& key : keys) {
+    if (key.subsystem() == kGossipKeys) keys_.push_back(key.key());
+    if (key.subsystem() == kTunnelKeys) tunnel_keys_.push_back({key.lamport_time(), key.key()});
+  }
+  // The second is the one to send with: the newest may not have reached all nodes.
+  if (keys_.size() > 1) std::swap(keys_[0], keys_[1]);
+  if (exchange_) exchange_->SetKeys(keys_);
+  if (switch_) UseTunnelKeys();
+}
+
+void Overlay::UseTunnelKeys() {
+  if (const Status set = switch_->SetKeys(tunnel_keys_); !set.ok()) {
+    parts_.log.Warn("Encrypted networks keep their old keys", {{"error", set.message()}});
+  }
+}
+
+Status Overlay::OpenSwitch() {
+  if (!switch_) {
+    return {Code::kUnavailable, "this node does not know its own address yet; a manager tells it"};
+  }
+  if (switch_->open() && serves_names_) return Status::Ok();
+  if (!switch_->open()) SWARM_RETURN_IF_ERROR(switch_->Open());
+  Result<NameServer::Sockets> sockets = Status(Code::kInternal, "not tried");
+  SWARM_RETURN_IF_ERROR(
+      switch_->InSwitch([&] { sockets = BindNameServer(switch_->gateway_address()); }));
+  if (!sockets.ok()) return sockets.status().WithContext("the name server for tasks");
+  parts_.name_server->Listen(*sockets);
+  serves_names_ = true;
+  return Status::Ok();
+}
+
+// Which other nodes this one reaches through the ingress network.
+void Overlay::Measure(const Network& ingress) {
+  auto echoes =
+      OpenIcmpEchoes([this](Function<void()> fn) { return switch_->InSwitch(std::move(fn)); });
+  if (!echoes.ok()) {
+    parts_.log.Warn("Cannot measure which nodes are reached",
+                    {{"error", echoes.status().message()}});
+    return;
+  }
+  ReachOptions options;
+  options.mtu = static_cast<std::size_t>(ingress.network.mtu);
+  reach_ = std::make_unique<Reach>(*parts_.loop, parts_.runtime.clock(), options,
+                                   [this] { parts_.faults(reach_->Text()); });
+  reach_->Use(*std::move(echoes));
+  parts_.faults("");
+}
+
+// Tasks that have run on while swarmd was away.
+void Overlay::Restore() {
+  for (SavedTask& saved : saved_.Load()) {
+    ConnectRequest request;
+    if (!request.task.ParseFromString(saved.task())) continue;
+    const std::string id = request.task.id();
+    if (InodeOf(saved.network_namespace()) != saved.namespace_inode()) {
+      saved_.Forget(id);
+      continue;
+    }
+    request.names.assign(saved.names().begin(), saved.names().end());
+    auto plan = PlanTask(request, "");
+    if (!plan.ok()) continue;
+    Task& task = tasks_[id];
+    task.plan = *std::move(plan);
+    task.saved = std::move(saved);
+    Status joined = Join(task);
+    if (joined.ok()) joined = Plug(task).status();
+    if (!joined.ok()) {
+      parts_.log.Error("A running task is not on its networks any more",
+                       {{"task.id", id}, {"error", joined.message()}});
+    } else if (task.saved.announced()) {
+      SetReady(task, true);
+    }
+  }
+  if (!switch_->open()) return;
+  for (const std::string& id : switch_->Plugged()) {
+    if (!tasks_.contains(id)) switch_->Unplug(id);
+  }
+  for (const std::string& id : switch_->Networks()) {
+    if (!networks_.contains(id)) switch_->RemoveNetwork(id);
+  }
+}
+
+void Overlay::Repair() {
+  if (switch_->open()) {
+    if (const Status kept = switch_->Maintain(); !kept.ok()) {
+      parts_.log.Warn("Overlay networks are not what they should be on this node",
+                      {{"error", kept.message()}});
+    }
+  }
+  for (auto& [id, network] : networks_) {
+    if (!network.installed) continue;
+    std::vector<RemotePeer> peers;
+    for (const auto& [record, peer] : network.peers) peers.push_back(peer);
+    const auto wrong = switch_->Repair(id, peers);
+    if (!wrong.ok()) {
+      parts_.log.Warn("An overlay network cannot be checked",
+                      {{"network", network.network.name}, {"error", wrong.status().message()}});
+    } else if (*wrong > 0) {
+      parts_.log.Warn("Entries of an overlay network were wrong in the kernel, and are mended",
+                      {{"network", network.network.name}, {"count", std::to_string(*wrong)}});
+    }
+  }
+  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+}
+
+void Overlay::Stop(Function<void()> done) {
+  stopped_ = true;
+  apply_.reset();
+  forget_.reset();
+  repair_.reset();
+  reach_.reset();
+  withdrawals_.clear();
+  // With tasks that run on, others must not notice.
+  if (!tasks_.empty()) return done();
+  if (switch_ && switch_->open()) switch_->Remove();
+  if (!exchange_) return done();
+  // `done` may hold the last reference, and the exchange must not end on its own loop.
+  exchange_->Leave(Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+                        [done = std::move(done)]() mutable { done(); }));
+}
+
+}  // namespace swarm::network_overlay

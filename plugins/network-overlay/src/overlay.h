@@ -1,0 +1,144 @@
+// This node's part in overlay networks: brings together its tasks, what other nodes tell, and the
+// kernel. See README.md for the picture.
+// Threading: [loop], which may block.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exchange.h"
+#include "name_server.h"
+#include "published_ports.h"
+#include "reach.h"
+#include "saved_tasks.h"
+#include "services.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/task_networks.h"
+#include "switch.h"
+#include "task_plan.h"
+
+namespace swarm::network_overlay {
+
+struct OverlayOptions {
+  std::string address;  // of this node for other nodes; empty: the one that managers see
+  std::string state_dir;
+  std::string helper;
+  std::string gateway_subnet;
+  Duration repair_interval{};
+};
+
+class Overlay final : public std::enable_shared_from_this<Overlay> {
+ public:
+  struct Parts {
+    std::shared_ptr<Loop> loop;
+    Runtime& runtime;
+    Logger log;
+    OverlayOptions options;
+    std::unique_ptr<NameServer> name_server;
+    // Told what Reach::Text says, once that is measured.
+    Function<void(std::string)> faults;
+  };
+  explicit Overlay(Parts parts);
+  ~Overlay();
+
+  void Configure(const pb::Node& node);
+  void SetManagers(const std::vector<std::string>& addresses);
+  void SetKeys(std::vector<pb::EncryptionKey> keys);
+  void Connect(ConnectRequest request, Function<void(Result<ConnectedTask>)> done);
+  void Announce(const std::string& task_id);
+  void Withdraw(const std::string& task_id, Function<void()> done);
+  void Disconnect(const std::string& task_id, Function<void()> done);
+  void Retain(const std::set<std::string>& task_ids);
+  // Tasks that run keep their networks.
+  void Stop(Function<void()> done);
+
+ private:
+  // One that a task of this node, or its published ports, are on.
+  struct Network {
+    OverlayNetwork network;
+    bool installed = false;                   // in the kernel
+    std::set<std::string> tasks;              // ids, of this node
+    Endpoints endpoints;                      // of all nodes
+    std::map<std::string, RemotePeer> peers;  // by record id, of other nodes
+    std::map<std::string, VirtualIp> virtual_ips;
+  };
+  struct Task {
+    TaskPlan plan;
+    SavedTask saved;
+    std::string gateway_address;  // empty: it is not connected yet
+    std::vector<PublishedService> host_ports;
+  };
+
+  // overlay.cpp: the node
+  void Begin(const std::string& address);
+  void UseIngress(const pb::Node& node);
+  Status OpenSwitch();
+  void Restore();
+  void Repair();
+  void UseTunnelKeys();
+  void Measure(const Network& ingress);
+
+  // overlay_tasks.cpp: this node's tasks
+  Status Join(Task& task);
+  void PutPeers(Task& task);
+  Result<ConnectedTask> Plug(Task& task);
+  Status SetTaskRules(const Task& task);
+  Status PublishHostPorts(Task& task);
+  void SetReady(Task& task, bool ready);
+  void RemoveTask(const std::string& task_id);
+  std::vector<std::string> NetworksOfTask(const Task& task) const;
+  std::string NewRecordId();
+
+  // overlay_networks.cpp: what all nodes tell, and what is made of it
+  Network& Know(const OverlayNetwork& network);
+  Status Install(Network& network);
+  void LetGo(const std::string& id);
+  void OnNews(const RecordNews& news);
+  void OnMember(const gossip::KnownMember& member);
+  void SetEndpoint(Network& network, Endpoint endpoint);
+  void RemoveEndpoint(Network& network, const std::string& id);
+  void OnPeer(Network& network, const RecordNews& news);
+  void Forget(const std::string& address);
+  void Changed(const Network& network);
+  void ApplyChanges();
+  void ApplyVirtualIps(Network& network);
+  void ApplyPublished();
+  std::vector<ReachPeer> OtherNodes(const Network& ingress) const;
+
+  Parts parts_;
+  const std::unique_ptr<Random> random_;
+  SavedTasks saved_;
+  PublishedPorts published_;
+  std::unique_ptr<Switch> switch_;      // null until the node's address is known
+  std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
+  std::string address_;
+  std::vector<std::string> keys_;  // for gossip
+  std::vector<TunnelKey> tunnel_keys_;
+  std::vector<std::string> managers_;
+  std::string ingress_;                         // id of the ingress network
+  std::string ingress_record_;                  // of this node's own address on it
+  std::map<std::string, std::string> swarmds_;  // ingress addresses of other nodes, by member
+  std::set<std::string> lost_;                  // members that are dead
+  std::set<std::string> doubtful_;              // members that may be dead
+  std::map<std::string, Network> networks_;
+  std::map<std::string, Task> tasks_;
+  std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
+  std::set<std::string> changed_;          // networks
+  std::unique_ptr<Reach> reach_;           // null: there are no other nodes to measure
+  std::set<std::string> gone_;             // addresses whose connections are to end
+  std::unique_ptr<Timer> forget_;
+  std::unique_ptr<Timer> apply_;
+  std::unique_ptr<Timer> repair_;
+  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // that wait for the rules of others
+  int last_withdrawal_ = 0;
+  bool serves_names_ = false;
+  bool restored_ = false;
+  bool stopped_ = false;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,255 @@
+// What all nodes tell of the networks' tasks, and what the kernel and the name server make of it.
+#include <algorithm>
+#include <utility>
+
+#include "addresses.h"
+#include "overlay.h"
+#include "records.h"
+#include "swarm/bind.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// News comes in bursts, as when a service is updated. One change of the rules serves them all.
+constexpr Duration kSettle = std::chrono::milliseconds(5);
+// It takes long, however many addresses are gone.
+constexpr Duration kForgetTogether = std::chrono::seconds(1);
+
+}  // namespace
+
+Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
+  const auto [entry, fresh] = networks_.try_emplace(network.id);
+  if (!fresh) return entry->second;
+  entry->second.network = network;
+  if (!network.ingress) {
+    parts_.name_server->Change(
+        [id = network.id, name = network.name](Names& names) { names.SetNetwork(id, name); });
+  }
+  if (exchange_) exchange_->Attach(network.id);
+  return entry->second;
+}
+
+Status Overlay::Install(Network& network) {
+  if (network.installed) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(switch_->SetNetwork(network.network));
+  network.installed = true;
+  for (const auto& [id, peer] : network.peers) {
+    SWARM_RETURN_IF_ERROR(switch_->SetPeer(network.network.id, peer));
+  }
+  return Status::Ok();
+}
+
+void Overlay::LetGo(const std::string& id) {
+  const auto network = networks_.extract(id);
+  if (network.empty()) return;
+  if (exchange_) exchange_->Detach(id);
+  parts_.name_server->Change([id](Names& names) { names.RemoveNetwork(id); });
+  if (network.mapped().installed) switch_->RemoveNetwork(id);
+}
+
+void Overlay::OnNews(const RecordNews& news) {
+  const auto found = networks_.find(news.record.network);
+  if (stopped_ || found == networks_.end()) return;
+  Network& network = found->second;
+  if (news.record.table == kPeerTable) return OnPeer(network, news);
+  if (news.record.table == kNodeTable) {
+    swarmds_.erase(news.record.owner);
+    if (!news.gone && ParseAddress(news.record.value)) {
+      swarmds_[news.record.owner] = news.record.value;
+    }
+    return Changed(network);
+  }
+  if (news.record.table != kEndpointTable) return;
+  if (news.gone) return RemoveEndpoint(network, news.record.key);
+  auto endpoint = DecodeEndpoint(news.record);
+  if (!endpoint.ok()) {
+    parts_.log.Warn("Another node tells something wrong of a task",
+                    {{"network", network.network.name}, {"error", endpoint.status().message()}});
+    return;
+  }
+  SetEndpoint(network, *std::move(endpoint));
+}
+
+// Its records stay for a while, because perhaps it only restarts. But nobody is sent there
+// meanwhile.
+void Overlay::OnMember(const gossip::KnownMember& member) {
+  const auto note = [&member](std::set<std::string>& members, bool among) {
+    return among ? members.insert(member.name).second : members.erase(member.name) > 0;
+  };
+  const bool newly_lost = note(lost_, !member.alive);
+  if (!note(doubtful_, member.suspect) && !newly_lost) return;
+  for (auto& [id, network] : networks_) {
+    std::vector<Endpoint> theirs;
+    for (const auto& [key, endpoint] : network.endpoints) {
+      if (endpoint.member == member.name) theirs.push_back(endpoint);
+    }
+    for (Endpoint& endpoint : theirs) SetEndpoint(network, std::move(endpoint));
+  }
+}
+
+void Overlay::OnPeer(Network& network, const RecordNews& news) {
+  if (const auto known = network.peers.extract(news.record.key); !known.empty()) {
+    // Another record may name the same address already, as after a task has moved.
+    const RemotePeer& old = known.mapped();
+    const bool moved =
+        std::any_of(network.peers.begin(), network.peers.end(),
+                    [&old](const auto& entry) { return entry.second.address == old.address; });
+    if (network.installed && !moved) switch_->RemovePeer(network.network.id, old);
+  }
+  if (news.gone) return;
+  const auto peer = DecodePeer(news.record.value);
+  const bool fits = peer.ok() && std::any_of(network.network.subnets.begin(),
+                                             network.network.subnets.end(), [&](const Subnet& one) {
+                                               return Contains(one.prefix, peer->address);
+                                             });
+  if (!fits) {
+    parts_.log.Warn("Another node tells something wrong of where a task lives",
+                    {{"network", network.network.name},
+                     {"error", peer.ok() ? "the address is outside of the network: " + peer->address
+                                         : peer.status().message()}});
+    return;
+  }
+  network.peers[news.record.key] = *peer;
+  if (network.network.ingress) Changed(network);
+  if (!network.installed) return;
+  if (const Status set = switch_->SetPeer(network.network.id, *peer); !set.ok()) {
+    parts_.log.Warn("A task on another node cannot be reached",
+                    {{"address", peer->address}, {"error", set.message()}});
+  }
+}
+
+void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
+  endpoint.lost = lost_.contains(endpoint.member);
+  endpoint.doubtful = doubtful_.contains(endpoint.member);
+  gone_.erase(endpoint.address);
+  if (!network.network.ingress) {
+    parts_.name_server->Change([endpoint](Names& names) { names.Set(endpoint); });
+  }
+  network.endpoints[endpoint.id] = std::move(endpoint);
+  Changed(network);
+}
+
+void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
+  const auto endpoint = network.endpoints.extract(id);
+  if (endpoint.empty()) return;
+  parts_.name_server->Change(
+      [network_id = network.network.id, id](Names& names) { names.Remove(network_id, id); });
+  Forget(endpoint.mapped().address);
+  Changed(network);
+}
+
+// Senders of UDP would talk to a task that is gone for ever.
+void Overlay::Forget(const std::string& address) {
+  gone_.insert(address);
+  if (forget_) return;
+  forget_ = parts_.loop->After(kForgetTogether, [this] {
+    forget_.reset();
+    const auto gone = std::exchange(gone_, {});
+    if (switch_->open()) switch_->ForgetConnections({gone.begin(), gone.end()});
+  });
+}
+
+void Overlay::Changed(const Network& network) {
+  changed_.insert(network.network.id);
+  if (!apply_) apply_ = parts_.loop->After(kSettle, [this] { ApplyChanges(); });
+}
+
+void Overlay::ApplyChanges() {
+  apply_.reset();
+  for (const std::string& id : std::exchange(changed_, {})) {
+    const auto network = networks_.find(id);
+    if (network == networks_.end()) continue;
+    if (id == ingress_) {
+      ApplyPublished();
+    } else {
+      ApplyVirtualIps(network->second);
+    }
+  }
+}
+
+void Overlay::ApplyVirtualIps(Network& network) {
+  const auto before = std::move(network.virtual_ips);
+  network.virtual_ips = VirtualIpsOf(network.endpoints, before);
+  std::string script;
+  for (const auto& [address, virtual_ip] : before) {
+    if (!network.virtual_ips.contains(address)) script += ReplaceVirtualIp(virtual_ip, {});
+  }
+  for (const auto& [address, virtual_ip] : network.virtual_ips) {
+    const auto old = before.find(address);
+    const VirtualIp known = old == before.end() ? VirtualIp() : old->second;
+    if (known != virtual_ip) script += ReplaceVirtualIp(known, virtual_ip);
+  }
+  if (script.empty()) return;
+  for (const std::string& id : network.tasks) {
+    const auto task = tasks_.find(id);
+    if (task == tasks_.end() || task->second.gateway_address.empty()) continue;
+    Status set = switch_->RulesInTask(id, script);
+    // The task itself may have changed its rules, if it has the rights.
+    if (!set.ok()) set = SetTaskRules(task->second);
+    if (!set.ok()) {
+      parts_.log.Warn("A task does not hear of a change of services",
+                      {{"task.id", id}, {"error", set.message()}});
+    }
+  }
+}
+
+// Their own addresses on the ingress network: those that no task has.
+std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
+  std::set<std::string> tasks;
+  for (const auto& [id, endpoint] : ingress.endpoints) {
+    if (!endpoint.service_id.empty()) tasks.insert(endpoint.address);
+  }
+  std::map<std::string, std::string> nodes;
+  for (const auto& [id, peer] : ingress.peers) {
+    const std::string address = WithoutPrefix(peer.address);
+    if (!tasks.contains(address)) nodes.emplace(peer.node, address);
+  }
+  std::vector<ReachPeer> out;
+  out.reserve(nodes.size());
+  for (const auto& [node, address] : nodes) out.push_back({node, address});
+  return out;
+}
+
+void Overlay::ApplyPublished() {
+  std::vector<PublishedService> services;
+  Uplink uplink;
+  const auto ingress = networks_.find(ingress_);
+  if (ingress != networks_.end()) {
+    GatewayAddresses here;
+    for (const auto& [id, task] : tasks_) {
+      if (task.plan.ingress) here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
+    }
+    for (auto& [id, endpoint] : ingress->second.endpoints) {
+      if (!endpoint.member.empty()) endpoint.on_swarmd = swarmds_.contains(endpoint.member);
+    }
+    services = PublishedBy(ingress->second.endpoints, here);
+    uplink.ingress_subnet = ingress->second.network.subnets.front().prefix;
+    uplink.ingress_address = WithoutPrefix(ingress->second.network.node_address);
+    for (const auto& [member, address] : swarmds_) uplink.ingress_nodes.push_back(address);
+  }
+  for (const auto& [id, task] : tasks_) {
+    services.insert(services.end(), task.host_ports.begin(), task.host_ports.end());
+  }
+  // A node that is alone and publishes nothing needs nothing in the kernel.
+  const bool alone = ingress == networks_.end() || ingress->second.peers.empty();
+  if (services.empty() && alone && (!switch_ || !switch_->open())) return;
+  Status set = OpenSwitch();
+  if (set.ok() && ingress != networks_.end()) set = Install(ingress->second);
+  if (set.ok()) {
+    uplink.name = switch_->name();
+    uplink.host_end = switch_->host_end();
+    uplink.switch_end = switch_->switch_end();
+    uplink.gateway_subnet = parts_.options.gateway_subnet;
+    set = published_.Set(*switch_, uplink, std::move(services));
+  }
+  if (set.ok() && exchange_ && ingress != networks_.end()) {
+    if (!reach_) Measure(ingress->second);
+    if (reach_) reach_->SetPeers(OtherNodes(ingress->second));
+  }
+  if (!set.ok()) {
+    parts_.log.Error("Published ports of services do not answer on this node",
+                     {{"error", set.message()}});
+  }
+}
+
+}  // namespace swarm::network_overlay

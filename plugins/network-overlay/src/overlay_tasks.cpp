@@ -1,0 +1,296 @@
+// The tasks of this node: their connections, and the records that others read of them.
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "addresses.h"
+#include "overlay.h"
+#include "records.h"
+#include "swarm/bind.h"
+#include "swarm/files.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// A task does not wait longer for others to know where it lives; they hear of it anyway.
+constexpr Duration kSpreadAtStart = std::chrono::milliseconds(500);
+constexpr Duration kSpreadAtEnd = std::chrono::milliseconds(1700);
+constexpr Duration kRulesFollow = std::chrono::milliseconds(300);
+
+// Docker's keys: 64 hexadecimal digits.
+constexpr std::size_t kRecordIdBytes = 32;
+
+}  // namespace
+
+std::string Overlay::NewRecordId() {
+  std::array<std::byte, kRecordIdBytes> bytes{};
+  random_->Fill(bytes);
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string out;
+  for (const std::byte byte : bytes) {
+    out += kDigits[std::to_integer<unsigned>(byte) >> 4];
+    out += kDigits[std::to_integer<unsigned>(byte) & 15];
+  }
+  return out;
+}
+
+void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask>)> done) {
+  if (stopped_) return done(Status(Code::kCancelled, "this node is stopping"));
+  const std::string id = request.task.id();
+  const auto host = ReadFile(parts_.runtime.files(), "/etc/resolv.conf");
+  auto plan = PlanTask(request, host.ok() ? *host : "");
+  if (!plan.ok()) return done(plan.status());
+  const std::uint64_t inode = InodeOf(request.network_namespace);
+  if (inode == 0) {
+    return done(Status(Code::kNotFound,
+                       "task " + id + " has no network namespace at " + request.network_namespace));
+  }
+  Task& task = tasks_[id];
+  if (task.saved.namespace_inode() != inode) task.gateway_address.clear();
+  task.plan = *std::move(plan);
+  task.saved.set_task(request.task.SerializeAsString());
+  task.saved.set_network_namespace(request.network_namespace);
+  task.saved.set_namespace_inode(inode);
+  task.saved.mutable_names()->Assign(request.names.begin(), request.names.end());
+  if (Status joined = Join(task); !joined.ok()) {
+    RemoveTask(id);
+    return done(std::move(joined));
+  }
+  auto plug = [this, id, done = std::move(done)]() mutable {
+    const auto found = tasks_.find(id);
+    if (found == tasks_.end()) {
+      return done(Status(Code::kCancelled, "task " + id + " was disconnected meanwhile"));
+    }
+    auto connected = Plug(found->second);
+    if (!connected.ok()) {
+      RemoveTask(id);
+    } else if (announced_early_.erase(id) > 0) {
+      Announce(id);
+    }
+    done(std::move(connected));
+  };
+  // The kernels of other nodes learn a wrong place for the task if its packets come first.
+  auto then = Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(plug));
+  if (!exchange_) return then();
+  exchange_->Spread(NetworksOfTask(task), kSpreadAtStart, std::move(then));
+}
+
+std::vector<std::string> Overlay::NetworksOfTask(const Task& task) const {
+  std::vector<std::string> out;
+  for (const PlannedNetwork& planned : task.plan.networks) out.push_back(planned.network.id);
+  if (task.plan.ingress) out.push_back(task.plan.ingress->network.id);
+  return out;
+}
+
+Status Overlay::Join(Task& task) {
+  SWARM_RETURN_IF_ERROR(OpenSwitch());
+  for (const PlannedNetwork& planned : task.plan.networks) {
+    Network& network = Know(planned.network);
+    network.tasks.insert(task.plan.task_id);
+    SWARM_RETURN_IF_ERROR(Install(network));
+  }
+  if (task.plan.ingress) {
+    const auto ingress = networks_.find(task.plan.ingress->network.id);
+    if (ingress == networks_.end()) {
+      return {Code::kUnavailable,
+              "this node has no address on the ingress network yet; a manager gives it one"};
+    }
+    SWARM_RETURN_IF_ERROR(Install(ingress->second));
+  }
+  PutPeers(task);
+  return Status::Ok();
+}
+
+void Overlay::PutPeers(Task& task) {
+  auto& ids = *task.saved.mutable_record_ids();
+  const auto put = [&](const PlannedNetwork& planned) {
+    std::string& id = ids[planned.network.id];
+    if (id.empty()) id = NewRecordId();
+    if (!exchange_) return;
+    const RemotePeer peer{planned.address, MacOf(planned.address), address_};
+    exchange_->Put({planned.network.id, kPeerTable, id, EncodePeer(peer), ""});
+  };
+  for (const PlannedNetwork& planned : task.plan.networks) put(planned);
+  if (task.plan.ingress) put(*task.plan.ingress);
+}
+
+Result<ConnectedTask> Overlay::Plug(Task& task) {
+  const TaskPlan& plan = task.plan;
+  TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside};
+  ConnectedTask out;
+  Asker asker{{}, plan.name_servers, plan.outside};
+  for (const PlannedNetwork& planned : plan.networks) {
+    plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
+    out.addresses.push_back(planned.address);
+    asker.networks.push_back(planned.network.id);
+  }
+  SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
+  gone_.erase(task.gateway_address);
+  if (plan.ingress) {
+    SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
+  }
+  parts_.name_server->SetAsker(task.gateway_address, std::move(asker));
+  SWARM_RETURN_IF_ERROR(SetTaskRules(task));
+  SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
+  for (const PublishedService& port : task.host_ports) {
+    pb::PortConfig& shown = *out.ports.add_ports();
+    shown.set_protocol(static_cast<pb::PortConfig::Protocol>(port.protocol));
+    shown.set_target_port(port.tasks.front().target);
+    shown.set_published_port(port.published);
+    shown.set_publish_mode(pb::PortConfig::HOST);
+  }
+  out.resolv_conf = plan.resolv_conf;
+  SWARM_RETURN_IF_ERROR(saved_.Save(plan.task_id, task.saved));
+  return out;
+}
+
+Status Overlay::SetTaskRules(const Task& task) {
+  std::vector<VirtualIp> virtual_ips;
+  for (const PlannedNetwork& planned : task.plan.networks) {
+    for (const auto& [address, virtual_ip] : networks_.at(planned.network.id).virtual_ips) {
+      virtual_ips.push_back(virtual_ip);
+    }
+  }
+  return switch_->RulesInTask(task.plan.task_id,
+                              TaskRules(virtual_ips, switch_->gateway_address()));
+}
+
+Status Overlay::PublishHostPorts(Task& task) {
+  task.host_ports.clear();
+  auto& chosen = *task.saved.mutable_host_ports();
+  for (int i = 0; i < static_cast<int>(task.plan.host_ports.size()); ++i) {
+    const pb::PortConfig& wanted = task.plan.host_ports[static_cast<std::size_t>(i)];
+    const auto protocol = static_cast<Protocol>(wanted.protocol());
+    std::uint32_t port = wanted.published_port();
+    if (port == 0 && i < chosen.size()) port = chosen[i];
+    SWARM_ASSIGN_OR_RETURN(
+        const std::uint16_t published,
+        published_.Take(switch_->name(), protocol, static_cast<std::uint16_t>(port),
+                        task.plan.publish_address));
+    if (i < chosen.size()) {
+      chosen[i] = published;
+    } else {
+      chosen.Add(published);
+    }
+    PublishedTask target;
+    target.gateway_address = task.gateway_address;
+    target.target = static_cast<std::uint16_t>(wanted.target_port());
+    target.on_swarmd = true;
+    task.host_ports.push_back({protocol,
+                               static_cast<std::uint16_t>(published),
+                               task.plan.publish_address,
+                               true,
+                               {target}});
+  }
+  if (!task.host_ports.empty()) ApplyPublished();
+  return Status::Ok();
+}
+
+// An endpoint's key is used once: engines misunderstand a record that is ready again.
+void Overlay::SetReady(Task& task, bool ready) {
+  const bool was_ready = task.saved.announced();
+  task.saved.set_announced(ready);
+  std::vector<gossip::Record> records;
+  const auto set = [&](const PlannedNetwork& planned) {
+    const auto network = networks_.find(planned.network.id);
+    if (network == networks_.end()) return;
+    std::string& id = (*task.saved.mutable_record_ids())[planned.network.id + "/endpoint"];
+    const bool again = ready && !was_ready && !id.empty() && network->second.endpoints.contains(id);
+    if (again) {
+      RemoveEndpoint(network->second, id);
+      if (exchange_) exchange_->Remove(planned.network.id, kEndpointTable, id);
+    }
+    if (again || id.empty()) id = NewRecordId();
+    Endpoint endpoint = planned.endpoint;
+    endpoint.id = id;
+    endpoint.ready = ready;
+    records.push_back({planned.network.id, kEndpointTable, id, EncodeEndpoint(endpoint), ""});
+    SetEndpoint(network->second, std::move(endpoint));
+  };
+  for (const PlannedNetwork& planned : task.plan.networks) set(planned);
+  if (task.plan.ingress) set(*task.plan.ingress);
+  // Others send connections as soon as they hear of the task.
+  ApplyChanges();
+  for (gossip::Record& record : records) {
+    if (exchange_) exchange_->Put(std::move(record));
+  }
+  (void)saved_.Save(task.plan.task_id, task.saved);
+}
+
+void Overlay::Announce(const std::string& task_id) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end() || found->second.gateway_address.empty()) {
+    // After a restart, the executor may connect it only now.
+    announced_early_.insert(task_id);
+    return;
+  }
+  if (!found->second.saved.announced()) SetReady(found->second, true);
+}
+
+void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
+  announced_early_.erase(task_id);
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end() || !found->second.saved.announced()) return done();
+  SetReady(found->second, false);
+  if (!exchange_) return done();
+  // Those who have heard of it still have to change their rules.
+  auto later = [this, done = std::move(done)]() mutable {
+    const auto number = ++last_withdrawal_;
+    withdrawals_[number] =
+        parts_.loop->After(kRulesFollow, [this, number, done = std::move(done)]() mutable {
+          const auto timer = withdrawals_.extract(number);
+          done();
+        });
+  };
+  exchange_->Spread(NetworksOfTask(found->second), kSpreadAtEnd,
+                    Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(later)));
+}
+
+void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
+  RemoveTask(task_id);
+  done();
+}
+
+void Overlay::RemoveTask(const std::string& task_id) {
+  announced_early_.erase(task_id);
+  auto entry = tasks_.extract(task_id);
+  saved_.Forget(task_id);
+  if (entry.empty()) return;
+  const Task& task = entry.mapped();
+  const auto& ids = task.saved.record_ids();
+  const auto remove = [&](const PlannedNetwork& planned) {
+    const std::string& id = planned.network.id;
+    const auto network = networks_.find(id);
+    if (network == networks_.end()) return;
+    if (const auto endpoint = ids.find(id + "/endpoint"); endpoint != ids.end()) {
+      RemoveEndpoint(network->second, endpoint->second);
+      if (exchange_) exchange_->Remove(id, kEndpointTable, endpoint->second);
+    }
+    if (const auto peer = ids.find(id); peer != ids.end() && exchange_) {
+      exchange_->Remove(id, kPeerTable, peer->second);
+    }
+    network->second.tasks.erase(task_id);
+    if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
+  };
+  if (!task.gateway_address.empty()) {
+    parts_.name_server->RemoveAsker(task.gateway_address);
+    switch_->Unplug(task_id);
+    Forget(task.gateway_address);
+  }
+  if (task.plan.ingress) {
+    if (switch_ && switch_->open()) switch_->DropAddress(ingress_, task.plan.ingress->address);
+    remove(*task.plan.ingress);
+  }
+  for (const PlannedNetwork& planned : task.plan.networks) remove(planned);
+  if (!task.host_ports.empty()) ApplyPublished();
+}
+
+void Overlay::Retain(const std::set<std::string>& task_ids) {
+  std::vector<std::string> gone;
+  for (const auto& [id, task] : tasks_) {
+    if (!task_ids.contains(id)) gone.push_back(id);
+  }
+  for (const std::string& id : gone) RemoveTask(id);
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,49 @@
+// The node's networks as agent and executors see them: passes everything on to the overlay's loop.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "overlay.h"
+#include "swarm/provides.h"
+#include "swarm/task_networks.h"
+
+namespace swarm::network_overlay {
+
+class OverlayUnit final : public Provides<TaskNetworks> {
+ public:
+  static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
+  explicit OverlayUnit(InstanceContext& context);
+  ~OverlayUnit() override;
+
+  void Start(Function<void(Status)> done) noexcept override;
+  void Stop(Function<void()> done) noexcept override;
+
+  void Describe(pb::NodeDescription* description) noexcept override;
+  void Configure(const pb::Node& node) noexcept override;
+  void SetManagers(const std::vector<std::string>& addresses) noexcept override;
+  void SetNetworkKeys(const std::vector<pb::EncryptionKey>& keys) noexcept override;
+  bool Carries(const pb::Task& task) const noexcept override;
+  void Connect(ConnectRequest request,
+               Function<void(Result<ConnectedTask>)> done) noexcept override;
+  void Announce(std::string_view task_id) noexcept override;
+  void Withdraw(std::string_view task_id, Function<void()> done) noexcept override;
+  void Disconnect(std::string_view task_id, Function<void()> done) noexcept override;
+  void Retain(std::vector<std::string> task_ids) noexcept override;
+
+ private:
+  template <class Fn>
+  void Post(Fn fn);
+
+  InstanceContext& context_;
+  const std::shared_ptr<Loop> loop_;
+  std::shared_ptr<Overlay> overlay_;  // null: this node may not make networks
+  std::mutex mutex_;
+  std::optional<std::string> faults_;  // nothing until they are measured; guarded by mutex_
+};
+
+}  // namespace swarm::network_overlay

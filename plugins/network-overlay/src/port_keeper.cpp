@@ -1,0 +1,151 @@
+#include "port_keeper.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "rules_text.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// A socket that is closed unless it is released.
+class OwnSocket {
+ public:
+  explicit OwnSocket(int handle) : handle_(handle) {}
+  ~OwnSocket() {
+    if (handle_ >= 0) close(handle_);
+  }
+  OwnSocket(const OwnSocket&) = delete;
+  OwnSocket& operator=(const OwnSocket&) = delete;
+
+  int get() const { return handle_; }
+  int Release() { return std::exchange(handle_, -1); }
+
+ private:
+  int handle_;
+};
+
+int MakeSocket(int family, Protocol protocol) {
+  switch (protocol) {
+    case Protocol::kUdp:
+      return socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    case Protocol::kSctp:
+      return socket(family, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_SCTP);
+    case Protocol::kTcp:
+      break;
+  }
+  return socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+}
+
+bool BindTo(int socket, const std::string& address, std::uint16_t port) {
+  sockaddr_in own{};
+  own.sin_family = AF_INET;
+  own.sin_port = htons(port);
+  if (!address.empty()) inet_pton(AF_INET, address.c_str(), &own.sin_addr);
+  return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
+}
+
+bool BindToIpv6(int socket, std::uint16_t port) {
+  const int on = 1;
+  setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+  sockaddr_in6 own{};
+  own.sin6_family = AF_INET6;
+  own.sin6_port = htons(port);
+  return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
+}
+
+std::uint16_t BoundPort(int socket) {
+  sockaddr_in own{};
+  socklen_t length = sizeof own;
+  getsockname(socket, reinterpret_cast<sockaddr*>(&own), &length);
+  return ntohs(own.sin_port);
+}
+
+Status WhyNot(Protocol protocol, std::uint16_t port, const std::string& address) {
+  const std::string what =
+      std::string(ProtocolName(protocol)) + " port " + std::to_string(port) + " of this host";
+  if (errno == EADDRINUSE)
+    return {Code::kAlreadyExists, what + " is in use by another program; publish another port"};
+  if (errno == EADDRNOTAVAIL)
+    return {Code::kFailedPrecondition,
+            what + " cannot be published at " + address + ", which is no address of this host"};
+  return {Code::kUnavailable, what + " cannot be kept: " + std::strerror(errno)};
+}
+
+}  // namespace
+
+PortKeeper::PortKeeper(Runtime& runtime, std::string uplink)
+    : uplink_(std::move(uplink)), relay_(runtime) {}
+
+PortKeeper::~PortKeeper() {
+  for (const auto& [port, kept] : kept_) {
+    for (const int socket : kept.sockets) close(socket);
+  }
+}
+
+Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
+                                       const std::string& address) {
+  if (!address.empty() && !ValidAddress(address))
+    return Status(Code::kInvalidArgument,
+                  "cannot publish a port at \"" + address + "\", which is no IPv4 address");
+  const auto known = kept_.find({protocol, port});
+  if (known != kept_.end()) {
+    if (known->second.address == address) return port;
+    Release(protocol, port);
+  }
+  // A free port for IPv4 may be in use for IPv6.
+  for (int attempts = port == 0 ? 20 : 1;; --attempts) {
+    Kept kept{.address = address, .sockets = {}};
+    Result<std::uint16_t> taken = Bind(protocol, port, kept);
+    if (taken.ok()) {
+      kept_[{protocol, *taken}] = std::move(kept);
+      return taken;
+    }
+    if (attempts == 1) return taken;
+  }
+}
+
+Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Kept& kept) {
+  OwnSocket ipv4(MakeSocket(AF_INET, protocol));
+  // Where the kernel does not know the protocol, no program can take the port.
+  if (ipv4.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
+  // A UDP socket would receive what gets past the rules, and say nothing. Bound to the uplink it
+  // receives nothing, but still no other program can take the port.
+  const auto hide = [&](int socket) {
+    return protocol != Protocol::kUdp ||
+           setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, uplink_.data(), uplink_.size()) == 0;
+  };
+  if (ipv4.get() < 0 || !hide(ipv4.get()) || !BindTo(ipv4.get(), kept.address, port))
+    return WhyNot(protocol, port, kept.address);
+  const std::uint16_t taken = BoundPort(ipv4.get());
+
+  // At one address of IPv4, the port is not published for IPv6.
+  OwnSocket ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
+  if (ipv6.get() >= 0) {
+    if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), taken))
+      return WhyNot(protocol, taken, kept.address);
+    if (protocol == Protocol::kTcp) {
+      if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, kept.address);
+      relay_.Add(taken, ipv6.Release());
+    } else {
+      kept.sockets.push_back(ipv6.Release());
+    }
+  }
+  kept.sockets.push_back(ipv4.Release());
+  return taken;
+}
+
+void PortKeeper::Release(Protocol protocol, std::uint16_t port) {
+  const auto known = kept_.find({protocol, port});
+  if (known == kept_.end()) return;
+  for (const int socket : known->second.sockets) close(socket);
+  if (protocol == Protocol::kTcp) relay_.Remove(port);
+  kept_.erase(known);
+}
+
+}  // namespace swarm::network_overlay

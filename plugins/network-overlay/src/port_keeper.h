@@ -1,0 +1,49 @@
+// Keeps published ports of this host from other programs. Connections never reach these sockets,
+// because the rules translate them first. What gets past the rules is refused instead of waiting:
+// connections to other addresses if the port is published at one only, and UDP over IPv6.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "endpoint.h"
+#include "ipv6_relay.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::network_overlay {
+
+// Threading: one caller at a time, in the host's network namespace.
+class PortKeeper {
+ public:
+  // `uplink`: name of the host's end, see Switch::name.
+  PortKeeper(Runtime& runtime, std::string uplink);
+  ~PortKeeper();
+  PortKeeper(const PortKeeper&) = delete;
+  PortKeeper& operator=(const PortKeeper&) = delete;
+
+  // Takes a port, or any free one if `port` is 0, and returns it. `address`: as in
+  // PublishedService. Taking a port again changes nothing. AlreadyExists: another program has it.
+  Result<std::uint16_t> Take(Protocol protocol, std::uint16_t port,
+                             const std::string& address = {});
+  // Unknown ports are ignored. Connections continue.
+  void Release(Protocol protocol, std::uint16_t port);
+
+ private:
+  struct Kept {
+    std::string address;
+    std::vector<int> sockets;
+  };
+
+  Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, Kept& kept);
+
+  const std::string uplink_;
+  Ipv6Relay relay_;
+  std::map<std::pair<Protocol, std::uint16_t>, Kept> kept_;
+};
+
+}  // namespace swarm::network_overlay

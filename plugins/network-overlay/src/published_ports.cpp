@@ -1,0 +1,110 @@
+#include "published_ports.h"
+
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+using Key = std::tuple<Protocol, std::uint16_t, std::string>;
+
+std::map<Key, const PublishedService*> ByPort(const std::vector<PublishedService>& services) {
+  std::map<Key, const PublishedService*> out;
+  for (const PublishedService& service : services) {
+    out.emplace(Key{service.protocol, service.published, service.address}, &service);
+  }
+  return out;
+}
+
+// Whether only the other nodes differ, for which there is a script.
+bool SameBut(const Uplink& a, const Uplink& b) {
+  return std::tie(a.name, a.host_end, a.switch_end, a.gateway_subnet, a.ingress_subnet,
+                  a.ingress_address) == std::tie(b.name, b.host_end, b.switch_end, b.gateway_subnet,
+                                                 b.ingress_subnet, b.ingress_address);
+}
+
+}  // namespace
+
+Result<std::uint16_t> PublishedPorts::Take(const std::string& uplink, Protocol protocol,
+                                           std::uint16_t port, const std::string& address) {
+  if (!keeper_) keeper_ = std::make_unique<PortKeeper>(runtime_, uplink);
+  auto taken = keeper_->Take(protocol, port, address);
+  if (taken.ok()) taken_.emplace(protocol, *taken);
+  return taken;
+}
+
+void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedService>& services) {
+  std::set<std::pair<Protocol, std::uint16_t>> wanted;
+  std::set<std::pair<Protocol, std::uint16_t>> refused;
+  std::erase_if(services, [&](const PublishedService& service) {
+    const std::pair port(service.protocol, service.published);
+    wanted.insert(port);
+    const auto taken = Take(uplink, service.protocol, service.published, service.address);
+    if (taken.ok()) return false;
+    refused.insert(port);
+    if (!refused_.contains(port)) {
+      log_.Error("A published port does not answer on this node",
+                 {{"error", taken.status().message()}});
+    }
+    return true;
+  });
+  refused_ = std::move(refused);
+  std::erase_if(taken_, [&](const auto& port) {
+    if (wanted.contains(port)) return false;
+    keeper_->Release(port.first, port.second);
+    return true;
+  });
+}
+
+Status PublishedPorts::Set(Switch& to, const Uplink& uplink,
+                           std::vector<PublishedService> services) {
+  TakeAll(uplink.name, services);
+  Known wanted{uplink, std::move(services)};
+  const auto before = std::exchange(known_, std::nullopt);
+  const bool changeable = before && SameBut(before->uplink, uplink);
+  // A change does not fit if somebody else has touched the rules.
+  if (!changeable || !Change(to, *before, wanted).ok()) {
+    SWARM_RETURN_IF_ERROR(SetAll(to, wanted));
+  }
+  known_ = std::move(wanted);
+  return Status::Ok();
+}
+
+Status PublishedPorts::SetAll(Switch& to, const Known& wanted) {
+  SWARM_RETURN_IF_ERROR(to.RulesInSwitch(SwitchRules(wanted.uplink, wanted.services)));
+  SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink)));
+  return to.RulesOnHost(HostRules(wanted.uplink, wanted.services));
+}
+
+Status PublishedPorts::Change(Switch& to, const Known& before, const Known& wanted) {
+  std::string in_switch;
+  std::string on_host;
+  if (before.uplink.ingress_nodes != wanted.uplink.ingress_nodes) {
+    in_switch = ReplaceNodes(before.uplink, wanted.uplink);
+    SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink)));
+  }
+  const auto old = ByPort(before.services);
+  const auto fresh = ByPort(wanted.services);
+  const PublishedService none;
+  const auto replace = [&](const PublishedService& a, const PublishedService& b) {
+    in_switch += ReplaceInSwitch(wanted.uplink, a, b);
+    on_host += ReplaceOnHost(wanted.uplink, a, b);
+  };
+  for (const auto& [key, service] : old) {
+    if (!fresh.contains(key)) replace(*service, none);
+  }
+  for (const auto& [key, service] : fresh) {
+    const auto known = old.find(key);
+    if (known == old.end()) {
+      replace(none, *service);
+    } else if (*known->second != *service) {
+      replace(*known->second, *service);
+    }
+  }
+  if (!in_switch.empty()) SWARM_RETURN_IF_ERROR(to.RulesInSwitch(in_switch));
+  return on_host.empty() ? Status::Ok() : to.RulesOnHost(on_host);
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,51 @@
+// The rules for published ports in the kernel: knows what is there, and changes only what differs.
+// The ports themselves are kept from other programs.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "balancing.h"
+#include "port_keeper.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+#include "switch.h"
+
+namespace swarm::network_overlay {
+
+// Threading: one user at a time.
+class PublishedPorts {
+ public:
+  PublishedPorts(Runtime& runtime, Logger log) : runtime_(runtime), log_(std::move(log)) {}
+
+  // Takes a port of this host for a task; any free one if `port` is 0. `uplink`: its name. The port
+  // is given back by a Set without it.
+  Result<std::uint16_t> Take(const std::string& uplink, Protocol protocol, std::uint16_t port,
+                             const std::string& address);
+  // After an error the next call sets all rules anew.
+  Status Set(Switch& to, const Uplink& uplink, std::vector<PublishedService> services);
+
+ private:
+  struct Known {
+    Uplink uplink;
+    std::vector<PublishedService> services;
+  };
+  // Leaves out what another program uses.
+  void TakeAll(const std::string& uplink, std::vector<PublishedService>& services);
+  static Status SetAll(Switch& to, const Known& wanted);
+  static Status Change(Switch& to, const Known& before, const Known& wanted);
+
+  Runtime& runtime_;
+  const Logger log_;
+  std::unique_ptr<PortKeeper> keeper_;                  // null until a port is published
+  std::set<std::pair<Protocol, std::uint16_t>> taken_;  // by this node
+  std::set<std::pair<Protocol, std::uint16_t>> refused_;
+  std::optional<Known> known_;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,85 @@
+// Measures whether this node reaches the others on the ports of overlay networks, and names those
+// that it does not reach: because of a closed port, or because only small packets arrive.
+//
+// Through the tunnels it asks the other nodes' addresses on the ingress network for an echo. Docker
+// Engines answer, too. Whoever else knows of a port tells it. A few lost packets are no fault.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+
+namespace swarm::network_overlay {
+
+// The engine label with Reach::Text. Set it also when the text is empty: it says that this node
+// measures.
+inline constexpr const char* kFaultsLabel = "swarm.network.faults";
+
+class Echoes {
+ public:
+  virtual ~Echoes() = default;
+  // Sends a request of `size` bytes in all, which nobody on the way may divide.
+  virtual void Ask(const std::string& address, std::uint16_t number, std::size_t size) = 0;
+  // The numbers of requests that were answered since the last call.
+  virtual std::vector<std::uint16_t> Answered() = 0;
+};
+
+struct ReachPeer {
+  std::string node;             // its address, by which faults name it
+  std::string ingress_address;  // without prefix length; empty: it is not asked for echoes
+};
+
+struct ReachOptions {
+  std::uint16_t tunnel_port = 4789;
+  std::size_t mtu = 1450;  // of the ingress network
+};
+
+// Threading: [loop].
+class Reach {
+ public:
+  // `changed` runs when Text has become another one.
+  Reach(Loop& loop, const Clock& clock, ReachOptions options, Function<void()> changed);
+  ~Reach();
+  Reach(const Reach&) = delete;
+  Reach& operator=(const Reach&) = delete;
+
+  // What to ask through. Null: the switch is closed. Replaces an earlier one.
+  void Use(std::unique_ptr<Echoes> echoes);
+  // The other nodes that live. One that is down is no fault of the network.
+  void SetPeers(const std::vector<ReachPeer>& peers);
+  // What was seen elsewhere. `port`: "tcp/7946".
+  void Tell(const std::string& node, const std::string& port, bool works);
+
+  // "10.0.0.3 udp/4789; 10.0.0.4 mtu/1450", in order. If there are very many, the last entry only
+  // counts: "120 more".
+  const std::string& Text() const { return text_; }
+
+ private:
+  class Verdict;
+  struct Peer;
+
+  void Tick();
+  void ReadAnswers();
+  void Judge(Peer& peer);
+  void AskNext();
+  void Update();
+
+  Loop& loop_;
+  const Clock& clock_;
+  const ReachOptions options_;
+  Function<void()> changed_;
+  std::unique_ptr<Echoes> echoes_;
+  std::map<std::string, std::unique_ptr<Peer>> peers_;  // by `node`
+  std::uint16_t last_number_ = 0;
+  std::string text_;
+  std::unique_ptr<Timer> tick_;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,80 @@
+#include "saved_tasks.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr std::string_view kTaskPrefix = "task-";
+constexpr const char* kMemberFile = "member";
+constexpr const char* kNodeFile = "node";
+
+}  // namespace
+
+std::vector<SavedTask> SavedTasks::Load() {
+  std::vector<SavedTask> out;
+  const auto names = files_.List(folder_);
+  if (!names.ok()) return out;
+  for (const std::string& name : *names) {
+    if (!name.starts_with(kTaskPrefix) || name.ends_with(".new")) continue;
+    const auto content = ReadFile(files_, folder_ + "/" + name);
+    SavedTask task;
+    if (content.ok() && task.ParseFromString(*content)) out.push_back(std::move(task));
+  }
+  return out;
+}
+
+Status SavedTasks::Save(const std::string& task_id, const SavedTask& task) {
+  return Write(std::string(kTaskPrefix) + task_id, task.SerializeAsString());
+}
+
+void SavedTasks::Forget(const std::string& task_id) {
+  (void)files_.Remove(folder_ + "/" + std::string(kTaskPrefix) + task_id);
+}
+
+Result<std::string> SavedTasks::NameFor(const std::string& address, const std::string& fresh) {
+  // Others refuse a known name at another address.
+  const auto known = ReadFile(files_, folder_ + "/" + kMemberFile);
+  const std::size_t space = known.ok() ? known->find(' ') : std::string::npos;
+  if (space != std::string::npos && known->substr(space + 1) == address) {
+    return known->substr(0, space);
+  }
+  SWARM_RETURN_IF_ERROR(Write(kMemberFile, fresh + " " + address));
+  return fresh;
+}
+
+pb::Node SavedTasks::Node() {
+  pb::Node out;
+  const auto content = ReadFile(files_, folder_ + "/" + kNodeFile);
+  if (!content.ok() || !out.ParseFromString(*content)) return {};
+  return out;
+}
+
+void SavedTasks::SaveNode(const pb::Node& node) {
+  pb::Node kept;
+  kept.set_id(node.id());
+  kept.mutable_status()->set_addr(node.status().addr());
+  *kept.mutable_attachments() = node.attachments();
+  (void)Write(kNodeFile, kept.SerializeAsString());
+}
+
+// Not synced: after a power cut no task runs, and nothing here is needed.
+Status SavedTasks::Write(const std::string& name, const std::string& content) {
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
+  const std::string path = folder_ + "/" + name;
+  {
+    SWARM_ASSIGN_OR_RETURN(auto file, files_.Open(path + ".new", {.mode = OpenMode::kCreate}));
+    SWARM_RETURN_IF_ERROR(file->Truncate(0));
+    SWARM_RETURN_IF_ERROR(file->Write(0, content));
+  }
+  return files_.Rename(path + ".new", path);
+}
+
+std::uint64_t InodeOf(const std::string& path) {
+  struct stat info {};
+  return stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,44 @@
+// The connected tasks of this node on disk, so that a restart of swarmd finds them again.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "records.pb.h"
+#include "swarm/files.h"
+#include "swarm/status.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::network_overlay {
+
+namespace pb = ::docker::swarmkit::v1;
+
+// Threading: [blocking], one user at a time.
+class SavedTasks {
+ public:
+  // `folder` is made when something is written.
+  SavedTasks(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {}
+
+  // Damaged files are left out; their tasks are connected anew or end.
+  std::vector<SavedTask> Load();
+  Status Save(const std::string& task_id, const SavedTask& task);
+  void Forget(const std::string& task_id);
+
+  // This node's name among the members at `address`; `fresh` if it had none there.
+  Result<std::string> NameFor(const std::string& address, const std::string& fresh);
+
+  // What managers said of this node last, for a start without them.
+  pb::Node Node();
+  void SaveNode(const pb::Node& node);
+
+ private:
+  Status Write(const std::string& name, const std::string& content);
+
+  FileSystem& files_;
+  const std::string folder_;
+};
+
+// The inode tells a namespace from a later one at the same path; 0: there is none.
+std::uint64_t InodeOf(const std::string& path);
+
+}  // namespace swarm::network_overlay

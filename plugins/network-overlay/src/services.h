@@ -1,0 +1,27 @@
+// Which tasks stand behind virtual IPs and published ports, as the endpoints tell it. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "balancing.h"
+#include "endpoint.h"
+
+namespace swarm::network_overlay {
+
+using Endpoints = std::map<std::string, Endpoint>;  // by id
+
+// Of one network. Those in `known` that no endpoint names any more stay, without tasks, so that
+// clients are refused instead of waiting; unless the address has a new owner.
+std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
+                                              const std::map<std::string, VirtualIp>& known);
+
+// What the tasks of this node have at the gateway, by their address on the ingress network.
+using GatewayAddresses = std::map<std::string, std::string>;
+
+// Of the ingress network.
+std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
+                                          const GatewayAddresses& gateway_addresses);
+
+}  // namespace swarm::network_overlay

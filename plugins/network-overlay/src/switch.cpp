@@ -1,0 +1,189 @@
+#include "switch.h"
+
+#include <linux/capability.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "kernel_switch.h"
+#include "links/nft.h"
+#include "switch_names.h"
+#include "switch_traces.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr std::chrono::seconds kNamespaceEnds{3};
+
+}  // namespace
+
+std::unique_ptr<Switch> Switch::Make(SwitchOptions options, Logger log) {
+  return std::make_unique<KernelSwitch>(std::move(options), std::move(log));
+}
+
+Status Switch::MissingRights() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> rights{};
+  constexpr std::uint32_t kNeeded = 1U << CAP_SYS_ADMIN | 1U << CAP_NET_ADMIN;
+  if (syscall(SYS_capget, &header, rights.data()) == 0 &&
+      (rights[0].effective & kNeeded) == kNeeded) {
+    return Status::Ok();
+  }
+  return {Code::kPermissionDenied,
+          "overlay networks need root, or the capabilities CAP_SYS_ADMIN and CAP_NET_ADMIN"};
+}
+
+Status KernelSwitch::Open() {
+  if (open()) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(MissingRights());
+  const auto subnet = links::ParsePrefix(options_.gateway_subnet);
+  if (!subnet || subnet->bits > 30) {
+    return {Code::kInvalidArgument, "gateway_subnet: " + options_.gateway_subnet +
+                                        " is no IPv4 subnet with room for tasks"};
+  }
+  gateway_ = {subnet->Subnet().address + 1, subnet->bits};
+  last_address_ = gateway_.address;
+  SWARM_ASSIGN_OR_RETURN(SwitchHolder holder, SwitchHolder::Own(options_.state_dir));
+  holder_.emplace(std::move(holder));
+  const bool adopting = holder_->running();
+  const Status status = OpenKernel();
+  if (status.ok()) return status;
+  if (adopting) {
+    // Tasks may use it.
+    kernel_.reset();
+    holder_.reset();
+  } else {
+    Remove();
+  }
+  return status.WithContext("cannot prepare overlay networks");
+}
+
+Status KernelSwitch::OpenKernel() {
+  SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace host, links::NetworkNamespace::Current());
+  auto held = holder_->Find();
+  const bool fresh = !held.ok();
+  if (fresh) {
+    held = links::NetworkNamespace::Make();
+    if (!held.ok()) return held.status();
+    // Before anything is in it, so that there is always somebody to clean up.
+    SWARM_RETURN_IF_ERROR(holder_->Start(options_.helper, *held));
+  }
+  SWARM_ASSIGN_OR_RETURN(SwitchKernel kernel,
+                         SwitchKernel::Open(std::move(host), std::move(*held)));
+  kernel_.emplace(std::move(kernel));
+  if (fresh && holder_->used_before()) {
+    kernel_->patience = kNamespaceEnds;
+  }
+  SWARM_RETURN_IF_ERROR(PrepareSwitch(*kernel_, gateway_));
+  SWARM_ASSIGN_OR_RETURN(ends_, ConnectUplink(*kernel_, name()));
+  SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
+  SWARM_RETURN_IF_ERROR(ReadTunnelAddress());
+  SWARM_RETURN_IF_ERROR(Adopt());
+  SWARM_RETURN_IF_ERROR(RemoveOrphans());
+  return Maintain();
+}
+
+// Tasks that an earlier run has connected. What it had only begun with goes.
+Status KernelSwitch::Adopt() {
+  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, kernel_->links.List());
+  std::vector<std::string> known;
+  std::string inside = "flush set ip gateway inside\n";
+  for (const links::Link& link : all) {
+    const bool begun = link.name.starts_with(kBridge) && link.alias.empty();
+    if (begun) SWARM_RETURN_IF_ERROR(kernel_->links.Remove(link.name));
+    if (!link.name.starts_with(kTaskPort)) continue;
+    auto task = PluggedTask::FromAlias(link.alias);
+    if (!task) {
+      SWARM_RETURN_IF_ERROR(kernel_->links.Remove(link.name));
+      continue;
+    }
+    known.push_back(kNetworkPort + ShortId(task->id) + "-");
+    if (!task->outside) inside += InsideElement("add", task->address);
+    addresses_[task->address] = task->id;
+    last_address_ = std::max(last_address_, task->address);
+    std::string id = task->id;
+    tasks_.insert_or_assign(std::move(id), std::move(*task));
+  }
+  for (const links::Link& link : all) {
+    if (link.name.starts_with(kNetworkPort) &&
+        std::none_of(known.begin(), known.end(),
+                     [&](const std::string& start) { return link.name.starts_with(start); })) {
+      SWARM_RETURN_IF_ERROR(kernel_->links.Remove(link.name));
+    }
+  }
+  return RulesInSwitch(inside);
+}
+
+// What others have left on this host who were killed together with their helpers.
+Status KernelSwitch::RemoveOrphans() {
+  return kernel_->host.Inside([&] {
+    for (const std::string& other : SwitchesWithTables(links::RunNft("list tables").output)) {
+      if (!kernel_->host_links.Find(other).ok()) RemoveTraces(other);
+    }
+    return Status::Ok();
+  });
+}
+
+Status KernelSwitch::ReadTunnelAddress() {
+  tunnel_address_ = 0;
+  if (options_.tunnel_address.empty()) return Status::Ok();
+  const auto wanted = links::ParsePrefix(options_.tunnel_address);
+  if (!wanted || wanted->bits != 32) {
+    return {Code::kInvalidArgument,
+            "the address for tunnels " + options_.tunnel_address + " is no IPv4 address"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Prefix> own, kernel_->host_links.Addresses());
+  if (std::any_of(own.begin(), own.end(),
+                  [&](const links::Prefix& one) { return one.address == wanted->address; })) {
+    tunnel_address_ = wanted->address;
+  } else {
+    log_.Warn(
+        "No interface has the address for tunnels; other nodes hear this one only if a router "
+        "translates to it",
+        {{"address", options_.tunnel_address}});
+  }
+  return Status::Ok();
+}
+
+Status KernelSwitch::Maintain() {
+  if (!open()) return NotOpen();
+  if (!holder_->running()) {
+    SWARM_RETURN_IF_ERROR(holder_->Start(options_.helper, kernel_->inside));
+  }
+  SWARM_ASSIGN_OR_RETURN(std::string advice, AllowForwarding(kernel_->host, name(), log_));
+  if (advice != advice_ && !advice.empty()) log_.Warn(advice);
+  advice_ = std::move(advice);
+  // The kernel may have removed another switch's uplink only after this one was opened.
+  return RemoveOrphans();
+}
+
+void KernelSwitch::Remove() {
+  if (!holder_) return;
+  if (kernel_) {
+    const Status status = kernel_->host.Inside([&] {
+      RemoveTraces(name());
+      return kernel_->host_links.Remove(name());
+    });
+    Report(status, "Cannot remove the uplink", name());
+    // The kernel removes tunnels later than their namespace, but others may want their ids.
+    if (const auto all = kernel_->links.List(); all.ok()) {
+      for (const links::Link& link : *all) {
+        if (link.kind == "vxlan") {
+          Report(kernel_->links.Remove(link.name), "Cannot remove a tunnel", link.name);
+        }
+      }
+    }
+  }
+  tasks_.clear();
+  addresses_.clear();
+  networks_.clear();
+  encryption_.reset();
+  kernel_.reset();
+  holder_->End();
+  holder_.reset();
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,220 @@
+#include <algorithm>
+
+#include "kernel_switch.h"
+#include "links/connections.h"
+#include "switch_names.h"
+
+namespace swarm::network_overlay {
+
+Status KernelSwitch::NotOpen() const {
+  return {Code::kFailedPrecondition, "the node's switch for overlay networks is not open"};
+}
+
+void KernelSwitch::Report(const Status& status, std::string_view message,
+                          std::string_view object) const {
+  if (status.ok()) return;
+  log_.Warn(message, {{"object", std::string(object)}, {"error", status.message()}});
+}
+
+Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
+  if (!open()) return NotOpen();
+  const bool tunnels = !options_.tunnel_address.empty();
+  SWARM_ASSIGN_OR_RETURN(
+      SwitchNetwork made,
+      SwitchNetwork::Make(*kernel_, network, tunnels, tunnel_address_, options_.tunnel_port));
+  if (network.encrypted && tunnels) {
+    if (const Status status = Encrypt(made); !status.ok()) {
+      Report(SwitchNetwork::Remove(*kernel_, network.id), "Cannot remove a network", network.id);
+      return status.WithContext("network " + network.name + " is encrypted");
+    }
+  }
+  const bool routed = made.segments().size() > 1;
+  networks_.insert_or_assign(network.id, std::move(made));
+  if (!routed) return Status::Ok();
+  const std::string bridge = "\"" + BridgeName(network.id) + "\"";
+  return RulesInSwitch("add element ip gateway routed { " + bridge + " . " + bridge + " }\n");
+}
+
+// The rules come before any peer is known, so no packet leaves the node in the clear.
+Status KernelSwitch::Encrypt(const SwitchNetwork& network) {
+  if (!encryption_) {
+    SWARM_ASSIGN_OR_RETURN(
+        SwitchEncryption made,
+        SwitchEncryption::Make(kernel_->host, name(), tunnel_address_, options_.tunnel_port));
+    SWARM_RETURN_IF_ERROR(made.Possible(kernel_->inside));
+    SWARM_RETURN_IF_ERROR(made.SetKeys(keys_));
+    encryption_.emplace(std::move(made));
+  }
+  std::set<std::uint32_t> tunnels;
+  for (const Subnet& subnet : network.network().subnets) tunnels.insert(subnet.tunnel_id);
+  encryption_->SetNetwork(network.network().id, std::move(tunnels));
+  return RulesOnHost(encryption_->Rules());
+}
+
+Status KernelSwitch::SetKeys(const std::vector<TunnelKey>& keys) {
+  keys_ = keys;
+  return encryption_ ? encryption_->SetKeys(keys) : Status::Ok();
+}
+
+void KernelSwitch::RemoveNetwork(std::string_view id) {
+  if (!open()) return;
+  if (const auto found = networks_.find(id); found != networks_.end()) networks_.erase(found);
+  Report(SwitchNetwork::Remove(*kernel_, id), "Cannot remove a network", id);
+  if (!encryption_) return;
+  encryption_->RemoveNetwork(id);
+  Report(RulesOnHost(encryption_->Rules()), "Cannot remove a network", id);
+}
+
+std::vector<std::string> KernelSwitch::Networks() const {
+  std::vector<std::string> out;
+  if (!open()) return out;
+  const auto all = kernel_->links.List();
+  if (!all.ok()) return out;
+  for (const links::Link& link : *all) {
+    if (link.name.starts_with(kBridge)) out.push_back(link.alias.substr(0, link.alias.find(' ')));
+  }
+  return out;
+}
+
+Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
+  if (!open()) return NotOpen();
+  const auto found = networks_.find(network);
+  if (found == networks_.end()) return Unknown(network);
+  if (const auto node = links::ParsePrefix(peer.node);
+      node && encryption_ && found->second.network().encrypted) {
+    SWARM_RETURN_IF_ERROR(encryption_->AddNode(found->first, node->address));
+  }
+  return found->second.SetPeer(kernel_->links, peer);
+}
+
+void KernelSwitch::RemovePeer(std::string_view network, const RemotePeer& peer) {
+  const auto found = networks_.find(network);
+  if (!open() || found == networks_.end()) return;
+  Report(found->second.RemovePeer(kernel_->links, peer), "Cannot remove a peer", peer.address);
+}
+
+Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<RemotePeer>& peers) {
+  if (!open()) return NotOpen();
+  const auto found = networks_.find(network);
+  if (found == networks_.end()) return Unknown(network);
+  if (encryption_ && found->second.network().encrypted) {
+    std::set<std::uint32_t> nodes;
+    for (const RemotePeer& peer : peers) {
+      if (const auto node = links::ParsePrefix(peer.node)) nodes.insert(node->address);
+    }
+    SWARM_RETURN_IF_ERROR(encryption_->SetNodes(found->first, std::move(nodes)));
+  }
+  return found->second.Repair(kernel_->links, peers);
+}
+
+// Other nodes send to the MAC that belongs to the address, and the bridge has only one of its own.
+Status KernelSwitch::HoldAddress(std::string_view network, std::string_view address) {
+  if (!open()) return NotOpen();
+  const auto found = networks_.find(network);
+  if (found == networks_.end()) return Unknown(network);
+  const auto parsed = links::ParsePrefix(address);
+  if (!parsed || !found->second.SegmentOf(parsed->address)) {
+    return {Code::kInvalidArgument, "network " + found->second.network().name +
+                                        " has no subnet with " + std::string(address)};
+  }
+  SWARM_RETURN_IF_ERROR(kernel_->links.AddAddress(found->second.bridge(), {parsed->address}));
+  SWARM_ASSIGN_OR_RETURN(const links::Link bridge, kernel_->links.Find(BridgeName(network)));
+  const std::string mac = links::MacOf(parsed->address);
+  const std::string add = "add element bridge gateway held { " + mac + " : " + bridge.mac + " }\n";
+  const std::string table =
+      "table bridge gateway {\n"
+      "  map held { type ether_addr : ether_addr; }\n"
+      "  chain prerouting { type filter hook prerouting priority dstnat; policy accept; }\n"
+      "}\n"
+      "flush chain bridge gateway prerouting\n"
+      "add rule bridge gateway prerouting ether daddr set ether daddr map @held meta pkttype set "
+      "host\n";
+  if (RulesInSwitch(table + add).ok()) return Status::Ok();
+  // The bridge had another MAC.
+  return RulesInSwitch(table + "delete element bridge gateway held { " + mac + " }\n" + add);
+}
+
+void KernelSwitch::DropAddress(std::string_view network, std::string_view address) {
+  const auto parsed = links::ParsePrefix(address);
+  if (!open() || !parsed) return;
+  // A network or an address that is gone takes the rest along.
+  const auto bridge = kernel_->links.Find(BridgeName(network));
+  if (!bridge.ok()) return;
+  Report(kernel_->links.RemoveAddress(bridge->index, {parsed->address}), "Cannot remove an address",
+         address);
+  static_cast<void>(RulesInSwitch("delete element bridge gateway held { " +
+                                  links::MacOf(parsed->address) + " }\n"));
+}
+
+Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes) {
+  if (!open()) return NotOpen();
+  SWARM_ASSIGN_OR_RETURN(std::vector<links::MarkRule> left, kernel_->links.MarkRules());
+  for (const ReturnRoute& route : routes) {
+    const auto gateway = links::ParsePrefix(route.gateway);
+    if (!gateway) return {Code::kInvalidArgument, route.gateway + " is no IPv4 address"};
+    SWARM_RETURN_IF_ERROR(kernel_->links.SetRoute({{0, 0}, gateway->address, 0, route.table}));
+    const links::MarkRule rule{route.mark, route.table};
+    if (std::erase(left, rule) == 0) SWARM_RETURN_IF_ERROR(kernel_->links.AddMarkRule(rule));
+  }
+  // Without its rule, a table is not asked.
+  for (const links::MarkRule& rule : left) {
+    SWARM_RETURN_IF_ERROR(kernel_->links.RemoveMarkRule(rule));
+  }
+  return Status::Ok();
+}
+
+Status KernelSwitch::Unknown(std::string_view network) const {
+  return {Code::kFailedPrecondition,
+          "network " + std::string(network) + " is not set up on this node"};
+}
+
+Status KernelSwitch::RulesInSwitch(const std::string& script) {
+  return open() ? ApplyRules(kernel_->inside, script) : NotOpen();
+}
+
+Status KernelSwitch::RulesOnHost(const std::string& script) {
+  return open() ? ApplyRules(kernel_->host, script) : NotOpen();
+}
+
+Status KernelSwitch::RulesInTask(std::string_view task_id, const std::string& script) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end() || !found->second.space) {
+    return {Code::kFailedPrecondition,
+            "task " + std::string(task_id) + " is not connected, or was so by an earlier run only"};
+  }
+  return ApplyRules(*found->second.space, script);
+}
+
+Status KernelSwitch::InSwitch(Function<void()> fn) {
+  if (!open()) return NotOpen();
+  return kernel_->inside.Inside([&] {
+    fn();
+    return Status::Ok();
+  });
+}
+
+void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses) {
+  if (!open() || addresses.empty()) return;
+  const auto forget = [&](const links::NetworkNamespace& space, const auto& some) {
+    Report(space.Inside([&] { return links::ForgetConnections(some).status(); }),
+           "Cannot end the connections of an address", some.front());
+  };
+  forget(kernel_->inside, addresses);
+  for (const auto& [id, task] : tasks_) {
+    // It has never reached the others.
+    std::vector<std::string> reached;
+    for (const std::string& address : addresses) {
+      const auto parsed = links::ParsePrefix(address);
+      for (const std::string& network : task.networks) {
+        const auto found = networks_.find(network);
+        if (parsed && found != networks_.end() && found->second.SegmentOf(parsed->address)) {
+          reached.push_back(address);
+          break;
+        }
+      }
+    }
+    if (!reached.empty() && task.space) forget(*task.space, reached);
+  }
+}
+
+}  // namespace swarm::network_overlay

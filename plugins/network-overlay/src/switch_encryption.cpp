@@ -1,0 +1,185 @@
+#include "switch_encryption.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "switch_traces.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// The mark that Docker Engines use too, so that firewalls need to know only one.
+constexpr std::uint32_t kMark = 0xd0c4e3;
+constexpr std::size_t kKeySize = 16;
+
+void Hash(std::uint32_t& hash, std::uint32_t number) {
+  for (int shift = 24; shift >= 0; shift -= 8) {
+    hash = (hash ^ (number >> shift & 0xff)) * 0x01000193;
+  }
+}
+
+// As an IPv6 address: ::ffff:192.0.2.1.
+void HashAddress(std::uint32_t& hash, std::uint32_t address) {
+  for (const std::uint32_t part : {0U, 0U, 0xffffU, address}) Hash(hash, part);
+}
+
+std::string BigEndian(std::uint32_t number) {
+  std::string out;
+  for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(number >> shift & 0xff);
+  return out;
+}
+
+links::SecurityState StateFor(std::uint32_t from, std::uint32_t to, const TunnelKey& key) {
+  const std::uint32_t index = SecurityIndex(from, to, key.time);
+  return {from, to, index, key.key + BigEndian(index)};
+}
+
+Status Refused(int error) {
+  return {Code::kFailedPrecondition,
+          std::string("cannot encrypt the way to other nodes: ") + std::strerror(error)};
+}
+
+}  // namespace
+
+std::uint32_t SecurityIndex(std::uint32_t from, std::uint32_t to, std::uint64_t time) {
+  std::uint32_t hash = 0x811c9dc5;
+  HashAddress(hash, from);
+  Hash(hash, static_cast<std::uint32_t>(time));
+  HashAddress(hash, to);
+  return hash;
+}
+
+Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& host,
+                                                const std::string& name, std::uint32_t local,
+                                                std::uint16_t port) {
+  std::unique_ptr<links::Security> security;
+  SWARM_RETURN_IF_ERROR(host.Inside([&] {
+    security = links::Security::Open(SecurityGroup(name));
+    return security ? Status::Ok() : Refused(errno);
+  }));
+  return SwitchEncryption(std::move(security), name, local, port);
+}
+
+Status SwitchEncryption::Possible(const links::NetworkNamespace& inside) const {
+  if (local_ == 0) {
+    return {Code::kFailedPrecondition, "this node has no address of its own for tunnels"};
+  }
+  // In the switch, where it disturbs nobody.
+  return inside.Inside([&] {
+    const auto trial = links::Security::Open(SecurityGroup(name_));
+    const links::SecurityState state{local_, local_, 0x1000, std::string(kKeySize + 4, 'x')};
+    const int error = trial ? trial->Add(state) : errno;
+    if (error == 0) trial->Remove(state);
+    if (error == 0 || error == EEXIST) return Status::Ok();
+    return Status(Code::kUnimplemented,
+                  std::string("this kernel cannot encrypt packets (") + std::strerror(error) +
+                      "); it needs ESP with AES-GCM: CONFIG_INET_ESP and CONFIG_CRYPTO_GCM");
+  });
+}
+
+Status SwitchEncryption::SetKeys(std::vector<TunnelKey> keys) {
+  std::erase_if(keys, [](const TunnelKey& key) { return key.key.size() != kKeySize; });
+  std::sort(keys.begin(), keys.end(),
+            [](const TunnelKey& a, const TunnelKey& b) { return a.time < b.time; });
+  keys_ = std::move(keys);
+  return Apply();
+}
+
+void SwitchEncryption::SetNetwork(const std::string& network, std::set<std::uint32_t> tunnels) {
+  networks_[network].tunnels = std::move(tunnels);
+}
+
+void SwitchEncryption::RemoveNetwork(std::string_view network) {
+  const auto found = networks_.find(network);
+  if (found != networks_.end()) networks_.erase(found);
+}
+
+Status SwitchEncryption::AddNode(const std::string& network, std::uint32_t node) {
+  return networks_[network].nodes.insert(node).second ? Apply() : Status::Ok();
+}
+
+Status SwitchEncryption::SetNodes(const std::string& network, std::set<std::uint32_t> nodes) {
+  networks_[network].nodes = std::move(nodes);
+  return Apply();
+}
+
+// Makes the kernel's states and policies what they should be. It holds those of an earlier run.
+Status SwitchEncryption::Apply() {
+  std::set<std::uint32_t> nodes;
+  for (const auto& [id, network] : networks_) {
+    nodes.insert(network.nodes.begin(), network.nodes.end());
+  }
+  nodes.erase(local_);
+  std::vector<links::SecurityState> states;
+  std::vector<links::SecurityPolicy> policies;
+  for (const std::uint32_t node : nodes) {
+    for (const TunnelKey& key : keys_) {
+      states.push_back(StateFor(local_, node, key));
+      states.push_back(StateFor(node, local_, key));
+    }
+    // The newest key may not have reached all nodes. Without a key, packets are dropped.
+    const TunnelKey* sending = keys_.empty() ? nullptr : &keys_[keys_.size() > 1 ? 1 : 0];
+    const std::uint32_t index = sending ? SecurityIndex(local_, node, sending->time) : 1;
+    policies.push_back({local_, node, port_, kMark, index});
+  }
+  std::vector<links::SecurityState> old_states;
+  std::vector<links::SecurityPolicy> old_policies;
+  if (const int error = security_->List(old_states); error != 0) return Refused(error);
+  if (const int error = security_->List(old_policies); error != 0) return Refused(error);
+  const auto same = [](const links::SecurityState& a) {
+    return [&a](const links::SecurityState& b) {
+      return a.from == b.from && a.to == b.to && a.index == b.index;
+    };
+  };
+  for (const links::SecurityState& state : states) {
+    if (std::any_of(old_states.begin(), old_states.end(), same(state))) continue;
+    if (const int error = security_->Add(state); error != 0) return Refused(error);
+  }
+  for (const links::SecurityPolicy& policy : policies) {
+    if (std::erase(old_policies, policy) != 0) continue;
+    // It takes the place of an old one for the same node, which must not be removed then.
+    std::erase_if(old_policies,
+                  [&](const links::SecurityPolicy& old) { return old.to == policy.to; });
+    if (const int error = security_->Set(policy); error != 0) return Refused(error);
+  }
+  for (const links::SecurityPolicy& old : old_policies) security_->Remove(old);
+  for (const links::SecurityState& old : old_states) {
+    if (std::none_of(states.begin(), states.end(), same(old))) security_->Remove(old);
+  }
+  return Status::Ok();
+}
+
+std::string SwitchEncryption::Rules() const {
+  std::string tunnels;
+  for (const auto& [id, network] : networks_) {
+    for (const std::uint32_t tunnel : network.tunnels) {
+      tunnels += (tunnels.empty() ? "" : ", ") + std::to_string(tunnel);
+    }
+  }
+  const std::string table = "table ip " + name_ + "_ipsec";
+  const std::string remove = table + " {\n}\ndelete " + table + "\n";
+  if (tunnels.empty()) return remove;
+  // The id of a tunnel has 24 bits, after 12 bytes of headers.
+  const std::string packets =
+      "udp dport " + std::to_string(port_) + " @th,96,24 { " + tunnels + " } ";
+  return remove + table +
+         " {\n"
+         "  chain output {\n"
+         "    type route hook output priority mangle; policy accept;\n"
+         "    " +
+         packets + "meta mark set " + std::to_string(kMark) +
+         "\n"
+         "  }\n"
+         "  chain input {\n"
+         "    type filter hook input priority filter; policy accept;\n"
+         "    " +
+         packets +
+         "meta secpath missing drop\n"
+         "  }\n"
+         "}\n";
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,43 @@
+// This process as the owner of a switch, and the helper program that holds the switch's namespace
+// for the time when there is no owner.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "links/network_namespace.h"
+#include "swarm/status.h"
+
+namespace swarm::network_overlay {
+
+class SwitchHolder {
+ public:
+  // The owner until the object is gone. There is only one for each state folder.
+  static Result<SwitchHolder> Own(const std::string& state_dir);
+
+  // Of the switch, the same as long as the folder exists.
+  const std::string& name() const { return name_; }
+  // An earlier run has used it.
+  bool used_before() const { return used_before_; }
+  bool running() const;
+  // The namespace that a running helper holds. kNotFound: there is none.
+  Result<links::NetworkNamespace> Find() const;
+  // Starts the helper program, which holds the namespace from then on.
+  Status Start(const std::string& program, const links::NetworkNamespace& space) const;
+  // Ends it at once; it removes nothing.
+  void End() const;
+
+ private:
+  SwitchHolder(std::string state_dir, links::Descriptor lock, std::string name, bool used_before)
+      : state_dir_(std::move(state_dir)),
+        lock_(std::move(lock)),
+        name_(std::move(name)),
+        used_before_(used_before) {}
+
+  std::string state_dir_;
+  links::Descriptor lock_;
+  std::string name_;
+  bool used_before_;
+};
+
+}  // namespace swarm::network_overlay

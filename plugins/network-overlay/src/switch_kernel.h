@@ -1,0 +1,34 @@
+// The two namespaces that a switch works in.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "links/links.h"
+#include "links/network_namespace.h"
+#include "swarm/status.h"
+
+namespace swarm::network_overlay {
+
+struct SwitchKernel {
+  links::NetworkNamespace host;
+  links::NetworkNamespace inside;
+  links::Links host_links;
+  links::Links links;  // inside
+  // How long tunnels of an earlier switch may still be in the way, because the kernel removes a
+  // namespace only after its last user has gone.
+  std::chrono::milliseconds patience{};
+
+  static Result<SwitchKernel> Open(links::NetworkNamespace host, links::NetworkNamespace inside) {
+    SWARM_ASSIGN_OR_RETURN(links::Links host_links, links::Links::Of(host));
+    SWARM_ASSIGN_OR_RETURN(links::Links links, links::Links::Of(inside));
+    return SwitchKernel{
+        std::move(host), std::move(inside), std::move(host_links), std::move(links), {}};
+  }
+};
+
+// Applies a script for nftables: all of it or nothing.
+Status ApplyRules(const links::NetworkNamespace& space, const std::string& script);
+
+}  // namespace swarm::network_overlay

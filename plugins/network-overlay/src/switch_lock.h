@@ -1,0 +1,32 @@
+// How swarmd and the helper program of its switch find each other: by locks on the file "lock" in
+// the state folder, which end with their processes. The file holds the switch's name. Plain POSIX,
+// for both.
+#pragma once
+
+#include <fcntl.h>
+#include <sys/types.h>
+
+#include <cerrno>
+
+namespace swarm::network_overlay {
+
+// Each has a byte of the file.
+enum class LockPart : unsigned char { kOwner = 0, kHolder = 1 };  // swarmd, the helper
+
+inline struct flock LockRange(LockPart part, short type) {
+  struct flock range {};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  range.l_start = static_cast<off_t>(part);
+  range.l_len = 1;
+  return range;
+}
+
+// By the process that has it, if it is the helper; 0: nobody has it.
+inline pid_t LockedBy(int file, LockPart part) {
+  struct flock range = LockRange(part, F_WRLCK);
+  if (fcntl(file, F_GETLK, &range) != 0 || range.l_type == F_UNLCK) return 0;
+  return range.l_pid;
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,109 @@
+// The entries by which a network's tunnels find the tasks of other nodes: for each task who answers
+// for its address, and the node that its MAC is behind.
+#include <algorithm>
+#include <cctype>
+#include <map>
+
+#include "switch_network.h"
+
+namespace swarm::network_overlay {
+
+Result<SwitchNetwork::Entry> SwitchNetwork::Read(const RemotePeer& peer) const {
+  const auto address = links::ParsePrefix(peer.address);
+  const auto node = links::ParsePrefix(peer.node);
+  const Segment* segment = address ? SegmentOf(address->address) : nullptr;
+  if (!segment) {
+    return Status(Code::kInvalidArgument,
+                  "network " + network_.name + " has no subnet with " + peer.address);
+  }
+  if (!node || node->bits != 32) {
+    return Status(Code::kInvalidArgument, peer.node + " is no IPv4 address of a node");
+  }
+  std::string mac = peer.mac;
+  // As the kernel writes it.
+  std::transform(mac.begin(), mac.end(), mac.begin(),
+                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return Entry{segment->tunnel, {address->address, mac}, {mac, node->address}};
+}
+
+Status SwitchNetwork::SetPeer(links::Links& links, const RemotePeer& peer) const {
+  SWARM_ASSIGN_OR_RETURN(const Entry entry, Read(peer));
+  if (entry.tunnel == 0) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(links.SetForwarding(entry.tunnel, entry.forwarding));
+  return links.SetNeighbour(entry.tunnel, entry.neighbour);
+}
+
+Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) const {
+  SWARM_ASSIGN_OR_RETURN(const Entry entry, Read(peer));
+  if (entry.tunnel == 0) return Status::Ok();
+  const std::string& mac = entry.forwarding.mac;
+  // The address may have another owner by now, whose entries must stay.
+  const auto forwarding = links.FindForwarding(entry.tunnel, mac);
+  if (forwarding.ok() && forwarding->node != entry.forwarding.node) return Status::Ok();
+  const auto neighbour = links.FindNeighbour(entry.tunnel, entry.neighbour.address);
+  if (neighbour.ok() && neighbour->mac == mac) {
+    SWARM_RETURN_IF_ERROR(links.RemoveNeighbour(entry.tunnel, entry.neighbour.address));
+  }
+  // A node can have one MAC for several addresses.
+  SWARM_ASSIGN_OR_RETURN(const auto others, links.Neighbours(entry.tunnel));
+  if (std::any_of(others.begin(), others.end(),
+                  [&](const links::Neighbour& other) { return other.mac == mac; })) {
+    return Status::Ok();
+  }
+  SWARM_RETURN_IF_ERROR(links.RemoveForwarding(entry.tunnel, entry.forwarding));
+  // Otherwise the next owner of the address would be looked for behind the tunnel.
+  return links.ForgetLearnt(entry.tunnel, mac);
+}
+
+Result<int> SwitchNetwork::Repair(links::Links& links, const std::vector<RemotePeer>& peers) const {
+  struct Wanted {
+    std::map<std::uint32_t, std::string> macs;   // by address
+    std::map<std::string, std::uint32_t> nodes;  // by MAC
+  };
+  std::map<int, Wanted> wanted;  // by tunnel
+  for (const Segment& segment : segments_) {
+    if (segment.tunnel != 0) wanted[segment.tunnel];
+  }
+  for (const RemotePeer& peer : peers) {
+    // SetPeer has said already what is wrong with a bad one.
+    const auto entry = Read(peer);
+    if (!entry.ok() || entry->tunnel == 0) continue;
+    wanted[entry->tunnel].macs[entry->neighbour.address] = entry->neighbour.mac;
+    wanted[entry->tunnel].nodes[entry->forwarding.mac] = entry->forwarding.node;
+  }
+  int wrong = 0;
+  for (auto& [tunnel, entries] : wanted) {
+    SWARM_ASSIGN_OR_RETURN(const auto forwardings, links.Forwardings(tunnel));
+    for (const links::Forwarding& actual : forwardings) {
+      const auto found = entries.nodes.find(actual.mac);
+      if (found != entries.nodes.end() && found->second == actual.node) {
+        entries.nodes.erase(found);
+      } else if (found == entries.nodes.end()) {
+        ++wrong;
+        SWARM_RETURN_IF_ERROR(links.RemoveForwarding(tunnel, actual));
+        SWARM_RETURN_IF_ERROR(links.ForgetLearnt(tunnel, actual.mac));
+      }
+    }
+    for (const auto& [mac, node] : entries.nodes) {
+      ++wrong;
+      SWARM_RETURN_IF_ERROR(links.SetForwarding(tunnel, {mac, node}));
+    }
+    SWARM_ASSIGN_OR_RETURN(const auto neighbours, links.Neighbours(tunnel));
+    for (const links::Neighbour& actual : neighbours) {
+      const auto found = entries.macs.find(actual.address);
+      if (found != entries.macs.end() && found->second == actual.mac) {
+        entries.macs.erase(found);
+      } else if (found == entries.macs.end()) {
+        ++wrong;
+        SWARM_RETURN_IF_ERROR(links.RemoveNeighbour(tunnel, actual.address));
+      }
+    }
+    for (const auto& [address, mac] : entries.macs) {
+      ++wrong;
+      SWARM_RETURN_IF_ERROR(links.SetNeighbour(tunnel, {address, mac}));
+    }
+  }
+  return wrong;
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,149 @@
+#include "kernel_switch.h"
+#include "switch_names.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+Status About(const TaskPlug& plug, const std::string& what) {
+  return {Code::kFailedPrecondition, "task " + plug.task_id + ": " + what};
+}
+
+}  // namespace
+
+std::string InsideElement(const char* action, std::uint32_t address) {
+  return std::string(action) + " element ip gateway inside { " + links::AddressText(address) +
+         " }\n";
+}
+
+// With `inside`, the task reaches nothing beyond the gateway.
+Status KernelSwitch::KeepInside(std::uint32_t address, bool inside) {
+  // Only what is there can be deleted.
+  std::string script = InsideElement("add", address);
+  if (!inside) script += InsideElement("delete", address);
+  return RulesInSwitch(script);
+}
+
+// The one after the last that was given away: connections to a task that has ended are not to reach
+// another one soon.
+Result<std::uint32_t> KernelSwitch::FreeAddress() {
+  const std::uint32_t first = gateway_.address + 1;
+  const std::uint32_t last = (gateway_.address | ~gateway_.mask()) - 1;
+  for (std::uint32_t tried = first; tried <= last; ++tried) {
+    last_address_ = last_address_ >= last ? first : last_address_ + 1;
+    if (!addresses_.contains(last_address_)) return last_address_;
+  }
+  return Status(Code::kResourceExhausted, "all addresses of " + gateway_.Subnet().ToString() +
+                                              " belong to tasks; choose a larger gateway_subnet");
+}
+
+Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
+                                                  const PluggedTask& task) const {
+  std::vector<Cable> cables;
+  for (const TaskPlug::Interface& interface : plug.interfaces) {
+    const auto found = networks_.find(interface.network);
+    if (found == networks_.end()) {
+      return About(plug, "network " + interface.network + " is not set up on this node");
+    }
+    const SwitchNetwork& network = found->second;
+    const auto address = links::ParsePrefix(interface.address);
+    const auto* own = address ? network.SegmentOf(address->address) : nullptr;
+    if (!own) {
+      return About(
+          plug, "network " + network.network().name + " has no subnet with " + interface.address);
+    }
+    Cable cable{.port = NetworkPortName(plug.task_id, cables.size()),
+                .bridge = network.bridge(),
+                .name = "eth" + std::to_string(cables.size()),
+                .mac = interface.mac.empty() ? links::MacOf(address->address) : interface.mac,
+                .mtu = network.network().mtu,
+                .address = {address->address, own->subnet.bits}};
+    for (const SwitchNetwork::Segment& other : network.segments()) {
+      if (&other != own) cable.ways.push_back({other.subnet, own->gateway});
+    }
+    cables.push_back(std::move(cable));
+  }
+  SWARM_ASSIGN_OR_RETURN(const links::Link gateway, kernel_->links.Find(kGateway));
+  Cable cable{.port = TaskPortName(plug.task_id),
+              .bridge = gateway.index,
+              .name = "eth" + std::to_string(cables.size()),
+              .mac = links::MacOf(task.address),
+              .mtu = gateway.mtu,
+              .address = {task.address, gateway_.bits},
+              .alias = task.ToAlias()};
+  if (plug.outside) cable.ways.push_back({{0, 0}, gateway_.address});
+  cables.push_back(std::move(cable));
+  return cables;
+}
+
+Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
+  if (!open()) return NotOpen();
+  if (plug.task_id.empty() || plug.task_id.find(' ') != std::string::npos) {
+    return Status(Code::kInvalidArgument, "\"" + plug.task_id + "\" is no id of a task");
+  }
+  SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace space,
+                         links::NetworkNamespace::At(plug.network_namespace));
+  if (space.Is(kernel_->host) || space.Is(kernel_->inside)) {
+    return About(plug, plug.network_namespace + " is not a network namespace of its own");
+  }
+  const auto known = tasks_.find(plug.task_id);
+  PluggedTask task{
+      .id = plug.task_id, .interfaces = plug.interfaces.size(), .outside = plug.outside};
+  if (known != tasks_.end()) {
+    task.address = known->second.address;
+    if (known->second.interfaces != task.interfaces || known->second.outside != task.outside) {
+      SWARM_RETURN_IF_ERROR(RemoveCables(*kernel_, task.id, known->second.interfaces));
+    }
+  } else {
+    SWARM_ASSIGN_OR_RETURN(task.address, FreeAddress());
+  }
+  SWARM_ASSIGN_OR_RETURN(const std::vector<Cable> cables, CablesOf(plug, task));
+  const bool was_inside = known != tasks_.end() && !known->second.outside;
+  if (was_inside != !task.outside) {
+    SWARM_RETURN_IF_ERROR(KeepInside(task.address, !task.outside));
+  }
+  for (const TaskPlug::Interface& interface : plug.interfaces) {
+    task.networks.push_back(interface.network);
+  }
+  Status status = LayCables(*kernel_, space, cables);
+  if (status.ok()) {
+    status = kernel_->links.SetNeighbour(cables.back().bridge, {task.address, cables.back().mac});
+  }
+  task.space.emplace(std::move(space));
+  if (!status.ok()) {
+    Forget(task);
+    return status.WithContext("task " + plug.task_id);
+  }
+  const std::string address = links::AddressText(task.address);
+  addresses_[task.address] = plug.task_id;
+  tasks_.insert_or_assign(plug.task_id, std::move(task));
+  return address;
+}
+
+void KernelSwitch::Unplug(std::string_view task_id) {
+  const auto found = tasks_.find(task_id);
+  if (!open() || found == tasks_.end()) return;
+  const PluggedTask task = std::move(found->second);
+  Forget(task);
+}
+
+// Removes all that is left of a task.
+void KernelSwitch::Forget(const PluggedTask& task) {
+  Report(RemoveCables(*kernel_, task.id, task.interfaces), "Cannot disconnect a task", task.id);
+  if (const auto gateway = kernel_->links.Find(kGateway); gateway.ok()) {
+    Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), "Cannot disconnect a task",
+           task.id);
+  }
+  if (!task.outside) {
+    Report(KeepInside(task.address, false), "Cannot disconnect a task", task.id);
+  }
+  addresses_.erase(task.address);
+  tasks_.erase(task.id);
+}
+
+std::vector<std::string> KernelSwitch::Plugged() const {
+  std::vector<std::string> out;
+  for (const auto& [id, task] : tasks_) out.push_back(id);
+  return out;
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,191 @@
+// What the switch does for published ports: it chooses a task.
+#include <array>
+#include <cstdio>
+
+#include "balancing.h"
+#include "rules_text.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// A connection's mark says where answers go: back through the node with that address, or, with
+// kByUplink, through the uplink. That also means that the task must see this node as the client.
+// Packets carry a random number as their mark for a while, so no small number is free.
+constexpr std::uint32_t kByUplink = 0xffffffff;
+
+// `arriving`: if the way back to a client does not lead through the uplink, its address is also one
+// of a network here, so tasks could not answer it. The host's end of the uplink means nothing to
+// other nodes. Networks do not reach each other through the switch, but the subnets of one network
+// do.
+//
+// `choose`: while rules change, a packet may get a number that no task has any more. So it chooses
+// again.
+constexpr std::string_view kSwitchTable = R"(
+  ct timeout closed {
+    protocol tcp
+    policy = { time_wait : 5, close : 2 }
+  }
+  map nodes {
+    type ether_addr : mark
+  }
+  map choices {
+    type inet_proto . inet_service : verdict
+  }
+  map tasks {
+    type inet_proto . inet_service . mark : ipv4_addr . inet_service
+  }
+  set on_engines {
+    type inet_proto . inet_service . mark
+  }
+  map arrivals {
+    type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service
+  }
+  chain arriving {
+    type filter hook prerouting priority mangle
+    meta l4proto tcp ct state invalid drop
+    meta l4proto tcp ct timeout set "closed"
+    iifname "gateway" ip saddr != $gateway_subnet drop
+    ct direction reply meta mark set ct mark
+    ct state established,related accept
+    iifname "gateway" accept
+    ip daddr $switch_end ip saddr $host_end ct mark set $by_uplink
+    ip daddr $switch_end fib saddr . iif oif missing ct mark set $by_uplink
+    ip daddr $ingress_subnet ip saddr != $ingress_subnet ct mark set ether saddr map @nodes
+    fib daddr type local accept
+    fib daddr . iif oif exists accept
+    drop
+  }
+  chain translate {
+    meta l4proto . th dport . meta mark @on_engines ct mark set $by_uplink
+    meta l4proto { tcp, udp, sctp } dnat ip to meta l4proto . th dport . meta mark map @tasks
+  }
+  chain choose {
+    type nat hook prerouting priority dstnat
+    iifname "gateway" return
+    meta l4proto { tcp, udp, sctp } dnat ip to ip daddr . meta l4proto . th dport map @arrivals
+    ip daddr $switch_end meta l4proto . th dport vmap @choices
+    ip daddr $switch_end meta l4proto . th dport vmap @choices
+  }
+  chain refuse {
+    meta mark set ct mark
+    meta l4proto tcp reject with tcp reset
+    reject with icmp port-unreachable
+  }
+  chain own {
+    type filter hook input priority filter
+    ct state established,related accept
+    iifname { "lo", "gateway" } accept
+    icmp type echo-request accept
+    goto refuse
+  }
+  chain forward {
+    type filter hook forward priority filter
+    tcp flags syn tcp option maxseg size set rt mtu
+    ct state established,related accept
+    ct status dnat accept
+    iifname "gateway" rt nexthop != $host_end goto refuse
+    ip daddr $ingress_subnet goto refuse
+  }
+  chain leaving {
+    type nat hook postrouting priority srcnat
+    ct mark $by_uplink ip daddr $ingress_subnet snat to $ingress_address
+    ct mark $by_uplink masquerade
+    rt nexthop $host_end snat to $switch_end
+  }
+)";
+
+// Addresses of a service's tasks, with the ports there.
+void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& elements) {
+  if (service.published == 0) return;
+  const std::string published = std::to_string(service.published);
+  const std::string port = std::string(ProtocolName(service.protocol)) + " . " + published;
+  const bool on_ingress = !service.on_this_node_only && OnIngress(uplink);
+  std::size_t count = 0;
+  for (const PublishedTask& task : service.tasks) {
+    const auto ingress = ValidAddress(task.ingress_address);
+    const std::string choice = port + " . " + std::to_string(count);
+    if (!task.gateway_address.empty()) {
+      const auto gateway = ValidAddress(task.gateway_address);
+      if (!gateway || task.target == 0) continue;
+      const std::string here = *gateway + " . " + std::to_string(task.target);
+      // Other nodes may not have heard yet that the task is no longer ready.
+      if (on_ingress && ingress) elements.Add("arrivals", *ingress + " . " + port, here);
+      if (!task.ready) continue;
+      elements.Add("tasks", choice, here);
+    } else {
+      if (!on_ingress || !ingress || !task.ready) continue;
+      elements.Add("tasks", choice, *ingress + " . " + published);
+      if (!task.on_swarmd) elements.Add("on_engines", choice);
+    }
+    ++count;
+  }
+  elements.AddChoice("choices", port, count);
+}
+
+void AddNodes(const Uplink& uplink, Elements& elements) {
+  for (const std::string& node : uplink.ingress_nodes) {
+    const auto number = AddressNumber(node);
+    if (!number) continue;
+    std::array<char, 18> mac{};
+    std::snprintf(mac.data(), mac.size(), "02:42:%02x:%02x:%02x:%02x", *number >> 24U,
+                  (*number >> 16U) & 0xffU, (*number >> 8U) & 0xffU, *number & 0xffU);
+    elements.Add("nodes", mac.data(), std::to_string(*number));
+  }
+}
+
+}  // namespace
+
+std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService>& services) {
+  Elements elements;
+  AddNodes(uplink, elements);
+  std::set<std::pair<Protocol, std::uint16_t>> seen;
+  for (const PublishedService& service : services) {
+    if (seen.emplace(service.protocol, service.published).second)
+      AddTasks(uplink, service, elements);
+  }
+  return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
+         NewTable(ValidName(uplink.name), kSwitchTable, elements);
+}
+
+std::string ReplaceInSwitch(const Uplink& uplink, const PublishedService& before,
+                            const PublishedService& after) {
+  Elements old;
+  Elements now;
+  AddTasks(uplink, before, old);
+  AddTasks(uplink, after, now);
+  return now.ChangesFrom(old, ValidName(uplink.name));
+}
+
+std::string ReplaceNodes(const Uplink& before, const Uplink& after) {
+  Elements old;
+  Elements now;
+  AddNodes(before, old);
+  AddNodes(after, now);
+  return now.ChangesFrom(old, ValidName(after.name));
+}
+
+std::vector<ReturnRoute> ReturnRoutes(const Uplink& uplink) {
+  std::vector<ReturnRoute> routes;
+  if (ValidAddress(uplink.host_end))
+    routes.push_back({.mark = kByUplink, .table = 1, .gateway = uplink.host_end});
+  for (const std::string& node : uplink.ingress_nodes) {
+    if (const auto number = AddressNumber(node))
+      routes.push_back({.mark = *number, .table = *number, .gateway = node});
+  }
+  return routes;
+}
+
+std::vector<KernelSetting> SwitchSettings() {
+  return {
+      {"net/ipv4/ip_forward", "1"},
+      // Refusals go where the refused packet's mark says.
+      {"net/ipv4/fwmark_reflect", "1"},
+      // Clients that came through another node have addresses from anywhere.
+      {"net/ipv4/conf/all/rp_filter", "0"},
+      {"net/ipv4/conf/default/rp_filter", "0"},
+      {"net/ipv4/conf/all/send_redirects", "0"},
+      {"net/ipv4/conf/default/send_redirects", "0"},
+  };
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,108 @@
+#include "switch_task.h"
+
+#include <sstream>
+
+#include "balancing.h"
+#include "switch_names.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// In the task's namespace, before the interface is up.
+Status SetInterfaceSettings(const Cable& cable) {
+  // The networks carry IPv4 only.
+  const Status status = links::WriteSetting("net/ipv6/conf/" + cable.name + "/disable_ipv6", "1");
+  if (!status.ok() && status.code() != Code::kNotFound) return status;
+  if (cable.alias.empty()) return Status::Ok();
+  for (const KernelSetting& setting : TaskSettings(cable.name)) {
+    SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
+  }
+  return Status::Ok();
+}
+
+bool IsLaid(const Result<links::Link>& port, const Result<links::Link>& end, const Cable& cable) {
+  return port.ok() && end.ok() && port->peer == end->index && end->peer == port->index &&
+         port->bridge == cable.bridge && end->mac == cable.mac;
+}
+
+// `inside`: the links of the task's namespace, in which the calling thread is.
+Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamespace& task,
+           const Cable& cable) {
+  auto port = links.Find(cable.port);
+  auto end = inside.Find(cable.name);
+  if (!IsLaid(port, end, cable)) {
+    SWARM_RETURN_IF_ERROR(links.Remove(cable.port));
+    if (inside.Find(cable.name).ok()) {
+      return {Code::kAlreadyExists,
+              "the namespace has an interface " + cable.name + " already that is not swarmd's"};
+    }
+    SWARM_RETURN_IF_ERROR(
+        links.AddPair({.name = cable.port, .mtu = cable.mtu, .bridge = cable.bridge},
+                      {.name = cable.name, .mac = cable.mac, .mtu = cable.mtu, .space = &task}));
+    port = links.Find(cable.port);
+    end = inside.Find(cable.name);
+    if (!port.ok()) return port.status();
+    if (!end.ok()) return end.status();
+  }
+  links::LinkChange change{.up = true};
+  if (!cable.alias.empty()) {
+    change.alias = cable.alias;
+    change.isolated = true;
+  }
+  SWARM_RETURN_IF_ERROR(links.Change(port->index, change));
+  SWARM_RETURN_IF_ERROR(SetInterfaceSettings(cable));
+  SWARM_RETURN_IF_ERROR(inside.Change(end->index, {.up = true}));
+  SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, cable.address));
+  for (const Cable::Way& way : cable.ways) {
+    SWARM_RETURN_IF_ERROR(inside.SetRoute({way.to, way.via, end->index}));
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+std::string PluggedTask::ToAlias() const {
+  return id + " " + links::AddressText(address) + " " + std::to_string(interfaces) +
+         (outside ? " outside" : " inside");
+}
+
+std::optional<PluggedTask> PluggedTask::FromAlias(std::string_view alias) {
+  std::istringstream words{std::string(alias)};
+  PluggedTask task;
+  std::string address;
+  std::string where;
+  if (!(words >> task.id >> address >> task.interfaces >> where)) return std::nullopt;
+  const auto parsed = links::ParsePrefix(address);
+  if (!parsed) return std::nullopt;
+  task.address = parsed->address;
+  task.outside = where == "outside";
+  return task;
+}
+
+Status LayCables(SwitchKernel& kernel, const links::NetworkNamespace& task,
+                 const std::vector<Cable>& cables) {
+  Status status = task.Inside([&] {
+    SWARM_ASSIGN_OR_RETURN(links::Links inside, links::Links::Of(task));
+    SWARM_ASSIGN_OR_RETURN(const links::Link loopback, inside.Find("lo"));
+    SWARM_RETURN_IF_ERROR(inside.Change(loopback.index, {.up = true}));
+    for (const Cable& cable : cables) {
+      SWARM_RETURN_IF_ERROR(Lay(kernel.links, inside, task, cable));
+    }
+    return Status::Ok();
+  });
+  if (status.ok()) return status;
+  for (const Cable& cable : cables) {
+    // The first error says more.
+    static_cast<void>(kernel.links.Remove(cable.port));
+  }
+  return status;
+}
+
+Status RemoveCables(SwitchKernel& kernel, std::string_view task, std::size_t interfaces) {
+  for (std::size_t i = 0; i < interfaces; ++i) {
+    SWARM_RETURN_IF_ERROR(kernel.links.Remove(NetworkPortName(task, i)));
+  }
+  return kernel.links.Remove(TaskPortName(task));
+}
+
+}  // namespace swarm::network_overlay

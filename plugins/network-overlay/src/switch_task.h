@@ -1,0 +1,51 @@
+// A task's cables: from its network namespace to the bridges of its networks, and to the gateway.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "links/prefix.h"
+#include "swarm/status.h"
+#include "switch_kernel.h"
+
+namespace swarm::network_overlay {
+
+// What a switch knows of a task. The alias of the task's port at the gateway says it too, so that a
+// later run finds it there.
+struct PluggedTask {
+  std::string id;
+  std::uint32_t address = 0;   // at the gateway
+  std::size_t interfaces = 0;  // without the one to the gateway
+  bool outside = true;
+  // Unknown until this run has plugged it.
+  std::vector<std::string> networks = {};
+  std::optional<links::NetworkNamespace> space = {};
+
+  std::string ToAlias() const;
+  static std::optional<PluggedTask> FromAlias(std::string_view alias);
+};
+
+struct Cable {
+  std::string port;  // in the switch
+  int bridge = 0;
+  std::string name;  // in the task's namespace
+  std::string mac;
+  int mtu = 0;
+  links::Prefix address;
+  struct Way {
+    links::Prefix to;
+    std::uint32_t via = 0;
+  };
+  std::vector<Way> ways = {};
+  // Only of the cable to the gateway. Its tasks do not reach each other there.
+  std::string alias = {};
+};
+
+// Lays those that are missing or wrong. After an error none of the task's cables is left.
+Status LayCables(SwitchKernel& kernel, const links::NetworkNamespace& task,
+                 const std::vector<Cable>& cables);
+Status RemoveCables(SwitchKernel& kernel, std::string_view task, std::size_t interfaces);
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,207 @@
+#include "switch_uplink.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "balancing.h"
+#include "links/nft.h"
+#include "switch_names.h"
+#include "switch_traces.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+using links::ParsePrefix;
+using links::Prefix;
+
+constexpr int kUplinks = 64;                        // of two addresses each, in blocks of four
+constexpr std::uint32_t kFirstUplink = 0xa9fe3f00;  // 169.254.63.0
+
+// A kernel without a setting needs none of its values.
+Status SetIfThere(const std::string& path, const std::string& value) {
+  const Status status = links::WriteSetting(path, value);
+  return status.code() == Code::kNotFound ? Status::Ok() : status;
+}
+
+Status SetSwitchSettings() {
+  for (const KernelSetting& setting : SwitchSettings()) {
+    SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
+  }
+  for (const std::string scope : {"all", "default"}) {
+    SWARM_RETURN_IF_ERROR(SetIfThere("net/ipv6/conf/" + scope + "/disable_ipv6", "1"));
+  }
+  for (const std::string protocol : {"iptables", "ip6tables", "arptables"}) {
+    SWARM_RETURN_IF_ERROR(SetIfThere("net/bridge/bridge-nf-call-" + protocol, "0"));
+  }
+  return Status::Ok();
+}
+
+// The ends of an uplink that is there and whole.
+std::optional<UplinkEnds> Existing(SwitchKernel& kernel, const std::string& name) {
+  const auto outer = kernel.host_links.Find(name);
+  const auto inner = kernel.links.Find(kUplink);
+  if (!outer.ok() || !inner.ok() || outer->peer != inner->index || inner->peer != outer->index) {
+    return std::nullopt;
+  }
+  const auto host = kernel.host_links.Addresses(outer->index);
+  const auto inside = kernel.links.Addresses(inner->index);
+  if (!host.ok() || !inside.ok() || host->size() != 1 || inside->size() != 1) return std::nullopt;
+  return UplinkEnds{host->front().address, inside->front().address};
+}
+
+// Takes two addresses that nobody on this host uses. The route to the switch's end makes them this
+// switch's: the kernel gives it to one of several that try at the same time.
+Result<UplinkEnds> TakeAddresses(links::Links& host, int link, const std::string& name) {
+  SWARM_ASSIGN_OR_RETURN(const std::vector<Prefix> used, host.Addresses());
+  const auto start = static_cast<std::uint32_t>(HashOf(name) % kUplinks);
+  for (std::uint32_t i = 0; i < kUplinks; ++i) {
+    const Prefix block{kFirstUplink + (start + i) % kUplinks * 4, 30};
+    if (std::any_of(used.begin(), used.end(),
+                    [&](const Prefix& other) { return block.Contains(other.address); })) {
+      continue;
+    }
+    const UplinkEnds ends{block.address + 1, block.address + 2};
+    SWARM_RETURN_IF_ERROR(host.AddAddress(link, {ends.host}));
+    const Status status = host.AddRoute({{ends.inside}, 0, link});
+    if (status.ok()) return ends;
+    SWARM_RETURN_IF_ERROR(host.RemoveAddress(link, {ends.host}));
+    if (status.code() != Code::kAlreadyExists) return status;
+  }
+  return Status(Code::kResourceExhausted,
+                "all addresses of 169.254.63.0/24 are in use on this host");
+}
+
+std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
+  const std::string table = "table ip " + name + "_uplink";
+  // "guard": the host's end accepts answers to 127.0.0.1, for published ports, but nothing else may
+  // go there. "sizes": the way beyond the host may take smaller packets than the uplink.
+  return table + " {\n}\ndelete " + table + "\n" + table +
+         " {\n"
+         "  chain guard {\n"
+         "    type filter hook prerouting priority raw; policy accept;\n"
+         "    iifname \"" +
+         name +
+         "\" ip daddr 127.0.0.0/8 drop\n"
+         "  }\n"
+         "  chain sizes {\n"
+         "    type filter hook forward priority mangle; policy accept;\n"
+         "    iifname \"" +
+         name +
+         "\" tcp flags syn tcp option maxseg size set rt mtu\n"
+         "    oifname \"" +
+         name +
+         "\" tcp flags syn tcp option maxseg size set rt mtu\n"
+         "  }\n"
+         "  chain postrouting {\n"
+         "    type nat hook postrouting priority srcnat; policy accept;\n"
+         "    ip saddr " +
+         links::AddressText(ends.inside) +
+         " masquerade\n"
+         "  }\n"
+         "}\n";
+}
+
+// Sets of a running switch keep their elements. A task in `inside` reaches nothing beyond the
+// gateway. `routed`: bridges of networks with several subnets, between which the switch forwards.
+std::string SwitchRulesFor(const Prefix& gateway) {
+  const std::string tasks = gateway.Subnet().ToString();
+  return "table ip gateway {\n"
+         "  set inside { type ipv4_addr; }\n"
+         "  set routed { type ifname . ifname; }\n"
+         "  chain forward { type filter hook forward priority filter; policy drop; }\n"
+         "  chain postrouting { type nat hook postrouting priority srcnat; policy accept; }\n"
+         "  chain output { type filter hook output priority filter; policy accept; }\n"
+         "}\n"
+         "flush chain ip gateway forward\n"
+         "flush chain ip gateway output\n"
+         "flush chain ip gateway postrouting\n"
+         "table ip gateway {\n"
+         "  chain forward {\n"
+         "    iifname \"gateway\" ip saddr != " +
+         tasks +
+         " drop\n"
+         "    iifname \"gateway\" ip saddr @inside ct state new reject with icmp type "
+         "net-prohibited\n"
+         "    ct state established,related accept\n"
+         // Published ports.
+         "    ct status dnat accept\n"
+         "    iifname \"gateway\" oifname \"uplink\" accept\n"
+         "    iifname . oifname @routed accept\n"
+         "  }\n"
+         "  chain postrouting {\n"
+         "    oifname \"uplink\" ip saddr " +
+         tasks +
+         " masquerade\n"
+         "  }\n"
+         // Without the name server, as while swarmd is restarted, tasks are not told that nobody
+         // listens. So they ask again.
+         "  chain output {\n"
+         "    oifname \"gateway\" icmp type destination-unreachable @th,240,16 53 drop\n"
+         "  }\n"
+         "}\n";
+}
+
+}  // namespace
+
+Status ApplyRules(const links::NetworkNamespace& space, const std::string& script) {
+  return space.Inside([&] {
+    const links::NftResult result = links::RunNft(script);
+    if (result.ok) return Status::Ok();
+    // The first line says what is wrong, the second one shows the place.
+    std::istringstream lines(result.output);
+    std::string what;
+    std::string place;
+    std::getline(lines, what);
+    std::getline(lines, place);
+    return Status(Code::kFailedPrecondition, "the kernel refuses rules: " + what + ": " + place);
+  });
+}
+
+Status PrepareSwitch(SwitchKernel& kernel, const Prefix& gateway) {
+  SWARM_RETURN_IF_ERROR(kernel.inside.Inside(&SetSwitchSettings));
+  SWARM_ASSIGN_OR_RETURN(const links::Link loopback, kernel.links.Find("lo"));
+  SWARM_RETURN_IF_ERROR(kernel.links.Change(loopback.index, {.up = true}));
+  auto bridge = kernel.links.Find(kGateway);
+  if (!bridge.ok()) {
+    SWARM_RETURN_IF_ERROR(kernel.links.AddBridge(
+        {.name = kGateway, .mac = links::MacOf(gateway.address), .up = true}));
+    bridge = kernel.links.Find(kGateway);
+    if (!bridge.ok()) return bridge.status();
+  }
+  return kernel.links.AddAddress(bridge->index, gateway);
+}
+
+Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) {
+  if (const auto ends = Existing(kernel, name)) return *ends;
+  SWARM_RETURN_IF_ERROR(kernel.host_links.Remove(name));
+  SWARM_RETURN_IF_ERROR(kernel.links.Remove(kUplink));
+  SWARM_RETURN_IF_ERROR(kernel.host_links.AddPair({.name = name, .up = true},
+                                                  {.name = kUplink, .space = &kernel.inside}));
+  SWARM_ASSIGN_OR_RETURN(const links::Link outer, kernel.host_links.Find(name));
+  SWARM_ASSIGN_OR_RETURN(const links::Link inner, kernel.links.Find(kUplink));
+  SWARM_ASSIGN_OR_RETURN(const UplinkEnds ends,
+                         TakeAddresses(kernel.host_links, outer.index, name));
+  SWARM_RETURN_IF_ERROR(kernel.links.Change(inner.index, {.up = true}));
+  SWARM_RETURN_IF_ERROR(kernel.links.AddAddress(inner.index, {ends.inside}));
+  SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{ends.host}, 0, inner.index}));
+  SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{0, 0}, ends.host, inner.index}));
+  Uplink uplink;
+  uplink.name = name;
+  SWARM_RETURN_IF_ERROR(kernel.host.Inside([&] {
+    for (const KernelSetting& setting : HostSettings(uplink)) {
+      // AllowForwarding sees to this one and tells of it.
+      if (setting.file == kForwarding) continue;
+      SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
+    }
+    return Status::Ok();
+  }));
+  return ends;
+}
+
+Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                       const Prefix& gateway) {
+  SWARM_RETURN_IF_ERROR(ApplyRules(kernel.inside, SwitchRulesFor(gateway)));
+  return ApplyRules(kernel.host, HostRulesFor(name, ends));
+}
+
+}  // namespace swarm::network_overlay

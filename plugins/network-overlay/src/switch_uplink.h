@@ -1,0 +1,37 @@
+// What connects a switch with its host: the gateway of the tasks, the uplink, and the rules that
+// both need.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "links/prefix.h"
+#include "swarm/log.h"
+#include "swarm/status.h"
+#include "switch_kernel.h"
+
+namespace swarm::network_overlay {
+
+inline constexpr const char* kForwarding = "net/ipv4/ip_forward";
+
+struct UplinkEnds {
+  std::uint32_t host = 0;
+  std::uint32_t inside = 0;
+};
+
+// Each makes what is missing. `gateway` has the address of the gateway itself.
+Status PrepareSwitch(SwitchKernel& kernel, const links::Prefix& gateway);
+Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name);
+Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                       const links::Prefix& gateway);
+
+// Lets the host forward what comes from the switch, also past Docker's rules. Returns what an
+// operator has to do, if only they can; empty: nothing.
+Result<std::string> AllowForwarding(const links::NetworkNamespace& host, const std::string& name,
+                                    const Logger& log);
+
+// Pure: the base chains, such as "ip filter FORWARD", that drop what no rule accepts when it is
+// forwarded; from what `nft list chains` prints.
+std::vector<std::string> ChainsThatDrop(const std::string& chains);
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,149 @@
+// Scripts are read by nft itself, in a network namespace of their own.
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "balancing.h"
+#include "support/cut_network.h"
+#include "support/process.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+using swarm::test::Execute;
+
+const Uplink kUplink{.name = "swarm-ab12",
+                     .host_end = "169.254.1.1",
+                     .switch_end = "169.254.1.2",
+                     .gateway_subnet = "169.254.64.0/18",
+                     .ingress_subnet = "10.0.0.0/24",
+                     .ingress_address = "10.0.0.2",
+                     .ingress_nodes = {"10.0.0.3", "no address"}};
+
+PublishedService Web(std::uint16_t port) {
+  return {
+      .published = port,
+      .tasks = {{.ingress_address = "10.0.0.5", .gateway_address = "169.254.64.2", .target = 80},
+                {.ingress_address = "10.0.0.6", .on_swarmd = true},
+                {.ingress_address = "10.0.0.7"}}};
+}
+
+// Applies the scripts one after the other. Returns the rules at the end, or what nft says.
+std::string Applied(const std::vector<std::string>& scripts) {
+  const swarm::test::TemporaryFolder folder;
+  std::string commands;
+  for (std::size_t i = 0; i < scripts.size(); ++i) {
+    const std::string file = folder / std::to_string(i);
+    swarm::test::WriteText(file, scripts[i]);
+    commands += "nft -f " + file + " && ";
+  }
+  const auto result = Execute({"unshare", "--net", "sh", "-c", commands + "nft list ruleset"});
+  return result.code == 0 ? result.out : "error: " + result.err;
+}
+
+class BalancingRulesTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (const auto reason = swarm::test::CutNetwork::Unavailable()) GTEST_SKIP() << *reason;
+  }
+};
+
+TEST_F(BalancingRulesTest, ChangesLeadToTheSameRulesAsWritingAllAnew) {
+  PublishedService fewer = Web(8080);
+  fewer.tasks.erase(fewer.tasks.begin());
+  fewer.address = "192.0.2.1";
+  const PublishedService dns{.protocol = Protocol::kUdp, .published = 53, .tasks = Web(1).tasks};
+  EXPECT_EQ(Applied({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), fewer),
+                     ReplaceOnHost(kUplink, {}, dns)}),
+            Applied({HostRules(kUplink, {}), HostRules(kUplink, {dns, fewer})}));
+  EXPECT_EQ(Applied({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), {})}),
+            Applied({HostRules(kUplink, {})}));
+
+  // Chains for numbers of tasks stay, so both sides have the same ones.
+  EXPECT_EQ(
+      Applied({SwitchRules(kUplink, {Web(80), Web(8080)}),
+               ReplaceInSwitch(kUplink, Web(8080), fewer), ReplaceInSwitch(kUplink, {}, dns)}),
+      Applied({SwitchRules(kUplink, {Web(80)}), ReplaceInSwitch(kUplink, {}, fewer),
+               ReplaceInSwitch(kUplink, {}, dns)}));
+
+  Uplink alone = kUplink;
+  alone.ingress_nodes.clear();
+  EXPECT_EQ(Applied({SwitchRules(alone, {}), ReplaceNodes(alone, kUplink)}),
+            Applied({SwitchRules(kUplink, {})}));
+
+  const VirtualIp two{.address = "10.0.1.5", .tasks = {"10.0.1.7", "10.0.1.8"}};
+  const VirtualIp none{.address = "10.0.1.5", .tasks = {}};
+  EXPECT_EQ(Applied({TaskRules({none}, "169.254.64.1"), ReplaceVirtualIp(none, two)}),
+            Applied({TaskRules({two}, "169.254.64.1")}));
+  EXPECT_EQ(Applied({TaskRules({none}, ""), ReplaceVirtualIp(none, {})}),
+            Applied({TaskRules({}, "")}));
+  EXPECT_EQ(Applied({HostRules(kUplink, {}), RemoveHostRules(kUplink), RemoveHostRules(kUplink)}),
+            "");
+}
+
+TEST(BalancingChangesTest, AreSmallAndEmptyWhereNothingChanges) {
+  PublishedService more = Web(8080);
+  more.tasks.push_back({.ingress_address = "10.0.0.8"});
+  EXPECT_EQ(ReplaceOnHost(kUplink, Web(8080), more), "");
+  EXPECT_EQ(ReplaceInSwitch(kUplink, more, more), "");
+  EXPECT_LT(ReplaceInSwitch(kUplink, Web(8080), more).size(), 700U);
+}
+
+TEST(BalancingChangesTest, AnswersHaveRoutesToWhereConnectionsCameIn) {
+  const ReturnRoute uplink{.mark = 0xffffffff, .table = 1, .gateway = "169.254.1.1"};
+  const ReturnRoute node{.mark = 0x0a000003, .table = 0x0a000003, .gateway = "10.0.0.3"};
+  EXPECT_EQ(ReturnRoutes(kUplink), (std::vector<ReturnRoute>{uplink, node}));
+}
+
+// A task that is no longer ready gets no new connections from here, but those of nodes that have
+// not heard of it.
+TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillTakeWhatArrives) {
+  PublishedService web = Web(8080);
+  web.tasks.resize(1);
+  web.tasks[0].ready = false;
+  const std::string rules = Applied({SwitchRules(kUplink, {web})});
+  EXPECT_NE(rules.find("10.0.0.5 . tcp . 8080 : 169.254.64.2 . 80"), std::string::npos) << rules;
+  EXPECT_EQ(rules.find("choose_"), std::string::npos) << rules;
+}
+
+TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {
+  std::mt19937 random(1);
+  const std::vector<std::string> odd = {"",
+                                        "10.0.0.9 }\nflush ruleset",
+                                        std::string("10.0.0.9\0; flush ruleset", 24),
+                                        "10.0.0.256",
+                                        "::1",
+                                        "1.2.3.4/0",
+                                        " 10.0.0.9",
+                                        "$uplink",
+                                        "\"",
+                                        "10.0.0.9, 10.0.0.10",
+                                        "0x0a000001"};
+  const auto any = [&] { return odd[random() % odd.size()]; };
+  std::vector<PublishedService> services;
+  std::vector<VirtualIp> virtual_ips;
+  for (int i = 0; i < 200; ++i) {
+    PublishedService service = Web(static_cast<std::uint16_t>(random() % 300));
+    service.address = any();
+    service.tasks.push_back({.ingress_address = any(), .gateway_address = any(), .target = 80});
+    service.tasks.push_back({.ingress_address = any(), .gateway_address = "", .target = 80});
+    services.push_back(service);
+    virtual_ips.push_back({.address = any(), .tasks = {any(), any()}});
+    virtual_ips.push_back({.address = "10.0.1.5", .tasks = {any(), "10.0.1.7"}});
+  }
+  Uplink uplink = kUplink;
+  uplink.name = "a\" }; b";
+  for (const std::string& script : {HostRules(uplink, services), SwitchRules(uplink, services),
+                                    TaskRules(virtual_ips, any())}) {
+    EXPECT_EQ(script.find("10.0.0.9"), std::string::npos);
+    const std::string rules = Applied({"table ip others {}\n", script});
+    EXPECT_NE(rules.find("table ip others"), std::string::npos) << rules.substr(0, 2000);
+  }
+  // An unreadable address must not publish the port everywhere.
+  PublishedService service = Web(8080);
+  service.address = "localhost";
+  EXPECT_EQ(ReplaceOnHost(kUplink, {}, service).find("everywhere"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace swarm::network_overlay

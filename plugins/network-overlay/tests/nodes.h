@@ -1,0 +1,67 @@
+// Two nodes of ours, a Docker Engine and a client, as network namespaces that are connected as the
+// switch connects them, with bridges in place of tunnels.
+//
+//   client 192.0.2.100 ─ hosts 192.0.2.1, 192.0.2.2 ─ switches 10.0.0.1, 10.0.0.2 ─ tasks
+//                                                            └─ engine 10.0.0.4
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "balancing.h"
+#include "support/guardian.h"
+#include "support/process.h"
+
+namespace swarm::network_overlay::test {
+
+struct TestTask {
+  int node = 0;  // 1 or 2; 0: the engine
+  std::string ingress;
+  std::string gateway;  // empty at the engine
+  std::string overlay;
+};
+
+class Nodes {
+ public:
+  static constexpr std::uint16_t kTarget = 80;
+
+  // Tasks a and b on node 1, c on node 2, and "engine".
+  Nodes();
+
+  // Of "client", "host1", "switch1", "host2", "switch2", and of each task.
+  std::string Space(const std::string& name) const { return prefix_ + name; }
+  const TestTask& task(const std::string& name) const { return tasks_.at(name); }
+
+  // Applies a script in a namespace; fails the test if nft refuses it.
+  void Apply(const std::string& name, const std::string& script);
+
+  // Publishes the port on both nodes, in place of what was published. `others` are tasks that are
+  // not ready.
+  void Publish(const PublishedService& port, const std::vector<std::string>& ready,
+               const std::vector<std::string>& others = {});
+  void Unpublish();
+  // After the rules of a node were written anew, without services.
+  void Forget(int node) { published_.erase(node); }
+
+  // Balances 10.0.1.5 over the tasks, for the one called `caller`.
+  void Balance(const std::string& caller, const std::vector<std::string>& tasks);
+
+ private:
+  void Run(const std::string& commands);
+  std::string ReturnCommands(int node) const;
+  PublishedService As(int node, PublishedService service, const std::vector<std::string>& ready,
+                      const std::vector<std::string>& all) const;
+
+  const std::string prefix_;
+  swarm::test::TemporaryFolder folder_;
+  std::unique_ptr<swarm::test::Guardian> guardian_;
+  std::map<std::string, TestTask> tasks_;
+  std::map<int, PublishedService> published_;
+  std::map<std::string, VirtualIp> balanced_;
+};
+
+Uplink UplinkOf(int node);
+
+}  // namespace swarm::network_overlay::test

@@ -1,0 +1,108 @@
+#include "task_plan.h"
+
+#include <gmock/gmock.h>
+
+namespace swarm::network_overlay {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+void AddNetwork(pb::Task* task, const std::string& id, const std::string& subnet,
+                const std::string& address) {
+  pb::NetworkAttachment& attachment = *task->add_networks();
+  pb::Network& network = *attachment.mutable_network();
+  network.set_id(id);
+  network.mutable_spec()->mutable_annotations()->set_name(id + "-name");
+  network.mutable_driver_state()->set_name("overlay");
+  (*network.mutable_driver_state()
+        ->mutable_options())["com.docker.network.driver.overlay.vxlanid_list"] = "4097";
+  pb::IPAMConfig& config = *network.mutable_ipam()->add_configs();
+  config.set_subnet(subnet);
+  config.set_gateway(address.substr(0, address.rfind('.')) + ".1");
+  attachment.add_addresses(address);
+  attachment.add_aliases("w");
+}
+
+ConnectRequest Request() {
+  ConnectRequest request;
+  request.task.set_id("t1");
+  request.task.set_slot(1);
+  request.task.set_service_id("s1");
+  request.task.mutable_service_annotations()->set_name("web");
+  request.task.mutable_spec()->mutable_container();
+  AddNetwork(&request.task, "n1", "10.0.1.0/24", "10.0.1.7/24");
+  auto* virtual_ip = request.task.mutable_endpoint()->add_virtual_ips();
+  virtual_ip->set_network_id("n1");
+  virtual_ip->set_addr("10.0.1.5/24");
+  request.names = {"0123456789ab"};
+  return request;
+}
+
+TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
+  const auto plan = PlanTask(Request(), "nameserver 192.0.2.53\nsearch example.org\n");
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  ASSERT_EQ(plan->networks.size(), 1u);
+  const PlannedNetwork& one = plan->networks.front();
+  EXPECT_EQ(one.network.subnets.front().tunnel_id, 4097u);
+  EXPECT_EQ(one.network.mtu, 1450);
+  EXPECT_EQ(one.endpoint.name, "web.1.t1");
+  EXPECT_EQ(one.endpoint.virtual_ip, "10.0.1.5");
+  EXPECT_THAT(one.endpoint.aliases, ElementsAre("w"));
+  EXPECT_EQ(plan->resolv_conf, "nameserver 127.0.0.11\nsearch example.org\noptions ndots:0\n");
+  EXPECT_TRUE(plan->outside);
+}
+
+TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
+  ConnectRequest request = Request();
+  auto* dns = request.task.mutable_spec()->mutable_container()->mutable_dns_config();
+  dns->add_nameservers("192.0.2.9");
+  dns->add_search(".");
+  dns->add_options("ndots:2");
+  const auto plan = PlanTask(request, "search example.org\n");
+  EXPECT_THAT(plan->name_servers, ElementsAre("192.0.2.9"));
+  EXPECT_EQ(plan->resolv_conf, "nameserver 127.0.0.11\noptions ndots:2\n");
+}
+
+TEST(TaskPlanTest, EncryptionAndTheMtuBelowCountForTheMtu) {
+  ConnectRequest request = Request();
+  auto& options = *request.task.mutable_networks(0)
+                       ->mutable_network()
+                       ->mutable_driver_state()
+                       ->mutable_options();
+  options["encrypted"] = "";
+  EXPECT_EQ(PlanTask(request, "")->networks.front().network.mtu, 1424);
+  options["com.docker.network.driver.mtu"] = "9000";
+  EXPECT_EQ(PlanTask(request, "")->networks.front().network.mtu, 8924);
+}
+
+TEST(TaskPlanTest, PublishedPortsNeedTheIngressNetwork) {
+  ConnectRequest request = Request();
+  AddNetwork(&request.task, "in", "10.0.0.0/24", "10.0.0.9/24");
+  request.task.mutable_networks(1)->mutable_network()->mutable_spec()->set_ingress(true);
+  for (const auto mode : {pb::PortConfig::INGRESS, pb::PortConfig::HOST}) {
+    pb::PortConfig& port = *request.task.mutable_endpoint()->add_ports();
+    port.set_target_port(80);
+    port.set_published_port(8080 + mode);
+    port.set_publish_mode(mode);
+  }
+  const auto plan = PlanTask(request, "");
+  ASSERT_TRUE(plan.ok() && plan->ingress);
+  EXPECT_EQ(plan->networks.size(), 1u);
+  EXPECT_THAT(plan->ingress->endpoint.ports,
+              ElementsAre(PublishedPort{"", Protocol::kTcp, 80, 8080}));
+  ASSERT_EQ(plan->host_ports.size(), 1u);
+  EXPECT_EQ(plan->host_ports[0].published_port(), 8081u);
+}
+
+TEST(TaskPlanTest, WhatIsMissingIsNamed) {
+  ConnectRequest request = Request();
+  request.task.mutable_networks(0)->clear_addresses();
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("no address on network n1-name"));
+  request = Request();
+  request.task.mutable_networks(0)->mutable_network()->clear_ipam();
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("network n1-name"));
+}
+
+}  // namespace
+}  // namespace swarm::network_overlay

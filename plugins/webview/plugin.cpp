@@ -1,0 +1,37 @@
+#include <iterator>
+
+#include "webview.h"
+
+namespace {
+
+using swarm::SettingType;
+
+constexpr swarm::SettingDescriptor kSettings[] = {
+    {"listen", SettingType::kString, "\"\"",
+     "Address of the page, as 127.0.0.1:8080. Others than loopback addresses need tls_certificate. "
+     "Empty: there is no page."},
+    {"token_file", SettingType::kString, "\"\"",
+     "File with the token that the page asks for. Empty: webview-token in the state folder, which "
+     "is made at the first start."},
+    {"tls_certificate", SettingType::kString, "\"\"",
+     "PEM file with the certificate that browsers are shown. Empty: no TLS."},
+    {"tls_key", SettingType::kString, "\"\"", "PEM file with its key."},
+    {"tls_ca", SettingType::kString, "\"\"",
+     "PEM file with an authority. Browsers with a certificate that it has signed need no token."},
+};
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    swarm::UnitOf<swarm::webview::Webview>(swarm::Scope::kManager, "store/1", "controlapi"),
+};
+
+}  // namespace
+
+SWARM_PLUGIN(webview) = {SWARM_PLUGIN_HEADER,
+                         "webview",
+                         "1.0.0",
+                         "Shows the cluster in a browser",
+                         swarm::Maturity::kAlpha,
+                         kSettings,
+                         std::size(kSettings),
+                         kUnits,
+                         std::size(kUnits)};

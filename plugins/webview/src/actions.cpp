@@ -1,0 +1,128 @@
+#include "actions.h"
+
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "swarm/rpc_typed.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::webview {
+namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+using Json = nlohmann::json;
+using Done = Function<void(Status)>;
+
+template <class Response, class Request, class Fn>
+void Call(Channel& channel, const char* method, Request request, Fn done) {
+  CallOptions options;
+  options.timeout = std::chrono::seconds(20);
+  CallUnary<Response>(channel, "/docker.swarmkit.v1.Control/" + std::string(method),
+                      std::move(options), std::move(request), std::move(done));
+}
+
+// `edit` changes the specification as the leader has it now.
+void ChangeService(const std::shared_ptr<Channel>& channel, const std::string& id,
+                   std::function<Status(pb::ServiceSpec&)> edit, Done done) {
+  pb::GetServiceRequest get;
+  get.set_service_id(id);
+  Call<pb::GetServiceResponse>(
+      *channel, "GetService", std::move(get),
+      [weak = std::weak_ptr(channel), edit = std::move(edit), done = std::move(done)](
+          const Result<std::shared_ptr<const pb::GetServiceResponse>>& got) mutable {
+        if (!got.ok()) return done(got.status());
+        const auto channel = weak.lock();
+        if (!channel) return done({Code::kUnavailable, "this manager is stopping"});
+        const pb::Service& service = (*got)->service();
+        pb::UpdateServiceRequest update;
+        update.set_service_id(service.id());
+        *update.mutable_service_version() = service.meta().version();
+        *update.mutable_spec() = service.spec();
+        if (Status edited = edit(*update.mutable_spec()); !edited.ok())
+          return done(std::move(edited));
+        Call<pb::UpdateServiceResponse>(
+            *channel, "UpdateService", std::move(update),
+            [done = std::move(done)](const auto& updated) mutable { done(updated.status()); });
+      });
+}
+
+void ChangeNode(const std::shared_ptr<Channel>& channel, const std::string& id,
+                pb::NodeSpec::Availability availability, Done done) {
+  pb::GetNodeRequest get;
+  get.set_node_id(id);
+  Call<pb::GetNodeResponse>(
+      *channel, "GetNode", std::move(get),
+      [weak = std::weak_ptr(channel), availability, done = std::move(done)](
+          const Result<std::shared_ptr<const pb::GetNodeResponse>>& got) mutable {
+        if (!got.ok()) return done(got.status());
+        const auto channel = weak.lock();
+        if (!channel) return done({Code::kUnavailable, "this manager is stopping"});
+        const pb::Node& node = (*got)->node();
+        pb::UpdateNodeRequest update;
+        update.set_node_id(node.id());
+        *update.mutable_node_version() = node.meta().version();
+        *update.mutable_spec() = node.spec();
+        update.mutable_spec()->set_availability(availability);
+        Call<pb::UpdateNodeResponse>(
+            *channel, "UpdateNode", std::move(update),
+            [done = std::move(done)](const auto& updated) mutable { done(updated.status()); });
+      });
+}
+
+void RemoveService(Channel& channel, const std::string& id, Done done) {
+  pb::RemoveServiceRequest request;
+  request.set_service_id(id);
+  Call<pb::RemoveServiceResponse>(
+      channel, "RemoveService", std::move(request),
+      [done = std::move(done)](const auto& removed) mutable { done(removed.status()); });
+}
+
+}  // namespace
+
+void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const std::string& body,
+         Done done) {
+  const std::size_t kind_end = path.find('/', 1);
+  const std::size_t id_end = kind_end == path.npos ? path.npos : path.find('/', kind_end + 1);
+  if (id_end == path.npos) return done({Code::kNotFound, "there is no such action"});
+  const std::string kind = path.substr(1, kind_end - 1);
+  const std::string id = path.substr(kind_end + 1, id_end - kind_end - 1);
+  const std::string action = kind + path.substr(id_end);
+  const Json json = Json::parse(body, nullptr, false);
+  if (!json.is_object()) return done({Code::kInvalidArgument, "the request is no JSON object"});
+  if (action == "services/remove") return RemoveService(*channel, id, std::move(done));
+  if (action == "services/restart") {
+    return ChangeService(
+        channel, id,
+        [](pb::ServiceSpec& spec) {
+          spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
+          return Status::Ok();
+        },
+        std::move(done));
+  }
+  if (action == "services/scale") {
+    const auto replicas = json.find("replicas");
+    if (replicas == json.end() || !replicas->is_number_unsigned())
+      return done({Code::kInvalidArgument, "replicas must be a number from 0"});
+    return ChangeService(
+        channel, id,
+        [count = replicas->get<std::uint64_t>()](pb::ServiceSpec& spec) -> Status {
+          if (!spec.has_replicated())
+            return {Code::kInvalidArgument, "only replicated services can be scaled"};
+          spec.mutable_replicated()->set_replicas(count);
+          return Status::Ok();
+        },
+        std::move(done));
+  }
+  if (action == "nodes/availability") {
+    const auto wanted = json.find("availability");
+    const std::string word = wanted != json.end() && wanted->is_string() ? *wanted : "";
+    if (word == "active") return ChangeNode(channel, id, pb::NodeSpec::ACTIVE, std::move(done));
+    if (word == "pause") return ChangeNode(channel, id, pb::NodeSpec::PAUSE, std::move(done));
+    if (word == "drain") return ChangeNode(channel, id, pb::NodeSpec::DRAIN, std::move(done));
+    return done({Code::kInvalidArgument, "availability must be active, pause or drain"});
+  }
+  done({Code::kNotFound, "there is no such action"});
+}
+
+}  // namespace swarm::webview

@@ -1,0 +1,96 @@
+#include "live.h"
+
+#include <string>
+#include <utility>
+
+namespace swarm::webview {
+namespace {
+
+constexpr Duration kTick = std::chrono::milliseconds(500);
+// After so many ticks without news, a message without content shows each side that the other lives.
+constexpr unsigned kQuietTicks = 30;
+constexpr Duration kIdle = std::chrono::minutes(1);
+// A browser that has more pages open than that has lost some.
+constexpr std::size_t kMostListeners = 128;
+
+std::uint32_t Bit(Table table) { return 1U << static_cast<unsigned>(table); }
+
+}  // namespace
+
+Live::Live(Store& store, const Clock& clock, Loop& loop)
+    : store_(store), clock_(clock), loop_(loop) {}
+
+const Tally& Live::tally() {
+  Follow();
+  return tally_;
+}
+
+void Live::Follow() {
+  used_ = clock_.SteadyNow();
+  if (subscription_) return;
+  WatchOptions options{{Table::kNode, Table::kService, Table::kTask, Table::kNetwork}};
+  auto [view, subscription] = store_.ReadAndWatch(
+      std::move(options), loop_, [this](const CommitPtr& commit) { OnCommit(*commit); });
+  subscription_ = std::move(subscription);
+  tally_.Begin(*view);
+  if (!timer_) timer_ = loop_.After(kTick, [this] { Tick(); });
+}
+
+void Live::OnCommit(const Commit& commit) {
+  tally_.Apply(commit);
+  std::uint32_t changed = 0;
+  for (const Event& event : commit.events) changed |= Bit(event.table);
+  for (Listener& listener : listeners_) listener.changed |= changed;
+}
+
+void Live::Listen(std::shared_ptr<http_server::Exchange> exchange) {
+  Follow();
+  if (listeners_.size() >= kMostListeners) {
+    return exchange->Reply({503, "{\"error\":\"too many pages are open\"}", "application/json"});
+  }
+  Listener listener;
+  exchange->OnGone([state = listener.state] { state->gone = true; });
+  exchange->Begin({200, "", "text/event-stream", {{"Cache-Control", "no-store"}}});
+  listener.exchange = std::move(exchange);
+  Tell(listener);
+  listeners_.push_back(std::move(listener));
+}
+
+void Live::Tell(Listener& listener) {
+  std::string tables;
+  for (const Table table : {Table::kNode, Table::kService, Table::kTask, Table::kNetwork}) {
+    if ((listener.changed & Bit(table)) != 0)
+      tables += (tables.empty() ? "" : " ") + std::string(TableName(table));
+  }
+  listener.changed = 0;
+  listener.state->busy = true;
+  listener.exchange->Write(tables.empty() ? ":\n\n" : "data: " + tables + "\n\n",
+                           [state = listener.state](bool sent) {
+                             state->busy = false;
+                             if (!sent) state->gone = true;
+                           });
+}
+
+void Live::Tick() {
+  std::erase_if(listeners_, [](const Listener& listener) { return listener.state->gone.load(); });
+  const bool quiet = ++ticks_ % kQuietTicks == 0;
+  for (Listener& listener : listeners_) {
+    if ((listener.changed != 0 || quiet) && !listener.state->busy) Tell(listener);
+  }
+  if (!listeners_.empty()) used_ = clock_.SteadyNow();
+  const auto fired = std::move(timer_);
+  if (clock_.SteadyNow() - used_ > kIdle) {
+    subscription_.reset();
+    tally_ = Tally();
+    return;
+  }
+  timer_ = loop_.After(kTick, [this] { Tick(); });
+}
+
+void Live::Close() {
+  subscription_.reset();
+  timer_.reset();
+  listeners_.clear();
+}
+
+}  // namespace swarm::webview

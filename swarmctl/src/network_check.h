@@ -1,0 +1,10 @@
+#pragma once
+
+#include "command.h"
+
+namespace swarm::ctl {
+
+// swarmctl network check.
+Command NetworkCheckCommand();
+
+}  // namespace swarm::ctl

@@ -1,0 +1,18 @@
+#include "task_reason.h"
+
+#include "words.h"
+
+namespace swarm::ctl {
+
+bool HasFailed(const pb::Task& task) {
+  return task.status().state() == pb::FAILED || task.status().state() == pb::REJECTED;
+}
+
+std::string ReasonOf(const pb::Task& task) {
+  const pb::TaskStatus& status = task.status();
+  if (!status.err().empty()) return OneLine(status.err());
+  return status.message().empty() ? Lower(pb::TaskState_Name(status.state()))
+                                  : OneLine(status.message());
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,15 @@
+// Why a task does not run, in one line.
+#pragma once
+
+#include <string>
+
+#include "client.h"
+
+namespace swarm::ctl {
+
+// Whether the task has ended by itself in a way that nobody wanted.
+bool HasFailed(const pb::Task& task);
+// The error, or the message where that is what tells.
+std::string ReasonOf(const pb::Task& task);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,221 @@
+// `events` and `top`, with managers that report changes and others that do not.
+#include "feed.h"
+
+#include <gmock/gmock.h>
+
+#include "fake_manager.h"
+#include "objects.h"
+
+namespace swarm::ctl {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class EventsTest : public CommandTest {
+ protected:
+  // Lets the command run until it has looked this many times.
+  void EndAfter(int looks) {
+    paused_ = [this, looks, count = 0]() mutable {
+      if (between_) between_();
+      return ++count < looks;
+    };
+  }
+  static pb::WatchMessage Scaled() {
+    return Make<pb::WatchMessage>(R"(events { action: WATCH_ACTION_UPDATE
+      object { service { id: "s" spec { annotations { name: "web" } replicated { replicas: 3 } }
+                         meta { updated_at { seconds: 9990 } } } }
+      old_object { service { id: "s" spec { replicated { replicas: 1 } } } } })");
+  }
+
+  std::shared_ptr<LiveStream> watch_ = std::make_shared<LiveStream>();
+  std::function<void()> between_;
+};
+
+TEST_F(EventsTest, ShowsWhatTheManagerReports) {
+  watch_->Tell(pb::WatchMessage());
+  watch_->Tell(Scaled());
+  manager_->watches = {watch_};
+  EndAfter(1);
+  const Outcome outcome = Run({"events"});
+  EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+  EXPECT_EQ(outcome.out,
+            "1970-01-01T02:46:30Z service update s (name=web, replicas.new=3, replicas.old=1)\n");
+  EXPECT_TRUE(manager_->calls.empty()) << "no other question was needed";
+}
+
+TEST_F(EventsTest, ChoosesAndFormats) {
+  const auto shown = [this](std::vector<std::string> flags) {
+    watch_ = std::make_shared<LiveStream>();
+    watch_->Tell(pb::WatchMessage());
+    watch_->Tell(Scaled());
+    manager_->watches = {watch_};
+    EndAfter(1);
+    flags.insert(flags.begin(), "events");
+    const Outcome outcome = Run(flags);
+    return outcome.out + outcome.err;
+  };
+  const std::string format = "--format={{.Type}} {{.Actor.Attributes.name}}";
+  EXPECT_EQ(shown({format, "-f", "service=web", "-f", "event=update"}), "service web\n");
+  EXPECT_EQ(shown({format, "-f", "service=api"}), "");
+  EXPECT_EQ(shown({format, "-f", "type=node", "-f", "type=service"}), "service web\n");
+  EXPECT_THAT(shown({"--format", "json"}),
+              HasSubstr(R"("Actor":{"Attributes":{"name":"web","replicas.new":"3")"));
+  EXPECT_THAT(shown({"--filter", "color=red"}), HasSubstr("unknown filter \"color\""));
+  EXPECT_THAT(shown({"--since", "yesterday"}), HasSubstr("Error: --since must be a time"));
+}
+
+// The log names neither times nor what was before; of what was removed only the ID.
+TEST_F(EventsTest, BeginsWithThePast) {
+  watch_->Tell(Make<pb::WatchMessage>(R"(
+    events { action: WATCH_ACTION_CREATE object { service { id: "s" spec {
+      annotations { name: "web" } replicated { replicas: 1 } }
+      meta { updated_at { seconds: 5000 } } } } })"));
+  auto scaled = Scaled();
+  scaled.mutable_events(0)->clear_old_object();
+  watch_->Tell(scaled);
+  watch_->Tell(Make<pb::WatchMessage>(
+      R"(events { action: WATCH_ACTION_REMOVE object { service { id: "s" } } })"));
+  watch_->Tell(pb::WatchMessage());
+  manager_->watches = {watch_};
+  EXPECT_EQ(Run({"events", "--since", "10m", "--until", "0s"}).out,
+            "1970-01-01T02:46:30Z service update s (name=web, replicas.new=3, replicas.old=1)\n"
+            "1970-01-01T02:46:30Z service remove s (name=web)\n");
+}
+
+TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
+  for (const char* method : {"Nodes", "Tasks", "Networks", "Secrets", "Configs"}) {
+    const std::string name = std::string("List") + method;
+    manager_->answers[name] = [](const Payload&) { return Payload::Of(pb::ListNodesResponse()); };
+  }
+  Answer("ListNodes", pb::ListNodesResponse());
+  Answer("ListTasks", pb::ListTasksResponse());
+  Answer("ListNetworks", pb::ListNetworksResponse());
+  Answer("ListSecrets", pb::ListSecretsResponse());
+  Answer("ListConfigs", pb::ListConfigsResponse());
+  Refuse("ListVolumes", {Code::kUnimplemented, "unknown method ListVolumes"});
+  const std::string service = "id: 's' spec { annotations { name: 'web' } replicated { replicas: ";
+  Answer("ListServices", Make<pb::ListServicesResponse>("services { " + service +
+                                                        "1 } } meta { version { index: 1 } } }"));
+  between_ = [&, step = 0]() mutable {
+    if (++step == 1) {
+      Answer("ListServices",
+             Make<pb::ListServicesResponse>("services { " + service +
+                                            "3 } } meta { version { index: 2 } } }"));
+    } else {
+      Answer("ListServices", pb::ListServicesResponse());
+    }
+  };
+  EndAfter(3);
+  const std::string out = Run({"events"}).out;
+  EXPECT_THAT(out, HasSubstr("service update s (name=web, replicas.new=3, replicas.old=1)\n"));
+  EXPECT_THAT(out, HasSubstr("service remove s (name=web)\n"));
+  EXPECT_THAT(out, Not(HasSubstr("create"))) << "it was there before";
+}
+
+// A screen that types what it is told, and keeps what it saw.
+class FakeScreen final : public FullScreen {
+ public:
+  // Time passes on `clock` until a key comes.
+  FakeScreen(const std::vector<std::string>& keys, std::vector<std::string>* seen, Size size,
+             SteadyTime* clock)
+      : keys_(keys.begin(), keys.end()), seen_(seen), size_(size), clock_(clock) {}
+  Size size() const override { return size_; }
+  void Draw(const std::vector<std::string>& lines) override {
+    EXPECT_EQ(lines.size(), size_.rows);
+    std::string all;
+    for (const std::string& line : lines) all += line + "\n";
+    seen_->push_back(all);
+  }
+  std::optional<std::string> Keys(Duration patience) override {
+    *clock_ += patience;
+    if (keys_.empty()) return std::nullopt;
+    const std::string next = keys_.front();
+    keys_.pop_front();
+    return next;
+  }
+
+ private:
+  std::deque<std::string> keys_;
+  std::vector<std::string>* const seen_;
+  const Size size_;
+  SteadyTime* const clock_;
+};
+
+class TopTest : public EventsTest {
+ protected:
+  void SetUp() override {
+    Answer("ListNodes", Make<pb::ListNodesResponse>(R"(
+      nodes { id: "n1" description { hostname: "alpha" } status { state: READY }
+              manager_status { leader: true } }
+      nodes { id: "n2" description { hostname: "beta" } status { state: DOWN } })"));
+    Answer("ListServices", Make<pb::ListServicesResponse>(R"(
+      services { id: "s" spec { annotations { name: "web" } replicated { replicas: 11 } } })"));
+    pb::ListTasksResponse tasks;
+    for (int slot = 1; slot <= 11; ++slot) {
+      *tasks.add_tasks() = Make<pb::Task>(
+          "id: 't" + std::to_string(slot) + "' slot: " + std::to_string(slot) +
+          " service_id: 's' node_id: 'n1' service_annotations { name: 'web' } desired_state: "
+          "RUNNING status { state: " +
+          (slot == 10 ? "REJECTED err: 'no image'" : "RUNNING") + " timestamp { seconds: 9940 } }");
+    }
+    Answer("ListTasks", tasks);
+  }
+  // What the screen showed before each of the keys, and at the end.
+  std::vector<std::string> Typed(const std::vector<std::string>& keys, FullScreen::Size size) {
+    std::vector<std::string> seen;
+    full_screen_ = [&] { return std::make_unique<FakeScreen>(keys, &seen, size, &steady_); };
+    const Outcome outcome = Run({"top"});
+    EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+    EXPECT_EQ(outcome.out, "");
+    return seen;
+  }
+};
+
+TEST_F(TopTest, ShowsTheViewThatWasChosen) {
+  const auto seen = Typed({"\t", "3", "ss", "\x1b[A\x1b[B", "q"}, {24, 80});
+  ASSERT_EQ(seen.size(), 5U);
+  EXPECT_THAT(seen[0], HasSubstr("2 nodes, 1 down; 1 service; 10 tasks running\n"));
+  EXPECT_THAT(seen[0], HasSubstr("web.10  REJECTED  1 minute ago  alpha  no image\n"));
+  EXPECT_THAT(seen[1], HasSubstr("alpha"));
+  EXPECT_THAT(seen[1], HasSubstr("LEADER"));
+  EXPECT_LT(seen[2].find("web.9 "), seen[2].find("web.10 "));
+}
+
+TEST_F(TopTest, SortsAndScrolls) {
+  const auto seen = Typed({"r", "rs", "sr", "G", "k"}, {8, 80});
+  ASSERT_EQ(seen.size(), 6U);
+  EXPECT_THAT(seen[0], HasSubstr("web.4 "));
+  EXPECT_THAT(seen[0], Not(HasSubstr("web.5 "))) << "four rows have room";
+  EXPECT_THAT(seen[1], HasSubstr("web.11 ")) << "the other way round";
+  EXPECT_THAT(seen[4], HasSubstr("Since ^"));
+}
+
+TEST_F(TopTest, FollowsWhatTheManagerReports) {
+  watch_->Tell(pb::WatchMessage());
+  manager_->watches = {watch_};
+  std::vector<std::string> seen;
+  full_screen_ = [&] {
+    watch_->Tell(Make<pb::WatchMessage>(R"(events { action: WATCH_ACTION_REMOVE
+      object { service { id: "s" } } })"));
+    return std::make_unique<FakeScreen>(std::vector<std::string>{"", "q"}, &seen,
+                                        FullScreen::Size{24, 80}, &steady_);
+  };
+  EXPECT_EQ(Run({"top"}).exit_code, 0);
+  ASSERT_EQ(seen.size(), 2U);
+  EXPECT_THAT(seen[0], HasSubstr("1 service;"));
+  EXPECT_THAT(seen[1], HasSubstr("0 services"));
+  EXPECT_EQ(manager_->calls["ListTasks"], 1) << "it only listens";
+}
+
+TEST_F(TopTest, PrintsAllOnceElsewhere) {
+  const std::string out = Run({"top"}).out;
+  EXPECT_THAT(out, HasSubstr("Node   Status"));
+  EXPECT_THAT(out, HasSubstr("\n\nService  Replicas"));
+  EXPECT_THAT(out, HasSubstr("web      10/11"));
+  EXPECT_THAT(out, HasSubstr("\n\nTask    State"));
+  EXPECT_EQ(out.find('\x1b'), std::string::npos);
+}
+
+}  // namespace
+}  // namespace swarm::ctl

@@ -1,0 +1,23 @@
+// Tells the service manager that started this process how it is doing, as systemd expects it of
+// units with Type=notify.
+#pragma once
+
+#include <string>
+
+namespace swarm::daemon {
+
+class ServiceManager {
+ public:
+  // Takes the address out of the environment, so that programs which plugins start do not answer
+  // for this one. To be made while there is one thread.
+  ServiceManager();
+
+  // [any] `state`: lines such as "READY=1" and "STATUS=for people". Does nothing without a service
+  // manager.
+  void Tell(const std::string& state) const;
+
+ private:
+  std::string socket_;
+};
+
+}  // namespace swarm::daemon

@@ -1,0 +1,87 @@
+"""Machines for tests: each has processes, files, a name and a network address of its own. All of it ends
+with the test."""
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = os.path.dirname(os.path.realpath(__file__))
+SOURCE = os.path.dirname(os.path.dirname(HERE))
+
+
+def run(*words, timeout=60, **options):
+    return subprocess.run(words, check=True, capture_output=True, text=True, timeout=timeout, **options).stdout
+
+
+def eventually(what, condition, limit=90):
+    end = time.monotonic() + limit
+    while not condition():
+        if time.monotonic() > end:
+            raise RuntimeError("not in time: " + what)
+        time.sleep(0.1)
+
+
+class Machine:
+    """On the bridge of the test. `words`: the first process; it makes the file `booted`."""
+
+    def __init__(self, name, address, words, log, booted=None):
+        self.name = name
+        self.process = subprocess.Popen(
+            ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", *words],
+            stdin=subprocess.DEVNULL, stdout=open(log, "a"), stderr=subprocess.STDOUT)
+        # Its namespaces are there once it has another name.
+        eventually(name + " runs: see " + log, lambda: self.finish("hostname").stdout.strip() == name and (
+            not booted or os.path.exists(booted)))
+        run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", str(self.process.pid))
+        run("ip", "link", "set", name, "master", "bridge", "up")
+        for words in ("link set lo up", "address add %s/24 dev eth0" % address, "link set eth0 up"):
+            run("nsenter", "--target", str(self.process.pid), "--net", "ip", *words.split())
+
+    def finish(self, command, timeout=120, **environment):
+        """Types a command; what came of it."""
+        pid = str(self.process.pid)
+        return subprocess.run(
+            ["nsenter", "--target", pid, "--net", "--mount", "--uts", "--pid=/proc/%s/ns/pid_for_children" % pid,
+             "bash", "-c", command], capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL,
+            env={**os.environ, **environment})
+
+    def type(self, command, **options):
+        """Types a command that has to succeed; its output."""
+        done = self.finish(command, **options)
+        if done.returncode != 0:
+            raise RuntimeError("%s# %s\n%s%s" % (self.name, command, done.stdout, done.stderr))
+        return done.stdout
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+        # Its name is free again at once.
+        subprocess.run(["ip", "link", "delete", self.name], capture_output=True)
+
+
+def main(inside, usage, arguments, prepare=lambda *_: None):
+    """Runs `inside(FOLDER, ARGUMENT ...)` where machines can be made, and ends with what it returns; before that
+    `prepare` with the same arguments."""
+    if sys.argv[1:2] == ["--inside"]:
+        run("ip", "link", "add", "bridge", "type", "bridge")
+        run("ip", "address", "add", "10.0.0.100/24", "dev", "bridge")
+        run("ip", "link", "set", "bridge", "up")
+        sys.exit(inside(*sys.argv[2:]))
+    if len(sys.argv) != arguments + 1:
+        sys.exit(usage)
+    if os.geteuid() != 0 or not shutil.which("ip"):
+        print("skipped: needs root and the program ip")
+        sys.exit(77)
+    with tempfile.TemporaryDirectory(prefix="swarm-") as folder:
+        prepare(folder, *map(os.path.realpath, sys.argv[1:]))
+        # bash waits for whatever loses its parent.
+        code = subprocess.run(
+            ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--propagation", "private",
+             "--mount-proc", "bash", "-c", '"$@" & wait $!', "bash", sys.executable, os.path.realpath(sys.argv[0]),
+             "--inside", folder, *map(os.path.realpath, sys.argv[1:])]).returncode
+        # Those of its containers.
+        subprocess.run(["find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/%s*" % os.path.basename(folder),
+                        "-exec", "rmdir", "{}", "+"], capture_output=True)
+    sys.exit(code)
