@@ -25,12 +25,12 @@ std::string Alike(std::string text) {
       {std::regex("SWMTKN-1-[a-z0-9]+-[a-z0-9]+"), "TOKEN"},
       {std::regex("SWMKEY-1-[A-Za-z0-9+/]+"), "KEY"},
       {std::regex("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"), "CERTIFICATE"},
-      {std::regex("\\b(?=[a-z0-9]*[0-9])(?=[a-z0-9]*[a-z])[a-z0-9]{25}\\b"), "ID"},
-      {std::regex("\\b(?=[a-z0-9]*[0-9])(?=[a-z0-9]*[a-z])[a-z0-9]{12}\\b"), "ID"},
+      // An id may have no digit. So a short one is known by its place, the first column.
+      {std::regex("\\b[a-z0-9]{25}\\b"), "ID"},
+      {std::regex("\n[a-z0-9]{12}(?=[ \n])"), "\nID"},
       {std::regex(
            "\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:\\d\\d:\\d\\d[.0-9]*( ?Z| \\+0000 UTC| \\+0000 utc)?"),
        "TIME"},
-      {std::regex("\n[a-z]{12} "), "\nID "},
       {std::regex("([Ll]ess than a second|About a minute|\\d+ seconds?|\\d+ minutes?) ago"), "AGO"},
       {std::regex("\\d+\\.\\d+\\.\\d+\\.\\d+:\\d+"), "ADDRESS"},
       {std::regex("\\b10\\.0\\.0\\.\\d+/24"), "VIRTUAL IP"},
@@ -55,6 +55,13 @@ Json Alike(const Json& json) {
     if (key == "Env") std::sort(value.begin(), value.end());
   }
   return out;
+}
+
+TEST(AlikeTest, IdsWithoutDigitsAreIdsToo) {
+  EXPECT_EQ(Alike(std::string("network wrbynpfttjlrxzkowhlgzzdng is in use")),
+            "network ID is in use");
+  EXPECT_EQ(Alike(std::string("exit 0\nwrbynpfttjlr\n123456789012\nwrbynpfttjl7   architecture\n")),
+            "exit 0\nID\nID\nID  architecture\n");
 }
 
 class DockerComparisonTest : public testing::Test {
