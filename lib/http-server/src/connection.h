@@ -10,6 +10,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -59,8 +60,7 @@ class Connection final : public Client {
   void Start() override {
     if constexpr (kSecure) {
       socket().expires_after(reception_->limits.answer);
-      stream_.async_handshake(asio::ssl::stream_base::server,
-                              Then([](Connection& self) { self.ReadNext(); }));
+      stream_.async_handshake(asio::ssl::stream_base::server, Then(&Connection::ReadNext));
     } else {
       ReadNext();
     }
@@ -68,32 +68,24 @@ class Connection final : public Client {
 
   void Reply(Answer answer) override {
     if (begun_ || closed_) return Close();
-    auto response = std::make_shared<beast::http::response<beast::http::string_body>>();
-    Fill(answer, response.get());
+    Header header = HeaderOf(answer);
     // What HEAD asks for has the length that GET would give it, and no body.
-    response->content_length(answer.body.size());
-    const bool head = parser_->get().method() == beast::http::verb::head;
-    if (!head) response->body() = std::move(answer.body);
-    socket().expires_after(reception_->limits.answer);
-    beast::http::async_write(stream_, *response, Then([response](Connection& self) {
-                               response->keep_alive() ? self.ReadNext() : self.Close();
-                             }));
+    header.content_length(answer.body.size());
+    if (parser_->get().method() == beast::http::verb::head) answer.body.clear();
+    Send(Text(header) + answer.body,
+         header.keep_alive() ? &Connection::ReadNext : &Connection::Close);
   }
 
   void Begin(const Answer& answer) override {
     if (begun_ || closed_) return Close();
     begun_ = writing_ = true;
-    header_ = std::make_unique<beast::http::response<beast::http::empty_body>>();
-    Fill(answer, header_.get());
-    header_->chunked(parser_->get().version() >= 11);
-    serializer_ =
-        std::make_unique<beast::http::response_serializer<beast::http::empty_body>>(*header_);
+    Header header = HeaderOf(answer);
+    chunked_ = header.version() >= 11;
+    header.chunked(chunked_);
     // Reading goes on for as long as the client listens: what comes is the end.
     socket().expires_never();
     WatchForEnd();
-    socket().expires_after(reception_->limits.answer);
-    beast::http::async_write_header(stream_, *serializer_,
-                                    Then([](Connection& self) { self.OnWritten(); }));
+    Send(Text(header), &Connection::OnWritten);
   }
 
   void Write(std::string piece, Function<void(bool)> done) override {
@@ -122,6 +114,8 @@ class Connection final : public Client {
 
  private:
   static constexpr bool kSecure = !std::is_same_v<Stream, beast::tcp_stream>;
+  using Header = beast::http::response<beast::http::empty_body>;
+  using Step = void (Connection::*)();
   struct Piece {
     std::string bytes;
     Function<void(bool)> done;
@@ -130,16 +124,23 @@ class Connection final : public Client {
   beast::tcp_stream& socket() { return beast::get_lowest_layer(stream_); }
 
   // A handler that closes the connection after an error.
-  template <class Fn>
-  auto Then(Fn fn) {
-    return [self = std::static_pointer_cast<Connection>(this->shared_from_this()), fn](
+  auto Then(Step next) {
+    return [self = std::static_pointer_cast<Connection>(this->shared_from_this()), next](
                error_code error, std::size_t = 0) {
       if (error || self->closed_) return self->Close();
-      fn(*self);
+      (self.get()->*next)();
     };
   }
 
+  // All writing goes through here, because each further kind of it takes ten seconds to compile.
+  void Send(std::string bytes, Step next) {
+    sending_ = std::move(bytes);
+    socket().expires_after(reception_->limits.answer);
+    asio::async_write(stream_, asio::buffer(sending_), Then(next));
+  }
+
   void ReadNext() {
+    std::string().swap(sending_);
     parser_.emplace();
     parser_->header_limit(reception_->limits.header);
     parser_->body_limit(reception_->limits.body);
@@ -180,19 +181,32 @@ class Connection final : public Client {
     Reply({status, why});
   }
 
-  template <class Response>
-  void Fill(const Answer& answer, Response* out) {
-    out->version(parser_->get().version());
-    out->result(static_cast<unsigned>(answer.status));
-    out->keep_alive(parser_->get().keep_alive());
-    out->set(beast::http::field::content_type, answer.type);
-    for (const auto& [name, value] : answer.headers) out->set(name, value);
+  Header HeaderOf(const Answer& answer) const {
+    Header out;
+    out.version(parser_->get().version());
+    out.result(static_cast<unsigned>(answer.status));
+    out.keep_alive(parser_->get().keep_alive());
+    out.set(beast::http::field::content_type, answer.type);
+    for (const auto& [name, value] : answer.headers) out.set(name, value);
+    return out;
+  }
+
+  static std::string Text(const Header& header) {
+    std::ostringstream text;
+    text << header.base();
+    return text.str();
+  }
+
+  // An empty one ends the answer.
+  static std::string Chunk(const std::string& bytes) {
+    std::ostringstream text;
+    text << std::hex << bytes.size() << "\r\n" << bytes << "\r\n";
+    return text.str();
   }
 
   // Clients say nothing while they listen, and what they say is dropped.
   void WatchForEnd() {
-    stream_.async_read_some(buffer_.prepare(512),
-                            Then([](Connection& self) { self.WatchForEnd(); }));
+    stream_.async_read_some(buffer_.prepare(512), Then(&Connection::WatchForEnd));
   }
 
   void WriteNext() {
@@ -204,14 +218,8 @@ class Connection final : public Client {
     writing_ = true;
     current_ = std::move(pieces_.front());
     pieces_.pop_front();
-    const asio::const_buffer bytes(current_->bytes.data(), current_->bytes.size());
-    socket().expires_after(reception_->limits.answer);
-    auto written = Then([](Connection& self) { self.OnWritten(); });
-    if (header_->chunked() && bytes.size() > 0) {
-      asio::async_write(stream_, beast::http::make_chunk(bytes), std::move(written));
-    } else {
-      asio::async_write(stream_, bytes, std::move(written));
-    }
+    std::string& bytes = current_->bytes;
+    Send(chunked_ && !bytes.empty() ? Chunk(bytes) : std::move(bytes), &Connection::OnWritten);
   }
 
   void OnWritten() {
@@ -224,24 +232,22 @@ class Connection final : public Client {
   void Finish() {
     writing_ = true;
     on_gone_ = nullptr;
-    if (!header_->chunked()) return Close();
-    socket().expires_after(reception_->limits.answer);
-    asio::async_write(stream_, beast::http::make_chunk_last(),
-                      Then([](Connection& self) { self.Close(); }));
+    if (!chunked_) return Close();
+    Send(Chunk(""), &Connection::Close);
   }
 
   const std::shared_ptr<Reception> reception_;
   Stream stream_;
   beast::flat_buffer buffer_;
   std::optional<beast::http::request_parser<beast::http::string_body>> parser_;
+  std::string sending_;
   bool closed_ = false;
 
   // An answer in pieces
   bool begun_ = false;
   bool ended_ = false;
   bool writing_ = false;
-  std::unique_ptr<beast::http::response<beast::http::empty_body>> header_;
-  std::unique_ptr<beast::http::response_serializer<beast::http::empty_body>> serializer_;
+  bool chunked_ = false;
   std::deque<Piece> pieces_;
   std::optional<Piece> current_;
   Function<void()> on_gone_;
