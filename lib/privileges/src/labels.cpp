@@ -154,13 +154,13 @@ Result<Labelled> ReadLabels(const pb::Task& task) {
   return Read(task.service_annotations().labels(), task.spec().container().labels());
 }
 
-Status CheckAsksForNothing(const pb::Task& task) {
+Status CheckAsksForNothing(const pb::Task& task, bool networked) {
   SWARM_ASSIGN_OR_RETURN(const Labelled labelled, ReadLabels(task));
   const std::pair<bool, std::string_view> all[] = {
       {labelled.privileged, kPrivilegedLabel},
       {!labelled.devices.empty(), kDevicesLabel},
       {labelled.gpus.has_value(), kGpusLabel},
-      {!labelled.publish_address.empty(), kPublishAddressLabel}};
+      {!labelled.publish_address.empty() && !networked, kPublishAddressLabel}};
   for (const auto& [asked, label] : all) {
     if (!asked) continue;
     return {Code::kUnimplemented, "label " + std::string(label) +

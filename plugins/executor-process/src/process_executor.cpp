@@ -8,6 +8,7 @@
 
 #include "privileges/labels.h"
 #include "process_controller.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::executor_process {
 namespace {
@@ -121,7 +122,9 @@ Result<std::unique_ptr<Controller>> ProcessExecutor::NewController(
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   }
   core_->Claim(id);
-  SWARM_RETURN_IF_ERROR(privileges::CheckAsksForNothing(task));
+  const TaskNetworks* networks = core_->rules().networks;
+  SWARM_RETURN_IF_ERROR(
+      privileges::CheckAsksForNothing(task, networks != nullptr && networks->Carries(task)));
   SWARM_ASSIGN_OR_RETURN(auto setup, SetUp(task, core_->rules()));
   return std::unique_ptr<Controller>(
       std::make_unique<ProcessController>(core_, id, std::move(setup), std::move(dependencies)));

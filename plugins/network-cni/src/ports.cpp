@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "privileges/labels.h"
+
 namespace swarm::network_cni {
 namespace {
 
@@ -33,6 +35,7 @@ std::uint32_t FreePort(pb::PortConfig::Protocol protocol) {
 }  // namespace
 
 Status PlanPorts(const pb::Task& task, std::vector<Attachment>* attachments) {
+  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
   Json mappings = Json::array();
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
@@ -41,6 +44,7 @@ Status PlanPorts(const pb::Task& task, std::vector<Attachment>* attachments) {
     mappings.push_back({{"hostPort", published},
                         {"containerPort", port.target_port()},
                         {"protocol", NameOf(port.protocol())}});
+    if (!labels.publish_address.empty()) mappings.back()["hostIP"] = labels.publish_address;
   }
   if (mappings.empty()) return Status::Ok();
   const auto can = std::find_if(

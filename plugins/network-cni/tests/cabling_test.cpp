@@ -112,6 +112,8 @@ TEST_F(CablingTest, PortsNeedAPluginForThem) {
   auto* port = request_.task.mutable_endpoint()->add_ports();
   port->set_publish_mode(pb::PortConfig::HOST);
   port->set_target_port(80);
+  (*request_.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"] =
+      "127.0.0.1";
   EXPECT_THAT(Refusal(), HasSubstr("the task's networks publish no ports; add"));
   FakePrograms::Write(place_.folder() + "/net.conf",
                       R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
@@ -122,7 +124,10 @@ TEST_F(CablingTest, PortsNeedAPluginForThem) {
   const unsigned published = connected->ports.ports(0).published_port();
   EXPECT_NE(published, 0U);
   const Json mapping = place_.Inputs().back().at("runtimeConfig").at("portMappings").at(0);
-  EXPECT_EQ(mapping, Json({{"hostPort", published}, {"containerPort", 80}, {"protocol", "tcp"}}));
+  EXPECT_EQ(mapping, Json({{"hostIP", "127.0.0.1"},
+                           {"hostPort", published},
+                           {"containerPort", 80},
+                           {"protocol", "tcp"}}));
   EXPECT_EQ(cabling_->Connect(request_)->ports.ports(0).published_port(), published);
 }
 

@@ -53,6 +53,7 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service);
 Result<Labelled> ReadLabels(const pb::Task& task);
 
 // For executors that know nothing of this: Unimplemented if the task asks for some.
-Status CheckAsksForNothing(const pb::Task& task);
+// `networked`: the node's networks publish its ports, and see to their address.
+Status CheckAsksForNothing(const pb::Task& task, bool networked = false);
 
 }  // namespace swarm::privileges
