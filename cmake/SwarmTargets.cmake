@@ -1,7 +1,8 @@
 # swarm_add_library(<name> SOURCES ... LINK ...)     a static library of our own code
 # swarm_add_plugin(<name> SOURCES ... LINK ...)      <name>_lib (the logic) and the module libswarm_<id>.so
-# swarm_add_test(<name> SOURCES ... LINK ... LABEL unit|conformance|loader|simulation|integration|interop|fuzz [TSAN])
+# swarm_add_test(<name> SOURCES ... LINK ... LABEL unit|conformance|loader|simulation|integration|interop|fuzz [TSAN] [WAITS])
 #   unit and simulation also run under ASan+UBSan; TSAN marks what also runs under ThreadSanitizer
+#   WAITS marks suites with real programs that mostly wait: several run at once, each in its own network
 # In a plugin's name `-` is allowed; in its id it becomes `_`.
 
 # swarm_compile_alone(<target> <source> ...): sources with a name of their own, in an unnamed
@@ -35,6 +36,21 @@ function(swarm_add_library name)
   target_link_libraries(${name} PUBLIC swarm::core ${ARG_LINK} PRIVATE swarm_warnings)
   swarm_without_descriptor(${name})
   swarm_precompile(${name})
+endfunction()
+
+# swarm_add_protocol(<name> <stem>): a static library of the code that protoc makes of proto/<stem>.proto.
+function(swarm_add_protocol name stem)
+  set(generated ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.h)
+  set(folder ${CMAKE_CURRENT_SOURCE_DIR}/proto)
+  add_custom_command(
+    OUTPUT ${generated}
+    COMMAND protobuf::protoc --proto_path=${folder} --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${folder}/${stem}.proto
+    DEPENDS ${folder}/${stem}.proto
+    COMMENT "Generating the code of ${stem}.proto")
+  add_library(${name} STATIC ${generated})
+  target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
+  target_link_libraries(${name} PUBLIC protobuf::libprotobuf)
+  target_compile_options(${name} PRIVATE -w -g0)
 endfunction()
 
 function(swarm_add_plugin name)
@@ -153,7 +169,7 @@ function(swarm_add_test name)
   if(NOT SWARM_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "NO_MAIN;TSAN" "LABEL;TIMEOUT" "SOURCES;LINK;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(ARG "NO_MAIN;TSAN;WAITS" "LABEL;TIMEOUT" "SOURCES;LINK;ENVIRONMENT" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LINK} swarm::core GTest::gtest GTest::gmock swarm_warnings)
   if(NOT ARG_NO_MAIN)
@@ -161,12 +177,21 @@ function(swarm_add_test name)
   endif()
   swarm_without_descriptor(${name})
   swarm_precompile_for_test(${name})
+  # Most tests take longer to compile than to run, and this takes a fifth less than -O1.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARG_LABEL STREQUAL "simulation")
+    target_compile_options(${name} PRIVATE -Og)
+  endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
-  add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 600)
   endif()
   set(labels ${ARG_LABEL})
+  set(through "")
+  if(ARG_WAITS)
+    list(APPEND labels waits)
+    set(through ${CMAKE_SOURCE_DIR}/tests/support/own-network)
+  endif()
+  add_test(NAME ${name} COMMAND ${through} $<TARGET_FILE:${name}> --gtest_brief=1)
   if(ARG_LABEL MATCHES "^(unit|simulation|conformance|fuzz)$")
     list(APPEND labels asan)
     set_property(GLOBAL APPEND PROPERTY SWARM_ASAN_SUITES ${name})
@@ -177,14 +202,27 @@ function(swarm_add_test name)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${ARG_TIMEOUT}
     ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};SWARM_SOURCE_DIR=${CMAKE_SOURCE_DIR};${ARG_ENVIRONMENT}")
-  # What starts programs and engines has the machine to itself.
-  if(ARG_LABEL MATCHES "^(integration|interop|loader)$")
+  # Whatever else starts programs and engines has the machine to itself.
+  if(ARG_LABEL MATCHES "^(integration|interop|loader)$" AND NOT ARG_WAITS)
     set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
   endif()
 endfunction()
 
+# Runs cases of a suite through a program; by a name of their own, by which the results are told apart.
+function(swarm_add_variant suite variant through filter)
+  set(program ${SWARM_TEST_OUTPUT_DIRECTORY}/${variant})
+  add_custom_command(TARGET ${suite} POST_BUILD
+    COMMAND ${CMAKE_COMMAND} -E create_symlink ${suite} ${program})
+  add_test(NAME ${variant}
+    COMMAND ${CMAKE_SOURCE_DIR}/${through} ${program} --gtest_brief=1 --gtest_filter=${filter})
+  foreach(property LABELS TIMEOUT ENVIRONMENT RUN_SERIAL)
+    get_test_property(${suite} ${property} value)
+    set_tests_properties(${variant} PROPERTIES ${property} "${value}")
+  endforeach()
+endfunction()
+
 # swarm_with_newer_engine(<suite> [FILTER]): runs the suite's cases once more, with a newer Docker
-# Engine; by a name of its own, by which the results are told apart. In the suite's own folder.
+# Engine. In the suite's own folder.
 function(swarm_with_newer_engine suite)
   if(NOT SWARM_TESTS)
     return()
@@ -193,16 +231,20 @@ function(swarm_with_newer_engine suite)
   if(ARGN)
     set(filter "${ARGN}")
   endif()
-  set(again ${suite}_newer_engine)
-  set(program ${SWARM_TEST_OUTPUT_DIRECTORY}/${again})
-  add_custom_command(TARGET ${suite} POST_BUILD
-    COMMAND ${CMAKE_COMMAND} -E create_symlink ${suite} ${program})
-  add_test(NAME ${again} COMMAND ${program} --gtest_brief=1 --gtest_filter=${filter})
-  foreach(property LABELS TIMEOUT ENVIRONMENT RUN_SERIAL)
-    get_test_property(${suite} ${property} value)
-    set_tests_properties(${again} PROPERTIES ${property} "${value}")
-  endforeach()
-  set_property(TEST ${again} APPEND PROPERTY ENVIRONMENT SWARM_TEST_NEWER_ENGINE=1)
+  swarm_add_variant(${suite} ${suite}_newer_engine tests/support/own-network "${filter}")
+  set_property(TEST ${suite}_newer_engine APPEND PROPERTY ENVIRONMENT SWARM_TEST_NEWER_ENGINE=1)
+endfunction()
+
+# swarm_with_debians_kernel(<suite> FILTER): these cases need IPVS, ESP or SCTP, so they run in a virtual
+# machine instead. In the suite's own folder.
+function(swarm_with_debians_kernel suite filter)
+  if(NOT SWARM_TESTS)
+    return()
+  endif()
+  swarm_add_variant(${suite} ${suite}_debians_kernel tools/virtual-machine "${filter}")
+  set_tests_properties(${suite}_debians_kernel PROPERTIES
+    LABELS emulated TIMEOUT 900 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+  set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${filter})
 endfunction()
 
 # Targets that build just what a sanitizer's run needs.

@@ -17,10 +17,16 @@ set(SWARM_TEST_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the sources of a target several at a time")
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many at a time")
 
+# In kilobytes: below that, g++ does not look for memory that it could use again. Its result is the same.
+set(SWARM_MEMORY_OPTION --param=ggc-min-heapsize=1000000)
+
+# No program names the folder in which it was built, so clones in other folders share ccache's results.
+# ccache needs the preprocessor to see that: sources that are compiled together have absolute paths.
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 find_program(SWARM_CCACHE ccache)
 if(SWARM_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true CCACHE_DEPEND=true
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true CCACHE_IGNOREOPTIONS=${SWARM_MEMORY_OPTION}
       CCACHE_SLOPPINESS=pch_defines,time_macros ${SWARM_CCACHE})
 endif()
 
@@ -43,9 +49,8 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
 # Packages have no debug information anyway.
 set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
-if(SWARM_BUILT_ONCE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # In kilobytes: below that, g++ does not look for memory that it could use again.
-  add_compile_options(--param=ggc-min-heapsize=1000000)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_compile_options(${SWARM_MEMORY_OPTION})
 endif()
 
 # Boost 1.74's Asio uses std::exchange without including <utility> in C++20 mode. Where a precompiled

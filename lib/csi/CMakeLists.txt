@@ -1,16 +1,5 @@
 # Plugins for storage that speak the Container Storage Interface.
-set(generated ${CMAKE_CURRENT_BINARY_DIR}/csi.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/csi.pb.h)
-add_custom_command(
-  OUTPUT ${generated}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
-          --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/proto/csi.proto
-  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/proto/csi.proto
-  COMMENT "Generating the protocol code of CSI")
-add_library(swarm_csi_protocol STATIC ${generated})
-target_include_directories(swarm_csi_protocol SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(swarm_csi_protocol PUBLIC protobuf::libprotobuf)
-target_compile_options(swarm_csi_protocol PRIVATE -w -g0)
-set_target_properties(swarm_csi_protocol PROPERTIES POSITION_INDEPENDENT_CODE ON)
+swarm_add_protocol(swarm_csi_protocol csi)
 
 swarm_add_library(swarm_csi
   SOURCES src/abilities.cpp src/messages.cpp src/plugin.cpp src/retrier.cpp

@@ -1,15 +1,5 @@
 # A member of the gossip cluster of Docker Engines, and the format of its messages.
-set(generated ${CMAKE_CURRENT_BINARY_DIR}/networkdb.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/networkdb.pb.h)
-add_custom_command(
-  OUTPUT ${generated}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
-          --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/proto/networkdb.proto
-  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/proto/networkdb.proto
-  COMMENT "Generating the protocol code of gossip")
-add_library(swarm_gossip_protocol STATIC ${generated})
-target_include_directories(swarm_gossip_protocol SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(swarm_gossip_protocol PUBLIC protobuf::libprotobuf)
-target_compile_options(swarm_gossip_protocol PRIVATE -w -g0)
+swarm_add_protocol(swarm_gossip_protocol networkdb)
 
 swarm_add_library(swarm_gossip_cluster
   SOURCES src/address.cpp src/broadcasts.cpp src/content.cpp src/finder.cpp src/frame.cpp

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <future>
+#include <sstream>
 #include <stdexcept>
 
 #include "runtime/production.h"
@@ -207,11 +208,14 @@ bool DockerEngine::MakeImage(const std::string& name, const std::string& version
   WriteText(root / "version", version + "\n");
   // Runs until it is told to stop, and then ends at once, which `sleep` as process 1 does not.
   WriteText(root / "serve", "#!/bin/sh\ntrap 'exit 0' TERM\nsleep 100000 &\nwait\n");
+  std::filesystem::create_directory(root / "bin");
+  std::istringstream programs(Execute({"busybox", "--list"}).out);
+  for (std::string program; programs >> program;) {
+    if (program != "busybox") std::filesystem::create_symlink("busybox", root / ("bin/" + program));
+  }
   const std::string script =
-      "cd \"$0\" && mkdir -p bin tmp && chmod +x serve && mv serve bin && "
-      "cp \"$(command -v busybox)\" bin/busybox && "
-      "for program in $(bin/busybox --list); do "
-      "[ \"$program\" = busybox ] || ln -s busybox \"bin/$program\"; done && tar -cf \"$1\" .";
+      "cd \"$0\" && mkdir tmp && chmod +x serve && mv serve bin && "
+      "cp \"$(command -v busybox)\" bin/busybox && tar -cf \"$1\" .";
   const TemporaryFolder folder;
   const std::string files = folder / "files.tar";
   return Run({"sh", "-c", script, root.path(), files}) &&

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -57,11 +58,16 @@ int ExitCode(int status) {
 }  // namespace
 
 bool Eventually(const std::function<bool()>& condition, std::chrono::milliseconds limit) {
-  const auto end = std::chrono::steady_clock::now() + limit;
+  using Clock = std::chrono::steady_clock;
+  const auto begin = Clock::now();
   while (true) {
+    const auto asked = Clock::now();
     if (condition()) return true;
-    if (std::chrono::steady_clock::now() >= end) return false;
-    poll(nullptr, 0, 10);
+    const auto now = Clock::now();
+    if (now >= begin + limit) return false;
+    // Many conditions start a program. During a long wait they would keep a processor busy.
+    const auto pause = std::min((now - asked) * 8, (now - begin) / 8);
+    poll(nullptr, 0, static_cast<int>(std::clamp<Clock::duration>(pause, 10ms, 250ms) / 1ms));
   }
 }
 
