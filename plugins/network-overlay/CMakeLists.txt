@@ -17,9 +17,9 @@ swarm_add_test(network_overlay_reach_test LABEL unit SOURCES tests/reach_test.cp
 
 # Balancing: rules for virtual IPs and published ports.
 swarm_add_library(network_overlay_balancing
-  SOURCES src/host_rules.cpp src/ipv6_relay.cpp src/port_keeper.cpp src/rules_text.cpp
-          src/switch_rules.cpp src/task_rules.cpp
-  LINK Boost::boost Boost::system)
+  SOURCES src/addresses.cpp src/host_rules.cpp src/ipv6_relay.cpp src/port_keeper.cpp
+          src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
+  LINK swarm_links Boost::boost Boost::system)
 target_include_directories(network_overlay_balancing PUBLIC src)
 swarm_add_test(balancing_rules_test LABEL unit
   SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
@@ -50,23 +50,13 @@ swarm_add_test(network_overlay_switch_test LABEL integration
   SOURCES tests/switch_faults_test.cpp tests/switch_hosts.cpp tests/switch_test.cpp
           tests/switch_texts_test.cpp
   LINK network_overlay_switch swarm_test_support)
+swarm_with_debians_kernel(network_overlay_switch_test "*.Encrypts*")
 
 
 # The plugin.
-set(generated ${CMAKE_CURRENT_BINARY_DIR}/records.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/records.pb.h)
-add_custom_command(
-  OUTPUT ${generated}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
-          --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/proto/records.proto
-  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/proto/records.proto
-  COMMENT "Generating the code of network records")
-add_library(network_overlay_records STATIC ${generated})
-target_include_directories(network_overlay_records SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(network_overlay_records PUBLIC protobuf::libprotobuf)
-target_compile_options(network_overlay_records PRIVATE -w -g0)
-set_target_properties(network_overlay_records PROPERTIES POSITION_INDEPENDENT_CODE ON)
+swarm_add_protocol(network_overlay_records records)
 swarm_add_plugin(network-overlay
-  SOURCES src/addresses.cpp src/exchange.cpp src/overlay.cpp
+  SOURCES src/exchange.cpp src/overlay.cpp
           src/overlay_networks.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp

@@ -13,7 +13,7 @@ constexpr SettingDescriptor kSettings[] = {
     {.key = "address",
      .type = SettingType::kString,
      .default_value = "\"\"",
-     .help = "IPv4 address of this machine to which other nodes send the traffic of tasks. Empty: "
+     .help = "IP address of this machine to which other nodes send the traffic of tasks. Empty: "
              "the address that the managers see."},
     {.key = "gateway_subnet",
      .type = SettingType::kString,

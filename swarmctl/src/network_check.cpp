@@ -18,6 +18,7 @@ namespace {
 constexpr const char* kFaultsLabel = "swarm.network.faults";
 // What the tunnel adds to a packet.
 constexpr int kTunnelBytes = 50;
+constexpr int kTunnelBytesOverIpv6 = 70;
 // For scripts: neither all is well nor an error.
 constexpr int kFaultsFound = 1;
 
@@ -63,9 +64,10 @@ std::string Sentence(const NetworkFault& fault) {
   if (fault.peer.empty()) return fault.node + " cannot reach " + fault.what + " nodes";
   const std::string way = "from " + fault.from + " to " + fault.to;
   if (const auto size = NumberBehind(fault.what, "mtu/")) {
+    const bool ipv6 = fault.to.find(':') != std::string::npos;
     return fault.node + " cannot send large packets to " + fault.peer + ": let packets of " +
-           std::to_string(*size + kTunnelBytes) + " bytes pass " + way +
-           ", or create networks with --opts com.docker.network.driver.mtu=SIZE";
+           std::to_string(*size + (ipv6 ? kTunnelBytesOverIpv6 : kTunnelBytes)) + " bytes pass " +
+           way + ", or create networks with --opts com.docker.network.driver.mtu=SIZE";
   }
   for (const auto& [kind, protocol] : {std::pair("udp/", "UDP"), std::pair("tcp/", "TCP")}) {
     const auto port = NumberBehind(fault.what, kind);

@@ -140,5 +140,37 @@ TEST_F(EngineFaultsTest, EachTroubleIsNamedAndPasses) {
   EXPECT_TRUE(Shows(tcp(), " ready "));
 }
 
+TEST(EngineDiskTest, AFullDiskIsNamedAndPasses) {
+  if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
+  DockerEngine engine;
+  const std::string disk = engine.folder() + "/data";
+  std::filesystem::create_directory(disk);
+  ASSERT_EQ(Execute({"mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk}).code, 0);
+  ASSERT_TRUE(engine.Start({"--label", "disk=small"})) << engine.log();
+  Manager manager;
+  ASSERT_TRUE(manager.StartWithConfig(
+      "plugins:\n  path: [" + BuildDirectory() +
+      "/plugins]\n  components: [{use: defaults}, {use: engine-pool, docker: {pull: missing}}]\n"))
+      << manager.log();
+  ASSERT_EQ(manager.Ctl({"engine", "add", engine.address()}).code, 0);
+  const auto tasks = [&] { return manager.Ctl({"task", "ls", "--all"}).out; };
+  manager.Ctl({"service", "create", "--name", "web", "--image", "busybox:latest", "--args", "serve",
+               "--constraint", "engine.labels.disk==small", "--restart-delay", "1s"});
+  ASSERT_TRUE(Eventually([&] { return manager.TasksIn("RUNNING") == 1; })) << tasks();
+  const std::string first = engine.Docker({"ps", "-q"}).out;
+
+  Execute({"dd", "if=/dev/zero", "of=" + disk + "/filler", "bs=1M", "count=64"});
+  manager.Ctl({"service", "scale", "web=2"});
+  EXPECT_TRUE(Eventually([&] {
+    return tasks().find("no space left on device") != std::string::npos;
+  })) << tasks();
+  EXPECT_EQ(engine.Docker({"ps", "-q"}).out, first);
+  EXPECT_NE(manager.Ctl({"engine", "ls"}).out.find(" ready "), std::string::npos);
+
+  std::filesystem::remove(disk + "/filler");
+  EXPECT_TRUE(Eventually([&] { return manager.TasksIn("RUNNING") == 2; }, 60s)) << tasks();
+  EXPECT_NE(engine.Docker({"ps", "-q"}).out.find(first), std::string::npos);
+}
+
 }  // namespace
 }  // namespace swarm::test

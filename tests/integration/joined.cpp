@@ -1,6 +1,8 @@
 #include "joined.h"
 
+#include <filesystem>
 #include <iterator>
+#include <map>
 #include <sstream>
 #include <vector>
 
@@ -41,6 +43,21 @@ int RunningOn(Manager& manager, const std::string& node) {
     running += fields.size() > 3 && fields[3] == "RUNNING";
   }
   return running;
+}
+
+std::vector<std::string> InItsTask(const Manager& node) {
+  std::map<std::filesystem::file_time_type, std::string> processes;
+  std::error_code gone;
+  for (const auto& folder :
+       std::filesystem::directory_iterator(node.state() + "/executor-process/tasks", gone)) {
+    std::istringstream record(ReadText(folder.path() / "pid"));
+    const std::vector<std::string> words{std::istream_iterator<std::string>(record), {}};
+    if (words.size() < 5 || !std::filesystem::exists("/proc/" + words[3] + "/ns/net", gone))
+      continue;
+    processes[std::filesystem::last_write_time(folder.path() / "pid", gone)] = words[3];
+  }
+  if (processes.empty()) return {"false"};
+  return {"nsenter", "--net", "--mount", "--target", processes.begin()->second};
 }
 
 void RemoveServices(Manager& manager) {

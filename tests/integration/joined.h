@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "support/cluster.h"
 
@@ -15,6 +16,9 @@ bool NodeIs(Manager& manager, const std::string& node, const std::string& state,
             std::chrono::milliseconds limit = 60s);
 // Tasks of the node that are running.
 int RunningOn(Manager& manager, const std::string& node);
+// To be put before a command line, so that it has the network and the files of the node's oldest
+// running process task.
+std::vector<std::string> InItsTask(const Manager& node);
 
 // Removes every service and waits until its tasks have ended everywhere: those of processes outlive
 // their node. While all nodes still run.

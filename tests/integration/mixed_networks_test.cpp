@@ -1,12 +1,9 @@
-// One overlay network over two nodes of ours, whose tasks are processes, and two Docker Engines of
+// Overlay networks over two nodes of ours, whose tasks are processes, and two Docker Engines of
 // different releases.
 #include <gmock/gmock.h>
 
 #include <filesystem>
-#include <functional>
-#include <iterator>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -17,142 +14,218 @@
 namespace swarm::test {
 namespace {
 
+using Words = std::vector<std::string>;
+
+// Nodes 0 and 1 are ours, 2 and 3 are engines. Node N runs the service "sN", with the alias "aN".
 class MixedNetworksTest : public ::testing::Test {
  protected:
-  static constexpr int kNodes = 2;  // of each kind
+  static constexpr int kOurs = 2;
+  static constexpr int kNodes = 4;
 
   void SetUp() override {
     if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
-    engines_[0] = std::make_unique<DockerEngine>();
-    engines_[1] = std::make_unique<DockerEngine>(NewestRelease());
-    for (auto& engine : engines_) ASSERT_TRUE(engine->Start()) << engine->log();
-    // Only the hosts: no engine runs there.
-    for (auto& host : hosts_) host = std::make_unique<DockerEngine>();
-    const std::vector<DockerEngine*> all = {engines_[0].get(), engines_[1].get(), hosts_[0].get(),
-                                            hosts_[1].get()};
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      for (std::size_t j = 0; j < i; ++j) ASSERT_TRUE(all[i]->ConnectTo(*all[j]));
-    }
-    StartNode(0, "one", "");
-    StartNode(
-        1, "two",
-        "join: {address: \"" + Address() + "\", token: " + JoinToken(*nodes_[0], "worker") + "}\n");
-    for (auto& engine : engines_) {
-      const Finished joined =
-          engine->Docker({"swarm", "join", "--token", JoinToken(*nodes_[0], "worker"),
-                          "--advertise-addr", engine->ip(), Address()});
-      ASSERT_EQ(joined.code, 0) << joined.err << Logs();
-    }
-    Good({"network", "create", "--name", "back", "--driver", "overlay"});
   }
   void TearDown() override {
-    if (nodes_[0] && nodes_[0]->started()) RemoveServices(*nodes_[0]);
+    if (!nodes_[0]) return;
+    if (HasFailure()) ADD_FAILURE() << Logs();
+    RemoveServices(*nodes_[0]);
   }
 
-  std::string Address() const { return hosts_[0]->ip() + ":4242"; }
-  void StartNode(int i, const std::string& name, const std::string& more) {
+  // No engine runs on the hosts of our nodes.
+  void MakeHosts() {
+    for (int i = 0; i < kNodes; ++i) {
+      hosts_[i] = std::make_unique<DockerEngine>(i == 3 ? NewestRelease() : UsualRelease());
+      for (int j = 0; j < i; ++j) ASSERT_TRUE(hosts_[i]->ConnectTo(*hosts_[j]));
+      ASSERT_TRUE(i < kOurs || hosts_[i]->Start({"--label", "number=" + std::to_string(i)}))
+          << hosts_[i]->log();
+    }
+  }
+  void StartNode(int i, const std::string& more) {
     nodes_[i] = std::make_unique<Manager>();
     nodes_[i]->RunThrough(hosts_[i]->OnItsHost());
     nodes_[i]->ListenOn(hosts_[i]->ip() + ":4242");
-    ASSERT_TRUE(nodes_[i]->StartWithConfig("node: {hostname: " + name + "}\n" + more +
-                                           "plugins:\n  path: [" + BuildDirectory() +
-                                           "/plugins]\n  network: {use: overlay}\n  executor: "
-                                           "[{use: process, labels: {kind: ours}}]\n"))
-        << nodes_[i]->log();
+    ASSERT_TRUE(nodes_[i]->StartWithConfig(
+        more + "plugins:\n  path: [" + BuildDirectory() +
+        "/plugins]\n  network: {use: overlay}\n  components: [{use: defaults}, {use: keymanager, "
+        "rotation: 30s}]\n  executor: [{use: process, labels: {number: \"" +
+        std::to_string(i) + "\"}}]\n"));
   }
-  void Good(const std::vector<std::string>& arguments) {
-    const Finished done = nodes_[0]->Ctl(arguments);
-    EXPECT_EQ(done.code, 0) << done.err << Logs();
+  void JoinOthers(int manager, const std::string& address, const std::string& token) {
+    Docker({"swarm", "update", "--dispatcher-heartbeat", "30s"});
+    const std::string join = "join: {address: \"" + address + "\", token: " + token + "}\n";
+    for (int i = 0; i < kNodes; ++i) {
+      if (i == manager) continue;
+      if (i < kOurs) {
+        StartNode(i, join);
+        continue;
+      }
+      const Finished joined = hosts_[i]->Docker(
+          {"swarm", "join", "--token", token, "--advertise-addr", hosts_[i]->ip(), address});
+      ASSERT_EQ(joined.code, 0) << joined.err;
+    }
   }
-  // One task on each node of a kind, which answers on port 80 with the service's name.
-  void Serve(const std::string& name, const std::string& kind,
-             const std::vector<std::string>& more) {
-    std::vector<std::string> arguments = {"service",
-                                          "create",
-                                          "--name",
-                                          name,
-                                          "--image",
-                                          "busybox:latest",
-                                          "--replicas",
-                                          "2",
-                                          "--replicas-max-per-node",
-                                          "1",
-                                          "--network",
-                                          "back",
-                                          "--wait",
-                                          "--timeout",
-                                          "90s",
-                                          "--constraint",
-                                          kind};
+  void StartCluster() {
+    ASSERT_NO_FATAL_FAILURE(MakeHosts());
+    ASSERT_NO_FATAL_FAILURE(StartNode(0, ""));
+    control_ = "unix://" + (nodes_[0]->folder() / "swarmd-docker.sock");
+    JoinOthers(0, hosts_[0]->ip() + ":4242", JoinToken(*nodes_[0], "worker"));
+  }
+
+  // The first line that Docker's client prints.
+  std::string Docker(const Words& arguments) {
+    const Finished done = hosts_[kOurs]->DockerAt(control_, arguments);
+    EXPECT_EQ(done.code, 0) << done.err;
+    return done.out.substr(0, done.out.find('\n'));
+  }
+  static std::string Service(int node) { return "s" + std::to_string(node); }
+  static std::string Alias(int node) { return "a" + std::to_string(node); }
+  static std::string Port(int node) { return "808" + std::to_string(node); }
+  static std::string Place(int node) { return "engine.labels.number==" + std::to_string(node); }
+  // A task that says the service's name at port 80.
+  void Serve(const std::string& name, int node, const Words& more) {
+    Words arguments = {"service", "create",       "--detach",  "--no-resolve-image", "--name",
+                       name,      "--constraint", Place(node), "--stop-signal",      "SIGKILL"};
     arguments.insert(arguments.end(), more.begin(), more.end());
     arguments.insert(arguments.end(),
-                     {"--command", "sh,-c", "--args",
-                      "mkdir -p /tmp/" + name + " && cd /tmp/" + name + " && echo " + name +
-                          " > index.html && exec busybox httpd -f -p 80 -h ."});
-    Good(arguments);
+                     {"busybox:latest", "busybox", "nc", "-ll", "-p", "80", "-e", "echo", name});
+    Docker(arguments);
   }
-  // What a task of ours hears from `name`.
-  std::string AskFromNode(int node, const std::string& name) {
-    const std::string tasks = nodes_[node]->state() + "/executor-process/tasks";
-    for (const auto& folder : std::filesystem::directory_iterator(tasks)) {
-      std::istringstream record(ReadText(folder.path() / "pid"));
-      std::vector<std::string> words{std::istream_iterator<std::string>(record), {}};
-      if (words.size() < 5) continue;
-      return Execute({"nsenter", "-t", words[3], "-n", "-m", "timeout", "3", "bash", "-c",
-                      "exec 3<>/dev/tcp/" + name +
-                          "/80 && printf 'GET / HTTP/1.0\r\n\r\n' >&3 && tail -n 1 <&3"})
-          .out;
+  void ServeEverywhere(const Words& more) {
+    for (int i = 0; i < kNodes; ++i) {
+      Words arguments = {"--network", "name=back,alias=" + Alias(i), "--publish", Port(i) + ":80"};
+      arguments.insert(arguments.end(), more.begin(), more.end());
+      Serve(Service(i), i, arguments);
     }
-    return "";
-  }
-  // What a container hears from `name`.
-  std::string AskFromEngine(int engine, const std::string& name) {
-    const auto containers = engines_[engine]->Containers({"com.docker.swarm.service.name=theirs"});
-    for (const auto& container : containers) {
-      if (container["State"] != "running") continue;
-      const std::string out =
-          engines_[engine]
-              ->Docker({"exec", container["Id"], "sh", "-c",
-                        "printf 'GET / HTTP/1.0\r\n\r\n' | nc -w 3 " + name + " 80"})
-              .out;
-      return out.substr(out.rfind('\n', out.size() - 2) + 1);
+    for (int i = 0; i < kNodes; ++i) {
+      ASSERT_TRUE(Eventually([&] { return FindTask(i); }, 180s)) << Service(i);
     }
-    return "";
   }
-  bool Hears(const std::function<std::string()>& ask, const std::string& answer) {
-    return Eventually([&] { return ask() == answer + "\n"; }, 60s);
+  bool FindTask(int node) {
+    if (node < kOurs) {
+      tasks_[node] = InItsTask(*nodes_[node]);
+    } else {
+      const auto all = hosts_[node]->Containers({"com.docker.swarm.service.name=" + Service(node)});
+      if (all.empty() || all[0]["State"] != "running") return false;
+      const auto reply = hosts_[node]->Call(
+          engine::Request::Get("/containers/" + all[0]["Id"].get<std::string>() + "/json"));
+      if (!reply.ok()) return false;
+      tasks_[node] = {"nsenter", "--net", "--mount", "--target",
+                      reply.Json().value()["State"]["Pid"].dump()};
+    }
+    const std::string own = Shell(tasks_[node], "ip -o -4 address | grep -o '10.9.0.[0-9]*/24'");
+    addresses_[node] = own.substr(0, own.find('/'));
+    return !own.empty();
+  }
+
+  static std::string Shell(Words place, const std::string& script) {
+    place.insert(place.end(), {"/bin/sh", "-c", script});
+    return Execute(place).out;
+  }
+  void ExpectAnswer(const Words& from, const std::string& host, const std::string& port,
+                    const std::string& answer) {
+    const std::string ask = "busybox nc -w 3 " + host + " " + port;
+    // After one failure, each further one would take its time too.
+    EXPECT_TRUE(
+        Eventually([&] { return Shell(from, ask) == answer + "\n"; }, HasFailure() ? 0s : 90s))
+        << ask;
+  }
+  // Engines need IPVS for virtual IPs and published ports. Our nodes do not.
+  static bool Balances(int node) {
+    return node < kOurs || std::filesystem::exists("/proc/net/ip_vs");
+  }
+  void ExpectAllReach(const std::string& name, const std::string& answer) {
+    for (int from = 0; from < kNodes; ++from) {
+      SCOPED_TRACE("from " + Service(from));
+      ExpectAnswer(tasks_[from], (Balances(from) ? "" : "tasks.") + name, "80", answer);
+    }
+  }
+  void ExpectAllPairs() {
+    for (int to = 0; to < kNodes; ++to) {
+      for (const Words& task : tasks_) ExpectAnswer(task, addresses_[to], "80", Service(to));
+      ExpectAllReach(Service(to) + ".back", Service(to));
+      ExpectAllReach(Alias(to), Service(to));
+    }
+  }
+  void ExpectAllPorts() {
+    for (int at = 0; at < kNodes && Balances(at); ++at) {
+      for (int to = 0; to < kNodes; ++to) {
+        ExpectAnswer(hosts_[(at + 1) % kNodes]->OnItsHost(), hosts_[at]->ip(), Port(to),
+                     Service(to));
+      }
+    }
   }
   std::string Logs() {
     std::string out = "\n" + nodes_[0]->Ctl({"task", "ls", "--all"}).out;
-    for (const auto& node : nodes_) {
-      if (node) out += "\n----\n" + node->log();
+    for (int i = 0; i < kNodes; ++i) {
+      out += "\n----\n" + (i < kOurs && nodes_[i] ? nodes_[i]->log() : hosts_[i]->log());
     }
     return out;
   }
 
-  std::unique_ptr<DockerEngine> engines_[kNodes];
   std::unique_ptr<DockerEngine> hosts_[kNodes];
-  std::unique_ptr<Manager> nodes_[kNodes];
+  std::unique_ptr<Manager> nodes_[kOurs];
+  std::string control_;  // where the manager serves Docker's API
+  Words tasks_[kNodes];  // to be put before a command line, so that it runs in the node's task
+  std::string addresses_[kNodes];
 };
 
-TEST_F(MixedNetworksTest, ContainersAndProcessesFindEachOther) {
-  const std::string ours = "engine.labels.kind==ours";
-  const std::string theirs = "engine.labels.kind!=ours";
-  // Engines need IPVS for virtual IPs, which this kernel may lack. Our nodes do not.
-  Serve("ours", ours, {"--endpoint-mode", "dnsrr"});
-  Serve("theirs", theirs, {});
-  for (int i = 0; i < kNodes; ++i) {
-    for (const std::string name : {"theirs", "tasks.theirs", "ours", "ours.back"}) {
-      const std::string answer = name.find("ours") == std::string::npos ? "theirs" : "ours";
-      EXPECT_TRUE(Hears([&] { return AskFromNode(i, name); }, answer))
-          << "node " << i << " asks " << name << Logs();
-    }
-    for (const std::string name : {"ours", "tasks.ours", "tasks.theirs"}) {
-      const std::string answer = name.find("ours") == std::string::npos ? "theirs" : "ours";
-      EXPECT_TRUE(Hears([&] { return AskFromEngine(i, name); }, answer))
-          << "engine " << i << " asks " << name << Logs() << engines_[i]->log();
-    }
+TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster());
+  Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "back"});
+  ASSERT_NO_FATAL_FAILURE(ServeEverywhere({}));
+  ExpectAllPairs();
+  ExpectAllPorts();
+
+  int from = 2;
+  Serve("moving", from, {"--network", "back"});
+  ExpectAllReach("moving", "moving");
+  for (const int to : {0, 3, 1}) {
+    Docker({"service", "update", "--detach", "--constraint-rm", Place(from), "--constraint-add",
+            Place(to), "--args", "busybox nc -ll -p 80 -e echo " + Place(to), "moving"});
+    ExpectAllReach("moving", Place(to));
+    from = to;
   }
+}
+
+TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {
+  ASSERT_NO_FATAL_FAILURE(MakeHosts());
+  control_ = hosts_[3]->address();
+  Docker({"swarm", "init", "--advertise-addr", hosts_[3]->ip(), "--data-path-port", "4999"});
+  ASSERT_NO_FATAL_FAILURE(
+      JoinOthers(3, hosts_[3]->ip() + ":2377", Docker({"swarm", "join-token", "-q", "worker"})));
+  Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "back"});
+  ServeEverywhere({});
+  ExpectAllPairs();
+  // Processes would outlive their nodes.
+  Docker({"service", "rm", Service(0), Service(1)});
+  for (const auto& node : nodes_) {
+    EXPECT_TRUE(Eventually([&] { return Shell(InItsTask(*node), "echo").empty(); }));
+  }
+}
+
+TEST_F(MixedNetworksTest, EncryptionAndTheBalancersOfEngines) {
+  if (!Balances(kOurs)) GTEST_SKIP() << "this kernel has no IPVS; use tools/virtual-machine";
+  ASSERT_NO_FATAL_FAILURE(StartCluster());
+  Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "--opt",
+          "encrypted", "back"});
+  Docker({"network", "create", "--driver", "overlay", "--opt", "dsr", "direct"});
+  ASSERT_NO_FATAL_FAILURE(ServeEverywhere({"--network", "direct"}));
+  ExpectAllPorts();
+  ExpectAllReach(Service(1) + ".direct", Service(1));
+
+  const auto keys = [this] {
+    return Shell(hosts_[0]->OnItsHost(), "ip xfrm policy | grep spi | sort");
+  };
+  const std::string first_keys = keys();
+  for (const auto& host : hosts_) {
+    EXPECT_EQ(Shell(host->OnItsHost(),
+                    "nft 'table ip only_encrypted { chain in { type filter hook prerouting "
+                    "priority raw; udp dport 4789 meta secpath missing drop; }; }' && echo done"),
+              "done\n");
+  }
+  ExpectAllPairs();
+  EXPECT_TRUE(Eventually([&] { return keys() != first_keys; }, 90s));
+  ExpectAllReach(Alias(0), Service(0));
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 // Overlay networks between nodes of ours: tasks are processes in network namespaces of their own.
 #include <gmock/gmock.h>
+#include <netinet/in.h>
 #include <signal.h>
+#include <sys/socket.h>
 
 #include <memory>
+#include <regex>
 #include <string>
 #include <vector>
 
@@ -14,118 +17,273 @@ namespace swarm::test {
 namespace {
 
 using testing::HasSubstr;
+using testing::Not;
+using Words = std::vector<std::string>;
 
-// A web server that says on which node it runs. It has nothing but busybox.
-constexpr const char* kServe = "echo $NODE > index.html; exec busybox httpd -f -p 80 -h .";
+Words operator+(Words first, const Words& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
 
+const Words kPorts = {"--publish", "8080:80", "--publish", "8080:80/udp"};
+
+// The manager "one", the worker "two", and a client outside of the cluster.
 class NetworksTest : public ::testing::Test {
  protected:
-  static constexpr int kHosts = 3;  // the last one is a client outside of the cluster
+  static constexpr int kOutside = 2;
 
   void SetUp() override {
     if (const auto reason = CutNetwork::Unavailable()) GTEST_SKIP() << *reason;
-    hosts_ = std::make_unique<CutNetwork>(kHosts, folder_.path(), "192.168.77.");
-    for (int i = 0; i < 2; ++i) {
-      nodes_[i] = std::make_unique<Manager>();
-      nodes_[i]->RunThrough(hosts_->On(i));
-      nodes_[i]->ListenOn(hosts_->Ip(i) + ":4242");
-    }
-    ASSERT_TRUE(nodes_[0]->StartWithConfig(Config("one", ""))) << nodes_[0]->log();
-    ASSERT_TRUE(nodes_[1]->StartWithConfig(
-        Config("two", "join: {address: \"" + hosts_->Ip(0) +
-                          ":4242\", token: " + JoinToken(*nodes_[0], "worker") + "}\n")))
-        << nodes_[1]->log();
+    hosts_ = std::make_unique<CutNetwork>(kOutside + 1, folder_.path(), "192.168.77.");
+    for (int i = 0; i <= kOutside; ++i)
+      Shell(On(i), "ip address add " + Ip6(i) + "/64 dev eth0 nodad");
   }
   void TearDown() override {
-    if (!nodes_[0] || !nodes_[0]->started()) return;
+    if (!nodes_[0]) return;
+    if (HasFailure()) ADD_FAILURE() << Logs();
     RemoveServices(*nodes_[0]);
     for (int i = 1; i >= 0; --i) {
-      if (!nodes_[i]->started()) continue;
+      if (!nodes_[i]) continue;
       nodes_[i]->process().Signal(SIGTERM);
       EXPECT_EQ(nodes_[i]->process().Wait(30s), 0) << nodes_[i]->log();
-      std::vector<std::string> list = hosts_->On(i);
-      list.insert(list.end(), {"sh", "-c", "ip -o link | cut -d ' ' -f 2; nft list tables"});
-      // Of the last task's node, or of the helper program that holds its switch.
-      EXPECT_TRUE(
-          Eventually([&] { return Execute(list).out.find("swarm") == std::string::npos; }, 20s))
-          << Execute(list).out;
+      const auto left = [&] { return Shell(On(i), "ip -br link; nft list tables; ip xfrm state"); };
+      // The helper program holds the switch until the last task has ended.
+      EXPECT_TRUE(Eventually([&] { return !std::regex_search(left(), std::regex("swarm|esp")); }))
+          << left();
     }
   }
 
-  static std::string Config(const std::string& name, const std::string& more) {
-    return "node: {hostname: " + name + "}\n" + more + "plugins:\n  path: [" + BuildDirectory() +
-           "/plugins]\n  network: {use: overlay}\n";
+  // The network "back", and on each node a task of "web".
+  void StartCluster(const Words& of_network, const Words& of_service = kPorts) {
+    const auto address = [this](int i) {
+      return (over_ipv6_ ? "[" + Ip6(i) + "]" : Ip(i)) + ":4242";
+    };
+    for (int i = 0; i < 2; ++i) {
+      nodes_[i] = std::make_unique<Manager>();
+      nodes_[i]->RunThrough(On(i));
+      nodes_[i]->ListenOn(address(i));
+      const std::string node = i == 0 ? "node: {hostname: one}"
+                                      : "node: {hostname: two}\njoin: {address: \"" + address(0) +
+                                            "\", token: " + JoinToken(*nodes_[0], "worker") + "}";
+      ASSERT_TRUE(
+          nodes_[i]->StartWithConfig(node + "\nplugins:\n  path: [" + BuildDirectory() +
+                                     "/plugins]\n  network: {use: overlay, repair_interval: 2s}\n  "
+                                     "components: [{use: defaults}, {use: keymanager, rotation: " +
+                                     rotation_ + "}]\n"));
+      // Managers leave the tasks where they are, so tests see what the nodes do by themselves.
+      if (i == 0) Good({"cluster", "update", "--heartbeatperiod", "60s"});
+    }
+    ASSERT_TRUE(NodeIs(*nodes_[0], "two", "READY"));
+    Good(Words{"network", "create", "--name", "back"} + of_network);
+    Good(Words{"service", "create", "--name", "web", "--image", "none", "--mode", "global",
+               "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
+               probe_ + ",serve"} +
+         of_service);
+    ASSERT_TRUE(Eventually([this] { return nodes_[0]->TasksIn("RUNNING") == 2; }, 90s));
   }
-  Finished Ctl(const std::vector<std::string>& arguments) { return nodes_[0]->Ctl(arguments); }
-  void Good(const std::vector<std::string>& arguments) {
-    const Finished done = Ctl(arguments);
-    EXPECT_EQ(done.code, 0) << done.err << Logs();
+
+  std::string Ip(int host) const { return hosts_->Ip(host); }
+  static std::string Ip6(int host) { return "fd77::" + std::to_string(host + 1); }
+  Words On(int host) const { return hosts_->On(host); }
+  Words InTask(int node) { return InItsTask(*nodes_[node]); }
+  void Good(const Words& arguments) {
+    const Finished done = nodes_[0]->Ctl(arguments);
+    ASSERT_EQ(done.code, 0) << done.err;
   }
-  void CreateWeb(const std::vector<std::string>& more) {
-    std::vector<std::string> arguments = {
-        "service", "create",    "--name", "web",   "--image",
-        "none",    "--mode",    "global", "--env", "NODE={{.Node.Hostname}}",
-        "--wait",  "--timeout", "60s"};
-    arguments.insert(arguments.end(), more.begin(), more.end());
-    arguments.insert(arguments.end(), {"--command", "sh,-c", "--args", kServe});
-    Good(arguments);
+  static std::string Shell(const Words& place, const std::string& script) {
+    const Finished done = Execute(place + Words{"sh", "-c", script});
+    EXPECT_EQ(done.code, 0) << script << ": " << done.err;
+    return done.out;
   }
-  // What a task on each node prints that runs `script` again and again.
-  void CreateClient(const std::string& network, const std::string& script) {
-    Good({"service", "create", "--name", "client", "--image", "none", "--mode", "global",
-          "--network", network, "--env", "NODE={{.Node.Hostname}}", "--command", "bash,-c",
-          "--args", "while :; do echo $NODE $(" + script + "); sleep 0.2; done"});
+  // On "back". `family`: "4" or "6".
+  std::string AddressOfTask(int node, const std::string& family) {
+    return Shell(
+        InTask(node),
+        "ip -br -" + family + " address show eth0 scope global | awk -F '[ /]+' '{ printf $3 }'");
   }
-  bool ClientSays(const std::string& line) {
-    return Eventually(
-        [&] {
-          return Ctl({"service", "logs", "--raw", "client"}).out.find(line) != line.npos;
-        },
-        30s);
+
+  // The different answers to many connections. `to`: way, host and port, as network-probe takes
+  // them.
+  std::string Ask(const Words& from, const Words& to) {
+    return Execute(from + Words{probe_, "ask"} + to + Words{"24"}).out;
   }
-  // What a web server answers to `host`:`port`, in bash.
-  static std::string Get(const std::string& host, const std::string& port) {
-    return "exec 3<>/dev/tcp/" + host + "/" + port +
-           " && printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3 && tail -n 1 <&3";
+  testing::AssertionResult Hears(const Words& from, const Words& to, const std::string& pattern) {
+    std::string heard;
+    const auto fits = [&] { return std::regex_match(heard = Ask(from, to), std::regex(pattern)); };
+    // After one failure, each further one would take its time too.
+    if (Eventually(fits, HasFailure() ? 0s : 60s)) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << testing::PrintToString(to) << ":\n"
+                                       << heard << "instead of\n"
+                                       << pattern;
   }
-  // Of a request from the host outside to a published port; empty if nobody answers.
-  std::string Ask(int host, int port) {
-    std::vector<std::string> argv = hosts_->On(2);
-    for (const std::string& word : {std::string("timeout"), std::string("3"), std::string("bash"),
-                                    std::string("-c"), Get(hosts_->Ip(host), std::to_string(port))})
-      argv.push_back(word);
-    return Execute(argv).out;
+  static std::string BothSee(const std::string& client) {
+    return "one " + client + "\ntwo " + client + "\n";
   }
+  // By the virtual IP and by the published port, at both nodes.
+  void ExpectClientsAreSeen(const std::string& protocol, const std::string& family) {
+    const auto ip = [&](int host) { return family == "4" ? Ip(host) : Ip6(host); };
+    const std::string way = protocol + family;
+    for (int i = 0; i < 2; ++i) {
+      EXPECT_TRUE(Hears(InTask(i), {way, "web", "80"}, BothSee(AddressOfTask(i, family))));
+      EXPECT_TRUE(Hears(On(kOutside), {way, ip(i), "8080"}, BothSee(ip(kOutside))));
+    }
+  }
+
+  // A network-probe that goes on asking.
+  class Client {
+   public:
+    explicit Client(const Words& argv) : process_(argv, folder_ / "heard") {}
+    std::string heard() const { return ReadText(folder_ / "heard"); }
+    bool HearsAgain(const std::string& text) const {
+      const std::size_t from = heard().size();
+      return Eventually([&] { return heard().find(text, from) != text.npos; }, 60s);
+    }
+
+   private:
+    TemporaryFolder folder_;
+    Process process_;
+  };
+
   std::string Logs() {
-    std::string out = "\n" + Ctl({"task", "ls", "--all"}).out;
-    for (const auto& node : nodes_) out += "\n----\n" + node->log();
+    std::string out = "\n" + nodes_[0]->Ctl({"task", "ls", "--all"}).out;
+    for (const auto& node : nodes_) {
+      if (node) out += "\n----\n" + node->log();
+    }
     return out;
   }
 
+  const std::string probe_ = SourceDirectory() + "/tests/support/network-probe";
+  bool over_ipv6_ = false;  // the nodes know each other by such addresses
+  std::string rotation_ = "12h";
   TemporaryFolder folder_;
   std::unique_ptr<CutNetwork> hosts_;
   std::unique_ptr<Manager> nodes_[2];
 };
 
-TEST_F(NetworksTest, TasksFindEachOtherByName) {
-  Good({"network", "create", "--name", "back", "--driver", "overlay"});
-  CreateWeb({"--network", "back"});
-  CreateClient("back", "for name in web tasks.web; do " + Get("$name", "80") + "; done");
-  for (const char* from : {"one", "two"}) {
-    for (const char* to : {"one", "two"}) {
-      EXPECT_TRUE(ClientSays(std::string(from) + " " + to)) << from << " to " << to << Logs();
-    }
-  }
+TEST_F(NetworksTest, NamesAndPortsLeadToAllTasksWhichSeeTheClient) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({}));
+  for (const char* protocol : {"tcp", "udp"}) ExpectClientsAreSeen(protocol, "4");
+  EXPECT_THAT(Shell(InTask(0), "getent hosts tasks.web"),
+              testing::AllOf(HasSubstr(AddressOfTask(0, "4")), HasSubstr(AddressOfTask(1, "4"))));
+  // The tasks have no IPv6, so the node asks for the client, and its own IPv6 stays as it was.
+  EXPECT_TRUE(Hears(On(kOutside), {"tcp6", Ip6(0), "8080"}, BothSee("[0-9.]+")));
+  EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.all.forwarding"), "0\n");
 }
 
-TEST_F(NetworksTest, APublishedPortAnswersOnEveryNode) {
-  CreateWeb({"--ports", "http:80:8080", "--publish-mode", "ingress"});
-  for (int host = 0; host < 2; ++host) {
-    for (const char* node : {"one\n", "two\n"}) {
-      EXPECT_TRUE(Eventually([&] { return Ask(host, 8080) == node; }, 30s))
-          << host << " " << node << Logs();
-    }
+TEST_F(NetworksTest, TasksOfInternalNetworksAnswerAtPublishedPorts) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({"--internal"}));
+  ExpectClientsAreSeen("tcp", "4");
+}
+
+TEST_F(NetworksTest, EverythingWorksWithIpv6) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6", "--subnet", "fd00:1::/64"}));
+  EXPECT_THAT(AddressOfTask(1, "6"), testing::StartsWith("fd00:1::"));
+  for (const char* protocol : {"tcp", "udp"}) ExpectClientsAreSeen(protocol, "6");
+  ExpectClientsAreSeen("tcp", "4");
+  EXPECT_THAT(Shell(InTask(0), "getent hosts " + AddressOfTask(1, "6")), HasSubstr(" web."));
+  for (const std::string& own : {Ip6(0), std::string("::1")}) {
+    EXPECT_TRUE(Hears(On(0), {"tcp6", own, "8080"}, BothSee(".*")));
   }
+  const Process outside(On(kOutside) + Words{probe_, "serve"}, folder_ / "outside",
+                        {{"NODE", "outside"}});
+  EXPECT_TRUE(Hears(InTask(1), {"tcp6", Ip6(kOutside), "80"}, "outside " + Ip6(1) + "\n"));
+  EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.eth0.accept_ra"), "2\n");
+
+  Good({"service", "create", "--name", "single", "--image", "none", "--network", "back", "--env",
+        "NODE=single", "--constraint", "node.hostname==one", "--ports", "a:80:9090", "--label",
+        "swarm.publish-address=" + Ip6(0), "--args", probe_ + ",serve"});
+  EXPECT_TRUE(Hears(On(kOutside), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kOutside) + "\n"));
+  EXPECT_EQ(Ask(On(kOutside), {"tcp4", Ip(0), "9090"}), "error: Connection refused\n");
+}
+
+TEST_F(NetworksTest, NodesNeedNoIpv4) {
+  over_ipv6_ = true;
+  for (int i = 0; i < 2; ++i) Shell(On(i), "ip -4 address flush dev eth0");
+  ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
+  ExpectClientsAreSeen("tcp", "6");
+  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+  EXPECT_THAT(Shell(InTask(0), "ip link show eth0"), HasSubstr("mtu 1430"));
+}
+
+TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({}));
+  ExpectClientsAreSeen("tcp", "4");
+  const Client by_udp(On(kOutside) + Words{probe_, "keep", "udp4", Ip(0), "8080", "two"});
+  ASSERT_TRUE(by_udp.HearsAgain("two"));
+  const std::string task = AddressOfTask(0, "4");
+
+  // Half of these are sent to the node before anybody knows that it is gone.
+  hosts_->Isolate(1);
+  const Client by_name(InTask(0) + Words{probe_, "ask", "tcp4", "web", "80", "24"});
+  EXPECT_EQ(Ask(On(kOutside), {"tcp4", Ip(0), "8080"}), "one " + Ip(kOutside) + "\n");
+  EXPECT_TRUE(Eventually([&] { return by_name.heard() == "one " + task + "\n"; }))
+      << by_name.heard();
+  EXPECT_TRUE(by_udp.HearsAgain("one"));
+
+  hosts_->HealAll();
+  ExpectClientsAreSeen("tcp", "4");
+  EXPECT_THAT(Shell(InTask(1), "getent hosts tasks.web"), HasSubstr(task));
+}
+
+TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
+  ExpectClientsAreSeen("tcp", "6");
+  // Through the relay, whose connections linger at the port.
+  const Client relayed(On(1) + Words{probe_, "keep", "tcp6", "::1", "8080", "two"});
+  const Client by_port(On(kOutside) + Words{probe_, "keep", "tcp6", Ip6(1), "8080", "one"});
+  const Client by_name(InTask(0) + Words{probe_, "keep", "tcp4", "web", "80", "two"});
+  ASSERT_TRUE(relayed.HearsAgain("two") && by_port.HearsAgain("one") && by_name.HearsAgain("two"));
+  // The seconds until the kernel forgets it. IPVS, which Docker Engines use, has 900.
+  EXPECT_TRUE(Eventually([&] {
+    return std::regex_search(Shell(InTask(0), "conntrack -L"),
+                             std::regex("\\d{6} ESTABLISHED src=10"));
+  }));
+
+  const Client newcomers(On(kOutside) + Words{probe_, "repeat", "tcp4", Ip(0), "8080"});
+  nodes_[1]->process().Signal(SIGKILL);
+  nodes_[1]->process().Wait();
+  ASSERT_TRUE(nodes_[1]->Start({"--config", nodes_[1]->folder() / "swarmd.yaml"}));
+  for (const char* family : {"4", "6"}) ExpectClientsAreSeen("tcp", family);
+  EXPECT_TRUE(Hears(On(1), {"tcp6", "::1", "8080"}, BothSee(".*")));
+  for (const char* family : {"4", "6"}) ExpectClientsAreSeen("udp", family);
+  EXPECT_TRUE(newcomers.HearsAgain("two"));
+  EXPECT_TRUE(by_port.HearsAgain("one") && by_name.HearsAgain("two"));
+  EXPECT_THAT(by_port.heard() + by_name.heard() + newcomers.heard(), Not(HasSubstr("error")));
+  EXPECT_THAT(nodes_[1]->log(), Not(HasSubstr("does not answer")));
+}
+
+TEST_F(NetworksTest, PortsComeBackAfterAFirewallHasRemovedAllRules) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
+  ExpectClientsAreSeen("tcp", "4");
+  Shell(On(1), "nft flush ruleset");
+  for (const char* family : {"4", "6"}) ExpectClientsAreSeen("tcp", family);
+}
+
+TEST_F(NetworksTest, NoRequestFailsWhileKeysAndPortsChange) {
+  rotation_ = "2s";
+  ASSERT_NO_FATAL_FAILURE(
+      StartCluster({}, kPorts + Words{"--health-cmd", "busybox nc 127.0.0.1 80 -e true",
+                                      "--health-interval", "300ms", "--health-retries", "200"}));
+  ExpectClientsAreSeen("tcp", "4");
+  const Client client(On(kOutside) + Words{probe_, "repeat", "tcp4", Ip(0), "8080"});
+  for (const std::string port : {"8081", "8082"}) {
+    Good({"service", "update", "web", "--publish-add", port + ":80", "--update-order",
+          "start-first", "--update-delay", "2s", "--wait"});
+    EXPECT_TRUE(Hears(On(kOutside), {"tcp4", Ip(1), port}, BothSee(Ip(kOutside))));
+    EXPECT_TRUE(client.HearsAgain("one") && client.HearsAgain("two"));
+  }
+  EXPECT_THAT(client.heard(), Not(HasSubstr("error")));
+}
+
+TEST_F(NetworksTest, SctpAndEncryptionOverIpv6) {
+  if (close(socket(AF_INET, SOCK_STREAM, IPPROTO_SCTP)) != 0) {
+    GTEST_SKIP() << "this kernel has no SCTP; use tools/virtual-machine";
+  }
+  over_ipv6_ = true;
+  ASSERT_NO_FATAL_FAILURE(
+      StartCluster({"--ipv6", "--opts", "encrypted="}, {"--publish", "8080:80/sctp"}));
+  for (const char* family : {"4", "6"}) ExpectClientsAreSeen("sctp", family);
+  EXPECT_THAT(Shell(On(0), "ip xfrm state"), HasSubstr("src fd77::1 dst fd77::2"));
 }
 
 }  // namespace

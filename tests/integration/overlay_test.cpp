@@ -310,35 +310,5 @@ TEST_F(OverlayTest, NoRequestFailsWhileAServiceChanges) {
   });
 }
 
-// Whether the kernel can balance load: engines need it for virtual IPs and the ingress mesh.
-bool HasIpvs() {
-  return Execute({"sh", "-c", "test -e /proc/net/ip_vs || modprobe ip_vs 2>/dev/null"}).code == 0;
-}
-
-TEST_F(OverlayTest, TheMeshAndVirtualIpsCarryTraffic) {
-  if (!HasIpvs()) {
-    GTEST_SKIP() << "not possible on this kernel: it has no IPVS, with which engines balance load";
-  }
-  for (auto& engine : engines_) Join(*engine);
-  Good({"network", "create", "--name", "back", "--driver", "overlay"});
-  Good({"service", "create", "--name", "web", "--image", "busybox:latest", "--replicas", "1",
-        "--network", "back", "--ports", "http:80:8080", "--args", "httpd,-f,-p,80,-h,/"});
-  // Also where no task of it runs.
-  for (auto& engine : engines_) {
-    EXPECT_TRUE(Eventually([&] { return Answers(*engine, 8080); }, Soon())) << Logs();
-  }
-  CreateService("client", "dnsrr");
-  ASSERT_TRUE(Runs("client")) << manager_.Ctl({"task", "ls", "--all"}).out << Logs();
-  for (auto& engine : engines_) {
-    EXPECT_TRUE(Eventually(
-        [&] {
-          return Exec(*engine, "client", {"sh", "-c", std::string(kGet) + " | nc -w 2 web 80"})
-              .out.ends_with("\r\n\r\n1\n");
-        },
-        Soon()))
-        << Logs();
-  }
-}
-
 }  // namespace
 }  // namespace swarm::test

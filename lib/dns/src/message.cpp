@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 namespace swarm::dns {
 namespace {
@@ -85,6 +86,26 @@ void AddRecord(std::string* message, const Record& record) {
   *message += record.data;
 }
 
+// 32 hexadecimal digits, the last one first, each followed by a dot.
+std::optional<std::string> Ipv6InPointer(const std::string& name) {
+  constexpr std::size_t kDigits = 32;
+  if (name.size() < 2 * kDigits || strcasecmp(name.c_str() + 2 * kDigits, "ip6.arpa") != 0) {
+    return std::nullopt;
+  }
+  std::string written;
+  for (std::size_t i = kDigits; i-- > 0;) {
+    if (std::isxdigit(static_cast<unsigned char>(name[2 * i])) == 0 || name[2 * i + 1] != '.') {
+      return std::nullopt;
+    }
+    written += name[2 * i];
+    if (i % 4 == 0 && i != 0) written += ':';
+  }
+  in6_addr address{};
+  inet_pton(AF_INET6, written.c_str(), &address);
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return inet_ntop(AF_INET6, &address, text.data(), text.size());
+}
+
 }  // namespace
 
 bool Same(const Question& a, const Question& b) {
@@ -110,9 +131,10 @@ std::optional<Head> ReadHead(std::string_view message) {
 }
 
 std::optional<Record> AddressRecord(const std::string& address, std::uint32_t seconds) {
-  std::string data(4, '\0');
-  if (inet_pton(AF_INET, address.c_str(), data.data()) != 1) return std::nullopt;
-  return Record{Type::kAddress, seconds, std::move(data)};
+  const bool ipv6 = address.find(':') != std::string::npos;
+  std::string data(ipv6 ? 16 : 4, '\0');
+  if (inet_pton(ipv6 ? AF_INET6 : AF_INET, address.c_str(), data.data()) != 1) return std::nullopt;
+  return Record{ipv6 ? Type::kAddress6 : Type::kAddress, seconds, std::move(data)};
 }
 
 std::optional<Record> PointerRecord(const std::string& name, std::uint32_t seconds) {
@@ -122,6 +144,7 @@ std::optional<Record> PointerRecord(const std::string& name, std::uint32_t secon
 }
 
 std::optional<std::string> AddressInPointer(const std::string& name) {
+  if (auto ipv6 = Ipv6InPointer(name)) return ipv6;
   constexpr std::string_view kZone = ".in-addr.arpa";
   if (name.size() <= kZone.size()) return std::nullopt;
   const std::size_t size = name.size() - kZone.size();

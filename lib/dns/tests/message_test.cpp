@@ -96,7 +96,11 @@ TEST(DnsMessageTest, PointersAskForAddresses) {
   }
   EXPECT_EQ(PointerRecord("web.net", 1)->data, std::string("\3web\3net\0", 9));
   EXPECT_FALSE(PointerRecord(std::string(64, 'x'), 1));
-  EXPECT_FALSE(AddressRecord("fd00::1", 1));
+  EXPECT_FALSE(AddressRecord("web", 1));
+  EXPECT_EQ(AddressRecord("fd00::1", 1)->type, Type::kAddress6);
+  EXPECT_EQ(
+      AddressInPointer("7.0.1.0.0.0.A.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.IP6.arpa"),
+      "fd00::a00:107");
 }
 
 }  // namespace

@@ -3,13 +3,14 @@
 #include <arpa/inet.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 
+#include <array>
 #include <cerrno>
 #include <memory>
 #include <set>
 
 #include "errors.h"
+#include "links/ip_address.h"
 #include "links/network_namespace.h"
-#include "links/prefix.h"
 
 namespace swarm::links {
 namespace {
@@ -20,16 +21,26 @@ struct CloseHandle {
 using ConntrackHandle = std::unique_ptr<nfct_handle, CloseHandle>;
 
 struct Search {
-  std::set<std::uint32_t> addresses;  // as in packets
+  std::set<IpAddress> addresses;
+  Connections which = Connections::kAll;
   nfct_handle* remover = nullptr;
   int removed = 0;
 };
 
 int OnConnection(nf_conntrack_msg_type /*type*/, nf_conntrack* connection, void* data) {
   auto* search = static_cast<Search*>(data);
-  for (const auto attribute :
-       {ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV4_DST, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV4_DST}) {
-    if (!search->addresses.contains(nfct_get_attr_u32(connection, attribute))) continue;
+  if (search->which == Connections::kUdp &&
+      nfct_get_attr_u8(connection, ATTR_L4PROTO) != IPPROTO_UDP) {
+    return NFCT_CB_CONTINUE;
+  }
+  constexpr std::array kOfIpv4{ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV4_DST, ATTR_REPL_IPV4_SRC,
+                               ATTR_REPL_IPV4_DST};
+  constexpr std::array kOfIpv6{ATTR_ORIG_IPV6_SRC, ATTR_ORIG_IPV6_DST, ATTR_REPL_IPV6_SRC,
+                               ATTR_REPL_IPV6_DST};
+  const bool ipv6 = nfct_get_attr_u8(connection, ATTR_L3PROTO) == AF_INET6;
+  for (const auto attribute : ipv6 ? kOfIpv6 : kOfIpv4) {
+    const void* address = nfct_get_attr(connection, attribute);
+    if (!address || !search->addresses.contains(IpAddress::FromBytes(address, ipv6))) continue;
     if (nfct_query(search->remover, NFCT_Q_DESTROY, connection) == 0) ++search->removed;
     break;
   }
@@ -38,12 +49,13 @@ int OnConnection(nf_conntrack_msg_type /*type*/, nf_conntrack* connection, void*
 
 }  // namespace
 
-Result<int> ForgetConnections(const std::vector<std::string>& addresses) {
+Result<int> ForgetConnections(const std::vector<std::string>& addresses, Connections which) {
   Search search;
+  search.which = which;
   for (const std::string& address : addresses) {
-    const auto parsed = ParsePrefix(address);
-    if (!parsed) return Status(Code::kInvalidArgument, address + " is not an IPv4 address");
-    search.addresses.insert(htonl(parsed->address));
+    const auto parsed = IpAddress::Parse(address);
+    if (!parsed) return Status(Code::kInvalidArgument, address + " is not an IP address");
+    search.addresses.insert(*parsed);
   }
   // To list them, the kernel looks through those of all namespaces.
   if (ReadSetting("net/netfilter/nf_conntrack_count") == "0") return 0;
@@ -53,7 +65,7 @@ Result<int> ForgetConnections(const std::vector<std::string>& addresses) {
   if (!reader || !remover) return Refusal(errno, "read the kernel's connections");
   search.remover = remover.get();
   nfct_callback_register(reader.get(), NFCT_T_ALL, &OnConnection, &search);
-  std::uint32_t family = AF_INET;
+  std::uint32_t family = AF_UNSPEC;
   if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) {
     return Refusal(errno, "read the kernel's connections");
   }

@@ -22,7 +22,8 @@ void ReadTunnel(nlattr* data, Tunnel& tunnel) {
   if (nla_parse_nested(fields.data(), IFLA_VXLAN_MAX, data, nullptr) < 0) return;
   if (fields[IFLA_VXLAN_ID]) tunnel.id = nla_get_u32(fields[IFLA_VXLAN_ID]);
   if (fields[IFLA_VXLAN_PORT]) tunnel.port = ntohs(nla_get_u16(fields[IFLA_VXLAN_PORT]));
-  if (fields[IFLA_VXLAN_LOCAL]) tunnel.local = ntohl(nla_get_u32(fields[IFLA_VXLAN_LOCAL]));
+  tunnel.local =
+      AddressIn(fields[fields[IFLA_VXLAN_LOCAL6] ? IFLA_VXLAN_LOCAL6 : IFLA_VXLAN_LOCAL]);
 }
 
 void ReadKind(nlattr* info, Link& link) {
@@ -143,7 +144,7 @@ Status Links::AddTunnel(const NewLink& link, const Tunnel& tunnel) {
     message.Nest(IFLA_INFO_DATA, [&] {
       message.Put(IFLA_VXLAN_ID, tunnel.id);
       message.Put(IFLA_VXLAN_PORT, htons(tunnel.port));
-      if (tunnel.local != 0) message.Put(IFLA_VXLAN_LOCAL, htonl(tunnel.local));
+      message.PutAddress(tunnel.local.ipv6() ? IFLA_VXLAN_LOCAL6 : IFLA_VXLAN_LOCAL, tunnel.local);
       message.Put(IFLA_VXLAN_LEARNING, std::uint8_t{0});
       // It answers questions for addresses itself, from its neighbours.
       message.Put(IFLA_VXLAN_PROXY, std::uint8_t{1});

@@ -27,18 +27,15 @@ ndmsg EntryHeader(int family, int link, int flags = 0) {
 
 struct Entry {
   const ndmsg* header = nullptr;
-  std::uint32_t destination = 0;
+  IpAddress destination;
   std::string mac;
 };
 
 Entry ReadEntry(nlmsghdr* answer) {
   std::array<nlattr*, NDA_MAX + 1> fields{};
   if (nlmsg_parse(answer, sizeof(ndmsg), fields.data(), NDA_MAX, nullptr) < 0) return {};
-  Entry entry{static_cast<const ndmsg*>(nlmsg_data(answer)), 0, MacText(fields[NDA_LLADDR])};
-  if (fields[NDA_DST] && nla_len(fields[NDA_DST]) == 4) {
-    entry.destination = ntohl(nla_get_u32(fields[NDA_DST]));
-  }
-  return entry;
+  return {static_cast<const ndmsg*>(nlmsg_data(answer)), AddressIn(fields[NDA_DST]),
+          MacText(fields[NDA_LLADDR])};
 }
 
 }  // namespace
@@ -47,13 +44,13 @@ Result<std::vector<Neighbour>> Links::Neighbours(int link) const {
   return Dump<Neighbour>(
       *socket_, "list neighbours",
       [link] {
-        NetlinkMessage message(RTM_GETNEIGH, NLM_F_DUMP, EntryHeader(AF_INET, 0));
+        NetlinkMessage message(RTM_GETNEIGH, NLM_F_DUMP, EntryHeader(AF_UNSPEC, 0));
         message.Put(NDA_IFINDEX, static_cast<std::uint32_t>(link));
         return message;
       },
       [link](nlmsghdr* answer, std::vector<Neighbour>& out) {
         const Entry entry = ReadEntry(answer);
-        if (!entry.header || entry.header->ndm_ifindex != link || entry.destination == 0 ||
+        if (!entry.header || entry.header->ndm_ifindex != link || entry.destination.unspecified() ||
             (entry.header->ndm_state & NUD_PERMANENT) == 0) {
           return;
         }
@@ -61,37 +58,38 @@ Result<std::vector<Neighbour>> Links::Neighbours(int link) const {
       });
 }
 
-Result<Neighbour> Links::FindNeighbour(int link, std::uint32_t address) const {
+Result<Neighbour> Links::FindNeighbour(int link, const IpAddress& address) const {
   ndmsg header{};
-  header.ndm_family = AF_INET;
+  header.ndm_family = static_cast<std::uint8_t>(address.family());
   header.ndm_ifindex = link;
   NetlinkMessage message(RTM_GETNEIGH, 0, header);
-  message.Put(NDA_DST, htonl(address));
+  message.PutAddress(NDA_DST, address);
   Neighbour found{address, {}};
   const int error =
       socket_->Ask(message, [&](nlmsghdr* answer) { found.mac = ReadEntry(answer).mac; });
   if (error == 0) return found;
-  return Refusal(error, "find the neighbour " + AddressText(address));
+  return Refusal(error, "find the neighbour " + address.ToString());
 }
 
 Status Links::SetNeighbour(int link, const Neighbour& neighbour) {
-  NetlinkMessage message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE, EntryHeader(AF_INET, link));
-  message.Put(NDA_DST, htonl(neighbour.address));
+  NetlinkMessage message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE,
+                         EntryHeader(neighbour.address.family(), link));
+  message.PutAddress(NDA_DST, neighbour.address);
   if (!message.PutMac(NDA_LLADDR, neighbour.mac)) {
     return {Code::kInvalidArgument, neighbour.mac + " is no MAC"};
   }
   const int error = socket_->Ask(message);
   return error == 0 ? Status::Ok()
-                    : Refusal(error, "add the neighbour " + AddressText(neighbour.address));
+                    : Refusal(error, "add the neighbour " + neighbour.address.ToString());
 }
 
-Status Links::RemoveNeighbour(int link, std::uint32_t address) {
-  NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(AF_INET, link));
-  message.Put(NDA_DST, htonl(address));
+Status Links::RemoveNeighbour(int link, const IpAddress& address) {
+  NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(address.family(), link));
+  message.PutAddress(NDA_DST, address);
   const int error = socket_->Ask(message);
   return error == 0 || error == ENOENT
              ? Status::Ok()
-             : Refusal(error, "remove the neighbour " + AddressText(address));
+             : Refusal(error, "remove the neighbour " + address.ToString());
 }
 
 Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
@@ -106,8 +104,8 @@ Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
       },
       [tunnel](nlmsghdr* answer, std::vector<Forwarding>& out) {
         const Entry entry = ReadEntry(answer);
-        if (!entry.header || entry.header->ndm_ifindex != tunnel || entry.destination == 0 ||
-            (entry.header->ndm_flags & NTF_SELF) == 0) {
+        if (!entry.header || entry.header->ndm_ifindex != tunnel ||
+            entry.destination.unspecified() || (entry.header->ndm_flags & NTF_SELF) == 0) {
           return;
         }
         out.push_back({entry.mac, entry.destination});
@@ -117,7 +115,7 @@ Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
 Status Links::SetForwarding(int tunnel, const Forwarding& forwarding) {
   NetlinkMessage message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE,
                          EntryHeader(AF_BRIDGE, tunnel, NTF_SELF));
-  message.Put(NDA_DST, htonl(forwarding.node));
+  message.PutAddress(NDA_DST, forwarding.node);
   if (!message.PutMac(NDA_LLADDR, forwarding.mac)) {
     return {Code::kInvalidArgument, forwarding.mac + " is no MAC"};
   }
@@ -130,7 +128,7 @@ Result<Forwarding> Links::FindForwarding(int tunnel, const std::string& mac) con
   header.ndm_state = 0;
   NetlinkMessage message(RTM_GETNEIGH, 0, header);
   if (!message.PutMac(NDA_LLADDR, mac)) return Status(Code::kInvalidArgument, mac + " is no MAC");
-  Forwarding found{mac, 0};
+  Forwarding found{mac, {}};
   const int error =
       socket_->Ask(message, [&](nlmsghdr* answer) { found.node = ReadEntry(answer).destination; });
   if (error == 0) return found;
@@ -140,7 +138,7 @@ Result<Forwarding> Links::FindForwarding(int tunnel, const std::string& mac) con
 Status Links::RemoveForwarding(int tunnel, const Forwarding& forwarding) {
   NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(AF_BRIDGE, tunnel, NTF_SELF));
   // With the destination, the kernel removes the entry only if it leads there.
-  message.Put(NDA_DST, htonl(forwarding.node));
+  message.PutAddress(NDA_DST, forwarding.node);
   if (!message.PutMac(NDA_LLADDR, forwarding.mac)) {
     return {Code::kInvalidArgument, forwarding.mac + " is no MAC"};
   }

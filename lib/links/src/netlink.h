@@ -11,6 +11,8 @@
 #include <string>
 #include <type_traits>
 
+#include "links/ip_address.h"
+
 namespace swarm::links {
 
 // A message about one object fits a page. If not, or without memory, the process ends.
@@ -34,6 +36,9 @@ class NetlinkMessage {
   void Put(int attribute, Value value) { Put(attribute, &value, sizeof value); }
   void PutText(int attribute, const std::string& text) {
     Put(attribute, text.c_str(), text.size() + 1);
+  }
+  void PutAddress(int attribute, const IpAddress& address) {
+    Put(attribute, address.data(), address.size());
   }
   // "02:42:0a:00:01:07"; whether it is one.
   bool PutMac(int attribute, const std::string& mac);
@@ -71,5 +76,7 @@ class NetlinkSocket {
 };
 
 std::string MacText(const nlattr* attribute);
+// Unspecified if there is none.
+IpAddress AddressIn(const nlattr* attribute);
 
 }  // namespace swarm::links

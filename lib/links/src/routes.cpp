@@ -19,28 +19,30 @@ namespace {
 // Before the main table's, and a number by which ours are known.
 constexpr std::uint32_t kMarkPriority = 1000;
 
-NetlinkMessage AddressMessage(int type, int flags, int link, const Prefix& address) {
+NetlinkMessage AddressMessage(int type, int flags, int link, const IpPrefix& address) {
   ifaddrmsg header{};
-  header.ifa_family = AF_INET;
+  header.ifa_family = static_cast<std::uint8_t>(address.address.family());
+  // Otherwise it could not be used for a second.
+  if (address.address.ipv6()) header.ifa_flags = IFA_F_NODAD;
   header.ifa_prefixlen = static_cast<std::uint8_t>(address.bits);
   header.ifa_index = static_cast<std::uint32_t>(link);
   NetlinkMessage message(type, flags, header);
-  message.Put(IFA_LOCAL, htonl(address.address));
-  message.Put(IFA_ADDRESS, htonl(address.address));
+  message.PutAddress(IFA_LOCAL, address.address);
+  message.PutAddress(IFA_ADDRESS, address.address);
   return message;
 }
 
 int Write(NetlinkSocket& socket, const Route& route, int flags) {
   rtmsg header{};
-  header.rtm_family = AF_INET;
+  header.rtm_family = static_cast<std::uint8_t>(route.to.address.family());
   header.rtm_dst_len = static_cast<std::uint8_t>(route.to.bits);
   header.rtm_table = route.table == 0 ? RT_TABLE_MAIN : RT_TABLE_UNSPEC;
   header.rtm_protocol = RTPROT_STATIC;
-  header.rtm_scope = route.via == 0 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
+  header.rtm_scope = route.via.unspecified() ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
   header.rtm_type = RTN_UNICAST;
   NetlinkMessage message(RTM_NEWROUTE, NLM_F_CREATE | flags, header);
-  if (route.to.bits > 0) message.Put(RTA_DST, htonl(route.to.address));
-  if (route.via != 0) message.Put(RTA_GATEWAY, htonl(route.via));
+  if (route.to.bits > 0) message.PutAddress(RTA_DST, route.to.address);
+  if (!route.via.unspecified()) message.PutAddress(RTA_GATEWAY, route.via);
   if (route.link != 0) message.Put(RTA_OIF, static_cast<std::uint32_t>(route.link));
   if (route.table != 0) message.Put(RTA_TABLE, route.table);
   return socket.Ask(message);
@@ -48,7 +50,7 @@ int Write(NetlinkSocket& socket, const Route& route, int flags) {
 
 NetlinkMessage RuleMessage(int type, int flags, const MarkRule& rule) {
   fib_rule_hdr header{};
-  header.family = AF_INET;
+  header.family = rule.ipv6 ? AF_INET6 : AF_INET;
   header.action = FR_ACT_TO_TBL;
   NetlinkMessage message(type, flags, header);
   message.Put(FRA_PRIORITY, kMarkPriority);
@@ -59,39 +61,42 @@ NetlinkMessage RuleMessage(int type, int flags, const MarkRule& rule) {
 
 std::string Describe(const Route& route) {
   return "add a route to " + route.to.ToString() +
-         (route.via == 0 ? "" : " through " + AddressText(route.via));
+         (route.via.unspecified() ? "" : " through " + route.via.ToString());
 }
 
 }  // namespace
 
-Result<std::vector<Prefix>> Links::Addresses(int link) const {
-  return Dump<Prefix>(
+Result<std::vector<IpPrefix>> Links::AllAddresses(int link) const {
+  return Dump<IpPrefix>(
       *socket_, "list addresses",
-      [] {
-        ifaddrmsg header{};
-        header.ifa_family = AF_INET;
-        return NetlinkMessage(RTM_GETADDR, NLM_F_DUMP, header);
-      },
-      [link](nlmsghdr* answer, std::vector<Prefix>& out) {
+      [] { return NetlinkMessage(RTM_GETADDR, NLM_F_DUMP, ifaddrmsg{}); },
+      [link](nlmsghdr* answer, std::vector<IpPrefix>& out) {
         std::array<nlattr*, IFA_MAX + 1> fields{};
         if (nlmsg_parse(answer, sizeof(ifaddrmsg), fields.data(), IFA_MAX, nullptr) < 0) return;
         const auto* header = static_cast<const ifaddrmsg*>(nlmsg_data(answer));
-        if (!fields[IFA_LOCAL] || header->ifa_family != AF_INET ||
-            (link != 0 && header->ifa_index != static_cast<std::uint32_t>(link))) {
-          return;
-        }
-        out.push_back({ntohl(nla_get_u32(fields[IFA_LOCAL])), header->ifa_prefixlen});
+        if (link != 0 && header->ifa_index != static_cast<std::uint32_t>(link)) return;
+        const IpAddress address = AddressIn(fields[fields[IFA_LOCAL] ? IFA_LOCAL : IFA_ADDRESS]);
+        if (!address.unspecified()) out.emplace_back(address, header->ifa_prefixlen);
       });
 }
 
-Status Links::AddAddress(int link, const Prefix& address) {
+Result<std::vector<Prefix>> Links::Addresses(int link) const {
+  SWARM_ASSIGN_OR_RETURN(const std::vector<IpPrefix> all, AllAddresses(link));
+  std::vector<Prefix> out;
+  for (const IpPrefix& one : all) {
+    if (!one.address.ipv6()) out.push_back({one.address.number(), one.bits});
+  }
+  return out;
+}
+
+Status Links::AddAddress(int link, const IpPrefix& address) {
   NetlinkMessage message = AddressMessage(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, link, address);
   const int error = socket_->Ask(message);
   return error == 0 || error == EEXIST ? Status::Ok()
                                        : Refusal(error, "add the address " + address.ToString());
 }
 
-Status Links::RemoveAddress(int link, const Prefix& address) {
+Status Links::RemoveAddress(int link, const IpPrefix& address) {
   NetlinkMessage message = AddressMessage(RTM_DELADDR, 0, link, address);
   const int error = socket_->Ask(message);
   return error == 0 || error == EADDRNOTAVAIL
@@ -112,11 +117,7 @@ Status Links::AddRoute(const Route& route) {
 Result<std::vector<MarkRule>> Links::MarkRules() const {
   return Dump<MarkRule>(
       *socket_, "list routing rules",
-      [] {
-        fib_rule_hdr header{};
-        header.family = AF_INET;
-        return NetlinkMessage(RTM_GETRULE, NLM_F_DUMP, header);
-      },
+      [] { return NetlinkMessage(RTM_GETRULE, NLM_F_DUMP, fib_rule_hdr{}); },
       [](nlmsghdr* answer, std::vector<MarkRule>& out) {
         std::array<nlattr*, FRA_MAX + 1> fields{};
         if (nlmsg_parse(answer, sizeof(fib_rule_hdr), fields.data(), FRA_MAX, nullptr) < 0 ||
@@ -124,7 +125,8 @@ Result<std::vector<MarkRule>> Links::MarkRules() const {
             !fields[FRA_FWMARK] || !fields[FRA_TABLE]) {
           return;
         }
-        out.push_back({nla_get_u32(fields[FRA_FWMARK]), nla_get_u32(fields[FRA_TABLE])});
+        const bool ipv6 = static_cast<const fib_rule_hdr*>(nlmsg_data(answer))->family == AF_INET6;
+        out.push_back({nla_get_u32(fields[FRA_FWMARK]), nla_get_u32(fields[FRA_TABLE]), ipv6});
       });
 }
 

@@ -19,13 +19,17 @@ namespace {
 constexpr const char* kAlgorithm = "rfc4106(gcm(aes))";
 constexpr std::uint32_t kCheckBits = 64;
 
-xfrm_address_t Address(std::uint32_t address) {
+xfrm_address_t Address(const IpAddress& address) {
   xfrm_address_t out{};
-  out.a4 = htonl(address);
+  std::memcpy(&out, address.data(), address.size());
   return out;
 }
 
-xfrm_id Id(std::uint32_t to, std::uint32_t index) {
+IpAddress Address(const xfrm_address_t& address, int family) {
+  return IpAddress::FromBytes(&address, family == AF_INET6);
+}
+
+xfrm_id Id(const IpAddress& to, std::uint32_t index) {
   xfrm_id id{};
   id.daddr = Address(to);
   id.spi = htonl(index);
@@ -46,8 +50,8 @@ xfrm_selector PacketsOf(const SecurityPolicy& policy) {
   packets.saddr = Address(policy.from);
   packets.dport = htons(policy.port);
   packets.dport_mask = 0xffff;
-  packets.family = AF_INET;
-  packets.prefixlen_d = packets.prefixlen_s = 32;
+  packets.family = policy.to.family();
+  packets.prefixlen_d = packets.prefixlen_s = policy.to.bits();
   packets.proto = IPPROTO_UDP;
   return packets;
 }
@@ -71,12 +75,12 @@ std::unique_ptr<Security> Security::Open(std::uint32_t group) {
 
 int Security::Add(const SecurityState& state) {
   xfrm_usersa_info info{};
-  info.sel.family = AF_INET;
+  info.sel.family = state.to.family();
   info.id = Id(state.to, state.index);
   info.saddr = Address(state.from);
   info.lft = Forever();
   info.reqid = group_;
-  info.family = AF_INET;
+  info.family = state.to.family();
   info.mode = XFRM_MODE_TRANSPORT;
   NetlinkMessage message(XFRM_MSG_NEWSA, NLM_F_CREATE | NLM_F_EXCL, info);
   xfrm_algo_aead algorithm{};
@@ -93,7 +97,7 @@ int Security::Remove(const SecurityState& state) {
   xfrm_usersa_id id{};
   id.daddr = Address(state.to);
   id.spi = htonl(state.index);
-  id.family = AF_INET;
+  id.family = state.to.family();
   id.proto = IPPROTO_ESP;
   NetlinkMessage message(XFRM_MSG_DELSA, 0, id);
   return socket_->Ask(message);
@@ -103,8 +107,9 @@ int Security::List(std::vector<SecurityState>& out) const {
   NetlinkMessage message(XFRM_MSG_GETSA, NLM_F_DUMP, xfrm_usersa_id{});
   return socket_->Ask(message, [&](nlmsghdr* answer) {
     const auto* info = static_cast<const xfrm_usersa_info*>(nlmsg_data(answer));
-    if (info->reqid != group_ || info->family != AF_INET) return;
-    out.push_back({ntohl(info->saddr.a4), ntohl(info->id.daddr.a4), ntohl(info->id.spi)});
+    if (info->reqid != group_) return;
+    out.push_back({Address(info->saddr, info->family), Address(info->id.daddr, info->family),
+                   ntohl(info->id.spi)});
   });
 }
 
@@ -118,7 +123,7 @@ int Security::Set(const SecurityPolicy& policy) {
   NetlinkMessage message(XFRM_MSG_UPDPOLICY, 0, info);
   xfrm_user_tmpl how{};
   how.id = Id(policy.to, policy.index);
-  how.family = AF_INET;
+  how.family = policy.to.family();
   how.saddr = Address(policy.from);
   how.reqid = group_;
   how.mode = XFRM_MODE_TRANSPORT;
@@ -148,9 +153,10 @@ int Security::List(std::vector<SecurityPolicy>& out) const {
     const auto* info = static_cast<const xfrm_userpolicy_info*>(nlmsg_data(answer));
     const auto* how = static_cast<const xfrm_user_tmpl*>(nla_data(fields[XFRMA_TMPL]));
     const auto* mark = static_cast<const xfrm_mark*>(nla_data(fields[XFRMA_MARK]));
-    if (how->reqid != group_ || info->sel.family != AF_INET) return;
-    out.push_back({ntohl(info->sel.saddr.a4), ntohl(info->sel.daddr.a4), ntohs(info->sel.dport),
-                   mark->v, ntohl(how->id.spi)});
+    if (how->reqid != group_) return;
+    out.push_back({Address(info->sel.saddr, info->sel.family),
+                   Address(info->sel.daddr, info->sel.family), ntohs(info->sel.dport), mark->v,
+                   ntohl(how->id.spi)});
   });
 }
 

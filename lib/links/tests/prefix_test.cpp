@@ -25,6 +25,20 @@ TEST(PrefixTest, RefusesWhatIsNone) {
   EXPECT_FALSE(ParsePrefix(std::string_view("10.0.1.7\0x/24", 13)));
 }
 
+TEST(IpAddressTest, KnowsBothFamilies) {
+  EXPECT_EQ(IpPrefix::Parse("FD00:0::1/64")->ToString(), "fd00::1/64");
+  EXPECT_EQ(IpPrefix::Parse("fd00::1")->bits, 128);
+  EXPECT_EQ(IpAddress::Parse("fd00::1")->WithNumber(0x0a000107).ToString(), "fd00::a00:107");
+  EXPECT_EQ(IpAddress::Parse("fd00::a00:107")->number(), 0x0a000107U);
+  EXPECT_NE(IpAddress::Parse("::"), IpAddress::Parse("0.0.0.0"));
+  for (const char* text : {"::1", "127.1.2.3"}) EXPECT_TRUE(IpAddress::Parse(text)->loopback());
+  for (const char* text : {"ff02::1", "224.0.0.1"})
+    EXPECT_TRUE(IpAddress::Parse(text)->multicast());
+  for (const char* text : {"fd00::1/129", "[::1]", "fe80::1%eth0", ":::", "::1 }"}) {
+    EXPECT_FALSE(IpPrefix::Parse(text)) << text;
+  }
+}
+
 TEST(PrefixTest, DerivesTheMacFromTheAddress) {
   EXPECT_EQ(MacOf(ParsePrefix("10.0.1.254")->address), "02:42:0a:00:01:fe");
 }

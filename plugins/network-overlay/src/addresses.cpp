@@ -1,51 +1,46 @@
 #include "addresses.h"
 
-#include <arpa/inet.h>
-
-#include <array>
-#include <charconv>
-#include <cstdio>
-
 namespace swarm::network_overlay {
 
 std::optional<std::uint32_t> ParseAddress(std::string_view text) {
-  in_addr address{};
-  if (inet_pton(AF_INET, std::string(text).c_str(), &address) != 1) return std::nullopt;
-  return ntohl(address.s_addr);
-}
-
-std::string AddressText(std::uint32_t address) {
-  const in_addr raw{htonl(address)};
-  std::array<char, INET_ADDRSTRLEN> text{};
-  inet_ntop(AF_INET, &raw, text.data(), text.size());
-  return text.data();
+  const auto address = links::IpAddress::Parse(text);
+  if (!address || address->ipv6()) return std::nullopt;
+  return address->number();
 }
 
 std::string WithoutPrefix(std::string_view address) {
   return std::string(address.substr(0, address.find('/')));
 }
 
+std::string HostOf(std::string_view address) {
+  if (address.starts_with('[')) return std::string(address.substr(1, address.find(']') - 1));
+  const std::size_t colon = address.rfind(':');
+  return std::string(address.find(':') == colon ? address.substr(0, colon) : address);
+}
+
 bool Contains(std::string_view subnet, std::string_view address) {
-  const std::size_t slash = subnet.find('/');
-  if (slash == std::string_view::npos) return false;
-  const auto begin = ParseAddress(subnet.substr(0, slash));
-  const auto one = ParseAddress(WithoutPrefix(address));
-  unsigned bits = 0;
-  const std::string_view length = subnet.substr(slash + 1);
-  const auto [end, error] = std::from_chars(length.data(), length.data() + length.size(), bits);
-  if (!begin || !one || error != std::errc() || end != length.data() + length.size() || bits > 32) {
-    return false;
-  }
-  const std::uint32_t mask = bits == 0 ? 0 : ~std::uint32_t{0} << (32 - bits);
-  return (*begin & mask) == (*one & mask);
+  const auto all = links::ParsePrefix(subnet);
+  const auto one = links::ParsePrefix(address);
+  return subnet.find('/') != subnet.npos && all && one && all->Contains(one->address);
 }
 
 std::string MacOf(std::string_view address) {
-  const std::uint32_t value = ParseAddress(WithoutPrefix(address)).value_or(0);
-  std::array<char, 18> text{};
-  std::snprintf(text.data(), text.size(), "02:42:%02x:%02x:%02x:%02x", value >> 24,
-                value >> 16 & 0xff, value >> 8 & 0xff, value & 0xff);
-  return text.data();
+  return links::MacOf(ParseAddress(WithoutPrefix(address)).value_or(0));
+}
+
+// A unique local address (RFC 4193) that spells "swarm".
+links::IpPrefix OwnIpv6Subnet() { return *links::IpPrefix::Parse("fd73:7761:726d::/96"); }
+
+links::IpPrefix OwnTwin(const links::Prefix& address) {
+  return {OwnIpv6Subnet().address.WithNumber(address.address), kTwinPrefix + address.bits};
+}
+
+std::string Twin(const links::IpPrefix& subnet, std::string_view address) {
+  const auto parsed = links::ParsePrefix(address);
+  if (!parsed) return "";
+  const links::IpPrefix twin(subnet.address.WithNumber(parsed->address),
+                             kTwinPrefix + parsed->bits);
+  return address.find('/') == address.npos ? twin.address.ToString() : twin.ToString();
 }
 
 }  // namespace swarm::network_overlay

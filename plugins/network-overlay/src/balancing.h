@@ -49,6 +49,7 @@ struct PublishedTask {
   std::uint16_t target = 0;
   bool on_swarmd = false;
   bool ready = true;
+  bool ipv6 = false;  // it has the twins of its addresses
 
   friend bool operator==(const PublishedTask&, const PublishedTask&) = default;
 };
@@ -72,6 +73,7 @@ struct Uplink {
   std::string ingress_subnet;              // empty: this node is not on the ingress network
   std::string ingress_address;             // of this node
   std::vector<std::string> ingress_nodes;  // addresses of the other nodes of ours
+  bool ipv6 = false;                       // the family of all addresses here, and of the services
 };
 
 // Whole tables, which replace older ones of the same name in one step. Of several services with one

@@ -31,8 +31,10 @@ struct Endpoint {
   std::string name;     // "web.1.n7f0x..."
   std::string service;  // empty: of no service
   std::string service_id;
-  std::string virtual_ip;               // empty: the service has none
-  std::string address;                  // without prefix length
+  std::string virtual_ip;  // empty: the service has none
+  std::string address;     // without prefix length
+  std::string address6;    // the twins of both; empty: the task has no IPv6
+  std::string virtual_ip6;
   std::vector<PublishedPort> ports;     // on the ingress network only
   std::vector<std::string> aliases;     // of the service
   std::vector<std::string> task_names;  // short container id, hostname

@@ -14,10 +14,6 @@ namespace {
 // after their port is published. It does not remember those that a rule refuses. So this one
 // refuses what no program here receives, and comes after IPVS, which needs no programs.
 constexpr std::string_view kHostTable = R"(
-  ct timeout closed {
-    protocol tcp
-    policy = { time_wait : 5, close : 2 }
-  }
   set ports {
     type inet_proto . inet_service
   }
@@ -42,6 +38,7 @@ constexpr std::string_view kHostTable = R"(
     reject with icmp port-unreachable
   }
   chain to_switch {
+    ip saddr $stays_here return
     meta l4proto tcp ct timeout set "closed"
     dnat to $switch_end
   }
@@ -64,14 +61,14 @@ constexpr std::string_view kHostTable = R"(
   }
 )";
 
-void AddPort(const PublishedService& service, Elements& elements) {
+void AddPort(const Uplink& uplink, const PublishedService& service, Elements& elements) {
   if (service.published == 0) return;
   const std::string port =
       std::string(ProtocolName(service.protocol)) + " . " + std::to_string(service.published);
   elements.Add("ports", port);
   if (service.address.empty()) {
     elements.Add("everywhere", port);
-  } else if (const auto address = ValidAddress(service.address)) {
+  } else if (const auto address = ValidAddress(service.address, uplink.ipv6)) {
     elements.Add("at_address", *address + " . " + port);
   }
 }
@@ -82,20 +79,24 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
   Elements elements;
   std::set<std::pair<Protocol, std::uint16_t>> seen;
   for (const PublishedService& service : services) {
-    if (seen.emplace(service.protocol, service.published).second) AddPort(service, elements);
+    if (seen.emplace(service.protocol, service.published).second)
+      AddPort(uplink, service, elements);
   }
-  return UplinkDefinitions(uplink) + NewTable(ValidName(uplink.name), kHostTable, elements);
+  // The kernel does not forward what comes from these. Ipv6Relay serves them.
+  const std::string stays_here = uplink.ipv6 ? "{ ::1, fe80::/10 }" : "0.0.0.0";
+  return UplinkDefinitions(uplink) + "define stays_here = " + stays_here + "\n" +
+         NewTable(TableOf(uplink), std::string(kTimeouts).append(kHostTable), elements);
 }
 
-std::string RemoveHostRules(const Uplink& uplink) { return RemoveTable(ValidName(uplink.name)); }
+std::string RemoveHostRules(const Uplink& uplink) { return RemoveTable(TableOf(uplink)); }
 
 std::string ReplaceOnHost(const Uplink& uplink, const PublishedService& before,
                           const PublishedService& after) {
   Elements old;
   Elements now;
-  AddPort(before, old);
-  AddPort(after, now);
-  return now.ChangesFrom(old, ValidName(uplink.name));
+  AddPort(uplink, before, old);
+  AddPort(uplink, after, now);
+  return now.ChangesFrom(old, TableOf(uplink));
 }
 
 std::vector<KernelSetting> HostSettings(const Uplink& uplink) {

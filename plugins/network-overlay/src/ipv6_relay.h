@@ -1,6 +1,5 @@
-// Lets clients with IPv6 reach published TCP ports, although the cluster's networks carry IPv4
-// only: each connection is continued over IPv4 to the same port of this host. Tasks see the host as
-// the client.
+// Lets clients with IPv6 reach published TCP ports of tasks that have IPv4 only: each connection is
+// continued over IPv4 to the same port of this host. Tasks see the host as the client.
 #pragma once
 
 #include <cstddef>

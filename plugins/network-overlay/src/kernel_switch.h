@@ -31,6 +31,8 @@ class KernelSwitch final : public Switch {
   bool open() const override { return kernel_.has_value(); }
   Status Maintain() override;
   void Remove() override;
+  Status UseIpv6() override;
+  bool uses_ipv6() const override { return uses_ipv6_; }
 
   Status SetNetwork(const OverlayNetwork& network) override;
   void RemoveNetwork(std::string_view id) override;
@@ -48,7 +50,7 @@ class KernelSwitch final : public Switch {
   Status HoldAddress(std::string_view network, std::string_view address) override;
   void DropAddress(std::string_view network, std::string_view address) override;
 
-  Status SetReturnRoutes(const std::vector<ReturnRoute>& routes) override;
+  Status SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) override;
 
   std::string gateway_address() const override { return links::AddressText(gateway_.address); }
   std::string host_end() const override { return links::AddressText(ends_.host); }
@@ -59,7 +61,8 @@ class KernelSwitch final : public Switch {
   Status RulesOnHost(const std::string& script) override;
   Status RulesInTask(std::string_view task_id, const std::string& script) override;
   Status InSwitch(Function<void()> fn) override;
-  void ForgetConnections(const std::vector<std::string>& addresses) override;
+  void ForgetConnections(const std::vector<std::string>& addresses,
+                         links::Connections which) override;
 
  private:
   Status OpenKernel();
@@ -81,7 +84,8 @@ class KernelSwitch final : public Switch {
   std::optional<SwitchKernel> kernel_;
   links::Prefix gateway_;
   UplinkEnds ends_;
-  std::uint32_t tunnel_address_ = 0;
+  links::IpAddress tunnel_address_;
+  bool uses_ipv6_ = false;
   std::map<std::string, SwitchNetwork, std::less<>> networks_;
   std::map<std::string, PluggedTask, std::less<>> tasks_;
   std::map<std::uint32_t, std::string> addresses_;  // at the gateway, with their tasks

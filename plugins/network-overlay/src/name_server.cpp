@@ -157,7 +157,6 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
   }
   NameAnswer found = names_.Find(asker.networks, question.name);
   if (!found.known) return std::nullopt;
-  if (question.type != dns::Type::kAddress) return reply;
   // Many clients take the first address, and each task should get its part of them.
   for (std::size_t i = found.addresses.size(); i > 1; --i) {
     std::swap(found.addresses[i - 1], found.addresses[random_->Below(i)]);
@@ -165,7 +164,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
   for (const std::string& address : found.addresses) {
     auto record =
         dns::AddressRecord(address, found.changes_soon ? kSecondsOfTasks : kSecondsOfVirtualIps);
-    if (record) reply.records.push_back(std::move(*record));
+    if (record && record->type == question.type) reply.records.push_back(std::move(*record));
   }
   return reply;
 }

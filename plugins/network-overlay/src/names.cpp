@@ -41,28 +41,29 @@ struct Names::Network {
     if (meanings.empty()) all.erase(name);
   }
   void CountName(const std::string& text, const Target& target, int change) {
-    if (!text.empty()) Count(targets, Lower(text), target, change);
+    if (!text.empty() && !target.address.empty()) Count(targets, Lower(text), target, change);
+  }
+  void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
+    if (!endpoint.Serves()) return;
+    CountName(text, {endpoint.address}, change);
+    CountName(text, {endpoint.address6}, change);
   }
   void CountService(const Endpoint& endpoint, const std::string& service, int change) {
     if (service.empty()) return;
-    const Target task{endpoint.address};
-    if (endpoint.Serves()) CountName("tasks." + service, task, change);
-    if (!endpoint.virtual_ip.empty()) {
-      CountName(service, {endpoint.virtual_ip, true}, change);
-    } else if (endpoint.Serves()) {
-      CountName(service, task, change);
-    }
+    CountTask(endpoint, "tasks." + service, change);
+    if (endpoint.virtual_ip.empty()) return CountTask(endpoint, service, change);
+    CountName(service, {endpoint.virtual_ip, true}, change);
+    CountName(service, {endpoint.virtual_ip6, true}, change);
   }
   // All names that the endpoint gives.
   void CountNames(const Endpoint& endpoint, int change) {
     CountService(endpoint, endpoint.service, change);
     for (const std::string& alias : endpoint.aliases) CountService(endpoint, alias, change);
-    if (!endpoint.Serves()) return;
-    CountName(endpoint.name, {endpoint.address}, change);
-    for (const std::string& other : endpoint.task_names) {
-      CountName(other, {endpoint.address}, change);
-    }
-    if (!endpoint.name.empty()) Count(pointers, endpoint.address, endpoint.name, change);
+    CountTask(endpoint, endpoint.name, change);
+    for (const std::string& other : endpoint.task_names) CountTask(endpoint, other, change);
+    if (!endpoint.Serves() || endpoint.name.empty()) return;
+    Count(pointers, endpoint.address, endpoint.name, change);
+    if (!endpoint.address6.empty()) Count(pointers, endpoint.address6, endpoint.name, change);
   }
 
   std::string name;  // empty: not set

@@ -13,7 +13,7 @@ namespace swarm::network_overlay {
 
 struct NameAnswer {
   bool known = false;                  // false: ask elsewhere
-  std::vector<std::string> addresses;  // IPv4
+  std::vector<std::string> addresses;  // of both families
   std::string pointer;                 // for the reverse of an address: "web.1.n7f0x.net"
   bool changes_soon = true;            // a list of tasks, not a virtual IP: clients keep it shortly
 };

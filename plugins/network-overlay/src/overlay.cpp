@@ -15,15 +15,12 @@ namespace {
 
 constexpr std::string_view kGossipKeys = "networking:gossip";
 constexpr std::string_view kTunnelKeys = "networking:ipsec";
+// From when a manager is reached, who has the keys for gossip, until others have told all.
+constexpr Duration kCatchingUp = std::chrono::seconds(3);
 
 bool IsLoopback(std::string_view address) {
-  const auto value = ParseAddress(address);
-  return !value || *value >> 24 == 127;
-}
-
-std::string HostOf(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  return address.find(':') == colon ? address.substr(0, colon) : address;
+  const auto parsed = links::IpAddress::Parse(address);
+  return !parsed || parsed->loopback();
 }
 
 }  // namespace
@@ -41,12 +38,17 @@ void Overlay::Configure(const pb::Node& node) {
   // The first time, the agent has not reached a manager yet.
   const pb::Node known = node.has_status() ? node : saved_.Node();
   if (known.id() != node.id()) return;
+  if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? HostOf(known.status().addr()) : configured);
   if (!switch_) return;
   UseIngress(known);
   if (!std::exchange(restored_, true)) Restore();
-  if (node.has_status()) saved_.SaveNode(node);
+  if (!node.has_status()) return;
+  saved_.SaveNode(node);
+  if (catching_up_ && !caught_up_) {
+    caught_up_ = parts_.loop->After(kCatchingUp, [this] { EndCatchingUp(); });
+  }
 }
 
 void Overlay::Begin(const std::string& address) {
@@ -62,6 +64,7 @@ void Overlay::Begin(const std::string& address) {
   switch_ = Switch::Make({.state_dir = parts_.options.state_dir,
                           .helper = parts_.options.helper,
                           .tunnel_address = reachable ? address : "",
+                          .tunnel_port = tunnel_port_,
                           .gateway_subnet = parts_.options.gateway_subnet},
                          parts_.log);
   UseTunnelKeys();
@@ -106,8 +109,14 @@ void Overlay::UseIngress(const pb::Node& node) {
     ingress.installed = false;
     Changed(ingress);
     if (!exchange_) return;
-    if (ingress_record_.empty()) ingress_record_ = NewRecordId();
+    for (const char* table : {kPeerTable, kNodeTable}) {
+      if (!ingress_record_.empty()) exchange_->Remove(ingress_, table, ingress_record_);
+    }
     const std::string& address = network->node_address;
+    ingress_record_ = NewRecordId();
+    const auto kept =
+        saved_.IngressRecordFor(ingress_ + " " + address + " " + address_, ingress_record_);
+    if (kept.ok()) ingress_record_ = *kept;
     exchange_->Put({ingress_, kPeerTable, ingress_record_,
                     EncodePeer({address, MacOf(address), address_}), ""});
     exchange_->Put({ingress_, kNodeTable, ingress_record_, WithoutPrefix(address), ""});
@@ -169,7 +178,8 @@ void Overlay::Measure(const Network& ingress) {
     return;
   }
   ReachOptions options;
-  options.mtu = static_cast<std::size_t>(ingress.network.mtu);
+  options.tunnel_port = tunnel_port_;
+  options.mtu = static_cast<std::size_t>(MtuOf(ingress));
   reach_ = std::make_unique<Reach>(*parts_.loop, parts_.runtime.clock(), options,
                                    [this] { parts_.faults(reach_->Text()); });
   reach_->Use(*std::move(echoes));
@@ -189,6 +199,7 @@ void Overlay::Restore() {
     request.names.assign(saved.names().begin(), saved.names().end());
     auto plan = PlanTask(request, "");
     if (!plan.ok()) continue;
+    catching_up_ = exchange_ != nullptr;
     Task& task = tasks_[id];
     task.plan = *std::move(plan);
     task.saved = std::move(saved);
@@ -210,15 +221,25 @@ void Overlay::Restore() {
   }
 }
 
+void Overlay::EndCatchingUp() {
+  if (!std::exchange(catching_up_, false)) return;
+  for (auto& [id, network] : networks_) network.virtual_ips = VirtualIpsOf(network.endpoints, {});
+  for (const auto& [id, task] : tasks_) {
+    if (!task.gateway_address.empty()) RenewTaskRules(task);
+  }
+  ApplyPublished();
+}
+
 void Overlay::Repair() {
   if (switch_->open()) {
     if (const Status kept = switch_->Maintain(); !kept.ok()) {
       parts_.log.Warn("Overlay networks are not what they should be on this node",
                       {{"error", kept.message()}});
     }
+    if (published_.NeedsRepair(*switch_)) ApplyPublished();
   }
   for (auto& [id, network] : networks_) {
-    if (!network.installed) continue;
+    if (!network.installed || catching_up_) continue;
     std::vector<RemotePeer> peers;
     for (const auto& [record, peer] : network.peers) peers.push_back(peer);
     const auto wrong = switch_->Repair(id, peers);
@@ -238,12 +259,14 @@ void Overlay::Stop(Function<void()> done) {
   apply_.reset();
   forget_.reset();
   repair_.reset();
+  caught_up_.reset();
   reach_.reset();
   withdrawals_.clear();
   // With tasks that run on, others must not notice.
   if (!tasks_.empty()) return done();
   if (switch_ && switch_->open()) switch_->Remove();
   if (!exchange_) return done();
+  saved_.ForgetIngressRecord();
   // `done` may hold the last reference, and the exchange must not end on its own loop.
   exchange_->Leave(Bind(std::weak_ptr(parts_.loop), weak_from_this(),
                         [done = std::move(done)]() mutable { done(); }));

@@ -61,10 +61,11 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // One that a task of this node, or its published ports, are on.
   struct Network {
     OverlayNetwork network;
-    bool installed = false;                   // in the kernel
-    std::set<std::string> tasks;              // ids, of this node
-    Endpoints endpoints;                      // of all nodes
-    std::map<std::string, RemotePeer> peers;  // by record id, of other nodes
+    bool installed = false;                         // in the kernel
+    std::set<std::string> tasks;                    // ids, of this node
+    Endpoints endpoints;                            // of all nodes
+    std::map<std::string, RemotePeer> peers;        // by record id, of other nodes
+    std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
   };
   struct Task {
@@ -79,6 +80,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void UseIngress(const pb::Node& node);
   Status OpenSwitch();
   void Restore();
+  void EndCatchingUp();
   void Repair();
   void UseTunnelKeys();
   void Measure(const Network& ingress);
@@ -88,6 +90,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void PutPeers(Task& task);
   Result<ConnectedTask> Plug(Task& task);
   Status SetTaskRules(const Task& task);
+  void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
   void SetReady(Task& task, bool ready);
   void RemoveTask(const std::string& task_id);
@@ -96,6 +99,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
 
   // overlay_networks.cpp: what all nodes tell, and what is made of it
   Network& Know(const OverlayNetwork& network);
+  int MtuOf(const Network& network) const;
   Status Install(Network& network);
   void LetGo(const std::string& id);
   void OnNews(const RecordNews& news);
@@ -117,14 +121,14 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Switch> switch_;      // null until the node's address is known
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   std::string address_;
+  std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
   std::vector<std::string> managers_;
-  std::string ingress_;                         // id of the ingress network
-  std::string ingress_record_;                  // of this node's own address on it
-  std::map<std::string, std::string> swarmds_;  // ingress addresses of other nodes, by member
-  std::set<std::string> lost_;                  // members that are dead
-  std::set<std::string> doubtful_;              // members that may be dead
+  std::string ingress_;             // id of the ingress network
+  std::string ingress_record_;      // of this node's own address on it
+  std::set<std::string> lost_;      // members that are dead
+  std::set<std::string> doubtful_;  // members that may be dead
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
@@ -138,6 +142,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   int last_withdrawal_ = 0;
   bool serves_names_ = false;
   bool restored_ = false;
+  // After a restart the kernel knows more of other nodes than this does, so its rules stay.
+  bool catching_up_ = false;
+  std::unique_ptr<Timer> caught_up_;
   bool stopped_ = false;
 };
 

@@ -15,6 +15,8 @@ constexpr Duration kSettle = std::chrono::milliseconds(5);
 // It takes long, however many addresses are gone.
 constexpr Duration kForgetTogether = std::chrono::seconds(1);
 
+constexpr int kLongerIpv6Header = 20;
+
 }  // namespace
 
 Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
@@ -29,9 +31,15 @@ Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
   return entry->second;
 }
 
+int Overlay::MtuOf(const Network& network) const {
+  return network.network.mtu - (IsIpv6(address_) ? kLongerIpv6Header : 0);
+}
+
 Status Overlay::Install(Network& network) {
   if (network.installed) return Status::Ok();
-  SWARM_RETURN_IF_ERROR(switch_->SetNetwork(network.network));
+  OverlayNetwork here = network.network;
+  here.mtu = MtuOf(network);
+  SWARM_RETURN_IF_ERROR(switch_->SetNetwork(here));
   network.installed = true;
   for (const auto& [id, peer] : network.peers) {
     SWARM_RETURN_IF_ERROR(switch_->SetPeer(network.network.id, peer));
@@ -53,9 +61,9 @@ void Overlay::OnNews(const RecordNews& news) {
   Network& network = found->second;
   if (news.record.table == kPeerTable) return OnPeer(network, news);
   if (news.record.table == kNodeTable) {
-    swarmds_.erase(news.record.owner);
+    network.swarmds.erase(news.record.key);
     if (!news.gone && ParseAddress(news.record.value)) {
-      swarmds_[news.record.owner] = news.record.value;
+      network.swarmds[news.record.key] = news.record;
     }
     return Changed(network);
   }
@@ -78,13 +86,21 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   };
   const bool newly_lost = note(lost_, !member.alive);
   if (!note(doubtful_, member.suspect) && !newly_lost) return;
+  std::vector<std::string> addresses;
   for (auto& [id, network] : networks_) {
     std::vector<Endpoint> theirs;
     for (const auto& [key, endpoint] : network.endpoints) {
       if (endpoint.member == member.name) theirs.push_back(endpoint);
     }
-    for (Endpoint& endpoint : theirs) SetEndpoint(network, std::move(endpoint));
+    for (Endpoint& endpoint : theirs) {
+      addresses.push_back(endpoint.address);
+      SetEndpoint(network, std::move(endpoint));
+    }
   }
+  if (member.alive || stopped_) return;
+  // Senders of UDP choose anew. Connections of TCP stay, because its tasks may run on.
+  ApplyChanges();
+  switch_->ForgetConnections(addresses, links::Connections::kUdp);
 }
 
 void Overlay::OnPeer(Network& network, const RecordNews& news) {
@@ -145,7 +161,8 @@ void Overlay::Forget(const std::string& address) {
   forget_ = parts_.loop->After(kForgetTogether, [this] {
     forget_.reset();
     const auto gone = std::exchange(gone_, {});
-    if (switch_->open()) switch_->ForgetConnections({gone.begin(), gone.end()});
+    if (switch_->open())
+      switch_->ForgetConnections({gone.begin(), gone.end()}, links::Connections::kAll);
   });
 }
 
@@ -168,6 +185,7 @@ void Overlay::ApplyChanges() {
 }
 
 void Overlay::ApplyVirtualIps(Network& network) {
+  if (catching_up_) return;
   const auto before = std::move(network.virtual_ips);
   network.virtual_ips = VirtualIpsOf(network.endpoints, before);
   std::string script;
@@ -183,13 +201,8 @@ void Overlay::ApplyVirtualIps(Network& network) {
   for (const std::string& id : network.tasks) {
     const auto task = tasks_.find(id);
     if (task == tasks_.end() || task->second.gateway_address.empty()) continue;
-    Status set = switch_->RulesInTask(id, script);
     // The task itself may have changed its rules, if it has the rights.
-    if (!set.ok()) set = SetTaskRules(task->second);
-    if (!set.ok()) {
-      parts_.log.Warn("A task does not hear of a change of services",
-                      {{"task.id", id}, {"error", set.message()}});
-    }
+    if (!switch_->RulesInTask(id, script).ok()) RenewTaskRules(task->second);
   }
 }
 
@@ -211,6 +224,7 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
 }
 
 void Overlay::ApplyPublished() {
+  if (catching_up_) return;
   std::vector<PublishedService> services;
   Uplink uplink;
   const auto ingress = networks_.find(ingress_);
@@ -219,13 +233,17 @@ void Overlay::ApplyPublished() {
     for (const auto& [id, task] : tasks_) {
       if (task.plan.ingress) here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
     }
+    std::set<std::string> swarmds;
+    for (const auto& [id, record] : ingress->second.swarmds) {
+      swarmds.insert(record.owner);
+      uplink.ingress_nodes.push_back(record.value);
+    }
     for (auto& [id, endpoint] : ingress->second.endpoints) {
-      if (!endpoint.member.empty()) endpoint.on_swarmd = swarmds_.contains(endpoint.member);
+      if (!endpoint.member.empty()) endpoint.on_swarmd = swarmds.contains(endpoint.member);
     }
     services = PublishedBy(ingress->second.endpoints, here);
     uplink.ingress_subnet = ingress->second.network.subnets.front().prefix;
     uplink.ingress_address = WithoutPrefix(ingress->second.network.node_address);
-    for (const auto& [member, address] : swarmds_) uplink.ingress_nodes.push_back(address);
   }
   for (const auto& [id, task] : tasks_) {
     services.insert(services.end(), task.host_ports.begin(), task.host_ports.end());

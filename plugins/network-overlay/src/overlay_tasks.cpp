@@ -14,8 +14,9 @@ namespace {
 
 // A task does not wait longer for others to know where it lives; they hear of it anyway.
 constexpr Duration kSpreadAtStart = std::chrono::milliseconds(500);
-constexpr Duration kSpreadAtEnd = std::chrono::milliseconds(1700);
-constexpr Duration kRulesFollow = std::chrono::milliseconds(300);
+constexpr Duration kSpreadAtEnd = std::chrono::seconds(1);
+// A busy node may be removing the cables or the connections of other tasks first.
+constexpr Duration kRulesFollow = std::chrono::seconds(1);
 
 // Docker's keys: 64 hexadecimal digits.
 constexpr std::size_t kRecordIdBytes = 32;
@@ -61,6 +62,7 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
     if (found == tasks_.end()) {
       return done(Status(Code::kCancelled, "task " + id + " was disconnected meanwhile"));
     }
+    if (found->second.gateway_address.empty()) EndCatchingUp();
     auto connected = Plug(found->second);
     if (!connected.ok()) {
       RemoveTask(id);
@@ -116,7 +118,7 @@ void Overlay::PutPeers(Task& task) {
 
 Result<ConnectedTask> Overlay::Plug(Task& task) {
   const TaskPlan& plan = task.plan;
-  TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside};
+  TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside, plan.sctp};
   ConnectedTask out;
   Asker asker{{}, plan.name_servers, plan.outside};
   for (const PlannedNetwork& planned : plan.networks) {
@@ -130,7 +132,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
   parts_.name_server->SetAsker(task.gateway_address, std::move(asker));
-  SWARM_RETURN_IF_ERROR(SetTaskRules(task));
+  if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
     pb::PortConfig& shown = *out.ports.add_ports();
@@ -155,6 +157,13 @@ Status Overlay::SetTaskRules(const Task& task) {
                               TaskRules(virtual_ips, switch_->gateway_address()));
 }
 
+void Overlay::RenewTaskRules(const Task& task) {
+  if (const Status set = SetTaskRules(task); !set.ok()) {
+    parts_.log.Warn("A task does not hear of a change of services",
+                    {{"task.id", task.plan.task_id}, {"error", set.message()}});
+  }
+}
+
 Status Overlay::PublishHostPorts(Task& task) {
   task.host_ports.clear();
   auto& chosen = *task.saved.mutable_host_ports();
@@ -176,13 +185,15 @@ Status Overlay::PublishHostPorts(Task& task) {
     target.gateway_address = task.gateway_address;
     target.target = static_cast<std::uint16_t>(wanted.target_port());
     target.on_swarmd = true;
+    target.ipv6 = task.plan.ipv6;
     task.host_ports.push_back({protocol,
                                static_cast<std::uint16_t>(published),
                                task.plan.publish_address,
                                true,
                                {target}});
   }
-  if (!task.host_ports.empty()) ApplyPublished();
+  // The same rules lead IPv6 out of the node.
+  if (!task.host_ports.empty() || task.plan.ipv6) ApplyPublished();
   return Status::Ok();
 }
 
@@ -224,13 +235,16 @@ void Overlay::Announce(const std::string& task_id) {
     announced_early_.insert(task_id);
     return;
   }
-  if (!found->second.saved.announced()) SetReady(found->second, true);
+  if (found->second.saved.announced()) return;
+  EndCatchingUp();
+  SetReady(found->second, true);
 }
 
 void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   announced_early_.erase(task_id);
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end() || !found->second.saved.announced()) return done();
+  EndCatchingUp();
   SetReady(found->second, false);
   if (!exchange_) return done();
   // Those who have heard of it still have to change their rules.

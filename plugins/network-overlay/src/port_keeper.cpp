@@ -13,23 +13,6 @@
 namespace swarm::network_overlay {
 namespace {
 
-// A socket that is closed unless it is released.
-class OwnSocket {
- public:
-  explicit OwnSocket(int handle) : handle_(handle) {}
-  ~OwnSocket() {
-    if (handle_ >= 0) close(handle_);
-  }
-  OwnSocket(const OwnSocket&) = delete;
-  OwnSocket& operator=(const OwnSocket&) = delete;
-
-  int get() const { return handle_; }
-  int Release() { return std::exchange(handle_, -1); }
-
- private:
-  int handle_;
-};
-
 int MakeSocket(int family, Protocol protocol) {
   switch (protocol) {
     case Protocol::kUdp:
@@ -50,15 +33,17 @@ bool BindTo(int socket, const std::string& address, std::uint16_t port) {
   return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
 }
 
-bool BindToIpv6(int socket, std::uint16_t port) {
+bool BindToIpv6(int socket, const std::string& address, std::uint16_t port) {
   const int on = 1;
   setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
   sockaddr_in6 own{};
   own.sin6_family = AF_INET6;
   own.sin6_port = htons(port);
+  if (!address.empty()) inet_pton(AF_INET6, address.c_str(), &own.sin6_addr);
   return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
 }
 
+// Both families have the port in the same place.
 std::uint16_t BoundPort(int socket) {
   sockaddr_in own{};
   socklen_t length = sizeof own;
@@ -82,17 +67,11 @@ Status WhyNot(Protocol protocol, std::uint16_t port, const std::string& address)
 PortKeeper::PortKeeper(Runtime& runtime, std::string uplink)
     : uplink_(std::move(uplink)), relay_(runtime) {}
 
-PortKeeper::~PortKeeper() {
-  for (const auto& [port, kept] : kept_) {
-    for (const int socket : kept.sockets) close(socket);
-  }
-}
-
 Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                                        const std::string& address) {
-  if (!address.empty() && !ValidAddress(address))
+  if (!address.empty() && !links::IpAddress::Parse(address))
     return Status(Code::kInvalidArgument,
-                  "cannot publish a port at \"" + address + "\", which is no IPv4 address");
+                  "cannot publish a port at \"" + address + "\", which is no IP address");
   const auto known = kept_.find({protocol, port});
   if (known != kept_.end()) {
     if (known->second.address == address) return port;
@@ -111,39 +90,43 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
 }
 
 Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Kept& kept) {
-  OwnSocket ipv4(MakeSocket(AF_INET, protocol));
+  const bool at_ipv6 = IsIpv6(kept.address);
+  links::Descriptor first(MakeSocket(at_ipv6 ? AF_INET6 : AF_INET, protocol));
   // Where the kernel does not know the protocol, no program can take the port.
-  if (ipv4.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
+  if (first.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
   // A UDP socket would receive what gets past the rules, and say nothing. Bound to the uplink it
   // receives nothing, but still no other program can take the port.
   const auto hide = [&](int socket) {
     return protocol != Protocol::kUdp ||
            setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, uplink_.data(), uplink_.size()) == 0;
   };
-  if (ipv4.get() < 0 || !hide(ipv4.get()) || !BindTo(ipv4.get(), kept.address, port))
+  if (first.get() < 0 || !hide(first.get()) ||
+      !(at_ipv6 ? BindToIpv6 : BindTo)(first.get(), kept.address, port))
     return WhyNot(protocol, port, kept.address);
-  const std::uint16_t taken = BoundPort(ipv4.get());
+  const std::uint16_t taken = BoundPort(first.get());
 
-  // At one address of IPv4, the port is not published for IPv6.
-  OwnSocket ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
+  // At one address, the port is not published for the other family.
+  links::Descriptor ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
   if (ipv6.get() >= 0) {
-    if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), taken))
+    // Connections that were relayed before a restart would keep the port for a minute.
+    const int reuse = protocol == Protocol::kTcp ? 1 : 0;
+    setsockopt(ipv6.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
+    if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), "", taken))
       return WhyNot(protocol, taken, kept.address);
     if (protocol == Protocol::kTcp) {
       if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, kept.address);
       relay_.Add(taken, ipv6.Release());
     } else {
-      kept.sockets.push_back(ipv6.Release());
+      kept.sockets.push_back(std::move(ipv6));
     }
   }
-  kept.sockets.push_back(ipv4.Release());
+  kept.sockets.push_back(std::move(first));
   return taken;
 }
 
 void PortKeeper::Release(Protocol protocol, std::uint16_t port) {
   const auto known = kept_.find({protocol, port});
   if (known == kept_.end()) return;
-  for (const int socket : known->second.sockets) close(socket);
   if (protocol == Protocol::kTcp) relay_.Remove(port);
   kept_.erase(known);
 }

@@ -1,6 +1,7 @@
 // Keeps published ports of this host from other programs. Connections never reach these sockets,
 // because the rules translate them first. What gets past the rules is refused instead of waiting:
-// connections to other addresses if the port is published at one only, and UDP over IPv6.
+// connections to other addresses if the port is published at one only, and UDP over IPv6 to tasks
+// without it.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +13,7 @@
 
 #include "endpoint.h"
 #include "ipv6_relay.h"
+#include "links/descriptor.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
@@ -22,7 +24,6 @@ class PortKeeper {
  public:
   // `uplink`: name of the host's end, see Switch::name.
   PortKeeper(Runtime& runtime, std::string uplink);
-  ~PortKeeper();
   PortKeeper(const PortKeeper&) = delete;
   PortKeeper& operator=(const PortKeeper&) = delete;
 
@@ -36,7 +37,7 @@ class PortKeeper {
  private:
   struct Kept {
     std::string address;
-    std::vector<int> sockets;
+    std::vector<links::Descriptor> sockets;
   };
 
   Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, Kept& kept);

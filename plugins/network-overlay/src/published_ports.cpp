@@ -5,6 +5,9 @@
 #include <tuple>
 #include <utility>
 
+#include "rules_text.h"
+#include "services.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -61,20 +64,36 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
 Status PublishedPorts::Set(Switch& to, const Uplink& uplink,
                            std::vector<PublishedService> services) {
   TakeAll(uplink.name, services);
-  Known wanted{uplink, std::move(services)};
-  const auto before = std::exchange(known_, std::nullopt);
-  const bool changeable = before && SameBut(before->uplink, uplink);
+  std::vector<PublishedService> with_ipv6 = ForIpv6(services);
+  SWARM_RETURN_IF_ERROR(Apply(to, known_, {uplink, std::move(services)}));
+  if (!with_ipv6.empty() && Switch::KernelHasIpv6()) SWARM_RETURN_IF_ERROR(to.UseIpv6());
+  if (!to.uses_ipv6()) return Status::Ok();
+  return Apply(to, known_ipv6_, {ForIpv6(uplink), std::move(with_ipv6)}).WithContext("IPv6");
+}
+
+bool PublishedPorts::NeedsRepair(Switch& in) {
+  for (std::optional<Known>* known : {&known_, &known_ipv6_}) {
+    if (*known && !in.RulesOnHost("list table " + TableOf((*known)->uplink).ToString()).ok()) {
+      known->reset();
+    }
+  }
+  return !known_ || (in.uses_ipv6() && !known_ipv6_) || !refused_.empty();
+}
+
+Status PublishedPorts::Apply(Switch& to, std::optional<Known>& known, Known wanted) {
+  const auto before = std::exchange(known, std::nullopt);
+  const bool changeable = before && SameBut(before->uplink, wanted.uplink);
   // A change does not fit if somebody else has touched the rules.
   if (!changeable || !Change(to, *before, wanted).ok()) {
     SWARM_RETURN_IF_ERROR(SetAll(to, wanted));
   }
-  known_ = std::move(wanted);
+  known = std::move(wanted);
   return Status::Ok();
 }
 
 Status PublishedPorts::SetAll(Switch& to, const Known& wanted) {
   SWARM_RETURN_IF_ERROR(to.RulesInSwitch(SwitchRules(wanted.uplink, wanted.services)));
-  SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink)));
+  SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink), wanted.uplink.ipv6));
   return to.RulesOnHost(HostRules(wanted.uplink, wanted.services));
 }
 
@@ -83,7 +102,7 @@ Status PublishedPorts::Change(Switch& to, const Known& before, const Known& want
   std::string on_host;
   if (before.uplink.ingress_nodes != wanted.uplink.ingress_nodes) {
     in_switch = ReplaceNodes(before.uplink, wanted.uplink);
-    SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink)));
+    SWARM_RETURN_IF_ERROR(to.SetReturnRoutes(ReturnRoutes(wanted.uplink), wanted.uplink.ipv6));
   }
   const auto old = ByPort(before.services);
   const auto fresh = ByPort(wanted.services);

@@ -27,8 +27,12 @@ class PublishedPorts {
   // is given back by a Set without it.
   Result<std::uint16_t> Take(const std::string& uplink, Protocol protocol, std::uint16_t port,
                              const std::string& address);
-  // After an error the next call sets all rules anew.
+  // After an error the next call sets all rules anew. Rules for IPv6 are there once a service or
+  // the switch uses it.
   Status Set(Switch& to, const Uplink& uplink, std::vector<PublishedService> services);
+  // Whether Set is needed again: it has failed, another program had a port, or the host has lost
+  // its rules.
+  bool NeedsRepair(Switch& in);
 
  private:
   struct Known {
@@ -37,6 +41,7 @@ class PublishedPorts {
   };
   // Leaves out what another program uses.
   void TakeAll(const std::string& uplink, std::vector<PublishedService>& services);
+  static Status Apply(Switch& to, std::optional<Known>& known, Known wanted);
   static Status SetAll(Switch& to, const Known& wanted);
   static Status Change(Switch& to, const Known& before, const Known& wanted);
 
@@ -46,6 +51,7 @@ class PublishedPorts {
   std::set<std::pair<Protocol, std::uint16_t>> taken_;  // by this node
   std::set<std::pair<Protocol, std::uint16_t>> refused_;
   std::optional<Known> known_;
+  std::optional<Known> known_ipv6_;
 };
 
 }  // namespace swarm::network_overlay

@@ -5,6 +5,7 @@
 
 #include "addresses.h"
 #include "records.pb.h"
+#include "rules_text.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -48,8 +49,8 @@ Result<RemotePeer> DecodePeer(std::string_view value) {
     return Bad("the address", record.endpoint_ip());
   }
   if (!IsMac(record.endpoint_mac())) return Bad("the MAC address", record.endpoint_mac());
-  const auto node = ParseAddress(record.tunnel_endpoint_ip());
-  if (!node || *node == 0 || *node >> 24 == 127 || *node >> 28 == 14) {
+  const auto node = links::IpAddress::Parse(record.tunnel_endpoint_ip());
+  if (!node || node->unspecified() || node->loopback() || node->multicast()) {
     return Bad("the node's address", record.tunnel_endpoint_ip());
   }
   return RemotePeer{record.endpoint_ip(), record.endpoint_mac(), record.tunnel_endpoint_ip()};
@@ -71,6 +72,8 @@ std::string EncodeEndpoint(const Endpoint& endpoint) {
   }
   for (const std::string& alias : endpoint.aliases) record.add_aliases(alias);
   for (const std::string& name : endpoint.task_names) record.add_task_aliases(name);
+  record.set_endpoint_ipv6(endpoint.address6);
+  record.set_virtual_ipv6(endpoint.virtual_ip6);
   record.set_service_disabled(!endpoint.ready);
   return record.SerializeAsString();
 }
@@ -96,6 +99,8 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   // Engines write "<nil>" for none.
   if (ParseAddress(record.virtual_ip())) out.virtual_ip = record.virtual_ip();
   out.address = record.endpoint_ip();
+  out.address6 = ValidAddress(record.endpoint_ipv6(), true).value_or("");
+  out.virtual_ip6 = ValidAddress(record.virtual_ipv6(), true).value_or("");
   for (const PortRecord& port : record.ingress_ports()) {
     if (port.protocol() > 2 || port.target_port() > 65535 || port.published_port() > 65535)
       continue;

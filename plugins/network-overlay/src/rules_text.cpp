@@ -1,8 +1,6 @@
 #include "rules_text.h"
 
-#include <arpa/inet.h>
-
-#include <charconv>
+#include <algorithm>
 
 namespace swarm::network_overlay {
 namespace {
@@ -10,8 +8,8 @@ namespace {
 // One command for all elements of a set, because each command takes its time.
 class ElementCommands {
  public:
-  ElementCommands(std::string_view command, const std::string& table)
-      : begin_(std::string(command) + " element ip " + table + " ") {}
+  ElementCommands(std::string_view command, const Table& table)
+      : begin_(std::string(command) + " element " + table.ToString() + " ") {}
 
   void Add(const std::string& set, const std::string& key, const std::string& value) {
     if (set != set_) {
@@ -41,33 +39,35 @@ class ElementCommands {
   std::string text_;
 };
 
+std::string InWordsOfIpv6(std::string_view rules) {
+  const std::map<std::string_view, std::string_view> words = {
+      {"ip", "ip6"}, {"ipv4_addr", "ipv6_addr"}, {"icmp", "icmpv6"}, {"127.0.0.0/8", "::1"}};
+  std::string out;
+  while (!rules.empty()) {
+    const std::string_view word =
+        rules.substr(0, std::max<std::size_t>(rules.find_first_of(" ,\n"), 1));
+    const auto other = words.find(word);
+    out += other == words.end() ? word : other->second;
+    rules.remove_prefix(word.size());
+  }
+  return out;
+}
+
 }  // namespace
 
-std::optional<std::uint32_t> AddressNumber(std::string_view text) {
-  // The longest has 15 characters. A zero byte would hide what follows it.
-  if (text.size() > 15 || text.find('\0') != std::string_view::npos) return std::nullopt;
-  in_addr address{};
-  if (inet_pton(AF_INET, std::string(text).c_str(), &address) != 1) return std::nullopt;
-  return ntohl(address.s_addr);
+std::optional<std::string> ValidAddress(std::string_view text, bool ipv6) {
+  const auto address = links::IpAddress::Parse(text);
+  if (!address || address->ipv6() != ipv6) return std::nullopt;
+  return address->ToString();
 }
 
-std::optional<std::string> ValidAddress(std::string_view text) {
-  // What is read as an address consists of digits and dots.
-  if (!AddressNumber(text)) return std::nullopt;
-  return std::string(text);
+std::optional<std::string> ValidSubnet(std::string_view text, bool ipv6) {
+  const auto subnet = links::IpPrefix::Parse(text);
+  if (!subnet || subnet->address.ipv6() != ipv6) return std::nullopt;
+  return subnet->ToString();
 }
 
-std::optional<std::string> ValidSubnet(std::string_view text) {
-  const std::size_t slash = text.find('/');
-  if (slash == std::string_view::npos) return std::nullopt;
-  const auto address = ValidAddress(text.substr(0, slash));
-  const std::string_view length = text.substr(slash + 1);
-  unsigned bits = 0;
-  const auto [end, error] = std::from_chars(length.data(), length.data() + length.size(), bits);
-  if (!address || error != std::errc() || end != length.data() + length.size() || bits > 32)
-    return std::nullopt;
-  return *address + "/" + std::to_string(bits);
-}
+Table TableOf(const Uplink& uplink) { return {ValidName(uplink.name), uplink.ipv6}; }
 
 std::string ValidName(std::string_view text) {
   constexpr std::string_view kAllowed =
@@ -80,22 +80,26 @@ std::string ValidName(std::string_view text) {
 }
 
 bool OnIngress(const Uplink& uplink) {
-  return ValidSubnet(uplink.ingress_subnet) && ValidAddress(uplink.ingress_address);
+  return ValidSubnet(uplink.ingress_subnet, uplink.ipv6) &&
+         ValidAddress(uplink.ingress_address, uplink.ipv6);
 }
 
 std::string UplinkDefinitions(const Uplink& uplink) {
   // Where there is nothing, rules match nothing.
-  constexpr const char* kNobody = "255.255.255.255";
+  const char* nobody = uplink.ipv6 ? "::" : "255.255.255.255";
   const bool on_ingress = OnIngress(uplink);
   const auto define = [](std::string_view name, const std::string& value) {
     return "define " + std::string(name) + " = " + value + "\n";
   };
   return define("uplink", "\"" + ValidName(uplink.name) + "\"") +
-         define("host_end", ValidAddress(uplink.host_end).value_or(kNobody)) +
-         define("switch_end", ValidAddress(uplink.switch_end).value_or(kNobody)) +
-         define("gateway_subnet", ValidSubnet(uplink.gateway_subnet).value_or(kNobody)) +
-         define("ingress_subnet", on_ingress ? *ValidSubnet(uplink.ingress_subnet) : kNobody) +
-         define("ingress_address", on_ingress ? *ValidAddress(uplink.ingress_address) : kNobody);
+         define("host_end", ValidAddress(uplink.host_end, uplink.ipv6).value_or(nobody)) +
+         define("switch_end", ValidAddress(uplink.switch_end, uplink.ipv6).value_or(nobody)) +
+         define("gateway_subnet",
+                ValidSubnet(uplink.gateway_subnet, uplink.ipv6).value_or(nobody)) +
+         define("ingress_subnet",
+                on_ingress ? *ValidSubnet(uplink.ingress_subnet, uplink.ipv6) : nobody) +
+         define("ingress_address",
+                on_ingress ? *ValidAddress(uplink.ingress_address, uplink.ipv6) : nobody);
 }
 
 std::string_view ProtocolName(Protocol protocol) {
@@ -120,12 +124,12 @@ void Elements::AddChoice(const std::string& set, std::string key, std::size_t co
   Add(set, std::move(key), "jump " + ChoosingChain(count));
 }
 
-std::string Elements::ChangesFrom(const Elements& before, const std::string& table) const {
+std::string Elements::ChangesFrom(const Elements& before, const Table& table) const {
   std::string script;
   for (const std::size_t count : counts_) {
     if (before.counts_.contains(count)) continue;
     // It may be there for another service.
-    const std::string chain = " ip " + table + " " + ChoosingChain(count);
+    const std::string chain = " " + table.ToString() + " " + ChoosingChain(count);
     script.append("add chain").append(chain).append("\nflush chain").append(chain);
     script.append("\nadd rule").append(chain).append(" meta mark set numgen random mod ");
     script.append(std::to_string(count)).append(" goto translate\n");
@@ -146,15 +150,15 @@ std::string Elements::ChangesFrom(const Elements& before, const std::string& tab
 
 std::string ChoosingChain(std::size_t count) { return "choose_" + std::to_string(count); }
 
-std::string NewTable(const std::string& table, std::string_view contents,
-                     const Elements& elements) {
-  return RemoveTable(table) + "table ip " + table + " {" + std::string(contents) + "}\n" +
+std::string NewTable(const Table& table, std::string_view contents, const Elements& elements) {
+  return RemoveTable(table) + "table " + table.ToString() + " {" +
+         (table.ipv6 ? InWordsOfIpv6(contents) : std::string(contents)) + "}\n" +
          elements.ChangesFrom({}, table);
 }
 
-std::string RemoveTable(const std::string& table) {
+std::string RemoveTable(const Table& table) {
   // Only what exists can be deleted.
-  return "add table ip " + table + "\ndelete table ip " + table + "\n";
+  return "add table " + table.ToString() + "\ndelete table " + table.ToString() + "\n";
 }
 
 }  // namespace swarm::network_overlay

@@ -11,19 +11,42 @@
 #include <utility>
 #include <vector>
 
+#include "addresses.h"
 #include "balancing.h"
 #include "endpoint.h"
 
 namespace swarm::network_overlay {
 
-// The text itself; nothing if it is no IPv4 address.
-std::optional<std::string> ValidAddress(std::string_view text);
-// As a number: 10.0.0.4 is 0x0a000004.
-std::optional<std::uint32_t> AddressNumber(std::string_view text);
+// Nothing if the text is no address of that family.
+std::optional<std::string> ValidAddress(std::string_view text, bool ipv6);
 // "10.0.0.0/24".
-std::optional<std::string> ValidSubnet(std::string_view text);
+std::optional<std::string> ValidSubnet(std::string_view text, bool ipv6);
 // A name for a table or an interface: other characters become '_'.
 std::string ValidName(std::string_view text);
+
+// Each family of addresses has tables of its own.
+struct Table {
+  std::string name;
+  bool ipv6 = false;
+
+  std::string ToString() const { return (ipv6 ? "ip6 " : "ip ") + name; }
+};
+Table TableOf(const Uplink& uplink);
+
+// For tables that choose tasks. Closed connections are forgotten soon, because the kernel can
+// remember only so many. A `chosen` task that does not answer is forgotten before the client asks
+// again, which it does after a second. So the client gets another task if a node has just died.
+// Set only one of them for a connection: kernels differ in which one counts.
+inline constexpr std::string_view kTimeouts = R"(
+  ct timeout closed {
+    protocol tcp
+    policy = { time_wait : 5, close : 2 }
+  }
+  ct timeout chosen {
+    protocol tcp
+    policy = { syn_sent : 1, time_wait : 5, close : 2 }
+  }
+)";
 
 // Whether this node is on the ingress network.
 bool OnIngress(const Uplink& uplink);
@@ -45,7 +68,7 @@ class Elements {
   void AddChoice(const std::string& set, std::string key, std::size_t count);
 
   // Commands that turn `before` into this.
-  std::string ChangesFrom(const Elements& before, const std::string& table) const;
+  std::string ChangesFrom(const Elements& before, const Table& table) const;
 
  private:
   std::map<std::pair<std::string, std::string>, std::string> values_;  // by set and key
@@ -55,9 +78,9 @@ class Elements {
 // Marks a packet with a random number below `count`, for the chain "translate".
 std::string ChoosingChain(std::size_t count);
 
-// A new table in place of an older one. `contents`: its sets and chains.
-std::string NewTable(const std::string& table, std::string_view contents, const Elements& elements);
+// A new table in place of an older one. `contents`: its sets and chains, written for IPv4.
+std::string NewTable(const Table& table, std::string_view contents, const Elements& elements);
 // Also if there is none.
-std::string RemoveTable(const std::string& table);
+std::string RemoveTable(const Table& table);
 
 }  // namespace swarm::network_overlay

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::string_view kTaskPrefix = "task-";
 constexpr const char* kMemberFile = "member";
+constexpr const char* kIngressFile = "ingress";
 constexpr const char* kNodeFile = "node";
 
 }  // namespace
@@ -36,12 +37,24 @@ void SavedTasks::Forget(const std::string& task_id) {
 
 Result<std::string> SavedTasks::NameFor(const std::string& address, const std::string& fresh) {
   // Others refuse a known name at another address.
-  const auto known = ReadFile(files_, folder_ + "/" + kMemberFile);
+  return KeptFor(kMemberFile, address, fresh);
+}
+
+Result<std::string> SavedTasks::IngressRecordFor(const std::string& address,
+                                                 const std::string& fresh) {
+  return KeptFor(kIngressFile, address, fresh);
+}
+
+void SavedTasks::ForgetIngressRecord() { (void)files_.Remove(folder_ + "/" + kIngressFile); }
+
+Result<std::string> SavedTasks::KeptFor(const std::string& name, const std::string& address,
+                                        const std::string& fresh) {
+  const auto known = ReadFile(files_, folder_ + "/" + name);
   const std::size_t space = known.ok() ? known->find(' ') : std::string::npos;
   if (space != std::string::npos && known->substr(space + 1) == address) {
     return known->substr(0, space);
   }
-  SWARM_RETURN_IF_ERROR(Write(kMemberFile, fresh + " " + address));
+  SWARM_RETURN_IF_ERROR(Write(name, fresh + " " + address));
   return fresh;
 }
 
@@ -55,6 +68,7 @@ pb::Node SavedTasks::Node() {
 void SavedTasks::SaveNode(const pb::Node& node) {
   pb::Node kept;
   kept.set_id(node.id());
+  kept.set_vxlanudpport(node.vxlanudpport());
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
   (void)Write(kNodeFile, kept.SerializeAsString());

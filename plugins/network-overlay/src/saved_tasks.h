@@ -27,11 +27,18 @@ class SavedTasks {
   // This node's name among the members at `address`; `fresh` if it had none there.
   Result<std::string> NameFor(const std::string& address, const std::string& fresh);
 
+  // The same for the id of its records on the ingress network. Others take the address for gone
+  // when an old record of it is deleted, so the id has to outlive a restart.
+  Result<std::string> IngressRecordFor(const std::string& address, const std::string& fresh);
+  void ForgetIngressRecord();
+
   // What managers said of this node last, for a start without them.
   pb::Node Node();
   void SaveNode(const pb::Node& node);
 
  private:
+  Result<std::string> KeptFor(const std::string& name, const std::string& address,
+                              const std::string& fresh);
   Status Write(const std::string& name, const std::string& content);
 
   FileSystem& files_;

@@ -24,4 +24,9 @@ using GatewayAddresses = std::map<std::string, std::string>;
 std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
                                           const GatewayAddresses& gateway_addresses);
 
+// The same for clients with IPv6, with the twins of all addresses. Only tasks with IPv6 serve them,
+// so services without such tasks are left out.
+Uplink ForIpv6(Uplink uplink);
+std::vector<PublishedService> ForIpv6(std::vector<PublishedService> services);
+
 }  // namespace swarm::network_overlay

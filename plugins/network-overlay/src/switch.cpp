@@ -36,6 +36,16 @@ Status Switch::MissingRights() {
           "overlay networks need root, or the capabilities CAP_SYS_ADMIN and CAP_NET_ADMIN"};
 }
 
+bool Switch::KernelHasIpv6() { return !links::ReadSetting(kIpv6Forwarding).empty(); }
+
+Status KernelSwitch::UseIpv6() {
+  if (!open()) return NotOpen();
+  if (uses_ipv6_) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(ConnectIpv6(*kernel_, name(), ends_, gateway_));
+  uses_ipv6_ = true;
+  return Maintain();
+}
+
 Status KernelSwitch::Open() {
   if (open()) return Status::Ok();
   SWARM_RETURN_IF_ERROR(MissingRights());
@@ -128,18 +138,19 @@ Status KernelSwitch::RemoveOrphans() {
 }
 
 Status KernelSwitch::ReadTunnelAddress() {
-  tunnel_address_ = 0;
+  tunnel_address_ = {};
   if (options_.tunnel_address.empty()) return Status::Ok();
-  const auto wanted = links::ParsePrefix(options_.tunnel_address);
-  if (!wanted || wanted->bits != 32) {
+  const auto wanted = links::IpAddress::Parse(options_.tunnel_address);
+  if (!wanted) {
     return {Code::kInvalidArgument,
-            "the address for tunnels " + options_.tunnel_address + " is no IPv4 address"};
+            "the address for tunnels " + options_.tunnel_address + " is no IP address"};
   }
-  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Prefix> own, kernel_->host_links.Addresses());
+  SWARM_ASSIGN_OR_RETURN(const auto own, kernel_->host_links.AllAddresses());
   if (std::any_of(own.begin(), own.end(),
-                  [&](const links::Prefix& one) { return one.address == wanted->address; })) {
-    tunnel_address_ = wanted->address;
+                  [&](const auto& one) { return one.address == *wanted; })) {
+    tunnel_address_ = *wanted;
   } else {
+    tunnel_address_ = links::IpAddress::Unspecified(wanted->ipv6());
     log_.Warn(
         "No interface has the address for tunnels; other nodes hear this one only if a router "
         "translates to it",
@@ -153,7 +164,12 @@ Status KernelSwitch::Maintain() {
   if (!holder_->running()) {
     SWARM_RETURN_IF_ERROR(holder_->Start(options_.helper, kernel_->inside));
   }
-  SWARM_ASSIGN_OR_RETURN(std::string advice, AllowForwarding(kernel_->host, name(), log_));
+  // A firewall that is reloaded removes all tables.
+  if (!RulesOnHost("list table ip " + name() + "_uplink").ok()) {
+    if (encryption_) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules()));
+    SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
+  }
+  SWARM_ASSIGN_OR_RETURN(std::string advice, AllowForwarding(*kernel_, name(), uses_ipv6_, log_));
   if (advice != advice_ && !advice.empty()) log_.Warn(advice);
   advice_ = std::move(advice);
   // The kernel may have removed another switch's uplink only after this one was opened.
@@ -181,6 +197,7 @@ void KernelSwitch::Remove() {
   addresses_.clear();
   networks_.clear();
   encryption_.reset();
+  uses_ipv6_ = false;
   kernel_.reset();
   holder_->End();
   holder_.reset();

@@ -13,11 +13,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "balancing.h"
+#include "links/connections.h"
+#include "links/ip_address.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/status.h"
@@ -40,6 +43,7 @@ struct OverlayNetwork {
   bool ingress = false;
   // Of this node on the network, with prefix length. Needed on the ingress network only.
   std::string node_address;
+  std::optional<links::IpPrefix> ipv6_subnet = {};  // of the twins of its addresses
 };
 
 // That an address of a network lives on another node.
@@ -62,6 +66,7 @@ struct TaskPlug {
   std::string network_namespace;  // path
   std::vector<Interface> interfaces;
   bool outside = true;  // it reaches the outside: it is not only on internal networks
+  bool sctp = false;    // it has such a published port
 };
 
 // Of encrypted networks: the cluster's keys for "networking:ipsec".
@@ -86,6 +91,7 @@ class Switch {
   static std::unique_ptr<Switch> Make(SwitchOptions options, Logger log);
   // Why this process cannot have one; OK if it can.
   static Status MissingRights();
+  static bool KernelHasIpv6();
   virtual ~Switch() = default;
 
   // Takes over the namespace that an earlier run has left, or makes one.
@@ -96,6 +102,10 @@ class Switch {
   // Makes right what others have changed since: a firewall was started on the host, the helper was
   // killed. To be called every few seconds.
   virtual Status Maintain() = 0;
+
+  // From now on the gateway, the uplink and the host forward IPv6, too.
+  virtual Status UseIpv6() = 0;
+  virtual bool uses_ipv6() const = 0;
 
   virtual Status SetNetwork(const OverlayNetwork& network) = 0;
   virtual void RemoveNetwork(std::string_view id) = 0;
@@ -120,8 +130,9 @@ class Switch {
   virtual Status HoldAddress(std::string_view network, std::string_view address) = 0;
   virtual void DropAddress(std::string_view network, std::string_view address) = 0;
 
-  // Sends packets with these marks back to where their connection came from. Replaces earlier ones.
-  virtual Status SetReturnRoutes(const std::vector<ReturnRoute>& routes) = 0;
+  // Sends packets with these marks back to where their connection came from. Replaces earlier ones
+  // of that family.
+  virtual Status SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) = 0;
 
   // Addresses within the switch: where the name server listens; the host's and the switch's end of
   // the uplink.
@@ -137,9 +148,10 @@ class Switch {
   virtual Status RulesInTask(std::string_view task_id, const std::string& script) = 0;
   // Runs `fn` on this thread inside the switch's namespace, for example to open a socket there.
   virtual Status InSwitch(Function<void()> fn) = 0;
-  // Ends what the kernel remembers of connections to addresses that are gone, in the switch and in
-  // the namespaces of its tasks. Takes some milliseconds for each task.
-  virtual void ForgetConnections(const std::vector<std::string>& addresses) = 0;
+  // Ends what the kernel remembers of connections to IPv4 addresses and their twins, in the switch
+  // and in the namespaces of its tasks. Takes some milliseconds for each task.
+  virtual void ForgetConnections(const std::vector<std::string>& addresses,
+                                 links::Connections which) = 0;
 };
 
 }  // namespace swarm::network_overlay

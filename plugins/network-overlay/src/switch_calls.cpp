@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "addresses.h"
 #include "kernel_switch.h"
 #include "links/connections.h"
 #include "switch_names.h"
@@ -61,7 +62,7 @@ void KernelSwitch::RemoveNetwork(std::string_view id) {
   if (const auto found = networks_.find(id); found != networks_.end()) networks_.erase(found);
   Report(SwitchNetwork::Remove(*kernel_, id), "Cannot remove a network", id);
   if (!encryption_) return;
-  encryption_->RemoveNetwork(id);
+  Report(encryption_->RemoveNetwork(id), "Cannot remove a network", id);
   Report(RulesOnHost(encryption_->Rules()), "Cannot remove a network", id);
 }
 
@@ -80,9 +81,9 @@ Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
-  if (const auto node = links::ParsePrefix(peer.node);
+  if (const auto node = links::IpAddress::Parse(peer.node);
       node && encryption_ && found->second.network().encrypted) {
-    SWARM_RETURN_IF_ERROR(encryption_->AddNode(found->first, node->address));
+    SWARM_RETURN_IF_ERROR(encryption_->AddNode(found->first, *node));
   }
   return found->second.SetPeer(kernel_->links, peer);
 }
@@ -98,9 +99,9 @@ Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<Rem
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
   if (encryption_ && found->second.network().encrypted) {
-    std::set<std::uint32_t> nodes;
+    std::set<links::IpAddress> nodes;
     for (const RemotePeer& peer : peers) {
-      if (const auto node = links::ParsePrefix(peer.node)) nodes.insert(node->address);
+      if (const auto node = links::IpAddress::Parse(peer.node)) nodes.insert(*node);
     }
     SWARM_RETURN_IF_ERROR(encryption_->SetNodes(found->first, std::move(nodes)));
   }
@@ -146,14 +147,16 @@ void KernelSwitch::DropAddress(std::string_view network, std::string_view addres
                                   links::MacOf(parsed->address) + " }\n"));
 }
 
-Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes) {
+Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) {
   if (!open()) return NotOpen();
   SWARM_ASSIGN_OR_RETURN(std::vector<links::MarkRule> left, kernel_->links.MarkRules());
+  std::erase_if(left, [ipv6](const links::MarkRule& rule) { return rule.ipv6 != ipv6; });
   for (const ReturnRoute& route : routes) {
-    const auto gateway = links::ParsePrefix(route.gateway);
-    if (!gateway) return {Code::kInvalidArgument, route.gateway + " is no IPv4 address"};
-    SWARM_RETURN_IF_ERROR(kernel_->links.SetRoute({{0, 0}, gateway->address, 0, route.table}));
-    const links::MarkRule rule{route.mark, route.table};
+    const auto gateway = links::IpAddress::Parse(route.gateway);
+    if (!gateway) return {Code::kInvalidArgument, route.gateway + " is no IP address"};
+    SWARM_RETURN_IF_ERROR(kernel_->links.SetRoute(
+        {{links::IpAddress::Unspecified(ipv6), 0}, *gateway, 0, route.table}));
+    const links::MarkRule rule{route.mark, route.table, ipv6};
     if (std::erase(left, rule) == 0) SWARM_RETURN_IF_ERROR(kernel_->links.AddMarkRule(rule));
   }
   // Without its rule, a table is not asked.
@@ -193,13 +196,16 @@ Status KernelSwitch::InSwitch(Function<void()> fn) {
   });
 }
 
-void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses) {
+void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses,
+                                     links::Connections which) {
   if (!open() || addresses.empty()) return;
   const auto forget = [&](const links::NetworkNamespace& space, const auto& some) {
-    Report(space.Inside([&] { return links::ForgetConnections(some).status(); }),
+    Report(space.Inside([&] { return links::ForgetConnections(some, which).status(); }),
            "Cannot end the connections of an address", some.front());
   };
-  forget(kernel_->inside, addresses);
+  std::vector<std::string> with_twins = addresses;
+  for (const std::string& address : addresses) with_twins.push_back(Twin(OwnIpv6Subnet(), address));
+  forget(kernel_->inside, with_twins);
   for (const auto& [id, task] : tasks_) {
     // It has never reached the others.
     std::vector<std::string> reached;
@@ -209,6 +215,8 @@ void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses) 
         const auto found = networks_.find(network);
         if (parsed && found != networks_.end() && found->second.SegmentOf(parsed->address)) {
           reached.push_back(address);
+          const auto& ipv6_subnet = found->second.network().ipv6_subnet;
+          if (ipv6_subnet) reached.push_back(Twin(*ipv6_subnet, address));
           break;
         }
       }

@@ -15,24 +15,20 @@ namespace {
 constexpr std::uint32_t kMark = 0xd0c4e3;
 constexpr std::size_t kKeySize = 16;
 
-void Hash(std::uint32_t& hash, std::uint32_t number) {
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    hash = (hash ^ (number >> shift & 0xff)) * 0x01000193;
-  }
-}
-
-// As an IPv6 address: ::ffff:192.0.2.1.
-void HashAddress(std::uint32_t& hash, std::uint32_t address) {
-  for (const std::uint32_t part : {0U, 0U, 0xffffU, address}) Hash(hash, part);
-}
-
 std::string BigEndian(std::uint32_t number) {
   std::string out;
   for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(number >> shift & 0xff);
   return out;
 }
 
-links::SecurityState StateFor(std::uint32_t from, std::uint32_t to, const TunnelKey& key) {
+// IPv4 counts as ::ffff:192.0.2.1.
+std::string SixteenBytes(const links::IpAddress& address) {
+  const std::string bytes(address.data(), address.data() + address.size());
+  return address.ipv6() ? bytes : std::string(10, '\0') + "\xff\xff" + bytes;
+}
+
+links::SecurityState StateFor(const links::IpAddress& from, const links::IpAddress& to,
+                              const TunnelKey& key) {
   const std::uint32_t index = SecurityIndex(from, to, key.time);
   return {from, to, index, key.key + BigEndian(index)};
 }
@@ -44,17 +40,19 @@ Status Refused(int error) {
 
 }  // namespace
 
-std::uint32_t SecurityIndex(std::uint32_t from, std::uint32_t to, std::uint64_t time) {
+std::uint32_t SecurityIndex(const links::IpAddress& from, const links::IpAddress& to,
+                            std::uint64_t time) {
   std::uint32_t hash = 0x811c9dc5;
-  HashAddress(hash, from);
-  Hash(hash, static_cast<std::uint32_t>(time));
-  HashAddress(hash, to);
+  for (const char byte :
+       SixteenBytes(from) + BigEndian(static_cast<std::uint32_t>(time)) + SixteenBytes(to)) {
+    hash = (hash ^ static_cast<unsigned char>(byte)) * 0x01000193;
+  }
   return hash;
 }
 
 Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& host,
-                                                const std::string& name, std::uint32_t local,
-                                                std::uint16_t port) {
+                                                const std::string& name,
+                                                const links::IpAddress& local, std::uint16_t port) {
   std::unique_ptr<links::Security> security;
   SWARM_RETURN_IF_ERROR(host.Inside([&] {
     security = links::Security::Open(SecurityGroup(name));
@@ -64,7 +62,7 @@ Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& h
 }
 
 Status SwitchEncryption::Possible(const links::NetworkNamespace& inside) const {
-  if (local_ == 0) {
+  if (local_.unspecified()) {
     return {Code::kFailedPrecondition, "this node has no address of its own for tunnels"};
   }
   // In the switch, where it disturbs nobody.
@@ -85,37 +83,40 @@ Status SwitchEncryption::SetKeys(std::vector<TunnelKey> keys) {
   std::sort(keys.begin(), keys.end(),
             [](const TunnelKey& a, const TunnelKey& b) { return a.time < b.time; });
   keys_ = std::move(keys);
-  return Apply();
+  return Apply(false);
 }
 
 void SwitchEncryption::SetNetwork(const std::string& network, std::set<std::uint32_t> tunnels) {
   networks_[network].tunnels = std::move(tunnels);
 }
 
-void SwitchEncryption::RemoveNetwork(std::string_view network) {
+Status SwitchEncryption::RemoveNetwork(std::string_view network) {
   const auto found = networks_.find(network);
-  if (found != networks_.end()) networks_.erase(found);
+  if (found == networks_.end()) return Status::Ok();
+  networks_.erase(found);
+  return Apply(networks_.empty());
 }
 
-Status SwitchEncryption::AddNode(const std::string& network, std::uint32_t node) {
-  return networks_[network].nodes.insert(node).second ? Apply() : Status::Ok();
+Status SwitchEncryption::AddNode(const std::string& network, const links::IpAddress& node) {
+  return networks_[network].nodes.insert(node).second ? Apply(false) : Status::Ok();
 }
 
-Status SwitchEncryption::SetNodes(const std::string& network, std::set<std::uint32_t> nodes) {
+Status SwitchEncryption::SetNodes(const std::string& network, std::set<links::IpAddress> nodes) {
   networks_[network].nodes = std::move(nodes);
-  return Apply();
+  return Apply(true);
 }
 
 // Makes the kernel's states and policies what they should be. It holds those of an earlier run.
-Status SwitchEncryption::Apply() {
-  std::set<std::uint32_t> nodes;
+Status SwitchEncryption::Apply(bool remove_others) {
+  std::set<links::IpAddress> nodes;
   for (const auto& [id, network] : networks_) {
     nodes.insert(network.nodes.begin(), network.nodes.end());
   }
-  nodes.erase(local_);
+  std::erase_if(
+      nodes, [this](const auto& node) { return node == local_ || node.ipv6() != local_.ipv6(); });
   std::vector<links::SecurityState> states;
   std::vector<links::SecurityPolicy> policies;
-  for (const std::uint32_t node : nodes) {
+  for (const links::IpAddress& node : nodes) {
     for (const TunnelKey& key : keys_) {
       states.push_back(StateFor(local_, node, key));
       states.push_back(StateFor(node, local_, key));
@@ -145,6 +146,7 @@ Status SwitchEncryption::Apply() {
                   [&](const links::SecurityPolicy& old) { return old.to == policy.to; });
     if (const int error = security_->Set(policy); error != 0) return Refused(error);
   }
+  if (!remove_others) return Status::Ok();
   for (const links::SecurityPolicy& old : old_policies) security_->Remove(old);
   for (const links::SecurityState& old : old_states) {
     if (std::none_of(states.begin(), states.end(), same(old))) security_->Remove(old);
@@ -159,7 +161,7 @@ std::string SwitchEncryption::Rules() const {
       tunnels += (tunnels.empty() ? "" : ", ") + std::to_string(tunnel);
     }
   }
-  const std::string table = "table ip " + name_ + "_ipsec";
+  const std::string table = (local_.ipv6() ? "table ip6 " : "table ip ") + name_ + "_ipsec";
   const std::string remove = table + " {\n}\ndelete " + table + "\n";
   if (tunnels.empty()) return remove;
   // The id of a tunnel has 24 bits, after 12 bytes of headers.

@@ -53,9 +53,22 @@ Status PassDocker(const std::string& name) {
   return {Code::kFailedPrecondition, "cannot add rules to those of Docker: " + result.output};
 }
 
+// A host that forwards ignores its routers unless it is told otherwise, and would lose its routes.
+Status ForwardIpv6(const links::Links& host) {
+  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, host.List());
+  for (const links::Link& link : all) {
+    const std::string folder = "net/ipv6/conf/" + link.name;
+    if (links::ReadSetting(folder + "/accept_ra") == "1" &&
+        links::ReadSetting(folder + "/forwarding") == "0") {
+      SWARM_RETURN_IF_ERROR(links::WriteSetting(folder + "/accept_ra", "2"));
+    }
+  }
+  return links::WriteSetting(kIpv6Forwarding, "1");
+}
+
 }  // namespace
 
-std::vector<std::string> ChainsThatDrop(const std::string& chains) {
+std::vector<std::string> ChainsThatDrop(const std::string& chains, bool also_ipv6) {
   std::vector<std::string> found;
   std::string table;
   std::string chain;
@@ -72,7 +85,8 @@ std::vector<std::string> ChainsThatDrop(const std::string& chains) {
       words >> chain;
     } else if (line.find("hook forward") != std::string::npos &&
                line.find("policy drop") != std::string::npos &&
-               (table.starts_with("ip ") || table.starts_with("inet "))) {
+               (table.starts_with("ip ") || table.starts_with("inet ") ||
+                (also_ipv6 && table.starts_with("ip6 ")))) {
       found.push_back(table);
       found.back().append(" ").append(chain);
     }
@@ -80,16 +94,20 @@ std::vector<std::string> ChainsThatDrop(const std::string& chains) {
   return found;
 }
 
-Result<std::string> AllowForwarding(const links::NetworkNamespace& host, const std::string& name,
+Result<std::string> AllowForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
                                     const Logger& log) {
   std::string advice;
-  const Status status = host.Inside([&] {
+  const Status status = kernel.host.Inside([&] {
     if (links::ReadSetting(kForwarding) != "1") {
       SWARM_RETURN_IF_ERROR(links::WriteSetting(kForwarding, "1"));
       log.Info("Turned on net.ipv4.ip_forward on this host, because tasks reach others through it");
     }
+    if (ipv6 && links::ReadSetting(kIpv6Forwarding) != "1") {
+      SWARM_RETURN_IF_ERROR(ForwardIpv6(kernel.host_links));
+      log.Info("Turned on net.ipv6.conf.all.forwarding on this host, because a service uses IPv6");
+    }
     const std::string chains = links::RunNft("list chains").output;
-    for (const std::string& chain : ChainsThatDrop(chains)) {
+    for (const std::string& chain : ChainsThatDrop(chains, ipv6)) {
       const bool docker =
           chain == "ip filter FORWARD" && links::RunNft("list chain ip filter DOCKER-USER").ok;
       if (docker) {

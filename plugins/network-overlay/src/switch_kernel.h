@@ -31,4 +31,7 @@ struct SwitchKernel {
 // Applies a script for nftables: all of it or nothing.
 Status ApplyRules(const links::NetworkNamespace& space, const std::string& script);
 
+// Turns IPv6 on for an interface of the calling thread's namespace.
+Status EnableIpv6(const std::string& interface);
+
 }  // namespace swarm::network_overlay

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "addresses.h"
 #include "switch_names.h"
 
 namespace swarm::network_overlay {
@@ -15,6 +16,7 @@ using links::Prefix;
 
 constexpr std::uint32_t kLastTunnelId = (1U << 24) - 1;
 constexpr int kSmallestMtu = 576;
+constexpr int kSmallestIpv6Mtu = 1280;
 constexpr int kLargestMtu = 65485;
 
 Status Bad(const OverlayNetwork& network, const std::string& what) {
@@ -50,7 +52,8 @@ std::string BridgeMac(const OverlayNetwork& network, const std::string& switch_m
 }  // namespace
 
 Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNetwork& network,
-                                          bool tunnels, std::uint32_t local, std::uint16_t port) {
+                                          bool tunnels, const links::IpAddress& local,
+                                          std::uint16_t port) {
   if (network.mtu < kSmallestMtu || network.mtu > kLargestMtu) {
     return Bad(network, "the MTU cannot be " + std::to_string(network.mtu));
   }
@@ -59,11 +62,26 @@ Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNet
   }
   SWARM_ASSIGN_OR_RETURN(std::vector<Segment> segments, ReadSegments(network));
   SwitchNetwork out(network, std::move(segments));
+  out.over_ipv6_ = local.ipv6();
+  if (network.ipv6_subnet && (network.mtu < kSmallestIpv6Mtu || !Switch::KernelHasIpv6())) {
+    if (!network.ingress) {
+      return Bad(
+          network,
+          "IPv6 needs a kernel that has it, and an MTU of 1280 inside, where this network has " +
+              std::to_string(network.mtu) + "; create the network without IPv6");
+    }
+    out.network_.ipv6_subnet.reset();
+  }
   SWARM_RETURN_IF_ERROR(out.MakeBridge(kernel));
   SWARM_RETURN_IF_ERROR(out.SetAddresses(kernel.links));
+  SWARM_RETURN_IF_ERROR(out.SetIpv6Address(kernel));
   for (std::size_t i = 0; tunnels && i < network.subnets.size(); ++i) {
     SWARM_RETURN_IF_ERROR(
         out.MakeTunnel(kernel, {network.subnets[i].tunnel_id, port, local}, out.segments_[i]));
+    if (!out.network_.ipv6_subnet) continue;
+    // Otherwise it takes no such neighbours.
+    SWARM_RETURN_IF_ERROR(
+        kernel.inside.Inside([&] { return EnableIpv6(TunnelName(network.subnets[i].tunnel_id)); }));
   }
   SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, kernel.links.List());
   for (const links::Link& link : all) {
@@ -115,6 +133,20 @@ Status SwitchNetwork::SetAddresses(links::Links& links) const {
     SWARM_RETURN_IF_ERROR(links.AddAddress(bridge_, address));
   }
   return Status::Ok();
+}
+
+// The twins of a network share one subnet, so they need no gateway.
+Status SwitchNetwork::SetIpv6Address(SwitchKernel& kernel) const {
+  const auto own = ParsePrefix(network_.node_address);
+  if (!own || !network_.ipv6_subnet) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(kernel.inside.Inside([&] { return EnableIpv6(BridgeName(network_.id)); }));
+  const links::IpPrefix wanted = OwnTwin(*own);
+  SWARM_ASSIGN_OR_RETURN(const auto actual, kernel.links.AllAddresses(bridge_));
+  for (const links::IpPrefix& old : actual) {
+    if (old.bits < kTwinPrefix || old == wanted) continue;
+    SWARM_RETURN_IF_ERROR(kernel.links.RemoveAddress(bridge_, old));
+  }
+  return kernel.links.AddAddress(bridge_, wanted);
 }
 
 Status SwitchNetwork::MakeTunnel(SwitchKernel& kernel, const links::Tunnel& tunnel,

@@ -15,9 +15,11 @@ namespace swarm::network_overlay {
 class SwitchNetwork {
  public:
   // Makes what is missing of the network and replaces what differs. `local`: this node's address
-  // for tunnels if the host has it, else 0. Without tunnels, tasks reach only each other.
+  // for tunnels if the host has it, else the unspecified one of its family. Without tunnels, tasks
+  // reach only each other.
   static Result<SwitchNetwork> Make(SwitchKernel& kernel, const OverlayNetwork& network,
-                                    bool tunnels, std::uint32_t local, std::uint16_t port);
+                                    bool tunnels, const links::IpAddress& local,
+                                    std::uint16_t port);
   // Also of a network that an earlier run has left.
   static Status Remove(SwitchKernel& kernel, std::string_view id);
 
@@ -43,18 +45,20 @@ class SwitchNetwork {
 
   // What a peer is to the kernel.
   struct Entry {
-    int tunnel = 0;  // 0: this node has none
-    links::Neighbour neighbour;
+    int tunnel = 0;                            // 0: this node has none
+    std::vector<links::Neighbour> neighbours;  // its address, and the twin of it
     links::Forwarding forwarding;
   };
   Result<Entry> Read(const RemotePeer& peer) const;
   Status MakeBridge(SwitchKernel& kernel);
   Status SetAddresses(links::Links& links) const;
+  Status SetIpv6Address(SwitchKernel& kernel) const;
   Status MakeTunnel(SwitchKernel& kernel, const links::Tunnel& tunnel, Segment& segment) const;
 
   OverlayNetwork network_;
   std::vector<Segment> segments_;
   int bridge_ = 0;
+  bool over_ipv6_ = false;  // its tunnels
 };
 
 }  // namespace swarm::network_overlay

@@ -10,27 +10,36 @@ namespace swarm::network_overlay {
 
 Result<SwitchNetwork::Entry> SwitchNetwork::Read(const RemotePeer& peer) const {
   const auto address = links::ParsePrefix(peer.address);
-  const auto node = links::ParsePrefix(peer.node);
+  const auto node = links::IpAddress::Parse(peer.node);
   const Segment* segment = address ? SegmentOf(address->address) : nullptr;
   if (!segment) {
     return Status(Code::kInvalidArgument,
                   "network " + network_.name + " has no subnet with " + peer.address);
   }
-  if (!node || node->bits != 32) {
-    return Status(Code::kInvalidArgument, peer.node + " is no IPv4 address of a node");
+  if (!node || node->ipv6() != over_ipv6_) {
+    return Status(Code::kInvalidArgument,
+                  peer.node + " is no " + (over_ipv6_ ? "IPv6" : "IPv4") +
+                      " address of a node; give all nodes addresses of one family");
   }
   std::string mac = peer.mac;
   // As the kernel writes it.
   std::transform(mac.begin(), mac.end(), mac.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return Entry{segment->tunnel, {address->address, mac}, {mac, node->address}};
+  Entry entry{segment->tunnel, {{address->address, mac}}, {mac, *node}};
+  if (network_.ipv6_subnet) {
+    entry.neighbours.push_back({network_.ipv6_subnet->address.WithNumber(address->address), mac});
+  }
+  return entry;
 }
 
 Status SwitchNetwork::SetPeer(links::Links& links, const RemotePeer& peer) const {
   SWARM_ASSIGN_OR_RETURN(const Entry entry, Read(peer));
   if (entry.tunnel == 0) return Status::Ok();
   SWARM_RETURN_IF_ERROR(links.SetForwarding(entry.tunnel, entry.forwarding));
-  return links.SetNeighbour(entry.tunnel, entry.neighbour);
+  for (const links::Neighbour& neighbour : entry.neighbours) {
+    SWARM_RETURN_IF_ERROR(links.SetNeighbour(entry.tunnel, neighbour));
+  }
+  return Status::Ok();
 }
 
 Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) const {
@@ -40,9 +49,10 @@ Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) co
   // The address may have another owner by now, whose entries must stay.
   const auto forwarding = links.FindForwarding(entry.tunnel, mac);
   if (forwarding.ok() && forwarding->node != entry.forwarding.node) return Status::Ok();
-  const auto neighbour = links.FindNeighbour(entry.tunnel, entry.neighbour.address);
-  if (neighbour.ok() && neighbour->mac == mac) {
-    SWARM_RETURN_IF_ERROR(links.RemoveNeighbour(entry.tunnel, entry.neighbour.address));
+  for (const links::Neighbour& neighbour : entry.neighbours) {
+    const auto actual = links.FindNeighbour(entry.tunnel, neighbour.address);
+    if (!actual.ok() || actual->mac != mac) continue;
+    SWARM_RETURN_IF_ERROR(links.RemoveNeighbour(entry.tunnel, neighbour.address));
   }
   // A node can have one MAC for several addresses.
   SWARM_ASSIGN_OR_RETURN(const auto others, links.Neighbours(entry.tunnel));
@@ -57,8 +67,8 @@ Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) co
 
 Result<int> SwitchNetwork::Repair(links::Links& links, const std::vector<RemotePeer>& peers) const {
   struct Wanted {
-    std::map<std::uint32_t, std::string> macs;   // by address
-    std::map<std::string, std::uint32_t> nodes;  // by MAC
+    std::map<links::IpAddress, std::string> macs;   // by address
+    std::map<std::string, links::IpAddress> nodes;  // by MAC
   };
   std::map<int, Wanted> wanted;  // by tunnel
   for (const Segment& segment : segments_) {
@@ -68,7 +78,7 @@ Result<int> SwitchNetwork::Repair(links::Links& links, const std::vector<RemoteP
     // SetPeer has said already what is wrong with a bad one.
     const auto entry = Read(peer);
     if (!entry.ok() || entry->tunnel == 0) continue;
-    wanted[entry->tunnel].macs[entry->neighbour.address] = entry->neighbour.mac;
+    for (const auto& [address, mac] : entry->neighbours) wanted[entry->tunnel].macs[address] = mac;
     wanted[entry->tunnel].nodes[entry->forwarding.mac] = entry->forwarding.node;
   }
   int wrong = 0;

@@ -1,3 +1,7 @@
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "addresses.h"
 #include "kernel_switch.h"
 #include "switch_names.h"
 
@@ -6,6 +10,14 @@ namespace {
 
 Status About(const TaskPlug& plug, const std::string& what) {
   return {Code::kFailedPrecondition, "task " + plug.task_id + ": " + what};
+}
+
+// SCTP would not answer clients from the task's address at the gateway, which is link-local.
+Status AllowSctp() {
+  // The first socket makes the kernel load the protocol, with its settings.
+  if (!links::Descriptor(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_SCTP)))
+    return Status::Ok();
+  return links::WriteSetting("net/sctp/addr_scope_policy", "0");
 }
 
 }  // namespace
@@ -39,6 +51,7 @@ Result<std::uint32_t> KernelSwitch::FreeAddress() {
 Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
                                                   const PluggedTask& task) const {
   std::vector<Cable> cables;
+  bool ipv6 = false;
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     const auto found = networks_.find(interface.network);
     if (found == networks_.end()) {
@@ -57,6 +70,10 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
                 .mac = interface.mac.empty() ? links::MacOf(address->address) : interface.mac,
                 .mtu = network.network().mtu,
                 .address = {address->address, own->subnet.bits}};
+    if (const auto& subnet = network.network().ipv6_subnet) {
+      cable.twin.emplace(subnet->address.WithNumber(address->address), subnet->bits);
+      ipv6 = true;
+    }
     for (const SwitchNetwork::Segment& other : network.segments()) {
       if (&other != own) cable.ways.push_back({other.subnet, own->gateway});
     }
@@ -71,6 +88,10 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
               .address = {task.address, gateway_.bits},
               .alias = task.ToAlias()};
   if (plug.outside) cable.ways.push_back({{0, 0}, gateway_.address});
+  if (plug.outside && ipv6) {
+    cable.twin = OwnTwin(cable.address);
+    cable.ways.push_back({{links::IpAddress::Unspecified(true), 0}, OwnTwin(gateway_).address});
+  }
   cables.push_back(std::move(cable));
   return cables;
 }
@@ -97,6 +118,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     SWARM_ASSIGN_OR_RETURN(task.address, FreeAddress());
   }
   SWARM_ASSIGN_OR_RETURN(const std::vector<Cable> cables, CablesOf(plug, task));
+  if (cables.back().twin) SWARM_RETURN_IF_ERROR(UseIpv6());
   const bool was_inside = known != tasks_.end() && !known->second.outside;
   if (was_inside != !task.outside) {
     SWARM_RETURN_IF_ERROR(KeepInside(task.address, !task.outside));
@@ -105,6 +127,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     task.networks.push_back(interface.network);
   }
   Status status = LayCables(*kernel_, space, cables);
+  if (status.ok() && plug.sctp) status = space.Inside(&AllowSctp);
   if (status.ok()) {
     status = kernel_->links.SetNeighbour(cables.back().bridge, {task.address, cables.back().mac});
   }

@@ -1,7 +1,4 @@
 // What the switch does for published ports: it chooses a task.
-#include <array>
-#include <cstdio>
-
 #include "balancing.h"
 #include "rules_text.h"
 
@@ -16,15 +13,14 @@ constexpr std::uint32_t kByUplink = 0xffffffff;
 // `arriving`: if the way back to a client does not lead through the uplink, its address is also one
 // of a network here, so tasks could not answer it. The host's end of the uplink means nothing to
 // other nodes. Networks do not reach each other through the switch, but the subnets of one network
-// do.
+// do. Untracked packets are those by which IPv6 finds neighbours.
 //
 // `choose`: while rules change, a packet may get a number that no task has any more. So it chooses
 // again.
+//
+// `errors`: that an answer is too large for the tunnel has to reach the task, not to follow the
+// answer's mark.
 constexpr std::string_view kSwitchTable = R"(
-  ct timeout closed {
-    protocol tcp
-    policy = { time_wait : 5, close : 2 }
-  }
   map nodes {
     type ether_addr : mark
   }
@@ -42,8 +38,10 @@ constexpr std::string_view kSwitchTable = R"(
   }
   chain arriving {
     type filter hook prerouting priority mangle
+    ct state untracked accept
     meta l4proto tcp ct state invalid drop
-    meta l4proto tcp ct timeout set "closed"
+    meta l4proto tcp ip daddr $switch_end ct timeout set "chosen"
+    meta l4proto tcp ip daddr != $switch_end ct timeout set "closed"
     iifname "gateway" ip saddr != $gateway_subnet drop
     ct direction reply meta mark set ct mark
     ct state established,related accept
@@ -73,10 +71,14 @@ constexpr std::string_view kSwitchTable = R"(
   }
   chain own {
     type filter hook input priority filter
-    ct state established,related accept
+    ct state established,related,untracked accept
     iifname { "lo", "gateway" } accept
     icmp type echo-request accept
     goto refuse
+  }
+  chain errors {
+    type route hook output priority mangle
+    ct state related ct direction original meta mark set 0
   }
   chain forward {
     type filter hook forward priority filter
@@ -102,10 +104,10 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
   const bool on_ingress = !service.on_this_node_only && OnIngress(uplink);
   std::size_t count = 0;
   for (const PublishedTask& task : service.tasks) {
-    const auto ingress = ValidAddress(task.ingress_address);
+    const auto ingress = ValidAddress(task.ingress_address, uplink.ipv6);
     const std::string choice = port + " . " + std::to_string(count);
     if (!task.gateway_address.empty()) {
-      const auto gateway = ValidAddress(task.gateway_address);
+      const auto gateway = ValidAddress(task.gateway_address, uplink.ipv6);
       if (!gateway || task.target == 0) continue;
       const std::string here = *gateway + " . " + std::to_string(task.target);
       // Other nodes may not have heard yet that the task is no longer ready.
@@ -124,12 +126,9 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
 
 void AddNodes(const Uplink& uplink, Elements& elements) {
   for (const std::string& node : uplink.ingress_nodes) {
-    const auto number = AddressNumber(node);
-    if (!number) continue;
-    std::array<char, 18> mac{};
-    std::snprintf(mac.data(), mac.size(), "02:42:%02x:%02x:%02x:%02x", *number >> 24U,
-                  (*number >> 16U) & 0xffU, (*number >> 8U) & 0xffU, *number & 0xffU);
-    elements.Add("nodes", mac.data(), std::to_string(*number));
+    const auto address = links::IpAddress::Parse(node);
+    if (!address) continue;
+    elements.Add("nodes", links::MacOf(address->number()), std::to_string(address->number()));
   }
 }
 
@@ -144,7 +143,7 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
       AddTasks(uplink, service, elements);
   }
   return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
-         NewTable(ValidName(uplink.name), kSwitchTable, elements);
+         NewTable(TableOf(uplink), std::string(kTimeouts).append(kSwitchTable), elements);
 }
 
 std::string ReplaceInSwitch(const Uplink& uplink, const PublishedService& before,
@@ -153,7 +152,7 @@ std::string ReplaceInSwitch(const Uplink& uplink, const PublishedService& before
   Elements now;
   AddTasks(uplink, before, old);
   AddTasks(uplink, after, now);
-  return now.ChangesFrom(old, ValidName(uplink.name));
+  return now.ChangesFrom(old, TableOf(uplink));
 }
 
 std::string ReplaceNodes(const Uplink& before, const Uplink& after) {
@@ -161,16 +160,16 @@ std::string ReplaceNodes(const Uplink& before, const Uplink& after) {
   Elements now;
   AddNodes(before, old);
   AddNodes(after, now);
-  return now.ChangesFrom(old, ValidName(after.name));
+  return now.ChangesFrom(old, TableOf(after));
 }
 
 std::vector<ReturnRoute> ReturnRoutes(const Uplink& uplink) {
   std::vector<ReturnRoute> routes;
-  if (ValidAddress(uplink.host_end))
+  if (ValidAddress(uplink.host_end, uplink.ipv6))
     routes.push_back({.mark = kByUplink, .table = 1, .gateway = uplink.host_end});
   for (const std::string& node : uplink.ingress_nodes) {
-    if (const auto number = AddressNumber(node))
-      routes.push_back({.mark = *number, .table = *number, .gateway = node});
+    if (const auto address = links::IpAddress::Parse(node))
+      routes.push_back({.mark = address->number(), .table = address->number(), .gateway = node});
   }
   return routes;
 }

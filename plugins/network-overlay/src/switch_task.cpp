@@ -10,9 +10,13 @@ namespace {
 
 // In the task's namespace, before the interface is up.
 Status SetInterfaceSettings(const Cable& cable) {
-  // The networks carry IPv4 only.
-  const Status status = links::WriteSetting("net/ipv6/conf/" + cable.name + "/disable_ipv6", "1");
-  if (!status.ok() && status.code() != Code::kNotFound) return status;
+  if (cable.twin) {
+    SWARM_RETURN_IF_ERROR(EnableIpv6("lo"));
+    SWARM_RETURN_IF_ERROR(EnableIpv6(cable.name));
+  } else {
+    const Status status = links::WriteSetting("net/ipv6/conf/" + cable.name + "/disable_ipv6", "1");
+    if (!status.ok() && status.code() != Code::kNotFound) return status;
+  }
   if (cable.alias.empty()) return Status::Ok();
   for (const KernelSetting& setting : TaskSettings(cable.name)) {
     SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
@@ -53,6 +57,7 @@ Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamesp
   SWARM_RETURN_IF_ERROR(SetInterfaceSettings(cable));
   SWARM_RETURN_IF_ERROR(inside.Change(end->index, {.up = true}));
   SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, cable.address));
+  if (cable.twin) SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, *cable.twin));
   for (const Cable::Way& way : cable.ways) {
     SWARM_RETURN_IF_ERROR(inside.SetRoute({way.to, way.via, end->index}));
   }

@@ -34,9 +34,10 @@ struct Cable {
   std::string mac;
   int mtu = 0;
   links::Prefix address;
+  std::optional<links::IpPrefix> twin = {};
   struct Way {
-    links::Prefix to;
-    std::uint32_t via = 0;
+    links::IpPrefix to;
+    links::IpAddress via;
   };
   std::vector<Way> ways = {};
   // Only of the cable to the gateway. Its tasks do not reach each other there.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "addresses.h"
 #include "balancing.h"
 #include "links/nft.h"
 #include "switch_names.h"
@@ -27,9 +28,7 @@ Status SetSwitchSettings() {
   for (const KernelSetting& setting : SwitchSettings()) {
     SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
   }
-  for (const std::string scope : {"all", "default"}) {
-    SWARM_RETURN_IF_ERROR(SetIfThere("net/ipv6/conf/" + scope + "/disable_ipv6", "1"));
-  }
+  SWARM_RETURN_IF_ERROR(SetIfThere("net/ipv6/conf/default/disable_ipv6", "1"));
   for (const std::string protocol : {"iptables", "ip6tables", "arptables"}) {
     SWARM_RETURN_IF_ERROR(SetIfThere("net/bridge/bridge-nf-call-" + protocol, "0"));
   }
@@ -157,6 +156,15 @@ Status ApplyRules(const links::NetworkNamespace& space, const std::string& scrip
   });
 }
 
+Status EnableIpv6(const std::string& interface) {
+  const std::string folder = "net/ipv6/conf/" + interface + "/";
+  // Addresses work at once, and nobody else says what the routes are.
+  for (const char* setting : {"accept_dad", "accept_ra", "disable_ipv6"}) {
+    SWARM_RETURN_IF_ERROR(links::WriteSetting(folder + setting, "0"));
+  }
+  return Status::Ok();
+}
+
 Status PrepareSwitch(SwitchKernel& kernel, const Prefix& gateway) {
   SWARM_RETURN_IF_ERROR(kernel.inside.Inside(&SetSwitchSettings));
   SWARM_ASSIGN_OR_RETURN(const links::Link loopback, kernel.links.Find("lo"));
@@ -196,6 +204,27 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
     return Status::Ok();
   }));
   return ends;
+}
+
+Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                   const Prefix& gateway) {
+  const auto add = [](links::Links& links, const std::string& interface, const Prefix& address) {
+    SWARM_RETURN_IF_ERROR(EnableIpv6(interface));
+    SWARM_ASSIGN_OR_RETURN(const links::Link link, links.Find(interface));
+    return links.AddAddress(link.index, OwnTwin(address));
+  };
+  SWARM_RETURN_IF_ERROR(kernel.host.Inside([&] {
+    return add(kernel.host_links, name, {ends.host, 30});
+  }));
+  return kernel.inside.Inside([&] {
+    SWARM_RETURN_IF_ERROR(EnableIpv6("lo"));
+    SWARM_RETURN_IF_ERROR(add(kernel.links, kUplink, {ends.inside, 30}));
+    SWARM_RETURN_IF_ERROR(add(kernel.links, kGateway, gateway));
+    SWARM_RETURN_IF_ERROR(kernel.links.SetRoute(
+        {{links::IpAddress::Unspecified(true), 0}, OwnTwin({ends.host}).address}));
+    SWARM_RETURN_IF_ERROR(links::WriteSetting("net/ipv6/fwmark_reflect", "1"));
+    return links::WriteSetting(kIpv6Forwarding, "1");
+  });
 }
 
 Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,

@@ -13,6 +13,7 @@
 namespace swarm::network_overlay {
 
 inline constexpr const char* kForwarding = "net/ipv4/ip_forward";
+inline constexpr const char* kIpv6Forwarding = "net/ipv6/conf/all/forwarding";
 
 struct UplinkEnds {
   std::uint32_t host = 0;
@@ -25,13 +26,17 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name);
 Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                        const links::Prefix& gateway);
 
+// Gives the gateway and the uplink the twins of their addresses.
+Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                   const links::Prefix& gateway);
+
 // Lets the host forward what comes from the switch, also past Docker's rules. Returns what an
 // operator has to do, if only they can; empty: nothing.
-Result<std::string> AllowForwarding(const links::NetworkNamespace& host, const std::string& name,
+Result<std::string> AllowForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
                                     const Logger& log);
 
 // Pure: the base chains, such as "ip filter FORWARD", that drop what no rule accepts when it is
 // forwarded; from what `nft list chains` prints.
-std::vector<std::string> ChainsThatDrop(const std::string& chains);
+std::vector<std::string> ChainsThatDrop(const std::string& chains, bool also_ipv6 = false);
 
 }  // namespace swarm::network_overlay

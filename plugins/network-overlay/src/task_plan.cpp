@@ -1,6 +1,7 @@
 #include "task_plan.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <sstream>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "addresses.h"
 #include "privileges/labels.h"
 #include "swarm/task.h"
+#include "switch_names.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -50,6 +52,44 @@ bool IsIngress(const pb::Network& network) {
   const pb::Annotations& annotations = network.spec().annotations();
   return network.spec().ingress() || (annotations.name() == "ingress" &&
                                       annotations.labels().contains("com.docker.swarm.internal"));
+}
+
+// The one that the network names, or a unique local one (RFC 4193) that follows from its id.
+Result<links::IpPrefix> Ipv6Subnet(const pb::Network& network) {
+  for (const pb::IPAMConfig& config : network.ipam().configs()) {
+    const auto subnet = links::IpPrefix::Parse(config.subnet());
+    if (!subnet || !subnet->address.ipv6()) continue;
+    if (subnet->bits <= kTwinPrefix) return *subnet;
+    return Status(Code::kInvalidArgument,
+                  "network " + network.spec().annotations().name() + ": the subnet " +
+                      config.subnet() +
+                      " is too small; create the network with /96 or a larger one, such as /64");
+  }
+  std::array<std::uint8_t, 16> bytes{0xfd};
+  const std::uint64_t hash = HashOf(network.id());
+  for (std::size_t i = 1; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(hash >> (8 * i));
+  return links::IpPrefix(links::IpAddress::FromBytes(bytes.data(), true), 64);
+}
+
+void AddTwins(PlannedNetwork& planned) {
+  Endpoint& endpoint = planned.endpoint;
+  endpoint.address6 = Twin(*planned.network.ipv6_subnet, endpoint.address);
+  endpoint.virtual_ip6 = Twin(*planned.network.ipv6_subnet, endpoint.virtual_ip);
+}
+
+// Empty: all addresses.
+Result<std::string> PublishAddress(const pb::Task& task, bool has_ipv6) {
+  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
+  const auto address = links::IpAddress::Parse(labels.publish_address);
+  if (address && address->unspecified()) return std::string();
+  if (!address || !address->ipv6() || (has_ipv6 && !address->loopback()))
+    return labels.publish_address;
+  return Status(
+      Code::kInvalidArgument,
+      "cannot publish ports at " + labels.publish_address +
+          (address->loopback()
+               ? ", from where the kernel forwards nothing; publish them at 127.0.0.1"
+               : ", because the task has no IPv6; add a network that was created with --ipv6"));
 }
 
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
@@ -130,8 +170,7 @@ Result<OverlayNetwork> NetworkOf(const pb::Network& network) {
   const std::vector<std::uint32_t> ids = TunnelIds(Option(driver, kTunnelIds));
   for (int i = 0; i < network.ipam().configs_size(); ++i) {
     const pb::IPAMConfig& config = network.ipam().configs(i);
-    // Those of IPv6 do not cross nodes.
-    if (config.subnet().find(':') != std::string::npos) continue;
+    if (IsIpv6(config.subnet())) continue;
     if (out.subnets.size() == ids.size()) break;
     out.subnets.push_back(
         {config.subnet(), WithoutPrefix(config.gateway()), ids[out.subnets.size()]});
@@ -139,6 +178,11 @@ Result<OverlayNetwork> NetworkOf(const pb::Network& network) {
   if (out.subnets.empty()) {
     return Status(Code::kInvalidArgument,
                   "network " + out.name + " has no addresses yet; a manager gives them to it");
+  }
+  if (out.ingress) {
+    out.ipv6_subnet = OwnIpv6Subnet();
+  } else if (network.spec().ipv6_enabled()) {
+    SWARM_ASSIGN_OR_RETURN(out.ipv6_subnet, Ipv6Subnet(network));
   }
   return out;
 }
@@ -159,18 +203,24 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
       planned.endpoint.ports = IngressPorts(task);
       out.ingress = std::move(planned);
     } else {
+      if (network.ipv6_subnet) {
+        AddTwins(planned);
+        out.ipv6 = true;
+      }
       out.networks.push_back(std::move(planned));
     }
   }
+  if (out.ipv6 && out.ingress) AddTwins(*out.ingress);
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() == pb::PortConfig::HOST) out.host_ports.push_back(port);
+    out.sctp |= port.protocol() == pb::PortConfig::SCTP;
   }
-  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
-  out.publish_address = labels.publish_address;
+  SWARM_ASSIGN_OR_RETURN(out.publish_address, PublishAddress(task, out.ipv6));
   const pb::ContainerSpec::DNSConfig& dns = task.spec().container().dns_config();
   out.name_servers.assign(dns.nameservers().begin(), dns.nameservers().end());
   out.resolv_conf = ResolvConf(dns, host_resolv_conf);
-  out.outside = out.networks.empty() ||
+  // The ingress network is never internal: clients of published ports need their answers.
+  out.outside = out.networks.empty() || out.ingress ||
                 std::any_of(out.networks.begin(), out.networks.end(),
                             [](const PlannedNetwork& one) { return !one.network.internal; });
   return out;

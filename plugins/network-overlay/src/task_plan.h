@@ -27,6 +27,8 @@ struct TaskPlan {
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   bool outside = true;
+  bool ipv6 = false;  // one of its networks has it
+  bool sctp = false;  // one of its ports has it
 };
 
 bool IsOverlay(const pb::Network& network);

@@ -220,12 +220,12 @@ TEST_F(SwitchTest, AnswersReturnTheWayThatTheirMarkSays) {
               Status::Ok());
     return out;
   };
-  ASSERT_EQ(node.SetReturnRoutes({uplink, other}), Status::Ok());
-  ASSERT_EQ(node.SetReturnRoutes({uplink, other}), Status::Ok());
+  ASSERT_EQ(node.SetReturnRoutes({uplink, other}, false), Status::Ok());
+  ASSERT_EQ(node.SetReturnRoutes({uplink, other}, false), Status::Ok());
   EXPECT_EQ(rules().size(), 2U);
-  ASSERT_EQ(node.SetReturnRoutes({uplink}), Status::Ok());
+  ASSERT_EQ(node.SetReturnRoutes({uplink}, false), Status::Ok());
   EXPECT_THAT(rules(), ElementsAre(links::MarkRule{77, 1}));
-  EXPECT_EQ(node.SetReturnRoutes({{1, 1, "nowhere"}}).message(), "nowhere is no IPv4 address");
+  EXPECT_EQ(node.SetReturnRoutes({{1, 1, "nowhere"}}, false).message(), "nowhere is no IP address");
 }
 
 TEST_F(SwitchTest, EncryptsWhatLeavesTheNode) {
@@ -322,7 +322,7 @@ TEST_F(SwitchTest, AnswersForTheAddressOfATask) {
   EXPECT_EQ(accepted.client, "10.2.0.2");
 
   // What the switch remembers of connections ends on demand.
-  second.ForgetConnections({"10.2.0.7"});
+  second.ForgetConnections({"10.2.0.7"}, links::Connections::kAll);
   second.DropAddress("ingress", "10.2.0.7/24");
   ASSERT_EQ(first.InSwitch([&] {
     client = Connect(*links::NetworkNamespace::Current(), "10.2.0.7", 8080, 200);

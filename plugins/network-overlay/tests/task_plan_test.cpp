@@ -95,6 +95,35 @@ TEST(TaskPlanTest, PublishedPortsNeedTheIngressNetwork) {
   EXPECT_EQ(plan->host_ports[0].published_port(), 8081u);
 }
 
+TEST(TaskPlanTest, Ipv6AddressesFollowFromThoseOfIpv4) {
+  ConnectRequest request = Request();
+  pb::Network& network = *request.task.mutable_networks(0)->mutable_network();
+  EXPECT_EQ(PlanTask(request, "")->networks.front().endpoint.address6, "");
+  network.mutable_spec()->set_ipv6_enabled(true);
+  // Nodes of all releases have to find the same subnet.
+  EXPECT_EQ(PlanTask(request, "")->networks.front().endpoint.address6,
+            "fdd4:58b5:77b:b308::a00:107");
+  pb::IPAMConfig& own = *network.mutable_ipam()->add_configs();
+  own.set_subnet("2001:db8::/64");
+  EXPECT_EQ(PlanTask(request, "")->networks.front().endpoint.virtual_ip6, "2001:db8::a00:105");
+  own.set_subnet("2001:db8::/112");
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("/112 is too small"));
+}
+
+TEST(TaskPlanTest, PortsArePublishedOnlyWhereTheyCanAnswer) {
+  ConnectRequest request = Request();
+  std::string& address =
+      (*request.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"];
+  address = "0.0.0.0";
+  EXPECT_EQ(PlanTask(request, "")->publish_address, "");
+  address = "::1";
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("publish them at 127.0.0.1"));
+  address = "2001:db8::1";
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("created with --ipv6"));
+  request.task.mutable_networks(0)->mutable_network()->mutable_spec()->set_ipv6_enabled(true);
+  EXPECT_EQ(PlanTask(request, "")->publish_address, address);
+}
+
 TEST(TaskPlanTest, WhatIsMissingIsNamed) {
   ConnectRequest request = Request();
   request.task.mutable_networks(0)->clear_addresses();

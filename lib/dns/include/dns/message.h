@@ -67,10 +67,10 @@ struct Record {
   std::string data;
 };
 
-// Nothing: `address` is no IPv4 address, or `name` is too long.
+// Nothing: `address` is no IP address, or `name` is too long.
 std::optional<Record> AddressRecord(const std::string& address, std::uint32_t seconds);
 std::optional<Record> PointerRecord(const std::string& name, std::uint32_t seconds);
-// "7.1.0.10.in-addr.arpa" asks for the name of 10.0.1.7.
+// "7.1.0.10.in-addr.arpa" asks for the name of 10.0.1.7; the same for IPv6 under "ip6.arpa".
 std::optional<std::string> AddressInPointer(const std::string& name);
 
 struct Reply {

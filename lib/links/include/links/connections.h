@@ -8,8 +8,11 @@
 
 namespace swarm::links {
 
-// Forgets every connection from or to the address, before or after translation, in the namespace of
+enum class Connections { kAll, kUdp };
+
+// Forgets connections from or to the addresses, before or after translation, in the namespace of
 // the calling thread. Returns how many there were.
-Result<int> ForgetConnections(const std::vector<std::string>& addresses);
+Result<int> ForgetConnections(const std::vector<std::string>& addresses,
+                              Connections which = Connections::kAll);
 
 }  // namespace swarm::links

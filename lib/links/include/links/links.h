@@ -20,7 +20,7 @@ class NetlinkSocket;
 struct Tunnel {
   std::uint32_t id = 0;  // VNI
   std::uint16_t port = 0;
-  std::uint32_t local = 0;  // outer source address; 0: the kernel chooses
+  IpAddress local = {};  // outer source address; unspecified: the kernel chooses
 
   friend bool operator==(const Tunnel&, const Tunnel&) = default;
 };
@@ -57,8 +57,8 @@ struct LinkChange {
 };
 
 struct Route {
-  Prefix to;                // 0.0.0.0/0: everything else
-  std::uint32_t via = 0;    // 0: the destination itself is on the link
+  IpPrefix to;              // 0.0.0.0/0: everything else
+  IpAddress via = {};       // unspecified: the destination itself is on the link
   int link = 0;             // 0: the one that leads to `via`
   std::uint32_t table = 0;  // 0: the main one
 };
@@ -67,19 +67,20 @@ struct Route {
 struct MarkRule {
   std::uint32_t mark = 0;
   std::uint32_t table = 0;
+  bool ipv6 = false;
 
   friend auto operator<=>(const MarkRule&, const MarkRule&) = default;
 };
 
 struct Neighbour {
-  std::uint32_t address = 0;
+  IpAddress address;
   std::string mac;
 };
 
 // Where a tunnel sends frames for a MAC.
 struct Forwarding {
   std::string mac;
-  std::uint32_t node = 0;
+  IpAddress node;
 };
 
 class Links {
@@ -103,9 +104,10 @@ class Links {
   Status Remove(const std::string& name);
 
   // All of the namespace, or those of one link, in order.
-  Result<std::vector<Prefix>> Addresses(int link = 0) const;
-  Status AddAddress(int link, const Prefix& address);
-  Status RemoveAddress(int link, const Prefix& address);
+  Result<std::vector<Prefix>> Addresses(int link = 0) const;  // of IPv4
+  Result<std::vector<IpPrefix>> AllAddresses(int link = 0) const;
+  Status AddAddress(int link, const IpPrefix& address);
+  Status RemoveAddress(int link, const IpPrefix& address);
   // Replaces the one to the same destination.
   Status SetRoute(const Route& route);
   // kAlreadyExists: there is one to the same destination.
@@ -117,9 +119,9 @@ class Links {
 
   // Permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
-  Result<Neighbour> FindNeighbour(int link, std::uint32_t address) const;  // kNotFound
+  Result<Neighbour> FindNeighbour(int link, const IpAddress& address) const;  // kNotFound
   Status SetNeighbour(int link, const Neighbour& neighbour);
-  Status RemoveNeighbour(int link, std::uint32_t address);
+  Status RemoveNeighbour(int link, const IpAddress& address);
   Result<std::vector<Forwarding>> Forwardings(int tunnel) const;
   Status SetForwarding(int tunnel, const Forwarding& forwarding);
   Result<Forwarding> FindForwarding(int tunnel, const std::string& mac) const;  // kNotFound

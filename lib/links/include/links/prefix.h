@@ -1,10 +1,12 @@
-// IPv4 addresses with the length of their subnet's prefix, as in "10.0.1.7/24".
+// IPv4 addresses with the length of their subnet's prefix, as in "10.0.1.7/24", to count with.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "links/ip_address.h"
 
 namespace swarm::links {
 
@@ -17,6 +19,7 @@ struct Prefix {
   // "10.0.1.0/24", also if the address is another one of the subnet.
   Prefix Subnet() const { return {address & mask(), bits}; }
   std::string ToString() const;  // with "/24"
+  operator IpPrefix() const { return {address, bits}; }
 
   friend bool operator==(const Prefix&, const Prefix&) = default;
 };

@@ -7,14 +7,16 @@
 #include <string>
 #include <vector>
 
+#include "links/ip_address.h"
+
 namespace swarm::links {
 
 class NetlinkSocket;
 
 // How packets of one direction are encrypted.
 struct SecurityState {
-  std::uint32_t from = 0;
-  std::uint32_t to = 0;
+  IpAddress from;
+  IpAddress to;
   std::uint32_t index = 0;  // SPI, by which the receiver finds the key
   std::string key = {};     // of AES-GCM: 16 bytes and 4 of salt; not told by States
 
@@ -23,8 +25,8 @@ struct SecurityState {
 
 // Which packets are encrypted: UDP with this mark. Without a state for `index` they are dropped.
 struct SecurityPolicy {
-  std::uint32_t from = 0;
-  std::uint32_t to = 0;
+  IpAddress from;
+  IpAddress to;
   std::uint16_t port = 0;  // of the receiver
   std::uint32_t mark = 0;
   std::uint32_t index = 0;
