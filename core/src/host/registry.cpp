@@ -1,14 +1,14 @@
 #include "host/registry.h"
 
 #include <dlfcn.h>
+#include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/dll/shared_library.hpp>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 
 #include "host/descriptor.h"
@@ -52,10 +52,21 @@ Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view
                  " (mode " + mode + "); only root and the user running this program may; " + cure);
 }
 
-Result<std::string> ReadImage(const std::string& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) return Refused("it cannot be read");
-  return std::string(std::istreambuf_iterator<char>(in), {});
+// The file is mapped because its symbols are a small part of it. Reading all plugins whole would
+// take most of a node's start.
+Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
+  const int handle = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+  if (handle < 0) return Refused("it cannot be read");
+  struct stat info {};
+  const bool regular = ::fstat(handle, &info) == 0 && S_ISREG(info.st_mode);
+  const std::size_t size = regular ? static_cast<std::size_t>(info.st_size) : 0;
+  void* image = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, handle, 0);
+  ::close(handle);
+  if (size == 0) return ExportedSymbols({});
+  if (image == MAP_FAILED) return Refused("it cannot be read");
+  auto symbols = ExportedSymbols({static_cast<const char*>(image), size});
+  ::munmap(image, size);
+  return symbols;
 }
 
 std::string Listed(const std::vector<std::string>& names) {
@@ -68,8 +79,7 @@ std::string Listed(const std::vector<std::string>& names) {
 }
 
 Status CheckExports(const std::string& file, const std::string& wanted) {
-  SWARM_ASSIGN_OR_RETURN(const std::string image, ReadImage(file));
-  SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> symbols, ExportedSymbols(image));
+  SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> symbols, SymbolsOfFile(file));
   if (symbols == std::vector<std::string>{wanted}) return Status::Ok();
   const bool found = std::find(symbols.begin(), symbols.end(), wanted) != symbols.end();
   if (found) {
