@@ -177,8 +177,10 @@ function(swarm_add_test name)
   endif()
   swarm_without_descriptor(${name})
   swarm_precompile_for_test(${name})
-  # Most tests take longer to compile than to run, and this takes a fifth less than -O1.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARG_LABEL STREQUAL "simulation")
+  # Most tests take longer to compile than to run, and this takes a fifth less than -O1. Only in this
+  # tree's `dev` build: headers that were precompiled without optimisation do not fit.
+  if(TARGET swarm_api AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT SWARM_SANITIZE
+      AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARG_LABEL STREQUAL "simulation")
     target_compile_options(${name} PRIVATE -Og)
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})

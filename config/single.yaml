@@ -359,7 +359,7 @@ plugins:
   # network:
     # # Connects this node's tasks to the overlay networks of Docker Engines and of other nodes.
     # use: overlay
-    # # IPv4 address of this machine to which other nodes send the traffic of tasks. Empty: the
+    # # IP address of this machine to which other nodes send the traffic of tasks. Empty: the
     # # address that the managers see.
     # address: ""
     # # Addresses of the tasks on the way out of this node. Only this node sees them.
