@@ -24,8 +24,7 @@ unsigned WorkerThreads() { return std::clamp(std::thread::hardware_concurrency()
 class Server::Core final : public Host, public std::enable_shared_from_this<Core> {
  public:
   Core(tls::IoThread& io, ServerOptions options)
-      : io_(io),
-        options_(options),
+      : options_(options),
         mailbox_(std::make_shared<Mailbox>(io, [this] { Flush(); })),
         deadlines_(std::make_shared<Deadlines>(io, *options_.clock)),
         workers_(std::make_unique<runtime::ThreadPool>("swarm-calls", WorkerThreads(),
@@ -104,7 +103,6 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
     for (const auto& session : changed) session->Flush();
   }
 
-  tls::IoThread& io_;
   const ServerOptions options_;
   const std::shared_ptr<Mailbox> mailbox_;
   const std::shared_ptr<Deadlines> deadlines_;

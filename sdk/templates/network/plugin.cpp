@@ -136,7 +136,7 @@ class BridgeNetworks final : public swarm::Provides<swarm::TaskNetworks> {
   // Everything that waits for a program runs on the loop, one call after the other.
   void Connect(swarm::ConnectRequest request,
                swarm::Function<void(Result<ConnectedTask>)> done) noexcept override {
-    loop_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
+    loop_->Post([request = std::move(request), done = std::move(done)]() mutable {
       done(ConnectNow(request));
     });
   }
