@@ -31,21 +31,29 @@ class Machine:
         self.process = subprocess.Popen(
             ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", *words],
             stdin=subprocess.DEVNULL, stdout=open(log, "a"), stderr=subprocess.STDOUT)
-        # Its namespaces are there once it has another name.
-        eventually(name + " runs: see " + log, lambda: self.finish("hostname").stdout.strip() == name and (
-            not booted or os.path.exists(booted)))
-        run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", str(self.process.pid))
+        try:
+            # Nobody may enter before the first process is there. Whoever did would become the first one, and the
+            # machine would end with them.
+            eventually(name + " has its first process", self.first_process)
+            self.pid = self.first_process()
+            eventually(name + " has its name", lambda: self.finish("hostname").stdout.strip() == name and (
+                not booted or os.path.exists(booted)))
+        except RuntimeError as error:
+            raise RuntimeError("%s\n%s" % (error, run("tail", "-n", "30", log))) from None
+        run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", self.pid)
         run("ip", "link", "set", name, "master", "bridge", "up")
         for words in ("link set lo up", "address add %s/24 dev eth0" % address, "link set eth0 up"):
-            run("nsenter", "--target", str(self.process.pid), "--net", "ip", *words.split())
+            run("nsenter", "--target", self.pid, "--net", "ip", *words.split())
+
+    def first_process(self):
+        """Its id as this test sees it; empty if there is none."""
+        return subprocess.run(["pgrep", "--parent", str(self.process.pid)], capture_output=True, text=True).stdout.strip()
 
     def finish(self, command, timeout=120, **environment):
         """Types a command; what came of it."""
-        pid = str(self.process.pid)
         return subprocess.run(
-            ["nsenter", "--target", pid, "--net", "--mount", "--uts", "--pid=/proc/%s/ns/pid_for_children" % pid,
-             "bash", "-c", command], capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL,
-            env={**os.environ, **environment})
+            ["nsenter", "--target", self.pid, "--net", "--mount", "--uts", "--pid", "bash", "-c", command],
+            capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL, env={**os.environ, **environment})
 
     def type(self, command, **options):
         """Types a command that has to succeed; its output."""
