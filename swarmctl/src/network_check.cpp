@@ -1,8 +1,10 @@
 #include "network_check.h"
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,11 @@ namespace {
 // As the plugin network-overlay writes it: "10.0.0.3 udp/4789; 10.0.0.4 mtu/1450; 120 more". Nodes
 // that measure have it, also if it is empty.
 constexpr const char* kFaultsLabel = "swarm.network.faults";
+// The addresses of nodes that hear each other's gossip: "10.0.0.1 10.0.0.2". One of them has it.
+constexpr const char* kMembersLabel = "swarm.network.members";
+// Nodes describe themselves every 20 seconds, so a label may not know of a later change.
+constexpr Duration kUntilLabelsKnow = std::chrono::seconds(30);
+constexpr const char* kNoGossip = "gossip/7946";
 // What the tunnel adds to a packet.
 constexpr int kTunnelBytes = 50;
 constexpr int kTunnelBytesOverIpv6 = 70;
@@ -63,6 +70,11 @@ std::optional<int> NumberBehind(const std::string& what, std::string_view kind) 
 std::string Sentence(const NetworkFault& fault) {
   if (fault.peer.empty()) return fault.node + " cannot reach " + fault.what + " nodes";
   const std::string way = "from " + fault.from + " to " + fault.to;
+  if (fault.what == kNoGossip) {
+    return fault.node + " has no contact with " + fault.peer +
+           ": open TCP and UDP port 7946 between " + fault.from +
+           " and all other nodes, in both directions";
+  }
   if (const auto size = NumberBehind(fault.what, "mtu/")) {
     const bool ipv6 = fault.to.find(':') != std::string::npos;
     return fault.node + " cannot send large packets to " + fault.peer + ": let packets of " +
@@ -102,30 +114,96 @@ bool CarriesNetworks(const pb::Node& node) {
   });
 }
 
+bool IsReady(const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; }
+
+bool HasLabel(const pb::Node& node, std::string_view label) {
+  return node.description().engine().labels().contains(std::string(label));
+}
+
+std::string LabelOf(const pb::Node& node, const char* label) {
+  return HasLabel(node, label) ? node.description().engine().labels().at(label) : "";
+}
+
+// Nodes that hear each other's gossip.
+struct Circle {
+  const pb::Node* speaker = nullptr;  // the one that tells of it
+  std::set<std::string> addresses;
+  // Those that managers know no node by. A node can be set to gossip at another address.
+  std::vector<std::string> strangers;
+
+  bool Has(const pb::Node& node) const {
+    return &node == speaker || addresses.contains(NodeAddress(node));
+  }
+};
+
+// Of two that are equally large, a manager's.
+Circle LargestCircle(const pb::ListNodesResponse& all) {
+  const auto rank = [](const Circle& circle) {
+    return std::pair(circle.addresses.size(), circle.speaker->has_manager_status());
+  };
+  Circle largest;
+  for (const pb::Node& node : all.nodes()) {
+    if (!IsReady(node) || !HasLabel(node, kMembersLabel)) continue;
+    const std::vector<std::string> addresses = Split(LabelOf(node, kMembersLabel), ' ');
+    Circle circle{&node, {addresses.begin(), addresses.end()}, {}};
+    if (IsOwnMachine(addresses.front())) continue;
+    if (largest.speaker == nullptr || rank(circle) > rank(largest)) largest = std::move(circle);
+  }
+  for (const std::string& address : largest.addresses) {
+    if (FindByAddress(all, address) == nullptr) largest.strangers.push_back(OneLine(address));
+  }
+  return largest;
+}
+
 // What a node says, or why it says nothing.
 struct NetworkReport {
   std::vector<NetworkFault> faults;
   std::string notes;
-  int measured = 0;  // nodes
+  int measured = 0;     // nodes
+  bool certain = true;  // false: a node may have no contact
 };
 
-NetworkReport ReadReport(const pb::ListNodesResponse& all) {
+// Adds the node if it is not in the circle, and returns whether it did.
+bool AddOutsider(const Circle& circle, const pb::Node& node, WallTime now, NetworkReport* report) {
+  if (circle.speaker == nullptr || circle.Has(node)) return false;
+  const std::string& name = node.description().hostname();
+  if (!circle.strangers.empty() && !HasLabel(node, kMembersLabel)) {
+    // One of ours that measures and has no circle of its own is in another node's.
+    if (HasLabel(node, kFaultsLabel)) return false;
+    report->certain = false;
+    report->notes += name + " has no contact with the others on port 7946, unless it is " +
+                     Join(circle.strangers, " or ") + "\n";
+  } else if (now - ToWallTime(node.meta().updated_at()) < kUntilLabelsKnow) {
+    report->certain = false;
+    report->notes += name + " has not met the others yet; ask again in half a minute\n";
+  } else {
+    report->faults.push_back({name, circle.speaker->description().hostname(), NodeAddress(node),
+                              NodeAddress(*circle.speaker), kNoGossip});
+  }
+  return true;
+}
+
+NetworkReport ReadReport(const pb::ListNodesResponse& all, WallTime now) {
   NetworkReport report;
+  const Circle circle = LargestCircle(all);
   for (const pb::Node& node : all.nodes()) {
     const std::string& name = node.description().hostname();
-    const auto& labels = node.description().engine().labels();
-    const auto label = labels.find(kFaultsLabel);
-    if (node.status().state() != pb::NodeStatus::READY) {
+    const bool measures = HasLabel(node, kFaultsLabel) || HasLabel(node, kMembersLabel);
+    if (!IsReady(node)) {
       report.notes += name + " is not ready, so it is left out\n";
     } else if (!CarriesNetworks(node)) {
       report.notes += name + " carries no networks: it has no plugin for them\n";
-    } else if (label == labels.end() && labels.contains(std::string(kExecutorsLabel))) {
+    } else if (!measures && HasLabel(node, kExecutorsLabel)) {
       report.notes += name + " has not measured yet; ask again in half a minute\n";
-    } else if (label == labels.end()) {
+    } else if (HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel))) {
+      report.notes += name + " has a loopback address, so its networks are for its own tasks\n";
+    } else if (AddOutsider(circle, node, now, &report)) {
+      continue;
+    } else if (!measures) {
       report.notes += name + " does not check whom it reaches: only swarmd does, not Docker\n";
     } else {
       ++report.measured;
-      AddFaults(all, node, label->second, &report.faults);
+      AddFaults(all, node, LabelOf(node, kFaultsLabel), &report.faults);
     }
   }
   return report;
@@ -137,12 +215,12 @@ Status Check(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
   SortByName(nodes.mutable_nodes(), [](const pb::Node& n) { return n.description().hostname(); });
-  const NetworkReport report = ReadReport(nodes);
+  const NetworkReport report = ReadReport(nodes, run.now);
   if (!report.faults.empty()) run.exit_code = kFaultsFound;
   if (form == Form::kText) {
     for (const NetworkFault& fault : report.faults) run.out += Sentence(fault) + "\n";
     run.out += report.notes;
-    if (report.faults.empty() && report.measured > 0) {
+    if (report.faults.empty() && report.certain && report.measured > 0) {
       run.out += "No faults: " + std::to_string(report.measured) +
                  (report.measured == 1 ? " node reaches" : " nodes reach") + " all others\n";
     }

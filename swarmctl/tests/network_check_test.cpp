@@ -21,6 +21,16 @@ class NetworkCheckTest : public CommandTest {
            "\" } description { hostname: \"" + name +
            R"(" engine { plugins { type: "Network" name: "overlay" } )" + labels + " } } } ";
   }
+  static void SetLabel(pb::Node* node, const std::string& label, const std::string& value) {
+    (*node->mutable_description()->mutable_engine()->mutable_labels())[label] = value;
+  }
+  // The first one tells who hears whom. "c" is a Docker Engine.
+  static pb::ListNodesResponse ThreeNodes(const std::string& members) {
+    auto nodes = Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", "") + Node("b", "10.0.0.2", "") +
+                                             Node("c", "10.0.0.3", nullptr));
+    SetLabel(nodes.mutable_nodes(0), "swarm.network.members", members);
+    return nodes;
+  }
   void Nodes(const std::string& text) { Answer("ListNodes", Make<pb::ListNodesResponse>(text)); }
 };
 
@@ -38,6 +48,48 @@ node2 cannot reach 12 more nodes
 node5 cannot reach node2: TCP port 7946 is closed; open it from 10.0.0.5 to 10.0.0.2
 node5 cannot reach 10.0.0.99: UDP port 7946 is closed; open it from 10.0.0.5 to 10.0.0.99
 )");
+}
+
+TEST_F(NetworkCheckTest, NamesAnEngineThatNobodyHears) {
+  auto nodes = ThreeNodes("10.0.0.1 10.0.0.2");
+  Answer("ListNodes", nodes);
+  const Outcome outcome = Run({"network", "check"});
+  EXPECT_EQ(outcome.exit_code, 1);
+  EXPECT_EQ(outcome.out,
+            "c has no contact with a: open TCP and UDP port 7946 between 10.0.0.3 and all other "
+            "nodes, in both directions\n");
+
+  nodes.mutable_nodes(2)->mutable_meta()->mutable_updated_at()->set_seconds(kNow - 29);
+  Answer("ListNodes", nodes);
+  EXPECT_EQ(Run({"network", "check"}).out,
+            "c has not met the others yet; ask again in half a minute\n");
+}
+
+TEST_F(NetworkCheckTest, BlamesTheSmallerCircle) {
+  auto nodes = ThreeNodes("10.0.0.1");
+  SetLabel(nodes.mutable_nodes(1), "swarm.network.members", "10.0.0.2 10.0.0.3");
+  Answer("ListNodes", nodes);
+  EXPECT_EQ(Run({"network", "check", "--format", "{{.Node}}>{{.Peer}} {{.Fault}}"}).out,
+            "a>b gossip/7946\n");
+}
+
+TEST_F(NetworkCheckTest, NodesMayGossipAtOtherAddresses) {
+  Answer("ListNodes", ThreeNodes("10.0.0.1 10.1.0.2 10.1.0.3"));
+  const Outcome outcome = Run({"network", "check"});
+  EXPECT_EQ(outcome.exit_code, 0);
+  EXPECT_EQ(outcome.out,
+            "c has no contact with the others on port 7946, unless it is 10.1.0.2 or 10.1.0.3\n");
+}
+
+TEST_F(NetworkCheckTest, ANodeMayBeAlone) {
+  auto nodes = Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", nullptr));
+  SetLabel(nodes.mutable_nodes(0), "swarm.network.members", "10.0.0.1");
+  Answer("ListNodes", nodes);
+  EXPECT_EQ(Run({"network", "check"}).out, "No faults: 1 node reaches all others\n");
+  SetLabel(nodes.mutable_nodes(0), "swarm.network.members", "127.0.0.1");
+  Answer("ListNodes", nodes);
+  EXPECT_EQ(Run({"network", "check"}).out,
+            "a has a loopback address, so its networks are for its own tasks\n");
 }
 
 TEST_F(NetworkCheckTest, SaysThatAllIsWell) {

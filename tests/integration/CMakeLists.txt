@@ -122,6 +122,8 @@ swarm_add_test(agents_scale_test LABEL integration TIMEOUT 1800 SOURCES agents_s
 swarm_add_test(networks_test LABEL integration WAITS TIMEOUT 600 SOURCES networks_test.cpp
   LINK swarm_joined)
 swarm_with_debians_kernel(networks_test "*.Sctp*")
+swarm_add_test(network_faults_test LABEL interop WAITS TIMEOUT 600 SOURCES network_faults_test.cpp
+  LINK swarm_joined)
 swarm_add_test(mixed_networks_test LABEL interop WAITS TIMEOUT 600 SOURCES mixed_networks_test.cpp
   LINK swarm_joined)
 swarm_with_debians_kernel(mixed_networks_test "*.Encryption*")

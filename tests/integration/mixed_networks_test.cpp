@@ -185,6 +185,18 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
     ExpectAllReach("moving", Place(to));
     from = to;
   }
+
+  // Engines forget a member that they hold for dead, and do not ask for its records again.
+  const auto named = [this] {
+    return !Shell(tasks_[3], "busybox nslookup tasks.s1 127.0.0.11 | grep 10.9.0.").empty();
+  };
+  ASSERT_TRUE(Eventually(named));
+  hosts_[1]->Cut();
+  EXPECT_TRUE(Eventually([&] { return !named(); }, 90s));
+  hosts_[1]->Join();
+  // Its routes have gone with the link.
+  for (const int other : {0, 2, 3}) ASSERT_TRUE(hosts_[1]->ConnectTo(*hosts_[other]));
+  ExpectAllPairs();
 }
 
 TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {

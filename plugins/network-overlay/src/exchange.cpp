@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "members.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -66,7 +68,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
             }),
         log_};
     auto made = gossip::Participant::Make(
-        std::move(parts), {options_.name, options_.address, options_.port, "swarmd"}, *this);
+        std::move(parts), {options_.name, options_.address, options_.port, kSwarmdMeta}, *this);
     if (!made.ok()) {
       if (!reported_) {
         log_.Warn("This node is not on overlay networks yet", {{"error", made.status().message()}});

@@ -59,6 +59,7 @@ void Overlay::Begin(const std::string& address) {
     return;
   }
   address_ = address;
+  parts_.describe(kMembersLabel, members_.Roll(address_));
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address);
   switch_ = Switch::Make({.state_dir = parts_.options.state_dir,
@@ -181,9 +182,9 @@ void Overlay::Measure(const Network& ingress) {
   options.tunnel_port = tunnel_port_;
   options.mtu = static_cast<std::size_t>(MtuOf(ingress));
   reach_ = std::make_unique<Reach>(*parts_.loop, parts_.runtime.clock(), options,
-                                   [this] { parts_.faults(reach_->Text()); });
+                                   [this] { parts_.describe(kFaultsLabel, reach_->Text()); });
   reach_->Use(*std::move(echoes));
-  parts_.faults("");
+  parts_.describe(kFaultsLabel, "");
 }
 
 // Tasks that have run on while swarmd was away.
@@ -240,9 +241,8 @@ void Overlay::Repair() {
   }
   for (auto& [id, network] : networks_) {
     if (!network.installed || catching_up_) continue;
-    std::vector<RemotePeer> peers;
-    for (const auto& [record, peer] : network.peers) peers.push_back(peer);
-    const auto wrong = switch_->Repair(id, peers);
+    ReportDisputes(network);
+    const auto wrong = switch_->Repair(id, network.peers.Owners(members_));
     if (!wrong.ok()) {
       parts_.log.Warn("An overlay network cannot be checked",
                       {{"network", network.network.name}, {"error", wrong.status().message()}});
@@ -252,6 +252,26 @@ void Overlay::Repair() {
     }
   }
   repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+}
+
+void Overlay::ReportDisputes(Network& network) {
+  std::vector<RemotePeer> own;
+  for (const auto& [id, task] : tasks_) {
+    for (const PlannedNetwork& planned : task.plan.networks) {
+      if (planned.network.id == network.network.id) own.push_back({planned.address, "", address_});
+    }
+  }
+  const std::set<std::string> reported = std::exchange(network.disputed, {});
+  for (const auto& [address, nodes] : network.peers.Disputes(own, members_)) {
+    network.disputed.insert(address);
+    if (reported.contains(address)) continue;
+    parts_.log.Warn(
+        "Tasks on two nodes have the same address, so only one of them is reached; if that stays, "
+        "replace one with `swarmctl service update --force`",
+        {{"network", network.network.name},
+         {"address", WithoutPrefix(address)},
+         {"nodes", *nodes.begin() + " " + *nodes.rbegin()}});
+  }
 }
 
 void Overlay::Stop(Function<void()> done) {

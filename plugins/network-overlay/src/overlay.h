@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "exchange.h"
+#include "members.h"
 #include "name_server.h"
+#include "peers.h"
 #include "published_ports.h"
 #include "reach.h"
 #include "saved_tasks.h"
@@ -40,8 +42,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     Logger log;
     OverlayOptions options;
     std::unique_ptr<NameServer> name_server;
-    // Told what Reach::Text says, once that is measured.
-    Function<void(std::string)> faults;
+    // Sets a label of the node, for `swarmctl network check`, or removes it.
+    Function<void(const char* label, std::optional<std::string>)> describe;
   };
   explicit Overlay(Parts parts);
   ~Overlay();
@@ -64,7 +66,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     bool installed = false;                         // in the kernel
     std::set<std::string> tasks;                    // ids, of this node
     Endpoints endpoints;                            // of all nodes
-    std::map<std::string, RemotePeer> peers;        // by record id, of other nodes
+    Peers peers;                                    // of other nodes
+    std::set<std::string> disputed;                 // addresses that the log has named
     std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
   };
@@ -82,6 +85,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Restore();
   void EndCatchingUp();
   void Repair();
+  void ReportDisputes(Network& network);
   void UseTunnelKeys();
   void Measure(const Network& ingress);
 
@@ -107,6 +111,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SetEndpoint(Network& network, Endpoint endpoint);
   void RemoveEndpoint(Network& network, const std::string& id);
   void OnPeer(Network& network, const RecordNews& news);
+  void Route(const Network& network, const RemotePeer& changed);
   void Forget(const std::string& address);
   void Changed(const Network& network);
   void ApplyChanges();
@@ -125,10 +130,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
   std::vector<std::string> managers_;
-  std::string ingress_;             // id of the ingress network
-  std::string ingress_record_;      // of this node's own address on it
-  std::set<std::string> lost_;      // members that are dead
-  std::set<std::string> doubtful_;  // members that may be dead
+  std::string ingress_;         // id of the ingress network
+  std::string ingress_record_;  // of this node's own address on it
+  Members members_;
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet

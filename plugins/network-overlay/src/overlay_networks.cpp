@@ -41,7 +41,7 @@ Status Overlay::Install(Network& network) {
   here.mtu = MtuOf(network);
   SWARM_RETURN_IF_ERROR(switch_->SetNetwork(here));
   network.installed = true;
-  for (const auto& [id, peer] : network.peers) {
+  for (const RemotePeer& peer : network.peers.Owners(members_)) {
     SWARM_RETURN_IF_ERROR(switch_->SetPeer(network.network.id, peer));
   }
   return Status::Ok();
@@ -81,11 +81,9 @@ void Overlay::OnNews(const RecordNews& news) {
 // Its records stay for a while, because perhaps it only restarts. But nobody is sent there
 // meanwhile.
 void Overlay::OnMember(const gossip::KnownMember& member) {
-  const auto note = [&member](std::set<std::string>& members, bool among) {
-    return among ? members.insert(member.name).second : members.erase(member.name) > 0;
-  };
-  const bool newly_lost = note(lost_, !member.alive);
-  if (!note(doubtful_, member.suspect) && !newly_lost) return;
+  const bool changed = members_.Note(member);
+  parts_.describe(kMembersLabel, members_.Roll(address_));
+  if (!changed) return;
   std::vector<std::string> addresses;
   for (auto& [id, network] : networks_) {
     std::vector<Endpoint> theirs;
@@ -104,14 +102,7 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
 }
 
 void Overlay::OnPeer(Network& network, const RecordNews& news) {
-  if (const auto known = network.peers.extract(news.record.key); !known.empty()) {
-    // Another record may name the same address already, as after a task has moved.
-    const RemotePeer& old = known.mapped();
-    const bool moved =
-        std::any_of(network.peers.begin(), network.peers.end(),
-                    [&old](const auto& entry) { return entry.second.address == old.address; });
-    if (network.installed && !moved) switch_->RemovePeer(network.network.id, old);
-  }
+  if (const auto old = network.peers.Remove(news.record.key)) Route(network, *old);
   if (news.gone) return;
   const auto peer = DecodePeer(news.record.value);
   const bool fits = peer.ok() && std::any_of(network.network.subnets.begin(),
@@ -125,18 +116,25 @@ void Overlay::OnPeer(Network& network, const RecordNews& news) {
                                          : peer.status().message()}});
     return;
   }
-  network.peers[news.record.key] = *peer;
+  network.peers.Set(news.record.key, news.record.owner, *peer);
   if (network.network.ingress) Changed(network);
+  Route(network, *peer);
+}
+
+// Tells the kernel where the address of a record lives, after the record has come or gone.
+void Overlay::Route(const Network& network, const RemotePeer& changed) {
   if (!network.installed) return;
-  if (const Status set = switch_->SetPeer(network.network.id, *peer); !set.ok()) {
+  const auto owner = network.peers.Owner(changed.address, members_);
+  if (!owner) return switch_->RemovePeer(network.network.id, changed);
+  if (const Status set = switch_->SetPeer(network.network.id, *owner); !set.ok()) {
     parts_.log.Warn("A task on another node cannot be reached",
-                    {{"address", peer->address}, {"error", set.message()}});
+                    {{"address", owner->address}, {"error", set.message()}});
   }
 }
 
 void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
-  endpoint.lost = lost_.contains(endpoint.member);
-  endpoint.doubtful = doubtful_.contains(endpoint.member);
+  endpoint.lost = members_.IsLost(endpoint.member);
+  endpoint.doubtful = members_.IsDoubtful(endpoint.member);
   gone_.erase(endpoint.address);
   if (!network.network.ingress) {
     parts_.name_server->Change([endpoint](Names& names) { names.Set(endpoint); });
@@ -213,7 +211,7 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
     if (!endpoint.service_id.empty()) tasks.insert(endpoint.address);
   }
   std::map<std::string, std::string> nodes;
-  for (const auto& [id, peer] : ingress.peers) {
+  for (const RemotePeer& peer : ingress.peers.Owners(members_)) {
     const std::string address = WithoutPrefix(peer.address);
     if (!tasks.contains(address)) nodes.emplace(peer.node, address);
   }

@@ -1,6 +1,7 @@
 #include "overlay_unit.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -43,12 +44,14 @@ void OverlayUnit::Start(Function<void(Status)> done) noexcept {
   auto helper = companion::FindProgram(context_.runtime().files(), "swarm-switch", options.helper);
   if (!helper.ok()) return done(helper.status());
   options.helper = *std::move(helper);
-  overlay_ = std::make_shared<Overlay>(Overlay::Parts{
-      loop_, context_.runtime(), context_.logger(), std::move(options),
-      NameServer::Make(context_.runtime(), context_.logger()), [this](std::string text) {
-        const std::lock_guard lock(mutex_);
-        faults_ = std::move(text);
-      }});
+  overlay_ = std::make_shared<Overlay>(
+      Overlay::Parts{loop_, context_.runtime(), context_.logger(), std::move(options),
+                     NameServer::Make(context_.runtime(), context_.logger()),
+                     [this](const char* label, std::optional<std::string> text) {
+                       const std::lock_guard lock(mutex_);
+                       labels_.erase(label);
+                       if (text) labels_[label] = *std::move(text);
+                     }});
   done({});
 }
 
@@ -70,7 +73,9 @@ void OverlayUnit::Describe(pb::NodeDescription* description) noexcept {
   if (!overlay_) return;
   {
     const std::lock_guard lock(mutex_);
-    if (faults_) (*description->mutable_engine()->mutable_labels())[kFaultsLabel] = *faults_;
+    for (const auto& [label, text] : labels_) {
+      (*description->mutable_engine()->mutable_labels())[label] = text;
+    }
   }
   auto& plugins = *description->mutable_engine()->mutable_plugins();
   const bool known = std::any_of(plugins.begin(), plugins.end(), [](const auto& plugin) {

@@ -1,9 +1,9 @@
 // The node's networks as agent and executors see them: passes everything on to the overlay's loop.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,7 +43,7 @@ class OverlayUnit final : public Provides<TaskNetworks> {
   const std::shared_ptr<Loop> loop_;
   std::shared_ptr<Overlay> overlay_;  // null: this node may not make networks
   std::mutex mutex_;
-  std::optional<std::string> faults_;  // nothing until they are measured; guarded by mutex_
+  std::map<std::string, std::string> labels_;  // guarded by mutex_
 };
 
 }  // namespace swarm::network_overlay

@@ -1,0 +1,36 @@
+#include "members.h"
+
+#include <set>
+
+namespace swarm::network_overlay {
+
+bool Members::Note(const gossip::KnownMember& member) {
+  const bool changed =
+      IsLost(member.name) == member.alive || IsDoubtful(member.name) != member.suspect;
+  known_[member.name] = member;
+  return changed;
+}
+
+bool Members::IsLost(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() && !found->second.alive;
+}
+
+bool Members::IsDoubtful(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() && found->second.suspect;
+}
+
+std::optional<std::string> Members::Roll(const std::string& own_address) const {
+  std::set<std::string> addresses = {own_address};
+  for (const auto& [name, member] : known_) {
+    if (!member.alive) continue;
+    if (member.meta == kSwarmdMeta && member.address < own_address) return std::nullopt;
+    addresses.insert(member.address);
+  }
+  std::string roll;
+  for (const std::string& address : addresses) roll += (roll.empty() ? "" : " ") + address;
+  return roll;
+}
+
+}  // namespace swarm::network_overlay
