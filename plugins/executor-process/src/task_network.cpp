@@ -48,8 +48,9 @@ void TaskNetwork::Connect(std::int32_t pid, Function<void(Result<ConnectedTask>)
 Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolder& folder) {
   if (!connected.ok()) return connected.status();
   if (!task_) return Status::Ok();
-  const Descriptor gate(
-      open(folder.file("unconnected").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+  // Also for reading: the task may stop waiting at any time, and a pipe without a reader raises a
+  // signal in its writer.
+  const Descriptor gate(open(folder.file("unconnected").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (gate) {
     const auto& service = task_->spec().container().dns_config();
     SWARM_RETURN_IF_ERROR(

@@ -1,9 +1,16 @@
 // Tasks with a network namespace of their own, which something else connects.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <limits.h>
+#include <sys/stat.h>
+
+#include <thread>
 
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
+#include "runtime/production.h"
+#include "system.h"
+#include "task_network.h"
 
 namespace swarm::executor_process {
 namespace {
@@ -139,6 +146,23 @@ TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
   EXPECT_EQ(Output(), "");
   EXPECT_EQ(Run(&Controller::Wait).status.message(),
             "it was stopped before it was connected to its networks");
+}
+
+TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
+  const auto runtime = MakeRuntime();
+  const TaskFolder folder(runtime->files(), rig_.folder());
+  // The two files are pipes too, so that the task stops waiting between them.
+  for (const char* name : {"unconnected", "resolv.conf", "hosts"}) {
+    ASSERT_EQ(mkfifo(folder.file(name).c_str(), 0600), 0);
+  }
+  Descriptor waiting(open(folder.file("unconnected").c_str(), O_RDWR | O_CLOEXEC));
+  const std::jthread task([&] {
+    test::ReadText(folder.file("resolv.conf"));
+    waiting.Reset();
+    test::ReadText(folder.file("hosts"));
+  });
+  TaskNetwork network(networks_, std::make_shared<pb::Task>(task_));
+  EXPECT_EQ(network.Take(ConnectedTask(), folder).message(), "");
 }
 
 TEST_F(NetworksTest, ATaskThatWaitsIsTakenOver) {
