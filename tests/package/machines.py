@@ -2,6 +2,7 @@
 with the test."""
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -24,7 +25,7 @@ def eventually(what, condition, limit=90):
 
 
 class Machine:
-    """On the bridge of the test. `words`: the first process; it makes the file `booted`."""
+    """On the bridge of the test. `words`: the first process; it sets the name, and makes the file `booted`."""
 
     def __init__(self, name, address, words, log, booted=None):
         self.name = name
@@ -63,7 +64,7 @@ class Machine:
         return done.stdout
 
     def end(self):
-        self.process.kill()
+        os.kill(int(self.pid), signal.SIGKILL)
         self.process.wait()
         # Its name is free again at once.
         subprocess.run(["ip", "link", "delete", self.name], capture_output=True)
@@ -89,7 +90,7 @@ def main(inside, usage, arguments, prepare=lambda *_: None):
             ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--propagation", "private",
              "--mount-proc", "bash", "-c", '"$@" & wait $!', "bash", sys.executable, os.path.realpath(sys.argv[0]),
              "--inside", folder, *map(os.path.realpath, sys.argv[1:])]).returncode
-        # Those of its containers.
+        # Those of its machines and containers.
         subprocess.run(["find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/%s*" % os.path.basename(folder),
                         "-exec", "rmdir", "{}", "+"], capture_output=True)
     sys.exit(code)
