@@ -16,6 +16,8 @@ import sys
 NOISE = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|//[^\n]*|/\*.*?\*/', re.DOTALL)
 NAMESPACE = re.compile(r"(?:inline )?namespace\b([^{;=]*)$")
 TYPE = re.compile(r"^(?:typedef )?(?:class|struct|union|enum)(?: class| struct)?\s+(\w+)")
+# They stand where a function's name would.
+NO_NAME = re.compile(r"decltype|operator|static_assert|TEST(_[FP])?|INSTANTIATE_TEST_SUITE_P|MATCHER\w*")
 
 
 def declared(statement):
@@ -35,6 +37,8 @@ def local_names(text):
     """Macros, and what is static or in a namespace without a name: each name with its other name, if it
     is only that."""
     names = dict.fromkeys(re.findall(r"^#\s*define\s+(\w+)", text, re.MULTILINE))
+    # Sources of several programs can be read together, but not two of these.
+    names.update(dict.fromkeys(re.findall(r"^int (main)\(", text, re.MULTILINE)))
     text = re.sub(r"^#(?:[^\n]*\\\n)*[^\n]*", "", text, flags=re.MULTILINE)
     scopes = []  # of each open brace: whether it is a namespace, and whether what is in it is local
     start = 0
@@ -53,7 +57,7 @@ def local_names(text):
         if mark.group() == "{":
             scopes.append((bool(space), local or bool(space and not space.group(1).strip())))
         start = mark.end()
-    return {name: alias for name, alias in names.items() if name not in (None, "decltype", "operator", "static_assert")}
+    return {name: alias for name, alias in names.items() if name and not NO_NAME.fullmatch(name)}
 
 
 def read(path):

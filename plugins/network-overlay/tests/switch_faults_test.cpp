@@ -28,7 +28,7 @@ class SwitchFaultsTest : public HostsTest {
     const pid_t helper = HelperOf(name);
     ASSERT_GT(helper, 0);
     ASSERT_EQ(kill(helper, SIGKILL), 0);
-    ASSERT_TRUE(test::Eventually([&] { return HelperOf(name) == 0; }));
+    ASSERT_TRUE(swarm::test::Eventually([&] { return HelperOf(name) == 0; }));
   }
 
   // A process that uses the switch until it is killed, after so many steps or milliseconds.
@@ -79,7 +79,7 @@ TEST_F(SwitchFaultsTest, NothingStaysBehindAnOwnerThatIsKilledAtAnyMoment) {
   for (int milliseconds = 2; milliseconds <= 40; milliseconds += 6) {
     Kill(StartOwner("after" + std::to_string(milliseconds), ++tunnel, 1, milliseconds));
   }
-  EXPECT_TRUE(test::Eventually([&] { return hosts_->Clean(0); }, 10s)) << hosts_->Rules(0);
+  EXPECT_TRUE(swarm::test::Eventually([&] { return hosts_->Clean(0); }, 10s)) << hosts_->Rules(0);
 }
 
 TEST_F(SwitchFaultsTest, AHelperThatIsKilledIsReplaced) {
@@ -118,7 +118,7 @@ TEST_F(SwitchFaultsTest, TheNextRunMendsWhatTwoKillsHaveLeft) {
     }
     return true;
   };
-  EXPECT_TRUE(test::Eventually(has_only_its_own_rules, 5s)) << hosts_->Rules(0);
+  EXPECT_TRUE(swarm::test::Eventually(has_only_its_own_rules, 5s)) << hosts_->Rules(0);
   node->Remove();
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
 }
@@ -128,7 +128,7 @@ TEST_F(SwitchFaultsTest, EndsWithItsFolder) {
   ASSERT_EQ(hosts_->Open(0, *node), Status::Ok());
   const pid_t helper = HelperOf("node");
   std::filesystem::remove_all(hosts_->Folder("node"));
-  EXPECT_TRUE(test::Eventually([&] { return kill(helper, 0) != 0; }, 10s));
+  EXPECT_TRUE(swarm::test::Eventually([&] { return kill(helper, 0) != 0; }, 10s));
   EXPECT_THAT(hosts_->Rules(0), testing::Not(HasSubstr("swarm")));
   node->Remove();
 }

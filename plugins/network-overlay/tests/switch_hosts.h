@@ -147,7 +147,7 @@ inline OverlayNetwork NetworkOf(const std::string& id, const std::string& start,
   return network;
 }
 
-inline std::string HelperProgram() { return test::BuildDirectory() + "/bin/swarm-switch"; }
+inline std::string HelperProgram() { return swarm::test::BuildDirectory() + "/bin/swarm-switch"; }
 
 // Two hosts on one cable. Making them takes a second, so the tests of a suite share them.
 class Hosts {
@@ -173,8 +173,8 @@ class Hosts {
   bool Clean(int host) const;
 
  private:
-  test::TemporaryFolder folder_;
-  test::CutNetwork network_{2, folder_.path()};
+  swarm::test::TemporaryFolder folder_;
+  swarm::test::CutNetwork network_{2, folder_.path()};
 };
 
 class HostsTest : public testing::Test {
@@ -189,7 +189,7 @@ class HostsTest : public testing::Test {
 
   static std::optional<std::string> Unavailable() {
     if (const Status status = Switch::MissingRights(); !status.ok()) return status.message();
-    return test::CutNetwork::Unavailable();
+    return swarm::test::CutNetwork::Unavailable();
   }
 
   static inline std::optional<Hosts> hosts_;

@@ -36,7 +36,7 @@ const Mutant kMutants[] = {
     {"SnapshotFolder", [](std::string_view path) { return path == kSnapshots; }},
 };
 
-class MutantsTest : public testing::TestWithParam<Mutant> {};
+class MutantsTest : public ::testing::TestWithParam<Mutant> {};
 
 TEST_P(MutantsTest, WithoutTheSyncSomeCrashIsNoticed) {
   const ConsensusFactory factory{"raft", &MakeRaft};
@@ -53,7 +53,7 @@ TEST_P(MutantsTest, WithoutTheSyncSomeCrashIsNoticed) {
   FAIL() << "nobody misses it in " << runs << " runs";
 }
 
-INSTANTIATE_TEST_SUITE_P(Syncs, MutantsTest, testing::ValuesIn(kMutants),
+INSTANTIATE_TEST_SUITE_P(Syncs, MutantsTest, ::testing::ValuesIn(kMutants),
                          [](const auto& param) { return param.param.name; });
 
 }  // namespace

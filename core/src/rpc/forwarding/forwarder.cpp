@@ -23,7 +23,7 @@ using std::chrono::milliseconds;
 // How often a waiting call asks for its route again.
 constexpr Duration kAskPause = milliseconds(25);
 // How long a call without a deadline waits. A group with Docker Engines may take 20 s to elect.
-constexpr Duration kPatience = std::chrono::seconds(30);
+constexpr Duration kLeaderPatience = std::chrono::seconds(30);
 // A leader that could not be reached is tried again, with pauses that double up to this.
 constexpr Duration kLongestPause = milliseconds(500);
 // How often the forwarder checks that the leaders which have calls still lead, and how long one
@@ -69,7 +69,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   void Begin(const LeaderCallPtr& call) {
     const auto deadline = call->context->deadline();
-    call->give_up = deadline ? *deadline - kAnswerAhead : clock_.SteadyNow() + kPatience;
+    call->give_up = deadline ? *deadline - kAnswerAhead : clock_.SteadyNow() + kLeaderPatience;
     Direct(call);
   }
 
@@ -108,7 +108,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     // The leader's silence has used up the time of a call without a deadline.
     if (call->abandoned.exchange(false) && !call->context->deadline()) {
       const bool led = SomebodyLeads(RouteOf(*call->context));
-      call->give_up = clock_.SteadyNow() + (led ? kPatience : kDeposedPatience);
+      call->give_up = clock_.SteadyNow() + (led ? kLeaderPatience : kDeposedPatience);
     }
     const bool safe = NeverArrived(outcome) ||
                       (outcome.code() == Code::kUnavailable && OnlyReads(call->context->method()));
@@ -241,7 +241,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       return false;
     }
     if (!where.deposed) where.deposed = now;
-    const Duration patience = SomebodyLeads(route) ? kDeposedPatience : kPatience;
+    const Duration patience = SomebodyLeads(route) ? kDeposedPatience : kLeaderPatience;
     return now - *where.deposed >= patience && where.abandon;
   }
 
