@@ -4,7 +4,6 @@ project(swarmd VERSION 0.1.0 DESCRIPTION "Container orchestration you can take a
 
 option(SWARM_WERROR "Treat warnings as errors" OFF)
 option(SWARM_TESTS "Build the tests" ON)
-option(SWARM_COMPILE_TOGETHER "Compile as many sources at a time as their local names allow" OFF)
 option(SWARM_FUZZERS "Build the libFuzzer targets (clang only)" OFF)
 set(SWARM_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=")
 
@@ -38,8 +37,4 @@ endif()
 if(SWARM_TESTS)
   add_subdirectory(tests)
   swarm_add_suite_targets()
-endif()
-if(SWARM_COMPILE_TOGETHER)
-  include(SwarmUnits)
-  swarm_compile_together()
 endif()

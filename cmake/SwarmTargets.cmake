@@ -7,10 +7,9 @@
 
 # swarm_compile_alone(<target> <source> ...): sources with a name of their own, in an unnamed
 # namespace, that another source of the target also has. The others are compiled several at a time.
-# With SWARM_COMPILE_TOGETHER such names are found.
 function(swarm_compile_alone target)
   # Without tests theirs do not exist.
-  if(TARGET ${target} AND NOT SWARM_COMPILE_TOGETHER)
+  if(TARGET ${target})
     set_source_files_properties(${ARGN} TARGET_DIRECTORY ${target}
       PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
@@ -71,23 +70,16 @@ function(swarm_add_plugin name)
   target_include_directories(${id}_lib ${visibility} ${CMAKE_CURRENT_SOURCE_DIR}/src)
   target_link_libraries(${id}_lib ${visibility} swarm::core ${ARG_LINK})
 
-  if(ARG_SOURCES AND SWARM_COMPILE_TOGETHER AND NOT SWARM_TESTS)
-    # Compiled with the rest, which takes less time.
-    target_sources(${id}_lib PRIVATE plugin.cpp)
-    set(objects $<TARGET_OBJECTS:${id}_lib>)
-  else()
-    # The descriptor alone, so that a simulation can link many plugins into one program.
-    add_library(${id}_descriptor OBJECT plugin.cpp)
-    target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
-    swarm_plugin_properties(${id}_descriptor)
-    if(SWARM_BUILT_ONCE)
-      swarm_precompile(${id}_descriptor)
-    endif()
-    set(objects $<TARGET_OBJECTS:${id}_descriptor>)
+  # The descriptor alone, so that a simulation can link many plugins into one program.
+  add_library(${id}_descriptor OBJECT plugin.cpp)
+  target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
+  swarm_plugin_properties(${id}_descriptor)
+  if(SWARM_BUILT_ONCE)
+    swarm_precompile(${id}_descriptor)
   endif()
 
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/exports.map "{ global: swarm_plugin_${id}; local: *; };\n")
-  add_library(swarm_${id} MODULE ${objects})
+  add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor>)
   target_link_libraries(swarm_${id} PRIVATE ${id}_lib swarm_warnings)
   target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete
     -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)

@@ -1,17 +1,12 @@
-#!/usr/bin/env python3
-"""Says which sources of a target can be compiled together, so that their headers are read once.
+"""Says which sources can be compiled together, so that their headers are read once.
 
-usage: units.py LINES < LIST
-
-The list has lines "TARGET|SOURCE". The answer has lines "TARGET|UNIT|SOURCE", in the order in which the
-sources have to stand. A unit has about LINES lines at most, and no source in it can see a local name of
-an earlier one: it would be taken for its own, or hide what another header offers.
+No source in a unit can see a local name of an earlier one: it would be taken for its own, or hide what
+another header offers.
 """
 import collections
 import functools
 import os
 import re
-import sys
 
 NOISE = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|//[^\n]*|/\*.*?\*/', re.DOTALL)
 NAMESPACE = re.compile(r"(?:inline )?namespace\b([^{;=]*)$")
@@ -99,7 +94,7 @@ class Source:
 
 
 def units(sources, most):
-    """Puts each source into the first unit that takes it."""
+    """Puts each source into the first unit that takes it. `most`: lines of a unit."""
     seen = collections.Counter(word for source in sources for word in source.words)
     # What reads the slow headers goes into few units. Names that many others use come last, where nobody
     # sees them.
@@ -115,18 +110,3 @@ def units(sources, most):
         else:
             found.append([source])
     return found
-
-
-def main():
-    targets = collections.defaultdict(list)
-    for line in sys.stdin.read().splitlines():
-        target, path = line.split("|")
-        targets[target].append(Source(path))
-    for target, sources in targets.items():
-        for number, unit in enumerate(units(sources, int(sys.argv[1]))):
-            for source in unit:
-                print("%s|%d|%s" % (target, number, source.path))
-
-
-if __name__ == "__main__":
-    main()
