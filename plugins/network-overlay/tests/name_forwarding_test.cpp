@@ -42,7 +42,7 @@ class OtherServer {
     behaviour_ = std::move(behaviour);
   }
   int asked() const { return asked_; }
-  // Returns when that many have come.
+  // Returns when that many have come. What the behaviour has noted of them may be read then.
   void AwaitQuestion(int count) const {
     for (int asked = asked_; asked < count; asked = asked_) asked_.wait(asked);
   }
@@ -212,6 +212,7 @@ TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
   EXPECT_THAT(heard.data, ElementsAre("192.0.2.1"));
   EXPECT_EQ(heard.seconds, 60);
   EXPECT_EQ(heard.message.substr(0, 2), query.substr(0, 2));
+  other(0).AwaitQuestion(1);
   EXPECT_EQ(got.substr(2), query.substr(2));
   EXPECT_THAT(client.AskByTcp("example.com").data, ElementsAre("192.0.2.1"));
   EXPECT_EQ(other(0).asked(), 2);
@@ -265,6 +266,7 @@ TEST_F(NameForwardingTest, ASlowServerMayStillAnswerWhenOthersHaveBeenAsked) {
     return {};
   });
   other(1).Behave([this, &first](const std::string&) -> std::vector<std::string> {
+    other(0).AwaitQuestion(1);
     other(0).Say(AnswerTo(first, "192.0.2.1"));
     return {};
   });
@@ -304,6 +306,7 @@ TEST_F(NameForwardingTest, IdsAndPortsDiffer) {
     client.Send(query);
     EXPECT_THAT(client.Receive().data, ElementsAre("192.0.2.1"));
   }
+  other(0).AwaitQuestion(50);
   EXPECT_GT(ids.size(), 45U);
 }
 
