@@ -15,6 +15,8 @@ namespace {
 // Between looks at a program that is about to wait at the gate.
 constexpr Duration kFirstPause = std::chrono::milliseconds(5);
 constexpr Duration kLongestPause = std::chrono::seconds(1);
+// A busy engine says for a while that a container runs whose process has ended.
+constexpr Duration kEngineLag = std::chrono::seconds(10);
 
 // co_await Connecting(networks, loop, request)
 class Connecting {
@@ -50,9 +52,12 @@ class Connecting {
 
 // The engine may run on another machine, or count processes in a namespace of its own, although its
 // socket is here. Then its process number means another process here, or none.
+// A process that is ending has no namespaces any more, and so no mounts.
 Status CheckProcess(const std::string& process, const ContainerView& container) {
-  for (const char* file : {"/cgroup", "/mountinfo"}) {
-    if (ReadAll(process + file).find(container.id) != std::string::npos) return {};
+  const std::string mounts = ReadAll(process + "/mountinfo");
+  if (!mounts.empty() &&
+      (mounts + ReadAll(process + "/cgroup")).find(container.id) != std::string::npos) {
+    return {};
   }
   return {Code::kFailedPrecondition,
           "the container's process " + std::to_string(container.pid) +
@@ -101,11 +106,21 @@ Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& con
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!SameStart(look, container)) co_return StepResult::Ok();
   }
-  const Look look = co_await Inspect(handle);
-  if (!look.ok()) co_return LookFailure(look.reply);
-  // It has ended, which explains the failure.
-  if (!SameStart(look, container)) co_return StepResult::Ok();
+  Duration waited = Duration::zero();
+  for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+    const Look look = co_await Inspect(handle);
+    if (!look.ok()) co_return LookFailure(look.reply);
+    // It has ended, which explains the failure.
+    if (!SameStart(look, container)) co_return StepResult::Ok();
+    if (waited >= kEngineLag || CheckProcess(ProcessOf(container), container).ok()) break;
+    co_await link_->Sleep(pause);
+    waited += pause;
+  }
   co_return co_await NotConnected(handle, container, status);
+}
+
+std::string Core::ProcessOf(const ContainerView& container) const {
+  return parts_.machine.proc + "/" + std::to_string(container.pid);
 }
 
 Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const ContainerView& container) {
@@ -113,7 +128,7 @@ Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const Contain
     co_return Status(Code::kFailedPrecondition,
                      "the node has no networks for containers any more; see its configuration");
   }
-  const std::string process = parts_.machine.proc + "/" + std::to_string(container.pid);
+  const std::string process = ProcessOf(container);
   if (Status seen = CheckProcess(process, container); !seen.ok()) co_return seen;
   constexpr std::size_t kShortId = 12;
   ConnectRequest request{*handle.task, process + "/ns/net", {container.id.substr(0, kShortId)}};

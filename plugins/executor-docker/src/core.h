@@ -127,6 +127,7 @@ class Core : public std::enable_shared_from_this<Core> {
   static bool NeedsConnection(const Handle& handle, const ContainerView& container);
   bool HasBegun(const Handle& handle, const ContainerView& container) const;
   Flow<StepResult> ConnectContainer(Handle& handle, const ContainerView& container);
+  std::string ProcessOf(const ContainerView& container) const;  // its folder in /proc
   Flow<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
   Flow<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
   // Of the others.

@@ -240,6 +240,34 @@ TEST_F(ConnectTest, ATaskEndsWithItsEngine) {
   EXPECT_EQ(Await(wait).exit_code, 255);
 }
 
+// --- processes that end before their engine knows it ---
+
+TEST_F(ConnectTest, AMissingProgramIsNamedIfItsProcessIsGoneAtTheFirstLook) {
+  Controller& task = Control(Connected("t1"));
+  ASSERT_TRUE(Run(task, &Controller::Prepare).status.ok());
+  engine().files = folder + "/elsewhere";
+  const Pending start = Begin(task, &Controller::Start);
+  rig.sim().RunFor(3s);
+  engine().Exit(*engine().OfTask("t1"), 127);
+  EXPECT_THAT(Await(start).status.message(), HasSubstr("executable file not found in $PATH"));
+}
+
+TEST_F(ConnectTest, AMissingProgramIsNamedIfItsProcessEndsWhileItIsConnected) {
+  networks.held = true;
+  networks.answer = Status(Code::kNotFound, "no such namespace");
+  Controller& task = Control(Connected("t1"));
+  ASSERT_TRUE(Run(task, &Controller::Prepare).status.ok());
+  const Pending start = Begin(task, &Controller::Start);
+  Settle();
+  FakeContainer& container = *engine().OfTask("t1");
+  ASSERT_TRUE(std::filesystem::remove(engine().files + "/proc/" + std::to_string(container.pid) +
+                                      "/mountinfo"));
+  networks.Release();
+  rig.sim().RunFor(3s);
+  engine().Exit(container, 127);
+  EXPECT_THAT(Await(start).status.message(), HasSubstr("executable file not found in $PATH"));
+}
+
 // --- what cannot be ---
 
 TEST_F(ConnectTest, AProcessThatCannotBeSeenFailsTheTask) {

@@ -617,6 +617,7 @@ void FakeEngine::MakeFiles(const FakeContainer& container) const {
   std::ofstream(folder + "/hosts") << "127.0.0.1\tlocalhost\n";
   std::ofstream(folder + "/resolv.conf") << "nameserver 192.0.2.1\n";
   std::ofstream(process + "/cgroup") << "0::/docker/" << container.id << "\n";
+  std::ofstream(process + "/mountinfo") << "1 0 0:1 / / rw - overlay overlay rw\n";
 }
 
 // The program swarm-gate needs a moment before it waits.
