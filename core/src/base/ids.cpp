@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 
 #include "swarm/runtime.h"
 
@@ -13,15 +14,19 @@ std::string NewId(Random& random) {
   std::array<std::byte, 17> bytes;
   random.Fill(bytes);
   bytes[0] |= std::byte{0x80};
+  // Each pass over the bytes gives nine digits.
+  constexpr std::uint64_t kNineDigits = 101'559'956'668'416;  // 36 to the power of 9
   std::array<char, 27> digits;
-  for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit) {
-    unsigned remainder = 0;
+  for (auto digit = digits.rbegin(); digit != digits.rend();) {
+    std::uint64_t remainder = 0;
     for (std::byte& b : bytes) {
-      const unsigned value = remainder << 8 | std::to_integer<unsigned>(b);
-      b = static_cast<std::byte>(value / 36);
-      remainder = value % 36;
+      const std::uint64_t value = remainder << 8 | std::to_integer<unsigned>(b);
+      b = static_cast<std::byte>(value / kNineDigits);
+      remainder = value % kNineDigits;
     }
-    *digit = "0123456789abcdefghijklmnopqrstuvwxyz"[remainder];
+    for (int i = 0; i < 9; ++i, remainder /= 36) {
+      *digit++ = "0123456789abcdefghijklmnopqrstuvwxyz"[remainder % 36];
+    }
   }
   return std::string(digits.data() + 1, 25);
 }

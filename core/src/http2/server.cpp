@@ -59,6 +59,7 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
     deadlines_->Stop();
     mailbox_->Close();
     changed_.clear();
+    dispatched_.clear();
   }
   // On another thread.
   void StopWorkers() { workers_.reset(); }
@@ -69,7 +70,10 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
   SteadyTime now() const override { return options_.clock->SteadyNow(); }
 
   void Dispatch(std::shared_ptr<Call> call, Payload request) override {
-    workers_->Submit(
+    // All that one turn of this thread brings is handed over together, because waking a worker
+    // costs more than a short call.
+    if (dispatched_.empty()) mailbox_->PostNothing();
+    dispatched_.emplace_back(
         [target = options_.target, call = std::move(call), request = std::move(request)]() mutable {
           auto reply = call->Reply();
           target->Unary(call->context(), std::move(request), std::move(reply));
@@ -99,6 +103,7 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
 
  private:
   void Flush() {
+    if (!dispatched_.empty()) workers_->SubmitAll(dispatched_);
     const auto changed = std::exchange(changed_, {});
     for (const auto& session : changed) session->Flush();
   }
@@ -108,6 +113,7 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
   const std::shared_ptr<Deadlines> deadlines_;
   std::unordered_set<Http2Session*> sessions_;
   std::vector<std::shared_ptr<Http2Session>> changed_;
+  std::vector<runtime::ThreadPool::Job> dispatched_;
   bool draining_ = false;
 
   std::mutex mutex_;  // guards the next two

@@ -151,6 +151,9 @@ struct Callbacks {
       // gRPC's Go clients send the path of the socket that they dial as :authority, which is none.
       // RequestHead checks what counts here.
       nghttp2_option_set_no_http_messaging(made, 1);
+      // Else each connection keeps as many ended calls as may be open, for priorities that gRPC
+      // does not use.
+      nghttp2_option_set_no_closed_streams(made, 1);
       return made;
     }();
     return options;

@@ -37,6 +37,17 @@ void ThreadPool::Submit(Job job) {
   if (wake) sem_post(&woken_);
 }
 
+void ThreadPool::SubmitAll(std::vector<Job>& jobs) {
+  bool wake = false;
+  {
+    const std::lock_guard lock(mutex_);
+    for (Job& job : jobs) jobs_.push_back(std::move(job));
+    wake = TakeSleeper();
+  }
+  jobs.clear();
+  if (wake) sem_post(&woken_);
+}
+
 void ThreadPool::SubmitNext(Job job) {
   const std::lock_guard lock(mutex_);
   jobs_.push_back(std::move(job));

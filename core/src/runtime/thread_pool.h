@@ -30,6 +30,8 @@ class ThreadPool {
   ThreadPool& operator=(const ThreadPool&) = delete;
 
   void Submit(Job job);
+  // Empties `jobs`.
+  void SubmitAll(std::vector<Job>& jobs);
   // From a job that ends now: its thread looks for work next, so nobody is woken.
   void SubmitNext(Job job);
 

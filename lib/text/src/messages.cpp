@@ -1,8 +1,10 @@
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/message.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include <optional>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "gotext/gotext.h"
@@ -15,6 +17,8 @@ using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedInputStream;
 
 // Enough of a text to recognise it by.
 constexpr std::size_t kShownBytes = 60;
@@ -35,47 +39,34 @@ struct Broken {
   std::string text;
 };
 
-// The fields of a type that are or may hold text. They are looked up once, because asking each
-// message which fields it has takes longer than reading its texts.
-using TextFields = std::vector<const FieldDescriptor*>;
-
-const TextFields& TextFieldsOf(const Descriptor* type) {
-  thread_local std::unordered_map<const Descriptor*, TextFields> known;
-  const auto [entry, is_new] = known.try_emplace(type);
-  for (int i = 0; is_new && i < type->field_count(); ++i) {
-    const FieldDescriptor::Type kind = type->field(i)->type();
-    const bool may_hold_text =
-        kind == FieldDescriptor::TYPE_STRING || kind == FieldDescriptor::TYPE_MESSAGE;
-    if (may_hold_text) entry->second.push_back(type->field(i));
-  }
-  return entry->second;
-}
-
-// The first text that is not UTF-8. Its place is put together only once there is one, as nearly all
-// messages have none.
-std::optional<Broken> FindBroken(const Message& message) {
-  const Reflection& of = *message.GetReflection();
-  std::string space;
-  for (const auto* field : TextFieldsOf(message.GetDescriptor())) {
-    const bool is_text = field->cpp_type() == FieldDescriptor::CPPTYPE_STRING;
-    const bool several = field->is_repeated();
-    const int count = several ? of.FieldSize(message, field) : 1;
-    if (!is_text && !several && !of.HasField(message, field)) continue;
-    for (int i = 0; i < count; ++i) {
-      if (is_text) {
-        const std::string& value = several
-                                       ? of.GetRepeatedStringReference(message, field, i, &space)
-                                       : of.GetStringReference(message, field, &space);
-        if (!IsUtf8(value)) return Broken{Place(*field, i), value};
-        continue;
-      }
-      auto found = FindBroken(several ? of.GetRepeatedMessage(message, field, i)
-                                      : of.GetMessage(message, field));
-      if (!found) continue;
-      // The entries of a map have no order to count them in.
-      found->place = (field->is_map() ? field->name() : Place(*field, i)) + "." + found->place;
-      return found;
+// The first text that is not UTF-8, in a message that protobuf has just encoded. The encoding has
+// only the fields that are set; asking a message about each of its fields takes several times as
+// long.
+std::optional<Broken> FindBroken(const Descriptor& type, std::string_view encoded) {
+  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(encoded.data()),
+                      static_cast<int>(encoded.size()));
+  std::uint32_t last_tag = 0;
+  int index = 0;
+  while (const std::uint32_t tag = in.ReadTag()) {
+    index = tag == std::exchange(last_tag, tag) ? index + 1 : 0;
+    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+      if (!WireFormatLite::SkipField(&in, tag)) break;
+      continue;
     }
+    int size = 0;
+    if (!in.ReadVarintSizeAsInt(&size) || !in.Skip(size)) break;
+    const auto* field = type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
+    if (field == nullptr) continue;
+    const std::string_view value = encoded.substr(in.CurrentPosition() - size, size);
+    if (field->type() == FieldDescriptor::TYPE_STRING && !IsUtf8(value)) {
+      return Broken{Place(*field, index), std::string(value)};
+    }
+    if (field->type() != FieldDescriptor::TYPE_MESSAGE) continue;
+    auto found = FindBroken(*field->message_type(), value);
+    if (!found) continue;
+    // The entries of a map have no order to count them in.
+    found->place = (field->is_map() ? field->name() : Place(*field, index)) + "." + found->place;
+    return found;
   }
   return std::nullopt;
 }
@@ -83,7 +74,7 @@ std::optional<Broken> FindBroken(const Message& message) {
 }  // namespace
 
 Status CheckUtf8(const Message& message) {
-  const auto broken = FindBroken(message);
+  const auto broken = FindBroken(*message.GetDescriptor(), message.SerializeAsString());
   if (!broken) return Status::Ok();
   const std::string& text = broken->text;
   return {Code::kInvalidArgument,

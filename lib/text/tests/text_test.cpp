@@ -47,6 +47,14 @@ TEST(TextTest, ARefusalNamesTheFieldAndTheText) {
             R"(spec.annotations.labels.value is not UTF-8 text: "\xff"; write it as UTF-8)");
 }
 
+TEST(TextTest, FieldsOfANewerClientAreNotRead) {
+  auto request = Request();
+  auto& unknown = *request.GetReflection()->MutableUnknownFields(&request);
+  unknown.AddLengthDelimited(900, "\xff");
+  unknown.AddGroup(901)->AddVarint(1, 300);
+  EXPECT_EQ(CheckUtf8(request), Status::Ok());
+}
+
 TEST(TextTest, BytesOfSecretsAreNoText) {
   pb::CreateSecretRequest request;
   request.mutable_spec()->set_data("\xff\xfe");

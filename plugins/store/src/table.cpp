@@ -125,7 +125,7 @@ class TableData::Search {
   }
 
   void ById(std::string_view prefix) {
-    table_.objects_.WalkFrom(prefix, [&](const ByIdPolicy::Entry& entry) {
+    table_.objects_.WalkFrom(ByIdPolicy::Probe(prefix), [&](const ByIdPolicy::Entry& entry) {
       return entry.anchor->id().starts_with(prefix) && Hit(entry.anchor.get(), entry.object);
     });
   }
@@ -156,7 +156,7 @@ class TableData::Search {
 };
 
 const ObjectPtr* TableData::Peek(std::string_view id) const {
-  const ByIdPolicy::Entry* entry = objects_.Find(id);
+  const ByIdPolicy::Entry* entry = objects_.Find(ByIdPolicy::Probe(id));
   return entry ? &entry->object : nullptr;
 }
 
@@ -237,7 +237,7 @@ void TableData::MoveInIndices(const Anchor* anchor, const void* before, const vo
 
 void TableData::Put(ObjectPtr object, std::uint64_t edit) {
   const void* now = object.get();
-  const ByIdPolicy::Entry* found = objects_.Find(IdOf(table_, now));
+  const ByIdPolicy::Entry* found = objects_.Find(ByIdPolicy::Probe(IdOf(table_, now)));
   if (!found) {
     Ref<Anchor> anchor = MakeAnchor(table_, now);
     const Anchor* borrowed = anchor.get();
@@ -260,15 +260,16 @@ void TableData::Put(ObjectPtr object, std::uint64_t edit) {
 }
 
 void TableData::Erase(std::string_view id, std::uint64_t edit) {
-  const ByIdPolicy::Entry* found = objects_.Find(id);
+  const ByIdPolicy::Entry* found = objects_.Find(ByIdPolicy::Probe(id));
   if (!found) return;
   const ByIdPolicy::Entry before = *found;
   RemoveFromIndices(before.anchor.get(), before.object.get(), edit);
-  objects_.Erase(before.anchor->id(), edit);
+  objects_.Erase(ByIdPolicy::Probe(before.anchor->id()), edit);
 }
 
 void TableData::VisitFrom(std::string_view id, Visit visit) const {
-  objects_.WalkFrom(id, [&](const ByIdPolicy::Entry& entry) { return visit(entry.object); });
+  objects_.WalkFrom(ByIdPolicy::Probe(id),
+                    [&](const ByIdPolicy::Entry& entry) { return visit(entry.object); });
 }
 
 Status TableData::Find(const By& by, Visit visit) const {

@@ -29,20 +29,36 @@ inline int Order(std::uint64_t a, std::uint64_t b) { return a < b ? -1 : a > b ?
 struct ByIdPolicy {
   // Copying an entry touches two counters that nothing else has in the cache.
   static constexpr std::size_t kLeafWidth = 8;
+  // Ids are random, so their first bytes decide nearly all comparisons. Leaves keep these bytes
+  // too, because this tree is searched most and its anchors are seldom in the cache.
   struct Entry {
+    Entry() = default;
+    Entry(Ref<Anchor> of, ObjectPtr now)
+        : anchor(std::move(of)), object(std::move(now)), prefix(Prefix(anchor->id())) {}
     Ref<Anchor> anchor;
     ObjectPtr object;
+    std::uint64_t prefix = 0;
   };
-  using Handle = const Anchor*;
-  using Probe = std::string_view;  // an id
-  static Handle ToHandle(const Entry& entry) { return entry.anchor.get(); }
-  static Probe ToProbe(Handle handle) { return handle->id(); }
-  using Hint = std::uint64_t;
-  static Hint HintOf(Handle handle) { return Prefix(handle->id()); }
-  static Hint HintOf(Probe probe) { return Prefix(probe); }
-  static int Compare(Handle handle, Probe probe) { return handle->id().compare(probe); }
-  static int Compare(Handle handle, Hint hint, Probe probe, Hint probe_hint) {
-    return hint != probe_hint ? Order(hint, probe_hint) : Compare(handle, probe);
+  struct Handle {
+    const Anchor* anchor;
+    std::uint64_t prefix;
+  };
+  struct Probe {
+    explicit Probe(std::string_view text) : id(text), prefix(Prefix(text)) {}
+    std::string_view id;
+    std::uint64_t prefix;
+  };
+  static Handle ToHandle(const Entry& entry) { return {entry.anchor.get(), entry.prefix}; }
+  static Probe ToProbe(const Handle& handle) { return Probe(handle.anchor->id()); }
+  struct Hint {};
+  static Hint HintOf(const Handle&) { return {}; }
+  static Hint HintOf(const Probe&) { return {}; }
+  static int Compare(const Handle& handle, const Probe& probe) {
+    return handle.prefix != probe.prefix ? Order(handle.prefix, probe.prefix)
+                                         : handle.anchor->id().compare(probe.id);
+  }
+  static int Compare(const Handle& handle, Hint, const Probe& probe, Hint) {
+    return Compare(handle, probe);
   }
   static void Join(Entry&, const Entry*, const Entry*) {}
 };

@@ -111,7 +111,7 @@ class Tree {
   };
   struct Sign {
     Handle handle;
-    Hint hint;
+    [[no_unique_address]] Hint hint;
   };
   struct Inner : Node {
     Inner(std::uint16_t height, std::uint64_t edit) : Node(height, edit) {}
@@ -127,6 +127,10 @@ class Tree {
   static void Retain(Node* node) {
     if (node) node->refs.fetch_add(1, std::memory_order_relaxed);
   }
+  // Changing a counter waits for its memory, so without this the children's come one after another.
+  static void FetchChildren(const Inner& inner) {
+    for (std::size_t i = 0; i < inner.count; ++i) __builtin_prefetch(inner.child[i], 1);
+  }
   static void Release(Node* node) {
     if (!node || node->refs.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     if (node->height == 0) {
@@ -134,6 +138,7 @@ class Tree {
       return;
     }
     auto* inner = static_cast<Inner*>(node);
+    FetchChildren(*inner);
     for (std::size_t i = 0; i < inner->count; ++i) Release(inner->child[i]);
     delete inner;
   }
@@ -204,6 +209,7 @@ class Tree {
     } else {
       auto* inner = new Inner(node->height, edit);
       const auto* old = static_cast<const Inner*>(node);
+      FetchChildren(*old);
       std::copy_n(old->first.begin(), old->count, inner->first.begin());
       std::copy_n(old->child.begin(), old->count, inner->child.begin());
       for (std::size_t i = 0; i < old->count; ++i) Retain(inner->child[i]);
