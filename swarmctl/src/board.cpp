@@ -120,6 +120,7 @@ bool Board::IsUp(const std::string& node) const {
 
 std::vector<pb::Task*> Board::SortedTasks() {
   std::vector<pb::Task*> out;
+  out.reserve(tasks_.size());
   for (auto& [id, task] : tasks_) out.push_back(&task);
   SortTasks(out);
   return out;

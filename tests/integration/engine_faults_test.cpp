@@ -60,7 +60,7 @@ class EngineFaultsTest : public testing::Test {
 
   // Prints how long each of these took: for the table in the plugin's README.
   template <class... Steps>
-  void Time(const std::string& trouble, Steps... steps) {
+  void Time(const std::string& trouble, const Steps&... steps) {
     const auto begin = std::chrono::steady_clock::now();
     std::cout << std::left << std::setw(24) << trouble;
     const auto run = [&](const char* what, const auto& step) {
@@ -73,7 +73,7 @@ class EngineFaultsTest : public testing::Test {
                 << " s";
     };
     (run(steps.first, steps.second), ...);
-    std::cout << std::endl;
+    std::cout << '\n' << std::flush;
   }
   auto Says(const std::string& pattern) {
     return std::pair("told", [=, this] { return Shows(tcp(), pattern); });

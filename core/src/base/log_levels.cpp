@@ -50,6 +50,7 @@ LogLevel LogLevels::level() const {
 std::vector<LogLevels::Module> LogLevels::modules() const {
   const std::lock_guard lock(mutex_);
   std::vector<Module> out;
+  out.reserve(modules_.size());
   for (const auto& [name, entry] : modules_) {
     out.push_back({name, entry.own.value_or(level_), entry.own.has_value()});
   }

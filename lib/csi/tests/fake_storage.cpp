@@ -209,6 +209,7 @@ std::vector<std::string> FakeStorage::calls() const {
 std::vector<std::string> FakeStorage::volumes() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
+  out.reserve(held_.size());
   for (const auto& [name, held] : held_) out.push_back(name);
   return out;
 }

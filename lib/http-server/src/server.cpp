@@ -184,6 +184,7 @@ void Server::Core::Close() {
     acceptor->close(ignored);
   }
   std::vector<std::shared_ptr<Client>> open;
+  open.reserve(clients_.size());
   for (Client* client : clients_) open.push_back(client->shared_from_this());
   for (const auto& client : open) client->Close();
   work_.reset();

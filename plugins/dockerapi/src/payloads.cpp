@@ -58,7 +58,7 @@ struct PayloadMethods {
     ReadLabels(filters.Of("label"), wanted->mutable_labels());
     SWARM_ASSIGN_OR_RETURN(const auto listed, List<Kind>(api.manager, list));
     std::vector<ObjectOf<Kind>> found(Kind::Listed(*listed).begin(), Kind::Listed(*listed).end());
-    if (filters.Has("name") || filters.Has("names")) found = OnlyCurrent(std::move(found));
+    if (filters.Has("name") || filters.Has("names")) found = OnlyCurrent(found);
     return All(
         found, [](const auto&) { return true; },
         [](const auto& object, std::string& json) { Append(object, Kind::Shown(), json); });

@@ -52,7 +52,7 @@ Result<std::string> Registries::DigestOf(const std::string& image, const std::st
   SWARM_ASSIGN_OR_RETURN(registry::Reference reference, registry::ParseReference(image));
   if (!reference.digest.empty()) return reference.digest;
   SWARM_ASSIGN_OR_RETURN(registry::Login who, registry::ParseServiceLogin(login));
-  return Wait<std::string>([&, key = image + '\n' + login](auto done) {
+  return Wait<std::string>([&, key = image + '\n' + login](const auto& done) {
     const auto refusal = refusals_.find(key);
     if (refusal != refusals_.end() && clock_.SteadyNow() < refusal->second.until) {
       return done(refusal->second.why);
@@ -74,7 +74,7 @@ Status Registries::CheckLogin(const std::string& server, const registry::Login& 
   if (const std::size_t scheme = host.find("://"); scheme != host.npos) host.erase(0, scheme + 3);
   host.erase(std::min(host.find('/'), host.size()));
   if (host.empty() || host == "index.docker.io") host = registry::kDockerHub;
-  return Wait<bool>([&](auto done) {
+  return Wait<bool>([&](const auto& done) {
            client_->Check(host, login, [done](const Status& status) {
              done(status.ok() ? Result<bool>(true) : Result<bool>(status));
            });

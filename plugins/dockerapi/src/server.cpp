@@ -29,7 +29,7 @@ namespace beast = boost::beast;
 namespace http = boost::beast::http;
 using boost::system::error_code;
 using Acceptor = asio::basic_socket_acceptor<asio::local::stream_protocol>;
-using Stream = beast::basic_stream<asio::local::stream_protocol>;
+using LocalStream = beast::basic_stream<asio::local::stream_protocol>;
 
 constexpr std::uint32_t kLargestHeader = 64 << 10;
 // A config of 1000 KiB in base64, with room for the rest.
@@ -243,7 +243,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   }
 
   const std::shared_ptr<Core> core_;
-  Stream stream_;
+  LocalStream stream_;
   beast::flat_buffer buffer_;
   std::optional<http::request_parser<http::string_body>> parser_;
   Request request_;                        // that is being read
@@ -446,6 +446,7 @@ void Server::Core::Close() {
     acceptor->close(ignored);
   }
   std::vector<std::shared_ptr<Connection>> open;
+  open.reserve(connections_.size());
   for (Connection* connection : connections_) open.push_back(connection->shared_from_this());
   for (const auto& connection : open) connection->Close();
   for (const auto& other : std::exchange(others_, {})) {

@@ -17,13 +17,13 @@ using Secure = boost::beast::ssl_stream<tcp::socket>;
 
 constexpr auto kHandshakeTime = std::chrono::seconds(10);
 constexpr auto kFarewellTime = std::chrono::seconds(2);
-constexpr auto kAcceptAgain = std::chrono::milliseconds(100);
+constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
 // Unless the timer is cancelled before.
 template <class Time, class Close>
 std::shared_ptr<asio::steady_timer> CloseAfter(asio::io_context& io, Time time, Close close) {
   auto timer = std::make_shared<asio::steady_timer>(io, time);
-  timer->async_wait([close](error_code cancelled) {
+  timer->async_wait([close = std::move(close)](error_code cancelled) {
     if (!cancelled) close();
   });
   return timer;
@@ -88,7 +88,7 @@ void TlsDoor::AcceptNext() {
       return self->AcceptNext();
     }
     // Too many open files, for example: it passes.
-    auto timer = std::make_shared<asio::steady_timer>(self->io_, kAcceptAgain);
+    auto timer = std::make_shared<asio::steady_timer>(self->io_, kAcceptPause);
     timer->async_wait([self, timer](error_code) {
       if (self->acceptor_.is_open()) self->AcceptNext();
     });

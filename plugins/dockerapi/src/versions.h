@@ -34,7 +34,7 @@ std::string NameInStack(const Object& object) {
 
 // One object for each name, with that name.
 template <class Object>
-std::vector<Object> OnlyCurrent(std::vector<Object> all) {
+std::vector<Object> OnlyCurrent(const std::vector<Object>& all) {
   std::map<std::string, const Object*> newest;
   for (const Object& object : all) {
     const Object*& best = newest[NameInStack(object)];

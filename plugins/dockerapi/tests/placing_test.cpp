@@ -54,6 +54,7 @@ class PlacingTest : public testing::Test {
       sites_[*place].containers.push_back(next);
     }
     std::vector<std::size_t> out;
+    out.reserve(sites_.size());
     for (const Site& site : sites_) out.push_back(site.containers.size());
     return out;
   }

@@ -182,7 +182,7 @@ void Keeper::StartWorkerWith(const Admission& admission) {
   // Events take the same way as the worker itself, and so never come before it.
   const auto follow = [aside = household_.aside](auto tell) {
     return [aside, tell = std::move(tell)](auto... arguments) mutable {
-      aside->Post([tell, arguments...]() mutable { tell(arguments...); });
+      aside->Post([tell, ... arguments = std::move(arguments)]() mutable { tell(arguments...); });
     };
   };
   GuestEvents events;

@@ -76,7 +76,7 @@ void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
   (*body)["Cmd"] = std::move(command);
 }
 
-json Health(const pb::HealthConfig& health) {
+json HealthCheck(const pb::HealthConfig& health) {
   json out = {{"Test", List(health.test())}};
   if (health.has_interval()) out["Interval"] = Nanoseconds(health.interval());
   if (health.has_timeout()) out["Timeout"] = Nanoseconds(health.timeout());
@@ -137,7 +137,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (!spec.stop_signal().empty()) body["StopSignal"] = spec.stop_signal();
   if (spec.tty()) body["Tty"] = true;
   if (spec.open_stdin()) body["OpenStdin"] = true;
-  if (spec.has_healthcheck()) body["Healthcheck"] = Health(spec.healthcheck());
+  if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
   if (context.gate) {
     AddGate(spec, *context.gate, &body);

@@ -91,7 +91,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
   void AskByTcp(const asio::ip::address& server, std::uint16_t id) {
     Stream& stream = streams_.emplace_back(Stream{tcp::socket(forwarder_.io_), {}});
     const auto next = [this](auto step) {
-      return [self = shared_from_this(), step](bool ok) {
+      return [self = shared_from_this(), step = std::move(step)](bool ok) {
         if (!self->done_) return;
         ok ? step() : self->Fail();
       };

@@ -36,7 +36,8 @@ struct Names::Network {
   static void Count(Counted<Meaning>& all, const std::string& name, const Meaning& meaning,
                     int change) {
     auto& meanings = all[name];
-    if ((meanings[meaning] += change) > 0) return;
+    const auto count = meanings[meaning] += change;
+    if (count > 0) return;
     meanings.erase(meaning);
     if (meanings.empty()) all.erase(name);
   }

@@ -79,6 +79,7 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
 
 std::vector<std::string> Overlay::NetworksOfTask(const Task& task) const {
   std::vector<std::string> out;
+  out.reserve(task.plan.networks.size() + 1);
   for (const PlannedNetwork& planned : task.plan.networks) out.push_back(planned.network.id);
   if (task.plan.ingress) out.push_back(task.plan.ingress->network.id);
   return out;

@@ -165,6 +165,7 @@ void KernelSwitch::Forget(const PluggedTask& task) {
 
 std::vector<std::string> KernelSwitch::Plugged() const {
   std::vector<std::string> out;
+  out.reserve(tasks_.size());
   for (const auto& [id, task] : tasks_) out.push_back(id);
   return out;
 }

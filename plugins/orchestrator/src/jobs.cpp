@@ -76,9 +76,7 @@ void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) 
   });
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    const auto found = by_node.find(node.id());
-    const JobSlot slot =
-        JudgeJobSlot(service, found == by_node.end() ? Slot() : std::move(found->second));
+    const JobSlot slot = JudgeJobSlot(service, by_node[node.id()]);
     DropSurplus(slot, plan.ops);
     const bool eligible = node.spec().availability() == pb::NodeSpec::ACTIVE &&
                           eligibility.Allows(node) && eligibility.CanJoin(node);

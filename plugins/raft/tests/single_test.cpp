@@ -85,6 +85,7 @@ class SingleTest : public testing::Test {
     }
     for (const char* name : {"a", "b", "c"}) data.push_back(conformance::ChangesOf(name));
     std::vector<wal::EntryView> entries;
+    entries.reserve(data.size());
     for (std::size_t i = 0; i < data.size(); ++i) {
       entries.push_back({Term(5),
                          Index(i + 1),

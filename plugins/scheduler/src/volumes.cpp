@@ -131,7 +131,8 @@ void VolumeTable::Use(const std::string& id, const std::string& node_id, bool wr
   Entry& entry = entries_[id];
   entry.users += sign;
   if (writes) entry.writers += sign;
-  if ((entry.nodes[node_id] += sign) == 0) {
+  const auto on_node = entry.nodes[node_id] += sign;
+  if (on_node == 0) {
     entry.nodes.erase(node_id);
     unused_.insert(id);
   }

@@ -177,6 +177,7 @@ TEST_P(NetworkSuite, ManyThreadsMayCall) {
     spaces.push_back(std::make_unique<Space>());
     tasks.push_back(TaskOn({1 + i % 2}));
   }
+  threads.reserve(tasks.size());
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     threads.emplace_back([&, i] {
       const auto address = Connected(tasks[i], *spaces[i]);

@@ -119,6 +119,7 @@ TEST_P(FilterSuite, AnswersTheSameAboutTheSame) {
       EXPECT_FALSE((*judge)->reason().empty()) << "the task's error says why no node takes it";
       EXPECT_FALSE((*judge)->reason().ends_with('.')) << "\" on 3 nodes\" follows";
       std::vector<Fit> first;
+      first.reserve(nodes_.size());
       for (const auto& node : nodes_) first.push_back((*judge)->Judge(*node));
       // In another order, and with a judge of its own.
       const auto again = filter.JudgeFor(*task);
