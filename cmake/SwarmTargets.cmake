@@ -15,6 +15,24 @@ function(swarm_compile_alone target)
   endif()
 endfunction()
 
+# swarm_compile_apart(<target> <source> ...): the same for sources that have no such name in common
+# with each other. They are compiled together, in this order.
+function(swarm_compile_apart target first)
+  if(NOT CMAKE_UNITY_BUILD)
+    return()
+  endif()
+  set(text "")
+  foreach(source ${first} ${ARGN})
+    string(APPEND text "#include \"${CMAKE_CURRENT_SOURCE_DIR}/${source}\"\n")
+  endforeach()
+  get_filename_component(stem ${first} NAME_WE)
+  set(unit ${CMAKE_CURRENT_BINARY_DIR}/Unity/with_${stem}.cpp)
+  file(GENERATE OUTPUT ${unit} CONTENT "${text}")
+  target_sources(${target} PRIVATE ${unit})
+  set_source_files_properties(${first} ${ARGN} PROPERTIES HEADER_FILE_ONLY ON)
+  swarm_compile_alone(${target} ${unit})
+endfunction()
+
 # swarm_optimise(<target> ...): targets that decide how much a manager can do. A release compiles the
 # others with -O1, which takes less time.
 function(swarm_optimise)
@@ -196,6 +214,10 @@ function(swarm_add_test name)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${ARG_TIMEOUT}
     ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};SWARM_SOURCE_DIR=${CMAKE_SOURCE_DIR};${ARG_ENVIRONMENT}")
+  # With a sanitizer they take longest. Begun last, one of them would run on alone.
+  if(ARG_LABEL STREQUAL "simulation")
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
   # Whatever else starts programs and engines has the machine to itself.
   if(ARG_LABEL MATCHES "^(integration|interop|loader)$" AND NOT ARG_WAITS)
     set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)

@@ -39,7 +39,7 @@ add_subdirectory(src/tls)
 add_subdirectory(src/config)
 add_subdirectory(src/host)
 add_subdirectory(src/node)
-swarm_compile_alone(swarm_core src/host/registry.cpp src/tls/gate.cpp)
+swarm_compile_apart(swarm_core src/tls/gate.cpp src/host/registry.cpp)
 add_subdirectory(tests)
 
 install(TARGETS swarm_core EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}

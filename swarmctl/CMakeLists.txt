@@ -21,18 +21,19 @@ target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swa
   swarm_service swarm_template swarm_text nlohmann_json::nlohmann_json
   PRIVATE swarm_core_internal swarm_privileges yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
-swarm_compile_alone(swarm_ctl
-  src/board.cpp src/convergence.cpp src/engine_commands.cpp src/events_command.cpp src/feed.cpp
-  src/info_command.cpp src/join_command.cpp src/node_commands.cpp src/service_commands.cpp src/service_flags.cpp
-  src/service_mounts.cpp src/service_policies.cpp src/service_ports.cpp src/service_resources.cpp
-  src/task_commands.cpp src/terminal_screen.cpp src/top_command.cpp
-  src/volume_commands.cpp src/stack_commands.cpp src/stack_deploy.cpp src/compose/ports.cpp
-  src/compose/project.cpp src/compose/service.cpp src/compose/stack.cpp src/compose/variables.cpp
-  src/compose/map_reader.cpp)
+swarm_compile_apart(swarm_ctl src/info_command.cpp src/join_command.cpp src/service_flags.cpp
+  src/service_policies.cpp src/service_ports.cpp src/service_resources.cpp src/task_commands.cpp
+  src/terminal_screen.cpp src/node_commands.cpp src/service_commands.cpp src/service_mounts.cpp
+  src/volume_commands.cpp src/events_command.cpp)
+swarm_compile_apart(swarm_ctl src/compose/map_reader.cpp src/compose/ports.cpp
+  src/compose/variables.cpp src/stack_commands.cpp src/compose/project.cpp src/compose/stack.cpp)
+swarm_compile_apart(swarm_ctl src/stack_deploy.cpp src/feed.cpp src/top_command.cpp
+  src/compose/service.cpp)
+swarm_compile_apart(swarm_ctl src/board.cpp src/engine_commands.cpp)
+swarm_compile_alone(swarm_ctl src/convergence.cpp)
 
-if(SWARM_BUILT_ONCE)
-  swarm_precompile(swarm_ctl)
-endif()
+swarm_without_descriptor(swarm_ctl)
+swarm_precompile(swarm_ctl)
 
 add_executable(swarmctl src/main.cpp)
 target_link_libraries(swarmctl PRIVATE swarm_ctl swarm_core_internal swarm_warnings)

@@ -9,7 +9,7 @@ swarm_add_library(swarm_gossip_cluster
           src/suspicion.cpp src/sync.cpp src/tables.cpp
   LINK swarm_gossip_protocol OpenSSL::Crypto Boost::boost Boost::system)
 # Names of Asio are short, and its templates would fill the debug information.
-swarm_compile_alone(swarm_gossip_cluster src/socket_stream.cpp src/socket_transport.cpp)
+swarm_compile_apart(swarm_gossip_cluster src/socket_stream.cpp src/socket_transport.cpp)
 
 # A network in virtual time, for tests of whoever takes part.
 add_library(swarm_gossip_fakes STATIC EXCLUDE_FROM_ALL

@@ -7,4 +7,4 @@ swarm_add_test(ca_test LABEL unit
   SOURCES tests/external_test.cpp tests/identity_test.cpp tests/joining_test.cpp tests/keeper_test.cpp
           tests/rotation_test.cpp tests/server_test.cpp
   LINK ca_lib swarm_fakes swarm_core_internal)
-swarm_compile_alone(ca_lib src/joining.cpp src/keeper.cpp)
+swarm_compile_apart(ca_lib src/joining.cpp src/keeper.cpp)

@@ -18,4 +18,4 @@ swarm_add_test(controlapi_test LABEL unit
 swarm_add_test(watch_test LABEL unit
   SOURCES tests/watch_selector_test.cpp tests/watch_test.cpp
   LINK controlapi_lib swarm_test_manager)
-swarm_compile_alone(controlapi_lib src/names.cpp src/past_changes.cpp src/watch_selector.cpp)
+swarm_compile_apart(controlapi_lib src/past_changes.cpp src/watch_selector.cpp src/names.cpp)

@@ -11,8 +11,8 @@ swarm_add_plugin(dockerapi
   LINK swarm::api swarm_changes swarm_classic swarm_engine_client swarm_http swarm_pki swarm_registry
        swarm_service swarm_text nlohmann_json::nlohmann_json OpenSSL::SSL)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
-swarm_compile_alone(dockerapi_lib src/broadcast.cpp src/networks.cpp src/reach.cpp
-  src/server.cpp src/tls_door.cpp src/tunnel.cpp)
+swarm_compile_apart(dockerapi_lib src/networks.cpp src/tunnel.cpp src/tls_door.cpp src/broadcast.cpp
+  src/reach.cpp src/server.cpp)
 swarm_add_test(dockerapi_test LABEL unit TSAN
   SOURCES tests/json_message_test.cpp tests/placing_test.cpp tests/pool_test.cpp
     tests/request_test.cpp tests/server_test.cpp

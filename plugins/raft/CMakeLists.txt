@@ -11,4 +11,4 @@ swarm_add_plugin(raft
 if(SWARM_TESTS)
   add_subdirectory(tests)
 endif()
-swarm_compile_alone(raft_lib src/joining.cpp src/raft_consensus.cpp)
+swarm_compile_apart(raft_lib src/joining.cpp src/raft_consensus.cpp)

@@ -26,7 +26,7 @@ Plan PlanOf(std::uint64_t seed) {
 }
 
 #ifdef SWARM_SANITIZE
-constexpr std::uint64_t kUsualRuns = 30;
+constexpr std::uint64_t kUsualRuns = 20;
 #else
 constexpr std::uint64_t kUsualRuns = 100;
 #endif

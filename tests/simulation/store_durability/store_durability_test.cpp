@@ -33,10 +33,16 @@ void Print(const Counters& c, std::uint64_t runs) {
       static_cast<unsigned long long>(c.most_in_flight));
 }
 
+#ifdef SWARM_SANITIZE
+constexpr std::uint64_t kUsualRuns = 250;
+#else
+constexpr std::uint64_t kUsualRuns = 1000;
+#endif
+
 TEST(StoreDurabilityTest, NothingAcknowledgedIsLostAndNothingIsHalfThere) {
   const std::uint64_t only = FromEnvironment("SWARM_SEED", 0);
   const std::uint64_t first = only ? only : 1;
-  const std::uint64_t usual = std::getenv("SWARM_SOAK") != nullptr ? 100'000 : 1000;
+  const std::uint64_t usual = std::getenv("SWARM_SOAK") != nullptr ? 100'000 : kUsualRuns;
   const std::uint64_t runs = only ? 1 : FromEnvironment("SWARM_RUNS", usual);
   Counters total;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {

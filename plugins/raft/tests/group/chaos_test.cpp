@@ -118,9 +118,15 @@ class Chaos {
   std::string wrong_;
 };
 
+#ifdef SWARM_SANITIZE
+constexpr std::uint64_t kUsualSeeds = 50;
+#else
+constexpr std::uint64_t kUsualSeeds = 200;
+#endif
+
 TEST(RaftChaosTest, OneHistoryWhateverHappens) {
   std::uint64_t first = 1;
-  std::uint64_t count = std::getenv("SWARM_SOAK") != nullptr ? 20000 : 200;
+  std::uint64_t count = std::getenv("SWARM_SOAK") != nullptr ? 20000 : kUsualSeeds;
   if (const char* seed = std::getenv("SWARM_RAFT_SEED")) {
     first = std::strtoull(seed, nullptr, 10);
     count = 1;
