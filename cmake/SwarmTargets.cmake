@@ -15,8 +15,8 @@ function(swarm_compile_alone target)
   endif()
 endfunction()
 
-# swarm_compile_apart(<target> <source> ...): the same for sources that have no such name in common
-# with each other. They are compiled together, in this order.
+# swarm_compile_apart(<target> <source> ...): compiles these sources together, in this order, and
+# apart from the target's others. They must have no local name in common with each other.
 function(swarm_compile_apart target first)
   if(NOT CMAKE_UNITY_BUILD)
     return()
