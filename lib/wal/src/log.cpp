@@ -19,6 +19,17 @@ Status AllocateIfPossible(File& file, std::uint64_t size) {
   return status;
 }
 
+// In pieces, because Linux may keep what one call writes as one unit of its cache, and then walks
+// through all of that unit for each small append and each sync.
+Status WriteZeros(File& file, std::uint64_t offset, std::uint64_t size) {
+  const std::string zeros(std::min<std::uint64_t>(size, 64 << 10), '\0');
+  for (std::uint64_t done = 0; done < size; done += zeros.size()) {
+    const std::string_view piece = std::string_view(zeros).substr(0, size - done);
+    SWARM_RETURN_IF_ERROR(file.Write(offset + done, piece));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 Status Log::Create(FileSystem& files, const LogOptions& options, std::string_view metadata) {
@@ -188,7 +199,7 @@ void Log::Prepare(std::uint64_t bytes) {
   if (zeroed_ < limit) {
     const std::uint64_t start = std::max(zeroed_, offset_);
     const std::uint64_t size = std::min(bytes, limit - start);
-    if (Status status = tail().Write(start, std::string(size, '\0')); !status.ok()) {
+    if (Status status = WriteZeros(tail(), start, size); !status.ok()) {
       // Nothing was lost, and the next append will meet the same error if it lasts.
       static_cast<void>(Undo(std::move(status)));
       return;
@@ -204,7 +215,7 @@ void Log::Prepare(std::uint64_t bytes) {
   }
   const std::uint64_t size =
       std::min(bytes, std::min(options_.zero_ahead_bytes, options_.segment_bytes) - spare_->zeroed);
-  if (spare_->file->Write(spare_->zeroed, std::string(size, '\0')).ok()) {
+  if (WriteZeros(*spare_->file, spare_->zeroed, size).ok()) {
     spare_->zeroed += size;
   } else {
     spare_.reset();

@@ -149,20 +149,29 @@ void MemberDisk::Add(Ready batch) {
 
 void MemberDisk::WriteNext() {
   if (full()) return;
-  const std::lock_guard lock(mutex_);
-  if (!writing_ && !queue_.empty()) BeginWrite();
+  std::unique_lock lock(mutex_);
+  if (!writing_ && !queue_.empty()) BeginWrite(std::move(lock));
 }
 
-void MemberDisk::BeginWrite() {
+void MemberDisk::BeginWrite(std::unique_lock<std::mutex> lock) {
   writing_ = true;
   ++unreported_;
-  // A snapshot from the leader replaces everything, so it is written alone.
-  const bool installs = queue_.front().snapshot != nullptr;
-  auto end = std::next(queue_.begin());
-  while (!installs && end != queue_.end() && end->snapshot == nullptr) ++end;
-  std::vector<Ready> batches(std::make_move_iterator(queue_.begin()), std::make_move_iterator(end));
-  queue_.erase(queue_.begin(), end);
+  std::vector<Ready> batches;
+  batches.push_back(std::move(queue_.front()));
+  queue_.pop_front();
+  lock.unlock();  // the disk's thread needs it as soon as it wakes
+  const bool installs = batches.front().snapshot != nullptr;
   RunOn(*disk_, installs ? &MemberDisk::MarkInstalled : &MemberDisk::WriteLog, std::move(batches));
+}
+
+// Late, so that what came while the disk's thread woke up shares the sync.
+void MemberDisk::TakeFollowing(std::vector<Ready>& batches) {
+  // A snapshot from the leader replaces everything, so it is written alone.
+  if (batches.front().snapshot != nullptr) return;
+  const std::lock_guard lock(mutex_);
+  for (; !queue_.empty() && queue_.front().snapshot == nullptr; queue_.pop_front()) {
+    batches.push_back(std::move(queue_.front()));
+  }
 }
 
 // The order is mark, file, state of the log. The snapshot counts only after the last step.
@@ -184,6 +193,7 @@ void MemberDisk::SaveInstalled(std::vector<Ready> batches) {
 
 void MemberDisk::WriteLog(std::vector<Ready> batches) {
   ScheduleZeros();
+  TakeFollowing(batches);
   const SteadyTime begun = runtime_.clock().SteadyNow();
   const Status written = AppendToLog(batches);
   write_times_->Observe(runtime_.clock().SteadyNow() - begun);
@@ -193,9 +203,9 @@ void MemberDisk::WriteLog(std::vector<Ready> batches) {
   }
   RunOn(*loop_, &MemberDisk::OnLogWritten, std::move(batches));
   // What has come meanwhile is written at once: the owner's loop may need a while to wake.
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   writing_ = false;
-  if (std::any_of(queue_.begin(), queue_.end(), NeedsDisk)) BeginWrite();
+  if (std::any_of(queue_.begin(), queue_.end(), NeedsDisk)) BeginWrite(std::move(lock));
 }
 
 Status MemberDisk::AppendToLog(const std::vector<Ready>& batches) {

@@ -114,10 +114,11 @@ class MemberDisk {
   void Keep(const std::vector<Entry>& entries);
 
   // Writing. A snapshot from the leader, which replaces the log, takes the first two steps as well.
-  void MarkInstalled(std::vector<Ready> batches);  // [disk]
-  void SaveInstalled(std::vector<Ready> batches);  // [background]
-  void WriteLog(std::vector<Ready> batches);       // [disk]
-  void BeginWrite();                               // with mutex_
+  void MarkInstalled(std::vector<Ready> batches);      // [disk]
+  void SaveInstalled(std::vector<Ready> batches);      // [background]
+  void WriteLog(std::vector<Ready> batches);           // [disk]
+  void BeginWrite(std::unique_lock<std::mutex> lock);  // of mutex_
+  void TakeFollowing(std::vector<Ready>& batches);     // [disk]
   Status AppendToLog(const std::vector<Ready>& batches);
   void ScheduleZeros();
   void OnWriteFailed(std::vector<Ready> batches, const Status& why);  // [disk, background]
