@@ -15,6 +15,16 @@ TaskTally TallyOf(const Task& task) {
   return {task.status.state == pb::RUNNING ? 1U : 0U, completed ? 1U : 0U, wanted ? 1U : 0U};
 }
 
+std::optional<std::uint64_t> IterationOf(const Task& task) {
+  if (!task.extras || !task.extras->has_job_iteration) return std::nullopt;
+  return task.extras->job_iteration;
+}
+
+bool CountAlike(const Task& a, const Task& b) {
+  return TallyOf(a) == TallyOf(b) && IterationOf(a) == IterationOf(b) &&
+         a.service_id == b.service_id;
+}
+
 void Add(const TaskTally& more, TaskTally& to) {
   to.running += more.running;
   to.completed += more.completed;
@@ -68,6 +78,7 @@ void TaskCounts::OnCommit(const Commit& commit) {
     if (event.table != Table::kTask) continue;
     // A store need not know what a task was before.
     if (event.change == Change::kUpdate && !event.old_task) return CountAll();
+    if (event.change == Change::kUpdate && CountAlike(*event.old_task, *event.task)) continue;
     if (event.change != Change::kCreate) {
       Count(event.change == Change::kUpdate ? *event.old_task : *event.task, false);
     }
@@ -78,8 +89,7 @@ void TaskCounts::OnCommit(const Commit& commit) {
 void TaskCounts::Count(const Task& task, bool in) {
   const TaskTally one = TallyOf(task);
   if (one == TaskTally()) return;
-  std::optional<std::uint64_t> iteration;
-  if (task.extras && task.extras->has_job_iteration) iteration = task.extras->job_iteration;
+  const std::optional<std::uint64_t> iteration = IterationOf(task);
   Tallies& tallies = services_[task.service_id];
   TaskTally& tally = tallies[iteration];
   if (in) return Add(one, tally);

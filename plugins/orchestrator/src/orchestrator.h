@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "enforcer.h"
@@ -75,7 +76,7 @@ class Orchestrator final : public ComponentLogic {
   std::set<std::string> reconcile_wanted_;
   std::map<std::string, std::set<std::string>> nodes_wanted_;
   // Services whose last write failed, and when to look again.
-  std::map<std::string, std::unique_ptr<Timer>> again_;
+  std::unordered_map<std::string, std::unique_ptr<Timer>> again_;
 };
 
 }  // namespace swarm::orchestrator

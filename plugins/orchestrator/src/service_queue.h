@@ -2,9 +2,9 @@
 // Different services do not wait for each other, and share disk writes.
 #pragma once
 
-#include <deque>
-#include <map>
+#include <list>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "swarm/function.h"
@@ -40,7 +40,7 @@ class ServiceQueue {
     }
   }
 
-  std::map<std::string, std::deque<Work>> queues_;
+  std::unordered_map<std::string, std::list<Work>> queues_;
 };
 
 }  // namespace swarm::orchestrator

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "swarm/function.h"
@@ -88,7 +88,7 @@ class PartsCache {
     ClusterPtr cluster;
     SharedPartsPtr parts;
   };
-  std::map<std::string, Entry> entries_;
+  std::unordered_map<std::string, Entry> entries_;
 };
 
 // `held`: the task gets ready, and waits to be started.

@@ -1,6 +1,5 @@
 #include "waiting.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace swarm::scheduler {
@@ -14,7 +13,7 @@ GroupKey KeyOf(const Task& task) {
 
 bool WaitingGroups::Add(const TaskPtr& task) {
   GroupKey key = KeyOf(*task);
-  Group& group = groups_[key];
+  Group& group = services_[key.first][key];
   if (!group.tasks.insert_or_assign(task->id, task).second) return false;
   group.unexplained.push_back(task->id);
   fresh_.insert(std::move(key));
@@ -22,16 +21,14 @@ bool WaitingGroups::Add(const TaskPtr& task) {
 }
 
 void WaitingGroups::Remove(const Task& task) {
-  const auto group = groups_.find(KeyOf(task));
-  if (group == groups_.end()) return;
-  group->second.tasks.erase(task.id);
-  if (group->second.tasks.empty()) groups_.erase(group);
+  const GroupKey key = KeyOf(task);
+  Group* group = Find(key);
+  if (group == nullptr) return;
+  group->tasks.erase(task.id);
+  DropIfEmpty(key);
 }
 
-void WaitingGroups::RemoveService(const std::string& service_id) {
-  auto first = groups_.lower_bound({service_id, ""});
-  while (first != groups_.end() && first->first.first == service_id) first = groups_.erase(first);
-}
+void WaitingGroups::RemoveService(const std::string& service_id) { services_.erase(service_id); }
 
 std::vector<GroupKey> WaitingGroups::TakeFresh() {
   const std::set<GroupKey> fresh = std::exchange(fresh_, {});
@@ -39,18 +36,27 @@ std::vector<GroupKey> WaitingGroups::TakeFresh() {
 }
 
 Group* WaitingGroups::Find(const GroupKey& key) {
-  const auto group = groups_.find(key);
-  return group == groups_.end() ? nullptr : &group->second;
+  const auto service = services_.find(key.first);
+  if (service == services_.end()) return nullptr;
+  const auto group = service->second.find(key);
+  return group == service->second.end() ? nullptr : &group->second;
 }
 
 void WaitingGroups::DropIfEmpty(const GroupKey& key) {
-  const auto group = groups_.find(key);
-  if (group != groups_.end() && group->second.tasks.empty()) groups_.erase(group);
+  const Group* group = Find(key);
+  if (group == nullptr || !group->tasks.empty()) return;
+  const auto service = services_.find(key.first);
+  service->second.erase(key);
+  if (service->second.empty()) services_.erase(service);
 }
 
 bool WaitingGroups::AnyStuck() const {
-  return std::any_of(groups_.begin(), groups_.end(),
-                     [](const auto& group) { return group.second.stuck != nullptr; });
+  for (const auto& [service_id, groups] : services_) {
+    for (const auto& [key, group] : groups) {
+      if (group.stuck) return true;
+    }
+  }
+  return false;
 }
 
 void PreassignedTasks::Add(const TaskPtr& task) {

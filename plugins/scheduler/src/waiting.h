@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -46,18 +47,25 @@ class WaitingGroups {
   // Null when the group has no tasks any more.
   Group* Find(const GroupKey& key);
   // Calls `visit` for every group that is stuck, then drops those that have no tasks left.
+  // `visit` must not add or remove groups.
   template <class Visit>
   void VisitStuck(const Visit& visit) {
-    for (auto it = groups_.begin(); it != groups_.end();) {
-      if (it->second.stuck) visit(it->first, it->second);
-      it = it->second.tasks.empty() ? groups_.erase(it) : std::next(it);
+    for (auto service = services_.begin(); service != services_.end();) {
+      Groups& groups = service->second;
+      for (auto it = groups.begin(); it != groups.end();) {
+        if (it->second.stuck) visit(it->first, it->second);
+        it = it->second.tasks.empty() ? groups.erase(it) : std::next(it);
+      }
+      service = groups.empty() ? services_.erase(service) : std::next(service);
     }
   }
   void DropIfEmpty(const GroupKey& key);
   bool AnyStuck() const;
 
  private:
-  std::map<GroupKey, Group> groups_;
+  using Groups = std::map<GroupKey, Group>;
+
+  std::unordered_map<std::string, Groups> services_;  // none is empty
   std::set<GroupKey> fresh_;
 };
 
