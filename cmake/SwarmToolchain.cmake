@@ -49,6 +49,11 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
 # Packages have no debug information anyway.
 set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
+# A call passes through a dozen libraries. With these, none of their functions is reached by a stub.
+if(SWARM_BUILT_ONCE)
+  add_compile_options(-fno-plt)
+  add_link_options(-Wl,-Bsymbolic-functions)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(${SWARM_MEMORY_OPTION})
 endif()

@@ -20,6 +20,12 @@ constexpr std::size_t kMaxHandshakeBytes = 128 << 10;
 
 Status Unavailable(std::string why) { return {Code::kUnavailable, std::move(why)}; }
 
+// SSL_get_error needs an empty queue. OpenSSL 3 frees every slot when it clears one, also an empty
+// one.
+void ClearErrors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 }  // namespace
 
 Connection::Connection(IoThread& io, Fd net) : io_(io), net_(io.context()), timer_(io.context()) {
@@ -158,7 +164,7 @@ Connection::Moved Connection::ReadNet(char* to, std::size_t size) {
     if (got == 0) return {Step::kEnd};
     return errno == EAGAIN ? Moved{Step::kReadable} : Moved{Step::kError, 0, errno};
   }
-  ERR_clear_error();
+  ClearErrors();
   std::size_t got = 0;
   const int result = SSL_read_ex(ssl_.get(), to, size, &got);
   return result == 1 ? Moved{Step::kData, got} : FromSsl(result);
@@ -170,7 +176,7 @@ Connection::Moved Connection::WriteNet(const char* from, std::size_t size) {
     if (sent >= 0) return {Step::kData, static_cast<std::size_t>(sent)};
     return errno == EAGAIN ? Moved{Step::kWritable} : Moved{Step::kError, 0, errno};
   }
-  ERR_clear_error();
+  ClearErrors();
   std::size_t sent = 0;
   const int result = SSL_write_ex(ssl_.get(), from, size, &sent);
   return result == 1 ? Moved{Step::kData, sent} : FromSsl(result);

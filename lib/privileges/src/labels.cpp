@@ -22,9 +22,10 @@ Status Wrong(std::string_view label, const std::string& value, const std::string
 }
 
 const std::string* Find(const Labels& service, const Labels& container, std::string_view label) {
-  const std::string key(label);
   for (const Labels* labels : {&service, &container}) {
-    if (const auto found = labels->find(key); found != labels->end()) return &found->second;
+    if (labels->empty()) continue;
+    const auto found = labels->find(std::string(label));
+    if (found != labels->end()) return &found->second;
   }
   return nullptr;
 }
