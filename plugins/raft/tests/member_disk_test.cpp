@@ -184,12 +184,25 @@ class TestMember final : public MemberDisk::Owner {
   Index applied_;
 };
 
-TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
+TEST(MemberDiskTest, WhatIsAddedBeforeAWriteBeginsSharesItsSync) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
   for (int i = 0; i < 5; ++i) member.Add(1);
   EXPECT_EQ(member.written, Index(1)) << "nothing is told before it is written";
+  ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(6); }));
+  EXPECT_EQ(member.files().sync_count() - before, 1U);
+}
+
+TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
+  TestMember member;
+  ASSERT_EQ(member.Start(), Status::Ok());
+  const std::uint64_t before = member.files().sync_count();
+  member.files().OnSync([&](std::uint64_t sync, std::string_view) {
+    for (int i = 0; sync == before && i < 4; ++i) member.Add(1);
+    return true;
+  });
+  member.Add(1);
   ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(6); }));
   EXPECT_EQ(member.files().sync_count() - before, 2U);
 }
