@@ -5,13 +5,23 @@
 
 namespace swarm::node {
 
+bool Node::Life::IsToldToEnter(const std::string& left_address) const {
+  return info_.force_new_cluster ||
+         (!configured_address_.empty() && configured_address_ != left_address);
+}
+
+// Before the plugins start, because a client that has just made the node leave waits at their
+// socket.
+void Node::Life::ShowDeparture() {
+  const auto left = departure_->Read();
+  if (left.ok() && *left && !IsToldToEnter(**left)) membership_.Set(Standing::kOutside, "");
+}
+
 void Node::Life::Enter() {
-  departure_.emplace(runtime_.files(), config_.node.state_dir);
   const auto left = departure_->Read();
   if (!left.ok()) return End(left.status(), StopMode::kDetach);
   if (!*left) return TryToEnter();
-  const bool told =
-      info_.force_new_cluster || (!configured_address_.empty() && configured_address_ != **left);
+  const bool told = IsToldToEnter(**left);
   // Else it carries on what a crash may have interrupted.
   const Status done = told ? departure_->Forget() : departure_->Leave(**left);
   if (!done.ok()) return End(done.WithContext("node.state_dir"), StopMode::kDetach);
@@ -56,8 +66,19 @@ void Node::Life::Wait(Standing standing, const Status& why) {
                {{"reason", why.message()}});
 }
 
+void Node::Life::TakeEarlyDecisions() {
+  takes_decisions_ = true;
+  for (auto& [decision, done] : std::exchange(early_decisions_, {})) {
+    Decide(std::move(decision), std::move(done));
+  }
+}
+
 void Node::Life::Decide(Decision decision, Function<void(Status)> done) {
   if (ending_) return done({Code::kUnavailable, "this node is stopping"});
+  if (!takes_decisions_) {
+    early_decisions_.emplace_back(std::move(decision), std::move(done));
+    return;
+  }
   if (decision.kind == Decision::kLeave) return Leave(std::move(done));
   const bool unlock = decision.kind == Decision::kUnlock;
   if (waiting_ != (unlock ? Standing::kLocked : Standing::kOutside) || deciding_) {
@@ -91,6 +112,7 @@ void Node::Life::Leave(Function<void(Status)> done) {
 void Node::Life::Depart() {
   if (!leaving_) return;
   const Status left = departure_->Leave(configured_address_);
+  if (left.ok()) membership_.Set(Standing::kOutside, "");
   if (on_left_) on_left_();
   std::exchange(leaving_, nullptr)(left);
 }

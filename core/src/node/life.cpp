@@ -122,9 +122,15 @@ void Node::Life::Begin() {
   }
   forced_.emplace(runtime_.files(), info_.state_dir, config_.node.force_new_cluster, logger_);
   info_.force_new_cluster = forced_->wanted();
+  departure_.emplace(runtime_.files(), info_.state_dir);
+  ShowDeparture();
   host_->node().Start(info_, Then<Status>([](Life& life, const Status& status) {
-                        if (!status.ok()) return life.End(status, StopMode::kDetach);
-                        life.Enter();
+                        if (status.ok()) {
+                          life.Enter();
+                        } else {
+                          life.End(status, StopMode::kDetach);
+                        }
+                        life.TakeEarlyDecisions();
                       }));
 }
 

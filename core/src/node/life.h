@@ -100,7 +100,10 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Close();
 
   // entering.cpp: whether it enters a cluster at all
+  bool IsToldToEnter(const std::string& left_address) const;
+  void ShowDeparture();
   void Enter();
+  void TakeEarlyDecisions();
   void TryToEnter();
   void Refuse(const Status& why);
   void Wait(Standing standing, const Status& why);
@@ -181,6 +184,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   NodeInfo info_;
   std::optional<ForcedStart> forced_;
   std::optional<Departure> departure_;
+  bool takes_decisions_ = false;  // once its plugins have started
+  std::vector<std::pair<Decision, Function<void(Status)>>> early_decisions_;
   std::optional<Standing> waiting_;  // for a decision, or for the outcome of one
   Function<void(Status)> deciding_;  // told whether the decision led into a cluster
   Function<void(Status)> leaving_;   // told once the node has left its cluster
