@@ -49,7 +49,8 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
 # Packages have no debug information anyway.
 set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
-# A call passes through a dozen libraries. With these, none of their functions is reached by a stub.
+# A request passes through a dozen libraries. These options save the jump through the linker's table
+# on each call of a library's function.
 if(SWARM_BUILT_ONCE)
   add_compile_options(-fno-plt)
   add_link_options(-Wl,-Bsymbolic-functions)
