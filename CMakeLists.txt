@@ -1,6 +1,6 @@
 # The table of contents: options, then the folders in dependency order.
 cmake_minimum_required(VERSION 3.22)
-project(swarmd VERSION 0.1.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
+project(swarmd VERSION 0.2.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
 
 option(SWARM_WERROR "Treat warnings as errors" OFF)
 option(SWARM_TESTS "Build the tests" ON)
@@ -14,6 +14,7 @@ include(SwarmToolchain)
 include(SwarmDependencies)
 include(SwarmFolders)
 include(SwarmTargets)
+include(SwarmUnits)
 
 if(SWARM_TESTS)
   enable_testing()
@@ -38,3 +39,4 @@ if(SWARM_TESTS)
   add_subdirectory(tests)
   swarm_add_suite_targets()
 endif()
+swarm_make_units(${CMAKE_SOURCE_DIR})

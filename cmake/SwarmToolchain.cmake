@@ -21,8 +21,10 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many at a time")
 set(SWARM_MEMORY_OPTION --param=ggc-min-heapsize=1000000)
 
 # No program names the folder in which it was built, so clones in other folders share ccache's results.
-# ccache needs the preprocessor to see that: sources that are compiled together have absolute paths.
-add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# ccache hands the compiler relative paths. Units name their sources from the root: see SwarmUnits.cmake.
+file(RELATIVE_PATH root_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=${root_from_build}=
+  "SHELL:-iquote ${CMAKE_SOURCE_DIR}")
 find_program(SWARM_CCACHE ccache)
 if(SWARM_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
