@@ -21,12 +21,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(admission_policy) = {SWARM_PLUGIN_HEADER,
-                                  "admission-policy",
-                                  "0.1.0",
-                                  "Decides which services may have devices, privileges and folders",
-                                  swarm::Maturity::kAlpha,
-                                  kSettings,
-                                  std::size(kSettings),
-                                  kUnits,
-                                  std::size(kUnits)};
+SWARM_PLUGIN(admission_policy) = {
+    SWARM_PLUGIN_HEADER,      "admission-policy",
+    swarm::kSdkVersion,       "Decides which services may have devices, privileges and folders",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -13,7 +13,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(agent) = {SWARM_PLUGIN_HEADER,
                        "agent",
-                       "1.0.0",
+                       swarm::kSdkVersion,
                        "Runs the tasks that a manager assigns to this node",
                        swarm::Maturity::kStable,
                        swarm::agent::kSettings,

@@ -25,7 +25,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(allocator) = {SWARM_PLUGIN_HEADER,
                            "allocator",
-                           "1.0.0",
+                           swarm::kSdkVersion,
                            "Assigns addresses and ports to networks, services, tasks and nodes",
                            swarm::Maturity::kStable,
                            nullptr,

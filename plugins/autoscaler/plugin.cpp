@@ -77,12 +77,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(autoscaler) = {SWARM_PLUGIN_HEADER,
-                            "autoscaler",
-                            "0.1.0",
-                            "Gives services as many replicas as their load needs",
-                            swarm::Maturity::kAlpha,
-                            kSettings,
-                            std::size(kSettings),
-                            kUnits,
-                            std::size(kUnits)};
+SWARM_PLUGIN(autoscaler) = {
+    SWARM_PLUGIN_HEADER,      "autoscaler",
+    swarm::kSdkVersion,       "Gives services as many replicas as their load needs",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -19,7 +19,12 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(ca) = {
-    SWARM_PLUGIN_HEADER,      "ca",    "1.0.0", "Issues certificates to nodes that may join",
-    swarm::Maturity::kStable, nullptr, 0,       kUnits,
-    std::size(kUnits)};
+SWARM_PLUGIN(ca) = {SWARM_PLUGIN_HEADER,
+                    "ca",
+                    swarm::kSdkVersion,
+                    "Issues certificates to nodes that may join",
+                    swarm::Maturity::kStable,
+                    nullptr,
+                    0,
+                    kUnits,
+                    std::size(kUnits)};

@@ -15,12 +15,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(controlapi) = {SWARM_PLUGIN_HEADER,
-                            "controlapi",
-                            "1.0.0",
-                            "Serves SwarmKit's control API to swarmctl and other clients",
-                            swarm::Maturity::kStable,
-                            kSettings,
-                            std::size(kSettings),
-                            kUnits,
-                            std::size(kUnits)};
+SWARM_PLUGIN(controlapi) = {
+    SWARM_PLUGIN_HEADER,      "controlapi",
+    swarm::kSdkVersion,       "Serves SwarmKit's control API to swarmctl and other clients",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -12,7 +12,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(dispatcher) = {SWARM_PLUGIN_HEADER,
                             "dispatcher",
-                            "1.0.0",
+                            swarm::kSdkVersion,
                             "Sends agents their tasks and records the states that they report",
                             swarm::Maturity::kStable,
                             swarm::dispatcher::kSettings,

@@ -32,12 +32,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(dockerapi) = {SWARM_PLUGIN_HEADER,
-                           "dockerapi",
-                           "1.0.0",
-                           "Serves docker and other clients of Docker's HTTP API",
-                           swarm::Maturity::kAlpha,
-                           kSettings,
-                           std::size(kSettings),
-                           kUnits,
-                           std::size(kUnits)};
+SWARM_PLUGIN(dockerapi) = {
+    SWARM_PLUGIN_HEADER,      "dockerapi",
+    swarm::kSdkVersion,       "Serves docker and other clients of Docker's HTTP API",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

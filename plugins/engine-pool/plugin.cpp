@@ -41,12 +41,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(engine_pool) = {SWARM_PLUGIN_HEADER,
-                             "engine-pool",
-                             "0.1.0",
-                             "Makes nodes of Docker Engines that are known by their addresses",
-                             swarm::Maturity::kAlpha,
-                             kSettings,
-                             std::size(kSettings),
-                             kUnits,
-                             std::size(kUnits)};
+SWARM_PLUGIN(engine_pool) = {
+    SWARM_PLUGIN_HEADER,      "engine-pool",
+    swarm::kSdkVersion,       "Makes nodes of Docker Engines that are known by their addresses",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -70,12 +70,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(executor_docker) = {SWARM_PLUGIN_HEADER,
-                                 "executor-docker",
-                                 "0.1.0",
-                                 "Runs tasks as containers of a Docker Engine",
-                                 swarm::Maturity::kAlpha,
-                                 kSettings,
-                                 std::size(kSettings),
-                                 kUnits,
-                                 std::size(kUnits)};
+SWARM_PLUGIN(executor_docker) = {
+    SWARM_PLUGIN_HEADER,      "executor-docker",
+    swarm::kSdkVersion,       "Runs tasks as containers of a Docker Engine",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

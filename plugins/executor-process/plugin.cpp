@@ -58,12 +58,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(executor_process) = {SWARM_PLUGIN_HEADER,
-                                  "executor-process",
-                                  "0.1.0",
-                                  "Runs tasks as plain processes of the machine",
-                                  swarm::Maturity::kAlpha,
-                                  kSettings,
-                                  std::size(kSettings),
-                                  kUnits,
-                                  std::size(kUnits)};
+SWARM_PLUGIN(executor_process) = {
+    SWARM_PLUGIN_HEADER,      "executor-process",
+    swarm::kSdkVersion,       "Runs tasks as plain processes of the machine",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

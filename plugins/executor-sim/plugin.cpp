@@ -47,7 +47,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(executor_sim) = {
     SWARM_PLUGIN_HEADER,
     "executor-sim",
-    "0.1.0",
+    swarm::kSdkVersion,
     "Simulates tasks without running anything, with delays and failures as configured",
     swarm::Maturity::kStable,
     kSettings,

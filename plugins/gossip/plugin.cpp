@@ -57,9 +57,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(gossip) = {
     SWARM_PLUGIN_HEADER,
     "gossip",
-    "1.0.0",
+    swarm::kSdkVersion,
     "Introduces Docker Engines to each other, so that their overlay networks connect",
-    swarm::Maturity::kAlpha,
+    swarm::Maturity::kStable,
     kSettings,
     std::size(kSettings),
     kUnits,

@@ -52,12 +52,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(image_updates) = {SWARM_PLUGIN_HEADER,
-                               "image-updates",
-                               "0.1.0",
-                               "Rolls out new images when their tags have moved in the registry",
-                               swarm::Maturity::kAlpha,
-                               kSettings,
-                               std::size(kSettings),
-                               kUnits,
-                               std::size(kUnits)};
+SWARM_PLUGIN(image_updates) = {
+    SWARM_PLUGIN_HEADER,      "image-updates",
+    swarm::kSdkVersion,       "Rolls out new images when their tags have moved in the registry",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

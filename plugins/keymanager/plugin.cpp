@@ -36,7 +36,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(keymanager) = {
     SWARM_PLUGIN_HEADER,
     "keymanager",
-    "1.0.0",
+    swarm::kSdkVersion,
     "Creates and rotates the keys that encrypt network traffic between nodes",
     swarm::Maturity::kStable,
     kSettings,

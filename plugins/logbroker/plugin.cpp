@@ -16,7 +16,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(logbroker) = {SWARM_PLUGIN_HEADER,
                            "logbroker",
-                           "1.0.0",
+                           swarm::kSdkVersion,
                            "Sends the output of tasks from agents to clients",
                            swarm::Maturity::kStable,
                            swarm::logbroker::kSettings,

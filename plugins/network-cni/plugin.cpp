@@ -26,12 +26,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(network_cni) = {SWARM_PLUGIN_HEADER,
-                             "network-cni",
-                             "0.1.0",
-                             "Connects tasks by plugins of the Container Network Interface (CNI)",
-                             swarm::Maturity::kAlpha,
-                             kSettings,
-                             std::size(kSettings),
-                             kUnits,
-                             std::size(kUnits)};
+SWARM_PLUGIN(network_cni) = {
+    SWARM_PLUGIN_HEADER,      "network-cni",
+    swarm::kSdkVersion,       "Connects tasks by plugins of the Container Network Interface (CNI)",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -40,9 +40,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(network_overlay) = {
     SWARM_PLUGIN_HEADER,
     "network-overlay",
-    "1.0.0",
+    swarm::kSdkVersion,
     "Connects this node's tasks to the overlay networks of Docker Engines and of other nodes",
-    swarm::Maturity::kAlpha,
+    swarm::Maturity::kStable,
     kSettings,
     std::size(kSettings),
     kUnits,

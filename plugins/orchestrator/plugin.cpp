@@ -23,9 +23,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(orchestrator) = {SWARM_PLUGIN_HEADER,
                               "orchestrator",
-                              "0.1.0",
+                              swarm::kSdkVersion,
                               "Creates, restarts and updates the tasks of services",
-                              swarm::Maturity::kAlpha,
+                              swarm::Maturity::kStable,
                               nullptr,
                               0,
                               kUnits,

@@ -61,9 +61,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(placement_classic) = {
     SWARM_PLUGIN_HEADER,
     "placement-classic",
-    "0.1.0",
+    swarm::kSdkVersion,
     "Places tasks by the affinities and constraints of the classic Docker Swarm",
-    swarm::Maturity::kAlpha,
+    swarm::Maturity::kStable,
     nullptr,
     0,
     kUnits,

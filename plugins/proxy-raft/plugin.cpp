@@ -14,9 +14,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(proxy_raft) = {SWARM_PLUGIN_HEADER,
                             "proxy-raft",
-                            "1.0.0",
+                            swarm::kSdkVersion,
                             "Sends calls to the leader that the managers have elected",
-                            swarm::Maturity::kAlpha,
+                            swarm::Maturity::kStable,
                             nullptr,
                             0,
                             kUnits,

@@ -46,9 +46,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(raft) = {SWARM_PLUGIN_HEADER,
                       "raft",
-                      "1.0.0",
+                      swarm::kSdkVersion,
                       "Consensus between managers, as SwarmKit's raft does it",
-                      swarm::Maturity::kAlpha,
+                      swarm::Maturity::kStable,
                       swarm::raft::kSettings,
                       std::size(swarm::raft::kSettings),
                       kUnits,

@@ -54,12 +54,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(rebalancer) = {SWARM_PLUGIN_HEADER,
-                            "rebalancer",
-                            "0.1.0",
-                            "Spreads tasks again after nodes came back or joined",
-                            swarm::Maturity::kAlpha,
-                            kSettings,
-                            std::size(kSettings),
-                            kUnits,
-                            std::size(kUnits)};
+SWARM_PLUGIN(rebalancer) = {
+    SWARM_PLUGIN_HEADER,      "rebalancer",
+    swarm::kSdkVersion,       "Spreads tasks again after nodes came back or joined",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -24,7 +24,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 SWARM_PLUGIN(rolemanager) = {
     SWARM_PLUGIN_HEADER,
     "rolemanager",
-    "1.0.0",
+    swarm::kSdkVersion,
     "Promotes and demotes nodes, and removes them from the group of managers",
     swarm::Maturity::kStable,
     nullptr,

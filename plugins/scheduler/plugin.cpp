@@ -82,12 +82,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(scheduler) = {SWARM_PLUGIN_HEADER,
-                           "scheduler",
-                           "0.1.0",
-                           "Assigns each task to a node",
-                           swarm::Maturity::kAlpha,
-                           kSettings,
-                           std::size(kSettings),
-                           kUnits,
-                           std::size(kUnits)};
+SWARM_PLUGIN(scheduler) = {
+    SWARM_PLUGIN_HEADER,      "scheduler", swarm::kSdkVersion,   "Assigns each task to a node",
+    swarm::Maturity::kStable, kSettings,   std::size(kSettings), kUnits,
+    std::size(kUnits)};

@@ -49,12 +49,9 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(schedules) = {SWARM_PLUGIN_HEADER,
-                           "schedules",
-                           "0.1.0",
-                           "Runs jobs and restarts services at times that their labels name",
-                           swarm::Maturity::kAlpha,
-                           kSettings,
-                           std::size(kSettings),
-                           kUnits,
-                           std::size(kUnits)};
+SWARM_PLUGIN(schedules) = {
+    SWARM_PLUGIN_HEADER,      "schedules",
+    swarm::kSdkVersion,       "Runs jobs and restarts services at times that their labels name",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
+    std::size(kUnits)};

@@ -53,7 +53,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 SWARM_PLUGIN(store) = {SWARM_PLUGIN_HEADER,
                        "store",
-                       "0.1.0",
+                       swarm::kSdkVersion,
                        "Holds the cluster's objects in memory; consensus makes changes durable",
                        swarm::Maturity::kStable,
                        kSettings,

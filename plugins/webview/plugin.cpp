@@ -26,12 +26,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(webview) = {SWARM_PLUGIN_HEADER,
-                         "webview",
-                         "1.0.0",
-                         "Shows the cluster in a browser",
-                         swarm::Maturity::kAlpha,
-                         kSettings,
-                         std::size(kSettings),
-                         kUnits,
-                         std::size(kUnits)};
+SWARM_PLUGIN(webview) = {
+    SWARM_PLUGIN_HEADER,      "webview", swarm::kSdkVersion,   "Shows the cluster in a browser",
+    swarm::Maturity::kStable, kSettings, std::size(kSettings), kUnits,
+    std::size(kUnits)};
