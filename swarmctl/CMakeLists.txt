@@ -31,6 +31,7 @@ swarm_compile_apart(swarm_ctl src/stack_deploy.cpp src/feed.cpp src/top_command.
   src/compose/service.cpp)
 swarm_compile_apart(swarm_ctl src/board.cpp src/engine_commands.cpp)
 swarm_compile_alone(swarm_ctl src/convergence.cpp)
+include(src/image/sources.cmake)
 
 swarm_without_descriptor(swarm_ctl)
 swarm_precompile(swarm_ctl)

@@ -75,6 +75,7 @@ Command CompletionCommands();
 Command ConfigCommands();
 Command EngineCommands();
 Command EventsCommand();
+Command ImageCommands();
 Command InfoCommand();
 Command NetworkCommands();
 Command NodeCommands();

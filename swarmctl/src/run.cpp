@@ -21,16 +21,16 @@ std::vector<FlagSpec> GlobalFlags(const std::string& socket) {
 
 Command Root(const std::string& program) {
   Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{
-      program,
-      {},
-      "",
-      "Control a swarm cluster",
-      {},
-      {ClusterCommands(), CompletionCommands(), ConfigCommands(), EngineCommands(), EventsCommand(),
-       help, InfoCommand(), NetworkCommands(), NodeCommands(), SecretCommands(), ServiceCommands(),
-       StackCommands(), TaskCommands(), TopCommand(), VersionCommand(), VolumeCommands()},
-      nullptr};
+  Command root{program,
+               {},
+               "",
+               "Control a swarm cluster",
+               {},
+               {ClusterCommands(), CompletionCommands(), ConfigCommands(), EngineCommands(),
+                EventsCommand(), help, ImageCommands(), InfoCommand(), NetworkCommands(),
+                NodeCommands(), SecretCommands(), ServiceCommands(), StackCommands(),
+                TaskCommands(), TopCommand(), VersionCommand(), VolumeCommands()},
+               nullptr};
   root.about =
       "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
       "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"

@@ -1,0 +1,60 @@
+// The images of a node, as executors see them. The plugin `images` provides this role.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "swarm/function.h"
+#include "swarm/status.h"
+#include "swarmkit/v1/types.pb.h"
+
+namespace swarm::images {
+
+// What an image says about its containers.
+struct ImageConfig {
+  std::vector<std::string> entrypoint;
+  std::vector<std::string> cmd;
+  std::vector<std::string> env;  // "NAME=value"
+  std::string user;
+  std::string working_dir;
+  std::vector<std::string> volumes;  // sorted
+  std::string stop_signal;
+  std::map<std::string, std::string> labels;
+  std::optional<::docker::swarmkit::v1::HealthConfig> healthcheck;
+};
+
+struct UnpackedImage {
+  std::string id;  // the digest of its configuration, which engines show as an image's ID
+  ImageConfig config;
+  // Absolute paths of folders, the base layer first. Whiteouts are in the form that overlayfs
+  // reads.
+  std::vector<std::string> layers;
+};
+
+struct ImageRequest {
+  std::string task_id;        // holds a lease on the image until Release
+  std::string image;          // as the service names it
+  std::string registry_auth;  // of the service's PullOptions; may be empty
+};
+
+// Threading: [any]. No call blocks; callbacks may run on any thread.
+class Images {
+ public:
+  static constexpr const char* kRole = "images/1";
+
+  virtual ~Images() = default;
+  // Gets the image from this node, its registry or another node, and unpacks it. `progress` gets
+  // short texts for the task's status, at most about one a second. Destroy the returned object to
+  // cancel; a callback that already runs may finish. The lease outlasts a restart of the node, and
+  // a task that has one gets the same image again.
+  virtual std::shared_ptr<void> Acquire(ImageRequest request, Function<void(std::string)> progress,
+                                        Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // Ends the task's lease, so that its image can be collected. Does nothing if it has none.
+  virtual void Release(std::string_view task_id) noexcept = 0;
+};
+
+}  // namespace swarm::images
