@@ -11,6 +11,7 @@
 
 #include "etcd/raftpb.pb.h"
 #include "swarmd/v1/engine_hosts.pb.h"
+#include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/managers.pb.h"
 #include "swarmkit/v1/access.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -157,6 +158,7 @@ TEST(WireTest, DescriptorsOfOurOwnEqualTheirTable) {
   Actual actual;
   actual.Add(swarmd::v1::AttendRequest::descriptor()->file());
   actual.Add(swarmd::v1::GetTimingRequest::descriptor()->file());
+  actual.Add(swarmd::v1::Image::descriptor()->file());
   Compare(Golden("SWARM_OWN_GOLDEN"), actual.lines);
 }
 

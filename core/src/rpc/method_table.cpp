@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include "swarmd/v1/engine_hosts.pb.h"
+#include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/managers.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -30,7 +31,8 @@ std::vector<const google::protobuf::FileDescriptor*> ServiceFiles() {
           pb::AttachNetworkRequest::descriptor()->file(),
           pb::WatchRequest::descriptor()->file(),
           swarmd::v1::AttendRequest::descriptor()->file(),
-          swarmd::v1::GetTimingRequest::descriptor()->file()};
+          swarmd::v1::GetTimingRequest::descriptor()->file(),
+          swarmd::v1::Image::descriptor()->file()};
 }
 
 Method Describe(const google::protobuf::MethodDescriptor& from) {
