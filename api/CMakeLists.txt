@@ -6,6 +6,7 @@ set(protos
   swarmkit/v1/objects.proto swarmkit/v1/raft.proto swarmkit/v1/resource.proto
   swarmkit/v1/snapshot.proto swarmkit/v1/specs.proto swarmkit/v1/types.proto
   swarmkit/v1/watch.proto etcd/raftpb.proto etcd/walpb.proto swarmd/v1/engine_hosts.proto
+  swarmd/v1/membership.proto
   swarmd/v1/managers.proto swarmd/v1/images.proto)
 
 set(generated)

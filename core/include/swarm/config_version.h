@@ -1,0 +1,28 @@
+// The key `version` of the node's YAML file, which selects a set of defaults.
+#pragma once
+
+#include <string_view>
+
+#include "swarm/export.h"
+#include "swarm/plugin.h"
+
+namespace swarm {
+
+// The label of the cluster object that holds the version of the node that founded the cluster. It
+// is absent for version 1.
+inline constexpr std::string_view kConfigVersionLabel = "swarm.version";
+
+// Optional second interface of an InstanceContext (dynamic_cast). Threading: [any].
+class SWARM_EXPORT ConfigVersion {
+ public:
+  virtual ~ConfigVersion() = default;
+  virtual int config_version() const noexcept = 0;
+};
+
+// 1 if the file has no such key, or if there is no file.
+inline int ConfigVersionOf(const InstanceContext& context) noexcept {
+  const auto* known = dynamic_cast<const ConfigVersion*>(&context);
+  return known != nullptr ? known->config_version() : 1;
+}
+
+}  // namespace swarm
