@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""Checks that links in the Markdown files resolve, and that the pages list every plugin and label."""
+import os
+import re
+import tempfile
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote
+
+ROOT = Path(__file__).resolve().parents[2]
+PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
+LABEL = r"swarm\.[a-z][a-z0-9.-]*"
+
+
+def files(top: Path, suffixes: tuple[str, ...], without: tuple[str, ...] = ()) -> Iterator[Path]:
+    """Walks the folders instead of asking git, so that the test also runs in an unpacked archive."""
+    for folder, folders, names in os.walk(top):
+        folders[:] = sorted(name for name in folders
+                            if not name.startswith(".") and name not in ("build", *without))
+        yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffixes))
+
+
+def prose(page: Path) -> Iterator[tuple[int, str]]:
+    """Returns the numbered lines outside of fenced code."""
+    fenced = False
+    for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), 1):
+        if line.lstrip().startswith("```"):
+            fenced = not fenced
+        elif not fenced:
+            yield number, line
+
+
+def anchors(page: Path) -> set[str]:
+    """Returns the anchors that GitHub makes of the headings. A repeated one gets -1, -2 and so on."""
+    found: set[str] = set()
+    for _, line in prose(page):
+        if heading := re.match(r"#{1,6} +(.*)", line):
+            text = re.sub(r"\]\([^)]*\)", "", heading[1]).strip().lower()
+            first = anchor = re.sub(r"[^\w -]", "", text).replace(" ", "-")
+            repeats = 0
+            while anchor in found:
+                repeats += 1
+                anchor = f"{first}-{repeats}"
+            found.add(anchor)
+    return found
+
+
+def links(page: Path) -> Iterator[tuple[int, str]]:
+    """Returns the targets of the links and images that lead to files, with their line numbers."""
+    for number, line in prose(page):
+        for target in re.findall(r"\]\(([^)\s]+)[^)]*\)", re.sub(r"`[^`]*`", "", line)):
+            if not re.match(r"[a-z]+:", target):
+                yield number, target
+
+
+def broken_links(root: Path) -> list[str]:
+    faults = []
+    for page in files(root, (".md",)):
+        for number, target in links(page):
+            path, _, anchor = unquote(target).partition("#")
+            file = page.parent / path if path else page
+            place = f"{page.relative_to(root)}:{number}: {target}"
+            if not file.exists():
+                faults.append(f"{place}: no such file")
+            elif anchor and file.suffix == ".md" and anchor not in anchors(file):
+                faults.append(f"{place}: no such heading")
+    return faults
+
+
+def labels_in(source: str) -> set[str]:
+    """Returns the string literals that are a label, or the prefix of a family of labels."""
+    return set(re.findall(f'"({LABEL})["=]', source))
+
+
+def members_in(source: str) -> set[str]:
+    """Returns the names that a component asks automation::Labels for, which lack the family's prefix."""
+    return set(re.findall(r'labels_?\.(?:Text|Choice|Flag|Count|Time|Number)\(\s*"([a-z-]*)"', source))
+
+
+def labels_of_the_product() -> set[str]:
+    found: set[str] = set()
+    for part in PRODUCT:
+        for folder in [ROOT / part] if part != "plugins" else (ROOT / part).iterdir():
+            source = "".join(file.read_text(encoding="utf-8")
+                             for file in files(folder, (".cpp", ".h"), without=("tests",)))
+            found |= labels_in(source)
+            if prefix := re.search(f'kPrefix = "({LABEL})"', source):
+                found.remove(prefix[1])
+                found |= {f"{prefix[1]}.{name}".rstrip(".") for name in members_in(source)}
+    return found
+
+
+class DocsTest(unittest.TestCase):
+    maxDiff = None
+
+    def test_links_resolve(self) -> None:
+        self.assertEqual(broken_links(ROOT), [])
+
+    def test_broken_links_are_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "a.md").write_text("# The `a`, b\n## Twice\n## Twice\n```\n# Code\n[x](x)\n```\n")
+            Path(folder, "b.md").write_text(
+                "[1](a.md#the-a-b) [2](a.md#twice-1) [3](https://example.com/x) `[4](x)`\n"
+                "[5](a.md#code) ![6](c.svg)\n"
+                "[7](#twice)\n")
+            self.assertEqual(broken_links(Path(folder)), [
+                "b.md:2: a.md#code: no such heading",
+                "b.md:2: c.svg: no such file",
+                "b.md:3: #twice: no such heading"])
+
+    def test_the_readme_links_every_page(self) -> None:
+        pages = {f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
+        linked = {target.partition("#")[0] for _, target in links(ROOT / "README.md")}
+        self.assertEqual(pages - linked, set(), "add these to the table in README.md")
+
+    def test_the_index_lists_every_plugin(self) -> None:
+        plugins = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")}
+        index = (ROOT / "plugins/README.md").read_text(encoding="utf-8")
+        self.assertIn("raft", plugins)
+        self.assertEqual(plugins, set(re.findall(r"^\| \[([a-z-]+)\]\(\1/README\.md\)", index, re.MULTILINE)),
+                         "plugins/README.md needs one row for each plugin")
+
+    def test_the_page_lists_every_label(self) -> None:
+        page = (ROOT / "docs/labels.md").read_text(encoding="utf-8")
+        cells = "".join(re.findall(r"^\|[^|]*", page, re.MULTILINE))
+        listed = set(re.findall(f"`({LABEL})`", cells))
+        used = labels_of_the_product()
+        self.assertLessEqual({"swarm.executor", "swarm.schedule.zone", "swarm.autoscale.min"}, used)
+        # The sources complete a literal such as "swarm.allow." while they run.
+        for prefix in [label for label in used if label.endswith(".")]:
+            if members := {label for label in listed if label.startswith(prefix)}:
+                used = used - {prefix} | members
+        self.assertEqual(used, listed, "docs/labels.md needs one row for each label of the sources")
+
+
+if __name__ == "__main__":
+    unittest.main()
