@@ -183,4 +183,23 @@ Status Links::Remove(const std::string& name) {
                                        : Refusal(error, "remove the interface " + name);
 }
 
+Status Links::RemoveAll(const std::vector<std::string>& names) {
+  // The kernel removes all interfaces of a group in one step. The number is arbitrary.
+  constexpr std::uint32_t kGroup = 0x7377726d;
+  bool any = false;
+  for (const std::string& name : names) {
+    NetlinkMessage message(RTM_SETLINK, 0, Header());
+    message.PutText(IFLA_IFNAME, name);
+    message.Put(IFLA_GROUP, kGroup);
+    const int error = socket_->Ask(message);
+    if (error != 0 && error != ENODEV) return Refusal(error, "remove the interface " + name);
+    any |= error == 0;
+  }
+  if (!any) return Status::Ok();
+  NetlinkMessage message(RTM_DELLINK, 0, Header());
+  message.Put(IFLA_GROUP, kGroup);
+  const int error = socket_->Ask(message);
+  return error == 0 || error == ENODEV ? Status::Ok() : Refusal(error, "remove interfaces");
+}
+
 }  // namespace swarm::links

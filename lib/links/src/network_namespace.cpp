@@ -32,7 +32,10 @@ Result<NetworkNamespace> NetworkNamespace::Current() { return At(kOwn); }
 
 Result<NetworkNamespace> NetworkNamespace::Make() {
   SWARM_ASSIGN_OR_RETURN(const NetworkNamespace before, Current());
-  if (unshare(CLONE_NEWNET) != 0) return Refusal(errno, "make a network namespace");
+  // The root of a user namespace may make one, but not return to the machine's.
+  if (setns(before.fd(), CLONE_NEWNET) != 0 || unshare(CLONE_NEWNET) != 0) {
+    return Refusal(errno, "make a network namespace");
+  }
   Result<NetworkNamespace> made = Current();
   SWARM_CHECK(setns(before.fd(), CLONE_NEWNET) == 0, "a thread can return to its namespace");
   return made;

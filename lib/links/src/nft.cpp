@@ -1,21 +1,41 @@
 #include "links/nft.h"
 
+#include <fcntl.h>
+#include <linux/close_range.h>
 #include <linux/netlink.h>
 #include <nftables/libnftables.h>
+#include <sched.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 #include <memory>
 #include <mutex>
+#include <system_error>
+#include <thread>
 
 #include "links/descriptor.h"
 
 namespace swarm::links {
+namespace {
 
-NftResult RunNft(const std::string& script) {
-  static std::mutex one_at_a_time;
-  const std::scoped_lock lock(one_at_a_time);
+constexpr int kFirstOwnDescriptor = 3;
+// The library has no more than so many open at once.
+constexpr int kOwnDescriptors = 8;
+
+// Gives the calling thread a table of descriptors of its own, with free low numbers. The library
+// waits with select, which ends the process if the socket's number is 1024 or higher.
+bool UnshareDescriptors() {
+  if (close_range(kFirstOwnDescriptor, ~0U, CLOSE_RANGE_UNSHARE) == 0) return true;
+  if (unshare(CLONE_FILES) != 0) return false;
+  for (int i = 0; i < kOwnDescriptors; ++i) close(kFirstOwnDescriptor + i);
+  return true;
+}
+
+// The thread must end after this call.
+NftResult RunOnThisThread(const std::string& script) {
+  const bool unshared = UnshareDescriptors();
   {
     // Without a socket the library would end the process.
     const Descriptor probe(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
@@ -30,7 +50,25 @@ NftResult RunNft(const std::string& script) {
   const bool ok = nft_run_cmd_from_buffer(context.get(), script.c_str()) == 0;
   const char* text =
       ok ? nft_ctx_get_output_buffer(context.get()) : nft_ctx_get_error_buffer(context.get());
+  // After a script has deleted something, closing the socket waits for an RCU grace period, which
+  // is 10 to 20 ms. With this copy the kernel closes it, after the thread has been joined.
+  if (unshared) fcntl(kFirstOwnDescriptor, F_DUPFD_CLOEXEC, 0);
   return {ok, text ? text : ""};
+}
+
+}  // namespace
+
+NftResult RunNft(const std::string& script) {
+  static std::mutex one_at_a_time;
+  const std::scoped_lock lock(one_at_a_time);
+  NftResult result;
+  try {
+    // A new thread begins in the namespace of the one that makes it.
+    std::thread([&] { result = RunOnThisThread(script); }).join();
+  } catch (const std::system_error& error) {
+    return {false, std::string("no thread for nftables: ") + error.what()};
+  }
+  return result;
 }
 
 }  // namespace swarm::links

@@ -48,13 +48,14 @@ int Write(NetlinkSocket& socket, const Route& route, int flags) {
   return socket.Ask(message);
 }
 
-NetlinkMessage RuleMessage(int type, int flags, const MarkRule& rule) {
+NetlinkMessage RuleMessage(int type, int flags, const MarkRule& rule,
+                           std::uint32_t priority = kMarkPriority) {
   fib_rule_hdr header{};
   header.family = rule.ipv6 ? AF_INET6 : AF_INET;
   header.action = FR_ACT_TO_TBL;
   NetlinkMessage message(type, flags, header);
-  message.Put(FRA_PRIORITY, kMarkPriority);
-  message.Put(FRA_FWMARK, rule.mark);
+  message.Put(FRA_PRIORITY, priority);
+  if (rule.mark != 0) message.Put(FRA_FWMARK, rule.mark);
   message.Put(FRA_TABLE, rule.table);
   return message;
 }
@@ -144,6 +145,22 @@ Status Links::RemoveMarkRule(const MarkRule& rule) {
   return error == 0 || error == ENOENT
              ? Status::Ok()
              : Refusal(error, "remove the rule for packets with mark " + std::to_string(rule.mark));
+}
+
+Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface) {
+  // Nothing can come before the priority 0, which the local table has at first. So that moves.
+  const MarkRule local{0, RT_TABLE_LOCAL};
+  NetlinkMessage own = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, rule, 1);
+  own.PutText(FRA_IIFNAME, interface);
+  NetlinkMessage later = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, local, 2);
+  NetlinkMessage first = RuleMessage(RTM_DELRULE, 0, local, 0);
+  for (NetlinkMessage* message : {&own, &later, &first}) {
+    const int error = socket_->Ask(*message);
+    if (error != 0 && error != (message == &first ? ENOENT : EEXIST)) {
+      return Refusal(error, "add a rule for packets with mark " + std::to_string(rule.mark));
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace swarm::links

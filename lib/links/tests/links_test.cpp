@@ -4,6 +4,8 @@
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -244,6 +246,38 @@ TEST_F(LinksTest, ScriptsApplyWholeOrNotAtAll) {
     return Status::Ok();
   }),
             Status::Ok());
+}
+
+TEST_F(LinksTest, ScriptsRunInAProcessWithManyDescriptors) {
+  rlimit limit{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+  limit.rlim_cur = limit.rlim_max;
+  if (setrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur < rlim_t{2} * FD_SETSIZE) {
+    GTEST_SKIP() << "this process may not have so many descriptors";
+  }
+  std::vector<Descriptor> many;
+  while (many.size() < FD_SETSIZE) ASSERT_TRUE(many.emplace_back(dup(here_->fd())));
+  ASSERT_EQ(here_->Inside([] {
+    EXPECT_TRUE(RunNft("table ip a {\n}\n").ok);
+    EXPECT_THAT(RunNft("list tables").output, testing::StartsWith("table ip a"));
+    return Status::Ok();
+  }),
+            Status::Ok());
+  // It has closed none of the caller's.
+  for (Descriptor& one : many) ASSERT_EQ(close(one.Release()), 0);
+}
+
+TEST_F(LinksTest, RemovesManyInterfacesAndNoOthers) {
+  for (const char* name : {"a", "b", "c"}) {
+    ASSERT_EQ(links_->AddPair({.name = name}, {.name = name, .space = &*there_}), Status::Ok());
+  }
+  EXPECT_EQ(links_->RemoveAll({}), Status::Ok());
+  EXPECT_EQ(links_->RemoveAll({"a", "missing", "c"}), Status::Ok());
+  for (const Links* side : {&*links_, &*others_}) {
+    EXPECT_FALSE(side->Find("a").ok());
+    EXPECT_TRUE(side->Find("b").ok());
+    EXPECT_FALSE(side->Find("c").ok());
+  }
 }
 
 TEST_F(LinksTest, ForgetsTheConnectionsOfAnAddress) {

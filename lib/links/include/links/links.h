@@ -102,6 +102,8 @@ class Links {
   Status Change(int link, const LinkChange& change);
   // A missing one is fine.
   Status Remove(const std::string& name);
+  // Takes hardly longer than removing one, for which the kernel waits some 25 ms.
+  Status RemoveAll(const std::vector<std::string>& names);
 
   // All of the namespace, or those of one link, in order.
   Result<std::vector<Prefix>> Addresses(int link = 0) const;  // of IPv4
@@ -116,6 +118,9 @@ class Links {
   Result<std::vector<MarkRule>> MarkRules() const;
   Status AddMarkRule(const MarkRule& rule);
   Status RemoveMarkRule(const MarkRule& rule);
+  // For IPv4 packets that arrive at `interface`. They take the table's routes even if their
+  // destination is an address of this namespace.
+  Status AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface);
 
   // Permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
