@@ -23,7 +23,7 @@ swarm_add_library(network_overlay_balancing
 target_include_directories(network_overlay_balancing PUBLIC src)
 swarm_add_test(balancing_rules_test LABEL unit
   SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
-swarm_add_test(balancing_network_test LABEL integration TIMEOUT 300
+swarm_add_test(balancing_network_test LABEL integration WAITS TIMEOUT 300
   SOURCES tests/balancing_network_test.cpp tests/nodes.cpp tests/spaces.cpp
   LINK network_overlay_balancing swarm_test_support swarm_core_internal)
 swarm_add_test(port_keeper_test LABEL unit TSAN
@@ -36,20 +36,20 @@ swarm_add_library(network_overlay_switch
   SOURCES src/switch.cpp src/switch_calls.cpp src/switch_encryption.cpp
           src/switch_forwarding.cpp src/switch_holder.cpp
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
-          src/switch_traces.cpp src/switch_uplink.cpp
+          src/switch_traces.cpp src/switch_uplink.cpp src/ip_forwarding.cpp src/requirements.cpp
   LINK swarm_links network_overlay_balancing)
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.
-add_executable(swarm-switch helper/swarm_switch.cpp src/switch_traces.cpp)
+add_executable(swarm-switch helper/swarm_switch.cpp src/ip_forwarding.cpp src/switch_traces.cpp)
 target_include_directories(swarm-switch PRIVATE src)
 target_link_libraries(swarm-switch PRIVATE swarm_links_small swarm_warnings)
 install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(network_overlay_switch swarm-switch)
-swarm_add_test(network_overlay_switch_test LABEL integration
+swarm_add_test(network_overlay_switch_test LABEL integration WAITS
   SOURCES tests/switch_faults_test.cpp tests/switch_hosts.cpp tests/switch_test.cpp
-          tests/switch_texts_test.cpp
-  LINK network_overlay_switch swarm_test_support)
+          tests/switch_texts_test.cpp tests/switch_forwarding_test.cpp tests/overlay_unit_test.cpp
+  LINK network_overlay_lib swarm_core_internal swarm_test_support spdlog::spdlog)
 swarm_with_debians_kernel(network_overlay_switch_test "*.Encrypts*")
 
 

@@ -29,6 +29,11 @@ constexpr SettingDescriptor kSettings[] = {
      .help = "How often the kernel's entries are compared with what the nodes tell each other.",
      .minimum = kSecond,
      .maximum = 3'600 * kSecond},
+    {.key = "optional",
+     .type = SettingType::kBool,
+     .default_value = "false",
+     .help = "Try at the start whether this machine can carry overlay networks. If it cannot, say "
+             "why in the log and offer none."},
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {

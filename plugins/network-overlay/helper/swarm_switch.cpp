@@ -5,8 +5,8 @@
 //
 // Enters the namespace, goes to the background, and holds a lock on FOLDER/lock (switch_lock.h). It
 // ends when swarmd is gone and no task is connected, or when the folder is gone, or on SIGTERM.
-// Before that it removes the switch's rules from the host. The kernel removes the rest together
-// with the namespace.
+// Published ports keep it for a minute longer, which is enough for a restart. Before it ends, it
+// removes the switch's rules from the host. The kernel removes the rest with the namespace.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <sched.h>
@@ -28,11 +28,13 @@
 namespace {
 
 using swarm::links::Descriptor;
+using swarm::network_overlay::kIngressPortsFile;
 using swarm::network_overlay::kTaskPort;
 using swarm::network_overlay::LockPart;
 using swarm::network_overlay::LockRange;
 
 constexpr timespec kBetweenLooks{2, 0};
+constexpr int kLooksWithPorts = 30;
 
 int Fail(const char* what) {
   perror(what);
@@ -66,13 +68,20 @@ bool TasksConnected() {
 }
 
 // Returns when there is nothing left to hold the namespace for. Then no swarmd can use the folder.
-void Hold(const std::string& path, int lock) {
+void Hold(const std::string& path, int lock, const std::string& ports_file) {
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
+  int idle_looks = 0;
   while (sigtimedwait(&end, nullptr, &kBetweenLooks) != SIGTERM && StillAt(path, lock)) {
-    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) continue;
-    if (!TasksConnected()) return;
+    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) {
+      idle_looks = 0;
+      continue;
+    }
+    if (!TasksConnected() &&
+        (access(ports_file.c_str(), F_OK) != 0 || ++idle_looks > kLooksWithPorts)) {
+      return;
+    }
     Lock(lock, LockPart::kOwner, F_UNLCK);
   }
 }
@@ -113,7 +122,7 @@ int main(int argc, char** argv) {
   if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
   told.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
-  Hold(path, lock.get());
+  Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile);
   if (setns(host.get(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);
   return 0;
 }

@@ -44,11 +44,11 @@ class KernelSwitch final : public Switch {
   Status SetKeys(const std::vector<TunnelKey>& keys) override;
 
   Result<std::string> Plug(const TaskPlug& plug) override;
-  void Unplug(std::string_view task_id) override;
+  void Unplug(const std::vector<std::string>& task_ids) override;
   std::vector<std::string> Plugged() const override;
 
   Status HoldAddress(std::string_view network, std::string_view address) override;
-  void DropAddress(std::string_view network, std::string_view address) override;
+  void DropAddresses(std::string_view network, const std::vector<std::string>& addresses) override;
 
   Status SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) override;
 
@@ -72,8 +72,7 @@ class KernelSwitch final : public Switch {
   Result<std::uint32_t> FreeAddress();
   Result<std::vector<Cable>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
   Status Encrypt(const SwitchNetwork& network);
-  Status KeepInside(std::uint32_t address, bool inside);
-  void Forget(const PluggedTask& task);
+  void Forget(const std::vector<PluggedTask>& tasks);
   void Report(const Status& status, std::string_view message, std::string_view object) const;
   Status NotOpen() const;
   Status Unknown(std::string_view network) const;
@@ -93,6 +92,7 @@ class KernelSwitch final : public Switch {
   std::vector<TunnelKey> keys_;
   std::optional<SwitchEncryption> encryption_;  // once there is an encrypted network
   std::string advice_;                          // that the log has already
+  std::string guard_;                           // see TurnOnForwarding
 };
 
 }  // namespace swarm::network_overlay

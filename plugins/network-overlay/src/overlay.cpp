@@ -6,6 +6,7 @@
 #include "addresses.h"
 #include "icmp_echoes.h"
 #include "records.h"
+#include "requirements.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -33,6 +34,21 @@ Overlay::Overlay(Parts parts)
 
 Overlay::~Overlay() = default;
 
+void Overlay::DecideOffer(const std::string& address) {
+  Status missing;
+  if (!IsLoopback(address)) {
+    missing = CheckPortIsFree(address, Exchange::Options().port);
+    if (missing.ok()) missing = CheckTunnels();
+  }
+  if (no_overlays_.ok() && !missing.ok()) {
+    parts_.log.Warn(kNoOverlays, {{"error", missing.message()}});
+  } else if (!no_overlays_.ok() && missing.ok()) {
+    parts_.log.Info("This node offers overlay networks at its address", {{"address", address}});
+  }
+  no_overlays_ = std::move(missing);
+  parts_.offer(no_overlays_.ok());
+}
+
 void Overlay::Configure(const pb::Node& node) {
   if (stopped_) return;
   // The first time, the agent has not reached a manager yet.
@@ -42,7 +58,7 @@ void Overlay::Configure(const pb::Node& node) {
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? HostOf(known.status().addr()) : configured);
   if (!switch_) return;
-  UseIngress(known);
+  if (no_overlays_.ok()) UseIngress(known);
   if (!std::exchange(restored_, true)) Restore();
   if (!node.has_status()) return;
   saved_.SaveNode(node);
@@ -59,6 +75,7 @@ void Overlay::Begin(const std::string& address) {
     return;
   }
   address_ = address;
+  if (parts_.options.optional) DecideOffer(address);
   parts_.describe(kMembersLabel, members_.Roll(address_));
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address);
@@ -69,7 +86,7 @@ void Overlay::Begin(const std::string& address) {
                           .gateway_subnet = parts_.options.gateway_subnet},
                          parts_.log);
   UseTunnelKeys();
-  if (reachable) {
+  if (reachable && no_overlays_.ok()) {
     const auto name = saved_.NameFor(address, NewRecordId().substr(0, 12));
     if (!name.ok()) {
       parts_.log.Error("Overlay networks do not reach other nodes",
@@ -187,8 +204,10 @@ void Overlay::Measure(const Network& ingress) {
   parts_.describe(kFaultsLabel, "");
 }
 
-// Tasks that have run on while swarmd was away.
+// Tasks that have run on while swarmd was away, and ports that have answered on.
 void Overlay::Restore() {
+  catching_up_ =
+      exchange_ && saved_.HasIngressPorts() && OpenSwitch().ok() && !switch_->Networks().empty();
   for (SavedTask& saved : saved_.Load()) {
     ConnectRequest request;
     if (!request.task.ParseFromString(saved.task())) continue;
@@ -215,8 +234,9 @@ void Overlay::Restore() {
   }
   if (!switch_->open()) return;
   for (const std::string& id : switch_->Plugged()) {
-    if (!tasks_.contains(id)) switch_->Unplug(id);
+    if (!tasks_.contains(id)) batch_.unplugged.push_back(id);
   }
+  RunBatch();
   for (const std::string& id : switch_->Networks()) {
     if (!networks_.contains(id)) switch_->RemoveNetwork(id);
   }
@@ -276,14 +296,25 @@ void Overlay::ReportDisputes(Network& network) {
 
 void Overlay::Stop(Function<void()> done) {
   stopped_ = true;
+  const bool left = parts_.runtime.files().Exists(parts_.options.left_file);
+  std::set<std::string> running;
+  for (const auto& [id, task] : tasks_) {
+    const bool ended = InodeOf(task.saved.network_namespace()) != task.saved.namespace_inode();
+    if (!left && !ended) running.insert(id);
+  }
+  Retain(running);
+  RunBatch();
+  ApplyChanges();
+  if (left) saved_.SetIngressPorts(false);
   apply_.reset();
   forget_.reset();
   repair_.reset();
   caught_up_.reset();
   reach_.reset();
   withdrawals_.clear();
-  // With tasks that run on, others must not notice.
-  if (!tasks_.empty()) return done();
+  // With tasks that run on or ports that answer on, others must not notice.
+  if (!tasks_.empty() || (exchange_ && saved_.HasIngressPorts())) return done();
+  saved_.SetIngressPorts(false);
   if (switch_ && switch_->open()) switch_->Remove();
   if (!exchange_) return done();
   saved_.ForgetIngressRecord();

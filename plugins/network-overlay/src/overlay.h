@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "exchange.h"
@@ -32,7 +33,11 @@ struct OverlayOptions {
   std::string helper;
   std::string gateway_subnet;
   Duration repair_interval{};
+  bool optional = false;       // offer overlay networks only if this machine can carry them
+  std::string left_file = {};  // the node writes it when it leaves its cluster
 };
+
+inline constexpr const char* kNoOverlays = "This node offers no overlay networks";
 
 class Overlay final : public std::enable_shared_from_this<Overlay> {
  public:
@@ -44,10 +49,14 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::unique_ptr<NameServer> name_server;
     // Sets a label of the node, for `swarmctl network check`, or removes it.
     Function<void(const char* label, std::optional<std::string>)> describe;
+    // Says whether managers may place tasks with overlay networks here. At first they may.
+    Function<void(bool)> offer;
   };
   explicit Overlay(Parts parts);
   ~Overlay();
 
+  // Offers overlay networks if other nodes can reach this one at `address`.
+  void DecideOffer(const std::string& address);
   void Configure(const pb::Node& node);
   void SetManagers(const std::vector<std::string>& addresses);
   void SetKeys(std::vector<pb::EncryptionKey> keys);
@@ -56,7 +65,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Withdraw(const std::string& task_id, Function<void()> done);
   void Disconnect(const std::string& task_id, Function<void()> done);
   void Retain(const std::set<std::string>& task_ids);
-  // Tasks that run keep their networks.
+  // Tasks that run keep their networks, and ports answer on, unless the node has left its cluster.
   void Stop(Function<void()> done);
 
  private:
@@ -77,6 +86,16 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::string gateway_address;  // empty: it is not connected yet
     std::vector<PublishedService> host_ports;
   };
+  // What has come up since the kernel was last changed. Tasks that come or go together share the
+  // steps that take as long for one as for many: removing cables, and changing the rules of ports.
+  struct Batch {
+    std::vector<std::pair<std::string, Function<void(Result<ConnectedTask>)>>> connects;
+    std::vector<std::string> unplugged;          // ids of tasks
+    std::vector<std::string> ingress_addresses;  // that those had
+    bool ports_changed = false;
+    std::vector<Function<void()>> answers;  // that wait until all of it is done
+    bool posted = false;
+  };
 
   // overlay.cpp: the node
   void Begin(const std::string& address);
@@ -90,6 +109,10 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Measure(const Network& ingress);
 
   // overlay_tasks.cpp: this node's tasks
+  void PostBatch();
+  void RunBatch();
+  void Complete(const std::string& task_id, Function<void(Result<ConnectedTask>)> done);
+  void UnplugRemoved();
   Status Join(Task& task);
   void PutPeers(Task& task);
   Result<ConnectedTask> Plug(Task& task);
@@ -113,7 +136,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void OnPeer(Network& network, const RecordNews& news);
   void Route(const Network& network, const RemotePeer& changed);
   void Forget(const std::string& address);
-  void Changed(const Network& network);
+  // `urgent`: the rules follow at once, however busy the node is.
+  void Changed(const Network& network, bool urgent = false);
   void ApplyChanges();
   void ApplyVirtualIps(Network& network);
   void ApplyPublished();
@@ -125,6 +149,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   PublishedPorts published_;
   std::unique_ptr<Switch> switch_;      // null until the node's address is known
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
+  Status no_overlays_;                  // why this node offers none
   std::string address_;
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::vector<std::string> keys_;  // for gossip
@@ -136,9 +161,15 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
-  std::set<std::string> changed_;          // networks
-  std::unique_ptr<Reach> reach_;           // null: there are no other nodes to measure
-  std::set<std::string> gone_;             // addresses whose connections are to end
+  Batch batch_;
+  std::set<std::string> changed_;  // networks
+  // Both wait until the rules have followed `changed_`. The records are by task.
+  std::map<std::string, std::vector<gossip::Record>> unsent_;
+  std::vector<Function<void()>> after_changes_;
+  SteadyTime next_apply_;  // not earlier, unless it is urgent
+  bool apply_is_urgent_ = false;
+  std::unique_ptr<Reach> reach_;  // null: there are no other nodes to measure
+  std::set<std::string> gone_;    // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;

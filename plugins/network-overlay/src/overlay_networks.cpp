@@ -12,6 +12,10 @@ namespace {
 
 // News comes in bursts, as when a service is updated. One change of the rules serves them all.
 constexpr Duration kSettle = std::chrono::milliseconds(5);
+// A change costs a run of nftables for each task of the node. So after one, the node waits some
+// times as long as it took, and the next one serves all tasks that have come or gone meanwhile.
+constexpr int kPauseFactor = 4;
+constexpr Duration kLongestPause = std::chrono::milliseconds(250);
 // It takes long, however many addresses are gone.
 constexpr Duration kForgetTogether = std::chrono::seconds(1);
 
@@ -139,8 +143,11 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   if (!network.network.ingress) {
     parts_.name_server->Change([endpoint](Names& names) { names.Set(endpoint); });
   }
+  // The name leads there from now on, and without rules a connection would hang.
+  const bool new_virtual_ip = !network.network.ingress && !endpoint.virtual_ip.empty() &&
+                              !network.virtual_ips.contains(endpoint.virtual_ip);
   network.endpoints[endpoint.id] = std::move(endpoint);
-  Changed(network);
+  Changed(network, new_virtual_ip);
 }
 
 void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
@@ -164,13 +171,19 @@ void Overlay::Forget(const std::string& address) {
   });
 }
 
-void Overlay::Changed(const Network& network) {
+void Overlay::Changed(const Network& network, bool urgent) {
   changed_.insert(network.network.id);
-  if (!apply_) apply_ = parts_.loop->After(kSettle, [this] { ApplyChanges(); });
+  if (apply_ && (apply_is_urgent_ || !urgent)) return;
+  apply_is_urgent_ = urgent;
+  const Duration pause = next_apply_ - parts_.runtime.clock().SteadyNow();
+  apply_ =
+      parts_.loop->After(urgent ? kSettle : std::max(kSettle, pause), [this] { ApplyChanges(); });
 }
 
 void Overlay::ApplyChanges() {
   apply_.reset();
+  if (changed_.empty()) return;
+  const SteadyTime began = parts_.runtime.clock().SteadyNow();
   for (const std::string& id : std::exchange(changed_, {})) {
     const auto network = networks_.find(id);
     if (network == networks_.end()) continue;
@@ -180,6 +193,12 @@ void Overlay::ApplyChanges() {
       ApplyVirtualIps(network->second);
     }
   }
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  next_apply_ = now + std::min<Duration>(kPauseFactor * (now - began), kLongestPause);
+  for (auto& [task_id, records] : std::exchange(unsent_, {})) {
+    for (gossip::Record& record : records) exchange_->Put(std::move(record));
+  }
+  for (auto& waiting : std::exchange(after_changes_, {})) waiting();
 }
 
 void Overlay::ApplyVirtualIps(Network& network) {
@@ -243,6 +262,7 @@ void Overlay::ApplyPublished() {
     uplink.ingress_subnet = ingress->second.network.subnets.front().prefix;
     uplink.ingress_address = WithoutPrefix(ingress->second.network.node_address);
   }
+  saved_.SetIngressPorts(exchange_ && !services.empty());
   for (const auto& [id, task] : tasks_) {
     services.insert(services.end(), task.host_ports.begin(), task.host_ports.end());
   }

@@ -21,6 +21,15 @@ constexpr Duration kRulesFollow = std::chrono::seconds(1);
 // Docker's keys: 64 hexadecimal digits.
 constexpr std::size_t kRecordIdBytes = 32;
 
+// Tasks that ask name servers themselves need those behind the stub of systemd-resolved.
+std::string HostResolvConf(FileSystem& files, bool behind_stub) {
+  const auto own = ReadFile(files, "/etc/resolv.conf");
+  if (!own.ok()) return "";
+  if (!behind_stub || own->find("nameserver 127.0.0.53") == std::string::npos) return *own;
+  const auto upstream = ReadFile(files, "/run/systemd/resolve/resolv.conf");
+  return upstream.ok() ? *upstream : *own;
+}
+
 }  // namespace
 
 std::string Overlay::NewRecordId() {
@@ -38,8 +47,12 @@ std::string Overlay::NewRecordId() {
 void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask>)> done) {
   if (stopped_) return done(Status(Code::kCancelled, "this node is stopping"));
   const std::string id = request.task.id();
-  const auto host = ReadFile(parts_.runtime.files(), "/etc/resolv.conf");
-  auto plan = PlanTask(request, host.ok() ? *host : "");
+  const bool on_overlay = HasOverlay(request.task);
+  if (on_overlay && !no_overlays_.ok()) {
+    return done(Status(Code::kFailedPrecondition,
+                       "this node offers no overlay networks: " + no_overlays_.message()));
+  }
+  auto plan = PlanTask(request, HostResolvConf(parts_.runtime.files(), !on_overlay));
   if (!plan.ok()) return done(plan.status());
   const std::uint64_t inode = InodeOf(request.network_namespace);
   if (inode == 0) {
@@ -57,24 +70,61 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
     RemoveTask(id);
     return done(std::move(joined));
   }
-  auto plug = [this, id, done = std::move(done)]() mutable {
-    const auto found = tasks_.find(id);
-    if (found == tasks_.end()) {
-      return done(Status(Code::kCancelled, "task " + id + " was disconnected meanwhile"));
-    }
-    if (found->second.gateway_address.empty()) EndCatchingUp();
-    auto connected = Plug(found->second);
-    if (!connected.ok()) {
-      RemoveTask(id);
-    } else if (announced_early_.erase(id) > 0) {
-      Announce(id);
-    }
-    done(std::move(connected));
+  auto enqueue = [this, id, done = std::move(done)]() mutable {
+    batch_.connects.emplace_back(id, std::move(done));
+    PostBatch();
   };
+  if (!exchange_ || !on_overlay) return enqueue();
   // The kernels of other nodes learn a wrong place for the task if its packets come first.
-  auto then = Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(plug));
-  if (!exchange_) return then();
-  exchange_->Spread(NetworksOfTask(task), kSpreadAtStart, std::move(then));
+  exchange_->Spread(NetworksOfTask(task), kSpreadAtStart,
+                    Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(enqueue)));
+}
+
+// It runs after the calls that wait on the loop already, so no task waits for others to come.
+void Overlay::PostBatch() {
+  if (std::exchange(batch_.posted, true)) return;
+  parts_.loop->Post(Bind(weak_from_this(), [this] {
+    batch_.posted = false;
+    RunBatch();
+  }));
+}
+
+void Overlay::RunBatch() {
+  // First, because a new task may have the address of one that has gone.
+  UnplugRemoved();
+  for (auto& [id, done] : std::exchange(batch_.connects, {})) Complete(id, std::move(done));
+  UnplugRemoved();
+  if (std::exchange(batch_.ports_changed, false)) ApplyPublished();
+  for (auto& answer : std::exchange(batch_.answers, {})) answer();
+}
+
+void Overlay::Complete(const std::string& task_id, Function<void(Result<ConnectedTask>)> done) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end()) {
+    return done(Status(Code::kCancelled, "task " + task_id + " was disconnected meanwhile"));
+  }
+  if (stopped_) return done(Status(Code::kCancelled, "this node is stopping"));
+  const TaskPlan& plan = found->second.plan;
+  const bool host_rules = !plan.host_ports.empty() || plan.ipv6;
+  if (found->second.gateway_address.empty() && (plan.OnOverlay() || host_rules)) EndCatchingUp();
+  auto connected = Plug(found->second);
+  if (!connected.ok()) {
+    RemoveTask(task_id);
+  } else if (announced_early_.erase(task_id) > 0) {
+    Announce(task_id);
+  }
+  if (connected.ok() && !host_rules) return done(std::move(connected));
+  batch_.answers.emplace_back([done = std::move(done), connected = std::move(connected)]() mutable {
+    done(std::move(connected));
+  });
+}
+
+void Overlay::UnplugRemoved() {
+  const auto ids = std::exchange(batch_.unplugged, {});
+  const auto addresses = std::exchange(batch_.ingress_addresses, {});
+  if (!switch_) return;
+  switch_->Unplug(ids);
+  switch_->DropAddresses(ingress_, addresses);
 }
 
 std::vector<std::string> Overlay::NetworksOfTask(const Task& task) const {
@@ -121,11 +171,10 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const TaskPlan& plan = task.plan;
   TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside, plan.sctp};
   ConnectedTask out;
-  Asker asker{{}, plan.name_servers, plan.outside};
+  Asker asker{plan.SearchOrder(), plan.name_servers, plan.outside};
   for (const PlannedNetwork& planned : plan.networks) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
     out.addresses.push_back(planned.address);
-    asker.networks.push_back(planned.network.id);
   }
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   gone_.erase(task.gateway_address);
@@ -142,12 +191,18 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     shown.set_published_port(port.published);
     shown.set_publish_mode(pb::PortConfig::HOST);
   }
-  out.resolv_conf = plan.resolv_conf;
+  if (!plan.OnOverlay()) {
+    const std::string& subnet = parts_.options.gateway_subnet;
+    out.addresses = {task.gateway_address + subnet.substr(subnet.find('/'))};
+  }
+  if (plan.needs_name_server) out.resolv_conf = "nameserver " + switch_->gateway_address() + "\n";
+  out.resolv_conf += plan.resolv_conf;
   SWARM_RETURN_IF_ERROR(saved_.Save(plan.task_id, task.saved));
   return out;
 }
 
 Status Overlay::SetTaskRules(const Task& task) {
+  if (!task.plan.OnOverlay()) return Status::Ok();
   std::vector<VirtualIp> virtual_ips;
   for (const PlannedNetwork& planned : task.plan.networks) {
     for (const auto& [address, virtual_ip] : networks_.at(planned.network.id).virtual_ips) {
@@ -194,7 +249,7 @@ Status Overlay::PublishHostPorts(Task& task) {
                                {target}});
   }
   // The same rules lead IPv6 out of the node.
-  if (!task.host_ports.empty() || task.plan.ipv6) ApplyPublished();
+  if (!task.host_ports.empty() || task.plan.ipv6) batch_.ports_changed = true;
   return Status::Ok();
 }
 
@@ -221,10 +276,12 @@ void Overlay::SetReady(Task& task, bool ready) {
   };
   for (const PlannedNetwork& planned : task.plan.networks) set(planned);
   if (task.plan.ingress) set(*task.plan.ingress);
-  // Others send connections as soon as they hear of the task.
-  ApplyChanges();
-  for (gossip::Record& record : records) {
-    if (exchange_) exchange_->Put(std::move(record));
+  unsent_.erase(task.plan.task_id);
+  if (exchange_ && ready) {
+    // Others send connections as soon as they hear of the task, so the rules here come first.
+    unsent_[task.plan.task_id] = std::move(records);
+  } else if (exchange_) {
+    for (gossip::Record& record : records) exchange_->Put(std::move(record));
   }
   (void)saved_.Save(task.plan.task_id, task.saved);
 }
@@ -247,7 +304,11 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   if (found == tasks_.end() || !found->second.saved.announced()) return done();
   EndCatchingUp();
   SetReady(found->second, false);
-  if (!exchange_) return done();
+  if (!exchange_) {
+    if (changed_.empty()) return done();
+    after_changes_.push_back(std::move(done));
+    return;
+  }
   // Those who have heard of it still have to change their rules.
   auto later = [this, done = std::move(done)]() mutable {
     const auto number = ++last_withdrawal_;
@@ -263,11 +324,13 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
 
 void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
   RemoveTask(task_id);
-  done();
+  batch_.answers.push_back(std::move(done));
+  PostBatch();
 }
 
 void Overlay::RemoveTask(const std::string& task_id) {
   announced_early_.erase(task_id);
+  unsent_.erase(task_id);
   auto entry = tasks_.extract(task_id);
   saved_.Forget(task_id);
   if (entry.empty()) return;
@@ -289,15 +352,16 @@ void Overlay::RemoveTask(const std::string& task_id) {
   };
   if (!task.gateway_address.empty()) {
     parts_.name_server->RemoveAsker(task.gateway_address);
-    switch_->Unplug(task_id);
     Forget(task.gateway_address);
   }
   if (task.plan.ingress) {
-    if (switch_ && switch_->open()) switch_->DropAddress(ingress_, task.plan.ingress->address);
+    batch_.ingress_addresses.push_back(task.plan.ingress->address);
     remove(*task.plan.ingress);
   }
   for (const PlannedNetwork& planned : task.plan.networks) remove(planned);
-  if (!task.host_ports.empty()) ApplyPublished();
+  batch_.unplugged.push_back(task_id);
+  batch_.ports_changed |= !task.host_ports.empty();
+  PostBatch();
 }
 
 void Overlay::Retain(const std::set<std::string>& task_ids) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "companion/program.h"
+#include "requirements.h"
 #include "task_plan.h"
 
 namespace swarm::network_overlay {
@@ -20,39 +21,57 @@ OverlayOptions OptionsOf(InstanceContext& context) {
           .state_dir = context.node().state_dir + "/network",
           .helper = settings.GetString("helper"),
           .gateway_subnet = settings.GetString("gateway_subnet"),
-          .repair_interval = settings.GetDuration("repair_interval")};
+          .repair_interval = settings.GetDuration("repair_interval"),
+          .optional = settings.GetBool("optional"),
+          .left_file = context.node().state_dir + "/left"};
 }
 
 }  // namespace
 
 Result<std::unique_ptr<OverlayUnit>> OverlayUnit::Create(InstanceContext& context) {
-  return std::make_unique<OverlayUnit>(context);
+  return std::make_unique<OverlayUnit>(context.runtime(), context.logger(), OptionsOf(context));
 }
 
-OverlayUnit::OverlayUnit(InstanceContext& context)
-    : context_(context),
-      loop_(context.runtime().NewLoop("overlay-networks", LoopKind::kBlocking)) {}
+OverlayUnit::OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options)
+    : runtime_(runtime),
+      log_(std::move(log)),
+      options_(std::move(options)),
+      loop_(runtime.NewLoop("overlay-networks", LoopKind::kBlocking)) {}
 
 OverlayUnit::~OverlayUnit() { loop_->Stop(); }
 
 void OverlayUnit::Start(Function<void(Status)> done) noexcept {
-  if (const Status missing = Switch::MissingRights(); !missing.ok()) {
-    context_.logger().Warn("This node offers no overlay networks", {{"error", missing.message()}});
-    return done({});
+  if (!options_.optional) return done(Begin());
+  loop_->Post([this, done = std::move(done)]() mutable { done(Begin()); });
+}
+
+Status OverlayUnit::Begin() {
+  unable_ = options_.optional ? CheckSwitch() : Switch::MissingRights();
+  if (unable_.ok()) {
+    auto helper = companion::FindProgram(runtime_.files(), "swarm-switch", options_.helper);
+    if (!helper.ok() && !options_.optional) return helper.status();
+    if (helper.ok()) {
+      options_.helper = *std::move(helper);
+    } else {
+      unable_ = helper.status();
+    }
   }
-  OverlayOptions options = OptionsOf(context_);
-  auto helper = companion::FindProgram(context_.runtime().files(), "swarm-switch", options.helper);
-  if (!helper.ok()) return done(helper.status());
-  options.helper = *std::move(helper);
+  if (!unable_.ok()) {
+    log_.Warn(kNoOverlays, {{"error", unable_.message()}});
+    return Status::Ok();
+  }
   overlay_ = std::make_shared<Overlay>(
-      Overlay::Parts{loop_, context_.runtime(), context_.logger(), std::move(options),
-                     NameServer::Make(context_.runtime(), context_.logger()),
+      Overlay::Parts{loop_, runtime_, log_, options_, NameServer::Make(runtime_, log_),
                      [this](const char* label, std::optional<std::string> text) {
                        const std::lock_guard lock(mutex_);
                        labels_.erase(label);
                        if (text) labels_[label] = *std::move(text);
-                     }});
-  done({});
+                     },
+                     [this](bool offers) { offers_overlays_ = offers; }});
+  // The node registers before a manager tells it its address, so until then every address counts.
+  if (options_.optional)
+    overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);
+  return Status::Ok();
 }
 
 void OverlayUnit::Stop(Function<void()> done) noexcept {
@@ -70,7 +89,7 @@ void OverlayUnit::Post(Fn fn) {
 }
 
 void OverlayUnit::Describe(pb::NodeDescription* description) noexcept {
-  if (!overlay_) return;
+  if (!overlay_ || !offers_overlays_) return;
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [label, text] : labels_) {
@@ -99,15 +118,14 @@ void OverlayUnit::SetNetworkKeys(const std::vector<pb::EncryptionKey>& keys) noe
   Post([keys](Overlay& overlay) { overlay.SetKeys(keys); });
 }
 
-bool OverlayUnit::Carries(const pb::Task& task) const noexcept {
-  return std::any_of(task.networks().begin(), task.networks().end(),
-                     [](const auto& attachment) { return IsOverlay(attachment.network()); });
-}
+bool OverlayUnit::Carries(const pb::Task& task) const noexcept { return HasOverlay(task); }
 
 void OverlayUnit::Connect(ConnectRequest request,
                           Function<void(Result<ConnectedTask>)> done) noexcept {
   if (!overlay_) {
-    return done(Status(Code::kFailedPrecondition, "this node offers no overlay networks"));
+    const std::string what = HasOverlay(request.task) ? "this node offers no overlay networks: "
+                                                      : "this node cannot connect containers: ";
+    return done(Status(Code::kFailedPrecondition, what + unable_.message()));
   }
   Post([request = std::move(request), done = std::move(done)](Overlay& overlay) mutable {
     overlay.Connect(std::move(request), std::move(done));

@@ -1,6 +1,7 @@
 // The node's networks as agent and executors see them: passes everything on to the overlay's loop.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -17,7 +18,7 @@ namespace swarm::network_overlay {
 class OverlayUnit final : public Provides<TaskNetworks> {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
-  explicit OverlayUnit(InstanceContext& context);
+  OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options);
   ~OverlayUnit() override;
 
   void Start(Function<void(Status)> done) noexcept override;
@@ -38,10 +39,15 @@ class OverlayUnit final : public Provides<TaskNetworks> {
  private:
   template <class Fn>
   void Post(Fn fn);
+  Status Begin();
 
-  InstanceContext& context_;
+  Runtime& runtime_;
+  const Logger log_;
+  OverlayOptions options_;
   const std::shared_ptr<Loop> loop_;
-  std::shared_ptr<Overlay> overlay_;  // null: this node may not make networks
+  std::shared_ptr<Overlay> overlay_;  // null: this node cannot make networks
+  Status unable_;                     // why not
+  std::atomic<bool> offers_overlays_ = true;
   std::mutex mutex_;
   std::map<std::string, std::string> labels_;  // guarded by mutex_
 };

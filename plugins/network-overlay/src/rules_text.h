@@ -33,18 +33,21 @@ struct Table {
 };
 Table TableOf(const Uplink& uplink);
 
-// For tables that choose tasks. Closed connections are forgotten soon, because the kernel can
-// remember only so many. A `chosen` task that does not answer is forgotten before the client asks
-// again, which it does after a second. So the client gets another task if a node has just died.
-// Set only one of them for a connection: kernels differ in which one counts.
+// For tables that choose tasks. Connections that were reset are forgotten soon, because the kernel
+// can remember only so many. TIME_WAIT keeps its usual time: a connection that only the client has
+// closed is in that state once the client has repeated its FIN.
+//
+// A `chosen` task that does not answer is forgotten before the client asks again, which it does
+// after a second. So the client gets another task if a node has just died. Set only one of them for
+// a connection: kernels differ in which one counts.
 inline constexpr std::string_view kTimeouts = R"(
   ct timeout closed {
     protocol tcp
-    policy = { time_wait : 5, close : 2 }
+    policy = { close : 2 }
   }
   ct timeout chosen {
     protocol tcp
-    policy = { syn_sent : 1, time_wait : 5, close : 2 }
+    policy = { syn_sent : 1, close : 2 }
   }
 )";
 

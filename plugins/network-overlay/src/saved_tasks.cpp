@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "switch_lock.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -46,6 +48,13 @@ Result<std::string> SavedTasks::IngressRecordFor(const std::string& address,
 }
 
 void SavedTasks::ForgetIngressRecord() { (void)files_.Remove(folder_ + "/" + kIngressFile); }
+
+bool SavedTasks::HasIngressPorts() { return files_.Exists(folder_ + "/" + kIngressPortsFile); }
+
+void SavedTasks::SetIngressPorts(bool has) {
+  if (has == HasIngressPorts()) return;
+  (void)(has ? Write(kIngressPortsFile, "") : files_.Remove(folder_ + "/" + kIngressPortsFile));
+}
 
 Result<std::string> SavedTasks::KeptFor(const std::string& name, const std::string& address,
                                         const std::string& fresh) {

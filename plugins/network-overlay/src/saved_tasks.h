@@ -32,6 +32,10 @@ class SavedTasks {
   Result<std::string> IngressRecordFor(const std::string& address, const std::string& fresh);
   void ForgetIngressRecord();
 
+  // Whether this node has ports of the routing mesh. The helper program reads it too.
+  bool HasIngressPorts();
+  void SetIngressPorts(bool has);
+
   // What managers said of this node last, for a start without them.
   pb::Node Node();
   void SaveNode(const pb::Node& node);

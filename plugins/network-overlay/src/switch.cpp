@@ -169,7 +169,8 @@ Status KernelSwitch::Maintain() {
     if (encryption_) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules()));
     SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
   }
-  SWARM_ASSIGN_OR_RETURN(std::string advice, AllowForwarding(*kernel_, name(), uses_ipv6_, log_));
+  SWARM_RETURN_IF_ERROR(TurnOnForwarding(*kernel_, name(), uses_ipv6_, guard_, log_));
+  SWARM_ASSIGN_OR_RETURN(std::string advice, PassFirewall(*kernel_, name(), uses_ipv6_));
   if (advice != advice_ && !advice.empty()) log_.Warn(advice);
   advice_ = std::move(advice);
   // The kernel may have removed another switch's uplink only after this one was opened.

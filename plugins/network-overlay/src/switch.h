@@ -6,9 +6,9 @@
 //        ─eth1─ bridge of network B ─ tunnel ═══ other nodes
 //        ─gateway─ bridge "gateway" ─(routing, name server, published ports)─ uplink ─ host
 //
-// On the host there are only the other end of the uplink and one nftables table. So removing those
-// and the namespace removes everything. A small helper process holds the namespace while swarmd is
-// restarted, and ends together with the last task.
+// On the host there are only the other end of the uplink and what switch_traces.h names. So
+// removing those and the namespace removes everything. A small helper process holds the namespace
+// while swarmd is restarted, and ends together with the last task.
 #pragma once
 
 #include <cstdint>
@@ -122,13 +122,15 @@ class Switch {
   // Connects a task; what is there already is adopted. Returns the task's address at the gateway,
   // by which the switch knows it.
   virtual Result<std::string> Plug(const TaskPlug& plug) = 0;
-  virtual void Unplug(std::string_view task_id) = 0;
+  // Many take hardly longer than one.
+  virtual void Unplug(const std::vector<std::string>& task_ids) = 0;
   // Tasks that an earlier run has plugged in.
   virtual std::vector<std::string> Plugged() const = 0;
 
   // Makes the switch answer for a task's address on the ingress network.
   virtual Status HoldAddress(std::string_view network, std::string_view address) = 0;
-  virtual void DropAddress(std::string_view network, std::string_view address) = 0;
+  virtual void DropAddresses(std::string_view network,
+                             const std::vector<std::string>& addresses) = 0;
 
   // Sends packets with these marks back to where their connection came from. Replaces earlier ones
   // of that family.

@@ -122,6 +122,7 @@ Status KernelSwitch::HoldAddress(std::string_view network, std::string_view addr
   SWARM_ASSIGN_OR_RETURN(const links::Link bridge, kernel_->links.Find(BridgeName(network)));
   const std::string mac = links::MacOf(parsed->address);
   const std::string add = "add element bridge gateway held { " + mac + " : " + bridge.mac + " }\n";
+  if (RulesInSwitch(add).ok()) return Status::Ok();
   const std::string table =
       "table bridge gateway {\n"
       "  map held { type ether_addr : ether_addr; }\n"
@@ -135,16 +136,25 @@ Status KernelSwitch::HoldAddress(std::string_view network, std::string_view addr
   return RulesInSwitch(table + "delete element bridge gateway held { " + mac + " }\n" + add);
 }
 
-void KernelSwitch::DropAddress(std::string_view network, std::string_view address) {
-  const auto parsed = links::ParsePrefix(address);
-  if (!open() || !parsed) return;
+void KernelSwitch::DropAddresses(std::string_view network,
+                                 const std::vector<std::string>& addresses) {
+  if (!open() || addresses.empty()) return;
   // A network or an address that is gone takes the rest along.
   const auto bridge = kernel_->links.Find(BridgeName(network));
   if (!bridge.ok()) return;
-  Report(kernel_->links.RemoveAddress(bridge->index, {parsed->address}), "Cannot remove an address",
-         address);
-  static_cast<void>(RulesInSwitch("delete element bridge gateway held { " +
-                                  links::MacOf(parsed->address) + " }\n"));
+  std::vector<std::string> commands;
+  std::string script;
+  for (const std::string& address : addresses) {
+    const auto parsed = links::ParsePrefix(address);
+    if (!parsed) continue;
+    Report(kernel_->links.RemoveAddress(bridge->index, {parsed->address}),
+           "Cannot remove an address", address);
+    script += commands.emplace_back("delete element bridge gateway held { " +
+                                    links::MacOf(parsed->address) + " }\n");
+  }
+  if (RulesInSwitch(script).ok()) return;
+  // One of them was never held.
+  for (const std::string& command : commands) static_cast<void>(RulesInSwitch(command));
 }
 
 Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) {

@@ -3,7 +3,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <optional>
+#include <cerrno>
+#include <cstring>
 #include <sstream>
 
 #include "links/nft.h"
@@ -40,21 +41,43 @@ std::string FirewalldAdvice(const std::string& chains, const std::string& name) 
          name + "; firewall-cmd --reload";
 }
 
-// What goes to tasks comes before Docker's rules. What comes from them goes last: Docker may keep
-// its containers closed to them.
+// Both rules go last, so that the operator's rules in DOCKER-USER guard published ports, and Docker
+// may keep its containers closed to tasks. Older releases put one of them into DOCKER-USER.
 Status PassDocker(const std::string& name) {
   constexpr int kRules = 2;
   const std::string there = RemovalOfRules(links::RunNft(kFilterTable).output, name);
-  if (std::count(there.begin(), there.end(), '\n') == kRules) return Status::Ok();
+  if (std::count(there.begin(), there.end(), '\n') == kRules &&
+      there.find("DOCKER-USER") == std::string::npos) {
+    return Status::Ok();
+  }
   const links::NftResult result =
-      links::RunNft(there + "insert rule ip filter DOCKER-USER oifname \"" + name +
+      links::RunNft(there + "add rule ip filter FORWARD oifname \"" + name +
                     "\" accept\nadd rule ip filter FORWARD iifname \"" + name + "\" accept\n");
   if (result.ok) return Status::Ok();
   return {Code::kFailedPrecondition, "cannot add rules to those of Docker: " + result.output};
 }
 
+// Drops what the host did not forward before. `families`: "ipv4", "ipv6" or both. With the module
+// br_netfilter, frames that stay on one bridge come through this hook as well.
+Result<std::string> GuardRules(const links::Links& host, const std::string& table,
+                               const std::string& families) {
+  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, host.List());
+  std::string rules = "table " + table +
+                      " {\n"
+                      "  chain forward {\n"
+                      "    type filter hook forward priority filter; policy accept;\n"
+                      "    iifname \"swarm*\" accept\n"
+                      "    oifname \"swarm*\" accept\n";
+  for (const links::Link& link : all) {
+    if (link.kind != "bridge") continue;
+    const std::string index = std::to_string(link.index);
+    rules.append("    iif ").append(index).append(" oif ").append(index).append(" accept\n");
+  }
+  return rules + "    meta nfproto { " + families + " } drop\n  }\n}\n";
+}
+
 // A host that forwards ignores its routers unless it is told otherwise, and would lose its routes.
-Status ForwardIpv6(const links::Links& host) {
+Status KeepRouterAdvertisements(const links::Links& host) {
   SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, host.List());
   for (const links::Link& link : all) {
     const std::string folder = "net/ipv6/conf/" + link.name;
@@ -63,7 +86,19 @@ Status ForwardIpv6(const links::Links& host) {
       SWARM_RETURN_IF_ERROR(links::WriteSetting(folder + "/accept_ra", "2"));
     }
   }
-  return links::WriteSetting(kIpv6Forwarding, "1");
+  return Status::Ok();
+}
+
+Status TurnOn(const links::Links& host, bool ipv6, const Logger& log) {
+  if (ReadForwarding(ipv6) != IpForwarding::kOff) return Status::Ok();
+  if (ipv6) SWARM_RETURN_IF_ERROR(KeepRouterAdvertisements(host));
+  const std::string setting = ipv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward";
+  if (!WriteForwarding(ipv6, IpForwarding::kForTasks)) {
+    return {Code::kFailedPrecondition, "cannot turn on " + setting + ": " + std::strerror(errno)};
+  }
+  log.Info("Turned on forwarding for tasks only; set it to 1 if this host is to forward for others",
+           {{"setting", setting}});
+  return Status::Ok();
 }
 
 }  // namespace
@@ -94,18 +129,33 @@ std::vector<std::string> ChainsThatDrop(const std::string& chains, bool also_ipv
   return found;
 }
 
-Result<std::string> AllowForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
-                                    const Logger& log) {
+Status TurnOnForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
+                        std::string& guard, const Logger& log) {
+  return kernel.host.Inside([&] {
+    std::string families = ReadForwarding(false) == IpForwarding::kForAll ? "" : "ipv4";
+    // Another switch may have turned it on, and the last one turns it off.
+    const IpForwarding of_ipv6 = ReadForwarding(true);
+    if (of_ipv6 == IpForwarding::kForTasks || (ipv6 && of_ipv6 == IpForwarding::kOff)) {
+      families += families.empty() ? "ipv6" : ", ipv6";
+    }
+    const std::string table = "inet " + name + "_forward";
+    std::string wanted;
+    if (!families.empty()) {
+      SWARM_ASSIGN_OR_RETURN(wanted, GuardRules(kernel.host_links, table, families));
+    }
+    if (wanted != guard || links::RunNft("list table " + table).ok == wanted.empty()) {
+      SWARM_RETURN_IF_ERROR(ApplyRules(
+          kernel.host, "add table " + table + "\ndelete table " + table + "\n" + wanted));
+      guard = std::move(wanted);
+    }
+    SWARM_RETURN_IF_ERROR(TurnOn(kernel.host_links, false, log));
+    return ipv6 ? TurnOn(kernel.host_links, true, log) : Status::Ok();
+  });
+}
+
+Result<std::string> PassFirewall(const SwitchKernel& kernel, const std::string& name, bool ipv6) {
   std::string advice;
   const Status status = kernel.host.Inside([&] {
-    if (links::ReadSetting(kForwarding) != "1") {
-      SWARM_RETURN_IF_ERROR(links::WriteSetting(kForwarding, "1"));
-      log.Info("Turned on net.ipv4.ip_forward on this host, because tasks reach others through it");
-    }
-    if (ipv6 && links::ReadSetting(kIpv6Forwarding) != "1") {
-      SWARM_RETURN_IF_ERROR(ForwardIpv6(kernel.host_links));
-      log.Info("Turned on net.ipv6.conf.all.forwarding on this host, because a service uses IPv6");
-    }
     const std::string chains = links::RunNft("list chains").output;
     for (const std::string& chain : ChainsThatDrop(chains, ipv6)) {
       const bool docker =

@@ -10,6 +10,9 @@
 
 namespace swarm::network_overlay {
 
+// While the folder has this file, the switch leads published ports to tasks of other nodes.
+inline constexpr const char* kIngressPortsFile = "ports";
+
 // Each has a byte of the file.
 enum class LockPart : unsigned char { kOwner = 0, kHolder = 1 };  // swarmd, the helper
 

@@ -20,19 +20,17 @@ Status AllowSctp() {
   return links::WriteSetting("net/sctp/addr_scope_policy", "0");
 }
 
+// With `inside`, the task reaches nothing beyond the gateway.
+std::string InsideScript(std::uint32_t address, bool inside) {
+  // Only what is there can be deleted.
+  return InsideElement("add", address) + (inside ? "" : InsideElement("delete", address));
+}
+
 }  // namespace
 
 std::string InsideElement(const char* action, std::uint32_t address) {
   return std::string(action) + " element ip gateway inside { " + links::AddressText(address) +
          " }\n";
-}
-
-// With `inside`, the task reaches nothing beyond the gateway.
-Status KernelSwitch::KeepInside(std::uint32_t address, bool inside) {
-  // Only what is there can be deleted.
-  std::string script = InsideElement("add", address);
-  if (!inside) script += InsideElement("delete", address);
-  return RulesInSwitch(script);
 }
 
 // The one after the last that was given away: connections to a task that has ended are not to reach
@@ -112,7 +110,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   if (known != tasks_.end()) {
     task.address = known->second.address;
     if (known->second.interfaces != task.interfaces || known->second.outside != task.outside) {
-      SWARM_RETURN_IF_ERROR(RemoveCables(*kernel_, task.id, known->second.interfaces));
+      SWARM_RETURN_IF_ERROR(kernel_->links.RemoveAll(known->second.Ports()));
     }
   } else {
     SWARM_ASSIGN_OR_RETURN(task.address, FreeAddress());
@@ -121,7 +119,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   if (cables.back().twin) SWARM_RETURN_IF_ERROR(UseIpv6());
   const bool was_inside = known != tasks_.end() && !known->second.outside;
   if (was_inside != !task.outside) {
-    SWARM_RETURN_IF_ERROR(KeepInside(task.address, !task.outside));
+    SWARM_RETURN_IF_ERROR(RulesInSwitch(InsideScript(task.address, !task.outside)));
   }
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     task.networks.push_back(interface.network);
@@ -133,7 +131,9 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   }
   task.space.emplace(std::move(space));
   if (!status.ok()) {
-    Forget(task);
+    std::vector<PluggedTask> failed;
+    failed.push_back(std::move(task));
+    Forget(failed);
     return status.WithContext("task " + plug.task_id);
   }
   const std::string address = links::AddressText(task.address);
@@ -142,25 +142,31 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   return address;
 }
 
-void KernelSwitch::Unplug(std::string_view task_id) {
-  const auto found = tasks_.find(task_id);
-  if (!open() || found == tasks_.end()) return;
-  const PluggedTask task = std::move(found->second);
-  Forget(task);
+void KernelSwitch::Unplug(const std::vector<std::string>& task_ids) {
+  std::vector<PluggedTask> tasks;
+  for (const std::string& id : task_ids) {
+    if (auto entry = tasks_.extract(id)) tasks.push_back(std::move(entry.mapped()));
+  }
+  if (open() && !tasks.empty()) Forget(tasks);
 }
 
-// Removes all that is left of a task.
-void KernelSwitch::Forget(const PluggedTask& task) {
-  Report(RemoveCables(*kernel_, task.id, task.interfaces), "Cannot disconnect a task", task.id);
-  if (const auto gateway = kernel_->links.Find(kGateway); gateway.ok()) {
-    Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), "Cannot disconnect a task",
-           task.id);
+// Removes all that is left of tasks.
+void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
+  constexpr const char* kFailure = "Cannot disconnect a task";
+  const auto gateway = kernel_->links.Find(kGateway);
+  std::vector<std::string> ports;
+  std::string script;
+  for (const PluggedTask& task : tasks) {
+    for (std::string& port : task.Ports()) ports.push_back(std::move(port));
+    if (gateway.ok()) {
+      Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
+    }
+    if (!task.outside) script += InsideScript(task.address, false);
+    addresses_.erase(task.address);
+    tasks_.erase(task.id);
   }
-  if (!task.outside) {
-    Report(KeepInside(task.address, false), "Cannot disconnect a task", task.id);
-  }
-  addresses_.erase(task.address);
-  tasks_.erase(task.id);
+  Report(kernel_->links.RemoveAll(ports), kFailure, tasks.front().id);
+  if (!script.empty()) Report(RulesInSwitch(script), kFailure, tasks.front().id);
 }
 
 std::vector<std::string> KernelSwitch::Plugged() const {

@@ -86,7 +86,7 @@ constexpr std::string_view kSwitchTable = R"(
     ct state established,related accept
     ct status dnat accept
     iifname "gateway" rt nexthop != $host_end goto refuse
-    ip daddr $ingress_subnet goto refuse
+    iifname != "gateway" ip daddr $ingress_subnet goto refuse
   }
   chain leaving {
     type nat hook postrouting priority srcnat

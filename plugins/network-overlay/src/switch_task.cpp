@@ -66,6 +66,12 @@ Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamesp
 
 }  // namespace
 
+std::vector<std::string> PluggedTask::Ports() const {
+  std::vector<std::string> out = {TaskPortName(id)};
+  for (std::size_t i = 0; i < interfaces; ++i) out.push_back(NetworkPortName(id, i));
+  return out;
+}
+
 std::string PluggedTask::ToAlias() const {
   return id + " " + links::AddressText(address) + " " + std::to_string(interfaces) +
          (outside ? " outside" : " inside");
@@ -101,13 +107,6 @@ Status LayCables(SwitchKernel& kernel, const links::NetworkNamespace& task,
     static_cast<void>(kernel.links.Remove(cable.port));
   }
   return status;
-}
-
-Status RemoveCables(SwitchKernel& kernel, std::string_view task, std::size_t interfaces) {
-  for (std::size_t i = 0; i < interfaces; ++i) {
-    SWARM_RETURN_IF_ERROR(kernel.links.Remove(NetworkPortName(task, i)));
-  }
-  return kernel.links.Remove(TaskPortName(task));
 }
 
 }  // namespace swarm::network_overlay

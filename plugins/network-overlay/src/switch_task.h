@@ -23,6 +23,8 @@ struct PluggedTask {
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
 
+  // Names of its cables in the switch.
+  std::vector<std::string> Ports() const;
   std::string ToAlias() const;
   static std::optional<PluggedTask> FromAlias(std::string_view alias);
 };
@@ -47,6 +49,5 @@ struct Cable {
 // Lays those that are missing or wrong. After an error none of the task's cables is left.
 Status LayCables(SwitchKernel& kernel, const links::NetworkNamespace& task,
                  const std::vector<Cable>& cables);
-Status RemoveCables(SwitchKernel& kernel, std::string_view task, std::size_t interfaces);
 
 }  // namespace swarm::network_overlay

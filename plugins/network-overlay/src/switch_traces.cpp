@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 
+#include "ip_forwarding.h"
 #include "links/nft.h"
 #include "links/security.h"
 
@@ -24,6 +25,16 @@ void ForEachTable(const std::string& tables, Use use) {
     std::string family;
     std::string name;
     if (words >> table >> family >> name && table == "table") use(family, name);
+  }
+}
+
+void TurnOffForwardingUnlessNeeded(const std::string& leaving) {
+  const links::NftResult tables = links::RunNft("list tables");
+  std::vector<std::string> others = SwitchesWithTables(tables.output);
+  std::erase(others, leaving);
+  if (!tables.ok || !others.empty()) return;
+  for (const bool ipv6 : {false, true}) {
+    if (ReadForwarding(ipv6) == IpForwarding::kForTasks) WriteForwarding(ipv6, IpForwarding::kOff);
   }
 }
 
@@ -81,7 +92,10 @@ void RemoveTraces(const std::string& name) {
   const auto remove = [](const std::string& script) {
     if (!script.empty()) links::RunNft(script);
   };
+  // Before the tables go, which restrict it. And again, for two switches that go at the same time.
+  TurnOffForwardingUnlessNeeded(name);
   remove(RemovalOfTables(links::RunNft("list tables").output, name));
+  TurnOffForwardingUnlessNeeded(name);
   remove(RemovalOfRules(links::RunNft(kFilterTable).output, name));
   if (const auto security = links::Security::Open(SecurityGroup(name))) security->RemoveAll();
 }

@@ -1,5 +1,5 @@
 // What a switch has on the host besides its uplink: nftables tables that begin with its name, rules
-// among Docker's, and states of IPsec. Free of the core, for the helper program too.
+// among Docker's, states of IPsec, and forwarding. Free of the core, for the helper program too.
 #pragma once
 
 #include <cstdint>

@@ -18,6 +18,9 @@ using links::Prefix;
 constexpr int kUplinks = 64;                        // of two addresses each, in blocks of four
 constexpr std::uint32_t kFirstUplink = 0xa9fe3f00;  // 169.254.63.0
 
+// Of packets that tasks send out of the node. The marks of ReturnRoutes are others.
+constexpr links::MarkRule kOutbound{.mark = 0xfffffffe, .table = 2};
+
 // A kernel without a setting needs none of its values.
 Status SetIfThere(const std::string& path, const std::string& value) {
   const Status status = links::WriteSetting(path, value);
@@ -102,11 +105,12 @@ std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
 
 // Sets of a running switch keep their elements. A task in `inside` reaches nothing beyond the
 // gateway. `routed`: bridges of networks with several subnets, between which the switch forwards.
-std::string SwitchRulesFor(const Prefix& gateway) {
+std::string SwitchRulesFor(const Prefix& gateway, const UplinkEnds& ends) {
   const std::string tasks = gateway.Subnet().ToString();
   return "table ip gateway {\n"
          "  set inside { type ipv4_addr; }\n"
          "  set routed { type ifname . ifname; }\n"
+         "  chain prerouting { type filter hook prerouting priority mangle + 1; policy accept; }\n"
          "  chain forward { type filter hook forward priority filter; policy drop; }\n"
          "  chain postrouting { type nat hook postrouting priority srcnat; policy accept; }\n"
          "  chain output { type filter hook output priority filter; policy accept; }\n"
@@ -114,7 +118,14 @@ std::string SwitchRulesFor(const Prefix& gateway) {
          "flush chain ip gateway forward\n"
          "flush chain ip gateway output\n"
          "flush chain ip gateway postrouting\n"
+         "flush chain ip gateway prerouting\n"
          "table ip gateway {\n"
+         "  chain prerouting {\n"
+         "    iifname \"gateway\" ct direction original ip daddr != { " +
+         tasks + ", " + links::AddressText(ends.inside) + " } meta mark set " +
+         std::to_string(kOutbound.mark) +
+         "\n"
+         "  }\n"
          "  chain forward {\n"
          "    iifname \"gateway\" ip saddr != " +
          tasks +
@@ -138,6 +149,17 @@ std::string SwitchRulesFor(const Prefix& gateway) {
          "    oifname \"gateway\" icmp type destination-unreachable @th,240,16 53 drop\n"
          "  }\n"
          "}\n";
+}
+
+// The switch has routes and addresses in the subnets of all its networks, and the LAN may use the
+// same ones. A task sends through the gateway only what is for none of its own networks, so all of
+// that goes to the host, and answers are taken from any address.
+Status RouteOutbound(SwitchKernel& kernel, const UplinkEnds& ends) {
+  SWARM_RETURN_IF_ERROR(kernel.inside.Inside([] {
+    return links::WriteSetting(std::string("net/ipv4/conf/") + kUplink + "/accept_local", "1");
+  }));
+  SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{0, 0}, ends.host, 0, kOutbound.table}));
+  return kernel.links.AddMarkRuleBeforeLocal(kOutbound, kGateway);
 }
 
 }  // namespace
@@ -197,7 +219,7 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
   uplink.name = name;
   SWARM_RETURN_IF_ERROR(kernel.host.Inside([&] {
     for (const KernelSetting& setting : HostSettings(uplink)) {
-      // AllowForwarding sees to this one and tells of it.
+      // TurnOnForwarding sees to this one and tells of it.
       if (setting.file == kForwarding) continue;
       SWARM_RETURN_IF_ERROR(links::WriteSetting(setting.file, setting.value));
     }
@@ -229,7 +251,8 @@ Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEn
 
 Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                        const Prefix& gateway) {
-  SWARM_RETURN_IF_ERROR(ApplyRules(kernel.inside, SwitchRulesFor(gateway)));
+  SWARM_RETURN_IF_ERROR(RouteOutbound(kernel, ends));
+  SWARM_RETURN_IF_ERROR(ApplyRules(kernel.inside, SwitchRulesFor(gateway, ends)));
   return ApplyRules(kernel.host, HostRulesFor(name, ends));
 }
 

@@ -5,15 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "ip_forwarding.h"
 #include "links/prefix.h"
 #include "swarm/log.h"
 #include "swarm/status.h"
 #include "switch_kernel.h"
 
 namespace swarm::network_overlay {
-
-inline constexpr const char* kForwarding = "net/ipv4/ip_forward";
-inline constexpr const char* kIpv6Forwarding = "net/ipv6/conf/all/forwarding";
 
 struct UplinkEnds {
   std::uint32_t host = 0;
@@ -30,10 +28,13 @@ Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const Upli
 Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                    const links::Prefix& gateway);
 
-// Lets the host forward what comes from the switch, also past Docker's rules. Returns what an
-// operator has to do, if only they can; empty: nothing.
-Result<std::string> AllowForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
-                                    const Logger& log);
+// Turns forwarding on where it is off, but only for what comes from or goes to a switch. `guard`:
+// the rules for that which the last call has installed.
+Status TurnOnForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
+                        std::string& guard, const Logger& log);
+// Lets the switch's packets past Docker's rules. Returns what an operator has to do about other
+// firewalls; empty: nothing.
+Result<std::string> PassFirewall(const SwitchKernel& kernel, const std::string& name, bool ipv6);
 
 // Pure: the base chains, such as "ip filter FORWARD", that drop what no rule accepts when it is
 // forwarded; from what `nft list chains` prints.

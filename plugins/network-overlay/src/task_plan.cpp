@@ -120,16 +120,39 @@ std::vector<PublishedPort> IngressPorts(const pb::Task& task) {
   return out;
 }
 
-// The line of the machine's file that begins with `key`, without it.
-std::string LineOf(const std::string& resolv_conf, std::string_view key) {
+bool OfSameStack(const pb::Task& task, const pb::Network& network) {
+  constexpr const char* kStack = "com.docker.stack.namespace";
+  const auto& own = task.service_annotations().labels();
+  const auto& its = network.spec().annotations().labels();
+  return own.contains(kStack) && its.contains(kStack) && own.at(kStack) == its.at(kStack);
+}
+
+// The machine's settings, where the service has none.
+pb::ContainerSpec::DNSConfig WithDefaults(pb::ContainerSpec::DNSConfig dns,
+                                          const std::string& resolv_conf) {
+  pb::ContainerSpec::DNSConfig host;
   std::istringstream lines(resolv_conf);
-  std::string found;
   for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with(key) && line.size() > key.size() && line[key.size()] == ' ') {
-      found = line.substr(key.size() + 1);
+    std::istringstream words(line);
+    std::string key;
+    words >> key;
+    const bool search = key == "search" || key == "domain";
+    if (search) host.clear_search();
+    for (std::string word; words >> word && word[0] != '#' && word[0] != ';';) {
+      if (search) host.add_search(word);
+      if (key == "options") host.add_options(word);
+      if (key != "nameserver") continue;
+      // A task reaches neither the machine's loopback interface nor, by default, IPv6.
+      const auto server = links::IpAddress::Parse(word);
+      if (server && !server->ipv6() && !server->loopback() && !server->unspecified()) {
+        host.add_nameservers(word);
+      }
     }
   }
-  return found;
+  if (dns.nameservers().empty()) *dns.mutable_nameservers() = host.nameservers();
+  if (dns.search().empty()) *dns.mutable_search() = host.search();
+  if (dns.options().empty()) *dns.mutable_options() = host.options();
+  return dns;
 }
 
 template <class Strings>
@@ -139,19 +162,54 @@ std::string Words(const Strings& strings) {
   return out;
 }
 
-std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, const std::string& host) {
-  const std::string search = dns.search().empty() ? LineOf(host, "search") : Words(dns.search());
+// A task without overlay networks asks other servers itself, also while swarmd is restarted.
+std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay) {
+  std::string out;
   std::string options = Words(dns.options());
-  if (options.find("ndots:") == std::string::npos) {
-    options += (options.empty() ? "" : " ") + std::string("ndots:0");
+  if (on_overlay) {
+    out = "nameserver 127.0.0.11\n";
+    if (options.find("ndots:") == std::string::npos) {
+      options += options.empty() ? "ndots:0" : " ndots:0";
+    }
+  } else {
+    for (const std::string& server : dns.nameservers()) out += "nameserver " + server + "\n";
   }
-  std::string out = "nameserver 127.0.0.11\n";
   // A single dot means: none.
+  const std::string search = Words(dns.search());
   if (!search.empty() && search != ".") out += "search " + search + "\n";
-  return out + "options " + options + "\n";
+  return options.empty() ? out : out + "options " + options + "\n";
+}
+
+// The gateway stands for the predefined network `bridge`, but for no other.
+Status CheckOnlyBridge(const pb::Task& task) {
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    const pb::NetworkSpec& spec = attachment.network().spec();
+    if (spec.annotations().name() == "bridge") continue;
+    return {Code::kFailedPrecondition,
+            "network " + spec.annotations().name() + " has the driver \"" +
+                spec.driver_config().name() +
+                "\"; this node connects only overlay networks and the network bridge"};
+  }
+  return Status::Ok();
 }
 
 }  // namespace
+
+// Another stack may have a service of the same name on a network that both share.
+std::vector<std::string> TaskPlan::SearchOrder() const {
+  std::vector<std::string> out;
+  for (const bool own : {true, false}) {
+    for (const PlannedNetwork& planned : networks) {
+      if (planned.of_own_stack == own) out.push_back(planned.network.id);
+    }
+  }
+  return out;
+}
+
+bool HasOverlay(const pb::Task& task) {
+  return std::any_of(task.networks().begin(), task.networks().end(),
+                     [](const auto& attachment) { return IsOverlay(attachment.network()); });
+}
 
 bool IsOverlay(const pb::Network& network) {
   const std::string& made = network.driver_state().name();
@@ -198,7 +256,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
       return Status(Code::kInvalidArgument,
                     "task " + task.id() + " has no address on network " + network.name);
     }
-    PlannedNetwork planned{network, attachment.addresses(0), EndpointOf(request, attachment)};
+    PlannedNetwork planned{network, attachment.addresses(0), EndpointOf(request, attachment),
+                           OfSameStack(task, attachment.network())};
     if (network.ingress) {
       planned.endpoint.ports = IngressPorts(task);
       out.ingress = std::move(planned);
@@ -210,6 +269,7 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
       out.networks.push_back(std::move(planned));
     }
   }
+  if (!out.OnOverlay()) SWARM_RETURN_IF_ERROR(CheckOnlyBridge(task));
   if (out.ipv6 && out.ingress) AddTwins(*out.ingress);
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() == pb::PortConfig::HOST) out.host_ports.push_back(port);
@@ -218,7 +278,9 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   SWARM_ASSIGN_OR_RETURN(out.publish_address, PublishAddress(task, out.ipv6));
   const pb::ContainerSpec::DNSConfig& dns = task.spec().container().dns_config();
   out.name_servers.assign(dns.nameservers().begin(), dns.nameservers().end());
-  out.resolv_conf = ResolvConf(dns, host_resolv_conf);
+  const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);
+  out.resolv_conf = ResolvConf(complete, out.OnOverlay());
+  out.needs_name_server = !out.OnOverlay() && complete.nameservers().empty();
   // The ingress network is never internal: clients of published ports need their answers.
   out.outside = out.networks.empty() || out.ingress ||
                 std::any_of(out.networks.begin(), out.networks.end(),

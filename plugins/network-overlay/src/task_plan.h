@@ -16,6 +16,7 @@ struct PlannedNetwork {
   OverlayNetwork network;
   std::string address;  // with prefix length
   Endpoint endpoint;    // without id and member
+  bool of_own_stack = false;
 };
 
 struct TaskPlan {
@@ -26,15 +27,23 @@ struct TaskPlan {
   std::string publish_address;  // of the node, for host_ports; empty: all
   std::vector<std::string> name_servers;
   std::string resolv_conf;
+  // The name server at the gateway has to be added to `resolv_conf`, which names no other.
+  bool needs_name_server = false;
   bool outside = true;
   bool ipv6 = false;  // one of its networks has it
   bool sctp = false;  // one of its ports has it
+
+  // If not, the task has only the gateway: the way out of the node, and its ports in mode `host`.
+  bool OnOverlay() const { return !networks.empty() || ingress; }
+  // Ids of the networks whose names the task finds. The first that knows a name answers.
+  std::vector<std::string> SearchOrder() const;
 };
 
 bool IsOverlay(const pb::Network& network);
+bool HasOverlay(const pb::Task& task);
 // InvalidArgument if the managers have not given it what it needs.
 Result<OverlayNetwork> NetworkOf(const pb::Network& network);
-// `host_resolv_conf`: what the machine has, for its search domains.
+// `host_resolv_conf`: what the machine has.
 Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host_resolv_conf);
 
 }  // namespace swarm::network_overlay

@@ -5,6 +5,14 @@
 
 namespace swarm::network_overlay {
 
+std::string Hosts::Shell(int host, const std::string& script) const {
+  std::vector<std::string> argv = network_.On(host);
+  argv.insert(argv.end(), {"sh", "-ec", script});
+  const swarm::test::Finished done = swarm::test::Execute(argv);
+  EXPECT_EQ(done.code, 0) << script << ": " << done.err;
+  return done.out;
+}
+
 std::string Hosts::Rules(int host) const {
   std::string rules;
   const Status status = At(host).Inside([&] {

@@ -167,6 +167,8 @@ class Hosts {
   Status Open(int host, Switch& made) const {
     return At(host).Inside([&] { return made.Open(); });
   }
+  // Runs a script of the shell there, which must succeed, and returns what it prints.
+  std::string Shell(int host, const std::string& script) const;
   // What `nft list ruleset` prints there.
   std::string Rules(int host) const;
   // Whether a switch has left something there.

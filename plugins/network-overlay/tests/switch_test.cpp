@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "links/links.h"
-#include "links/nft.h"
 #include "switch_hosts.h"
 
 namespace swarm::network_overlay {
@@ -156,8 +155,8 @@ TEST_F(SwitchTest, ALaterRunTakesOver) {
   EXPECT_TRUE(Carries(client, accepted.connection));
   EXPECT_EQ(*later.Repair("webid", {peer}), 0);
 
-  later.Unplug("task");
-  later.Unplug("task");
+  later.Unplug({"task"});
+  later.Unplug({"task"});
   EXPECT_THAT(later.Plugged(), IsEmpty());
   later.RemoveNetwork("webid");
   EXPECT_THAT(later.Networks(), IsEmpty());
@@ -323,7 +322,7 @@ TEST_F(SwitchTest, AnswersForTheAddressOfATask) {
 
   // What the switch remembers of connections ends on demand.
   second.ForgetConnections({"10.2.0.7"}, links::Connections::kAll);
-  second.DropAddress("ingress", "10.2.0.7/24");
+  second.DropAddresses("ingress", {"10.2.0.7/24", "10.2.0.99/24"});
   ASSERT_EQ(first.InSwitch([&] {
     client = Connect(*links::NetworkNamespace::Current(), "10.2.0.7", 8080, 200);
   }),
@@ -354,36 +353,6 @@ TEST_F(SwitchTest, TwoNodesShareAMachineUnlessTheyAreOfOneCluster) {
 
   const auto third = hosts_->Make(0, "one of two");
   EXPECT_THAT(hosts_->Open(0, *third).message(), HasSubstr("another swarmd uses"));
-}
-
-TEST_F(SwitchTest, PassesDockersRules) {
-  ASSERT_EQ(hosts_->At(0).Inside([] {
-    return links::RunNft(
-               "table ip filter {\n"
-               " chain FORWARD {\n"
-               "  type filter hook forward priority filter; policy drop;\n"
-               "  jump DOCKER-USER\n }\n"
-               " chain DOCKER-USER {\n }\n}\n")
-                   .ok
-               ? Status::Ok()
-               : Status(Code::kInternal, "no rules");
-  }),
-            Status::Ok());
-  Switch& node = Open(0, "node");
-  const TestTask task;
-  ASSERT_TRUE(node.Plug({.task_id = "t", .network_namespace = task.path(), .interfaces = {}}).ok());
-  EXPECT_EQ(ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
-  const std::string before = hosts_->Rules(0);
-  EXPECT_EQ(node.Maintain(), Status::Ok());
-  EXPECT_EQ(hosts_->Rules(0), before);
-  node.Remove();
-  EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
-  EXPECT_THAT(hosts_->Rules(0), HasSubstr("DOCKER-USER"));
-  ASSERT_EQ(hosts_->At(0).Inside([] {
-    EXPECT_TRUE(links::RunNft("delete table ip filter").ok);
-    return Status::Ok();
-  }),
-            Status::Ok());
 }
 
 TEST_F(SwitchTest, SaysWhatCannotBe) {

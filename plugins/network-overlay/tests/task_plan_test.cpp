@@ -64,6 +64,49 @@ TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
   EXPECT_EQ(plan->resolv_conf, "nameserver 127.0.0.11\noptions ndots:2\n");
 }
 
+TEST(TaskPlanTest, TheMachinesDomainAndOptionsAreTheDefaults) {
+  EXPECT_EQ(
+      PlanTask(Request(), "search a\ndomain\tb # c\noptions ndots:2\noptions rotate")->resolv_conf,
+      "nameserver 127.0.0.11\nsearch b\noptions ndots:2 rotate\n");
+}
+
+TEST(TaskPlanTest, ATaskWithoutNetworksAsksTheServersThatItCanReach) {
+  ConnectRequest request = Request();
+  request.task.clear_networks();
+  const std::string unreachable = "nameserver 127.0.0.1\nnameserver 2001:db8::53\nsearch a\n";
+  auto plan = PlanTask(request, unreachable + "nameserver 192.0.2.53\n");
+  EXPECT_EQ(plan->resolv_conf, "nameserver 192.0.2.53\nsearch a\n");
+  EXPECT_FALSE(plan->needs_name_server);
+  EXPECT_TRUE(plan->outside);
+  EXPECT_TRUE(PlanTask(request, unreachable)->needs_name_server);
+  request.task.mutable_spec()->mutable_container()->mutable_dns_config()->add_nameservers(
+      "192.0.2.9");
+  EXPECT_EQ(PlanTask(request, "nameserver 192.0.2.53\n")->resolv_conf, "nameserver 192.0.2.9\n");
+}
+
+TEST(TaskPlanTest, TheGatewayStandsOnlyForThePredefinedBridge) {
+  ConnectRequest request;
+  pb::NetworkSpec& spec = *request.task.add_networks()->mutable_network()->mutable_spec();
+  spec.mutable_annotations()->set_name("bridge");
+  spec.mutable_driver_config()->set_name("bridge");
+  EXPECT_FALSE(PlanTask(request, "")->OnOverlay());
+  spec.mutable_annotations()->set_name("lan");
+  spec.mutable_driver_config()->set_name("macvlan");
+  EXPECT_THAT(PlanTask(request, "").status().message(),
+              HasSubstr("lan has the driver \"macvlan\""));
+}
+
+TEST(TaskPlanTest, NamesAreSoughtOnTheNetworksOfTheOwnStackFirst) {
+  constexpr const char* kStack = "com.docker.stack.namespace";
+  ConnectRequest request = Request();
+  AddNetwork(&request.task, "n2", "10.0.2.0/24", "10.0.2.7/24");
+  auto& own = *request.task.mutable_networks(1)->mutable_network()->mutable_spec();
+  (*own.mutable_annotations()->mutable_labels())[kStack] = "zeta";
+  EXPECT_THAT(PlanTask(request, "")->SearchOrder(), ElementsAre("n1", "n2"));
+  (*request.task.mutable_service_annotations()->mutable_labels())[kStack] = "zeta";
+  EXPECT_THAT(PlanTask(request, "")->SearchOrder(), ElementsAre("n2", "n1"));
+}
+
 TEST(TaskPlanTest, EncryptionAndTheMtuBelowCountForTheMtu) {
   ConnectRequest request = Request();
   auto& options = *request.task.mutable_networks(0)
