@@ -14,7 +14,7 @@ namespace {
 using testing::HasSubstr;
 
 TEST(DiskFullTest, RefusesWithTheReasonAndGoesOnWhenThereIsSpace) {
-  if (geteuid() != 0) GTEST_SKIP() << "mounting needs root";
+  if (Execute({"unshare", "--mount", "true"}).code != 0) GTEST_SKIP() << "mounting needs root";
   const TemporaryFolder folder;
   SmallDisk disk(folder / "disk", "24m");
   ASSERT_TRUE(disk.mounted());

@@ -31,7 +31,6 @@ class DockerEnginesTest : public testing::Test {
     ASSERT_TRUE(second_.Start({"--label", "disk=hdd"})) << second_.log();
     std::string addresses = "'" + second_.address() + "'";
     for (auto& engine : more_) {
-      // All old ones of a machine have the same ID.
       engine = std::make_unique<DockerEngine>(NewestRelease());
       ASSERT_TRUE(engine->Start()) << engine->log();
       addresses += ", '" + engine->address() + "'";
@@ -171,7 +170,6 @@ void DockerEnginesTest::UseContainers() {
 }
 
 void DockerEnginesTest::UseCompose() {
-  if (Execute({"docker-compose", "version"}).code != 0) return;
   std::filesystem::create_directory(manager_.folder() / "shop");
   WriteText(manager_.folder() / "shop/docker-compose.yml", R"(version: "3"
 services:

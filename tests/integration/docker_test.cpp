@@ -15,9 +15,7 @@ namespace {
 class DockerTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (const auto why = DockerEngine::Unavailable()) {
-      FAIL() << *why;
-    }
+    if (const auto why = DockerEngine::Unavailable()) GTEST_SKIP() << *why;
     // Its containers outlive a crash, so that one can see whether they are kept.
     ASSERT_TRUE(engine_.Start({"--live-restore"})) << engine_.log();
     ASSERT_TRUE(StartManager()) << manager_.log();

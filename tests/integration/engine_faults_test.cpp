@@ -128,6 +128,8 @@ TEST_F(EngineFaultsTest, EachTroubleIsNamedAndPasses) {
   ASSERT_TRUE(engine_.Start()) << engine_.log();
   Time("started again", Back(node));
   engine_.Stop();
+  // If it came back between two pings, the manager would ask for its ID only after up to a minute.
+  ASSERT_TRUE(Shows(tcp(), "refused")) << Row(tcp());
   std::filesystem::remove(engine_.folder() + "/data/engine-id");
   ASSERT_TRUE(engine_.Start()) << engine_.log();
   Time("returns with another ID",

@@ -2,7 +2,8 @@
 add_library(swarm_test_support STATIC
   src/certificates.cpp src/cluster.cpp src/cut_network.cpp src/guardian.cpp src/process.cpp)
 target_include_directories(swarm_test_support PUBLIC include)
-target_link_libraries(swarm_test_support PUBLIC swarm::core PRIVATE swarm_warnings)
+target_link_libraries(swarm_test_support PUBLIC swarm::core PRIVATE GTest::gtest swarm_warnings)
+swarm_add_test(support_test LABEL unit SOURCES tests/support_test.cpp LINK swarm_test_support)
 
 # A real Docker Engine for a test.
 add_library(swarm_test_engine STATIC src/docker_engine.cpp)

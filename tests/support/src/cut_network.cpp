@@ -25,6 +25,9 @@ std::optional<std::string> CutNetwork::Unavailable() {
     if (!Run({"sh", "-c", std::string("command -v ") + program}))
       return std::string(program) + " is not installed";
   }
+  // Root in a container often lacks the capability.
+  static const bool allowed = Run({"unshare", "--net", "--mount", "true"});
+  if (!allowed) return "this process lacks the right to make namespaces";
   return std::nullopt;
 }
 

@@ -10,6 +10,7 @@
 #include <stdexcept>
 
 #include "runtime/production.h"
+#include "support/cut_network.h"
 
 namespace swarm::test {
 namespace {
@@ -43,13 +44,14 @@ EngineRelease UsualRelease() {
 }
 
 EngineRelease NewestRelease() {
-  return DockerEngine::Unavailable(EngineRelease::kNewer) ? EngineRelease::kInstalled
-                                                          : EngineRelease::kNewer;
+  return std::getenv("SWARM_TEST_MIXED_ENGINES") == nullptr ? UsualRelease()
+                                                            : EngineRelease::kNewer;
 }
 
 std::optional<std::string> DockerEngine::Unavailable(EngineRelease release) {
   if (geteuid() != 0) return "a Docker Engine needs root";
-  std::vector<std::string> programs = {"busybox", "ip", "nsenter"};
+  if (auto reason = CutNetwork::Unavailable()) return reason;
+  std::vector<std::string> programs = {"busybox"};
   if (release == EngineRelease::kInstalled)
     programs.insert(programs.end(), {"dockerd", "docker"});
   else if (const Finished where = WhereNewer(); where.code != 0)
@@ -62,6 +64,11 @@ std::optional<std::string> DockerEngine::Unavailable(EngineRelease release) {
 
 DockerEngine::DockerEngine(EngineRelease release)
     : release_(release), folder_(MakeFolder()), runtime_(MakeRuntime()) {
+  // A fixture makes its members before it can skip.
+  if (CutNetwork::Unavailable()) {
+    std::filesystem::remove(folder_);
+    return;
+  }
   if (!MakeNamespace()) throw std::runtime_error("cannot make a network namespace");
   guardian_ = std::make_unique<Guardian>(
       std::vector<std::string>{SourceDirectory() + "/tests/support/clean-engine", folder_,
@@ -148,6 +155,13 @@ bool DockerEngine::Start(const std::vector<std::string>& arguments) {
         exec_root(), std::string("--data-root"), folder_ + "/data", std::string("--pidfile"),
         folder_ + "/pid", std::string("--cgroup-parent"), "/" + namespace_})
     argv.push_back(word);
+  if (release_ == EngineRelease::kInstalled) {
+    // Debian 12's release takes its ID from a key in /etc/docker, which all engines of a machine
+    // would share. This puts the key where newer releases keep their ID.
+    const std::string settings = folder_ + "/daemon.json";
+    WriteText(settings, R"({"deprecated-key-path": ")" + folder_ + R"(/data/engine-id"})");
+    argv.insert(argv.end(), {"--config-file", settings});
+  }
   argv.insert(argv.end(), arguments_.begin(), arguments_.end());
   process_ = std::make_unique<Process>(argv, folder_ + "/dockerd.log");
   // Engines wait for each other: iptables has one lock for all namespaces.

@@ -1,6 +1,7 @@
 #include "support/process.h"
 
 #include <fcntl.h>
+#include <gtest/gtest.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -55,6 +56,21 @@ int ExitCode(int status) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+// Gives a log a second name in the folder that ./test keeps after a failure. So it outlasts its
+// temporary folder, also if the test crashes. A log on another mount gets none.
+void KeepLog(const std::filesystem::path& log) {
+  const char* kept = std::getenv("SWARM_TEST_LOGS");
+  if (kept == nullptr) return;
+  std::filesystem::path folder = kept;
+  if (const auto* test = testing::UnitTest::GetInstance()->current_test_info()) {
+    folder /= std::string(test->test_suite_name()) + "." + test->name();
+  }
+  folder /= log.parent_path().filename();
+  std::error_code ignored;
+  std::filesystem::create_directories(folder, ignored);
+  std::filesystem::create_hard_link(log, folder / log.filename(), ignored);
+}
+
 }  // namespace
 
 bool Eventually(const std::function<bool()>& condition, std::chrono::milliseconds limit) {
@@ -87,7 +103,9 @@ Finished Execute(const std::vector<std::string>& argv,
 
 Process::Process(const std::vector<std::string>& argv, const std::string& log,
                  const std::map<std::string, std::string>& environment)
-    : pid_(Spawn(argv, log, log, environment)) {}
+    : pid_(Spawn(argv, log, log, environment)) {
+  KeepLog(log);
+}
 
 Process::~Process() {
   if (running()) {

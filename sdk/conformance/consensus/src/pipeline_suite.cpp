@@ -189,7 +189,7 @@ TEST_P(ConsensusSuite, TakesANewLogKeyWhileItRuns) {
   // The last entry with the old key may need one more before a snapshot can replace it.
   rig_.Commit(2);
   ASSERT_TRUE(rig_.RunUntil([&] { return done.has_value(); }));
-  if (done->code() == Code::kUnimplemented) return;  // it keeps no log on disk
+  if (done->code() == Code::kUnimplemented) GTEST_SKIP() << "it keeps no log on disk";
   ASSERT_EQ(*done, Status::Ok());
   done.reset();
   rig_.consensus().UseLogKey(key, [&done](Status status) { done = std::move(status); });

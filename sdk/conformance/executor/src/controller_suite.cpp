@@ -72,7 +72,7 @@ TEST_P(ExecutorSuite, AStartThatFailsSaysWhy) {
 TEST_P(ExecutorSuite, AnOperationThatTakesTooLongFails) {
   bool limited = false;
   const pb::Task spec = TaskOf([&](auto& c) { limited = rig().TakeTooLong(c); });
-  if (!limited) return;  // nothing takes too long
+  if (!limited) GTEST_SKIP() << GetParam().name << " has no time limit";
   Controller& task = Control(spec);
   StepResult end = Run(task, &Controller::Prepare);
   if (end.status.ok()) end = Run(task, &Controller::Start);
@@ -185,7 +185,7 @@ TEST_P(ExecutorSuite, ATaskOutlivesItsExecutor) {
   Launch(first);
   const auto pid = first.ContainerStatus()->pid();
   Close(first);
-  if (!rig().Restart()) return;  // its tasks live in its memory
+  if (!rig().Restart()) GTEST_SKIP() << "the tasks of " << GetParam().name << " end with it";
   Controller& second = Control(spec);
   const Pending wait = Begin(second, &Controller::Wait);
   second.Cancel();
@@ -199,7 +199,7 @@ TEST_P(ExecutorSuite, AnExitCodeOutlivesTheExecutor) {
   Controller& first = Control(spec);
   Launch(first);
   Close(first);
-  if (!rig().Restart()) return;  // its tasks live in its memory
+  if (!rig().Restart()) GTEST_SKIP() << "the tasks of " << GetParam().name << " end with it";
   EXPECT_EQ(Run(Control(spec), &Controller::Wait).exit_code, 7);
 }
 

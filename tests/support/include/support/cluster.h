@@ -9,7 +9,7 @@
 
 namespace swarm::test {
 
-// A port of this machine's loopback that nobody has at the moment.
+// A TCP port of the loopback, reserved until this program ends. Its server must set SO_REUSEADDR.
 int FreePort();
 
 class Manager {

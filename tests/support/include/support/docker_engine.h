@@ -22,7 +22,7 @@ enum class EngineRelease {
 };
 // What a suite's engines are that it says nothing about: ctest runs some suites with each release.
 EngineRelease UsualRelease();
-// For clusters of several engines: the newer one, or on machines without it the installed one.
+// For clusters of several engines: the newer one in the stage newer-engine, else the installed one.
 EngineRelease NewestRelease();
 
 class DockerEngine {
