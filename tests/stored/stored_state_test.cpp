@@ -4,6 +4,7 @@
 #include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <future>
 
 #include "log_keys.h"
@@ -19,21 +20,31 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-std::string Stored(const std::string& name) {
-  return SourceDirectory() + "/tests/stored/1/" + name;
-}
-
 // The control API shows these two differently from what is stored.
 template <class Object>
 void Normalise(Object&) {}
 void Normalise(pb::Node& node) { node.clear_manager_status(); }
 void Normalise(pb::Secret& secret) { secret.mutable_spec()->clear_data(); }
+// The update of this service ended after its list was made.
+void Normalise(pb::Service& service) {
+  if (service.spec().annotations().name() != "shop_app") return;
+  service.mutable_meta()->clear_version();
+  service.mutable_meta()->clear_updated_at();
+  service.clear_update_status();
+}
+
+// Removes the objects that a list leaves out, and tells how many there were.
+template <class Object, class Predicate>
+int Remove(google::protobuf::RepeatedPtrField<Object>& all, Predicate unlisted) {
+  const int before = all.size();
+  all.erase(std::remove_if(all.begin(), all.end(), unlisted), all.end());
+  return before - all.size();
+}
 
 template <class Object>
 void ExpectObjects(const std::string& file, const google::protobuf::RepeatedPtrField<Object>& all) {
   google::protobuf::ListValue list;
-  ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(ReadText(Stored(file)), &list).ok())
-      << file;
+  ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(ReadText(file), &list).ok()) << file;
   ASSERT_GT(list.values_size(), 0) << file;
   EXPECT_EQ(all.size(), list.values_size()) << file;
   for (const google::protobuf::Value& value : list.values()) {
@@ -59,17 +70,21 @@ void ExpectObjects(const std::string& file, const google::protobuf::RepeatedPtrF
 class StoredStateTest : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
-    const Finished unpacked = Execute(
-        {"tar", "--extract", "--file", Stored(name() + ".tar.xz"), "--directory", folder_ / ""});
+    const Finished unpacked =
+        Execute({"tar", "--extract", "--file", Stored(".tar.xz"), "--directory", folder_ / ""});
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
   }
 
-  std::string name() const { return GetParam(); }
+  // The parameter is the release's number and the folder's name, as in "1/alone".
+  std::string name() const { return std::string(GetParam()).substr(2); }
+  std::string Stored(const std::string& ending) const {
+    return SourceDirectory() + "/tests/stored/" + GetParam() + ending;
+  }
 
   Result<LogKeys> ReadKeys() {
     std::string kek;
     if (name() == "locked") {
-      std::string text = ReadText(Stored("locked.key"));
+      std::string text = ReadText(Stored(".key"));
       text.erase(text.find_last_not_of('\n') + 1);
       SWARM_ASSIGN_OR_RETURN(kek, pki::ParseUnlockKey(text));
     }
@@ -113,19 +128,33 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
 };
 
 TEST_P(StoredStateTest, HoldsTheSameObjects) {
-  const Result<pb::StoreSnapshot> objects = Read();
+  Result<pb::StoreSnapshot> objects = Read();
   ASSERT_TRUE(objects.ok()) << objects.status();
   EXPECT_EQ(objects->clusters_size(), 1);
-  ExpectObjects(name() + ".service.json", objects->services());
-  ExpectObjects(name() + ".task.json", objects->tasks());
-  ExpectObjects(name() + ".node.json", objects->nodes());
-  ExpectObjects(name() + ".network.json", objects->networks());
-  ExpectObjects(name() + ".secret.json", objects->secrets());
-  ExpectObjects(name() + ".config.json", objects->configs());
+  if (std::string_view(GetParam()).starts_with("2/")) {
+    const auto replaced = [](const pb::Task& task) { return task.desired_state() == pb::SHUTDOWN; };
+    const auto schedule = [](const pb::Resource& one) { return one.kind() == "swarm.schedule"; };
+    EXPECT_EQ(Remove(*objects->mutable_tasks(), replaced), 1);
+    EXPECT_EQ(Remove(*objects->mutable_resources(), schedule), 1);
+    ExpectObjects(Stored(".volume.json"), objects->volumes());
+    ExpectObjects(Stored(".engine.json"), objects->resources());
+  }
+  ExpectObjects(Stored(".service.json"), objects->services());
+  ExpectObjects(Stored(".task.json"), objects->tasks());
+  ExpectObjects(Stored(".node.json"), objects->nodes());
+  ExpectObjects(Stored(".network.json"), objects->networks());
+  ExpectObjects(Stored(".secret.json"), objects->secrets());
+  ExpectObjects(Stored(".config.json"), objects->configs());
 }
 
-INSTANTIATE_TEST_SUITE_P(FirstRelease, StoredStateTest, testing::Values("alone", "group", "locked"),
-                         [](const auto& info) { return std::string(info.param); });
+std::string CaseName(const testing::TestParamInfo<const char*>& info) {
+  return std::string(info.param).substr(2);
+}
+
+INSTANTIATE_TEST_SUITE_P(FirstRelease, StoredStateTest,
+                         testing::Values("1/alone", "1/group", "1/locked"), CaseName);
+INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest, testing::Values("2/plain", "2/locked"),
+                         CaseName);
 
 }  // namespace
 }  // namespace swarm::test
