@@ -1,6 +1,7 @@
 # swarm_add_library(<name> SOURCES ... LINK ...)     a static library of our own code
 # swarm_add_plugin(<name> SOURCES ... LINK ...)      <name>_lib (the logic) and the module libswarm_<id>.so
 # swarm_add_test(<name> SOURCES ... LINK ... LABEL unit|conformance|loader|simulation|integration|interop|fuzz [TSAN] [WAITS])
+#   the label decides in which stage of ./test the suite runs
 #   unit and simulation also run under ASan+UBSan; TSAN marks what also runs under ThreadSanitizer
 #   WAITS marks suites with real programs that mostly wait: several run at once, each in its own network
 # In a plugin's name `-` is allowed; in its id it becomes `_`.
@@ -258,7 +259,32 @@ function(swarm_with_newer_engine suite)
     set(filter "${ARGN}")
   endif()
   swarm_add_variant(${suite} ${suite}_newer_engine tests/support/own-network "${filter}")
+  set_tests_properties(${suite}_newer_engine PROPERTIES LABELS "newer-engine;waits")
   set_property(TEST ${suite}_newer_engine APPEND PROPERTY ENVIRONMENT SWARM_TEST_NEWER_ENGINE=1)
+endfunction()
+
+# swarm_with_mixed_engines(<suite> [FILTER]): runs the suite's cases once more, with the newer engine
+# only where they ask for NewestRelease(). In the suite's own folder.
+function(swarm_with_mixed_engines suite)
+  if(NOT SWARM_TESTS)
+    return()
+  endif()
+  set(filter "*")
+  if(ARGN)
+    set(filter "${ARGN}")
+  endif()
+  swarm_add_variant(${suite} ${suite}_mixed_engines tests/support/own-network "${filter}")
+  set_tests_properties(${suite}_mixed_engines PROPERTIES LABELS "newer-engine;waits")
+  set_property(TEST ${suite}_mixed_engines APPEND PROPERTY ENVIRONMENT SWARM_TEST_MIXED_ENGINES=1)
+endfunction()
+
+# swarm_with_other_builds(<suite> asan|tsan|release ...): this suite with real programs also runs against
+# the programs of those presets. In the suite's own folder.
+function(swarm_with_other_builds suite)
+  if(SWARM_TESTS)
+    list(TRANSFORM ARGN APPEND -programs OUTPUT_VARIABLE labels)
+    set_property(TEST ${suite} APPEND PROPERTY LABELS ${labels})
+  endif()
 endfunction()
 
 # swarm_with_debians_kernel(<suite> FILTER): these cases need IPVS, ESP or SCTP, so they run in a virtual
@@ -273,8 +299,11 @@ function(swarm_with_debians_kernel suite filter)
   set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${filter})
 endfunction()
 
-# Targets that build just what a sanitizer's run needs.
+# Targets that build just what a sanitizer's run needs: its suites, and the programs of a node.
 function(swarm_add_suite_targets)
+  get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
+  add_custom_target(node_programs)
+  add_dependencies(node_programs swarmd swarmctl ${plugins})
   foreach(kind asan tsan)
     string(TOUPPER ${kind} upper)
     get_property(suites GLOBAL PROPERTY SWARM_${upper}_SUITES)

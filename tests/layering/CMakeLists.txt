@@ -1,13 +1,15 @@
 # Who may include whom.
 swarm_add_test(layering_test LABEL unit SOURCES layering_test.cpp source_tree.cpp)
 
-# How the sources look, and what clang-tidy finds in the newer ones.
+# How the sources look, and what the linters find in the newer ones.
 if(SWARM_TESTS)
   add_test(NAME format_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/formatted ${CMAKE_SOURCE_DIR})
   set_tests_properties(format_test PROPERTIES LABELS format TIMEOUT 600)
   add_test(NAME tidy_test COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy)
-  set_tests_properties(tidy_test PROPERTIES LABELS tidy TIMEOUT 3600 RUN_SERIAL ON
+  set_tests_properties(tidy_test PROPERTIES LABELS lint TIMEOUT 3600 RUN_SERIAL ON
     ENVIRONMENT SWARM_BUILD_DIR=${CMAKE_BINARY_DIR})
+  add_test(NAME python_lint_test COMMAND ${CMAKE_SOURCE_DIR}/tools/lint-python)
+  set_tests_properties(python_lint_test PROPERTIES LABELS lint TIMEOUT 600)
   # As ./quickstart does it.
   add_test(NAME without_tests_test COMMAND ${CMAKE_COMMAND} -S ${CMAKE_SOURCE_DIR}
     -B ${CMAKE_BINARY_DIR}/without_tests -G Ninja -DCMAKE_BUILD_TYPE=Release -DSWARM_TESTS=OFF)

@@ -1,0 +1,102 @@
+"""The stages of a run: what each one needs first, and which suites it runs."""
+import os
+import shutil
+from dataclasses import dataclass, field
+
+Command = tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Step:
+    """Something that is built or fetched, once in a run."""
+    name: str
+    commands: tuple[Command, ...]
+    # The suites find the last line of the output in this environment variable.
+    variable: str = ""
+
+
+@dataclass(frozen=True)
+class Selection:
+    """The suites of a preset that have one of these labels."""
+    preset: str
+    labels: frozenset[str]
+    # In a value, {logs} stands for the folder of the suite's logs.
+    environment: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Stage:
+    name: str
+    summary: str
+    steps: tuple[Step, ...]
+    selections: tuple[Selection, ...]
+
+
+def configure(preset: str) -> Step:
+    return Step(f"configure-{preset}", (("cmake", "--preset", preset),))
+
+
+def build(preset: str, *targets: str) -> Step:
+    return Step(f"build-{preset}", (("cmake", "--build", "--preset", preset, "--target", *targets),))
+
+
+def of_dev(*labels: str) -> tuple[Selection, ...]:
+    return (Selection("dev", frozenset(labels)),)
+
+
+def against(preset: str, environment: dict[str, str]) -> Selection:
+    """Suites of the dev build that start the programs of another build."""
+    folder = os.path.abspath(f"build/{preset}")
+    return Selection("dev", frozenset([f"{preset}-programs"]), {"SWARM_BUILD_DIR": folder, **environment})
+
+
+def sanitizer_stage(preset: str, summary: str) -> Stage:
+    symbolizer = f"external_symbolizer_path={shutil.which('addr2line')}"
+    options = {
+        "ASAN_OPTIONS": f"{symbolizer}:detect_stack_use_after_return=1:strict_string_checks=1",
+        "UBSAN_OPTIONS": f"{symbolizer}:print_stacktrace=1",
+        # gRPC and its libraries are not instrumented, so what happens inside them cannot be judged.
+        "TSAN_OPTIONS": f"{symbolizer}:ignore_noninstrumented_modules=1:halt_on_error=1"
+                        f":suppressions={os.path.abspath('tsan.supp')}",
+    }
+    # A suite may not notice that one of its nodes has ended with a report, so these go into files.
+    to_files = {name: value + ":log_path={logs}/sanitizer" for name, value in options.items()}
+    return Stage(preset, summary, (DEV, build(preset, f"{preset}_suites", "node_programs")),
+                 (Selection(preset, frozenset([preset]), options), against(preset, to_files)))
+
+
+DEV = build("dev", "all")
+# As ./quickstart builds it.
+RELEASE = Step("build-release", (("cmake", "--preset", "release", "-DSWARM_TESTS=OFF"),
+                                 ("cmake", "--build", "--preset", "release")))
+
+# These run side by side.
+DEFAULT = (
+    Stage("format", "clang-format would change no file", (), of_dev("format")),
+    Stage("unit", "unit, conformance and simulation suites, and seeded fuzzing", (DEV,),
+          of_dev("unit", "conformance", "simulation", "fuzz")),
+    Stage("programs", "real programs, with Debian's Docker Engine", (DEV,),
+          of_dev("integration", "interop", "loader")),
+)
+LINT = Stage("lint", "clang-tidy, flake8 and mypy", (DEV,), of_dev("lint"))
+ALL = (
+    *DEFAULT,
+    LINT,
+    sanitizer_stage("asan", "AddressSanitizer and UBSan, also for a real swarmd under clients"),
+    sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
+    Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",
+          (DEV, Step("fetch-engine", (("tools/newer-engine",),))), of_dev("newer-engine")),
+    Stage("emulated", "IPVS, ESP and SCTP, in a virtual machine with Debian's kernel",
+          (DEV, Step("fetch-kernel", (("tools/debian-kernel",),))), of_dev("emulated")),
+    Stage("release", "the programs of the release build", (DEV, RELEASE), (against("release", {}),)),
+    Stage("packages", "the Debian packages and the operator's guide", (DEV,), of_dev("package")),
+    Stage("upgrade", "a cluster is upgraded from the previous release",
+          (DEV, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
+          of_dev("upgrade")),
+    Stage("quickstart", "./quickstart", (DEV, RELEASE),
+          (Selection("dev", frozenset(["quickstart"]),
+                     {"SWARM_QUICKSTART_BIN": os.path.abspath("build/release/bin")}),)),
+    Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
+          (Selection("fuzz", frozenset(["fuzzer"])),)),
+)
+LABELS = frozenset(label for stage in ALL for selection in stage.selections for label in selection.labels)
