@@ -15,8 +15,10 @@ namespace {
 
 constexpr std::size_t kLargestBody = 4 << 20;
 constexpr std::size_t kLargestHeaders = 64 << 10;
-constexpr std::size_t kMostAtOnce = 8;
-constexpr long kMostRedirects = 3;
+constexpr long kMostRedirects = 5;
+// A download that is slower than this for the whole timeout has stalled.
+constexpr long kLeastBytesPerSecond = 100;
+constexpr long kDownloadBuffer = 256 << 10;
 constexpr long kConnectMs = 10'000;
 constexpr int kPollMs = 1000;
 
@@ -47,9 +49,21 @@ struct Transfer {
 std::size_t TakeBody(char* data, std::size_t size, std::size_t count, void* opaque) {
   auto& transfer = *static_cast<Transfer*>(opaque);
   const std::size_t bytes = size * count;
+  if (transfer.request.receiver) {
+    long status = 0;
+    curl_easy_getinfo(transfer.easy.get(), CURLINFO_RESPONSE_CODE, &status);
+    transfer.reply.status = static_cast<int>(status);
+    if (status / 100 == 2) {
+      return transfer.request.receiver->Take(transfer.reply, {data, bytes}) ? bytes : 0;
+    }
+  }
   if (!transfer.Take(transfer.reply.body.size(), bytes, kLargestBody)) return 0;
   transfer.reply.body.append(data, bytes);
   return bytes;
+}
+
+int EndIfUnwanted(void* receiver, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<Receiver*>(receiver)->Wanted() ? 0 : 1;
 }
 
 std::string_view Trimmed(std::string_view text) {
@@ -126,7 +140,7 @@ class CurlTransport final : public Transport {
   // Returns false if there is nothing to wait for.
   bool Begin() {
     const std::lock_guard lock(mutex_);
-    while (!waiting_.empty() && transfers_.size() < kMostAtOnce) {
+    while (!waiting_.empty() && transfers_.size() < options_.most_at_once) {
       std::unique_ptr<Transfer> transfer = std::move(waiting_.front());
       waiting_.pop_front();
       SetUp(*transfer);
@@ -160,7 +174,16 @@ class CurlTransport final : public Transport {
     // A name that nobody resolves does not hold up the end.
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, kConnectMs);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(ms));
+    if (request.receiver) {
+      curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, kLeastBytesPerSecond);
+      curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, std::max(1L, static_cast<long>(ms / 1000)));
+      curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, kDownloadBuffer);
+      curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, EndIfUnwanted);
+      curl_easy_setopt(easy, CURLOPT_XFERINFODATA, request.receiver.get());
+      curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+    } else {
+      curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(ms));
+    }
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "swarmd");
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer.headers.get());
@@ -168,6 +191,14 @@ class CurlTransport final : public Transport {
       curl_easy_setopt(easy, CURLOPT_CAINFO, options_.authorities.c_str());
       curl_easy_setopt(easy, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     }
+    if (!options_.more_authorities.empty()) {
+      // This replaces the machine's bundle. libcurl still looks into the machine's folder of
+      // authorities, which holds the same certificates.
+      curl_blob pem{const_cast<char*>(options_.more_authorities.data()),
+                    options_.more_authorities.size(), CURL_BLOB_NOCOPY};
+      curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &pem);
+    }
+    if (request.direct) curl_easy_setopt(easy, CURLOPT_PROXY, "");
     if (!request.socket.empty()) {
       curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
       curl_easy_setopt(easy, CURLOPT_PROXY, "");
@@ -199,6 +230,14 @@ class CurlTransport final : public Transport {
       long status = 0;
       curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
       transfer.reply.status = static_cast<int>(status);
+      long redirects = 0;
+      const char* url = nullptr;
+      curl_easy_getinfo(easy, CURLINFO_REDIRECT_COUNT, &redirects);
+      curl_easy_getinfo(easy, CURLINFO_EFFECTIVE_URL, &url);
+      if (redirects > 0 && url != nullptr) transfer.reply.redirected_to = url;
+      curl_off_t seconds = 0;
+      curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &seconds);
+      transfer.reply.retry_after = std::chrono::seconds(std::clamp<curl_off_t>(seconds, 0, 86'400));
       auto result = code == CURLE_OK ? Result<Reply>(std::move(transfer.reply))
                                      : Result<Reply>(Explain(code, transfer));
       transfer.done(std::move(result));

@@ -1,6 +1,9 @@
 #include "registry/client.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "registry/token.h"
@@ -13,6 +16,7 @@ constexpr std::size_t kMostTokens = 1000;
 constexpr Duration kPasswordsLife = std::chrono::hours(1);
 // Asked again a little early, since the way takes time.
 constexpr Duration kMargin = std::chrono::seconds(10);
+constexpr Duration kLongestRateLimit = std::chrono::hours(1);
 
 // First the lists of several platforms, whose digest is the image's.
 constexpr const char* kAccept =
@@ -42,19 +46,52 @@ Status ErrorOf(int status) {
   }
 }
 
+bool IsLoopback(const std::string& host) {
+  if (host.starts_with("[::1]")) return true;
+  const std::string name = host.substr(0, host.find(':'));
+  in_addr address{};
+  return name == "localhost" ||
+         (inet_pton(AF_INET, name.c_str(), &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
+}
+
+// Tells a sink where in the blob the bytes of one answer belong.
+class SinkReceiver final : public http::Receiver {
+ public:
+  explicit SinkReceiver(std::shared_ptr<Sink> sink) : sink_(std::move(sink)) {}
+
+  bool Take(const http::Reply& head, std::string_view bytes) override {
+    if (!std::exchange(begun_, true) && head.status == 206) {
+      constexpr std::string_view kUnit = "bytes ";
+      const std::string range = HeaderOf(head, "content-range");
+      if (!range.starts_with(kUnit)) return false;
+      offset_ = std::strtoull(range.c_str() + kUnit.size(), nullptr, 10);
+    }
+    return sink_->Take(std::exchange(offset_, offset_ + bytes.size()), bytes);
+  }
+  bool Wanted() override { return sink_->Wanted(); }
+
+ private:
+  const std::shared_ptr<Sink> sink_;
+  bool begun_ = false;
+  std::uint64_t offset_ = 0;
+};
+
 }  // namespace
 
 struct Client::Question {
   Reference image;
   Login login;
   Pinned known;
+  Download download;  // has a sink if this is one
   Function<void(Result<Pinned>)> done;
   std::vector<std::string> hosts;  // those still to ask
   Status why;                      // of the last one that failed
 
   // About the host that is asked at the moment.
   std::string host;
-  bool whole = false;  // ask for the manifest itself, not only for its headers
+  bool plain = false;
+  Status other_scheme;  // why a host on loopback did not answer the first attempt
+  bool whole = false;   // ask for the manifest itself, not only for its headers
   bool logged_in = false;
   std::string authorization;
 
@@ -77,35 +114,60 @@ Client::Client(std::unique_ptr<http::Transport> transport, const Clock& clock,
 
 Client::~Client() = default;
 
-void Client::Resolve(Reference image, Login login, Pinned known,
-                     Function<void(Result<Pinned>)> done) {
+Client::QuestionPtr Client::NewQuestion(Reference image, Login login, bool with_mirrors) const {
   auto question = std::make_shared<Question>();
   const auto mirrors = options_.mirrors.find(image.registry);
-  if (mirrors != options_.mirrors.end()) question->hosts = mirrors->second;
+  if (with_mirrors && mirrors != options_.mirrors.end()) question->hosts = mirrors->second;
   question->hosts.push_back(image.registry);
   question->image = std::move(image);
   question->login = std::move(login);
+  return question;
+}
+
+void Client::Resolve(Reference image, Login login, Pinned known,
+                     Function<void(Result<Pinned>)> done) {
+  const QuestionPtr question = NewQuestion(std::move(image), std::move(login), true);
   question->known = std::move(known);
   question->done = std::move(done);
   AskNext(question);
 }
 
 void Client::Check(std::string registry, Login login, Function<void(Status)> done) {
-  auto question = std::make_shared<Question>();
-  question->hosts.push_back(registry);
-  question->image.registry = std::move(registry);
-  question->login = std::move(login);
+  const QuestionPtr question =
+      NewQuestion({std::move(registry), "", "", ""}, std::move(login), false);
   question->done = [done = std::move(done)](const Result<Pinned>& answer) mutable {
     done(answer.status());
   };
   AskNext(question);
 }
 
+void Client::Fetch(Reference image, Login login, Download download, Function<void(Status)> done) {
+  const QuestionPtr question =
+      NewQuestion(std::move(image), std::move(login), download.from_mirrors);
+  question->download = std::move(download);
+  question->whole = true;
+  question->done = [done = std::move(done)](const Result<Pinned>& answer) mutable {
+    done(answer.status());
+  };
+  AskNext(question);
+}
+
+Duration Client::RetryAfter(const std::string& registry, const Login& login) const {
+  const auto until = limited_until_.find(registry + "\n" + login.username);
+  if (until == limited_until_.end()) return Duration::zero();
+  return std::max(Duration::zero(), until->second - clock_.SteadyNow());
+}
+
 void Client::AskNext(const QuestionPtr& question) {
   if (question->hosts.empty()) return question->done(question->why);
   question->host = std::move(question->hosts.front());
   question->hosts.erase(question->hosts.begin());
-  question->whole = false;
+  if (RetryAfter(question->host, question->login_here()) > Duration::zero()) {
+    return GiveUp(question, ErrorOf(429));
+  }
+  question->plain = IsPlain(question->host) || found_plain_.contains(question->host);
+  question->other_scheme = Status::Ok();
+  question->whole = question->download.sink != nullptr;
   question->logged_in = false;
   question->authorization.clear();
   const std::string& own = question->login_here().registry_token;
@@ -114,17 +176,28 @@ void Client::AskNext(const QuestionPtr& question) {
   if (token != tokens_.end() && token->second.expires > clock_.SteadyNow()) {
     question->authorization = token->second.text;
   }
-  AskManifest(question);
+  Ask(question);
 }
 
-void Client::AskManifest(const QuestionPtr& question) {
+void Client::Ask(const QuestionPtr& question) {
   http::Request request;
   request.method = question->whole || question->only_login() ? "GET" : "HEAD";
-  request.url = BaseOf(question->host) + "/v2/";
-  if (!question->only_login()) {
+  request.url = question->host == kDockerHub ? "https://index.docker.io"
+                : question->plain            ? "http://" + question->host
+                                             : "https://" + question->host;
+  request.url += "/v2/";
+  const Download& download = question->download;
+  if (download.sink) {
+    request.url += question->image.repository + (download.manifest ? "/manifests/" : "/blobs/") +
+                   download.digest;
+    request.receiver = std::make_shared<SinkReceiver>(download.sink);
+    if (const std::uint64_t size = download.sink->size(); size > 0 && !download.manifest) {
+      request.headers.emplace_back("Range", "bytes=" + std::to_string(size) + "-");
+    }
+  } else if (!question->only_login()) {
     request.url += question->image.repository + "/manifests/" + question->image.tag;
   }
-  request.headers.emplace_back("Accept", kAccept);
+  if (!download.sink || download.manifest) request.headers.emplace_back("Accept", kAccept);
   const Pinned& known = question->known;
   if (!question->whole && !known.etag.empty() && known.host == question->host) {
     request.headers.emplace_back("If-None-Match", known.etag);
@@ -133,25 +206,61 @@ void Client::AskManifest(const QuestionPtr& question) {
     request.headers.emplace_back("Authorization", question->authorization);
   }
   Send(std::move(request),
-       [this, question](Result<http::Reply> reply) { OnManifest(question, std::move(reply)); });
+       [this, question](Result<http::Reply> reply) { OnReply(question, std::move(reply)); });
 }
 
-void Client::OnManifest(const QuestionPtr& question, Result<http::Reply> reply) {
-  if (!reply.ok()) return GiveUp(question, reply.status());
+void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
+  const std::string& host = question->host;
+  const bool either_scheme = IsLocal(host) && !IsPlain(host);
+  if (!reply.ok()) {
+    const bool try_plain =
+        either_scheme && !question->plain && reply.status().code() == Code::kUnavailable;
+    if (!try_plain) {
+      found_plain_.erase(host);
+      return GiveUp(question,
+                    question->other_scheme.ok() ? reply.status() : question->other_scheme);
+    }
+    question->other_scheme = reply.status();
+    question->plain = true;
+    return Ask(question);
+  }
+  if (either_scheme && question->plain) {
+    // Servers with TLS answer a plain request with 400.
+    if (reply->status == 400) {
+      found_plain_.erase(host);
+      return GiveUp(question, question->other_scheme.ok() ? ErrorOf(400) : question->other_scheme);
+    }
+    found_plain_.insert(host);
+    question->other_scheme = Status::Ok();
+  }
+  if (reply->status == 429) {
+    const SteadyTime now = clock_.SteadyNow();
+    std::erase_if(limited_until_, [now](const auto& entry) { return entry.second <= now; });
+    limited_until_[host + "\n" + question->login_here().username] =
+        now + std::min(reply->retry_after, kLongestRateLimit);
+  }
+  if (reply->status == 401 && !reply->redirected_to.empty()) {
+    // Another server must not choose where the registry's login is sent.
+    const auto origin = OriginOf(reply->redirected_to);
+    if (!origin.ok() || origin->host != host) {
+      return GiveUp(question,
+                    {Code::kPermissionDenied, "it redirects to a server that wants a login"});
+    }
+  }
   if (reply->status == 304 && question->known.host == question->host) {
     return question->done(question->known);
   }
   if (reply->status == 401 && !question->logged_in) return Authenticate(question, *reply);
-  if (question->only_login()) {
-    return reply->status == 200 ? question->done(Pinned())
-                                : GiveUp(question, ErrorOf(reply->status));
+  if (question->only_login() || question->download.sink) {
+    return reply->status == 200 || reply->status == 206 ? question->done(Pinned())
+                                                        : GiveUp(question, ErrorOf(reply->status));
   }
   // Not every registry answers HEAD, and not every answer has the digest.
   std::string digest = HeaderOf(*reply, "docker-content-digest");
   const bool incomplete = reply->status == 405 || (reply->status == 200 && !IsDigest(digest));
   if (incomplete && !question->whole) {
     question->whole = true;
-    return AskManifest(question);
+    return Ask(question);
   }
   if (reply->status != 200) return GiveUp(question, ErrorOf(reply->status));
   if (!IsDigest(digest)) digest = DigestOf(reply->body);
@@ -167,7 +276,7 @@ void Client::Authenticate(const QuestionPtr& question, const http::Reply& refusa
     question->authorization = "Basic " + EncodeBase64(login.username + ":" + login.password);
     KeepToken(question->token_key(),
               {question->authorization, clock_.SteadyNow() + kPasswordsLife});
-    return AskManifest(question);
+    return Ask(question);
   }
   GiveUp(question, {Code::kUnauthenticated, "the registry wants a login"});
 }
@@ -180,7 +289,8 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
     return GiveUp(question, {Code::kUnavailable, "the registry names a login server that is " +
                                                      origin.status().message()});
   }
-  if (!origin->tls && !IsPlain(origin->host)) {
+  if (!origin->tls && !IsPlain(origin->host) &&
+      !(IsLocal(origin->host) && IsLocal(question->host))) {
     return GiveUp(question, {Code::kFailedPrecondition,
                              "its login server " + origin->host +
                                  " has no TLS; permit that in the settings if it is meant so"});
@@ -195,7 +305,7 @@ void Client::OnToken(const QuestionPtr& question, const Result<http::Reply>& rep
   question->authorization = "Bearer " + token->token;
   KeepToken(question->token_key(),
             {question->authorization, clock_.SteadyNow() + token->lifetime - kMargin});
-  AskManifest(question);
+  Ask(question);
 }
 
 void Client::GiveUp(const QuestionPtr& question, const Status& why) {
@@ -204,12 +314,13 @@ void Client::GiveUp(const QuestionPtr& question, const Status& why) {
 }
 
 void Client::Send(http::Request request, Function<void(Result<http::Reply>)> done) {
+  const auto origin = OriginOf(request.url);
+  request.direct = origin.ok() && IsLocal(origin->host);
   transport_->Send(std::move(request), Bind(std::weak_ptr(alive_), std::move(done)));
 }
 
-std::string Client::BaseOf(const std::string& host) const {
-  if (host == kDockerHub) return "https://index.docker.io";
-  return (IsPlain(host) ? "http://" : "https://") + host;
+bool Client::IsLocal(const std::string& host) const {
+  return options_.plain_on_loopback && IsLoopback(host);
 }
 
 bool Client::IsPlain(const std::string& host) const {

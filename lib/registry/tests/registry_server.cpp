@@ -13,6 +13,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <functional>
+#include <future>
 #include <optional>
 
 #include "registry/login.h"
@@ -102,6 +103,17 @@ RegistryServer::~RegistryServer() {
 void RegistryServer::Push(const std::string& image, const std::string& manifest) {
   const std::lock_guard lock(mutex_);
   manifests_[image] = manifest;
+  blobs_[DigestOf(manifest)] = manifest;
+}
+
+void RegistryServer::PushBlob(const std::string& content) {
+  const std::lock_guard lock(mutex_);
+  blobs_[DigestOf(content)] = content;
+}
+
+void RegistryServer::Intercept(Interceptor interceptor) {
+  const std::lock_guard lock(mutex_);
+  interceptor_ = std::move(interceptor);
 }
 
 std::vector<std::string> RegistryServer::requests() const {
@@ -110,19 +122,25 @@ std::vector<std::string> RegistryServer::requests() const {
 }
 
 void RegistryServer::Accept() {
+  std::vector<std::future<void>> connections;
   while (!stopping_) {
+    std::erase_if(connections, [](const std::future<void>& connection) {
+      return connection.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
     pollfd waiting{listener_, POLLIN, 0};
     if (poll(&waiting, 1, kTickMs) != 1) continue;
     const int fd = accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
     if (fd < 0) continue;
-    Serve(fd);
-    close(fd);
+    connections.push_back(std::async(std::launch::async, [this, fd] {
+      Serve(fd);
+      close(fd);
+    }));
   }
 }
 
 // One request a connection.
 void RegistryServer::Serve(int fd) {
-  const timeval patience{2, 0};
+  const timeval patience{10, 0};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   std::shared_ptr<SSL> ssl;
@@ -139,6 +157,7 @@ void RegistryServer::Serve(int fd) {
                            : static_cast<int>(read(fd, buffer, sizeof buffer));
     if (count <= 0) return;
     text.append(buffer, static_cast<std::size_t>(count));
+    if (text[0] == '\x16') return;  // TLS, which this server does not have
     const auto end = text.find("\r\n\r\n");
     if (end == std::string::npos) continue;
     const std::string head = text.substr(0, end + 2);
@@ -148,11 +167,14 @@ void RegistryServer::Serve(int fd) {
     request = {head.substr(0, first), head.substr(first + 1, head.find(' ', first + 1) - first - 1),
                head, text.substr(end + 4, size)};
   }
+  Interceptor interceptor;
   {
     const std::lock_guard lock(mutex_);
     requests_.push_back(request->method + " " + request->path);
+    interceptor = interceptor_;
   }
-  const std::string answer = Answer(*request);
+  std::string answer = interceptor ? interceptor(*request) : "";
+  if (answer.empty()) answer = Answer(*request);
   if (ssl) {
     SSL_write(ssl.get(), answer.data(), static_cast<int>(answer.size()));
     SSL_shutdown(ssl.get());
@@ -185,7 +207,25 @@ std::string RegistryServer::AnswerToken(const Request& request) const {
   return Http(200, "", std::string("{\"token\": \"") + kToken + "\", \"expires_in\": 300}");
 }
 
+std::string RegistryServer::AnswerByDigest(const Request& request,
+                                           const std::string& digest) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = blobs_.find(digest);
+  if (found == blobs_.end()) return Http(404, "", "{}");
+  const std::string& blob = found->second;
+  const std::string range = HeaderOf(request.head, "Range");
+  if (range.empty()) return Http(200, "", blob);
+  const std::size_t from = std::stoul(range.substr(range.find('=') + 1));
+  if (from >= blob.size()) return Http(416, "", "");
+  return Http(206,
+              "Content-Range: bytes " + std::to_string(from) + "-" +
+                  std::to_string(blob.size() - 1) + "/" + std::to_string(blob.size()) + "\r\n",
+              blob.substr(from));
+}
+
 std::string RegistryServer::AnswerManifest(const Request& request) {
+  const std::string last = request.path.substr(request.path.rfind('/') + 1);
+  if (IsDigest(last)) return AnswerByDigest(request, last);
   const bool whole = request.method != "HEAD";
   if (!whole && !options_.answers_head) return Http(405, "", "", whole);
   std::string name = request.path.substr(std::string("/v2/").size());

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -20,6 +21,16 @@ class RegistryServer {
     bool answers_head = true;  // else 405
     bool says_digests = true;  // in a header
   };
+  struct Request {
+    std::string method;
+    std::string path;  // with the query
+    std::string head;
+    std::string body;
+  };
+  // Returns the bytes of a whole answer, or none for the usual one. Each request has its own
+  // thread.
+  using Interceptor = std::function<std::string(const Request&)>;
+
   explicit RegistryServer(Options options);
   RegistryServer() : RegistryServer(Options()) {}
   ~RegistryServer();
@@ -31,23 +42,22 @@ class RegistryServer {
   const std::string& certificate_pem() const { return certificate_pem_; }
   // `image`: "team/app:v1". The manifest's digest follows from its text.
   void Push(const std::string& image, const std::string& manifest);
+  // A blob or a manifest that every repository has under its digest.
+  void PushBlob(const std::string& content);
+  void Intercept(Interceptor interceptor);
+  // The usual answer.
+  std::string Answer(const Request& request);
   // Answers everything so from now on; 0: as it should.
   void Fail(int status) { failing_ = status; }
   // "HEAD /v2/team/app/manifests/v1", in the order they came.
   std::vector<std::string> requests() const;
 
  private:
-  struct Request {
-    std::string method;
-    std::string path;  // with the query
-    std::string head;
-    std::string body;
-  };
   struct Tls;
 
   void Accept();
   void Serve(int fd);
-  std::string Answer(const Request& request);
+  std::string AnswerByDigest(const Request& request, const std::string& digest) const;
   std::string AnswerManifest(const Request& request);
   std::string AnswerToken(const Request& request) const;
 
@@ -61,6 +71,8 @@ class RegistryServer {
   mutable std::mutex mutex_;
   std::map<std::string, std::string> manifests_;  // guarded by mutex_
   std::vector<std::string> requests_;             // guarded by mutex_
+  std::map<std::string, std::string> blobs_;      // guarded by mutex_
+  Interceptor interceptor_;                       // guarded by mutex_
   std::thread serving_;
 };
 

@@ -1,6 +1,7 @@
 // Requests to HTTP servers. Abstract, so that a test can stand in for one.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +15,26 @@
 
 namespace swarm::http {
 
+struct Reply {
+  int status = 0;
+  std::map<std::string, std::string> headers;  // names in lower case
+  std::string body;
+  // The URL that answered, if the request was redirected.
+  std::string redirected_to = {};
+  // What the header Retry-After asks for, or zero.
+  Duration retry_after = {};
+};
+
+// Takes a body of any length as it arrives. Threading: the transport's thread.
+class Receiver {
+ public:
+  virtual ~Receiver() = default;
+  // `head` has the status and the headers. Returning false ends the request with an error.
+  virtual bool Take(const Reply& head, std::string_view bytes) = 0;
+  // Asked about once a second, also while nothing arrives. Returning false ends the request.
+  virtual bool Wanted() = 0;
+};
+
 struct Request {
   std::string method;  // "GET"
   std::string url;
@@ -21,12 +42,11 @@ struct Request {
   std::string body;
   // A unix socket, which is connected to in place of the URL's host.
   std::string socket = {};
-};
-
-struct Reply {
-  int status = 0;
-  std::map<std::string, std::string> headers;  // names in lower case
-  std::string body;
+  // Gets the body of a successful answer in place of Reply::body. The timeout then applies to each
+  // pause, and not to the whole request.
+  std::shared_ptr<Receiver> receiver = {};
+  // Whether the proxies of the environment are passed by.
+  bool direct = false;
 };
 
 // Threading: [any].
@@ -44,10 +64,15 @@ struct Options {
   // PEM file with the authorities to trust. Empty: the machine's.
   std::string authorities;
   Duration timeout = std::chrono::seconds(20);
+  // Authorities in PEM that are trusted in addition to the machine's.
+  std::string more_authorities = {};
+  // Further requests wait.
+  std::size_t most_at_once = 8;
 };
 
 // Over libcurl, on one thread of its own that serves several requests at once. Follows a few
-// redirects, never from https to http. Proxies are those of the environment.
+// redirects, never from https to http, and shows the header Authorization to no other host or port.
+// Proxies are those of the environment.
 std::unique_ptr<Transport> MakeTransport(Runtime& runtime, Options options);
 
 // Text as a part of a URL's path or query.

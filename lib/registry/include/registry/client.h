@@ -1,9 +1,12 @@
-// Asks registries which image a tag means at the moment.
+// Asks registries which image a tag means at the moment, and fetches manifests and blobs.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "http/transport.h"
@@ -21,6 +24,27 @@ struct ClientOptions {
   std::vector<std::string> plain_http;
   // By registry: hosts that are asked before it, without a login.
   std::map<std::string, std::vector<std::string>> mirrors;
+  // Whether hosts on loopback are asked without a proxy, and without TLS if they have none.
+  bool plain_on_loopback = false;
+};
+
+// Where a manifest or a blob goes. Threading: [any].
+class Sink {
+ public:
+  virtual ~Sink() = default;
+  // How many bytes it has. A download continues there.
+  virtual std::uint64_t size() = 0;
+  // `offset` is below size() if the registry begins anew. Returning false ends the download.
+  virtual bool Take(std::uint64_t offset, std::string_view bytes) = 0;
+  // Returning false ends the download.
+  virtual bool Wanted() = 0;
+};
+
+struct Download {
+  std::string digest;
+  bool manifest = false;  // or an index; else a blob
+  bool from_mirrors = true;
+  std::shared_ptr<Sink> sink;
 };
 
 // What a tag means. Give it back with the next question, so that the registry may answer that
@@ -44,6 +68,10 @@ class Client {
   void Resolve(Reference image, Login login, Pinned known, Function<void(Result<Pinned>)> done);
   // Whether the registry takes the login. Errors as for Resolve.
   void Check(std::string registry, Login login, Function<void(Status)> done);
+  // Fetches from the image's repository. The caller checks the digest. Errors as for Resolve.
+  void Fetch(Reference image, Login login, Download download, Function<void(Status)> done);
+  // How much longer the registry wants no requests with this login. Until then they fail at once.
+  Duration RetryAfter(const std::string& registry, const Login& login) const;
 
  private:
   struct Question;
@@ -53,22 +81,25 @@ class Client {
     SteadyTime expires;
   };
 
+  QuestionPtr NewQuestion(Reference image, Login login, bool with_mirrors) const;
   void AskNext(const QuestionPtr& question);
-  void AskManifest(const QuestionPtr& question);
-  void OnManifest(const QuestionPtr& question, Result<http::Reply> reply);
+  void Ask(const QuestionPtr& question);
+  void OnReply(const QuestionPtr& question, Result<http::Reply> reply);
   void Authenticate(const QuestionPtr& question, const http::Reply& refusal);
   void AskToken(const QuestionPtr& question, const Challenge& challenge);
   void OnToken(const QuestionPtr& question, const Result<http::Reply>& reply);
   void GiveUp(const QuestionPtr& question, const Status& why);
   void Send(http::Request request, Function<void(Result<http::Reply>)> done);
-  std::string BaseOf(const std::string& host) const;
   bool IsPlain(const std::string& host) const;
+  bool IsLocal(const std::string& host) const;
   void KeepToken(const std::string& key, Token token);
 
   const std::unique_ptr<http::Transport> transport_;
   const Clock& clock_;
   const ClientOptions options_;
-  std::map<std::string, Token> tokens_;  // by host, repository and login
+  std::map<std::string, Token> tokens_;              // by host, repository and login
+  std::map<std::string, SteadyTime> limited_until_;  // by host and user
+  std::set<std::string> found_plain_;  // hosts on loopback that have answered without TLS
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
