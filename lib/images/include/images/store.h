@@ -18,12 +18,13 @@
 
 namespace swarm::images {
 
-// When the store asks others what a tag means. An image that is named by its digest and is on the
-// node needs no question.
+// When the store asks a registry what a tag means. It never does for a name that was loaded from an
+// archive, here or on another node. An image that is named by its digest and is on the node needs
+// no question.
 enum class PullPolicy : std::uint8_t {
-  kAlways,   // for every task; if nobody answers, the node's own image is used
+  kAlways,   // for every task; without an answer, the cluster's newest image is used
   kMissing,  // only if the node has no image of that name
-  kNever,    // no registry is asked; other nodes are, if this one lacks the image
+  kNever,
 };
 
 // One name of an image on a node, or an image that has no name.
@@ -104,6 +105,8 @@ struct StoreOptions {
   // second. Images that were loaded on this node are never collected. 100 turns collection off.
   unsigned collect_above_percent = 85;
   unsigned collect_down_to_percent = 80;
+  // An image that was used more recently is collected only if the disk is full.
+  Duration collect_unused_for = std::chrono::minutes(2);
   // May be null. Must outlive the store.
   Peers* peers = nullptr;
   // Called on a thread of the store after a name or an image has come or gone. It may call List.

@@ -1,0 +1,71 @@
+#include "layer_stack.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/xattr.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "input.h"
+#include "system.h"
+
+namespace swarm::images::helper {
+namespace {
+
+constexpr int kOpenFolder = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+
+bool IsOpaque(int folder) {
+  char value = 0;
+  return fgetxattr(folder, kOpaqueAttribute, &value, 1) == 1 && value == 'y';
+}
+
+}  // namespace
+
+LayerStack::LayerStack(const std::vector<std::string>& folders) {
+  for (auto folder = folders.rbegin(); folder != folders.rend(); ++folder) {
+    layers_.emplace_back(Check(open(folder->c_str(), kOpenFolder), "open", *folder));
+  }
+}
+
+std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const {
+  const std::vector<std::string> parents = ComponentsOf(ParentOf(path));
+  for (const links::Descriptor& layer : layers_) {
+    Found found{links::Descriptor(Check(openat(layer.get(), ".", kOpenFolder), "look for", path)),
+                BaseOf(path),
+                {}};
+    bool hides_lower = false;
+    for (const std::string& name : parents) {
+      const int next = openat(found.parent.get(), name.c_str(), kOpenFolder);
+      // Whatever is no folder hides the folders below it.
+      if (next < 0 && (errno == ENOTDIR || errno == ELOOP)) return std::nullopt;
+      if (next < 0 && errno != ENOENT) Check(next, "look for", path);
+      found.parent.Reset(next);
+      if (!found.parent) break;
+      hides_lower = hides_lower || IsOpaque(next);
+    }
+    if (found.parent &&
+        fstatat(found.parent.get(), found.name.c_str(), &found.status, AT_SYMLINK_NOFOLLOW) == 0) {
+      const bool whiteout = S_ISCHR(found.status.st_mode) && found.status.st_rdev == 0;
+      if (whiteout) return std::nullopt;
+      return found;
+    }
+    if (hides_lower) break;
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> LayerStack::NamesInRoot() const {
+  std::set<std::string> out;
+  for (const links::Descriptor& layer : layers_) {
+    DIR* folder = fdopendir(Check(openat(layer.get(), ".", kOpenFolder), "list", "/"));
+    if (folder == nullptr) Fail(kHelperCannotWork, "cannot list a lower layer");
+    while (const dirent* entry = readdir(folder)) out.insert(entry->d_name);
+    closedir(folder);
+  }
+  out.erase(".");
+  out.erase("..");
+  return out;
+}
+
+}  // namespace swarm::images::helper

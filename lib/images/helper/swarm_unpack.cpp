@@ -1,0 +1,132 @@
+// Reads archives for the image store, which so never parses one itself. See helper_protocol.h.
+#include <fcntl.h>
+#include <iconv.h>
+#include <langinfo.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+#include "input.h"
+#include "layer_stack.h"
+#include "layer_writer.h"
+#include "system.h"
+
+namespace swarm::images::helper {
+namespace {
+
+constexpr std::size_t kMostFilesOfImageArchive = 10'000;
+
+int OpenFolder(const std::string& path) {
+  return Check(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open", path);
+}
+
+// `folders` are the lower layers, and then the new one.
+void UnpackLayer(std::uint64_t reserve, const std::vector<std::string>& folders) {
+  const LayerStack stack(folders);
+  const links::Descriptor root(OpenFolder(folders.back()));
+  // Libraries load settings and modules at their first use. After the chroot they would find those
+  // of the archive, so OpenSSL (in Input) and iconv, which libarchive calls, are used before it.
+  Input input;
+  iconv_open(nl_langinfo(CODESET), "UTF-8");
+  if (fchdir(root.get()) != 0 || chroot(".") != 0) {
+    Fail(kHelperCannotWork,
+         "unpacking needs the right to change the root folder; run swarmd as root");
+  }
+  DiskWriter disk(root.get(), reserve);
+  TarReader tar(input);
+  const std::uint64_t bytes = LayerWriter(stack, disk).WriteAll(tar);
+  const std::string digest = input.Digest();
+  Check(syncfs(root.get()), "sync", "the layer");
+  PrintField(digest);
+  PrintField(std::to_string(bytes));
+}
+
+// Returns the digest. No name of the archive becomes a path, so this needs no chroot and no root.
+std::string StoreFile(TarReader& tar, int folder, DiskWriter& disk, const std::string& name) {
+  const links::Descriptor file(
+      Check(openat(folder, "next", O_WRONLY | O_CREAT | O_EXCL, 0600), "store", name));
+  Sha256 hash;
+  std::string_view block;
+  std::int64_t offset = 0;
+  for (std::int64_t end = 0; tar.NextBlock(block, offset);
+       end += static_cast<std::int64_t>(block.size())) {
+    if (offset != end) Fail(kHelperBadArchive, name + " is stored as a sparse file");
+    hash.Add(block);
+    disk.Write(file.get(), block, name);
+  }
+  std::string digest = hash.Finish();
+  Check(renameat(folder, "next", folder, HexOf(digest).c_str()), "store", name);
+  return digest;
+}
+
+void Split(std::uint64_t reserve, const std::string& path) {
+  const links::Descriptor folder(OpenFolder(path));
+  DiskWriter disk(folder.get(), reserve);
+  Input input;
+  TarReader tar(input);
+  std::size_t count = 0;
+  while (archive_entry* entry = tar.NextEntry()) {
+    if (++count > kMostFilesOfImageArchive)
+      Fail(kHelperBadArchive, "it has too many files for an archive of images");
+    const std::string name = CleanPath(archive_entry_pathname(entry));
+    const char* hard = archive_entry_hardlink(entry);
+    const char* symbolic = archive_entry_symlink(entry);
+    std::string value;
+    if (hard) {
+      value = CleanPath(hard);
+    } else if (symbolic) {
+      value = CleanPath(
+          (symbolic[0] == '/' ? std::string(symbolic) : ParentOf(name) + "/" + symbolic).c_str());
+    } else if (archive_entry_filetype(entry) == AE_IFREG) {
+      value = StoreFile(tar, folder.get(), disk, name.substr(0, 200));
+    } else {
+      continue;
+    }
+    PrintField(hard || symbolic ? "link" : "file");
+    PrintField(name);
+    PrintField(value);
+  }
+}
+
+void Decompress(std::uint64_t reserve) {
+  DiskWriter disk(kHelperOutputFile, reserve);
+  Input input;
+  for (std::string_view bytes = input.Next(); !bytes.empty(); bytes = input.Next()) {
+    disk.Write(kHelperOutputFile, bytes, "the archive");
+  }
+}
+
+int Run(const std::vector<std::string>& arguments) {
+  // The next start of the store removes the folder that this process writes to.
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  umask(0);
+  const std::size_t count = arguments.size();
+  const std::string command = count >= 2 ? arguments[0] : "";
+  const std::uint64_t reserve = count >= 2 ? std::strtoull(arguments[1].c_str(), nullptr, 10) : 0;
+  if (command == "layer" && count >= 3) {
+    std::vector<std::string> folders(arguments.begin() + 3, arguments.end());
+    folders.push_back(arguments[2]);
+    UnpackLayer(reserve, folders);
+  } else if (command == "split" && count == 3) {
+    Split(reserve, arguments[2]);
+  } else if (command == "decompress" && count == 2) {
+    Decompress(reserve);
+  } else {
+    std::fputs(
+        "swarm-unpack unpacks images for swarmd, which runs it. It is not for use by hand.\n",
+        stderr);
+    return kHelperCannotWork;
+  }
+  return 0;
+}
+
+}  // namespace
+}  // namespace swarm::images::helper
+
+int main(int argc, char** argv) { return swarm::images::helper::Run({argv + 1, argv + argc}); }

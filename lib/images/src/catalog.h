@@ -1,0 +1,116 @@
+// Which images the node has, what their names are, and which tasks use them.
+//
+// Each fact is a file of its own, so that removing one needs no space on a full disk:
+//   images/<manifest>  the digests of the indexes that lead to it; its time is that of the last use
+//   names/<hash>       a name, and what it means
+//   leases/<task>      a symbolic link that names a manifest
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "blobs.h"
+#include "disk.h"
+#include "formats.h"
+#include "images/store.h"
+#include "swarm/runtime.h"
+
+namespace swarm::images {
+
+struct Image {
+  std::string manifest;  // its digest
+  Descriptor config;
+  std::vector<Descriptor> layers;
+  Configuration configuration;
+  // One for each layer. An image without layers has that of an empty one.
+  std::vector<std::string> chain_ids;
+
+  // The digests of the manifest, the configuration and the layers.
+  std::vector<std::string> Digests() const;
+};
+using ImagePtr = std::shared_ptr<const Image>;
+// [blocking] From the blobs of the manifest and its configuration.
+Result<ImagePtr> ReadImage(const Blobs& blobs, const std::string& manifest);
+
+struct Name {
+  std::string digest;
+  std::string manifest;
+  bool loaded = false;
+  bool loaded_here = false;
+  WallTime named_at;
+};
+
+// Threading: [any] for the functions that are const; the others are [blocking] unless tagged.
+class Catalog {
+ public:
+  Catalog(Disk& disk, const Clock& clock, StoreOptions& options)
+      : disk_(disk), clock_(clock), options_(options) {}
+
+  // Images that cannot be read are forgotten.
+  Status Open();
+
+  std::vector<ImageInfo> List() const;
+  std::optional<ImageInfo> Find(const std::string& full_name) const;
+  ImagePtr Get(const std::string& manifest) const;
+  std::vector<std::string> IndexesOf(const std::string& manifest) const;
+  // The digests of all blobs and the chain ids that images need.
+  std::set<std::string> Needed() const;
+
+  // Records the image, whose blobs must be durable, and gives it the name. A name that was loaded
+  // stays as it is, unless this one was loaded later.
+  Status Add(const ImagePtr& image, const std::vector<std::string>& indexes,
+             const std::string& full_name, Name name);
+  Status RemoveName(const std::string& full_name);
+  // Removes the image and its names. FailedPrecondition if a task uses it, or if it was loaded here
+  // and `even_loaded` is false.
+  Status Remove(const std::string& manifest, bool even_loaded, Removed& removed);
+
+  std::vector<std::string> Leases() const;
+  ImagePtr LeasedBy(const std::string& task_id) const;
+  // One thread calls Lease and StoreRelease. NotFound if the image is gone.
+  Status Lease(const std::string& task_id, const std::string& manifest);
+  // [any] Returns the manifest, or an empty text.
+  std::string Release(const std::string& task_id);
+  void StoreRelease(const std::string& task_id, const std::string& manifest);
+
+ private:
+  struct Entry {
+    ImagePtr image;
+    std::vector<std::string> indexes;
+    WallTime last_used;
+    std::size_t tasks = 0;
+  };
+
+  Status OpenImage(const std::string& file);
+  Status OpenName(const std::string& file);
+  Status Write(const std::string& path, const std::string& text);
+  std::string RecordOf(const std::string& manifest) const {
+    return disk_.Path("images", HexOf(manifest));
+  }
+  std::string FileOfName(const std::string& full_name) const;
+  static ImageInfo Describe(const Entry& entry, const std::string& full_name, const Name* name);
+  void Notify();
+
+  Disk& disk_;
+  const Clock& clock_;
+  StoreOptions& options_;
+  // Held while images and names change on the disk. Readers do not wait for it.
+  std::mutex writing_;
+  std::mutex notifying_;
+  mutable std::mutex mutex_;                   // guards what follows
+  std::map<std::string, Entry> images_;        // by manifest
+  std::map<std::string, Name> names_;          // each means one of images_
+  std::map<std::string, std::string> leases_;  // by task; each names one of images_
+};
+
+// Whether a task's id can be the name of a file.
+bool IsLeaseName(std::string_view task_id);
+
+}  // namespace swarm::images

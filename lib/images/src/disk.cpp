@@ -1,0 +1,96 @@
+#include "disk.h"
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+
+namespace swarm::images {
+namespace {
+
+constexpr std::uint64_t kLargestReserve = 256 << 20;
+constexpr std::string_view kFullText = "no space left on the disk of ";
+
+}  // namespace
+
+Status Disk::Open() {
+  if (!folder_.starts_with('/')) {
+    return {Code::kInvalidArgument,
+            "the folder for images, \"" + folder_ + "\", is no absolute path"};
+  }
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
+  SWARM_ASSIGN_OR_RETURN(lock_, files_.Open(Path("lock"), {OpenMode::kCreate, 0600, true}));
+  SWARM_RETURN_IF_ERROR(files_.RemoveAll(Path("tmp")));
+  // Layers hold programs with set-id bits, which no user of the machine may reach.
+  for (const char* part : {"blobs", "images", "l", "layers", "leases", "names", "partial", "tmp"}) {
+    SWARM_RETURN_IF_ERROR(files_.CreateDirectory(Path(part), 0700));
+  }
+  return files_.SyncDirectory(folder_);
+}
+
+std::string Disk::Path(std::string_view part, std::string_view name) const {
+  std::string out = folder_;
+  out.append("/").append(part);
+  if (!name.empty()) out.append("/").append(name);
+  return out;
+}
+
+std::string Disk::NewName() {
+  const std::lock_guard lock(mutex_);
+  std::string out;
+  for (std::uint64_t bits = random_->Next(); out.size() < 12; bits >>= 4)
+    out += "0123456789abcdef"[bits & 15];
+  return out;
+}
+
+Disk::Space Disk::Look() const {
+  struct statvfs disk {};
+  if (statvfs(folder_.c_str(), &disk) != 0) return {};
+  const std::uint64_t block = disk.f_frsize;
+  return {(disk.f_blocks - disk.f_bfree) * block, disk.f_bavail * block,
+          std::min<std::uint64_t>(kLargestReserve, disk.f_blocks * block / 20)};
+}
+
+Status Disk::CheckRoom(std::uint64_t bytes) const {
+  const Space space = Look();
+  return space.reserve == 0 || space.available >= space.reserve + bytes ? Status::Ok() : Full();
+}
+
+Status Disk::Full() const {
+  return {Code::kResourceExhausted,
+          std::string(kFullText) + folder_ +
+              "; free some, for example with `swarmctl image prune`, or enlarge the disk"};
+}
+
+Status Disk::Explain(const Status& status) const {
+  return status.code() == Code::kResourceExhausted ? Full() : status;
+}
+
+bool IsDiskFull(const Status& status) {
+  return status.code() == Code::kResourceExhausted &&
+         status.message().find(kFullText) != std::string::npos;
+}
+
+Status SystemError(std::string_view action, const std::string& path) {
+  const int error = errno;
+  const Code code = error == ENOSPC || error == EDQUOT ? Code::kResourceExhausted
+                    : error == ENOENT                  ? Code::kNotFound
+                                                       : Code::kInternal;
+  return {code, "cannot " + std::string(action) + " " + path + ": " +
+                    std::generic_category().message(error)};
+}
+
+std::optional<std::uint64_t> SizeOfFile(const std::string& path) {
+  struct stat status {};
+  if (stat(path.c_str(), &status) != 0) return std::nullopt;
+  return status.st_size;
+}
+
+std::string Megabytes(std::uint64_t bytes) {
+  const std::uint64_t tenths = (bytes + 50'000) / 100'000;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " MB";
+}
+
+}  // namespace swarm::images

@@ -1,0 +1,27 @@
+// How the store and swarm-unpack talk to each other. The archive is the program's standard input.
+//
+//   swarm-unpack layer RESERVE FOLDER [LOWER...]
+//       Unpacks a layer into the empty FOLDER, on top of the LOWER folders (the base first). Prints
+//       the digest of the uncompressed archive and the bytes of its files.
+//   swarm-unpack split RESERVE FOLDER
+//       Stores each file in FOLDER under its digest's hexadecimal digits. Prints three fields for
+//       each entry: "file", name and digest, or "link", name and the name that it leads to.
+//   swarm-unpack decompress RESERVE
+//       Writes the uncompressed archive to descriptor 3.
+//
+// RESERVE is the number of bytes that must stay free on the disk. Each printed field ends with a
+// zero byte. After a failure, the last thing printed is the reason.
+#pragma once
+
+namespace swarm::images {
+
+inline constexpr const char* kHelperName = "swarm-unpack";
+inline constexpr int kHelperOutputFile = 3;
+
+enum HelperExit : int {
+  kHelperBadArchive = 1,
+  kHelperDiskFull = 2,
+  kHelperCannotWork = 3,  // the fault lies with the machine or the call
+};
+
+}  // namespace swarm::images

@@ -1,0 +1,224 @@
+#include "import.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "registry/reference.h"
+
+namespace swarm::images {
+namespace {
+
+constexpr int kMostLinksInARow = 8;
+constexpr std::size_t kMostNamesOfArchive = 1000;
+
+Status BadArchive(const std::string& why) { return {Code::kInvalidArgument, why}; }
+
+class Importer {
+ public:
+  Importer(Parts& parts, std::string folder) : parts_(parts), folder_(std::move(folder)) {}
+  ~Importer() { (void)parts_.disk.files().RemoveAll(folder_); }
+  Importer(const Importer&) = delete;
+  Importer& operator=(const Importer&) = delete;
+
+  Result<std::vector<ImageInfo>> Run(const std::string& path, const std::string& name,
+                                     const std::stop_token& stop) {
+    SWARM_RETURN_IF_ERROR(parts_.disk.Explain(parts_.disk.files().CreateDirectory(folder_, 0700)));
+    SWARM_ASSIGN_OR_RETURN(const auto fields, parts_.helper.Run("split", {folder_}, path, stop));
+    for (std::size_t i = 0; i + 2 < fields.size(); i += 3) {
+      (fields[i] == "link" ? links_ : files_)[fields[i + 1]] = fields[i + 2];
+    }
+    // Newer engines write both lists. Only the index keeps the digests that registries know.
+    SWARM_RETURN_IF_ERROR(ReadIndex().WithContext("index.json"));
+    if (entries_.empty()) SWARM_RETURN_IF_ERROR(ReadSavedImages().WithContext("manifest.json"));
+    if (entries_.empty()) {
+      return BadArchive(
+          "it holds no image; make an archive with `docker save`, or one in the OCI layout");
+    }
+    SWARM_ASSIGN_OR_RETURN(const auto roots, ChooseNames(name));
+
+    // No name changes until all images have proved complete.
+    std::map<std::string, Taken> taken;
+    for (const auto& [full_name, digest] : roots) {
+      if (stop.stop_requested()) return Stopped();
+      if (taken.contains(digest)) continue;
+      SWARM_RETURN_IF_ERROR(
+          Take(digest, taken[digest]).WithContext("image " + ShortName(full_name)));
+    }
+    std::vector<ImageInfo> out;
+    for (const auto& [full_name, digest] : roots) {
+      const auto& [image, indexes] = taken[digest];
+      SWARM_RETURN_IF_ERROR(parts_.catalog.Add(
+          image, indexes, full_name, {digest, image->manifest, true, true, parts_.clock.Now()}));
+      if (auto info = parts_.catalog.Find(full_name)) out.push_back(std::move(*info));
+    }
+    return out;
+  }
+
+ private:
+  struct Taken {
+    ImagePtr image;
+    std::vector<std::string> indexes;
+  };
+
+  std::string PathOf(const std::string& digest) const { return folder_ + "/" + HexOf(digest); }
+  bool Has(const std::string& digest) const {
+    return adopted_.contains(digest) || SizeOfFile(PathOf(digest));
+  }
+
+  Result<Descriptor> FileNamed(const std::string& name) const {
+    std::string path = "/" + name.substr(name.starts_with("./") ? 2 : 0);
+    for (int i = 0; i < kMostLinksInARow && links_.contains(path); ++i) path = links_.at(path);
+    const auto found = files_.find(path);
+    if (found == files_.end()) return BadArchive("the archive lacks " + Printable(name));
+    return Descriptor{found->second, SizeOfFile(PathOf(found->second)).value_or(0)};
+  }
+
+  Result<std::string> Read(const std::string& digest, std::size_t most) const {
+    SWARM_ASSIGN_OR_RETURN(const auto file, parts_.disk.files().Open(PathOf(digest), {}));
+    SWARM_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
+    return file->Read(0, std::min<std::uint64_t>(size, most));
+  }
+
+  Status ReadIndex() {
+    const auto file = FileNamed("index.json");
+    if (!file.ok()) return Status::Ok();
+    SWARM_ASSIGN_OR_RETURN(const std::string text, Read(file->digest, kLargestDocument + 1));
+    SWARM_ASSIGN_OR_RETURN(Manifest index, ParseManifest(text));
+    entries_ = std::move(index.manifests);
+    return Status::Ok();
+  }
+
+  // The older form has no manifests, so they are made here.
+  Status ReadSavedImages() {
+    const auto file = FileNamed("manifest.json");
+    if (!file.ok()) return Status::Ok();
+    SWARM_ASSIGN_OR_RETURN(const std::string text, Read(file->digest, kLargestDocument + 1));
+    SWARM_ASSIGN_OR_RETURN(const auto images, ParseSavedImages(text));
+    for (const SavedImage& image : images) {
+      SWARM_ASSIGN_OR_RETURN(const Descriptor config, FileNamed(image.config));
+      std::vector<Descriptor> layers;
+      for (const std::string& name : image.layers) {
+        SWARM_ASSIGN_OR_RETURN(Descriptor layer, FileNamed(name));
+        SWARM_ASSIGN_OR_RETURN(const std::string magic, Read(layer.digest, 4));
+        layer.media_type = "application/vnd.oci.image.layer.v1.tar";
+        if (magic.starts_with("\x1f\x8b")) layer.media_type += "+gzip";
+        if (magic == "\x28\xb5\x2f\xfd") layer.media_type += "+zstd";
+        layers.push_back(std::move(layer));
+      }
+      const std::string manifest = WriteManifest(config, layers);
+      Descriptor entry{registry::DigestOf(manifest), manifest.size()};
+      SWARM_RETURN_IF_ERROR(parts_.disk.Explain(
+          WriteFileAtomically(parts_.disk.files(), PathOf(entry.digest), manifest, 0600)));
+      if (image.names.empty()) entries_.push_back(entry);
+      for (const std::string& name : image.names) {
+        entry.name = name;
+        entries_.push_back(entry);
+      }
+      if (entries_.size() > kMostNamesOfArchive) return BadArchive("it has more than 1000 names");
+    }
+    return Status::Ok();
+  }
+
+  // Archives often hold only one of the platforms that their index lists.
+  Result<Descriptor> Choose(std::vector<Descriptor> entries) const {
+    std::erase_if(entries, [this](const Descriptor& entry) { return !Has(entry.digest); });
+    if (entries.empty()) return BadArchive("the archive lacks its manifest");
+    auto suited = ChooseManifest(entries, parts_.platform);
+    return suited.ok() || entries.size() > 1 ? suited : entries[0];
+  }
+
+  // Returns digests by full name.
+  Result<std::map<std::string, std::string>> ChooseNames(const std::string& given) const {
+    std::map<std::string, std::vector<Descriptor>> by_name;
+    for (const Descriptor& entry : entries_) by_name[entry.name].push_back(entry);
+    if (by_name.size() > 1 && by_name.erase("") > 0) {
+      parts_.options.log(
+          "Entries of an archive that have no name, such as signatures, were not loaded");
+    }
+    std::map<std::string, std::string> out;
+    const Status several = BadArchive(
+        "it holds several images, so one name is not enough; save them with their names");
+    for (const auto& [name, entries] : by_name) {
+      if (name.empty() && given.empty()) return BadArchive("its image has no name; give it one");
+      SWARM_ASSIGN_OR_RETURN(const Descriptor chosen, Choose(entries));
+      // Entries that share a name are one image only if they are for different platforms.
+      for (const Descriptor& entry : entries) {
+        if (name.empty() && entry.digest != chosen.digest &&
+            entry.platform.ToString() == chosen.platform.ToString())
+          return several;
+      }
+      SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(given.empty() ? name : given));
+      if (full_name.find('@') != std::string::npos && !full_name.ends_with(chosen.digest)) {
+        return BadArchive("the image " + full_name + " has another digest, " + chosen.digest);
+      }
+      if (out.emplace(full_name, chosen.digest).first->second != chosen.digest) return several;
+    }
+    return out;
+  }
+
+  Status Adopt(const std::string& digest) {
+    if (adopted_.contains(digest)) return Status::Ok();
+    if (!Has(digest))
+      return BadArchive("the blob " + digest + " is missing from the archive or damaged");
+    pins_.push_back(parts_.collector.Pin({digest}));
+    adopted_.insert(digest);
+    return parts_.blobs.Adopt(PathOf(digest), digest);
+  }
+
+  Status Take(std::string digest, Taken& out) {
+    for (;;) {
+      SWARM_RETURN_IF_ERROR(Adopt(digest));
+      SWARM_ASSIGN_OR_RETURN(const std::string text, parts_.blobs.ReadDocument(digest));
+      const auto manifest = ParseManifest(text);
+      if (!manifest.ok()) return manifest.status().WithContext("its manifest");
+      if (!manifest->is_index) {
+        SWARM_RETURN_IF_ERROR(Adopt(manifest->config.digest));
+        break;
+      }
+      if (out.indexes.size() == kDeepestIndex)
+        return BadArchive("its indexes are nested too deeply");
+      out.indexes.push_back(digest);
+      SWARM_ASSIGN_OR_RETURN(const Descriptor chosen, Choose(manifest->manifests));
+      digest = chosen.digest;
+    }
+    SWARM_ASSIGN_OR_RETURN(out.image, ReadImage(parts_.blobs, digest));
+    for (std::size_t i = 0; i < out.image->layers.size(); ++i) {
+      const Descriptor& layer = out.image->layers[i];
+      SWARM_RETURN_IF_ERROR(Adopt(layer.digest));
+      // Compressed layers are compared when they are unpacked.
+      SWARM_ASSIGN_OR_RETURN(const std::string magic, parts_.blobs.Read(layer.digest, 257, 5));
+      if (magic == "ustar" && layer.digest != out.image->configuration.diff_ids[i]) {
+        return BadArchive("layer " + std::to_string(i + 1) +
+                          " is not the one that its configuration names");
+      }
+    }
+    return Status::Ok();
+  }
+
+  Parts& parts_;
+  const std::string folder_;
+  std::map<std::string, std::string> files_;  // digests by name
+  std::map<std::string, std::string> links_;
+  std::vector<Descriptor> entries_;
+  std::set<std::string> adopted_;
+  std::vector<std::shared_ptr<void>> pins_;
+};
+
+}  // namespace
+
+Result<std::vector<ImageInfo>> ImportArchive(Parts& parts, const std::string& path,
+                                             const std::string& name, const std::stop_token& stop) {
+  parts.collector.Collect(SizeOfFile(path).value_or(0));
+  const auto import = [&] {
+    return Importer(parts, parts.disk.TemporaryPath()).Run(path, name, stop);
+  };
+  auto images = import();
+  if (IsDiskFull(images.status()) && parts.collector.CollectAll()) images = import();
+  if (images.ok()) return images;
+  parts.collector.Sweep();
+  return images.status().WithContext("cannot load the archive");
+}
+
+}  // namespace swarm::images

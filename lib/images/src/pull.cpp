@@ -1,0 +1,353 @@
+#include "pull.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace swarm::images {
+namespace {
+
+constexpr int kMostFailures = 4;
+constexpr Duration kLongestPause = std::chrono::minutes(1);
+
+bool MayPass(const Status& status) {
+  return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
+         status.code() == Code::kResourceExhausted;
+}
+
+std::string ShortDigest(const std::string& digest) { return HexOf(digest).substr(0, 12); }
+
+}  // namespace
+
+Result<ImagePtr> Pull::Run() {
+  SWARM_ASSIGN_OR_RETURN(reference_, registry::ParseReference(request_.full_name));
+  // An image that the cluster has needs no login, so a broken one is no reason to fail.
+  if (auto login = registry::ParseServiceLogin(request_.registry_auth); login.ok())
+    login_ = std::move(*login);
+  SetProgress("looking for the image");
+  SWARM_ASSIGN_OR_RETURN(const Target target, Resolve());
+  Result<ImagePtr> image = Obtain(target);
+  if (IsDiskFull(image.status()) && parts_.collector.CollectAll()) image = Obtain(target);
+  if (IsDiskFull(image.status())) {
+    pins_.clear();
+    parts_.collector.Sweep();
+  }
+  // A registry that limits its rate still says what a tag means, and refuses only the manifest.
+  if (!image.ok() && MayPass(image.status()) && !IsDiskFull(image.status()) &&
+      request_.manifest.empty() && !target.name.loaded) {
+    const auto own = parts_.catalog.Find(request_.full_name);
+    if (!own || own->digest == target.name.digest) return image;
+    parts_.options.log("The node's own " + ShortName(request_.full_name) +
+                       " is used, although there is a newer one: " + image.status().message());
+    return Obtain(
+        {{own->digest, own->manifest, own->loaded, false, own->named_at}, {Source::kPeers}});
+  }
+  return image;
+}
+
+Result<Pull::Target> Pull::Resolve() {
+  const PullPolicy policy = parts_.options.pull;
+  const auto own = parts_.catalog.Find(request_.full_name);
+  // The sources of an image that the node has matter only if a blob was damaged.
+  const auto known = [&](Name name) {
+    Target target{std::move(name), {Source::kPeers}};
+    if (!target.name.loaded && policy != PullPolicy::kNever)
+      target.sources.push_back(Source::kRegistry);
+    return target;
+  };
+  if (!request_.manifest.empty())
+    return known({request_.manifest, request_.manifest, false, false, {}});
+  std::optional<Target> best;
+  if (own) best = known({own->digest, own->manifest, own->loaded, false, own->named_at});
+  const bool pinned = !reference_.digest.empty();
+  if (own && pinned) return *best;
+
+  const auto peer = parts_.remote.ResolveAtPeers(Task(), stop_.get_token());
+  timed_out_ = peer.status().code() == Code::kDeadlineExceeded;
+  if (peer.ok() && (!pinned || peer->digest == reference_.digest)) {
+    const bool better =
+        !own || std::pair(peer->loaded, peer->named_at) > std::pair(own->loaded, own->named_at);
+    if (better && (!own || peer->loaded || policy == PullPolicy::kAlways)) {
+      best = known({peer->digest, "", peer->loaded, false, peer->named_at});
+    }
+  }
+  if (best && (best->name.loaded || policy == PullPolicy::kNever ||
+               (own && policy == PullPolicy::kMissing)))
+    return *best;
+  if (policy == PullPolicy::kNever) {
+    return Status(Code::kNotFound,
+                  "no node has it, and this node's pull policy is \"never\"; load it with "
+                  "`swarmctl image load`");
+  }
+
+  const auto digest = pinned ? Result<std::string>(reference_.digest) : AskRegistry(!best);
+  timed_out_ = timed_out_ || digest.status().code() == Code::kDeadlineExceeded;
+  if (digest.ok()) {
+    Target target{{*digest, "", false, false, parts_.clock.Now()}, {Source::kRegistry}};
+    if (peer.ok()) target.sources.push_back(Source::kPeers);
+    return target;
+  }
+  if (!best || digest.status().code() == Code::kCancelled) return WithAdvice(digest.status());
+  parts_.options.log(
+      "The cluster's own " + ShortName(request_.full_name) +
+      " is used, because its registry does not give it: " + digest.status().message());
+  return *best;
+}
+
+Result<std::string> Pull::AskRegistry(bool patiently) {
+  for (int failures = 1;; ++failures) {
+    auto digest = parts_.remote.Resolve(reference_, login_, stop_.get_token());
+    // The task's status should soon say that a registry is away, but a rate limit passes by itself.
+    const int most = digest.status().code() == Code::kResourceExhausted ? kMostFailures
+                     : digest.status().code() == Code::kUnavailable     ? 2
+                                                                        : 1;
+    if (digest.ok() || !patiently || failures >= most) return digest;
+    SWARM_RETURN_IF_ERROR(Pause(failures, digest.status(), stop_.get_token()));
+  }
+}
+
+Result<ImagePtr> Pull::Obtain(Target target) {
+  std::vector<std::string> indexes;
+  SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, indexes));
+  const Platform& platform = image->configuration.platform;
+  if (request_.unpack && !RankOn(parts_.platform, platform)) {
+    return Status(
+        Code::kFailedPrecondition,
+        "it is for " + platform.ToString() + ", and this node is " + parts_.platform.ToString());
+  }
+  Pin(image->Digests());
+  Pin(image->chain_ids);
+  SWARM_RETURN_IF_ERROR(FetchAndUnpackLayers(*image, target.sources));
+  // An image that the catalog has under this digest needs no further name.
+  const bool recorded = !target.name.manifest.empty() && parts_.catalog.Get(image->manifest);
+  target.name.manifest = image->manifest;
+  if (!recorded)
+    SWARM_RETURN_IF_ERROR(parts_.catalog.Add(image, indexes, request_.full_name, target.name));
+  return image;
+}
+
+Result<ImagePtr> Pull::FetchDocuments(const Target& target, std::vector<std::string>& indexes) {
+  Descriptor next{target.name.digest, kLargestDocument};
+  for (;;) {
+    Pin({next.digest});
+    SWARM_RETURN_IF_ERROR(
+        FetchBlob(next, true, target.sources, stop_.get_token()).WithContext("its manifest"));
+    SWARM_ASSIGN_OR_RETURN(const std::string text, parts_.blobs.ReadDocument(next.digest));
+    const auto manifest = ParseManifest(text);
+    if (!manifest.ok()) return manifest.status().WithContext("its manifest");
+    if (!manifest->is_index) {
+      Pin({manifest->config.digest});
+      SWARM_RETURN_IF_ERROR(FetchBlob(manifest->config, false, target.sources, stop_.get_token())
+                                .WithContext("its configuration"));
+      return ReadImage(parts_.blobs, next.digest);
+    }
+    if (indexes.size() == kDeepestIndex)
+      return Status(Code::kInvalidArgument, "its indexes are nested too deeply");
+    indexes.push_back(next.digest);
+    if (!target.name.manifest.empty()) {
+      next = {target.name.manifest, kLargestDocument};
+      continue;
+    }
+    SWARM_ASSIGN_OR_RETURN(next, ChooseManifest(manifest->manifests, parts_.platform));
+    next.size = std::min<std::uint64_t>(next.size, kLargestDocument);
+  }
+}
+
+Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>& sources) {
+  std::vector<Descriptor> missing;
+  std::uint64_t bytes = 0;
+  for (const Descriptor& layer : image.layers) {
+    const auto same = [&](const Descriptor& other) { return other.digest == layer.digest; };
+    if (parts_.blobs.Has(layer.digest) || std::any_of(missing.begin(), missing.end(), same))
+      continue;
+    missing.push_back(layer);
+    bytes += layer.size - std::min(layer.size, parts_.blobs.BytesOf(layer.digest));
+  }
+  if (!missing.empty()) {
+    // An image that can never fit must not push the others out.
+    const Disk::Space space = parts_.disk.Look();
+    if (space.reserve != 0 && bytes > space.used + space.available) {
+      return Status(Code::kFailedPrecondition, "its layers have " + Megabytes(bytes) +
+                                                   ", more than the whole disk of " +
+                                                   parts_.options.folder);
+    }
+    parts_.collector.Collect(bytes);
+    SWARM_RETURN_IF_ERROR(parts_.disk.CheckRoom(bytes));
+  }
+
+  // The first failure ends the other downloads, and so does the end of this function.
+  std::stop_source batch;
+  const std::stop_callback on_cancel(stop_.get_token(), [&batch] { batch.request_stop(); });
+  const auto failure = std::make_shared<Outcome<Status>>();
+  std::map<std::string, std::shared_ptr<Outcome<Status>>> downloads;
+  for (const Descriptor& layer : missing) {
+    const auto outcome = downloads[layer.digest] = std::make_shared<Outcome<Status>>();
+    parts_.downloads.Run(
+        [self = shared_from_this(), layer, sources, batch, failure, outcome]() mutable {
+          const Status fetched = self->FetchBlob(layer, false, sources, batch.get_token());
+          if (fetched.ok()) return outcome->Set(fetched);
+          failure->Set(fetched.WithContext("layer " + ShortDigest(layer.digest)));
+          batch.request_stop();
+        });
+  }
+  Status result;
+  for (std::size_t i = 0; i < image.chain_ids.size() && result.ok(); ++i) {
+    if (const auto download =
+            image.layers.empty() ? downloads.end() : downloads.find(image.layers[i].digest);
+        download != downloads.end()) {
+      SetProgress("pulling the image", missing);
+      if (!download->second->Wait(batch.get_token()).ok()) return failure->Wait(stop_.get_token());
+      downloads.erase(download);
+    }
+    if (request_.unpack) result = UnpackLayer(image, i);
+  }
+  batch.request_stop();
+  return result;
+}
+
+Status Pull::UnpackLayer(const Image& image, std::size_t index) {
+  const std::stop_token stop = stop_.get_token();
+  if (image.layers.empty())
+    return parts_.layers.Unpack(image.chain_ids, "/dev/null", registry::DigestOf(""), stop);
+  SetProgress("unpacking layer " + std::to_string(index + 1) + " of " +
+              std::to_string(image.layers.size()));
+  const std::string& digest = image.layers[index].digest;
+  const auto end = image.chain_ids.begin() + static_cast<std::ptrdiff_t>(index) + 1;
+  Status result = parts_.layers.Unpack({image.chain_ids.begin(), end}, parts_.blobs.Path(digest),
+                                       image.configuration.diff_ids[index], stop);
+  if (result.code() == Code::kInvalidArgument || result.code() == Code::kDataLoss) {
+    if (Status verified = parts_.blobs.Verify(digest, stop); !verified.ok())
+      result = std::move(verified);
+  }
+  return result.WithContext("layer " + ShortDigest(digest));
+}
+
+// `blob.size` is a limit. The digest decides whether the blob is complete.
+Status Pull::FetchBlob(const Descriptor& blob, bool manifest, const std::vector<Source>& sources,
+                       const std::stop_token& stop) {
+  const auto lock = parts_.downloading.Lock(blob.digest, stop);
+  if (!lock) return Stopped();
+  if (parts_.blobs.Has(blob.digest)) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto incoming,
+                         IncomingBlob::Open(parts_.disk, blob.digest, blob.size, stop));
+  // A kill may have come between the last byte and the commit.
+  Status result;
+  if (incoming->size() < blob.size || !incoming->Commit().ok()) {
+    result = incoming->error();
+    if (result.ok())
+      result = Transfer({blob.digest, manifest, true, incoming}, *incoming, sources, stop);
+  }
+  incoming->Close();
+  return result;
+}
+
+Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
+                      const std::vector<Source>& sources, const std::stop_token& stop) {
+  std::uint64_t furthest = incoming.size();
+  for (int failures = 1;; ++failures) {
+    Status why;
+    bool again = false;
+    for (const Source source : sources) {
+      const bool resumed = incoming.size() > 0;
+      Status result = source == Source::kPeers
+                          ? ReadFromPeers(download.digest, incoming, stop)
+                          : WithAdvice(parts_.remote.Fetch(reference_, login_, download, stop));
+      if (stop.stop_requested()) return Stopped();
+      if (incoming.error().ok() && (result.ok() || incoming.overflowed())) {
+        result = incoming.Commit();
+        if (result.ok()) return result;
+        // The wrong bytes may be those of an earlier attempt, or of a mirror.
+        const bool mirrored = source == Source::kRegistry &&
+                              std::exchange(download.from_mirrors, false) &&
+                              parts_.options.mirrors.contains(reference_.registry);
+        again = again || resumed || mirrored;
+      }
+      SWARM_RETURN_IF_ERROR(incoming.error());
+      again = again || MayPass(result);
+      // That no other node has it says less than any answer of the registry.
+      if (why.ok() || (source == Source::kRegistry && why.code() == Code::kNotFound))
+        why = std::move(result);
+    }
+    // A connection that breaks again and again still gets there, if it gains enough each time.
+    if (incoming.size() > furthest + (1 << 20)) {
+      furthest = incoming.size();
+      failures = 1;
+    }
+    if (!again || failures >= kMostFailures) return why;
+    SWARM_RETURN_IF_ERROR(Pause(failures, why, stop));
+  }
+}
+
+Status Pull::ReadFromPeers(const std::string& digest, IncomingBlob& incoming,
+                           const std::stop_token& stop) {
+  for (;;) {
+    const std::uint64_t offset = incoming.size();
+    const auto piece = parts_.remote.ReadFromPeers(Task(), digest, offset, stop);
+    if (!piece.ok()) return piece.status().WithContext("from another node");
+    if (piece->empty()) return Status::Ok();
+    if (!incoming.Take(offset, *piece)) return Stopped();
+  }
+}
+
+Status Pull::Pause(int failures, const Status& why, const std::stop_token& stop) {
+  Duration delay = parts_.options.retry_delay * (1 << (failures - 1));
+  if (why.code() == Code::kResourceExhausted) {
+    SWARM_ASSIGN_OR_RETURN(const Duration asked,
+                           parts_.remote.RetryAfter(reference_.registry, login_, stop));
+    if (asked > kLongestPause) return why;
+    delay = std::max(delay, asked);
+    const std::lock_guard lock(mutex_);
+    limited_until_ = parts_.clock.SteadyNow() + delay;
+  }
+  return parts_.remote.Wait(delay, stop);
+}
+
+Status Pull::WithAdvice(const Status& of_registry) const {
+  const Code code = of_registry.code();
+  if (code == Code::kResourceExhausted) {
+    return {code, reference_.registry +
+                      " limits the rate of pulls; wait, give the service a login, or set a mirror"};
+  }
+  if ((code != Code::kUnauthenticated && code != Code::kPermissionDenied) || !login_.empty())
+    return of_registry;
+  SWARM_RETURN_IF_ERROR(registry::ParseServiceLogin(request_.registry_auth).status());
+  return {code, reference_.registry +
+                    " has no such image, or wants a login; check the name, or give the service a "
+                    "login with --with-registry-auth"};
+}
+
+void Pull::AskPeersFor(Peers::Request task) {
+  const std::lock_guard lock(mutex_);
+  task_ = std::move(task);
+}
+
+Peers::Request Pull::Task() const {
+  const std::lock_guard lock(mutex_);
+  return task_;
+}
+
+void Pull::Pin(std::vector<std::string> keys) {
+  pins_.push_back(parts_.collector.Pin(std::move(keys)));
+}
+
+void Pull::SetProgress(std::string text, std::vector<Descriptor> downloading) {
+  const std::lock_guard lock(mutex_);
+  progress_ = std::move(text);
+  downloading_ = std::move(downloading);
+}
+
+std::string Pull::Progress() const {
+  const std::lock_guard lock(mutex_);
+  if (parts_.clock.SteadyNow() < limited_until_)
+    return "waiting for the rate limit of " + reference_.registry;
+  if (downloading_.empty()) return progress_;
+  std::uint64_t arrived = 0;
+  std::uint64_t total = 0;
+  for (const Descriptor& layer : downloading_) {
+    arrived += parts_.blobs.BytesOf(layer.digest);
+    total += layer.size;
+  }
+  return progress_ + ": " + Megabytes(arrived) + " of " + Megabytes(total);
+}
+
+}  // namespace swarm::images

@@ -1,0 +1,84 @@
+// Gets one image for the tasks that wait for it: finds what its name means, fetches what the node
+// lacks, and unpacks it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "catalog.h"
+#include "parts.h"
+#include "registry/login.h"
+#include "registry/reference.h"
+
+namespace swarm::images {
+
+// Threading: [any]. What it has fetched is safe from collection while it exists.
+class Pull : public std::enable_shared_from_this<Pull> {
+ public:
+  struct Request {
+    std::string full_name;
+    std::string registry_auth;
+    bool unpack = true;
+    // Not empty: this image of the catalog is meant, whatever the name means by now.
+    std::string manifest;
+  };
+
+  Pull(Parts& parts, Request request) : parts_(parts), request_(std::move(request)) {}
+
+  // [blocking] Once.
+  Result<ImagePtr> Run();
+  void Cancel() { stop_.request_stop(); }
+  // Other nodes give an image only for a task that needs it.
+  void AskPeersFor(Peers::Request task);
+  std::string Progress() const;
+  // After Run: whether a registry or the other nodes let the question about the name time out.
+  bool timed_out() const { return timed_out_; }
+
+ private:
+  enum class Source : std::uint8_t { kRegistry, kPeers };
+  struct Target {
+    Name name;
+    std::vector<Source> sources;  // in the order in which they are tried
+  };
+
+  Result<Target> Resolve();
+  Result<std::string> AskRegistry(bool patiently);
+  Result<ImagePtr> Obtain(Target target);
+  // Follows indexes, which it adds to `indexes`, and fetches the configuration.
+  Result<ImagePtr> FetchDocuments(const Target& target, std::vector<std::string>& indexes);
+  Status FetchAndUnpackLayers(const Image& image, const std::vector<Source>& sources);
+  Status UnpackLayer(const Image& image, std::size_t index);
+  Status FetchBlob(const Descriptor& blob, bool manifest, const std::vector<Source>& sources,
+                   const std::stop_token& stop);
+  Status Transfer(registry::Download download, IncomingBlob& incoming,
+                  const std::vector<Source>& sources, const std::stop_token& stop);
+  Status ReadFromPeers(const std::string& digest, IncomingBlob& incoming,
+                       const std::stop_token& stop);
+  // Waits before another attempt. Returns `why` if the registry asks for too long a wait.
+  Status Pause(int failures, const Status& why, const std::stop_token& stop);
+  Status WithAdvice(const Status& of_registry) const;
+  Peers::Request Task() const;
+  void Pin(std::vector<std::string> keys);
+  void SetProgress(std::string text, std::vector<Descriptor> downloading = {});
+
+  Parts& parts_;
+  const Request request_;
+  std::stop_source stop_;
+  // Run sets these before other threads work for it.
+  registry::Reference reference_;
+  registry::Login login_;
+  bool timed_out_ = false;
+  std::vector<std::shared_ptr<void>> pins_;
+
+  mutable std::mutex mutex_;  // guards what follows
+  Peers::Request task_;
+  std::string progress_ = "waiting for other images";
+  std::vector<Descriptor> downloading_;
+  SteadyTime limited_until_;
+};
+
+}  // namespace swarm::images

@@ -1,0 +1,362 @@
+#include "images/store.h"
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "companion/program.h"
+#include "export.h"
+#include "helper_protocol.h"
+#include "import.h"
+#include "parts.h"
+#include "pull.h"
+
+namespace swarm::images {
+namespace {
+
+constexpr std::size_t kMostPullsAtOnce = 16;
+constexpr std::size_t kMostArchivesAtOnce = 2;
+constexpr Duration kFirstProgress = std::chrono::milliseconds(300);
+constexpr Duration kProgressPeriod = std::chrono::seconds(1);
+constexpr Duration kCollectionPeriod = std::chrono::minutes(1);
+// After a question has timed out, the following tasks do not all wait for the same.
+constexpr Duration kReuseAfterTimeout = std::chrono::minutes(1);
+
+// One call of Acquire.
+struct Waiter {
+  ImageRequest request;
+  bool unpack = true;
+  Function<void(std::string)> progress;
+  Function<void(Result<UnpackedImage>)> done;
+  std::atomic<bool> cancelled = false;
+  std::string told;  // the last progress
+  int attempts = 0;
+};
+using WaiterPtr = std::shared_ptr<Waiter>;
+
+// Calls that wait for the same image with the same login.
+struct Job {
+  std::shared_ptr<Pull> pull;
+  std::vector<WaiterPtr> waiters;
+};
+
+// Leases and waiters belong to one loop, which does nothing slow. So a task whose image is there
+// never waits for a pull or a collection.
+class DiskStore final : public Store {
+ public:
+  DiskStore(Runtime& runtime, StoreOptions options, Platform platform, std::string authorities)
+      : parts_(runtime, std::move(options), std::move(platform), std::move(authorities)),
+        loop_(runtime.NewLoop("images", LoopKind::kThread)),
+        pulls_(runtime, "images-pull", kMostPullsAtOnce),
+        archives_(runtime, "images-archive", kMostArchivesAtOnce),
+        removals_(runtime, "images-remove", 1) {}
+
+  ~DiskStore() override {
+    stop_.request_stop();
+    // Releases that were posted must reach the disk.
+    Outcome<Status> drained;
+    loop_->Post([&] {
+      for (const auto& [key, job] : jobs_) job.pull->Cancel();
+      drained.Set(Status::Ok());
+    });
+    (void)drained.Wait({});
+    loop_->Stop();
+    for (Workers* workers : {&pulls_, &parts_.downloads, &archives_, &removals_}) workers->Stop();
+  }
+
+  Status Start() {
+    SWARM_RETURN_IF_ERROR(parts_.disk.Open());
+    SWARM_RETURN_IF_ERROR(parts_.layers.Open());
+    SWARM_RETURN_IF_ERROR(parts_.catalog.Open());
+    loop_->Post([this] { CollectLater(); });
+    return Status::Ok();
+  }
+
+  std::shared_ptr<void> Acquire(ImageRequest request, Function<void(std::string)> progress,
+                                Function<void(Result<UnpackedImage>)> done) noexcept override {
+    return Enqueue(std::move(request), true, std::move(progress), std::move(done));
+  }
+
+  std::shared_ptr<void> AcquirePacked(
+      ImageRequest request, Function<void(std::string)> progress,
+      Function<void(Result<UnpackedImage>)> done) noexcept override {
+    return Enqueue(std::move(request), false, std::move(progress), std::move(done));
+  }
+
+  void Release(std::string_view task_id) noexcept override {
+    if (!IsLeaseName(task_id)) return;
+    std::string task(task_id);
+    std::string manifest = parts_.catalog.Release(task);
+    loop_->Post([this, task = std::move(task), manifest = std::move(manifest)] {
+      // An earlier Acquire must not leave a lease behind, whether it has ended since or not.
+      parts_.catalog.Release(task);
+      parts_.catalog.StoreRelease(task, manifest);
+      for (const auto& [key, job] : jobs_) {
+        for (const WaiterPtr& waiter : job.waiters) {
+          if (waiter->request.task_id == task)
+            Fail(*waiter, {Code::kCancelled, "the task has released it"});
+        }
+      }
+      DropCancelled();
+    });
+  }
+
+  std::vector<std::string> Leases() const noexcept override { return parts_.catalog.Leases(); }
+  std::vector<ImageInfo> List() const noexcept override { return parts_.catalog.List(); }
+
+  Result<ImageInfo> Find(std::string_view image) const noexcept override {
+    SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(image));
+    if (auto found = parts_.catalog.Find(full_name)) return std::move(*found);
+    return Status(Code::kNotFound, "image " + ShortName(full_name) + " not found");
+  }
+
+  Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept override {
+    SWARM_ASSIGN_OR_RETURN(const ImageInfo info, Find(image));
+    std::vector<std::string> out = parts_.catalog.IndexesOf(info.manifest);
+    if (const ImagePtr found = parts_.catalog.Get(info.manifest)) {
+      for (std::string& digest : found->Digests()) out.push_back(std::move(digest));
+    }
+    return out;
+  }
+
+  Result<std::string> ReadBlob(std::string_view digest, std::uint64_t offset,
+                               std::size_t size) const noexcept override {
+    if (!registry::IsDigest(digest))
+      return Status(Code::kInvalidArgument, "\"" + Printable(digest) + "\" is no digest");
+    return parts_.blobs.Read(digest, offset, size);
+  }
+
+  std::string TemporaryPath() noexcept override { return parts_.disk.TemporaryPath(); }
+
+  void Import(std::string path, std::string name,
+              Function<void(Result<std::vector<ImageInfo>>)> done) noexcept override {
+    archives_.Run(
+        [this, path = std::move(path), name = std::move(name), done = std::move(done)]() mutable {
+          done(ImportArchive(parts_, path, name, stop_.get_token()));
+        });
+  }
+
+  void Export(std::string task_id, std::string tag, std::string path,
+              Function<void(Status)> done) noexcept override {
+    archives_.Run([this, task_id = std::move(task_id), tag = std::move(tag), path = std::move(path),
+                   done = std::move(done)]() mutable {
+      done(ExportArchive(parts_, task_id, tag, path, stop_.get_token()));
+    });
+  }
+
+  void Remove(std::string image, bool force,
+              Function<void(Result<Removed>)> done) noexcept override {
+    removals_.Run([this, image = std::move(image), force, done = std::move(done)]() mutable {
+      done(parts_.collector.Remove(image, force));
+    });
+  }
+
+  void Prune(bool loaded, Function<void(Result<Removed>)> done) noexcept override {
+    removals_.Run(
+        [this, loaded, done = std::move(done)]() mutable { done(parts_.collector.Prune(loaded)); });
+  }
+
+ private:
+  std::shared_ptr<void> Enqueue(ImageRequest request, bool unpack,
+                                Function<void(std::string)> progress,
+                                Function<void(Result<UnpackedImage>)> done) {
+    const auto waiter = std::make_shared<Waiter>();
+    waiter->request = std::move(request);
+    waiter->unpack = unpack;
+    waiter->progress = std::move(progress);
+    waiter->done = std::move(done);
+    loop_->Post([this, waiter] { Begin(waiter); });
+    // The handle does not own the callbacks, because they may own the handle.
+    return {waiter.get(), [weak = std::weak_ptr(waiter)](Waiter*) {
+              if (const WaiterPtr alive = weak.lock()) alive->cancelled = true;
+            }};
+  }
+
+  void Begin(const WaiterPtr& waiter) {
+    if (waiter->cancelled || stop_.stop_requested()) return;
+    const ImageRequest& request = waiter->request;
+    if (!IsLeaseName(request.task_id)) {
+      return Fail(*waiter, {Code::kInvalidArgument,
+                            "\"" + Printable(request.task_id) + "\" is no id of a task"});
+    }
+    const auto full_name = FullName(request.image);
+    if (!full_name.ok()) return Finish(*waiter, full_name.status());
+    const ImagePtr leased = parts_.catalog.LeasedBy(request.task_id);
+    const ImagePtr image = leased ? leased : WithoutAsking(*full_name);
+    if (image && IsReady(*image, waiter->unpack)) return Deliver(waiter, image);
+
+    Pull::Request wanted{*full_name, request.registry_auth, waiter->unpack,
+                         leased ? leased->manifest : ""};
+    const std::string key = wanted.full_name + (wanted.unpack ? " 1 " : " 0 ") + wanted.manifest +
+                            " " + wanted.registry_auth;
+    Job& job = jobs_[key];
+    job.waiters.push_back(waiter);
+    if (job.pull) return;
+    job.pull = std::make_shared<Pull>(parts_, std::move(wanted));
+    job.pull->AskPeersFor({request.task_id, request.image});
+    pulls_.Run(
+        [this, key, pull = job.pull, answers = leased ? std::string() : *full_name]() mutable {
+          Result<ImagePtr> result = pull->Run();
+          loop_->Post([this, key, pull = std::move(pull), answers, result = std::move(result)] {
+            OnPulled(key, *pull, answers, result);
+          });
+        });
+    if (!ticker_) ticker_ = loop_->After(kFirstProgress, [this] { Tick(); });
+  }
+
+  // The node's image of that name, if nobody has to be asked what the name means.
+  ImagePtr WithoutAsking(const std::string& full_name) const {
+    const auto own = parts_.catalog.Find(full_name);
+    if (!own) return nullptr;
+    const auto answered = answered_until_.find(full_name);
+    const bool certain =
+        full_name.find('@') != std::string::npos ||
+        (answered != answered_until_.end() && parts_.clock.SteadyNow() < answered->second) ||
+        (!parts_.options.peers && (own->loaded || parts_.options.pull != PullPolicy::kAlways));
+    return certain ? parts_.catalog.Get(own->manifest) : nullptr;
+  }
+
+  bool IsReady(const Image& image, bool unpack) const {
+    if (unpack)
+      return parts_.layers.PathsOf(image.chain_ids) &&
+             RankOn(parts_.platform, image.configuration.platform);
+    return std::all_of(image.layers.begin(), image.layers.end(),
+                       [this](const Descriptor& layer) { return parts_.blobs.Has(layer.digest); });
+  }
+
+  // `answered` is the name that the pull has resolved, if any.
+  void OnPulled(const std::string& key, const Pull& pull, const std::string& answered,
+                const Result<ImagePtr>& image) {
+    const auto found = jobs_.find(key);
+    if (found == jobs_.end() || found->second.pull.get() != &pull) return;
+    const std::vector<WaiterPtr> waiters = std::move(found->second.waiters);
+    jobs_.erase(found);
+    if (image.ok() && !answered.empty()) {
+      const SteadyTime now = parts_.clock.SteadyNow();
+      std::erase_if(answered_until_, [now](const auto& entry) { return entry.second <= now; });
+      answered_until_[answered] =
+          now + (pull.timed_out() ? kReuseAfterTimeout : parts_.options.reuse_answer_for);
+    }
+    for (const WaiterPtr& waiter : waiters) {
+      if (image.ok())
+        Deliver(waiter, *image);
+      else
+        Fail(*waiter, image.status());
+    }
+  }
+
+  void Deliver(const WaiterPtr& waiter, ImagePtr image) {
+    if (waiter->cancelled) return;
+    const std::string& task = waiter->request.task_id;
+    if (ImagePtr leased = parts_.catalog.LeasedBy(task)) image = std::move(leased);
+    Status result = parts_.catalog.Lease(task, image->manifest);
+    const auto layers =
+        waiter->unpack ? parts_.layers.PathsOf(image->chain_ids) : std::vector<std::string>();
+    if (result.ok() && layers) {
+      return Finish(*waiter,
+                    UnpackedImage{image->config.digest, image->configuration.container, *layers});
+    }
+    // Somebody has removed the image a moment before the lease.
+    if (result.ok()) result = {Code::kNotFound, "it has been removed"};
+    if (result.code() == Code::kNotFound && ++waiter->attempts < 3) return Begin(waiter);
+    Fail(*waiter, result);
+  }
+
+  static void Finish(Waiter& waiter, Result<UnpackedImage> result) {
+    if (!waiter.cancelled.exchange(true)) waiter.done(std::move(result));
+  }
+
+  static void Fail(Waiter& waiter, const Status& why) {
+    Finish(waiter, why.WithContext("image " + Printable(waiter.request.image, 400)));
+  }
+
+  void DropCancelled() {
+    for (auto at = jobs_.begin(); at != jobs_.end();) {
+      Job& job = at->second;
+      std::erase_if(job.waiters, [](const WaiterPtr& waiter) { return waiter->cancelled.load(); });
+      if (job.waiters.empty()) {
+        job.pull->Cancel();
+        at = jobs_.erase(at);
+        continue;
+      }
+      const ImageRequest& first = job.waiters.front()->request;
+      job.pull->AskPeersFor({first.task_id, first.image});
+      ++at;
+    }
+  }
+
+  void Tick() {
+    DropCancelled();
+    for (const auto& [key, job] : jobs_) {
+      const std::string text = job.pull->Progress();
+      for (const WaiterPtr& waiter : job.waiters) {
+        if (waiter->cancelled || !waiter->progress || std::exchange(waiter->told, text) == text)
+          continue;
+        waiter->progress(text);
+      }
+    }
+    ticker_ = jobs_.empty() ? nullptr : loop_->After(kProgressPeriod, [this] { Tick(); });
+  }
+
+  // Containers and logs fill the disk too, so a pull is not the only occasion.
+  void CollectLater() {
+    collection_ = loop_->After(kCollectionPeriod, [this] {
+      removals_.Run([this] {
+        parts_.collector.Collect(0);
+        loop_->Post([this] { CollectLater(); });
+      });
+    });
+  }
+
+  Parts parts_;
+  std::stop_source stop_;
+  const std::unique_ptr<Loop> loop_;
+  Workers pulls_;
+  Workers archives_;
+  Workers removals_;
+  // Of the loop.
+  std::map<std::string, Job> jobs_;
+  std::map<std::string, SteadyTime> answered_until_;  // by full name
+  std::unique_ptr<Timer> ticker_;
+  std::unique_ptr<Timer> collection_;
+};
+
+Result<std::string> ReadAuthorities(FileSystem& files, const std::vector<std::string>& paths) {
+  std::string out;
+  for (const std::string& path : paths) {
+    SWARM_ASSIGN_OR_RETURN(const std::string pem, ReadFile(files, path));
+    if (pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos) {
+      return Status(Code::kInvalidArgument, path + " holds no certificate in PEM");
+    }
+    out.append(pem).append("\n");
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Store>> Store::Open(Runtime& runtime, StoreOptions options) {
+  if (options.parallel_downloads == 0)
+    return Status(Code::kInvalidArgument, "at least one download must be allowed at a time");
+  if (options.collect_above_percent < 100 &&
+      options.collect_down_to_percent > options.collect_above_percent) {
+    return Status(Code::kInvalidArgument,
+                  "the percentage at which collection ends is above the one at which it begins");
+  }
+  if (!options.log) options.log = [](const std::string&) {};
+  SWARM_ASSIGN_OR_RETURN(options.helper,
+                         companion::FindProgram(runtime.files(), kHelperName, options.helper));
+  SWARM_ASSIGN_OR_RETURN(Platform platform, options.platform.empty()
+                                                ? MachinePlatform()
+                                                : ParsePlatform(options.platform));
+  SWARM_ASSIGN_OR_RETURN(std::string authorities,
+                         ReadAuthorities(runtime.files(), options.authorities));
+  auto store = std::make_unique<DiskStore>(runtime, std::move(options), std::move(platform),
+                                           std::move(authorities));
+  SWARM_RETURN_IF_ERROR(store->Start());
+  return std::unique_ptr<Store>(std::move(store));
+}
+
+}  // namespace swarm::images

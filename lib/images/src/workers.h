@@ -1,0 +1,81 @@
+// Threads for work that waits for disks, programs and networks.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::images {
+
+inline Status Stopped() { return {Code::kCancelled, "no task waits for it any more"}; }
+
+// Runs a bounded number of functions at once, in the order they came. A thread is started only when
+// all others are busy. Threading: [any].
+class Workers {
+ public:
+  Workers(Runtime& runtime, std::string name, std::size_t most)
+      : runtime_(runtime), name_(std::move(name)), most_(most) {}
+  ~Workers() { Stop(); }
+
+  void Run(Function<void()> work);
+  // [blocking] Drops what has not begun, and waits for the rest.
+  void Stop();
+
+ private:
+  void Drain(Loop* loop);
+
+  Runtime& runtime_;
+  const std::string name_;
+  const std::size_t most_;
+  std::mutex mutex_;  // guards what follows
+  bool stopped_ = false;
+  std::deque<Function<void()>> waiting_;
+  std::vector<Loop*> idle_;
+  std::vector<std::unique_ptr<Loop>> loops_;
+};
+
+// One lock for each key. Threading: [blocking].
+class KeyedLocks {
+ public:
+  // Destroy the result to unlock. Null if `stop` ended the wait.
+  std::shared_ptr<void> Lock(const std::string& key, const std::stop_token& stop);
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable_any unlocked_;
+  std::set<std::string> locked_;  // guarded by mutex_
+};
+
+// A result that one thread gives and another waits for. The first one counts. Threading: [any].
+template <class T>
+class Outcome {
+ public:
+  void Set(T value) {
+    const std::lock_guard lock(mutex_);
+    if (!value_) value_ = std::make_unique<T>(std::move(value));
+    given_.notify_all();
+  }
+  // [blocking] Once.
+  T Wait(const std::stop_token& stop) {
+    std::unique_lock lock(mutex_);
+    if (!given_.wait(lock, stop, [this] { return value_ != nullptr; })) return Stopped();
+    return std::move(*value_);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable_any given_;
+  std::unique_ptr<T> value_;  // guarded by mutex_
+};
+
+}  // namespace swarm::images

@@ -1,0 +1,256 @@
+// What layers look like once they are unpacked, also when their archives are hostile.
+#include <linux/capability.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+#include <optional>
+
+#include "registry/reference.h"
+#include "store_rig.h"
+
+namespace swarm::images::test {
+namespace {
+
+using enum TarEntry::Type;
+
+struct stat StatusOf(const std::string& path) {
+  struct stat status {};
+  EXPECT_EQ(lstat(path.c_str(), &status), 0) << path;
+  return status;
+}
+
+// "4755 1:2".
+std::string ModeAndOwner(const std::string& path) {
+  const struct stat status = StatusOf(path);
+  std::ostringstream out;
+  out << std::oct << (status.st_mode & 07777) << std::dec << ' ' << status.st_uid << ':'
+      << status.st_gid;
+  return out.str();
+}
+
+std::string AttributeOf(const std::string& path, const char* name) {
+  char value[256];
+  const ssize_t size = lgetxattr(path.c_str(), name, value, sizeof value);
+  return size < 0 ? "none" : std::string(value, static_cast<std::size_t>(size));
+}
+
+class UnpackTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    SKIP_UNLESS_ROOT();
+    ASSERT_EQ(node_.Open(), Status::Ok());
+    if (!PrivateMount("tmpfs", root_, "")) GTEST_SKIP() << "needs the right to mount";
+  }
+
+  Result<UnpackedImage> Unpack(const std::vector<std::string>& layers) {
+    SWARM_RETURN_IF_ERROR(
+        node_.Load(OciArchive({BuildImage({.name = "app.invalid/app", .layers = layers})}))
+            .status());
+    return node_.Unpack("t" + std::to_string(++tasks_), "app.invalid/app");
+  }
+
+  // Stacks the layers at root_.
+  void Mount(const std::vector<std::string>& layers) {
+    const auto image = Unpack(layers);
+    ASSERT_THAT(image, Succeeds());
+    std::string lower = root_;
+    for (const std::string& layer : image->layers) lower.insert(0, layer + ":");
+    mount_.emplace("overlay", root_, "lowerdir=" + lower);
+    ASSERT_TRUE(*mount_);
+  }
+
+  Node node_;
+  const std::string root_ = node_.scratch / "root";
+  std::optional<PrivateMount> mount_;
+  int tasks_ = 0;
+};
+
+TEST_F(UnpackTest, KeepsOwnersModesTimesAndCapabilities) {
+  vfs_cap_data data{};
+  data.magic_etc = VFS_CAP_REVISION_2 | VFS_CAP_FLAGS_EFFECTIVE;
+  data.data[0].permitted = 1U << CAP_NET_RAW;
+  const std::string capability(reinterpret_cast<const char*>(&data), XATTR_CAPS_SZ_2);
+  ASSERT_NO_FATAL_FAILURE(Mount({Tar({
+      {"./", "", kFolder, 0700},
+      {"bin/", "", kFolder, 0555, 3, 4},
+      {"bin/ping",
+       "x",
+       kFile,
+       04750,
+       70'000,
+       3'000'000,
+       {{"security.capability", capability}, {"user.a", "b"}, {"com.apple.x", "y"}}},
+      {"bin/again", "bin/ping", kHardLink},
+      {"bin/link", "ping", kSymbolicLink, 0777, 5, 6},
+      {"bin/._ping", "not of macOS"},
+      {"fifo", "", kFifo, 0640},
+      {"null", "", kCharacterDevice, 0666},
+  })}));
+  EXPECT_EQ(ModeAndOwner(root_), "755 0:0");
+  EXPECT_EQ(ModeAndOwner(root_ + "/bin"), "555 3:4");
+  EXPECT_EQ(ModeAndOwner(root_ + "/bin/again"), "4750 70000:3000000");
+  EXPECT_EQ(ModeAndOwner(root_ + "/bin/link"), "777 5:6");
+  EXPECT_EQ(AttributeOf(root_ + "/bin/ping", "security.capability"), capability);
+  EXPECT_EQ(AttributeOf(root_ + "/bin/ping", "user.a"), "b");
+  EXPECT_EQ(StatusOf(root_ + "/bin/ping").st_nlink, 2U);
+  EXPECT_EQ(ReadText(root_ + "/bin/._ping"), "not of macOS");
+  EXPECT_TRUE(S_ISFIFO(StatusOf(root_ + "/fifo").st_mode) &&
+              S_ISCHR(StatusOf(root_ + "/null").st_mode));
+  for (const char* name : {"/bin", "/bin/ping", "/bin/link"})
+    EXPECT_EQ(StatusOf(root_ + name).st_mtime, kTarTime);
+}
+
+TEST_F(UnpackTest, WhiteoutsHideOnlyLowerLayers) {
+  ASSERT_NO_FATAL_FAILURE(Mount({
+      Tar({{"gone", "1"},
+           {"tree/a", "1"},
+           {"opaque/old", "1"},
+           {"opaque/deep/old", "1"},
+           {"again/old", "1"},
+           {"kept/old", "1"},
+           {"both", "1"}}),
+      Tar({{".wh.gone"},
+           {".wh.tree"},
+           {"opaque/deep/new", "2"},
+           {"opaque/.wh.old"},
+           {"opaque/.wh..wh..opq"},
+           {".wh.again"},
+           {"again/new", "2"},
+           {"both", "2"},
+           {".wh.both"},
+           {"fresh/.wh.nothing"},
+           {"kept/",
+            "",
+            kFolder,
+            0755,
+            0,
+            0,
+            {{"trusted.overlay.opaque", "y"}, {"trusted.overlay.redirect", "/tree"}}}}),
+  }));
+  EXPECT_THAT(NamesIn(root_), ElementsAre("again", "both", "fresh", "kept", "opaque"));
+  EXPECT_THAT(NamesIn(root_ + "/opaque"), ElementsAre("deep"));
+  EXPECT_THAT(NamesIn(root_ + "/opaque/deep"), ElementsAre("new"));
+  EXPECT_THAT(NamesIn(root_ + "/again"), ElementsAre("new"));
+  EXPECT_THAT(NamesIn(root_ + "/kept"), ElementsAre("old"));
+  EXPECT_THAT(NamesIn(root_ + "/fresh"), IsEmpty());
+  EXPECT_EQ(ReadText(root_ + "/both"), "2");
+}
+
+TEST_F(UnpackTest, AnOpaqueRootHidesEverything) {
+  ASSERT_NO_FATAL_FAILURE(
+      Mount({Tar({{"a", "1"}, {"d/old", "1"}}), Tar({{"d/new", "2"}, {".wh..wh..opq"}})}));
+  EXPECT_THAT(NamesIn(root_), ElementsAre("d"));
+  EXPECT_THAT(NamesIn(root_ + "/d"), ElementsAre("new"));
+}
+
+TEST_F(UnpackTest, ImplicitFoldersAndHardLinksLookAtLowerLayers) {
+  const std::string top = Tar({{"tmp/new/file", "2"}, {"link", "bin/tool", kHardLink, 0777, 9, 9}});
+  // The same layer on another base must not be mistaken for this one.
+  ASSERT_THAT(Unpack({Tar({{"bin/tool", "other"}}), top}), Succeeds());
+  ASSERT_NO_FATAL_FAILURE(Mount(
+      {Tar({{"tmp/", "", kFolder, 01777, 7, 8, {{"user.a", "b"}}}, {"bin/tool", "1", kFile, 0700}}),
+       Tar({{"bin/more"}}), top}));
+  EXPECT_EQ(ModeAndOwner(root_ + "/tmp"), "1777 7:8");
+  EXPECT_EQ(AttributeOf(root_ + "/tmp", "user.a"), "b");
+  EXPECT_EQ(ModeAndOwner(root_ + "/tmp/new"), "755 0:0");
+  EXPECT_EQ(ReadText(root_ + "/link"), "1");
+  EXPECT_EQ(ModeAndOwner(root_ + "/link"), "700 0:0");
+  EXPECT_EQ(StatusOf(root_ + "/link").st_ino, StatusOf(root_ + "/bin/tool").st_ino);
+  EXPECT_THAT(Unpack({Tar({{"bin/tool", "1"}}), Tar({{".wh.bin"}}), top}),
+              FailsWith(Code::kInvalidArgument, "no file of the image"));
+}
+
+TEST_F(UnpackTest, EmptyAndRepeatedLayersHaveFoldersOfTheirOwn) {
+  EXPECT_EQ(Unpack({})->layers.size(), 1U);
+  const std::string same = Tar({{"a", "1"}});
+  ASSERT_NO_FATAL_FAILURE(Mount({same, Tar({}), Tar({{".wh.a"}}), std::string(1024, '\0'), same}));
+  EXPECT_EQ(ReadText(root_ + "/a"), "1");
+}
+
+TEST_F(UnpackTest, ReadsWhatGnuTarWrites) {
+  const TemporaryFolder folder;
+  // A decomposed letter must not be composed, and a name need not be UTF-8.
+  const std::vector<std::string> names = {"caf\xc3\xa9", "ne\xcc\x81", "raw\xff",
+                                          std::string(200, 'x')};
+  for (const std::string& name : names) WriteText(folder / name, name);
+  std::filesystem::create_symlink(names[1], folder / "link");
+  WriteText(folder / "sparse", "begin");
+  std::filesystem::resize_file(folder / "sparse", 1 << 20);
+  std::vector<std::string> archives = {TarOfFolder(folder.path())};
+  for (const char* format : {"--format=pax", "--format=gnu"}) {
+    ASSERT_EQ(swarm::test::Execute(
+                  {"tar", format, "-Scf", node_.scratch / "tar", "-C", folder.path(), "."},
+                  {{"LC_ALL", "C.UTF-8"}})
+                  .code,
+              0);
+    archives.push_back(ReadText(node_.scratch / "tar"));
+  }
+  for (const std::string& archive : archives) {
+    const auto image = Unpack({archive});
+    ASSERT_THAT(image, Succeeds());
+    EXPECT_EQ(NamesIn(image->layers[0]), NamesIn(folder.path()));
+    EXPECT_EQ(ReadText(image->layers[0] + "/link"), names[1]);
+    EXPECT_TRUE(ReadText(image->layers[0] + "/sparse") == ReadText(folder / "sparse"));
+  }
+}
+
+TEST_F(UnpackTest, NoArchiveReachesOutsideOfItsFolder) {
+  const TemporaryFolder outside;
+  WriteText(outside / "secret", "secret");
+  const std::string before = ModeAndOwner(outside.path()) + ModeAndOwner(outside / "secret");
+  const std::string up = "../../../../../../../.." + outside.path();
+  const std::string link = Tar({{"out", outside.path(), kSymbolicLink}});
+  const std::vector<std::vector<std::string>> refused = {
+      {Tar({{up + "/secret", "x"}})},
+      {Tar({{"out", outside.path(), kSymbolicLink}, {"out/secret", "x"}})},
+      {Tar({{"out", up, kSymbolicLink}, {"out/.wh.secret"}})},
+      {Tar({{"hard", outside / "secret", kHardLink}})},
+      {Tar({{"hard", up + "/secret", kHardLink}})},
+      {link, Tar({{"hard", "out/secret", kHardLink}})},
+      {Tar({{"d/.wh..."}})},
+      {Tar({{"loop", "loop", kSymbolicLink}, {"loop/a", "x"}})},
+      {Tar({{std::string(3000, '/') + std::string(4000, 'a'), "x"}})},
+      {Tar({{"a", "x", kFile, 0644, std::int64_t{1} << 32}})},
+      {Tar({{"a", Noise(5000, 1)}}).substr(0, 2000)},
+      {"this is no archive"},
+  };
+  for (std::size_t i = 0; i < refused.size(); ++i) {
+    EXPECT_THAT(Unpack(refused[i]), FailsWith(Code::kInvalidArgument, "layer ")) << i;
+  }
+  EXPECT_EQ(NamesIn(node_.folder + "/l").size(), 1U);
+  const std::vector<std::vector<std::string>> confined = {
+      {Tar({{outside / "secret", "x"}})},
+      {Tar({{"up", "../../../../../../../..", kSymbolicLink}, {"up" + outside / "secret", "x"}})},
+      {Tar({{"file", outside / "secret", kSymbolicLink}, {"file", "x", kFile, 0777, 9, 9}})},
+      {Tar({{"out", outside.path(), kSymbolicLink}, {"out/", "", kFolder, 0777, 9, 9}})},
+      {link, Tar({{"out/secret", "x"}, {"out/.wh..wh..opq"}})},
+  };
+  for (std::size_t i = 0; i < confined.size(); ++i)
+    EXPECT_THAT(Unpack(confined[i]), Succeeds()) << i;
+  EXPECT_THAT(NamesIn(outside.path()), ElementsAre("secret"));
+  EXPECT_EQ(ReadText(outside / "secret"), "secret");
+  EXPECT_EQ(StatusOf(outside / "secret").st_nlink, 1U);
+  EXPECT_EQ(ModeAndOwner(outside.path()) + ModeAndOwner(outside / "secret"), before);
+
+  // Other images share the lower layer.
+  const auto image = Unpack({Tar({{"a", "lower"}}), Tar({{"b", "a", kHardLink}, {"b", "upper"}})});
+  ASSERT_THAT(image, Succeeds());
+  EXPECT_EQ(ReadText(image->layers[0] + "/a"), "lower");
+}
+
+TEST_F(UnpackTest, RefusesALayerThatTheConfigurationDoesNotName) {
+  for (const Compression compression : {Compression::kNone, Compression::kGzip}) {
+    BuiltImage image = BuildImage({.name = "app.invalid/app", .layers = {Tar({{"a", "honest"}})}});
+    image.blobs[image.layers[0]] = Compress(Tar({{"a", "forged"}}), compression);
+    const auto loaded = node_.Load(DockerArchive({image}));
+    if (compression == Compression::kNone) {
+      EXPECT_THAT(loaded, FailsWith(Code::kInvalidArgument, "not the one"));
+    } else {
+      EXPECT_THAT(node_.Unpack("a", image.name), FailsWith(Code::kDataLoss, "configuration names"));
+    }
+  }
+  EXPECT_THAT(NamesIn(node_.folder + "/l"), IsEmpty());
+}
+
+}  // namespace
+}  // namespace swarm::images::test
