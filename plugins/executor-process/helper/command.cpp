@@ -3,36 +3,17 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 
-#include "groups.h"
 #include "mounts.h"
+#include "supervisor/groups.h"
 
 namespace swarm::executor_process {
 namespace {
-
-std::string Connect(const Streams& streams) {
-  const int input = streams.input >= 0 ? streams.input : open("/dev/null", O_RDONLY | O_CLOEXEC);
-  if (input < 0 || dup2(input, 0) < 0 || dup2(streams.output, 1) < 0 ||
-      dup2(streams.errors, 2) < 0) {
-    return WithErrno("cannot connect the output");
-  }
-  return {};
-}
-
-void ResetSignals() {
-  for (int number = 1; number < NSIG; ++number) {
-    if (number != SIGKILL && number != SIGSTOP) signal(number, SIG_DFL);
-  }
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-}
 
 std::string OwnFolder(const Surroundings& around) { return around.folder + "/work"; }
 
@@ -100,9 +81,7 @@ std::string Execute(const std::vector<std::string>& command, const Plan& plan,
 void RunCommand(const Surroundings& around, const Streams& streams, int go, int report) {
   char byte = 0;
   if (read(go, &byte, 1) != 1) _exit(126);
-  setsid();
-  ResetSignals();
-  std::string why = Connect(streams);
+  std::string why = EnterSession(streams);
   if (why.empty()) why = EnterGroups(around.plan.control_groups);
   if (why.empty()) why = OwnNamespaces(around);
   if (why.empty()) why = Settle(around);
@@ -112,9 +91,7 @@ void RunCommand(const Surroundings& around, const Streams& streams, int go, int 
 }
 
 void RunProbe(const Surroundings& around, int output, const std::vector<Descriptor>& namespaces) {
-  setsid();
-  ResetSignals();
-  std::string why = Connect({-1, output, output});
+  std::string why = EnterSession({-1, output, output});
   if (why.empty()) why = EnterGroups(around.plan.control_groups);
   // A mount namespace cannot be joined while a thread shares the working directory; ThreadSanitizer
   // has one, in every process.

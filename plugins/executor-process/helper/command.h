@@ -5,8 +5,9 @@
 #include <vector>
 
 #include "identity.h"
-#include "plan.h"
-#include "system.h"
+#include "supervisor/plan.h"
+#include "supervisor/system.h"
+#include "supervisor/workload.h"
 
 namespace swarm::executor_process {
 
@@ -16,13 +17,6 @@ struct Surroundings {
   const std::string& folder;  // of the task
   const Identity& identity;
   std::string oom_score_adjustment;  // of what is started
-};
-
-// Standard input, output and errors of a new process.
-struct Streams {
-  int input = -1;  // -1: nothing to read
-  int output = -1;
-  int errors = -1;
 };
 
 // Each returns only by failing: what and why go to `report`, which is closed by success.

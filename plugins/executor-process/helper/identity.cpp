@@ -10,7 +10,7 @@
 
 #include <cstdlib>
 
-#include "system.h"
+#include "supervisor/system.h"
 
 namespace swarm::executor_process {
 namespace {

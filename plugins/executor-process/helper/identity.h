@@ -6,9 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "plan.h"
+#include "supervisor/plan.h"
 
 namespace swarm::executor_process {
+
+using namespace supervisor;
 
 struct Identity {
   bool change = false;  // otherwise everything stays the executor's

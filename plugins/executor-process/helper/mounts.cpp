@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,116 +14,17 @@
 #include <utility>
 #include <vector>
 
-#include "system.h"
+#include "supervisor/mount_calls.h"
+#include "supervisor/system.h"
 
 namespace swarm::executor_process {
 namespace {
 
 constexpr std::string_view kSecretsFolder = "/run/secrets";
 
-// One thing to be put at a path.
-struct Place {
-  std::string target;
-  const PlanMount* mount = nullptr;  // null: a file
-  Descriptor tree;                   // the source, detached; of bind mounts and files
-  bool folder = true;
-};
-
 bool Below(const std::string& path, std::string_view folder) {
   return path.starts_with(folder) &&
          (path.size() == folder.size() || path[folder.size()] == '/' || folder == "/");
-}
-
-int MountSetattr(int folder, const char* path, unsigned flags, const mount_attr& attributes) {
-  return static_cast<int>(
-      syscall(SYS_mount_setattr, folder, path, flags, &attributes, sizeof attributes));
-}
-
-Descriptor CloneTree(const std::string& path, bool recursive) {
-  const unsigned flags =
-      OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | (recursive ? static_cast<unsigned>(AT_RECURSIVE) : 0U);
-  return Descriptor(static_cast<int>(syscall(SYS_open_tree, AT_FDCWD, path.c_str(), flags)));
-}
-
-bool IsFolder(const Descriptor& tree) {
-  struct stat info {};
-  return fstat(tree.get(), &info) == 0 && S_ISDIR(info.st_mode);
-}
-
-std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place) {
-  if (mount.kind == PlanMount::Kind::kTmpfs) return {};
-  const bool make = mount.kind == PlanMount::Kind::kVolume || mount.create_source;
-  struct stat info {};
-  if (make && stat(mount.source.c_str(), &info) != 0) {
-    if (!MakeFolders(mount.source, 0755)) return WithErrno("cannot make " + mount.source);
-    if (mount.kind == PlanMount::Kind::kVolume && geteuid() == 0 &&
-        chown(mount.source.c_str(), user, group) != 0) {
-      return WithErrno("cannot give " + mount.source + " to its user");
-    }
-  }
-  place->tree = CloneTree(mount.source, mount.recursive);
-  if (!place->tree) {
-    if (errno == ENOENT) return "invalid bind mount source, source path not found: " + mount.source;
-    return WithErrno("cannot bind " + mount.source);
-  }
-  place->folder = IsFolder(place->tree);
-  return {};
-}
-
-// Mount points are made where they are missing, and stay.
-std::string MakeTarget(const Place& place) {
-  struct stat info {};
-  if (stat(place.target.c_str(), &info) == 0) {
-    if (S_ISDIR(info.st_mode) == place.folder) return {};
-    return "cannot mount on " + place.target + ": it is " +
-           (place.folder ? "not a folder" : "a folder");
-  }
-  if (place.folder) {
-    return MakeFolders(place.target, 0755) ? "" : WithErrno("cannot make " + place.target);
-  }
-  if (!MakeFolders(FolderOf(place.target), 0755)) {
-    return WithErrno("cannot make " + FolderOf(place.target));
-  }
-  const Descriptor file(open(place.target.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0444));
-  return file ? "" : WithErrno("cannot make " + place.target);
-}
-
-std::string Attach(Place& place) {
-  const std::string failure = "cannot mount on " + place.target;
-  if (place.mount && place.mount->kind == PlanMount::Kind::kTmpfs) {
-    unsigned long flags = MS_NOSUID | MS_NODEV;
-    if (!place.mount->executable) flags |= MS_NOEXEC;
-    if (place.mount->read_only) flags |= MS_RDONLY;
-    const char* path = place.target.c_str();
-    if (mount("tmpfs", path, "tmpfs", flags, place.mount->options.c_str()) != 0) {
-      return WithErrno(failure);
-    }
-    return {};
-  }
-  mount_attr attributes{};
-  unsigned recursive = AT_RECURSIVE;
-  if (place.mount) {
-    static constexpr std::uint64_t kPropagations[] = {MS_PRIVATE, MS_SLAVE, MS_SHARED};
-    attributes.propagation = kPropagations[static_cast<std::size_t>(place.mount->propagation)];
-    if (!place.mount->propagation_recursive) recursive = 0;
-  } else {
-    attributes.propagation = MS_PRIVATE;
-  }
-  const auto change = [&](unsigned depth) {
-    return MountSetattr(place.tree.get(), "", AT_EMPTY_PATH | depth, attributes) == 0;
-  };
-  if (!change(recursive)) return WithErrno(failure);
-  if (!place.mount || place.mount->read_only) {
-    attributes = {};
-    attributes.attr_set = MOUNT_ATTR_RDONLY;
-    const bool all = !place.mount || place.mount->read_only_recursive;
-    if (!change(all ? static_cast<unsigned>(AT_RECURSIVE) : 0U)) return WithErrno(failure);
-  }
-  if (syscall(SYS_move_mount, place.tree.get(), "", AT_FDCWD, place.target.c_str(),
-              MOVE_MOUNT_F_EMPTY_PATH) != 0) {
-    return WithErrno(failure);
-  }
-  return {};
 }
 
 // "\040" and so on, as the kernel writes special characters.
@@ -165,17 +65,6 @@ std::string MakeRootReadOnly() {
     // Hidden under another mount.
     if (errno == ENOENT || errno == EINVAL || errno == ENOTDIR) continue;
     return WithErrno("cannot make " + path + " read-only");
-  }
-  return {};
-}
-
-std::string WriteSecret(const PlanFile& file, const std::string& path) {
-  if (!MakeFolders(FolderOf(path), 0755)) return WithErrno("cannot make " + FolderOf(path));
-  const Descriptor out(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!out || !WriteAll(out.get(), file.data) ||
-      fchown(out.get(), static_cast<uid_t>(file.user), static_cast<gid_t>(file.group)) != 0 ||
-      fchmod(out.get(), static_cast<mode_t>(file.mode)) != 0) {
-    return WithErrno("cannot write " + file.target);
   }
   return {};
 }

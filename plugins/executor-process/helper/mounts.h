@@ -5,9 +5,11 @@
 
 #include <string>
 
-#include "plan.h"
+#include "supervisor/plan.h"
 
 namespace swarm::executor_process {
+
+using namespace supervisor;
 
 // In the new process: a mount namespace with the plan's mounts and files, on top of the machine's.
 // New volume folders belong to the user. What went wrong, or nothing.

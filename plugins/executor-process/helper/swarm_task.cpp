@@ -1,104 +1,108 @@
-// swarm-task: stands between the executor and one process, so that the process survives the
-// executor and neither its exit status nor its output is lost.
-//
-//   swarm-task FOLDER < PLAN
-//
-// Starts the plan's command (src/plan.h) in a session of its own, goes to the background and
-// returns once the command has been executed, or not, and then says why. It returns earlier if the
-// command has to wait for its network (network_gate.h). While it lives it holds a lock on
-// FOLDER/lock. Writes:
-//   FOLDER/pid     "<boot id> <own pid> <own start> <command's pid> <command's start>", before the
-//                  command is executed: a task that has it is never started again
-//   FOLDER/error   why the command could not be executed
-//   FOLDER/log/N   the output (output.h)
-//   FOLDER/health  "starting", "healthy" or "unhealthy", and what the last probe said
-//   FOLDER/exit    "exit <code>" or "signal <number>", and "oom" when memory ran out, once all
-//                  processes of the task are gone
-// Each but the output appears whole or not at all; pid, error and exit survive a crash.
+// swarm-task: the supervisor of one process of the machine.
 #include <fcntl.h>
-#include <linux/close_range.h>
-#include <stdio.h>
-#include <sys/prctl.h>
-#include <sys/stat.h>
+#include <net/if.h>
+#include <sched.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
-#include <optional>
+#include <cstring>
+#include <memory>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "plan.h"
-#include "supervisor.h"
-#include "system.h"
+#include "command.h"
+#include "supervisor/proc_stat.h"
+#include "supervisor/workload.h"
 
+namespace swarm::executor_process {
 namespace {
 
-using swarm::executor_process::DecodePlan;
-using swarm::executor_process::Descriptor;
-using swarm::executor_process::Plan;
-using swarm::executor_process::ReadAll;
-using swarm::executor_process::Supervisor;
-using swarm::executor_process::WriteAll;
-
-// Another one is at work, or has been.
-constexpr int kAlreadyStarted = 3;
-
-bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
-
-int Fail(const char* what) {
-  perror(what);
-  return 1;
+bool RaiseLoopback() {
+  const Descriptor any(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  ifreq request{};
+  std::memcpy(request.ifr_name, "lo", 3);
+  request.ifr_flags = IFF_UP;
+  return any && ioctl(any.get(), SIOCSIFFLAGS, &request) == 0;
 }
 
-void Detach() {
-  const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
-  for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
+// All that this process starts is in the namespace too.
+std::string EnterNewNetwork() {
+  if (unshare(CLONE_NEWNET) != 0 || !RaiseLoopback()) {
+    return WithErrno("cannot have a network of its own");
+  }
+  // As in a container: any user may listen on any port, and ping. Older kernels lack the first.
+  WriteFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+  WriteFile("/proc/sys/net/ipv4/ping_group_range", "0 2147483647");
+  return {};
+}
+
+class ProcessWorkload final : public Workload {
+ public:
+  ProcessWorkload(const Plan& plan, const std::string& folder)
+      : around_{plan, folder, identity_,
+                plan.oom_score_adjustment != 0 ? std::to_string(plan.oom_score_adjustment)
+                                               : ReadProcFile("/proc/self/oom_score_adj")} {}
+
+  std::string Create(const Request& request, Created* created) override {
+    const Plan& plan = around_.plan;
+    if (std::string why = FindIdentity(plan.user, plan.groups, &identity_); !why.empty()) {
+      return why;
+    }
+    if (plan.own_network) {
+      if (std::string why = EnterNewNetwork(); !why.empty()) return why;
+    }
+    int go[2];
+    int report[2];
+    if (pipe2(go, O_CLOEXEC) != 0 || pipe2(report, O_CLOEXEC) != 0) {
+      return WithErrno("cannot make a pipe");
+    }
+    const Descriptor go_read(go[0]);
+    const Descriptor report_write(report[1]);
+    go_.Reset(go[1]);
+    report_.Reset(report[0]);
+    command_ = fork();
+    if (command_ < 0) return WithErrno("cannot fork");
+    if (command_ == 0) {
+      go_.Reset();
+      request.let_go();
+      RunCommand(around_, request.streams, go[0], report[1]);
+    }
+    created->pid = command_;
+    return {};
+  }
+
+  std::string Begin() override {
+    if (!WriteAll(go_.get(), "!")) return WithErrno("cannot start the process");
+    if (std::string why = ReadAll(report_.get()); !why.empty()) return why;
+    go_.Reset();
+    report_.Reset();
+    namespaces_ = OpenNamespaces(around_.plan, command_);
+    return {};
+  }
+
+  [[noreturn]] void RunProbe(int output) override {
+    executor_process::RunProbe(around_, output, namespaces_);
+  }
+  void Destroy() override { namespaces_.clear(); }
+
+ private:
+  Identity identity_;
+  const Surroundings around_;
+  Descriptor go_;
+  Descriptor report_;
+  pid_t command_ = 0;
+  std::vector<Descriptor> namespaces_;
+};
+
+std::unique_ptr<Workload> MakeProcess(const Plan& plan, const std::string& folder) {
+  return std::make_unique<ProcessWorkload>(plan, folder);
 }
 
 }  // namespace
+}  // namespace swarm::executor_process
 
 int main(int argc, char** argv) {
-  if (argc != 2) {
-    fprintf(stderr, "usage: swarm-task FOLDER < PLAN (started by swarmd, not by hand)\n");
-    return 2;
-  }
-  close_range(3, ~0U, 0);
-  umask(022);
-  const std::string folder = argv[1];
-  std::optional<Plan> plan = DecodePlan(ReadAll(0));
-  if (!plan) {
-    fprintf(stderr, "swarm-task: standard input is not a plan of this version\n");
-    return 2;
-  }
-  // Secrets are in this memory: a crash must not put it on a disk. The command is a program of its
-  // own and may be dumped as its limits say.
-  if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
-  const Descriptor lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock) return Fail("swarm-task: lock");
-  struct flock whole {};
-  whole.l_type = F_WRLCK;
-  if (fcntl(lock.get(), F_OFD_SETLK, &whole) != 0) return kAlreadyStarted;
-  for (const char* name : {"/pid", "/exit", "/error"}) {
-    if (Exists(folder + name)) return kAlreadyStarted;
-  }
-  int started[2];
-  if (pipe2(started, O_CLOEXEC) != 0) return Fail("swarm-task: pipe");
-  const pid_t background = fork();
-  if (background < 0) return Fail("swarm-task: fork");
-  Descriptor told(started[1]);
-  if (background > 0) {
-    told.Reset();
-    const std::string failure = ReadAll(started[0]);
-    (void)WriteAll(2, failure);
-    return failure.empty() ? 0 : 1;
-  }
-  close(started[0]);
-  Detach();
-  prctl(PR_SET_NAME, "swarm-task");
-  Supervisor supervisor(std::move(*plan), folder);
-  const std::string failure = supervisor.Start([&told] { told.Reset(); });
-  (void)WriteAll(told.get(), failure);
-  told.Reset();
-  if (failure.empty()) supervisor.Run();
-  // Without destructors: what they would free goes anyway.
-  _exit(failure.empty() ? 0 : 1);
+  return swarm::supervisor::Supervise("swarm-task", &swarm::executor_process::MakeProcess, argc,
+                                      argv);
 }

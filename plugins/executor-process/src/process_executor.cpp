@@ -1,137 +1,50 @@
 #include "process_executor.h"
 
-#include <sched.h>
-#include <sys/utsname.h>
-#include <unistd.h>
-
 #include <utility>
 
 #include "privileges/labels.h"
-#include "process_controller.h"
+#include "supervisor/process_controller.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::executor_process {
 namespace {
 
-std::string MachineName() {
-  char name[256] = {};
-  return gethostname(name, sizeof name - 1) == 0 ? name : "";
-}
+class HostProcessController final : public ProcessController {
+ public:
+  using ProcessController::ProcessController;
 
-// Not those it is kept from.
-std::int64_t UsableProcessors() {
-  cpu_set_t set;
-  CPU_ZERO(&set);
-  if (sched_getaffinity(0, sizeof set, &set) == 0) return CPU_COUNT(&set);
-  return sysconf(_SC_NPROCESSORS_ONLN);
-}
-
-void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
-  const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
-  if (!given) return;
-  // The machine's own name is asked for again and again, since it may change.
-  if (options->hostname.empty() && given->hostname != MachineName()) {
-    options->hostname = given->hostname;
+  Status Update(const pb::Task& task) noexcept override {
+    SWARM_ASSIGN_OR_RETURN(auto setup, SetUp(task, core().rules()));
+    Post([this, setup = std::move(setup)]() mutable { Take(std::move(setup)); });
+    return Status::Ok();
   }
-  if (options->rules.state_dir.empty()) options->rules.state_dir = given->state_dir;
-  options->rules.networks = given->networks;
-}
+};
 
 }  // namespace
 
 Result<std::unique_ptr<ProcessExecutor>> ProcessExecutor::Create(InstanceContext& context) {
-  const Settings& settings = context.settings();
-  ProcessOptions options;
-  options.hostname = settings.GetString("hostname");
-  options.helper = settings.GetString("helper");
-  options.labels = settings.GetStringMap("labels");
-  options.cpus = settings.GetInteger("cpus");
-  options.memory = settings.GetInteger("memory");
-  options.orphans_after = settings.GetDuration("orphans_after");
-  auto& rules = options.rules;
-  rules.state_dir = settings.GetString("state_dir");
-  rules.user = settings.GetString("user");
-  rules.no_new_privileges = settings.GetBool("no_new_privileges");
-  rules.output_size = settings.GetInteger("log_file_size");
-  rules.output_files = settings.GetInteger("log_files");
-  rules.cgroup_parent = settings.GetString("cgroup_parent");
-  rules.run_unlimited = settings.GetString("unenforced_limits") == "run";
-  auto capabilities = ParseCapabilities(settings.GetStringList("capabilities"));
-  if (!capabilities.ok()) return capabilities.status().WithContext("setting capabilities");
-  rules.capabilities = *capabilities;
-  TakeParameters(context, &options);
-  if (rules.state_dir.empty()) {
-    return Status(Code::kFailedPrecondition,
-                  "executor-process has no folder for its files; set state_dir");
-  }
+  SWARM_ASSIGN_OR_RETURN(ProcessOptions options, ReadOptions(context, "executor-process"));
+  options.rules.user = context.settings().GetString("user");
   return std::make_unique<ProcessExecutor>(context.runtime(), context.logger(), std::move(options));
 }
 
-ProcessExecutor::ProcessExecutor(Runtime& runtime, Logger logger, ProcessOptions options)
-    : options_(std::move(options)),
-      logger_(logger.ForModule("executor-process")),
-      core_(std::make_shared<ProcessCore>(runtime, logger_, options_.rules,
-                                          options_.orphans_after)) {}
+ProcessExecutor::ProcessExecutor(Runtime& runtime, const Logger& logger, ProcessOptions options)
+    : ExecutorBase("process", runtime, logger, std::move(options)) {}
 
-ProcessExecutor::~ProcessExecutor() { core_->Stop(); }
+ProcessExecutor::~ProcessExecutor() { core()->Stop(); }
 
-void ProcessExecutor::Start(Function<void(Status)> done) noexcept {
-  done(core_->Start(options_.helper));
-}
-
-void ProcessExecutor::Stop(Function<void()> done) noexcept {
-  core_->Stop();
-  done();
-}
-
-void ProcessExecutor::Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept {
-  pb::NodeDescription out;
-  out.set_hostname(options_.hostname.empty() ? MachineName() : options_.hostname);
-  utsname names{};
-  if (uname(&names) == 0) out.mutable_platform()->set_architecture(names.machine);
-  out.mutable_platform()->set_os("linux");
-  const std::int64_t cpus = options_.cpus > 0 ? options_.cpus : UsableProcessors();
-  const std::int64_t memory =
-      options_.memory > 0 ? options_.memory : sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
-  out.mutable_resources()->set_nano_cpus(cpus * 1'000'000'000);
-  out.mutable_resources()->set_memory_bytes(memory);
-  auto* engine = out.mutable_engine();
-  engine->set_engine_version("process");
-  engine->mutable_labels()->insert(options_.labels.begin(), options_.labels.end());
-  // By type, then name; what schedulers look for before they place a task here.
-  for (const auto& [type, name] : {std::pair{"Log", "json-file"},
-                                   {"Log", "local"},
-                                   {"Log", "none"},
-                                   {"Network", "host"},
-                                   {"Volume", "local"}}) {
-    auto* plugin = engine->add_plugins();
-    plugin->set_type(type);
-    plugin->set_name(name);
-  }
-  done(std::move(out));
-}
-
-void ProcessExecutor::Configure(const pb::Node& node) noexcept {
-  logger_.Debug("node configured", {{"node.id", node.id()}});
-}
-
-Result<std::unique_ptr<Controller>> ProcessExecutor::NewController(
-    const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
-  const std::string& id = task.id();
-  if (id.empty() || id.find('/') != std::string::npos || id.front() == '.') {
-    return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
-  }
-  core_->Claim(id);
-  const TaskNetworks* networks = core_->rules().networks;
+Result<std::unique_ptr<ProcessController>> ProcessExecutor::Control(
+    const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) {
+  const TaskNetworks* networks = core()->rules().networks;
   SWARM_RETURN_IF_ERROR(
       privileges::CheckAsksForNothing(task, networks != nullptr && networks->Carries(task)));
-  SWARM_ASSIGN_OR_RETURN(auto setup, SetUp(task, core_->rules()));
-  return std::unique_ptr<Controller>(
-      std::make_unique<ProcessController>(core_, id, std::move(setup), std::move(dependencies)));
+  SWARM_ASSIGN_OR_RETURN(auto setup, SetUp(task, core()->rules()));
+  return std::unique_ptr<ProcessController>(std::make_unique<HostProcessController>(
+      core(), task.id(), std::move(setup), std::move(dependencies)));
 }
 
-void ProcessExecutor::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {
-  // The node's networks get them from the agent.
+std::unique_ptr<ProcessController> ProcessExecutor::ControlOrphan(const std::string& task_id) {
+  return std::make_unique<HostProcessController>(core(), task_id, TaskSetup(), nullptr);
 }
 
 }  // namespace swarm::executor_process

@@ -1,5 +1,5 @@
 // Control groups of each make, as folders that look like them.
-#include "control_groups.h"
+#include "supervisor/control_groups.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "groups.h"
+#include "supervisor/groups.h"
 
-namespace swarm::executor_process {
+namespace swarm::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -175,4 +175,4 @@ TEST_F(ControlGroupsTest, GroupsWithoutProcessesAreFoundWhoeverMadeThem) {
 }
 
 }  // namespace
-}  // namespace swarm::executor_process
+}  // namespace swarm::supervisor

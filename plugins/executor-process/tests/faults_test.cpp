@@ -10,9 +10,9 @@
 #include <random>
 
 #include "fakes/task_networks.h"
-#include "launch.h"
-#include "proc_stat.h"
 #include "process_fixture.h"
+#include "supervisor/launch.h"
+#include "supervisor/proc_stat.h"
 
 namespace swarm::executor_process {
 namespace {

@@ -7,10 +7,10 @@
 #include <fstream>
 #include <sstream>
 
-#include "health.h"
-#include "output.h"
+#include "supervisor/health.h"
+#include "supervisor/output.h"
 
-namespace swarm::executor_process {
+namespace swarm::supervisor {
 namespace {
 
 // --- health ---
@@ -152,4 +152,4 @@ TEST_F(OutputTest, WhatCannotBeWrittenIsCountedAndTold) {
 }
 
 }  // namespace
-}  // namespace swarm::executor_process
+}  // namespace swarm::supervisor

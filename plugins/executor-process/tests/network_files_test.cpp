@@ -1,8 +1,8 @@
-#include "network_files.h"
+#include "supervisor/network_files.h"
 
 #include <gtest/gtest.h>
 
-namespace swarm::executor_process {
+namespace swarm::supervisor {
 namespace {
 
 TEST(NetworkFilesTest, AHostnameIsTheTasksOrComesFromItsId) {
@@ -41,4 +41,4 @@ TEST(NetworkFilesTest, OtherwiseTheServicesServersCountThenTheMachines) {
 }
 
 }  // namespace
-}  // namespace swarm::executor_process
+}  // namespace swarm::supervisor

@@ -9,8 +9,8 @@
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
 #include "runtime/production.h"
-#include "system.h"
-#include "task_network.h"
+#include "supervisor/system.h"
+#include "supervisor/task_network.h"
 
 namespace swarm::executor_process {
 namespace {

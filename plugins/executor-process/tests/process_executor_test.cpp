@@ -9,8 +9,8 @@
 
 #include "companion/program.h"
 #include "fakes/instance_context.h"
-#include "proc_stat.h"
 #include "process_fixture.h"
+#include "supervisor/proc_stat.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_executor_process;
 

@@ -1,5 +1,5 @@
 // What a task's specification means for a process, and what is refused.
-#include "setup.h"
+#include "process_setup.h"
 
 #include <gtest/gtest.h>
 #include <linux/capability.h>
@@ -9,9 +9,9 @@
 #include <functional>
 #include <random>
 
-#include "log_records.h"
-#include "plan.h"
-#include "task_folder.h"
+#include "supervisor/log_records.h"
+#include "supervisor/plan.h"
+#include "supervisor/task_folder.h"
 
 namespace swarm::executor_process {
 namespace {
@@ -75,8 +75,10 @@ TEST_F(SetupTest, RefusesWhatAProcessCannotHave) {
             "executor-process cannot give a process port 80 published as 8080: publish it as "
             "itself" +
                 hint);
-  EXPECT_EQ(refusal([&] { container().clear_command(); }),
-            "the task names no command: a process has no image to take one from");
+  EXPECT_EQ(
+      refusal([&] { container().clear_command(); }),
+      "the task names no command: a process has no image to take one from; give the service a "
+      "command, or run it with the executor oci or docker");
   EXPECT_EQ(refusal([&] { container().set_stop_signal("SIGNONSENSE"); }),
             "stop_signal \"SIGNONSENSE\" is not a signal such as SIGTERM or 15");
   EXPECT_EQ(refusal([&] { container().add_capability_add("CAP_X"); }),

@@ -19,7 +19,7 @@ void Tell(char step) { (void)!write(1, &step, 1); }
 
 int main(int argc, char** argv) {
   using swarm::executor_process::ProcessExecutor;
-  using swarm::executor_process::ProcessOptions;
+  using swarm::supervisor::ProcessOptions;
   if (argc < 4) return 2;
   const bool stops = std::string_view(argv[3]) == "stop";
   const auto runtime = swarm::MakeRuntime();

@@ -1,0 +1,100 @@
+// One task: each operation looks at what is there, acts, and waits for what comes.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "supervisor/process_core.h"
+#include "supervisor/task_network.h"
+#include "swarm/controller_base.h"
+
+namespace swarm::supervisor {
+
+// Each executor derives from it, and says in Update what the task means.
+class ProcessController : public ControllerBase, public LogSource {
+ public:
+  ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id, TaskSetup setup,
+                    std::shared_ptr<const Dependencies> dependencies);
+
+  std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since,
+                             Function<void(LogLine)> line,
+                             Function<void(Status)> done) noexcept override;
+
+ protected:
+  void OnPrepare() override;
+  void OnStart() override;
+  void OnWait() override;
+  void OnShutdown() override;
+  void OnTerminate() override;
+  void OnRemove() override;
+  void OnInterrupt() override;
+
+  // Called once or more when the task has no process any more, or is removed without ever having
+  // one.
+  virtual void OnEnded() {}
+
+  void Take(TaskSetup setup);
+  void Finish(StepResult result);
+  // Whether the task has been started, or is being started.
+  bool Launched();
+  ProcessCore& core() const { return *core_; }
+  TaskFolder& folder() { return folder_; }
+  const std::string& task_id() const { return task_id_; }
+
+ private:
+  // What is needed to start the task; dropped once it has been started.
+  struct Beginning {
+    std::string plan;
+    std::vector<TaskSetup::Source> sources;
+  };
+  // What an operation waits for.
+  enum class Then : std::uint8_t {
+    kHealthy,
+    kTellOutcome,
+    kTellStopped,
+    kTellUnhealthy,
+    kTellUnconnected,
+    kRemove
+  };
+
+  Result<std::string> PlanWithFiles() const;
+  Status Launch();
+  // Runs `then` with what the helper program said, once no start of the task is under way. There is
+  // nothing to say if none was.
+  void OnceLaunched(Function<void(const std::string& words)> then);
+  // Looks at the process, and sets the status that the agent sees.
+  ProcessView Look();
+  // Connects the task's network, for which its command waits, or which has forgotten it after a
+  // restart of the node; then awaits its health.
+  void ConnectAndAwait(const ProcessView& view);
+  void OnConnected(const Result<ConnectedTask>& connected);
+  // The same for a command that runs: it is not held up.
+  void Reconnect();
+  // A process in the network namespace of the task.
+  std::int32_t NetworkHolder(const ProcessView& view) const;
+  void Await(Then then);
+  // Returns whether there is something to wait for, or the operation has ended.
+  bool AwaitRunning(Then then, const ProcessView& view);
+  void WatchFolder();
+  void StopGracefully(const ProcessView& view);
+  void StopUnhealthy(const ProcessView& view);
+  void Settle(Then then, const ProcessView& view);
+  StepResult Outcome(const ProcessView& view);
+
+  const std::shared_ptr<ProcessCore> core_;
+  const std::string task_id_;
+  const std::shared_ptr<const Dependencies> dependencies_;
+  TaskFolder folder_;
+  TaskManners manners_;
+  std::unique_ptr<Beginning> beginning_;
+  std::unique_ptr<TaskNetwork> network_;  // null: the task has the machine's
+  // Of the operation under way.
+  Then then_ = Then::kHealthy;
+  Status unconnected_;  // why its networks have refused the task
+  std::unique_ptr<Watch> exit_watch_;
+  std::unique_ptr<Watch> folder_watch_;
+};
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,96 @@
+// What the tasks of one executor share: one loop with a thread, for files; one thread that waits
+// for all processes to end; and the starts that are under way. A running task costs a descriptor
+// and no thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "supervisor/launch.h"
+#include "supervisor/setup.h"
+#include "supervisor/task_folder.h"
+#include "supervisor/watcher.h"
+#include "swarm/executor.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+
+namespace swarm::supervisor {
+
+class ProcessController;
+
+// Tells the names that an executor creates on the machine from those of other executors.
+std::string SuffixOf(const std::string& state_dir);
+
+// Threading: [loop] unless tagged.
+class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
+ public:
+  // Creates the controller that stops and removes a task which nobody knows.
+  using MakeOrphan = Function<std::unique_ptr<ProcessController>(const std::string& task_id)>;
+
+  ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after);
+  ~ProcessCore();
+
+  // [main] Before anything else; NotFound when there is no helper program.
+  Status Start(const std::string& configured_helper, MakeOrphan make_orphan);
+  // [main] Lets go of the processes, which run on. Idempotent.
+  void Stop();
+  // [any]
+  const std::shared_ptr<Loop>& loop() const { return loop_; }
+  const Logger& logger() const { return logger_; }
+  FileSystem& files() { return files_; }
+  Watcher& watcher() { return watcher_; }
+  // Constant once started, like the path of the helper program.
+  const NodeRules& rules() const { return rules_; }
+  const std::string& helper() const { return helper_; }
+  std::string FolderOf(const std::string& task_id) const {
+    return rules_.state_dir + "/tasks/" + task_id;
+  }
+  // [any] The task has an owner, so its folder is no orphan.
+  void Claim(const std::string& task_id);
+
+  // Starts the task's process through the helper program, which takes a moment.
+  Status Launch(const std::string& task_id, const std::string& plan);
+  bool launching(const std::string& task_id) const { return launching_.contains(task_id); }
+  // Calls `launched` with what the helper program has said, at the end of the task's launch.
+  void OnceLaunched(const std::string& task_id, Function<void(const std::string& words)> launched);
+  // Kills what is left in the task's control groups, and removes them.
+  void EndGroups(const std::string& task_id);
+
+ private:
+  struct Launching {
+    LaunchedHelper helper;
+    std::unique_ptr<Watch> watch;
+    std::vector<Function<void(const std::string& words)>> launched;
+  };
+
+  void OnHelperEnded(const std::string& task_id);
+  void RemoveEmptyGroups();
+  void RemoveDesertedGroups();
+  void SweepOrphans();
+  void SweepOrphan(const std::string& task_id);
+
+  Logger logger_;
+  FileSystem& files_;
+  NodeRules rules_;
+  const Duration orphans_after_;
+  std::string helper_;
+  MakeOrphan make_orphan_;
+  Watcher watcher_;
+  std::map<std::string, Launching> launching_;               // by task id
+  std::vector<std::unique_ptr<ProcessController>> orphans_;  // while they are removed, and after
+  std::unique_ptr<Timer> sweep_;
+  std::unique_ptr<Timer> deserted_groups_;
+  std::mutex mutex_;
+  std::set<std::string> claimed_;  // guarded by mutex_; empty once there is no use for it
+  bool swept_ = false;             // guarded by mutex_
+  bool stopped_ = false;           // [main]
+  const std::shared_ptr<Loop> loop_;
+};
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,77 @@
+// The background half of a supervisor: one process, its probes, its output, its end.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "supervisor/health.h"
+#include "supervisor/output.h"
+#include "supervisor/plan.h"
+#include "supervisor/system.h"
+#include "supervisor/workload.h"
+
+namespace swarm::supervisor {
+
+class Supervisor {
+ public:
+  Supervisor(Plan plan, std::string folder, MakeWorkload make);
+
+  // Starts the command. Why it could not, which is then also in FOLDER/error; or nothing. If the
+  // command has to wait for its network, calls `let_go`, also in the new process: whoever waits for
+  // this to end need not do so any more.
+  std::string Start(const std::function<void()>& let_go);
+  // Returns once everything of the task has ended and FOLDER/exit says how.
+  void Run();
+
+ private:
+  struct Pipe {
+    Descriptor end;  // for reading
+    OutputStream stream;
+  };
+  // A probe under way.
+  struct Probe {
+    pid_t pid = 0;
+    std::int64_t begun = 0;
+    Descriptor output;
+    std::string text;
+    bool timed_out = false;
+  };
+
+  std::string Launch(const std::function<void()>& let_go);
+  std::string CreateProcess(const std::function<void()>& let_go);
+  std::string MakePipes(Streams* streams, std::vector<Descriptor>* child_ends);
+  bool WriteRecord();
+  void ReserveExit();
+  void WaitForEvents();
+  int Timeout() const;
+  void ReadPipe(Pipe& pipe);
+  void Reap();
+  void OnClock();
+  void KillProbe();
+  void BeginProbe();
+  void EndProbe(int status);
+  void TellHealth(const std::string& text);
+  void EndStragglers();
+  void TellExit();
+
+  Plan plan_;
+  const std::string folder_;
+  const std::unique_ptr<Workload> workload_;
+  OutputLog log_;
+  Pipe output_{Descriptor(), {"stdout", ""}};
+  Pipe errors_{Descriptor(), {"stderr", ""}};
+  Descriptor input_;     // kept open for a command that reads it, or has a terminal
+  Descriptor children_;  // tells of ended ones
+  pid_t command_ = 0;
+  bool ended_ = false;
+  int status_ = 0;
+  std::optional<Health> health_;
+  std::optional<Probe> probe_;
+};
+
+}  // namespace swarm::supervisor

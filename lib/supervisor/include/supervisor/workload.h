@@ -1,0 +1,59 @@
+// The part of a supervisor that differs between processes of the machine and containers.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "supervisor/plan.h"
+#include "supervisor/system.h"
+
+namespace swarm::supervisor {
+
+// Standard input, output and errors of a new process.
+struct Streams {
+  int input = -1;  // -1: nothing to read
+  int output = -1;
+  int errors = -1;
+};
+
+// Functions that return a text say what went wrong, or nothing.
+class Workload {
+ public:
+  struct Request {
+    Streams streams;
+    int errors = -1;  // the reading end of `streams.errors`; it does not block
+    // A forked process that waits calls this, to close what others wait on.
+    std::function<void()> let_go;
+  };
+  struct Created {
+    pid_t pid = 0;        // a child of this process
+    Descriptor terminal;  // the master, if the task has a terminal in place of the streams
+  };
+
+  virtual ~Workload() = default;
+  // Creates the task's first process in its namespaces. It waits for Begin. The task's control
+  // groups exist.
+  virtual std::string Create(const Request& request, Created* created) = 0;
+  // Lets that process execute the command.
+  virtual std::string Begin() = 0;
+  // In a forked process: runs the health check, and exits with its code.
+  [[noreturn]] virtual void RunProbe(int output) = 0;
+  // Kills what a probe has started outside of its process group.
+  virtual void KillProbe() {}
+  // Called when no process of the task is left, also after a failure.
+  virtual void Destroy() {}
+};
+
+// `plan` and `folder` outlive the workload.
+using MakeWorkload = std::unique_ptr<Workload> (*)(const Plan& plan, const std::string& folder);
+
+// The main function of the program `name`; see supervise.cpp.
+int Supervise(const char* name, MakeWorkload make, int argc, char** argv);
+
+// In a forked process: begins a session with default signals, and connects the streams.
+std::string EnterSession(const Streams& streams);
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,117 @@
+// A supervisor stands between the executor and one process, so that the process survives the
+// executor and neither its exit status nor its output is lost.
+//
+//   PROGRAM FOLDER < PLAN
+//
+// Starts the plan's command (plan.h) in a session of its own, goes to the background and
+// returns once the command has been executed, or not, and then says why. It returns earlier if the
+// command has to wait for its network (network_gate.h). While it lives it holds a lock on
+// FOLDER/lock. Writes:
+//   FOLDER/pid     "<boot id> <own pid> <own start> <command's pid> <command's start>", before the
+//                  command is executed: a task that has it is never started again
+//   FOLDER/error   why the command could not be executed
+//   FOLDER/log/N   the output (output.h)
+//   FOLDER/health  "starting", "healthy" or "unhealthy", and what the last probe said
+//   FOLDER/exit    "exit <code>" or "signal <number>", and "oom" when memory ran out, once all
+//                  processes of the task are gone
+// Each but the output appears whole or not at all; pid, error and exit survive a crash.
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "supervisor/plan.h"
+#include "supervisor/supervisor.h"
+#include "supervisor/system.h"
+
+namespace swarm::supervisor {
+namespace {
+
+// Another one is at work, or has been.
+constexpr int kAlreadyStarted = 3;
+
+bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+
+int Fail(const char* what) {
+  perror(what);
+  return 1;
+}
+
+void Detach() {
+  const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
+  for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
+}
+
+}  // namespace
+
+int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
+  if (argc != 2) {
+    fprintf(stderr, "usage: %s FOLDER < PLAN (started by swarmd, not by hand)\n", name);
+    return 2;
+  }
+  close_range(3, ~0U, 0);
+  umask(022);
+  const std::string folder = argv[1];
+  std::optional<Plan> plan = DecodePlan(ReadAll(0));
+  if (!plan || plan->command.empty()) {
+    fprintf(stderr, "%s: standard input is not a plan of this version\n", name);
+    return 2;
+  }
+  // Secrets are in this memory: a crash must not put it on a disk. The command is a program of its
+  // own and may be dumped as its limits say.
+  if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
+  const Descriptor lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock) return Fail("lock");
+  struct flock whole {};
+  whole.l_type = F_WRLCK;
+  if (fcntl(lock.get(), F_OFD_SETLK, &whole) != 0) return kAlreadyStarted;
+  for (const char* file : {"/pid", "/exit", "/error"}) {
+    if (Exists(folder + file)) return kAlreadyStarted;
+  }
+  int started[2];
+  if (pipe2(started, O_CLOEXEC) != 0) return Fail("pipe");
+  const pid_t background = fork();
+  if (background < 0) return Fail("fork");
+  Descriptor told(started[1]);
+  if (background > 0) {
+    told.Reset();
+    const std::string failure = ReadAll(started[0]);
+    (void)WriteAll(2, failure);
+    return failure.empty() ? 0 : 1;
+  }
+  close(started[0]);
+  Detach();
+  prctl(PR_SET_NAME, name);
+  Supervisor supervisor(std::move(*plan), folder, make);
+  const std::string failure = supervisor.Start([&told] { told.Reset(); });
+  (void)WriteAll(told.get(), failure);
+  told.Reset();
+  if (failure.empty()) supervisor.Run();
+  // Without destructors: what they would free goes anyway.
+  _exit(failure.empty() ? 0 : 1);
+}
+
+std::string EnterSession(const Streams& streams) {
+  setsid();
+  for (int number = 1; number < NSIG; ++number) {
+    if (number != SIGKILL && number != SIGSTOP) signal(number, SIG_DFL);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, nullptr);
+  const int input = streams.input >= 0 ? streams.input : open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (input < 0 || dup2(input, 0) < 0 || dup2(streams.output, 1) < 0 ||
+      dup2(streams.errors, 2) < 0) {
+    return WithErrno("cannot connect the output");
+  }
+  return {};
+}
+
+}  // namespace swarm::supervisor

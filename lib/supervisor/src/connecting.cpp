@@ -1,0 +1,54 @@
+// A task's way to its networks, as far as its process goes.
+#include <chrono>
+#include <utility>
+
+#include "supervisor/launch.h"
+#include "supervisor/process_controller.h"
+
+namespace swarm::supervisor {
+namespace {
+
+// Until a running task is connected anew.
+constexpr Duration kReconnect = std::chrono::seconds(5);
+
+}  // namespace
+
+std::int32_t ProcessController::NetworkHolder(const ProcessView& view) const {
+  return core_->rules().containers ? view.record.process : view.record.supervisor;
+}
+
+void ProcessController::ConnectAndAwait(const ProcessView& view) {
+  if (!network_ || network_->connected() || !view.alive()) return Await(Then::kHealthy);
+  network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {
+                      OnConnected(connected);
+                    }));
+}
+
+void ProcessController::OnConnected(const Result<ConnectedTask>& connected) {
+  const Status status = network_->Take(connected, folder_);
+  if (status.ok()) return Await(Then::kHealthy);
+  // It goes on waiting.
+  if (status.code() == Code::kUnavailable) return Finish(StepResult::Retry(status));
+  KillTask(Look().record);
+  unconnected_ = status;
+  Await(Then::kTellUnconnected);
+}
+
+void ProcessController::Reconnect() {
+  if (!network_ || network_->connected()) return;
+  const ProcessView view = Look();
+  if (!view.alive()) return;
+  network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {
+                      const Status status = network_->Take(connected, folder_);
+                      Look();  // for the published ports
+                      if (status.ok()) return;
+                      core_->logger().Warn(
+                          "A running task cannot be connected to its networks again",
+                          {{"task.id", task_id_}, {"error", status.ToString()}});
+                      // Unless it is being stopped.
+                      if (then_ == Then::kTellOutcome)
+                        SetTimer(kReconnect, [this] { Reconnect(); });
+                    }));
+}
+
+}  // namespace swarm::supervisor

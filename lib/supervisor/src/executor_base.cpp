@@ -1,0 +1,133 @@
+#include "supervisor/executor_base.h"
+
+#include <sched.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <utility>
+
+#include "supervisor/process_controller.h"
+
+namespace swarm::supervisor {
+namespace {
+
+std::string MachineName() {
+  char name[256] = {};
+  return gethostname(name, sizeof name - 1) == 0 ? name : "";
+}
+
+// Not those it is kept from.
+std::int64_t UsableProcessors() {
+  cpu_set_t set;
+  CPU_ZERO(&set);
+  if (sched_getaffinity(0, sizeof set, &set) == 0) return CPU_COUNT(&set);
+  return sysconf(_SC_NPROCESSORS_ONLN);
+}
+
+void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
+  const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
+  if (!given) return;
+  // The machine's own name is asked for again and again, since it may change.
+  if (options->hostname.empty() && given->hostname != MachineName()) {
+    options->hostname = given->hostname;
+  }
+  if (options->rules.state_dir.empty()) options->rules.state_dir = given->state_dir;
+  options->rules.networks = given->networks;
+}
+
+}  // namespace
+
+Result<ProcessOptions> ReadOptions(const InstanceContext& context, const std::string& plugin) {
+  const Settings& settings = context.settings();
+  ProcessOptions options;
+  options.hostname = settings.GetString("hostname");
+  options.helper = settings.GetString("helper");
+  options.labels = settings.GetStringMap("labels");
+  options.cpus = settings.GetInteger("cpus");
+  options.memory = settings.GetInteger("memory");
+  options.orphans_after = settings.GetDuration("orphans_after");
+  auto& rules = options.rules;
+  rules.state_dir = settings.GetString("state_dir");
+  rules.no_new_privileges = settings.GetBool("no_new_privileges");
+  rules.output_size = settings.GetInteger("log_file_size");
+  rules.output_files = settings.GetInteger("log_files");
+  rules.cgroup_parent = settings.GetString("cgroup_parent");
+  rules.run_unlimited = settings.GetString("unenforced_limits") == "run";
+  auto capabilities = ParseCapabilities(settings.GetStringList("capabilities"));
+  if (!capabilities.ok()) return capabilities.status().WithContext("setting capabilities");
+  rules.capabilities = *capabilities;
+  TakeParameters(context, &options);
+  if (rules.state_dir.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  plugin + " has no folder for its files; set state_dir");
+  }
+  return options;
+}
+
+ExecutorBase::ExecutorBase(const std::string& name, Runtime& runtime, const Logger& logger,
+                           ProcessOptions options)
+    : name_(name),
+      options_(std::move(options)),
+      logger_(logger.ForModule("executor-" + name)),
+      core_(std::make_shared<ProcessCore>(runtime, logger_, options_.rules,
+                                          options_.orphans_after)) {}
+
+ExecutorBase::~ExecutorBase() = default;
+
+void ExecutorBase::Start(Function<void(Status)> done) noexcept {
+  done(core_->Start(options_.helper, [this](const std::string& id) { return ControlOrphan(id); }));
+}
+
+void ExecutorBase::Stop(Function<void()> done) noexcept {
+  core_->Stop();
+  done();
+}
+
+void ExecutorBase::Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept {
+  pb::NodeDescription out;
+  out.set_hostname(options_.hostname.empty() ? MachineName() : options_.hostname);
+  utsname names{};
+  if (uname(&names) == 0) out.mutable_platform()->set_architecture(names.machine);
+  out.mutable_platform()->set_os("linux");
+  const std::int64_t cpus = options_.cpus > 0 ? options_.cpus : UsableProcessors();
+  const std::int64_t memory =
+      options_.memory > 0 ? options_.memory : sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+  out.mutable_resources()->set_nano_cpus(cpus * 1'000'000'000);
+  out.mutable_resources()->set_memory_bytes(memory);
+  auto* engine = out.mutable_engine();
+  engine->set_engine_version(name_);
+  engine->mutable_labels()->insert(options_.labels.begin(), options_.labels.end());
+  // By type, then name; what schedulers look for before they place a task here.
+  for (const auto& [type, name] : {std::pair{"Log", "json-file"},
+                                   {"Log", "local"},
+                                   {"Log", "none"},
+                                   {"Network", "host"},
+                                   {"Volume", "local"}}) {
+    auto* plugin = engine->add_plugins();
+    plugin->set_type(type);
+    plugin->set_name(name);
+  }
+  AddToDescription(&out);
+  done(std::move(out));
+}
+
+void ExecutorBase::Configure(const pb::Node& node) noexcept {
+  logger_.Debug("node configured", {{"node.id", node.id()}});
+}
+
+Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
+    const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
+  const std::string& id = task.id();
+  if (id.empty() || id.find('/') != std::string::npos || id.front() == '.') {
+    return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
+  }
+  core_->Claim(id);
+  SWARM_ASSIGN_OR_RETURN(auto controller, Control(task, std::move(dependencies)));
+  return std::unique_ptr<Controller>(std::move(controller));
+}
+
+void ExecutorBase::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {
+  // The node's networks get them from the agent.
+}
+
+}  // namespace swarm::supervisor

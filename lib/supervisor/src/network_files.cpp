@@ -1,0 +1,93 @@
+#include "supervisor/network_files.h"
+
+#include <algorithm>
+#include <sstream>
+
+namespace swarm::supervisor {
+namespace {
+
+constexpr std::size_t kShortId = 12;
+
+using Words = std::vector<std::string>;
+
+// What of a resolv.conf is changed; the rest means nothing to others.
+struct Resolver {
+  Words servers;
+  Words search;
+  Words options;
+};
+
+Resolver ParseResolvConf(const std::string& text) {
+  Resolver out;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string key;
+    words >> key;
+    Words values;
+    for (std::string word; words >> word;) values.push_back(word);
+    if (key == "nameserver" && !values.empty()) out.servers.push_back(values.front());
+    if (key == "search" || key == "domain") out.search = values;
+    if (key == "options") out.options.insert(out.options.end(), values.begin(), values.end());
+  }
+  return out;
+}
+
+std::string NameOfOption(const std::string& option) { return option.substr(0, option.find(':')); }
+
+std::string Line(const std::string& key, const Words& words) {
+  if (words.empty()) return "";
+  std::string out = key;
+  for (const std::string& word : words) out += " " + word;
+  return out + "\n";
+}
+
+}  // namespace
+
+std::string HostnameOf(const pb::Task& task) {
+  const std::string& wanted = task.spec().container().hostname();
+  return wanted.empty() ? task.id().substr(0, kShortId) : wanted;
+}
+
+std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses) {
+  std::string out =
+      "127.0.0.1\tlocalhost\n"
+      "::1\tlocalhost ip6-localhost ip6-loopback\n"
+      "fe00::0\tip6-localnet\n"
+      "ff00::0\tip6-mcastprefix\n"
+      "ff02::1\tip6-allnodes\n"
+      "ff02::2\tip6-allrouters\n";
+  // In the words of the file itself: "10.0.0.1 name".
+  for (const std::string& host : task.spec().container().hosts()) out += host + "\n";
+  const std::string name = HostnameOf(task);
+  // A program that looks for the first part of its name finds it too.
+  const std::string first = name.substr(0, name.find('.'));
+  for (const std::string& address : addresses) {
+    out += address.substr(0, address.find('/')) + "\t" + name;
+    out += first == name ? "\n" : " " + first + "\n";
+  }
+  return out;
+}
+
+std::string ResolvConf(const pb::ContainerSpec::DNSConfig& service, const std::string& networks,
+                       const std::string& machine) {
+  Resolver out = ParseResolvConf(networks.empty() ? machine : networks);
+  if (networks.empty() && !service.nameservers().empty()) {
+    out.servers.assign(service.nameservers().begin(), service.nameservers().end());
+  }
+  if (!service.search().empty())
+    out.search.assign(service.search().begin(), service.search().end());
+  for (const std::string& option : service.options()) {
+    std::erase_if(out.options, [name = NameOfOption(option)](const std::string& known) {
+      return NameOfOption(known) == name;
+    });
+    out.options.push_back(option);
+  }
+  std::string text;
+  for (const std::string& server : out.servers) text += "nameserver " + server + "\n";
+  // A dot alone stands for none, as with an engine.
+  if (out.search != Words{"."}) text += Line("search", out.search);
+  return text + Line("options", out.options);
+}
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,343 @@
+#include "supervisor/process_controller.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "supervisor/log_reader.h"
+
+namespace swarm::supervisor {
+namespace {
+
+StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
+
+constexpr const char* kUnderWay = "another start of the task is under way";
+
+std::string FormatBytes(std::int64_t bytes) {
+  constexpr std::int64_t kMebi = 1 << 20;
+  return bytes % kMebi == 0 ? std::to_string(bytes / kMebi) + " MiB"
+                            : std::to_string(bytes) + " bytes";
+}
+
+// The first line of what the last health check wrote, without a colon that nothing follows.
+std::string LastProbe(const std::string& words) {
+  std::string line = words.substr(0, words.find('\n'));
+  if (line.ends_with(": ")) line.resize(line.size() - 2);
+  return line;
+}
+
+// Missing sources are found before anything is started, when they still reject the task. Those in
+// the task's own folder are made later.
+Status CheckSources(const std::string& encoded, const std::string& own_folder) {
+  const std::optional<Plan> plan = DecodePlan(encoded);
+  SWARM_CHECK(plan.has_value(), "a plan is read as written");
+  for (const PlanMount& mount : plan->mounts) {
+    struct stat info {};
+    if (mount.kind != PlanMount::Kind::kBind || mount.create_source) continue;
+    if (mount.source.starts_with(own_folder + "/")) continue;
+    if (stat(mount.source.c_str(), &info) != 0) {
+      return {Code::kInvalidArgument,
+              "invalid bind mount source, source path not found: " + mount.source};
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id,
+                                     TaskSetup setup,
+                                     std::shared_ptr<const Dependencies> dependencies)
+    : ControllerBase(core->loop()),
+      core_(std::move(core)),
+      task_id_(std::move(task_id)),
+      dependencies_(std::move(dependencies)),
+      folder_(core_->files(), core_->FolderOf(task_id_)) {
+  Take(std::move(setup));
+}
+
+void ProcessController::Take(TaskSetup setup) {
+  manners_ = std::move(setup.manners);
+  beginning_ =
+      std::make_unique<Beginning>(Beginning{EncodePlan(setup.plan), std::move(setup.sources)});
+  if (!setup.networked || (network_ && network_->connected())) return;
+  network_ = std::make_unique<TaskNetwork>(*core_->rules().networks, std::move(setup.networked));
+}
+
+std::shared_ptr<void> ProcessController::Logs(bool follow, std::int64_t tail, std::int64_t since,
+                                              Function<void(LogLine)> line,
+                                              Function<void(Status)> done) noexcept {
+  auto reader = std::make_shared<LogReader>(core_, folder_, LogRequest{follow, tail, since},
+                                            std::move(line), std::move(done));
+  Post([reader] { reader->Begin(); });
+  // The reader lives as long as somebody wants to know.
+  auto* kept = reader.get();
+  return {kept, [reader = std::move(reader)](void*) { reader->Stop(); }};
+}
+
+// --- operations ---
+
+void ProcessController::OnPrepare() {
+  if (beginning_) {
+    const Status sources = CheckSources(beginning_->plan, folder_.path());
+    if (!sources.ok()) return Finish(StepResult::Failed(sources));
+  }
+  const Status made = folder_.Create();
+  if (!made.ok()) return Finish(StepResult::Failed(made));
+  Look();
+  Finish(StepResult::Ok());
+}
+
+void ProcessController::OnStart() {
+  OnceLaunched([this](const std::string&) {
+    const ProcessView before = Look();
+    if (before.state == ProcessState::kAbsent) {
+      return Finish(Fail("the task's folder is gone: " + folder_.path()));
+    }
+    // Running and ended ones are adopted; Wait tells how they end.
+    if (before.state != ProcessState::kPrepared) return ConnectAndAwait(before);
+    const Status started = Launch();
+    if (!started.ok()) return Finish(StepResult::Failed(started));
+    OnceLaunched([this](const std::string& words) {
+      const ProcessView after = Look();
+      if (after.state == ProcessState::kPrepared) {
+        const std::string why = words.empty() ? "it ended without a word" : words;
+        return Finish(Fail("the helper program " + core_->helper() + " failed: " + why));
+      }
+      if (after.state == ProcessState::kFailed) return Settle(Then::kHealthy, after);
+      core_->logger().Debug("process started",
+                            {{"task.id", task_id_}, {"pid", std::to_string(after.record.process)}});
+      ConnectAndAwait(after);
+    });
+  });
+}
+
+void ProcessController::OnWait() {
+  OnceLaunched([this](const std::string&) {
+    then_ = Then::kTellOutcome;
+    Reconnect();
+    Await(Then::kTellOutcome);
+  });
+}
+
+void ProcessController::OnShutdown() {
+  OnceLaunched([this](const std::string&) {
+    const ProcessView view = Look();
+    if (view.state == ProcessState::kRunning) StopGracefully(view);
+    // Its command has not begun.
+    if (view.state == ProcessState::kUnconnected) KillTask(view.record);
+    Await(Then::kTellStopped);
+  });
+}
+
+void ProcessController::OnTerminate() {
+  OnceLaunched([this](const std::string&) {
+    KillTask(Look().record);
+    Await(Then::kTellStopped);
+  });
+}
+
+void ProcessController::OnRemove() {
+  OnceLaunched([this](const std::string&) {
+    KillTask(Look().record);
+    Await(Then::kRemove);
+  });
+}
+
+void ProcessController::OnInterrupt() {
+  exit_watch_.reset();
+  folder_watch_.reset();
+}
+
+void ProcessController::Finish(StepResult result) {
+  OnInterrupt();
+  End(std::move(result));
+}
+
+// --- their steps ---
+
+bool ProcessController::Launched() {
+  return core_->launching(task_id_) || Look().state > ProcessState::kPrepared;
+}
+
+void ProcessController::OnceLaunched(Function<void(const std::string& words)> then) {
+  if (!core_->launching(task_id_)) return then("");
+  core_->OnceLaunched(task_id_, Resume(std::move(then)));
+}
+
+Result<std::string> ProcessController::PlanWithFiles() const {
+  if (beginning_->sources.empty()) return beginning_->plan;
+  std::optional<Plan> plan = DecodePlan(beginning_->plan);
+  SWARM_CHECK(plan && plan->files.size() == beginning_->sources.size(),
+              "a plan is read as written");
+  for (std::size_t i = 0; i < beginning_->sources.size(); ++i) {
+    const TaskSetup::Source& source = beginning_->sources[i];
+    if (!dependencies_) {
+      return Status(Code::kNotFound,
+                    (source.secret ? "secret " : "config ") + source.id + " not found");
+    }
+    if (source.secret) {
+      SWARM_ASSIGN_OR_RETURN(const auto secret, dependencies_->Secret(source.id));
+      plan->files[i].data = secret->spec().data();
+    } else {
+      SWARM_ASSIGN_OR_RETURN(const auto config, dependencies_->Config(source.id));
+      plan->files[i].data = config->spec().data();
+    }
+  }
+  return EncodePlan(*plan);
+}
+
+Status ProcessController::Launch() {
+  if (!beginning_) return {Code::kInternal, "the task was started before"};
+  SWARM_ASSIGN_OR_RETURN(const std::string plan, PlanWithFiles());
+  return core_->Launch(task_id_, plan);
+}
+
+ProcessView ProcessController::Look() {
+  ProcessView view = folder_.Inspect();
+  std::optional<pb::ContainerStatus> status;
+  std::optional<pb::PortStatus> ports;
+  const bool running = view.state == ProcessState::kRunning;
+  if (running || view.state == ProcessState::kExited || view.state == ProcessState::kLost) {
+    status.emplace();
+    status->set_container_id(task_id_);
+    if (running) status->set_pid(view.record.process);
+    if (view.state == ProcessState::kExited) status->set_exit_code(view.exit.code);
+  }
+  if (running && !manners_.ports.empty()) {
+    ports.emplace();
+    for (const pb::PortConfig& port : manners_.ports) *ports->add_ports() = port;
+  }
+  if (running && network_) ports = network_->ports();
+  // It is started once at most.
+  if (view.state > ProcessState::kStarting) beginning_.reset();
+  SetStatus(std::move(status), std::move(ports));
+  return view;
+}
+
+void ProcessController::Await(Then then) {
+  then_ = then;
+  ProcessView view = Look();
+  if (view.state == ProcessState::kUnconnected && !folder_watch_) {
+    // Watched before it is read, so that no change is missed.
+    WatchFolder();
+    view = Look();
+  }
+  if (view.state == ProcessState::kStarting) {
+    return Finish(StepResult::Retry({Code::kUnavailable, kUnderWay}));
+  }
+  if (view.alive()) {
+    if (AwaitRunning(then, view)) return;
+    view = Look();
+    if (view.alive()) {
+      return Finish(StepResult::Retry({Code::kUnavailable, "cannot watch the process"}));
+    }
+  }
+  Settle(then, view);
+}
+
+bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
+  const bool starting = then == Then::kHealthy;
+  const bool begun = view.state == ProcessState::kRunning;
+  const bool health = begun && manners_.health && (starting || then == Then::kTellOutcome);
+  if (starting && begun && !health) {
+    Finish(StepResult::Ok());
+    return true;
+  }
+  if (health) {
+    // Watched before it is read, as above.
+    if (!folder_watch_) WatchFolder();
+    const std::string state = folder_.Health().state;
+    if (state == "unhealthy") {
+      StopUnhealthy(view);
+      return true;
+    }
+    if (starting && state == "healthy") {
+      Finish(StepResult::Ok());
+      return true;
+    }
+  }
+  if (!exit_watch_) {
+    exit_watch_ = core_->watcher().Exit(view.record.supervisor, view.record.supervisor_start,
+                                        Resume([this] { Await(then_); }));
+  }
+  return exit_watch_ != nullptr && ((begun && !health) || folder_watch_ != nullptr);
+}
+
+void ProcessController::WatchFolder() {
+  folder_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_); }));
+}
+
+void ProcessController::StopGracefully(const ProcessView& view) {
+  SignalProcess(view.record, manners_.stop_signal);
+  SetTimer(manners_.grace, [record = view.record] { KillTask(record); });
+}
+
+void ProcessController::StopUnhealthy(const ProcessView& view) {
+  core_->logger().Debug("process is unhealthy", {{"task.id", task_id_}});
+  if (network_) network_->Withdraw();
+  StopGracefully(view);
+  Await(Then::kTellUnhealthy);
+}
+
+StepResult ProcessController::Outcome(const ProcessView& view) {
+  if (view.state == ProcessState::kFailed) return Fail(view.error);
+  if (view.state == ProcessState::kLost) {
+    return Fail("how the process ended is not known: its supervisor or the machine was stopped");
+  }
+  if (view.state != ProcessState::kExited) return Fail("the process was never started");
+  StepResult result;
+  result.exit_code = view.exit.code;
+  result.container = ContainerStatus();
+  if (view.exit.code == 0) return result;
+  std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
+  if (view.exit.out_of_memory) {
+    text += ": out of memory";
+    const std::int64_t limit = manners_.memory_limit;
+    if (limit > 0) text += ", its limit is " + FormatBytes(limit);
+  }
+  result.status = {Code::kUnknown, std::move(text)};
+  return result;
+}
+
+void ProcessController::Settle(Then then, const ProcessView& view) {
+  // Its supervisor would have done this.
+  if (view.state == ProcessState::kLost) KillTask(view.record);
+  if (view.state == ProcessState::kLost || then == Then::kRemove) core_->EndGroups(task_id_);
+  if (network_) network_->End();
+  OnEnded();
+  StepResult result = StepResult::Ok();
+  switch (then) {
+    case Then::kHealthy:
+      // Whatever ran has been started, unless it was to become healthy first.
+      if (view.state == ProcessState::kFailed || manners_.health) {
+        result = Outcome(view);
+      }
+      break;
+    case Then::kTellOutcome:
+      result = Outcome(view);
+      break;
+    case Then::kTellStopped:
+      if (view.state == ProcessState::kExited) result = Outcome(view);
+      result.status = Status::Ok();
+      break;
+    case Then::kTellUnhealthy: {
+      const std::string words = LastProbe(folder_.Health().words);
+      result = Fail((core_->rules().containers ? "unhealthy container" : "unhealthy process") +
+                    (words.empty() ? "" : "; the last health check said: " + words));
+      result.container = ContainerStatus();
+      break;
+    }
+    case Then::kTellUnconnected:
+      result = StepResult::Failed(unconnected_);
+      break;
+    case Then::kRemove:
+      result.status = folder_.Remove();
+      Look();
+      break;
+  }
+  Finish(std::move(result));
+}
+
+}  // namespace swarm::supervisor

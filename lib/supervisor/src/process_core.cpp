@@ -1,0 +1,161 @@
+#include "supervisor/process_core.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include <utility>
+
+#include "companion/program.h"
+#include "supervisor/groups.h"
+#include "supervisor/process_controller.h"
+#include "supervisor/system.h"
+#include "swarm/bind.h"
+
+namespace swarm::supervisor {
+namespace {
+
+// Far longer than a task's process takes to enter the group that was made for it.
+constexpr Duration kSecondLook = std::chrono::seconds(10);
+
+}  // namespace
+
+// FNV-1a, which is the same in every process.
+std::string SuffixOf(const std::string& state_dir) {
+  std::uint64_t hash = 14695981039346656037ULL;
+  for (const unsigned char c : state_dir) hash = (hash ^ c) * 1099511628211ULL;
+  char out[17];
+  snprintf(out, sizeof out, "%016llx", static_cast<unsigned long long>(hash));
+  return "." + std::string(out, 8);
+}
+
+ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after)
+    : logger_(std::move(logger)),
+      files_(runtime.files()),
+      rules_(std::move(rules)),
+      orphans_after_(orphans_after),
+      watcher_(runtime),
+      loop_(runtime.NewLoop(rules_.containers ? "executor-oci" : "executor-process",
+                            LoopKind::kBlocking)) {}
+ProcessCore::~ProcessCore() = default;
+
+Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_orphan) {
+  make_orphan_ = std::move(make_orphan);
+  const char* program = rules_.containers ? "swarm-container" : "swarm-task";
+  SWARM_ASSIGN_OR_RETURN(helper_, companion::FindProgram(files_, program, configured_helper));
+  // Processes of other users pass through the folder. Containers do not, and they may leave setuid
+  // programs in it.
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir, rules_.containers ? 0700 : 0711));
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/tasks", 0711));
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/volumes", 0711));
+  rules_.permissions = OwnPermissions();
+  rules_.group_suffix = SuffixOf(rules_.state_dir);
+  rules_.groups = ControlGroups::Detect(ReadWhole("/proc/self/mountinfo"), rules_.cgroup_parent);
+  if (rules_.containers) rules_.groups.IncludeAllHierarchies();
+  logger_.Debug("control groups", {{"found", rules_.groups.Describe()}});
+  SWARM_RETURN_IF_ERROR(watcher_.Start());
+  loop_->Post([this] {
+    RemoveEmptyGroups();
+    RemoveDesertedGroups();
+  });
+  if (orphans_after_ > Duration::zero()) {
+    sweep_ = loop_->After(orphans_after_, [this] { SweepOrphans(); });
+  }
+  return Status::Ok();
+}
+
+void ProcessCore::Stop() {
+  if (std::exchange(stopped_, true)) return;
+  loop_->Stop();
+  watcher_.Stop();
+  // They are on their way to the background; not to leave zombies.
+  for (auto& [task_id, launching] : launching_) {
+    launching.watch.reset();
+    (void)Finish(std::move(launching.helper));
+  }
+  launching_.clear();
+  orphans_.clear();
+  sweep_.reset();
+  deserted_groups_.reset();
+  rules_.groups.RemoveParents();
+}
+
+void ProcessCore::Claim(const std::string& task_id) {
+  const std::lock_guard lock(mutex_);
+  if (!swept_) claimed_.insert(task_id);
+}
+
+Status ProcessCore::Launch(const std::string& task_id, const std::string& plan) {
+  SWARM_ASSIGN_OR_RETURN(LaunchedHelper helper,
+                         supervisor::Launch(helper_, FolderOf(task_id), plan));
+  const auto ended = [this, task_id] { OnHelperEnded(task_id); };
+  auto watch = watcher_.Exit(helper.pid, 0, Bind(std::weak_ptr(loop_), weak_from_this(), ended));
+  // Short of descriptors: it takes a moment only.
+  if (!watch) loop_->Post(ended);
+  launching_[task_id] = {std::move(helper), std::move(watch), {}};
+  return Status::Ok();
+}
+
+void ProcessCore::OnceLaunched(const std::string& task_id,
+                               Function<void(const std::string& words)> launched) {
+  launching_.at(task_id).launched.push_back(std::move(launched));
+}
+
+void ProcessCore::OnHelperEnded(const std::string& task_id) {
+  auto entry = launching_.extract(task_id);
+  if (entry.empty()) return;
+  const std::string words = Finish(std::move(entry.mapped().helper));
+  for (auto& launched : entry.mapped().launched) launched(words);
+}
+
+void ProcessCore::EndGroups(const std::string& task_id) {
+  const auto groups = rules_.groups.All(task_id + rules_.group_suffix);
+  KillGroups(groups);
+  RemoveGroups(groups);
+}
+
+// --- what no task owns ---
+
+// Those of tasks whose folder is gone; groups with processes refuse to go.
+void ProcessCore::RemoveEmptyGroups() {
+  for (const std::string& name : rules_.groups.Names(rules_.group_suffix)) {
+    const std::string task_id = name.substr(0, name.size() - rules_.group_suffix.size());
+    if (!files_.Exists(FolderOf(task_id))) EndGroups(task_id);
+  }
+}
+
+// Those of executors that were killed and whose state folder is gone: nobody else removes them.
+void ProcessCore::RemoveDesertedGroups() {
+  deserted_groups_ = loop_->After(kSecondLook, [folders = rules_.groups.Deserted()] {
+    // The kernel refuses those that have got processes meanwhile.
+    for (const std::string& folder : folders) (void)rmdir(folder.c_str());
+  });
+}
+
+void ProcessCore::SweepOrphans() {
+  std::set<std::string> claimed;
+  {
+    const std::lock_guard lock(mutex_);
+    swept_ = true;
+    claimed.swap(claimed_);
+  }
+  const auto folders = files_.List(rules_.state_dir + "/tasks");
+  if (!folders.ok()) return;
+  for (const std::string& task_id : *folders) {
+    if (!claimed.contains(task_id)) SweepOrphan(task_id);
+  }
+}
+
+void ProcessCore::SweepOrphan(const std::string& task_id) {
+  logger_.Warn("Removing a task that nobody knows", {{"task.id", task_id}});
+  ProcessController& task = *orphans_.emplace_back(make_orphan_(task_id));
+  task.Shutdown([this, &task, task_id](const StepResult&) {
+    task.Remove([this, task_id](const StepResult& result) {
+      if (result.status.ok()) return;
+      logger_.Warn("Removing a task that nobody knows failed",
+                   {{"task.id", task_id}, {"error", result.status.ToString()}});
+    });
+  });
+}
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,106 @@
+#include "supervisor/system.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+namespace swarm::supervisor {
+namespace {
+
+std::int64_t Nanos(clockid_t clock) {
+  timespec now{};
+  clock_gettime(clock, &now);
+  return now.tv_sec * 1'000'000'000 + now.tv_nsec;
+}
+
+}  // namespace
+
+std::string WithErrno(const std::string& what) { return what + ": " + std::strerror(errno); }
+
+Descriptor& Descriptor::operator=(Descriptor&& other) noexcept {
+  if (this != &other) Reset(other.Release());
+  return *this;
+}
+
+int Descriptor::Release() { return std::exchange(fd_, -1); }
+
+void Descriptor::Reset(int fd) {
+  if (fd_ >= 0) close(fd_);
+  fd_ = fd;
+}
+
+std::string ReadAll(int fd) {
+  std::string out;
+  char buffer[4096];
+  for (;;) {
+    const ssize_t size = read(fd, buffer, sizeof buffer);
+    if (size < 0 && errno == EINTR) continue;
+    if (size <= 0) return out;
+    out.append(buffer, static_cast<std::size_t>(size));
+  }
+}
+
+std::string ReadWhole(const std::string& path) {
+  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  return file ? ReadAll(file.get()) : "";
+}
+
+bool WriteAll(int fd, std::string_view data) {
+  while (!data.empty()) {
+    const ssize_t size = write(fd, data.data(), data.size());
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0) return false;
+    data.remove_prefix(static_cast<std::size_t>(size));
+  }
+  return true;
+}
+
+bool WriteFile(const std::string& path, std::string_view text) {
+  const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  return file && write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
+}
+
+bool WriteAtomically(const std::string& path, const std::string& text, bool durable) {
+  const std::string temporary = path + ".new";
+  {
+    // Not truncated first: space that was reserved for it stays usable on a full disk.
+    const Descriptor file(open(temporary.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (!file || !WriteAll(file.get(), text)) return false;
+    if (ftruncate(file.get(), static_cast<off_t>(text.size())) != 0) return false;
+    if (durable && fsync(file.get()) != 0) return false;
+  }
+  if (rename(temporary.c_str(), path.c_str()) != 0) return false;
+  if (!durable) return true;
+  const Descriptor folder(open(FolderOf(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return folder && fsync(folder.get()) == 0;
+}
+
+bool MakeFolders(const std::string& path, unsigned mode) {
+  if (mkdir(path.c_str(), mode) == 0) return true;
+  if (errno == EEXIST) {
+    struct stat info {};
+    if (stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)) return true;
+    errno = ENOTDIR;
+    return false;
+  }
+  if (errno != ENOENT || path.find('/') == std::string::npos) return false;
+  if (!MakeFolders(FolderOf(path), mode)) return false;
+  return mkdir(path.c_str(), mode) == 0 || errno == EEXIST;
+}
+
+std::string FolderOf(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  if (slash == std::string::npos) return ".";
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+std::int64_t SteadyNanos() { return Nanos(CLOCK_MONOTONIC); }
+std::int64_t WallNanos() { return Nanos(CLOCK_REALTIME); }
+
+}  // namespace swarm::supervisor
