@@ -1,6 +1,6 @@
 # What services may do with their nodes, and which of it needs a permission.
 swarm_add_library(swarm_privileges
-  SOURCES src/asked.cpp src/grant.cpp src/labels.cpp src/pattern.cpp src/program.cpp
+  SOURCES src/asked.cpp src/grant.cpp src/labels.cpp src/pattern.cpp src/program.cpp src/allowance.cpp
   LINK swarm::api)
 swarm_add_test(privileges_test LABEL unit SOURCES tests/labels_test.cpp tests/grants_test.cpp
   LINK swarm_privileges)

@@ -1,0 +1,33 @@
+// What this node gives to tasks beyond Docker Swarm: privileges, devices and GPUs. Managers check
+// who may ask for it, but one that is a Docker Engine knows no policy, so the node has the last
+// word.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "privileges/grant.h"
+#include "swarm/status.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::privileges {
+
+// Threading: [any]; nothing in it changes.
+class Allowance {
+ public:
+  // Gives nothing.
+  Allowance() = default;
+  // Of the setting `allow`: permissions such as "device:/dev/ttyUSB*".
+  static Result<Allowance> Parse(const std::vector<std::string>& texts);
+
+  // PermissionDenied says which permission is missing; InvalidArgument, which label cannot be read.
+  Status Check(const pb::Task& task) const;
+  // By these labels of the engine, services find nodes that give what they need:
+  // "swarm.allow.gpus" and so on.
+  void Describe(pb::NodeDescription* out) const;
+
+ private:
+  std::vector<Grant> grants_;
+};
+
+}  // namespace swarm::privileges

@@ -1,0 +1,21 @@
+swarm_add_plugin(executor-oci
+  SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
+          src/runtime_spec.cpp src/seccomp.cpp
+  LINK swarm_images_role swarm_privileges swarm_supervisor nlohmann_json::nlohmann_json)
+
+add_executable(swarm-container
+  helper/bundle.cpp helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)
+target_link_libraries(swarm-container PRIVATE swarm_supervisor_program swarm_warnings)
+# Loading the C++ library would cost each container a millisecond and private memory.
+target_link_options(swarm-container PRIVATE -static-libstdc++ -static-libgcc)
+install(TARGETS swarm-container RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_dependencies(swarm_executor_oci swarm-container)
+
+swarm_add_test(executor_oci_test LABEL unit TSAN
+  SOURCES tests/conformance_test.cpp tests/faults_test.cpp tests/fields_test.cpp tests/mounts_test.cpp
+          tests/setup_test.cpp
+  LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
+       swarm_supervisor_rig swarm_test_support)
+if(SWARM_TESTS)
+  add_dependencies(executor_oci_test swarm-container)
+endif()

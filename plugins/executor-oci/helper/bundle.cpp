@@ -1,0 +1,104 @@
+#include "bundle.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sched.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <vector>
+
+#include "supervisor/mount_calls.h"
+#include "volumes.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+using supervisor::Descriptor;
+using supervisor::MakeFolders;
+using supervisor::Place;
+using supervisor::PlanMount;
+using supervisor::WithErrno;
+
+// Mount options have room for one page and treat commas and colons specially, so they name links.
+std::string MountLayers(const std::vector<std::string>& layers, const std::string& folder) {
+  const std::string writable = folder + "/layer";
+  if (!MakeFolders(writable + "/upper", 0755) || !MakeFolders(writable + "/work", 0700) ||
+      symlink(writable.c_str(), "layer") != 0) {
+    return WithErrno("cannot make the container's writable layer " + writable);
+  }
+  std::string lower;
+  for (auto layer = layers.rbegin(); layer != layers.rend(); ++layer) {
+    // The kernel refuses a folder twice. The upper one hides all of the lower.
+    if (std::find(layers.rbegin(), layer, *layer) != layer) continue;
+    const std::string name = std::to_string(layers.rend() - layer);
+    if (symlink(layer->c_str(), name.c_str()) != 0) return WithErrno("cannot link " + *layer);
+    lower += (lower.empty() ? "" : ":") + name;
+  }
+  if (lower.empty()) lower = "empty";
+  const std::string options = "lowerdir=" + lower + ",upperdir=layer/upper,workdir=layer/work";
+  // No container outlives the machine, so its layer need not reach the disk. Without `volatile`,
+  // which Linux has had since 5.10, each container's end would sync the whole file system.
+  for (const char* more : {",index=off,volatile", ",index=off"}) {
+    if (mount("overlay", "rootfs", "overlay", 0, (options + more).c_str()) == 0) return {};
+    if (errno != EINVAL) break;
+  }
+  return WithErrno("cannot mount the image with overlayfs, with a writable layer in " + writable);
+}
+
+// crun refuses a machine with both versions of control groups if the second has any controller.
+// Such a machine has the ones that matter in the first.
+void HideUnifiedHierarchy() { (void)umount2("/sys/fs/cgroup/unified", MNT_DETACH); }
+
+}  // namespace
+
+std::string MountBundle(const supervisor::Plan& plan, const std::string& folder) {
+  if (unshare(CLONE_NEWNS) != 0) return WithErrno("cannot create a mount namespace");
+  // A source stays a peer of the machine's mount only if it is cloned before the namespaces part.
+  std::vector<Place> places(plan.mounts.size());
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const PlanMount& mount = plan.mounts[i];
+    places[i].target = "mounts/" + std::to_string(i);
+    places[i].mount = &mount;
+    if (std::string why = OpenSource(mount, 0, 0, &places[i]); !why.empty()) return why;
+  }
+  if (mount("", "/", "", MS_SLAVE | MS_REC, "") != 0) return WithErrno("cannot part the mounts");
+  HideUnifiedHierarchy();
+  RemoveWritableLayer(folder);
+  const std::string bundle = folder + "/bundle";
+  // Mounts of single files inherit these flags, and a config may be a script.
+  if (!MakeFolders(bundle, 0700) ||
+      mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=0711") != 0 ||
+      chdir(bundle.c_str()) != 0 || mkdir("rootfs", 0755) != 0 || mkdir("empty", 0755) != 0) {
+    return WithErrno("cannot make the bundle " + bundle);
+  }
+  if (std::string why = MountLayers(plan.container.layers, folder); !why.empty()) return why;
+  for (Place& place : places) {
+    const PlanMount::Kind kind = place.mount->kind;
+    if (kind == PlanMount::Kind::kTmpfs) continue;
+    std::string why = kind == PlanMount::Kind::kVolume ? PrepareVolume(folder, &place) : "";
+    if (why.empty()) why = MakeTarget(place);
+    if (why.empty()) why = Attach(place);
+    if (!why.empty()) return "mount at " + place.mount->target + ": " + why;
+  }
+  for (std::size_t i = 0; i < plan.files.size(); ++i) {
+    std::string why = WriteSecret(plan.files[i], "files/" + std::to_string(i));
+    if (!why.empty()) return why;
+  }
+  return {};
+}
+
+void RemoveWritableLayer(const std::string& folder) {
+  (void)umount2((folder + "/bundle/rootfs").c_str(), MNT_DETACH);
+  std::error_code ignored;
+  std::filesystem::remove_all(folder + "/layer", ignored);
+}
+
+Descriptor OpenInImage(const std::string& path) {
+  return supervisor::OpenBelow("rootfs", path, RESOLVE_IN_ROOT);
+}
+
+}  // namespace swarm::executor_oci

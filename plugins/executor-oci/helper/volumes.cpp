@@ -1,0 +1,170 @@
+#include "volumes.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <netdb.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+
+#include "bundle.h"
+#include "supervisor/workload.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+using supervisor::CloneTree;
+using supervisor::Descriptor;
+using supervisor::PlanMount;
+using supervisor::WithErrno;
+
+struct MountFlag {
+  std::string_view name;
+  unsigned long bits;
+};
+
+// The options that mount(8) turns into flags. The file system gets all others.
+constexpr MountFlag kMountFlags[] = {{"defaults", 0},
+                                     {"rw", 0},
+                                     {"suid", 0},
+                                     {"dev", 0},
+                                     {"exec", 0},
+                                     {"async", 0},
+                                     {"atime", 0},
+                                     {"ro", MS_RDONLY},
+                                     {"nosuid", MS_NOSUID},
+                                     {"nodev", MS_NODEV},
+                                     {"noexec", MS_NOEXEC},
+                                     {"sync", MS_SYNCHRONOUS},
+                                     {"dirsync", MS_DIRSYNC},
+                                     {"noatime", MS_NOATIME},
+                                     {"nodiratime", MS_NODIRATIME},
+                                     {"relatime", MS_RELATIME},
+                                     {"strictatime", MS_STRICTATIME},
+                                     {"bind", MS_BIND},
+                                     {"rbind", MS_BIND | MS_REC}};
+
+// The kernel's clients of NFS and CIFS take no names. Empty if the name is unknown.
+std::string AddressOf(const std::string& host) {
+  addrinfo* found = nullptr;
+  if (getaddrinfo(host.c_str(), nullptr, nullptr, &found) != 0) return {};
+  char text[NI_MAXHOST] = {};
+  getnameinfo(found->ai_addr, found->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
+  freeaddrinfo(found);
+  return text;
+}
+
+// Errors leave the options out, because they may hold a password.
+std::string MountDevice(const PlanMount& volume, const std::string& path) {
+  unsigned long flags = 0;
+  std::string data;
+  for (std::size_t at = 0; at < volume.options.size();) {
+    const std::size_t end = std::min(volume.options.find(',', at), volume.options.size());
+    std::string option = volume.options.substr(at, end - at);
+    at = end + 1;
+    const auto* flag = std::ranges::find(kMountFlags, option, &MountFlag::name);
+    if (flag != std::end(kMountFlags)) {
+      flags |= flag->bits;
+      continue;
+    }
+    if (option.starts_with("addr=")) {
+      const std::string address = AddressOf(option.substr(5));
+      if (address.empty()) return "cannot find the volume's server " + option.substr(5);
+      option = "addr=" + address;
+    }
+    data += (data.empty() ? "" : ",") + option;
+  }
+  const std::string failure = "cannot mount " + volume.device + " as type " + volume.type;
+  if (!supervisor::MakeFolders(path, 0755) ||
+      mount(volume.device.c_str(), path.c_str(), volume.type.c_str(), flags, data.c_str()) != 0) {
+    return WithErrno(failure);
+  }
+  // A new bind mount ignores its flags.
+  const bool remount = (flags & MS_BIND) != 0 && (flags & ~(MS_BIND | MS_REC)) != 0;
+  if (remount && mount("", path.c_str(), "", flags | MS_REMOUNT, "") != 0)
+    return WithErrno(failure);
+  return {};
+}
+
+// cp keeps owners, modes, hard links and extended attributes, also those of the folder itself.
+std::string CopyTree(const Descriptor& from, const std::string& to) {
+  const Descriptor target = CloneTree(to, false);
+  // Another container may have the volume, and must not lead the copy out of it with a link.
+  mount_attr no_links{};
+  no_links.attr_set = MOUNT_ATTR_NOSYMFOLLOW;
+  (void)supervisor::MountSetattr(target.get(), "", AT_EMPTY_PATH, no_links);
+  int ends[2];
+  if (!target || pipe2(ends, O_CLOEXEC) != 0) return WithErrno("cannot open the volume");
+  const Descriptor errors(ends[0]);
+  Descriptor errors_end(ends[1]);
+  const pid_t child = fork();
+  if (child < 0) return WithErrno("cannot fork");
+  if (child == 0) {
+    if (supervisor::EnterSession({from.get(), ends[1], ends[1]}).empty() &&
+        fchdir(target.get()) == 0) {
+      execl("/bin/cp", "cp", "-a", "/proc/self/fd/0/.", ".", nullptr);
+    }
+    (void)supervisor::WriteAll(2, WithErrno("cannot run cp"));
+    _exit(127);
+  }
+  errors_end.Reset();
+  const std::string said = supervisor::ReadAll(errors.get());
+  int status = 0;
+  if (waitpid(child, &status, 0) == child && status == 0) return {};
+  return "cannot copy the image's files into the volume: " + said.substr(0, said.find('\n'));
+}
+
+// `durable`: the volume outlives the task, so a copy that a crash has cut short must be noticed.
+std::string FillFromImage(const PlanMount& volume, const std::string& path, bool durable) {
+  const Descriptor image = OpenInImage(volume.target);
+  if (!image || !supervisor::IsFolder(image)) return {};
+  // Containers that start together wait for the first. None of them can open the lock.
+  const std::string own = supervisor::FolderOf(volume.source) + "/." +
+                          volume.source.substr(volume.source.rfind('/') + 1);
+  const Descriptor lock(open((own + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || flock(lock.get(), LOCK_EX) != 0) return WithErrno("cannot lock " + own + ".lock");
+  const std::string marker = own + ".incomplete";
+  std::error_code error;
+  const bool empty = std::filesystem::is_empty(path, error);
+  if (!empty && access(marker.c_str(), F_OK) != 0) return {};
+  if (!durable) return CopyTree(image, path);
+  if (!supervisor::WriteAtomically(marker, "", true)) return WithErrno("cannot write " + marker);
+  if (std::string why = CopyTree(image, path); !why.empty()) return why;
+  const Descriptor filled(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // If the marker came back after a crash, the next copy would overwrite the user's data.
+  const Descriptor parent(
+      open(supervisor::FolderOf(marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (syncfs(filled.get()) != 0 || unlink(marker.c_str()) != 0 || fsync(parent.get()) != 0) {
+    return WithErrno("cannot write the image's files to the volume");
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string PrepareVolume(const std::string& task_folder, supervisor::Place* place) {
+  const PlanMount& volume = *place->mount;
+  std::string path = volume.source;
+  if (!volume.device.empty()) {
+    path = place->target + ".device";
+    if (std::string why = MountDevice(volume, path); !why.empty()) return why;
+  }
+  if (volume.copy_image && volume.subpath.empty() && access(path.c_str(), W_OK) == 0) {
+    const bool named = !volume.source.starts_with(task_folder + "/");
+    if (std::string why = FillFromImage(volume, path, named); !why.empty()) return why;
+  }
+  // Containers write to volumes, so a link in the subpath must not lead out of it.
+  const Descriptor part = supervisor::OpenBelow(path, "./" + volume.subpath, RESOLVE_BENEATH);
+  if (!part) return WithErrno("cannot open the subpath \"" + volume.subpath + "\" of the volume");
+  place->tree = CloneTree("/proc/self/fd/" + std::to_string(part.get()), true);
+  if (!place->tree) return WithErrno("cannot bind the volume");
+  place->folder = supervisor::IsFolder(place->tree);
+  return {};
+}
+
+}  // namespace swarm::executor_oci

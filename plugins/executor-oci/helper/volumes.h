@@ -1,0 +1,15 @@
+// Volumes as Docker's driver `local` has them.
+#pragma once
+
+#include <string>
+
+#include "supervisor/mount_calls.h"
+
+namespace swarm::executor_oci {
+
+// In the bundle, once the image is mounted: mounts the volume's device, fills it from the image if
+// it is empty, and sets the place's tree to the volume or its subpath. Returns what went wrong, or
+// nothing.
+std::string PrepareVolume(const std::string& task_folder, supervisor::Place* place);
+
+}  // namespace swarm::executor_oci

@@ -1,0 +1,52 @@
+// The OCI executor's descriptor.
+#include "oci_executor.h"
+#include "supervisor/settings.h"
+
+namespace {
+
+using swarm::SettingDescriptor;
+using swarm::SettingType;
+namespace supervisor = swarm::supervisor;
+
+constexpr SettingDescriptor kSettings[] = {
+    {"runtime", SettingType::kString, "crun",
+     "The OCI runtime: a path, or the name of a program in the usual folders, such as crun or "
+     "runc."},
+    {"runtime_dir", SettingType::kString, "/run/swarmd",
+     "Folder in memory below which the runtime keeps its state."},
+    {"init", SettingType::kString, "catatonit",
+     "Static program that is the first process of containers whose service asks for init."},
+    {"seccomp_profile", SettingType::kString, "/usr/share/containers/seccomp.json",
+     "Seccomp profile, in Docker's format, of containers whose service names none."},
+    {"allow", SettingType::kStringList, "[]",
+     "What tasks may ask for beyond Docker Swarm: privileged, device, or device:PATTERN."},
+    supervisor::kHostnameSetting,
+    supervisor::kStateDirSetting,
+    {"helper", SettingType::kString, "\"\"",
+     "Path of the program swarm-container. Empty: look for it next to the plugin and next to "
+     "swarmd."},
+    supervisor::kLabelsSetting,
+    supervisor::kCpusSetting,
+    supervisor::kMemorySetting,
+    supervisor::kLogFileSizeSetting,
+    supervisor::kLogFilesSetting,
+    supervisor::kCapabilitiesSetting,
+    supervisor::kNoNewPrivilegesSetting,
+    {"cgroup_parent", SettingType::kString, "swarmd",
+     "Control group in which each container gets its own. It is created if it is missing."},
+    supervisor::kUnenforcedLimitsSetting,
+    supervisor::kOrphansAfterSetting,
+};
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    swarm::UnitOf<swarm::executor_oci::OciExecutor>(swarm::Scope::kInstance),
+};
+
+}  // namespace
+
+SWARM_PLUGIN(executor_oci) = {
+    SWARM_PLUGIN_HEADER,     "executor-oci",
+    swarm::kSdkVersion,      "Runs tasks as containers of an OCI runtime, without a daemon",
+    swarm::Maturity::kAlpha, kSettings,
+    std::size(kSettings),    kUnits,
+    std::size(kUnits)};

@@ -1,0 +1,149 @@
+#include "container_controller.h"
+
+#include <utility>
+
+#include "container_setup.h"
+#include "runtime_spec.h"
+#include "supervisor/network_files.h"
+#include "supervisor/task_network.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+// In the task's folder: a ContainerSpec with the image's stop signal and health check. A running
+// container can then be taken over whatever has become of its image.
+constexpr const char* kImageDefaults = "image";
+
+}  // namespace
+
+ContainerController::ContainerController(std::shared_ptr<supervisor::ProcessCore> core,
+                                         std::shared_ptr<const ContainerHost> host, pb::Task task,
+                                         std::shared_ptr<const Dependencies> dependencies)
+    : ProcessController(std::move(core), task.id(), {}, std::move(dependencies)),
+      host_(std::move(host)),
+      task_(std::move(task)) {}
+
+Status ContainerController::Update(const pb::Task& task) noexcept {
+  SWARM_RETURN_IF_ERROR(CheckContainerTask(task, core().rules(), *host_));
+  Post([this, task = task]() mutable {
+    const bool same = task.spec().SerializeAsString() == task_.spec().SerializeAsString();
+    current_ = current_ && same;
+    task_ = std::move(task);
+  });
+  return Status::Ok();
+}
+
+void ContainerController::SetProgressHandler(Function<void(std::string)> report) noexcept {
+  Post([this, report = std::move(report)]() mutable { report_ = std::move(report); });
+}
+
+void ContainerController::OnPrepare() {
+  WithPlan([this] { ProcessController::OnPrepare(); });
+}
+
+void ContainerController::OnStart() {
+  WithPlan([this] {
+    image_.reset();
+    ProcessController::OnStart();
+  });
+}
+
+void ContainerController::OnWait() {
+  Adopt();
+  ProcessController::OnWait();
+}
+
+void ContainerController::OnShutdown() {
+  Adopt();
+  ProcessController::OnShutdown();
+}
+
+void ContainerController::OnInterrupt() {
+  acquiring_.reset();
+  ProcessController::OnInterrupt();
+}
+
+void ContainerController::OnEnded() {
+  host_->images->Release(task_id());
+  // A supervisor that was killed could not have the runtime delete it.
+  (void)core().files().RemoveAll(host_->runtime_root + "/" + task_id());
+}
+
+void ContainerController::WithPlan(Function<void()> then) {
+  if (Launched()) {
+    Adopt();
+    return then();
+  }
+  if (!host_->usable.ok()) {
+    return Finish(StepResult::Failed(host_->usable.WithContext("this node cannot run containers")));
+  }
+  if (image_) {
+    const Status planned = current_ ? Status::Ok() : Plan();
+    if (planned.ok()) return then();
+    OnEnded();
+    return Finish(StepResult::Failed(planned));
+  }
+  const pb::ContainerSpec& spec = task_.spec().container();
+  current_ = false;
+  acquiring_ = host_->images->Acquire(
+      {task_id(), spec.image(), spec.pull_options().registry_auth()},
+      Resume([this](std::string text) {
+        if (report_) report_(std::move(text));
+      }),
+      Resume([this, then = std::move(then)](Result<images::UnpackedImage> image) mutable {
+        acquiring_.reset();
+        if (!image.ok()) return Finish(StepResult::Failed(image.status()));
+        image_ = *std::move(image);
+        WithPlan(std::move(then));
+      }));
+}
+
+Status ContainerController::Plan() {
+  const pb::Task task = WithImageDefaults(task_, image_->config);
+  SWARM_ASSIGN_OR_RETURN(supervisor::TaskSetup setup, SetUpContainer(task, core().rules()));
+  if (setup.plan.command.empty()) {
+    return {Code::kInvalidArgument, "no command specified: the image " +
+                                        task.spec().container().image() +
+                                        " has none, so the service must name one"};
+  }
+  SWARM_ASSIGN_OR_RETURN(setup.plan.container,
+                         DescribeContainer(task, setup.plan, core().rules(), *host_));
+  setup.plan.container.layers = image_->layers;
+  SWARM_RETURN_IF_ERROR(WriteFiles(task, setup.plan));
+  Take(std::move(setup));
+  current_ = true;
+  return Status::Ok();
+}
+
+// The networks write `hosts` and `resolv.conf` again when they have connected the container.
+Status ContainerController::WriteFiles(const pb::Task& task, const supervisor::Plan& plan) {
+  using supervisor::WriteForAll;
+  const pb::ContainerSpec& spec = task.spec().container();
+  SWARM_RETURN_IF_ERROR(folder().Create());
+  std::string hosts = supervisor::HostsFile(task, {});
+  if (UsesHostNetwork(task)) hosts = supervisor::ReadWhole("/etc/hosts") + "\n" + hosts;
+  SWARM_RETURN_IF_ERROR(WriteForAll(folder().file("hosts"), hosts));
+  SWARM_RETURN_IF_ERROR(WriteForAll(folder().file("hostname"), plan.hostname + "\n"));
+  SWARM_RETURN_IF_ERROR(WriteForAll(
+      folder().file("resolv.conf"),
+      supervisor::ResolvConf(spec.dns_config(), "", supervisor::ReadWhole("/etc/resolv.conf"))));
+  pb::ContainerSpec defaults;
+  defaults.set_stop_signal(image_->config.stop_signal);
+  if (image_->config.healthcheck) *defaults.mutable_healthcheck() = *image_->config.healthcheck;
+  return WriteForAll(folder().file(kImageDefaults), defaults.SerializeAsString());
+}
+
+void ContainerController::Adopt() {
+  if (std::exchange(current_, true)) return;
+  images::ImageConfig image;
+  pb::ContainerSpec defaults;
+  if (defaults.ParseFromString(supervisor::ReadWhole(folder().file(kImageDefaults)))) {
+    image.stop_signal = defaults.stop_signal();
+    if (defaults.has_healthcheck()) image.healthcheck = defaults.healthcheck();
+  }
+  // If the node could no longer start it, it is stopped in the usual way.
+  auto setup = SetUpContainer(WithImageDefaults(task_, image), core().rules());
+  if (setup.ok()) Take(*std::move(setup));
+}
+
+}  // namespace swarm::executor_oci

@@ -1,0 +1,56 @@
+#include "devices.h"
+
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace swarm::executor_oci {
+namespace {
+
+// The runtime gives each container its own.
+bool IsPerContainer(const std::string& path) {
+  for (const char* own : {"/dev/console", "/dev/mqueue", "/dev/ptmx", "/dev/pts", "/dev/shm"}) {
+    if (path == own) return true;
+  }
+  return false;
+}
+
+// Returns whether there is a device at or below the path. Links in folders are not followed.
+bool AddDevices(const privileges::Device& asked, bool follow, std::vector<DeviceNode>* out) {
+  struct stat info {};
+  if ((follow ? stat : lstat)(asked.on_host.c_str(), &info) != 0) return false;
+  if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) {
+    std::erase_if(*out, [&](const DeviceNode& known) { return known.path == asked.in_container; });
+    out->push_back({asked.in_container, S_ISBLK(info.st_mode), major(info.st_rdev),
+                    minor(info.st_rdev), info.st_mode & 07777, info.st_uid, info.st_gid,
+                    asked.permissions});
+    return true;
+  }
+  if (!S_ISDIR(info.st_mode)) return false;
+  bool found = false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(asked.on_host, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (IsPerContainer(entry->path())) continue;
+    const std::string inside = std::filesystem::path(asked.in_container) / entry->path().filename();
+    found = AddDevices({entry->path(), inside, asked.permissions}, false, out) || found;
+  }
+  return found;
+}
+
+}  // namespace
+
+Result<std::vector<DeviceNode>> FindDevices(const privileges::Labelled& labelled) {
+  std::vector<DeviceNode> out;
+  if (labelled.privileged) AddDevices({"/dev", "/dev", "rwm"}, true, &out);
+  for (const privileges::Device& device : labelled.devices) {
+    if (AddDevices(device, true, &out)) continue;
+    return Status(Code::kNotFound, "this node has no device " + device.on_host +
+                                       "; keep the service from the node with a constraint");
+  }
+  return out;
+}
+
+}  // namespace swarm::executor_oci

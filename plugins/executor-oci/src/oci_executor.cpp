@@ -1,0 +1,142 @@
+#include "oci_executor.h"
+
+#include <linux/capability.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <utility>
+
+#include "container_controller.h"
+#include "container_setup.h"
+#include "seccomp.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+Result<std::string> FindInstalled(const std::string& name, const std::string& key) {
+  if (name.starts_with('/') && access(name.c_str(), X_OK) == 0) return name;
+  for (const char* folder :
+       {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"}) {
+    const std::string path = folder + name;
+    if (name.find('/') == std::string::npos && access(path.c_str(), X_OK) == 0) return path;
+  }
+  return Status(Code::kFailedPrecondition,
+                "the program " + name + " is not installed; install it, or name another one as `" +
+                    key + "` of the executor oci, and restart swarmd");
+}
+
+supervisor::ProcessOptions ForContainers(supervisor::ProcessOptions options) {
+  options.rules.containers = true;
+  return options;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<OciExecutor>> OciExecutor::Create(InstanceContext& context) {
+  auto* images = context.Find<images::Images>();
+  if (images == nullptr) {
+    return Status(Code::kFailedPrecondition,
+                  "the executor oci needs the plugin images: write `components: [{use: defaults}, "
+                  "{use: images}]` below `plugins`");
+  }
+  const Settings& settings = context.settings();
+  OciOptions options;
+  SWARM_ASSIGN_OR_RETURN(options.common, supervisor::ReadOptions(context, "executor-oci"));
+  SWARM_ASSIGN_OR_RETURN(options.allowance,
+                         privileges::Allowance::Parse(settings.GetStringList("allow")));
+  options.runtime = settings.GetString("runtime");
+  options.runtime_dir = settings.GetString("runtime_dir");
+  options.init = settings.GetString("init");
+  options.seccomp_profile = settings.GetString("seccomp_profile");
+  return std::make_unique<OciExecutor>(context.runtime(), context.logger(), *images,
+                                       std::move(options));
+}
+
+OciExecutor::OciExecutor(Runtime& runtime, const Logger& logger, images::Images& images,
+                         OciOptions options)
+    : ExecutorBase("oci", runtime, logger, ForContainers(options.common)),
+      options_(std::move(options)),
+      host_(std::make_shared<ContainerHost>()) {
+  host_->images = &images;
+  host_->allowance = options_.allowance;
+  host_->runtime_root =
+      options_.runtime_dir + "/oci" + supervisor::SuffixOf(options_.common.rules.state_dir);
+}
+
+OciExecutor::~OciExecutor() { core()->Stop(); }
+
+void OciExecutor::Start(Function<void(Status)> done) noexcept {
+  ExecutorBase::Start([this, done = std::move(done)](Status started) mutable {
+    if (started.ok()) host_->usable = Preflight();
+    if (!host_->usable.ok()) {
+      core()->logger().Warn("This node cannot run containers",
+                            {{"reason", host_->usable.message()}});
+    }
+    done(std::move(started));
+  });
+}
+
+void OciExecutor::Stop(Function<void()> done) noexcept {
+  core()->Stop();
+  FileSystem& files = core()->files();
+  // Without containers the folder has only the runtime's caches, whose names begin with a dot.
+  if (auto names = files.List(host_->runtime_root); names.ok()) {
+    std::erase_if(*names, [](const std::string& name) { return name.starts_with('.'); });
+    if (names->empty()) (void)files.RemoveAll(host_->runtime_root);
+  }
+  done();
+}
+
+Status OciExecutor::Preflight() {
+  const supervisor::NodeRules& rules = core()->rules();
+  const auto refuse = [](std::string why) {
+    return Status(Code::kFailedPrecondition, std::move(why));
+  };
+  host_->init = FindInstalled(options_.init, "init");
+  if (geteuid() != 0 || !rules.permissions.Has(CAP_SYS_ADMIN)) {
+    return refuse("swarmd does not run as root with the capability SYS_ADMIN");
+  }
+  SWARM_ASSIGN_OR_RETURN(host_->runtime, FindInstalled(options_.runtime, "runtime"));
+  // Only a control group keeps a container from the machine's devices.
+  if (!rules.groups.usable()) {
+    return refuse("containers need control groups, but " + rules.groups.Describe());
+  }
+  struct statfs disk {};
+  if (statfs(rules.state_dir.c_str(), &disk) == 0 &&
+      (disk.f_type == OVERLAYFS_SUPER_MAGIC || disk.f_type == NFS_SUPER_MAGIC)) {
+    return refuse(rules.state_dir +
+                  " is on overlayfs or NFS, where containers cannot have their writable layers; "
+                  "move node.state_dir to a local file system");
+  }
+  auto profile = ReadFile(core()->files(), options_.seccomp_profile);
+  if (!profile.ok()) {
+    return refuse("the seccomp profile cannot be read (" + profile.status().message() +
+                  "); install the package golang-github-containers-common and restart swarmd");
+  }
+  host_->seccomp_profile = *std::move(profile);
+  return DefaultSeccomp(host_->seccomp_profile, {}).status().WithContext(options_.seccomp_profile);
+}
+
+void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
+  auto* bridge = description->mutable_engine()->add_plugins();
+  bridge->set_type("Network");
+  bridge->set_name("bridge");
+  host_->allowance.Describe(description);
+}
+
+Result<std::unique_ptr<supervisor::ProcessController>> OciExecutor::Control(
+    const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) {
+  SWARM_RETURN_IF_ERROR(CheckContainerTask(task, core()->rules(), *host_));
+  return std::unique_ptr<supervisor::ProcessController>(
+      std::make_unique<ContainerController>(core(), host_, task, std::move(dependencies)));
+}
+
+std::unique_ptr<supervisor::ProcessController> OciExecutor::ControlOrphan(
+    const std::string& task_id) {
+  pb::Task task;
+  task.set_id(task_id);
+  return std::make_unique<ContainerController>(core(), host_, task, nullptr);
+}
+
+}  // namespace swarm::executor_oci

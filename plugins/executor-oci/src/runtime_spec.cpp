@@ -1,0 +1,245 @@
+#include "runtime_spec.h"
+
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <cctype>
+#include <limits>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "container_setup.h"
+#include "devices.h"
+#include "seccomp.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+using nlohmann::json;
+using supervisor::Plan;
+using supervisor::PlanMount;
+using Words = std::vector<std::string>;
+
+// Where a Docker Engine puts it, and so where scripts look for it.
+constexpr const char* kInitPath = "/sbin/docker-init";
+
+std::string Dump(const json& value) {
+  return value.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+json MountEntry(const std::string& target, const char* type, const std::string& source,
+                const Words& options) {
+  return {{"destination", target}, {"type", type}, {"source", source}, {"options", options}};
+}
+
+std::vector<json> KernelMounts(bool privileged) {
+  const char* access = privileged ? "rw" : "ro";
+  return {
+      MountEntry("/proc", "proc", "proc", {"nosuid", "noexec", "nodev"}),
+      MountEntry("/dev", "tmpfs", "tmpfs", {"nosuid", "strictatime", "mode=755", "size=65536k"}),
+      MountEntry("/dev/pts", "devpts", "devpts",
+                 {"nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"}),
+      MountEntry("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}),
+      MountEntry("/dev/shm", "tmpfs", "shm",
+                 {"nosuid", "noexec", "nodev", "mode=1777", "size=65536k"}),
+      MountEntry("/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", access}),
+      MountEntry("/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", access})};
+}
+
+// crun gives a bind mount only the flags that it is told, so those of its source are repeated.
+void AddRestrictions(const PlanMount& mount, Words* options) {
+  struct statvfs source {};
+  const std::string& path = mount.device.empty() ? mount.source : mount.device;
+  // Other devices are files in /dev or names of servers, whose flags mean nothing for the volume.
+  const bool bound = mount.device.empty() || mount.options.find("bind") != std::string::npos;
+  if (bound) (void)statvfs(path.c_str(), &source);
+  for (const auto& [name, flag] : {std::pair{"ro", ST_RDONLY},
+                                   {"nosuid", ST_NOSUID},
+                                   {"nodev", ST_NODEV},
+                                   {"noexec", ST_NOEXEC}}) {
+    const bool asked =
+        ("," + mount.options + ",").find("," + std::string(name) + ",") != std::string::npos;
+    if (asked || (source.f_flag & flag) != 0) options->emplace_back(name);
+  }
+}
+
+json TaskMount(const PlanMount& mount, const std::string& staged) {
+  Words options;
+  if (mount.read_only) options.emplace_back("ro");
+  if (mount.kind == PlanMount::Kind::kTmpfs) {
+    options.insert(options.end(), {"nosuid", "nodev", mount.executable ? "exec" : "noexec"});
+    for (std::size_t at = 0; at < mount.options.size();) {
+      const std::size_t end = std::min(mount.options.find(',', at), mount.options.size());
+      options.push_back(mount.options.substr(at, end - at));
+      at = end + 1;
+    }
+    return MountEntry(mount.target, "tmpfs", "tmpfs", options);
+  }
+  constexpr const char* kPropagations[] = {"private", "slave", "shared"};
+  AddRestrictions(mount, &options);
+  options.emplace_back("rbind");
+  options.push_back(std::string(mount.propagation_recursive ? "r" : "") +
+                    kPropagations[static_cast<std::size_t>(mount.propagation)]);
+  return MountEntry(mount.target, "bind", staged, options);
+}
+
+// `init`: path of the program, or empty.
+json Mounts(const Plan& plan, const std::string& bundle, bool privileged, const std::string& init) {
+  std::vector<json> own;
+  for (std::size_t i = 0; i < plan.mounts.size(); ++i) {
+    own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i)));
+  }
+  const Words read_only = {"bind", "ro", "rprivate"};
+  for (std::size_t i = 0; i < plan.files.size(); ++i) {
+    own.push_back(MountEntry(plan.files[i].target, "bind", bundle + "/files/" + std::to_string(i),
+                             read_only));
+  }
+  if (!init.empty()) own.push_back(MountEntry(kInitPath, "bind", init, read_only));
+  const auto target = [](const json& mount) { return mount["destination"].get<std::string>(); };
+  // A mount must come after those that it lies in.
+  std::ranges::stable_sort(
+      own, {}, [&](const json& mount) { return std::ranges::count(target(mount), '/'); });
+  std::vector<json> out = KernelMounts(privileged);
+  std::erase_if(out, [&](const json& usual) {
+    return std::ranges::any_of(own, [&](const json& mount) {
+      return (target(usual) + "/").starts_with(target(mount) + "/");
+    });
+  });
+  out.insert(out.end(), own.begin(), own.end());
+  return out;
+}
+
+json Process(const Plan& plan, const Words& capabilities) {
+  json out = {
+      {"args", plan.command},
+      {"env", plan.environment},
+      {"cwd", plan.directory},
+      {"noNewPrivileges", plan.no_new_privileges},
+      {"oomScoreAdj", plan.oom_score_adjustment},
+      {"capabilities",
+       {{"bounding", capabilities}, {"effective", capabilities}, {"permitted", capabilities}}}};
+  const auto limit = [](std::int64_t value) {
+    return value < 0 ? std::numeric_limits<std::uint64_t>::max()
+                     : static_cast<std::uint64_t>(value);
+  };
+  for (const supervisor::PlanLimit& ulimit : plan.limits) {
+    std::string type = "RLIMIT_";
+    for (const unsigned char c : ulimit.name) type += static_cast<char>(std::toupper(c));
+    out["rlimits"].push_back(
+        {{"type", type}, {"soft", limit(ulimit.soft)}, {"hard", limit(ulimit.hard)}});
+  }
+  return out;
+}
+
+// The supervisor has set the other limits of the control groups.
+void AddDeviceRules(const std::vector<DeviceNode>& devices, bool privileged, json* section) {
+  json rules = json::array({{{"allow", privileged}, {"access", "rwm"}}});
+  for (const DeviceNode& device : devices) {
+    const json number = {{"type", device.block ? "b" : "c"},
+                         {"major", device.major_number},
+                         {"minor", device.minor_number}};
+    json node = number;
+    node.update({{"path", device.path},
+                 {"fileMode", device.mode},
+                 {"uid", device.user},
+                 {"gid", device.group}});
+    (*section)["devices"].push_back(std::move(node));
+    if (privileged) continue;
+    json rule = number;
+    rule.update({{"allow", true}, {"access", device.access}});
+    rules.push_back(std::move(rule));
+  }
+  (*section)["resources"]["devices"] = std::move(rules);
+}
+
+json LinuxSection(const pb::Task& task, const Plan& plan, bool privileged) {
+  json out;
+  for (const char* type : {"mount", "pid", "ipc", "uts", "cgroup"})
+    out["namespaces"].push_back({{"type", type}});
+  if (!UsesHostNetwork(task)) {
+    out["namespaces"].push_back({{"type", "network"}});
+    // Any user may listen on any port, and ping.
+    out["sysctl"] = {{"net.ipv4.ip_unprivileged_port_start", "0"},
+                     {"net.ipv4.ping_group_range", "0 2147483647"}};
+  }
+  for (const auto& [name, value] : task.spec().container().sysctls()) out["sysctl"][name] = value;
+  const bool shared = std::ranges::any_of(plan.mounts, [](const PlanMount& mount) {
+    return mount.propagation == PlanMount::Propagation::kShared;
+  });
+  out["rootfsPropagation"] = shared ? "rshared" : "rslave";
+  if (privileged) return out;
+  out["maskedPaths"] = Words{"/proc/acpi",
+                             "/proc/asound",
+                             "/proc/interrupts",
+                             "/proc/kcore",
+                             "/proc/keys",
+                             "/proc/latency_stats",
+                             "/proc/sched_debug",
+                             "/proc/scsi",
+                             "/proc/timer_list",
+                             "/proc/timer_stats",
+                             "/sys/devices/virtual/powercap",
+                             "/sys/firmware"};
+  out["readonlyPaths"] =
+      Words{"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"};
+  return out;
+}
+
+// Empty: the container has no filter.
+Result<std::string> Seccomp(const pb::Task& task, const Words& capabilities, bool privileged,
+                            const ContainerHost& host) {
+  using Options = pb::Privileges::SeccompOpts;
+  const Options& asked = task.spec().container().privileges().seccomp();
+  if (asked.mode() == Options::CUSTOM) return CustomSeccomp(asked.profile(), capabilities);
+  if (privileged || asked.mode() == Options::UNCONFINED) return std::string();
+  return DefaultSeccomp(host.seccomp_profile, capabilities);
+}
+
+}  // namespace
+
+Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const Plan& plan,
+                                                    const supervisor::NodeRules& rules,
+                                                    const ContainerHost& host) {
+  const pb::ContainerSpec& spec = task.spec().container();
+  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labelled, privileges::ReadLabels(task));
+  const bool privileged = labelled.privileged;
+  const Words capabilities = supervisor::CapabilityNames(
+      rules.permissions.capabilities & (privileged ? ~std::uint64_t{0} : plan.capabilities));
+  supervisor::PlanContainer out;
+  out.id = task.id();
+  out.runtime = host.runtime;
+  out.runtime_root = host.runtime_root;
+  out.terminal = spec.tty();
+
+  json process = Process(plan, capabilities);
+  if (!plan.health.command.empty()) {
+    json probe = process;
+    probe["args"] = plan.health.command;
+    out.probe = Dump(probe);
+  }
+  std::string init;
+  if (spec.init().value()) {
+    if (!host.init.ok()) return host.init.status();
+    init = *host.init;
+    process["args"].insert(process["args"].begin(), {kInitPath, "--"});
+  }
+  process["terminal"] = spec.tty();
+  out.process = Dump(process);
+
+  json section = LinuxSection(task, plan, privileged);
+  section["cgroupsPath"] = "/" + rules.cgroup_parent + "/" + task.id() + rules.group_suffix;
+  SWARM_ASSIGN_OR_RETURN(const std::vector<DeviceNode> devices, FindDevices(labelled));
+  AddDeviceRules(devices, privileged, &section);
+  SWARM_ASSIGN_OR_RETURN(const std::string seccomp, Seccomp(task, capabilities, privileged, host));
+  if (!seccomp.empty()) section["seccomp"] = json::parse(seccomp, nullptr, false);
+  const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
+  out.config = Dump({{"ociVersion", "1.0.2"},
+                     {"hostname", plan.hostname},
+                     {"root", {{"path", bundle + "/rootfs"}, {"readonly", plan.read_only}}},
+                     {"mounts", Mounts(plan, bundle, privileged, init)},
+                     {"linux", std::move(section)}});
+  return out;
+}
+
+}  // namespace swarm::executor_oci
