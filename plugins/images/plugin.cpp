@@ -1,0 +1,62 @@
+#include <cstdint>
+#include <iterator>
+
+#include "cache_service.h"
+#include "node_images.h"
+
+namespace {
+
+using swarm::Scope;
+using swarm::SettingType;
+using swarm::UnitOf;
+namespace sharing = swarm::image_sharing;
+
+constexpr std::int64_t kSecond = 1'000'000'000;
+
+constexpr swarm::SettingDescriptor kSettings[] = {
+    {"pull", SettingType::kChoice, "always",
+     "When a registry is asked what a tag means. always: before each task, but use the cluster's "
+     "image if the registry fails. missing: only if this node has no such image. never: use only "
+     "images of this node and of other nodes.",
+     0, 0, "always,missing,never"},
+    {"mirrors", SettingType::kStringMap, "{}",
+     "By registry, the mirrors that are asked before it, separated by commas: "
+     "{docker.io: \"mirror.example.com:5000\"}."},
+    {"plain_http", SettingType::kStringList, "[]",
+     "Registries and mirrors without TLS, as host:port. Those on loopback need not be named."},
+    {"authorities", SettingType::kStringList, "[]",
+     "PEM files with authorities that sign the certificates of registries, besides the machine's."},
+    {"platform", SettingType::kString, "\"\"",
+     "Platform of the images to pull, such as linux/arm/v7. Empty: this machine's."},
+    {"parallel_downloads", SettingType::kInteger, "4", "How many blobs are downloaded at once.", 1,
+     32},
+    {"timeout", SettingType::kDuration, "30s",
+     "Longest wait for a registry's answer, or for the next bytes of a download.", kSecond,
+     3600 * kSecond},
+    {"collect_above", SettingType::kInteger, "85",
+     "Unused images are removed when the disk is fuller than this percentage. 100: never.", 1, 100},
+    {"collect_down_to", SettingType::kInteger, "80",
+     "Percentage of the disk at which the removal of unused images stops.", 0, 100},
+    {"copy_pulled", SettingType::kBool, "true",
+     "As a manager, also pull the images that other nodes have pulled for their tasks, so that "
+     "the cluster can run them while their registry is away."},
+};
+
+constexpr const char* kNeedsImages = swarm::images::Images::kRole;
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    UnitOf<sharing::NodeImages>(Scope::kNode),
+    UnitOf<sharing::NodeArchives>(Scope::kNode, kNeedsImages),
+    UnitOf<sharing::WorkerLink>(Scope::kNode, kNeedsImages),
+    UnitOf<sharing::ManagerLink>(Scope::kManager, kNeedsImages),
+    {"component/1", Scope::kLeader, "store/1", "", &sharing::CreateCacheService},
+};
+
+}  // namespace
+
+SWARM_PLUGIN(images) = {
+    SWARM_PLUGIN_HEADER,     "images",
+    swarm::kSdkVersion,      "Keeps the images of a node and shares them within the cluster",
+    swarm::Maturity::kAlpha, kSettings,
+    std::size(kSettings),    kUnits,
+    std::size(kUnits)};

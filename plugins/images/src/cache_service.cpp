@@ -1,0 +1,449 @@
+#include "cache_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "catalog.h"
+#include "directory.h"
+#include "registry/reference.h"
+#include "relay.h"
+#include "removal.h"
+#include "swarm/rpc_typed.h"
+#include "swarm/times.h"
+
+namespace swarm::image_sharing {
+namespace {
+
+// A new leader does not yet know that nobody has a blob, because the nodes are still connecting.
+constexpr Duration kWarmUp = std::chrono::seconds(20);
+// A worker's reports make a manager ask a registry at most this often for one name.
+constexpr Duration kPullInterval = std::chrono::seconds(10);
+constexpr Duration kPublishPoll = std::chrono::milliseconds(20);
+constexpr std::size_t kWorkersToTry = 4;
+
+class CacheService final : public ComponentLogic {
+ public:
+  CacheService(ComponentContext& context, InstanceContext& host)
+      : context_(context),
+        self_(host.node().node_id),
+        started_(context.SteadyNow()),
+        directory_(context,
+                   [this](const std::string& node, bool first) { OnInventory(node, first); }),
+        relay_(context, directory_),
+        handlers_(host.router()) {}
+
+  void Begin(const ViewPtr&) override {
+    ReloadCatalog();
+    Tick();
+    if (const Status registered = Register(); !registered.ok()) {
+      context_.logger().Error("images are not shared", {{"error", registered.message()}});
+    }
+  }
+
+  void OnCommit(const Commit& commit) override {
+    bool catalog_changed = false;
+    for (const Event& event : commit.events) {
+      if (event.table == Table::kNode) {
+        const std::string& node = static_cast<const pb::Node&>(*event.object).id();
+        directory_.Review(node);
+        if (event.change == Change::kRemove) pulls_.erase(node);
+      } else if (event.table == Table::kResource) {
+        catalog_changed |= static_cast<const pb::Resource&>(*event.object).kind() == kImageKind;
+      }
+    }
+    if (catalog_changed) ReloadCatalog();
+  }
+
+ private:
+  struct OrderedPull {
+    std::string digest;
+    SteadyTime time;
+  };
+  // A call of PublishImages that waits for copies.
+  struct Publication {
+    api::LoadImagesResponse response;
+    UnaryReply reply;
+    SteadyTime earliest;
+    SteadyTime latest;
+  };
+
+  template <class Request>
+  Status Serve(const char* method,
+               void (CacheService::*handle)(const CallContext&, const Request&, UnaryReply)) {
+    return handlers_.Add(method, MakeUnaryHandler<Request>(context_.Bind(
+                                     [this, handle](const CallContextPtr& call,
+                                                    const std::shared_ptr<const Request>& request,
+                                                    UnaryReply reply) {
+                                       (this->*handle)(*call, *request, std::move(reply));
+                                     })));
+  }
+
+  Status Register() {
+    SWARM_RETURN_IF_ERROR(Serve(kResolveMethod, &CacheService::Resolve));
+    SWARM_RETURN_IF_ERROR(Serve(kCheckLeasesMethod, &CacheService::CheckLeases));
+    SWARM_RETURN_IF_ERROR(Serve(kPublishMethod, &CacheService::Publish));
+    SWARM_RETURN_IF_ERROR(Serve(kListMethod, &CacheService::List));
+    SWARM_RETURN_IF_ERROR(Serve(kRemoveMethod, &CacheService::Remove));
+    SWARM_RETURN_IF_ERROR(Serve(kPruneMethod, &CacheService::Prune));
+    const auto read = [this](ServerStreamPtr stream, const auto& request) {
+      Read(std::move(stream), *request);
+    };
+    SWARM_RETURN_IF_ERROR(handlers_.Add(
+        kReadMethod, MakeServerStreamHandler<api::ReadBlobRequest>(context_.Bind(read))));
+    const auto open = [this](ServerStreamPtr stream) { directory_.Open(std::move(stream)); };
+    return handlers_.Add(kSessionMethod, MakeStreamHandler(context_.Bind(open)));
+  }
+
+  void Tick() {
+    directory_.Tick();
+    relay_.Tick();
+    for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
+    tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
+  }
+
+  // --- copies on managers ---
+
+  void ReloadCatalog() {
+    catalog_ = ReadCatalog(*context_.Read());
+    for (const std::string& manager : directory_.managers()) OrderKeep(manager);
+  }
+
+  void OrderKeep(const std::string& manager) {
+    api::ImageOrder order;
+    auto* keep = order.mutable_keep();
+    for (const auto& [name, image] : catalog_) *keep->add_images() = image;
+    directory_.Send(manager, std::move(order));
+  }
+
+  void OnInventory(const std::string& node, bool first) {
+    if (first && directory_.managers().contains(node)) {
+      OrderKeep(node);
+      pulls_.erase(node);
+      for (std::string& other : directory_.Nodes()) unchecked_.insert(std::move(other));
+    }
+    // A name that was removed while the node was away would hide the registry's image there.
+    api::ImageOrder order;
+    for (const api::Image& image : directory_.ImagesOf(node)) {
+      if (image.loaded() && !image.loaded_here() && !image.name().empty() &&
+          PinnedDigest(image.name()).empty() && !catalog_.contains(image.name())) {
+        order.mutable_remove()->add_images(image.name());
+      }
+    }
+    if (order.has_remove()) directory_.Send(node, std::move(order));
+    OrderPulls(node);
+  }
+
+  // A worker is not believed when it says what a tag means, so managers ask the registry too.
+  void OrderPulls(const std::string& node) {
+    if (directory_.ImagesOf(node).empty()) return;
+    const SteadyTime now = context_.SteadyNow();
+    for (const auto& [name, task] : ImagesOfTasks(node, *context_.Read())) {
+      const api::Image* image = directory_.Find(node, name);
+      if (image == nullptr || image->loaded() || catalog_.contains(name)) continue;
+      for (const std::string& manager : directory_.managers()) {
+        const api::Image* copy = directory_.Find(manager, name);
+        if (copy != nullptr && copy->digest() == image->digest()) continue;
+        const auto [last, fresh] = pulls_[manager].try_emplace(name);
+        if (last->second.digest == image->digest()) continue;
+        if (!fresh && now - last->second.time < kPullInterval) {
+          unchecked_.insert(node);
+          continue;
+        }
+        last->second = {image->digest(), now};
+        const pb::ContainerSpec& container = task->spec->container();
+        api::ImageOrder order;
+        order.mutable_pull()->set_image(container.image());
+        order.mutable_pull()->set_registry_auth(container.pull_options().registry_auth());
+        directory_.Send(manager, std::move(order));
+      }
+    }
+  }
+
+  // --- calls of nodes ---
+
+  // The full name of the image, if the caller may have it.
+  Result<std::string> Authorize(const CallContext& call, const api::WantedImage& wanted) const {
+    const ViewPtr view = context_.Read();
+    if (IsManager(call, *view)) return images::FullName(wanted.image());
+    const TaskPtr task = view->GetTask(wanted.task_id());
+    if (!task || task->node_id != call.caller()->node_id) {
+      return Status(Code::kPermissionDenied, "a worker gets only the images of its own tasks");
+    }
+    return images::FullName(task->spec->container().image());
+  }
+
+  // What the name means, by the word of a manager or by its own digest. Null if that is unknown.
+  const api::Image* Trusted(const std::string& name) const {
+    if (const auto loaded = catalog_.find(name); loaded != catalog_.end()) return &loaded->second;
+    const std::string_view pinned = PinnedDigest(name);
+    const api::Image* newest = nullptr;
+    for (const std::string& manager : directory_.managers()) {
+      const api::Image* image = directory_.Find(manager, name);
+      if (image == nullptr || (image->loaded() && pinned.empty())) continue;
+      if (!newest || ToWallTime(image->named_at()) > ToWallTime(newest->named_at())) newest = image;
+    }
+    if (newest != nullptr || pinned.empty()) return newest;
+    const NodeIds& holders = directory_.Holders(pinned);
+    return holders.empty() ? nullptr : directory_.Find(*holders.begin(), name);
+  }
+
+  void Resolve(const CallContext& call, const api::ResolveImageRequest& request, UnaryReply reply) {
+    const auto name = Authorize(call, request.wanted());
+    if (!name.ok()) return reply(name.status());
+    last_resolved_ = context_.SteadyNow();
+    const api::Image* image = Trusted(*name);
+    if (image == nullptr) {
+      return reply(Status(Code::kNotFound, "the cluster has no image " + images::ShortName(*name)));
+    }
+    api::ResolveImageResponse response;
+    *response.mutable_image() = *image;
+    if (const std::string_view pinned = PinnedDigest(*name); !pinned.empty()) {
+      // It may be a worker's report, of which nothing counts but that it has the digest.
+      response.mutable_image()->Clear();
+      response.mutable_image()->set_digest(std::string(pinned));
+      const bool of_manager = std::ranges::any_of(directory_.managers(), [&](const auto& id) {
+        return directory_.Find(id, *name) == image;
+      });
+      if (of_manager) response.mutable_image()->set_id(image->id());
+      response.mutable_image()->set_loaded(of_manager && image->loaded());
+    }
+    reply(Payload::Of(std::move(response)));
+  }
+
+  // The leader's own node costs no hop, and managers are trusted more. The choice among workers
+  // differs from task to task, so that one with damaged blobs does not fail them all.
+  void AddSources(std::string_view key, const std::string& name, const std::string& caller,
+                  const std::string& task_id, std::deque<Relay::Source>* sources) const {
+    const NodeIds& holders = directory_.Holders(key);
+    const auto add = [&](const std::string& node) {
+      if (node == caller || !holders.contains(node)) return;
+      std::string digest(key);
+      if (key == name) digest = directory_.Find(node, name)->digest();
+      const bool known = std::ranges::any_of(*sources, [&](const Relay::Source& source) {
+        return source.node == node && source.image == digest;
+      });
+      if (!known) sources->push_back({node, std::move(digest)});
+    };
+    add(self_);
+    for (const std::string& manager : directory_.managers()) add(manager);
+    const std::size_t enough = sources->size() + kWorkersToTry;
+    auto next = holders.lower_bound(task_id);
+    for (std::size_t i = 0; i < holders.size() && sources->size() < enough; ++i, ++next) {
+      if (next == holders.end()) next = holders.begin();
+      add(*next);
+    }
+  }
+
+  void Read(ServerStreamPtr stream, const api::ReadBlobRequest& request) {
+    const auto name = Authorize(*stream->context(), request.wanted());
+    if (!name.ok()) return stream->Finish(name.status());
+    if (!registry::IsDigest(request.digest())) {
+      return stream->Finish({Code::kInvalidArgument, "a blob must be named by its digest"});
+    }
+    const std::string caller = stream->context()->caller()->node_id;
+    const std::string& task_id = request.wanted().task_id();
+    Relay::Transfer transfer{std::move(stream), request.digest(), request.offset(), {}, {}};
+    if (const std::string_view pinned = PinnedDigest(*name); !pinned.empty()) {
+      AddSources(pinned, *name, caller, task_id, &transfer.sources);
+    } else {
+      if (const api::Image* image = Trusted(*name)) {
+        AddSources(image->digest(), *name, caller, task_id, &transfer.sources);
+      }
+      // The caller checks the blob, so it may come from any node that has something of that name.
+      AddSources(*name, *name, caller, task_id, &transfer.sources);
+    }
+    const bool sure = !transfer.sources.empty() || context_.SteadyNow() - started_ >= kWarmUp;
+    transfer.failure = {sure ? Code::kNotFound : Code::kUnavailable,
+                        "no node that is up has blob " + request.digest() + " of image " +
+                            images::ShortName(*name)};
+    relay_.Add(std::move(transfer));
+  }
+
+  void CheckLeases(const CallContext& call, const api::CheckLeasesRequest& request,
+                   UnaryReply reply) {
+    const ViewPtr view = context_.Read();
+    api::CheckLeasesResponse response;
+    for (const std::string& id : request.task_ids()) {
+      const TaskPtr task = view->GetTask(id);
+      if (!task || task->node_id != call.caller()->node_id) response.add_gone(id);
+    }
+    reply(Payload::Of(std::move(response)));
+  }
+
+  // --- calls for operators ---
+
+  void Publish(const CallContext& call, const api::PublishImagesRequest& request,
+               UnaryReply reply) {
+    if (!IsManager(call, *context_.Read())) {
+      return reply(Status(Code::kPermissionDenied, "only a manager can publish images"));
+    }
+    api::LoadImagesResponse response;
+    std::vector<api::Image> named;
+    std::size_t total = catalog_.size();
+    for (const api::Image& image : request.images()) {
+      if (!IsWellFormed(image)) {
+        return reply(Status(Code::kInvalidArgument, "an image has a malformed name or digest"));
+      }
+      *response.add_images() = image;
+      if (image.name().empty()) {
+        response.add_warnings("image " + image.id() + " has no name; give it one with --name");
+        continue;
+      }
+      named.push_back(image);
+      total += catalog_.contains(image.name()) ? 0 : 1;
+    }
+    if (std::cmp_greater(total, kMaxImages)) {
+      return reply(Status(Code::kResourceExhausted,
+                          "a cluster can have " + std::to_string(kMaxImages) +
+                              " loaded images; remove some with `swarmctl image prune --all`"));
+    }
+    context_.Update(
+        [named = std::move(named), kind_id = context_.NewId()](Transaction& tx) {
+          for (const api::Image& image : named) {
+            SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image, kind_id));
+          }
+          return Status::Ok();
+        },
+        [this, response = std::move(response),
+         reply = std::move(reply)](const Status& status) mutable {
+          if (!status.ok()) return reply(status);
+          ReloadCatalog();
+          // A task that is created after the reply must not get an earlier answer about the name.
+          const SteadyTime earliest =
+              last_resolved_ ? *last_resolved_ + kAnswerLifetime + kAnswerLifetime / 4 : started_;
+          publications_.push_back({std::move(response), std::move(reply), earliest,
+                                   context_.SteadyNow() + kCopyTimeout});
+          AnswerPublications();
+        });
+  }
+
+  std::size_t CopiesOf(const api::Image& image) const {
+    const NodeIds& holders = directory_.Holders(image.digest());
+    return std::ranges::count_if(directory_.managers(),
+                                 [&](const std::string& id) { return holders.contains(id); });
+  }
+
+  void AnswerPublications() {
+    const SteadyTime now = context_.SteadyNow();
+    const auto managers = context_.Read()->Find<pb::Node>(By::Role(pb::MANAGER));
+    const std::size_t wanted = managers.ok() && managers->size() > 1 ? 2 : 1;
+    const std::size_t possible = std::clamp<std::size_t>(directory_.managers().size(), 1, wanted);
+    for (Publication& one : std::exchange(publications_, {})) {
+      const auto lacks = [&](std::size_t copies) {
+        return std::ranges::any_of(one.response.images(), [&](const api::Image& image) {
+          return !image.name().empty() && CopiesOf(image) < copies;
+        });
+      };
+      if (now < one.earliest || (lacks(possible) && now < one.latest)) {
+        publications_.push_back(std::move(one));
+        continue;
+      }
+      if (lacks(wanted)) {
+        one.response.add_warnings(
+            "no second manager has a copy yet; `swarmctl image ls` shows when one has");
+      }
+      one.reply(Payload::Of(std::move(one.response)));
+    }
+    if (publications_.empty()) return;
+    publish_poll_ = context_.loop().After(kPublishPoll, [this] { AnswerPublications(); });
+  }
+
+  void List(const CallContext&, const api::ListImagesRequest&, UnaryReply reply) {
+    api::ListImagesResponse response;
+    for (api::Image& image : ListAll(catalog_, directory_)) {
+      *response.add_images() = std::move(image);
+    }
+    reply(Payload::Of(std::move(response)));
+  }
+
+  void Remove(const CallContext&, const api::RemoveImageRequest& request, UnaryReply reply) {
+    auto removal = PlanRemove(request, catalog_, directory_, *context_.Read());
+    if (!removal.ok()) return reply(removal.status());
+    CarryOut(*std::move(removal), std::move(reply));
+  }
+
+  void Prune(const CallContext&, const api::PruneImagesRequest& request, UnaryReply reply) {
+    CarryOut(PlanPrune(request, catalog_, directory_, *context_.Read()), std::move(reply));
+  }
+
+  // What the nodes have answered so far.
+  struct Outcome {
+    UnaryReply reply;
+    std::size_t open = 0;
+    std::set<std::string> names = {};
+    std::set<std::string> ids = {};
+    api::RemoveImagesResponse response = {};
+
+    void EndOne() {
+      if (--open > 0) return;
+      response.mutable_names()->Assign(names.begin(), names.end());
+      response.mutable_ids()->Assign(ids.begin(), ids.end());
+      reply(Payload::Of(std::move(response)));
+    }
+  };
+
+  void CarryOut(Removal removal, UnaryReply reply) {
+    TransactionFn withdraw = [names = removal.withdrawn](Transaction& tx) {
+      return RemoveFromCatalog(tx, names);
+    };
+    context_.Update(std::move(withdraw), [this, removal = std::move(removal),
+                                          reply = std::move(reply)](const Status& status) mutable {
+      if (!status.ok()) return reply(status);
+      // Managers release their leases before they get the order to remove.
+      ReloadCatalog();
+      const auto outcome =
+          std::make_shared<Outcome>(Outcome{std::move(reply), removal.orders.size() + 1});
+      outcome->names.insert(removal.withdrawn.begin(), removal.withdrawn.end());
+      for (auto& [node, order] : removal.orders) {
+        directory_.Send(node, std::move(order), [this, outcome, id = node](const auto& answer) {
+          AddAnswer(id, answer, *outcome);
+          outcome->EndOne();
+        });
+      }
+      outcome->EndOne();
+    });
+  }
+
+  void AddAnswer(const std::string& node,
+                 const Result<std::shared_ptr<const Directory::Reply>>& answer, Outcome& outcome) {
+    const auto warn = [&](const std::string& text) {
+      outcome.response.add_warnings("node " + NameOfNode(node, *context_.Read()) +
+                                    " may have kept images: " + text);
+    };
+    if (!answer.ok()) return warn(answer.status().message());
+    const api::RemoveImagesResponse& removed = (*answer)->removed();
+    outcome.names.insert(removed.names().begin(), removed.names().end());
+    outcome.ids.insert(removed.ids().begin(), removed.ids().end());
+    outcome.response.set_freed_bytes(outcome.response.freed_bytes() + removed.freed_bytes());
+    if (!removed.warnings().empty()) warn(removed.warnings(0));
+  }
+
+  ComponentContext& context_;
+  const std::string self_;
+  const SteadyTime started_;
+  Catalog catalog_;
+  Directory directory_;
+  Relay relay_;
+  std::map<std::string, std::map<std::string, OrderedPull>> pulls_;  // by manager and name
+  std::set<std::string> unchecked_;  // nodes whose images managers may still have to pull
+  std::optional<SteadyTime> last_resolved_;
+  std::vector<Publication> publications_;
+  std::unique_ptr<Timer> publish_poll_;
+  std::unique_ptr<Timer> tick_;
+  Handlers handlers_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Instance>> CreateCacheService(InstanceContext& host) {
+  return MakeComponent(
+      host, {"image-cache", {Table::kResource, Table::kNode}},
+      [&host](ComponentContext& context) { return std::make_unique<CacheService>(context, host); });
+}
+
+}  // namespace swarm::image_sharing

@@ -1,0 +1,12 @@
+// The leader's unit: it serves ImageCache.
+#pragma once
+
+#include <memory>
+
+#include "swarm/plugin.h"
+
+namespace swarm::image_sharing {
+
+Result<std::unique_ptr<Instance>> CreateCacheService(InstanceContext& host);
+
+}  // namespace swarm::image_sharing

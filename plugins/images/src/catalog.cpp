@@ -1,0 +1,69 @@
+#include "catalog.h"
+
+#include <memory>
+#include <utility>
+
+#include "swarm/times.h"
+
+namespace swarm::image_sharing {
+namespace {
+
+// The store compares names without regard to case, which matters in a tag.
+std::string RecordId(const std::string& name) { return KeyOf(name).substr(0, 25); }
+
+bool Unpack(const pb::Resource& record, api::Image* image) {
+  return record.payload().UnpackTo(image) && IsWellFormed(*image) &&
+         record.id() == RecordId(image->name());
+}
+
+Status RegisterImageKind(Transaction& tx, const std::string& id) {
+  SWARM_ASSIGN_OR_RETURN(const auto known, tx.Find<pb::Extension>(By::Name(kImageKind)));
+  if (!known.empty()) return Status::Ok();
+  auto kind = std::make_shared<pb::Extension>();
+  kind->set_id(id);
+  kind->mutable_annotations()->set_name(kImageKind);
+  kind->set_description("Images that were loaded from archives");
+  return tx.Create(std::move(kind));
+}
+
+}  // namespace
+
+Catalog ReadCatalog(const Reader& reader) {
+  Catalog out;
+  const auto records = reader.Find<pb::Resource>(By::OfKind(kImageKind));
+  if (!records.ok()) return out;
+  for (const auto& record : *records) {
+    api::Image image;
+    if (Unpack(*record, &image)) out[image.name()] = image;
+  }
+  return out;
+}
+
+Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_id) {
+  SWARM_RETURN_IF_ERROR(RegisterImageKind(tx, kind_id));
+  const std::string id = RecordId(image.name());
+  const auto old = tx.Get<pb::Resource>(id);
+  auto record = old ? std::make_shared<pb::Resource>(*old) : std::make_shared<pb::Resource>();
+  // Nodes take the newest image of a name, and the clocks of managers may differ.
+  if (api::Image before; old && Unpack(*old, &before)) {
+    const WallTime earliest = ToWallTime(before.named_at()) + Duration(1);
+    if (ToWallTime(image.named_at()) < earliest) SetTimestamp(earliest, image.mutable_named_at());
+  }
+  image.set_loaded(true);
+  image.clear_loaded_here();
+  record->set_id(id);
+  record->set_kind(kImageKind);
+  record->mutable_annotations()->set_name("image-" + id);
+  record->mutable_payload()->PackFrom(image);
+  return old ? tx.Update(std::move(record)) : tx.Create(std::move(record));
+}
+
+Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    const std::string id = RecordId(name);
+    if (tx.Get<pb::Resource>(id)) SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(id));
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::image_sharing

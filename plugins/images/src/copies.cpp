@@ -1,0 +1,93 @@
+#include "copies.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+namespace swarm::image_sharing {
+namespace {
+
+constexpr std::string_view kCopyPrefix = "copy-";
+constexpr Duration kFirstCopyRetry = kAnswerLifetime;
+constexpr Duration kLongestCopyRetry = std::chrono::minutes(1);
+
+std::string CopyLease(const std::string& name, const std::string& digest) {
+  return std::string(kCopyPrefix) + KeyOf(name + " " + digest);
+}
+
+}  // namespace
+
+bool IsCopyLease(std::string_view lease) { return lease.starts_with(kCopyPrefix); }
+
+void Copies::Keep(const api::ImageOrder::Keep& wanted) {
+  std::map<std::string, const api::Image*> by_lease;
+  for (const api::Image& image : wanted.images()) {
+    by_lease[CopyLease(image.name(), image.digest())] = &image;
+  }
+  std::erase_if(kept_, [&](const auto& entry) { return !by_lease.contains(entry.first); });
+  for (const std::string& lease : store_.Leases()) {
+    if (IsCopyLease(lease) && !by_lease.contains(lease) && !pulls_.contains(lease)) {
+      store_.Release(lease);
+    }
+  }
+  for (const auto& [lease, image] : by_lease) {
+    if (kept_.try_emplace(lease, Copy{*image}).second) Fetch(lease);
+  }
+}
+
+void Copies::RemoveWithdrawn(const api::ImageOrder::Keep& wanted) {
+  std::set<std::string> names;
+  for (const api::Image& image : wanted.images()) names.insert(image.name());
+  const std::vector<std::string> leases = store_.Leases();
+  for (const images::ImageInfo& info : store_.List()) {
+    // The lease tells a name that the cluster had from one that is just being published.
+    const std::string lease = CopyLease(info.name, info.digest);
+    if (names.contains(info.name) || std::ranges::find(leases, lease) == leases.end()) continue;
+    store_.Release(lease);
+    store_.Remove(info.name, true, [](const Result<images::Removed>&) {});
+  }
+}
+
+void Copies::Fetch(const std::string& lease) {
+  Copy& copy = kept_.at(lease);
+  copy.attempt = ++last_attempt_;
+  copy.fetch = store_.AcquirePacked(
+      {lease, copy.image.name(), ""}, [](const std::string&) {},
+      context_.OnLoop(
+          [this, lease, attempt = copy.attempt](const Result<images::UnpackedImage>& image) {
+            const auto found = kept_.find(lease);
+            if (found == kept_.end()) return store_.Release(lease);
+            if (found->second.attempt == attempt) OnFetched(lease, image);
+          }));
+}
+
+void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedImage>& image) {
+  Copy& copy = kept_.at(lease);
+  copy.fetch.reset();
+  if (image.ok() && image->id == copy.image.id()) return;
+  store_.Release(lease);
+  if (!image.ok() && copy.backoff < kLongestCopyRetry) {
+    context_.logger.Warn("this manager has no copy of a loaded image yet; trying again",
+                         {{"image", copy.image.name()}, {"error", image.status().message()}});
+  }
+  copy.backoff = std::clamp(2 * copy.backoff, kFirstCopyRetry, kLongestCopyRetry);
+  copy.retry = context_.loop->After(copy.backoff, [this, lease] { Fetch(lease); });
+}
+
+void Copies::Pull(const api::ImageOrder::Pull& order) {
+  const std::string lease = CopyLease(order.image(), "");
+  if (!copy_pulled_ || pulls_.contains(lease)) return;
+  pulls_[lease] = store_.AcquirePacked(
+      {lease, order.image(), order.registry_auth()}, [](const std::string&) {},
+      context_.OnLoop(
+          [this, lease, name = order.image()](const Result<images::UnpackedImage>& image) {
+            pulls_.erase(lease);
+            store_.Release(lease);
+            if (image.ok()) return;
+            context_.logger.Warn("this manager could not pull a copy of a service's image",
+                                 {{"image", name}, {"error", image.status().message()}});
+          }));
+}
+
+}  // namespace swarm::image_sharing

@@ -1,0 +1,53 @@
+// The images that a manager has for the cluster's sake. They are never unpacked.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "images/store.h"
+#include "node_context.h"
+#include "protocol.h"
+
+namespace swarm::image_sharing {
+
+// Whether a lease is one of this file's, and so no task's.
+bool IsCopyLease(std::string_view lease);
+
+// Threading: [loop].
+class Copies {
+ public:
+  Copies(const NodeContext& context, images::Store& store, bool copy_pulled)
+      : context_(context), store_(store), copy_pulled_(copy_pulled) {}
+
+  // Holds leases on these loaded images and on no others, and fetches them until it has them.
+  void Keep(const api::ImageOrder::Keep& wanted);
+  // Removes the names that were removed from the cluster while this manager was away.
+  void RemoveWithdrawn(const api::ImageOrder::Keep& wanted);
+  // Tries once, and leaves no lease: a full disk matters more to a manager than this copy.
+  void Pull(const api::ImageOrder::Pull& order);
+
+ private:
+  struct Copy {
+    api::Image image;
+    std::uint64_t attempt = 0;
+    std::shared_ptr<void> fetch = nullptr;
+    std::unique_ptr<Timer> retry = nullptr;
+    Duration backoff{};
+  };
+
+  void Fetch(const std::string& lease);
+  void OnFetched(const std::string& lease, const Result<images::UnpackedImage>& image);
+
+  const NodeContext& context_;
+  images::Store& store_;
+  const bool copy_pulled_;
+  // Both by lease.
+  std::map<std::string, Copy> kept_;
+  std::map<std::string, std::shared_ptr<void>> pulls_;
+  std::uint64_t last_attempt_ = 0;
+};
+
+}  // namespace swarm::image_sharing

@@ -1,0 +1,162 @@
+#include "node_images.h"
+
+#include "copies.h"
+#include "exporter.h"
+#include "lease_collector.h"
+#include "node_session.h"
+#include "operator_service.h"
+#include "options.h"
+#include "swarm/gateway.h"
+
+namespace swarm::image_sharing {
+namespace {
+
+Result<NodeImages*> FindNodeImages(InstanceContext& context) {
+  for (void* provider : context.FindAll(images::Images::kRole)) {
+    auto* own = dynamic_cast<NodeImages*>(static_cast<images::Images*>(provider));
+    if (own != nullptr) return own;
+  }
+  return Status(Code::kFailedPrecondition, "the plugin's unit for images/1 is missing");
+}
+
+}  // namespace
+
+struct NodeImages::Parts {
+  // What uses the store, and so goes before it.
+  struct Users {
+    Users(Parts& parts, InstanceContext& host)
+        : copies(parts.context, *parts.store, host.settings().GetBool("copy_pulled")),
+          session(parts.context, *parts.store, parts.uplink, copies),
+          leases(parts.context, *parts.store, parts.uplink),
+          exporter(parts.context, *parts.store, parts.uplink),
+          operators(parts.context, *parts.store, parts.uplink),
+          handlers(host.router()) {}
+
+    Copies copies;
+    NodeSession session;
+    LeaseCollector leases;
+    Exporter exporter;
+    OperatorService operators;
+    Handlers handlers;
+  };
+
+  explicit Parts(InstanceContext& host) : context(host.runtime(), host.logger()), uplink(context) {}
+  ~Parts() {
+    context.loop->Stop();
+    context.disk->Stop();
+  }
+
+  NodeContext context;
+  Uplink uplink;
+  std::unique_ptr<images::Store> store;
+  std::unique_ptr<Users> users;
+  // On the loop. Null until `users` is complete.
+  NodeSession* session = nullptr;
+};
+
+Result<std::unique_ptr<NodeImages>> NodeImages::Create(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(auto options, ReadOptions(context.settings(), context.node().state_dir));
+  return std::make_unique<NodeImages>(context, std::move(options));
+}
+
+NodeImages::NodeImages(InstanceContext& context, images::StoreOptions options)
+    : context_(context), options_(std::move(options)) {}
+
+NodeImages::~NodeImages() = default;
+
+void NodeImages::Start(Function<void(Status)> done) noexcept { done(Open()); }
+
+Status NodeImages::Open() {
+  auto parts = std::make_unique<Parts>(context_);
+  Parts* raw = parts.get();
+  options_.peers = &parts->uplink;
+  options_.on_change = parts->context.OnLoop([raw] {
+    if (raw->session != nullptr) raw->session->OnImagesChanged();
+  });
+  options_.log = [logger = context_.logger()](const std::string& text) { logger.Info(text); };
+  SWARM_ASSIGN_OR_RETURN(parts->store,
+                         images::Store::Open(context_.runtime(), std::move(options_)));
+  parts->users = std::make_unique<Parts::Users>(*parts, context_);
+  parts->context.loop->Post([raw] {
+    raw->session = &raw->users->session;
+    raw->users->leases.Schedule();
+  });
+  SWARM_RETURN_IF_ERROR(parts->users->operators.Register(parts->users->handlers));
+  // A service that has had a handler answers Unavailable, not Unimplemented. So a new leader whose
+  // unit has not started yet is not mistaken for one without this plugin.
+  SWARM_RETURN_IF_ERROR(
+      Handlers(context_.router()).Add(kSessionMethod, MakeStreamHandler([](const ServerStreamPtr&) {
+                                      })));
+  parts_ = std::move(parts);
+  return Status::Ok();
+}
+
+void NodeImages::Stop(Function<void()> done) noexcept {
+  parts_.reset();
+  done();
+}
+
+std::shared_ptr<void> NodeImages::Acquire(
+    images::ImageRequest request, Function<void(std::string)> progress,
+    Function<void(Result<images::UnpackedImage>)> done) noexcept {
+  return parts_->store->Acquire(std::move(request), std::move(progress), std::move(done));
+}
+
+void NodeImages::Release(std::string_view task_id) noexcept { parts_->store->Release(task_id); }
+
+images::Archives& NodeImages::archives() { return parts_->users->exporter; }
+
+void NodeImages::Attach(Attachment attachment, Function<void()> done) {
+  if (!parts_) return done();
+  parts_->context.loop->Post(
+      [parts = parts_.get(), attachment = std::move(attachment), done = std::move(done)]() mutable {
+        // A worker keeps no copies for the cluster.
+        if (attachment.managers) parts->users->copies.Keep({});
+        parts->uplink.Attach(std::move(attachment));
+        parts->session->Restart();
+        done();
+      });
+}
+
+Result<std::unique_ptr<NodeArchives>> NodeArchives::Create(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(NodeImages * node, FindNodeImages(context));
+  return std::make_unique<NodeArchives>(*node);
+}
+
+void NodeArchives::Find(images::ImageRequest request,
+                        Function<void(Result<images::KnownImage>)> done) noexcept {
+  node_.archives().Find(std::move(request), std::move(done));
+}
+
+std::shared_ptr<void> NodeArchives::Export(images::ImageRequest request, std::string tag,
+                                           Function<void(std::string)> progress,
+                                           Function<void(Result<images::Archive>)> done) noexcept {
+  return node_.archives().Export(std::move(request), std::move(tag), std::move(progress),
+                                 std::move(done));
+}
+
+Result<std::unique_ptr<WorkerLink>> WorkerLink::Create(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(NodeImages * node, FindNodeImages(context));
+  return std::make_unique<WorkerLink>(*node);
+}
+
+void WorkerLink::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept {
+  node_.Attach({node.node_id, std::move(managers), nullptr}, [] {});
+}
+
+void WorkerLink::EndDuty(Function<void()> done) noexcept { node_.Attach({}, std::move(done)); }
+
+Result<std::unique_ptr<ManagerLink>> ManagerLink::Create(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(NodeImages * node, FindNodeImages(context));
+  return std::make_unique<ManagerLink>(context, *node);
+}
+
+void ManagerLink::Start(Function<void(Status)> done) noexcept {
+  Gateway* gateway = FindGateway(context_);
+  node_.Attach({context_.node().node_id, nullptr, gateway ? gateway->OpenChannel() : nullptr},
+               [done = std::move(done)]() mutable { done(Status::Ok()); });
+}
+
+void ManagerLink::Stop(Function<void()> done) noexcept { node_.Attach({}, std::move(done)); }
+
+}  // namespace swarm::image_sharing

@@ -1,0 +1,84 @@
+// What the nodes' side and the leader's side of swarmd/v1/images.proto have in common.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "images/store.h"
+#include "swarm/rpc.h"
+#include "swarmd/v1/images.pb.h"
+
+namespace swarm::image_sharing {
+
+namespace api = ::swarmd::v1;
+namespace pb = ::docker::swarmkit::v1;
+
+inline constexpr const char* kSessionMethod = "/swarmd.v1.ImageCache/Session";
+inline constexpr const char* kResolveMethod = "/swarmd.v1.ImageCache/ResolveImage";
+inline constexpr const char* kReadMethod = "/swarmd.v1.ImageCache/ReadBlob";
+inline constexpr const char* kCheckLeasesMethod = "/swarmd.v1.ImageCache/CheckLeases";
+inline constexpr const char* kPublishMethod = "/swarmd.v1.ImageCache/PublishImages";
+inline constexpr const char* kListMethod = "/swarmd.v1.ImageCache/ListImages";
+inline constexpr const char* kRemoveMethod = "/swarmd.v1.ImageCache/RemoveImage";
+inline constexpr const char* kPruneMethod = "/swarmd.v1.ImageCache/PruneImages";
+
+inline constexpr std::size_t kChunkBytes = 1 << 20;
+// Of one node's inventory, and of the cluster's loaded images.
+inline constexpr int kMaxImages = 2000;
+inline constexpr Duration kHeartbeatInterval = std::chrono::seconds(5);
+// Either side ends a session when the other has owed it a message for this long.
+inline constexpr Duration kSessionTimeout = std::chrono::seconds(15);
+// How long a node uses the answer about a name for further tasks.
+inline constexpr Duration kAnswerLifetime = std::chrono::seconds(1);
+// How long the leader waits for a second copy before it answers PublishImages.
+inline constexpr Duration kCopyTimeout = std::chrono::seconds(60);
+
+api::Image ToImage(const images::ImageInfo& info);
+void AddRemoved(const images::Removed& removed, api::RemoveImagesResponse* out);
+
+// The digest in a name as images::FullName returns it. Empty if the name has a tag.
+std::string_view PinnedDigest(std::string_view full_name);
+// Whether a task with that full name would run the image.
+bool Means(std::string_view full_name, const api::Image& image);
+// Whether its name and digests have the right form. Only then may a peer's image be kept or shown.
+bool IsWellFormed(const api::Image& image);
+// 32 hexadecimal digits that stand for the text.
+std::string KeyOf(std::string_view text);
+
+// Handlers that stay registered for as long as this exists.
+class Handlers {
+ public:
+  explicit Handlers(Router& router) : router_(router) {}
+
+  template <class Handler>
+  Status Add(std::string_view method, std::shared_ptr<Handler> handler) {
+    SWARM_ASSIGN_OR_RETURN(auto registration, router_.Register(method, std::move(handler)));
+    registrations_.push_back(std::move(registration));
+    return Status::Ok();
+  }
+
+ private:
+  Router& router_;
+  std::vector<std::unique_ptr<Registration>> registrations_;
+};
+
+// open(ServerStreamPtr) is called on any thread.
+template <class Fn>
+std::shared_ptr<StreamHandler> MakeStreamHandler(Fn open) {
+  class Handler final : public StreamHandler {
+   public:
+    explicit Handler(Fn fn) : fn_(std::move(fn)) {}
+    void Open(ServerStreamPtr stream) noexcept override { fn_(std::move(stream)); }
+
+   private:
+    Fn fn_;
+  };
+  return std::make_shared<Handler>(std::move(open));
+}
+
+}  // namespace swarm::image_sharing

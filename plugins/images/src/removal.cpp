@@ -1,0 +1,148 @@
+#include "removal.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace swarm::image_sharing {
+namespace {
+
+// By the full name of an image, or by its digest if it is pinned: the name of a service with it.
+using ServicesByImage = std::map<std::string, std::string, std::less<>>;
+
+std::string UseKey(const std::string& full_name) {
+  const std::string_view pinned = PinnedDigest(full_name);
+  return pinned.empty() ? full_name : std::string(pinned);
+}
+
+ServicesByImage ImagesOfServices(const Reader& reader) {
+  ServicesByImage out;
+  const auto services = reader.Find<pb::Service>(By::All());
+  if (!services.ok()) return out;
+  std::set<std::string_view> seen;
+  for (const auto& service : *services) {
+    const std::string& image = service->spec().task().container().image();
+    if (!seen.insert(image).second) continue;
+    const auto name = images::FullName(image);
+    if (name.ok()) out[UseKey(*name)] = service->spec().annotations().name();
+  }
+  return out;
+}
+
+// Null if no service names the image.
+const std::string* ServiceWith(const ServicesByImage& services, const api::Image& image) {
+  for (const std::string* key : {&image.name(), &image.digest(), &image.manifest()}) {
+    if (const auto found = services.find(*key); found != services.end()) return &found->second;
+  }
+  return nullptr;
+}
+
+bool IsInCatalog(const Catalog& catalog, const api::Image& image) {
+  const auto found = catalog.find(image.name());
+  return found != catalog.end() && found->second.digest() == image.digest();
+}
+
+void OrderRemoval(const std::string& node, const api::Image& image, Removal* removal) {
+  removal->orders[node].mutable_remove()->add_images(image.name().empty() ? image.digest()
+                                                                          : image.name());
+}
+
+// A name goes before an ID, because a name can look like the beginning of one.
+Result<std::vector<api::Image>> Match(const std::vector<api::Image>& all, const std::string& text) {
+  std::vector<api::Image> out;
+  if (const auto name = images::FullName(text); name.ok()) {
+    std::ranges::copy_if(all, std::back_inserter(out),
+                         [&](const api::Image& image) { return Means(*name, image); });
+  }
+  if (!out.empty()) return out;
+  constexpr std::string_view kAlgorithm = "sha256:";
+  constexpr std::size_t kShortestId = 4;
+  const std::string id = text.starts_with(kAlgorithm) ? text : std::string(kAlgorithm) + text;
+  for (const api::Image& image : all) {
+    if (id.size() < kAlgorithm.size() + kShortestId) break;
+    if (!image.id().starts_with(id) && image.digest() != id) continue;
+    if (!out.empty() && out.front().id() != image.id() && image.digest() != id) {
+      return Status(Code::kInvalidArgument, "the IDs of several images begin with " + text);
+    }
+    out.push_back(image);
+  }
+  if (!out.empty()) return out;
+  return Status(Code::kNotFound, "image " + text + " not found; `swarmctl image ls` has all");
+}
+
+}  // namespace
+
+std::vector<api::Image> ListAll(const Catalog& catalog, const Directory& directory) {
+  std::map<std::pair<std::string, std::string>, api::Image> rows;
+  for (const auto& [name, image] : catalog) rows[{name, image.digest()}] = image;
+  for (const std::string& node : directory.Nodes()) {
+    for (const api::Image& image : directory.ImagesOf(node)) {
+      api::Image& row = rows.try_emplace({image.name(), image.digest()}, image).first->second;
+      row.clear_loaded_here();
+      row.add_nodes(node);
+    }
+  }
+  std::vector<api::Image> out;
+  out.reserve(rows.size());
+  for (auto& [key, row] : rows) out.push_back(std::move(row));
+  return out;
+}
+
+std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Reader& reader) {
+  std::map<std::string, TaskPtr> as_written;
+  (void)reader.FindTasks(By::Node(node), [&](const TaskPtr& task) {
+    if (task->status.state <= pb::RUNNING) as_written[task->spec->container().image()] = task;
+    return true;
+  });
+  std::map<std::string, TaskPtr> out;
+  for (const auto& [image, task] : as_written) {
+    if (const auto name = images::FullName(image); name.ok()) out[*name] = task;
+  }
+  return out;
+}
+
+Result<Removal> PlanRemove(const api::RemoveImageRequest& request, const Catalog& catalog,
+                           const Directory& directory, const Reader& reader) {
+  SWARM_ASSIGN_OR_RETURN(const auto matches, Match(ListAll(catalog, directory), request.image()));
+  const ServicesByImage services = ImagesOfServices(reader);
+  Removal out;
+  for (const api::Image& image : matches) {
+    const std::string* service = ServiceWith(services, image);
+    if (service != nullptr && !request.force()) {
+      return Status(Code::kFailedPrecondition, "image " + request.image() + " is used by service " +
+                                                   *service +
+                                                   "; remove or update that first, or add --force");
+    }
+    if (IsInCatalog(catalog, image)) out.withdrawn.push_back(image.name());
+    for (const std::string& node : image.nodes()) OrderRemoval(node, image, &out);
+  }
+  return out;
+}
+
+Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog,
+                  const Directory& directory, const Reader& reader) {
+  const ServicesByImage services = ImagesOfServices(reader);
+  Removal out;
+  for (const auto& [name, image] : catalog) {
+    if (request.all() && ServiceWith(services, image) == nullptr) out.withdrawn.push_back(name);
+  }
+  for (const std::string& node : directory.Nodes()) {
+    if (!directory.managers().contains(node)) {
+      *out.orders[node].mutable_prune() = request;
+      continue;
+    }
+    // A manager also keeps what the tasks of other nodes may need.
+    const auto tasks = ImagesOfTasks(node, reader);
+    for (const api::Image& image : directory.ImagesOf(node)) {
+      const bool needed =
+          ServiceWith(services, image) != nullptr ||
+          (image.loaded() && !image.name().empty() && !request.all()) ||
+          std::ranges::any_of(tasks, [&](const auto& task) { return Means(task.first, image); });
+      if (!needed) OrderRemoval(node, image, &out);
+    }
+  }
+  return out;
+}
+
+}  // namespace swarm::image_sharing

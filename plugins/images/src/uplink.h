@@ -1,0 +1,79 @@
+// A node's calls to the leader. They are repeated while managers or leaders change.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "images/store.h"
+#include "node_context.h"
+#include "protocol.h"
+#include "swarm/agent.h"
+
+namespace swarm::image_sharing {
+
+// This node's place in a cluster. With neither pointer it has none.
+struct Attachment {
+  std::string node_id;
+  std::shared_ptr<ManagerSource> managers;  // of a worker
+  std::shared_ptr<Channel> local;           // of a manager
+};
+
+// Threading: [loop], except for the functions of Peers.
+class Uplink final : public images::Peers {
+ public:
+  explicit Uplink(const NodeContext& context) : context_(context) {}
+
+  void Attach(Attachment attachment);
+  const Attachment& attachment() const { return attachment_; }
+  bool attached() const { return attachment_.managers || attachment_.local; }
+
+  // Null if no manager is known.
+  Channel* channel();
+  // The session says how the channel does. After an error, calls go to another manager.
+  void Report(const Status& status);
+
+  // Unimplemented if the leader shares no images.
+  template <class Response, class Request>
+  void Call(const char* method, Request request, Duration timeout,
+            Function<void(Result<std::shared_ptr<const Response>>)> done) {
+    Begin(method, Payload::Of(std::move(request)), timeout,
+          [done = std::move(done)](const Result<Payload>& reply) mutable {
+            if (!reply.ok()) return done(reply.status());
+            done(reply->template As<Response>());
+          });
+  }
+  // [any] As Resolve, with all that the leader says.
+  void Find(const Request& request, Function<void(Result<api::Image>)> done);
+
+  void Resolve(Request request, Function<void(Result<images::PeerImage>)> done) noexcept override;
+  void Read(Request request, std::string digest, std::uint64_t offset,
+            Function<void(Result<std::string>)> done) noexcept override;
+
+ private:
+  struct Pending {
+    std::string method;
+    Payload request;
+    SteadyTime deadline;
+    Function<void(Result<Payload>)> done;
+    std::unique_ptr<Timer> retry = nullptr;
+    std::shared_ptr<ClientStream> stream = nullptr;
+  };
+
+  void Begin(const char* method, Payload request, Duration timeout,
+             Function<void(Result<Payload>)> done);
+  void Attempt(std::uint64_t id);
+  void ReadOnlyMessage(std::uint64_t id);
+  void OnReply(std::uint64_t id, Result<Payload> reply);
+
+  const NodeContext& context_;
+  Attachment attachment_;
+  std::shared_ptr<Channel> channel_;
+  bool unsupported_ = false;
+  std::map<std::uint64_t, Pending> pending_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace swarm::image_sharing
