@@ -1,12 +1,15 @@
-# A manager that runs its tasks as containers of the Docker Engine on this machine.
+# A node that runs its tasks as containers of a Docker Engine, whether or not one answers at its first
+# start. `swarmctl init` or `swarmctl join` takes it into a cluster.
 # `swarmd config default` lists every key. A key that is left out has its default.
+
+version: 2
 
 node:
   state_dir: /var/lib/swarmd
 
 listen:
-  # host:port for managers and agents. Set an address that others can reach before they join.
-  remote: 127.0.0.1:4242
+  # host:port for managers and agents.
+  remote: 0.0.0.0:4242
   control:
     # swarmctl --socket /var/run/swarmd.sock ...
     socket: /var/run/swarmd.sock

@@ -1,7 +1,10 @@
 # One of several managers. They agree on the cluster's state through raft, and each of them answers
-# clients. Start the first manager with this file, and the others with `join` filled in as well.
-# `swarmd` without a file does the same; this file shows what is usually changed.
+# clients. Start each with this file, which shows what is usually changed. Then run `swarmctl init` on
+# the first. `swarmctl node join-command manager` there prints the command for the others.
 # `swarmd config default` lists every key. A key that is left out has its default.
+
+# The node waits outside of any cluster, runs images as containers, and carries overlay networks.
+version: 2
 
 node:
   state_dir: /var/lib/swarmd
@@ -15,7 +18,7 @@ listen:
     # swarmctl --socket /var/run/swarmd.sock ...
     socket: /var/run/swarmd.sock
 
-# For every manager but the first. `swarmctl cluster inspect default` shows the token for managers.
+# Joins at the first start, without `swarmctl join`. Only root should be able to read the token.
 #join:
 #  address: 10.0.0.1:4242
 #  token_file: /etc/swarmd/manager-token

@@ -1,6 +1,9 @@
 # A manager that only simulates its tasks. Use it to try out large services and failures on one
 # machine. `swarmd config default` lists every key. A key that is left out has its default.
 
+# The node waits for: swarmctl --socket /tmp/swarm-simulation.sock init
+version: 2
+
 node:
   # A folder of its own, apart from a real manager's.
   state_dir: /tmp/swarm-simulation
@@ -13,6 +16,8 @@ listen:
     socket: /tmp/swarm-simulation.sock
 
 plugins:
+  # Simulated tasks need no networks on this machine.
+  network: {use: none}
   executor:
     - use: sim
       default: true

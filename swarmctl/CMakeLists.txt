@@ -31,6 +31,8 @@ swarm_compile_apart(swarm_ctl src/stack_deploy.cpp src/feed.cpp src/top_command.
   src/compose/service.cpp)
 swarm_compile_apart(swarm_ctl src/board.cpp src/engine_commands.cpp)
 swarm_compile_alone(swarm_ctl src/convergence.cpp)
+target_sources(swarm_ctl PRIVATE src/membership_commands.cpp)
+swarm_compile_alone(swarm_ctl src/membership_commands.cpp)
 include(src/image/sources.cmake)
 
 swarm_without_descriptor(swarm_ctl)

@@ -73,6 +73,8 @@ std::string ConnectionHint(const std::string& text, const std::string& socket) {
 
 std::string ErrorText(const Status& status, const std::string& socket) {
   const std::string& text = status.message();
+  // It is the node that cannot reach a manager, and it says what to do.
+  if (text.starts_with("cannot join the cluster")) return text;
   switch (status.code()) {
     case Code::kUnavailable:
       if (Has(text, "not a manager")) {

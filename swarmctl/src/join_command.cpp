@@ -52,6 +52,17 @@ Result<std::string> AddressToJoin(Client& client) {
   return Status(Code::kFailedPrecondition, "no manager tells an address to join through");
 }
 
+std::string JoinLine(const std::string& address, const std::string& token) {
+  return "    swarmctl join " + address + " " + token + "\n";
+}
+
+void WarnOfLoopback(Invocation& run, const std::string& address) {
+  if (!address.starts_with("127.") && !address.starts_with("[::1]")) return;
+  run.err += "Warning: " + address +
+             " is an address of this machine alone; for others to join, start the manager with "
+             "--advertise-remote-api\n";
+}
+
 void Print(Invocation& run, const std::string& role, const std::string& token,
            const std::string& address) {
   if (run.flags.Bool("quiet")) {
@@ -59,9 +70,9 @@ void Print(Invocation& run, const std::string& role, const std::string& token,
     return;
   }
   if (!run.out.empty()) run.out += "\n";
-  run.out += "To add a " + role + ", run one of these on its machine:\n\n    swarmd --join-addr " +
-             address + " --join-token " + token + "\n    docker swarm join --token " + token + " " +
-             address + "\n";
+  run.out += "To add a " + role + ", run one of these on its machine:\n\n" +
+             JoinLine(address, token) + "    swarmd --join-addr " + address + " --join-token " +
+             token + "\n    docker swarm join --token " + token + " " + address + "\n";
 }
 
 Status Show(Invocation& run) {
@@ -74,15 +85,19 @@ Status Show(Invocation& run) {
   const pb::JoinTokens& tokens = cluster.root_ca().join_tokens();
   if (roles.worker) Print(run, "worker", tokens.worker(), address);
   if (roles.manager) Print(run, "manager", tokens.manager(), address);
-  if (address.starts_with("127.") || address.starts_with("[::1]")) {
-    run.err += "Warning: " + address +
-               " is an address of this machine alone; for others to join, start the manager with "
-               "--advertise-remote-api\n";
-  }
+  WarnOfLoopback(run, address);
   return Status::Ok();
 }
 
 }  // namespace
+
+Status PrintWorkerJoinLine(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run.client));
+  SWARM_ASSIGN_OR_RETURN(const std::string address, AddressToJoin(run.client));
+  run.out += JoinLine(address, cluster.root_ca().join_tokens().worker());
+  WarnOfLoopback(run, address);
+  return Status::Ok();
+}
 
 Command JoinCommand() {
   return {"join-command",

@@ -7,4 +7,7 @@ namespace swarm::ctl {
 // swarmctl node join-command.
 Command JoinCommand();
 
+// Prints the line with which a worker joins the cluster.
+Status PrintWorkerJoinLine(Invocation& run);
+
 }  // namespace swarm::ctl

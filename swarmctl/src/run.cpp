@@ -5,6 +5,7 @@
 #include "command.h"
 #include "completion.h"
 #include "errors.h"
+#include "membership_commands.h"
 #include "words.h"
 
 namespace swarm::ctl {
@@ -26,10 +27,13 @@ Command Root(const std::string& program) {
                "",
                "Control a swarm cluster",
                {},
-               {ClusterCommands(), CompletionCommands(), ConfigCommands(), EngineCommands(),
-                EventsCommand(), help, ImageCommands(), InfoCommand(), NetworkCommands(),
-                NodeCommands(), SecretCommands(), ServiceCommands(), StackCommands(),
-                TaskCommands(), TopCommand(), VersionCommand(), VolumeCommands()},
+               {ClusterCommands(),    CompletionCommands(), ConfigCommands(),
+                EngineCommands(),     EventsCommand(),      help,
+                ImageCommands(),      InfoCommand(),        InitCommand(),
+                JoinClusterCommand(), LeaveCommand(),       NetworkCommands(),
+                NodeCommands(),       SecretCommands(),     ServiceCommands(),
+                StackCommands(),      TaskCommands(),       TopCommand(),
+                UnlockCommand(),      VersionCommand(),     VolumeCommands()},
                nullptr};
   root.about =
       "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"

@@ -47,7 +47,7 @@ constexpr KeyFlag kKeyFlags[] = {
     {"--election-tick", "plugins.consensus.election_tick",
      "Seconds without a leader before an election; selects SwarmKit's timing"},
     {"--executor", "plugins.executor",
-     "Executor that runs the tasks: process, docker, sim or another plugin"},
+     "Executor that runs the tasks: oci, docker, process, sim or another plugin"},
 };
 
 constexpr KeyFlag kSwitches[] = {
@@ -108,7 +108,7 @@ Parsed ParseFlags(int argc, char** argv) {
   Flags& flags = parsed.flags;
   CLI::App app("Run a node of a swarm");
   app.name(argv[0]);
-  app.set_version_flag("-v,--version", std::string(argv[0]) + " swarmd " SWARM_VERSION);
+  app.set_version_flag("-v,--version", "swarmd " SWARM_VERSION);
   app.add_option("-c,--config", flags.config_file,
                  "Configuration file; `swarmd config default` prints one");
   app.add_option("--plugin-path", flags.plugin_path,

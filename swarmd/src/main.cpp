@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "default_executor.h"
 #include "flags.h"
 #include "host/registry.h"
 #include "inspect.h"
@@ -79,7 +80,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kSuccesso
 
 class Program {
  public:
-  explicit Program(Flags flags) : flags_(std::move(flags)), own_(OwnPlugins()) {
+  explicit Program(Flags flags) : flags_(std::move(flags)), own_(OwnPlugins()), executor_(flags_) {
     own_.insert(own_.begin(), flags_.plugin_path.begin(), flags_.plugin_path.end());
   }
 
@@ -97,7 +98,7 @@ class Program {
       case Flags::Command::kConfigCheck:
         return Check(config);
       default:
-        return FitTogether(config) ? RunNode(std::move(config), Finder()) : 1;
+        return FitTogether(config) ? RunNode(std::move(config), Finder(), executor_) : 1;
     }
   }
 
@@ -112,8 +113,9 @@ class Program {
       }
       text = std::move(*read);
     }
-    config::LoadResult loaded = config::Load(text, file.empty() ? "built-in configuration" : file,
-                                             flags_.overrides, Finder());
+    config::LoadResult loaded = config::Load(
+        text, file.empty() ? "built-in configuration" : file, flags_.overrides, Finder(),
+        [this](const std::string& state_dir) { return executor_.Choose(state_dir); });
     for (const std::string& error : loaded.errors) std::cerr << "Error: " << error << "\n";
     *out = std::move(loaded.config);
     return loaded.errors.empty();
@@ -165,13 +167,20 @@ class Program {
     for (const std::string& warning : MachineWarnings(config))
       std::cerr << "Warning: " << warning << "\n";
     std::cout << flags_.check_file << ": OK, " << config.plugins.size() << " plugins\n";
+    if (config.version < 2) {
+      notes_.emplace_back(
+          "without `version: 2` this file has the defaults of earlier releases; `swarmd config "
+          "default` explains the difference");
+    }
+    if (std::string note = executor_.Note(); !note.empty()) notes_.push_back(std::move(note));
     for (const std::string& note : notes_) std::cout << "Note: " << note << "\n";
     return 0;
   }
 
   const Flags flags_;
   std::vector<std::string> own_;
-  std::vector<std::string> notes_;  // on names that the configuration uses
+  DefaultExecutor executor_;
+  std::vector<std::string> notes_;  // for `config check`
   host::PluginRegistry registry_;
 };
 

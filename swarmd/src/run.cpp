@@ -121,8 +121,8 @@ void WarnOfLocalAddress(const std::string& address, const Logger& logger) {
               {{"address", address}});
 }
 
-// A node that still waits for its managers or for the unlock key after that time has started too:
-// whoever started the service need not wait with it.
+// A node that still waits for its managers after that time has started too: whoever started the
+// service need not wait with it.
 constexpr std::chrono::seconds kLongestStart(5);
 
 constexpr int kFailed = 1;
@@ -139,8 +139,14 @@ int Fail(const Logger& logger, LogFormat format, const Status& status, int code 
   return code;
 }
 
-Status ReadUnlockKey(config::NodeConfig::Node& node) {
+Status ReadUnlockKey(config::NodeConfig::Node& node, const Logger& logger) {
   if (!node.unlock_key.empty() || node.unlock_key_file.empty()) return {};
+  // A file in memory is gone after a reboot.
+  if (access(node.unlock_key_file.c_str(), F_OK) != 0 && errno == ENOENT) {
+    logger.Warn("node.unlock_key_file: " + node.unlock_key_file +
+                " is missing; if this manager is locked, `swarmctl unlock` takes the key");
+    return {};
+  }
   std::ifstream in(node.unlock_key_file);
   if (!(in >> node.unlock_key))
     return Status(Code::kNotFound, "node.unlock_key_file: " + node.unlock_key_file +
@@ -150,7 +156,7 @@ Status ReadUnlockKey(config::NodeConfig::Node& node) {
 
 }  // namespace
 
-int RunNode(config::NodeConfig config, config::FindPlugin find) {
+int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExecutor& executor) {
   // Secrets and keys are in this memory: a crash must not put it on a disk.
   prctl(PR_SET_DUMPABLE, 0);
   const ServiceManager service_manager;
@@ -166,10 +172,12 @@ int RunNode(config::NodeConfig config, config::FindPlugin find) {
   };
   auto generic_resources = generic::Parse(config.node.generic_resources);
   if (!generic_resources.ok()) return fail(generic_resources.status());
-  if (const Status read = ReadUnlockKey(config.node); !read.ok()) return fail(read);
+  if (const Status read = ReadUnlockKey(config.node, logger); !read.ok()) return fail(read);
   WarnOfLocalAddress(config.listen.remote, logger);
 
   auto runtime = MakeRuntime({});
+  if (const Status saved = executor.Remember(runtime->files(), logger); !saved.ok())
+    return fail(saved);
   Monitoring monitoring(config.listen, *runtime, logger.ForModule("monitoring"), *levels);
   rpc::NetworkOptions network_options;
   network_options.logger = logger;
@@ -210,6 +218,10 @@ int RunNode(config::NodeConfig config, config::FindPlugin find) {
     setup.on_ready = [&] {
       ready = true;
       service_manager.Tell("READY=1\nSTATUS=the node is ready");
+    };
+    setup.on_waiting = [&](const std::string& what_for) {
+      ready = true;
+      service_manager.Tell("READY=1\nSTATUS=" + what_for);
     };
     setup.on_fatal = [&] { fatal = true; };
     setup.on_left = [&] {

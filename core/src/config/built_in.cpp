@@ -1,18 +1,60 @@
 #include "config/built_in.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "config/config.h"
+#include "config/override.h"
 #include "config/schema.h"
 #include "swarm/check.h"
 
 namespace swarm::config {
 namespace {
 
-bool StandsForDefaults(const Node& item) {
+// The sections in which version 2 differs.
+constexpr std::string_view kVersion2 = R"(plugins:
+  executor: [{use: auto, default: true}, {use: process}]
+  network: {use: overlay, optional: true}
+  components: [{use: defaults}, {use: images}]
+)";
+
+bool EntryUses(const Node& item, std::string_view name) {
   const Node* use = item.Find("use");
-  return use != nullptr && use->scalar == kDefaults;
+  return use != nullptr && use->scalar == name;
+}
+
+// Null unless that section of `plugins` is a list.
+Node* PluginList(Node& root, std::string_view section) {
+  Node* plugins = root.Find("plugins");
+  Node* list = plugins != nullptr ? plugins->Find(section) : nullptr;
+  return list != nullptr && list->kind == Node::Kind::kList ? list : nullptr;
+}
+
+void SetEntryKey(Node& item, const std::string& key, const std::string& text) {
+  Node value;
+  value.kind = Node::Kind::kScalar;
+  value.place = item.place;
+  value.scalar = text;
+  std::erase_if(item.entries, [&key](const Entry& entry) { return entry.key == key; });
+  item.entries.push_back({key, item.place, std::move(value)});
+}
+
+// Mistakes are left to the check of the whole file.
+std::string StateDirOf(Node root, const std::vector<Override>& overrides) {
+  Errors ignored;
+  NodeConfig config;
+  ApplyOverrides(overrides, root, ignored);
+  FillCore(root, config, ignored);
+  return config.node.state_dir;
+}
+
+bool IsMarkedDefault(const Node& item) {
+  static constexpr SettingDescriptor kMark = {"default", SettingType::kBool, "false", ""};
+  const Node* mark = item.Find("default");
+  Errors ignored;
+  const auto value = mark != nullptr ? CheckValue(*mark, kMark, "", ignored) : std::nullopt;
+  return value && std::get<bool>(*value);
 }
 
 // `usual` as if it stood in the place of `stand_in`.
@@ -28,7 +70,7 @@ void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
   Node complete = list;
   complete.items.clear();
   for (const Node& item : list.items) {
-    if (!StandsForDefaults(item)) {
+    if (!EntryUses(item, kDefaults)) {
       complete.items.push_back(item);
       continue;
     }
@@ -44,26 +86,107 @@ void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
 
 }  // namespace
 
-void AddBuiltIn(Node& root, Errors& errors) {
+int ReadVersion(const Node& root, Errors& errors) {
+  const Node* version = root.Find("version");
+  if (version == nullptr) return 1;
+  if (version->kind == Node::Kind::kScalar && version->scalar == "2") return 2;
+  errors.Add(version->place, "version: this swarmd knows only version 2, got " +
+                                 Describe(*version) +
+                                 "; leave the key out for the defaults of earlier releases");
+  return 1;
+}
+
+Node BuiltInPlugins(int version) {
+  Result<Node> root = version < 2 ? ParseYaml(BuiltInConfig(), "built-in configuration")
+                                  : ParseYaml(kVersion2, "built-in configuration of version 2");
+  SWARM_CHECK(root.ok(), "the built-in configuration is valid YAML");
+  Errors none;
+  if (version >= 2) AddBuiltIn(*root, 1, none);
+  return std::move(*root->Find("plugins"));
+}
+
+void AddBuiltIn(Node& root, int version, Errors& errors) {
   if (root.kind == Node::Kind::kNull) root.kind = Node::Kind::kMap;
   if (root.kind != Node::Kind::kMap) return;
-  const Result<Node> built_in = ParseYaml(BuiltInConfig(), "built-in configuration");
-  SWARM_CHECK(built_in.ok(), "the built-in configuration is valid YAML");
-  const Node* defaults = built_in->Find("plugins");
+  const Node defaults = BuiltInPlugins(version);
   Node* plugins = root.Find("plugins");
   if (plugins == nullptr) {
-    root.entries.push_back({"plugins", defaults->place, *defaults});
+    root.entries.push_back({"plugins", defaults.place, defaults});
     return;
   }
   if (plugins->kind == Node::Kind::kNull) plugins->kind = Node::Kind::kMap;
   if (plugins->kind != Node::Kind::kMap) return;
-  for (const Entry& entry : defaults->entries) {
+  for (const Entry& entry : defaults.entries) {
     Node* section = plugins->Find(entry.key);
     if (section == nullptr) {
       plugins->entries.push_back(entry);
     } else if (entry.value.kind == Node::Kind::kList && section->kind == Node::Kind::kList) {
       ReplaceDefaults(*section, entry, errors);
     }
+  }
+}
+
+std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
+                                  const ChooseExecutor& choose, Errors& errors) {
+  Node* list = PluginList(root, "executor");
+  if (list == nullptr) return overrides;
+  std::vector<Node>& items = list->items;
+  const auto at = std::find_if(items.begin(), items.end(),
+                               [](const Node& item) { return EntryUses(item, kAuto); });
+  if (at == items.end()) return overrides;
+  CheckKeys(*at, {"use", "default"}, "plugins.executor.auto", errors);
+
+  Node entry;
+  entry.kind = Node::Kind::kMap;
+  entry.place = at->place;
+  const bool marked = IsMarkedDefault(*at);
+  const auto position = at - items.begin();
+  items.erase(at);
+
+  std::string name;
+  const auto names_executor = [](const Override& flag) { return flag.key == "plugins.executor"; };
+  for (const Override& flag : overrides) {
+    if (!names_executor(flag)) continue;
+    name = flag.value;
+    entry.place = {flag.flag, 0, 0};
+  }
+  if (std::erase_if(overrides, names_executor) > 0) {
+    for (Node& item : items)
+      std::erase_if(item.entries, [](const Entry& key) { return key.key == "default"; });
+  }
+  if (name.empty() || name == kAuto) {
+    const auto chosen = choose ? choose(StateDirOf(root, overrides)) : std::string("oci");
+    if (!chosen.ok()) {
+      errors.Add(entry.place, "plugins.executor.auto: " + chosen.status().message());
+      return overrides;
+    }
+    name = *chosen;
+  }
+  const bool is_default = marked || std::none_of(items.begin(), items.end(), IsMarkedDefault);
+  // The file may list that executor too, to give it settings.
+  Node* named = FindPluginEntry(*list, name);
+  if (named == nullptr) {
+    SetEntryKey(entry, "use", name);
+    named = &*items.insert(items.begin() + position, std::move(entry));
+  }
+  if (is_default) SetEntryKey(*named, "default", "true");
+  return overrides;
+}
+
+void AddImagesForOci(Node& root) {
+  const Node* executors = PluginList(root, "executor");
+  if (executors == nullptr) return;
+  for (const Node& executor : executors->items) {
+    if (!EntryUses(executor, "oci") && !EntryUses(executor, "executor-oci")) continue;
+    Node* components = root.Find("plugins")->Find("components");
+    if (components->kind == Node::Kind::kNull) components->kind = Node::Kind::kList;
+    if (FindPluginEntry(*components, "images") != nullptr) return;
+    Node images;
+    images.kind = Node::Kind::kMap;
+    images.place = executor.place;
+    SetEntryKey(images, "use", "images");
+    components->items.push_back(std::move(images));
+    return;
   }
 }
 

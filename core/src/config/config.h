@@ -50,6 +50,7 @@ struct NodeConfig {
   } log;
   std::vector<std::string> plugin_path;
   std::vector<host::ConfiguredPlugin> plugins;
+  int version = 1;  // 2 if the file says so
 };
 
 // A value from the command line, in place of the file's. Applied in order; a list's first override
@@ -69,20 +70,24 @@ struct Override {
 using FindPlugin = std::function<Result<const PluginDescriptor*>(
     std::string_view name, const std::vector<std::string>& path)>;
 
+// Names the executor for which `use: auto` stands on a node with this state folder.
+using ChooseExecutor = std::function<Result<std::string>(const std::string& state_dir)>;
+
 struct LoadResult {
   NodeConfig config;                // of use only without errors
   std::vector<std::string> errors;  // in order of their place
 };
 
-// `text`: the file's content; `file`: its name in messages.
+// `text`: the file's content; `file`: its name in messages. Without `choose`, auto is oci.
 SWARM_EXPORT LoadResult Load(std::string_view text, std::string_view file,
-                             const std::vector<Override>& overrides, const FindPlugin& find);
+                             const std::vector<Override>& overrides, const FindPlugin& find,
+                             const ChooseExecutor& choose = nullptr);
 
 // What runs when no file is named: a single manager. A YAML text for Load.
 SWARM_EXPORT std::string_view BuiltInConfig();
 
 // A complete YAML file with every key commented: the core's, and those of the plugins in use, or
-// that could be (`available`, commented out). Loading it gives the built-in configuration.
+// that could be (`available`, commented out). Loading it gives the same as "version: 2".
 SWARM_EXPORT Result<std::string> PrintDefault(
     const FindPlugin& find, const std::vector<const PluginDescriptor*>& available);
 

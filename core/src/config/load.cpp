@@ -43,6 +43,7 @@ class Loader {
     }
     std::vector<std::string> known = SubsectionsOf("");
     known.emplace_back("plugins");
+    known.emplace_back("version");
     CheckKeys(root, known, "", errors_);
     FillCore(root, config_, errors_);
     if (const Node* plugins = root.Find("plugins")) LoadPlugins(*plugins);
@@ -160,7 +161,8 @@ class Loader {
 }  // namespace
 
 LoadResult Load(std::string_view text, std::string_view file,
-                const std::vector<Override>& overrides, const FindPlugin& find) {
+                const std::vector<Override>& overrides, const FindPlugin& find,
+                const ChooseExecutor& choose) {
   LoadResult result;
   Result<Node> root = ParseYaml(text, file);
   if (!root.ok()) {
@@ -169,8 +171,10 @@ LoadResult Load(std::string_view text, std::string_view file,
   }
   root->place.source = file;
   Errors errors;
-  AddBuiltIn(*root, errors);
-  ApplyOverrides(overrides, *root, errors);
+  result.config.version = ReadVersion(*root, errors);
+  AddBuiltIn(*root, result.config.version, errors);
+  ApplyOverrides(ResolveAuto(*root, overrides, choose, errors), *root, errors);
+  AddImagesForOci(*root);
   Loader(find, result.config, errors).Load(*root);
   result.errors = errors.Lines();
   return result;

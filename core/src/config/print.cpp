@@ -43,9 +43,11 @@ class Printer {
     if (!line.empty()) Line(indent, "# " + line);
   }
 
-  void Setting(int indent, const SettingDescriptor& setting) {
+  // `given`: the built-in entry's value, if it has one.
+  void Setting(int indent, const SettingDescriptor& setting, const Node* given = nullptr) {
     Comment(indent, Explain(setting));
     std::string value = setting.default_value == nullptr ? "" : setting.default_value;
+    if (given != nullptr) value = given->scalar;
     if (value.empty()) value = "\"\"";
     // Only a file that says so itself can give what has no default.
     Line(indent,
@@ -81,6 +83,7 @@ struct Used {
   std::string use;
   bool is_default = false;
   const PluginDescriptor* descriptor;
+  const Node* entry = nullptr;  // in the built-in configuration
 };
 
 class DefaultPrinter {
@@ -93,6 +96,12 @@ class DefaultPrinter {
         0,
         "The configuration of swarmd. Every key is listed with its default, which also applies if "
         "the key is left out. Check a changed file with: swarmd config check FILE");
+    out_.Blank();
+    out_.Comment(0,
+                 "Selects the defaults of this file. Without this key, a node has those of earlier "
+                 "releases: it founds a cluster at its first start, runs the commands of tasks as "
+                 "processes of the machine, and has no overlay networks.");
+    out_.Line(0, "version: 2");
     for (const CoreSection& section : CoreSections()) PrintCore(section);
     out_.Blank();
     out_.Comment(0,
@@ -102,10 +111,9 @@ class DefaultPrinter {
                  "here that it does not name.");
     out_.Line(0, "plugins:");
     out_.Setting(1, PluginPathSetting());
-    SWARM_ASSIGN_OR_RETURN(const Node built_in, ParseYaml(BuiltInConfig(), "built-in"));
-    const Node* plugins = built_in.Find("plugins");
+    const Node plugins = BuiltInPlugins(2);
     for (const PluginSection& section : PluginSections()) {
-      const Node* node = plugins->Find(section.key);
+      const Node* node = plugins.Find(section.key);
       SWARM_RETURN_IF_ERROR(PrintPlugins(section, *node));
     }
     return out_.Take();
@@ -133,9 +141,18 @@ class DefaultPrinter {
         out_.Line(2, "use: " + use->scalar);
         continue;
       }
+      if (use->scalar == kAuto) {
+        out_.Comment(2,
+                     "docker if a Docker Engine answers at the node's first start, else oci. The "
+                     "node remembers the choice in the file default-executor of its state folder. "
+                     "To give that executor settings, list it too. It is the default executor "
+                     "unless another one is marked.");
+        out_.Line(2, "- use: " + use->scalar);
+        continue;
+      }
       SWARM_ASSIGN_OR_RETURN(const PluginDescriptor* descriptor,
                              find_(PluginName(section.key, use->scalar), {}));
-      PrintPlugin(section, {use->scalar, item.Find("default") != nullptr, descriptor});
+      PrintPlugin(section, {use->scalar, item.Find("default") != nullptr, descriptor, &item});
       printed.push_back(descriptor);
     }
     for (const PluginDescriptor* other : available_) {
@@ -161,8 +178,10 @@ class DefaultPrinter {
                    "Run the tasks that select no executor. Exactly one executor is the default.");
       out_.Line(inner, std::string("default: ") + (used.is_default ? "true" : "false"));
     }
-    for (std::size_t i = 0; i < used.descriptor->setting_count; ++i)
-      out_.Setting(inner, used.descriptor->settings[i]);
+    for (std::size_t i = 0; i < used.descriptor->setting_count; ++i) {
+      const SettingDescriptor& setting = used.descriptor->settings[i];
+      out_.Setting(inner, setting, used.entry != nullptr ? used.entry->Find(setting.key) : nullptr);
+    }
   }
 
   // The section a plugin is printed in: the first that wants one of its roles, else components.

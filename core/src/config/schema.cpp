@@ -33,7 +33,9 @@ constexpr std::array<SettingDescriptor, 9> kNode = {{
      "Lock the managers of a new cluster, so that they need the unlock key to start."},
     Secret("unlock_key", "Unlock key of a locked cluster: SWMKEY-1-... Empty: none."),
     Text("unlock_key_file", "\"\"",
-         "File that holds the unlock key. It is read only if unlock_key is empty."),
+         "File that holds the unlock key. It is read only if unlock_key is empty. If it is "
+         "missing, a "
+         "locked manager waits for `swarmctl unlock`."),
     {"external_cas", SettingType::kStringList, "[]",
      "External authorities that sign certificates for a new cluster, each as "
      "\"protocol=cfssl,url=https://...\"."},
@@ -44,7 +46,9 @@ constexpr std::array<SettingDescriptor, 9> kNode = {{
 
 constexpr std::array<SettingDescriptor, 4> kListen = {{
     Text("remote", "0.0.0.0:4242", "host:port to listen on for managers and agents."),
-    Text("advertise", "\"\"", "host:port at which other nodes reach this one. Empty: detected."),
+    Text("advertise", "\"\"",
+         "host:port at which other nodes reach this one. Empty: the --advertise-addr of "
+         "`swarmctl init` or `swarmctl join`, or else detected."),
     Text("metrics", "\"\"",
          "host:port of the HTTP pages /metrics, /healthz and /readyz for monitoring. Everybody who "
          "reaches it can read them. Empty: none."),
@@ -62,9 +66,11 @@ constexpr std::array<SettingDescriptor, 4> kControl = {{
 }};
 
 constexpr std::array<SettingDescriptor, 3> kJoin = {{
-    Text("address", "\"\"",
-         "host:port of a manager to join through. Empty: continue from the state folder, or create "
-         "a cluster."),
+    Text(
+        "address", "\"\"",
+        "host:port of a manager to join through. Empty: continue from the state folder. A new node "
+        "then waits for `swarmctl init` or `swarmctl join`; without `version: 2` it founds a "
+        "cluster."),
     Text("token_file", "\"\"",
          "File that holds the join token. It is read only if token is empty."),
     Secret("token",

@@ -10,6 +10,7 @@
 
 #include "host/host.h"
 #include "host/plan.h"
+#include "swarm/config_version.h"
 #include "swarm/fatal.h"
 #include "swarm/proxy.h"
 
@@ -22,7 +23,11 @@ struct RoleFinder {
   virtual std::vector<void*> FindAllRoles(std::string_view role) = 0;
 };
 
-class Context final : public InstanceContext, public FatalSink, public Gateway, public Metrics {
+class Context final : public InstanceContext,
+                      public FatalSink,
+                      public Gateway,
+                      public Metrics,
+                      public ConfigVersion {
  public:
   // Everything borrowed; outlives the context.
   Context(const Environment& environment, const ConfiguredPlugin& plugin, const NodeInfo& node,
@@ -64,6 +69,7 @@ class Context final : public InstanceContext, public FatalSink, public Gateway, 
   Guests* guests() noexcept override {
     return environment_.gateway != nullptr ? environment_.gateway->guests() : nullptr;
   }
+  int config_version() const noexcept override { return environment_.config_version; }
   bool shown() const noexcept override { return environment_.metrics->shown(); }
   std::shared_ptr<Counter> GetCounter(MetricName name) noexcept override {
     return environment_.metrics->GetCounter(std::move(name));

@@ -48,6 +48,8 @@ struct Environment {
   Gateway* gateway = nullptr;
   // What operators watch.
   Metrics* metrics = &NoMetrics();
+  // See swarm/config_version.h.
+  int config_version = 1;
 };
 
 enum class ScopeState : std::uint8_t { kStopped, kStarting, kRunning, kStopping };

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -80,6 +81,30 @@ std::string TextOf(const sockaddr_storage& address) {
   return getnameinfo(any, size, host, sizeof host, nullptr, 0, NI_NUMERICHOST) == 0 ? host : "";
 }
 
+bool IsUsablePort(const std::string& text) {
+  std::uint16_t port = 0;
+  const char* last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, port);
+  return error == std::errc() && end == last && port != 0;
+}
+
+Result<std::string> AddressOfInterface(const std::string& name,
+                                       const std::vector<OwnAddress>& own) {
+  for (const bool v6 : {false, true}) {
+    std::vector<std::string> found;
+    for (const OwnAddress& address : own) {
+      const bool usable = Global(address) || address.text == "127.0.0.1";
+      if (address.interface == name && address.v6 == v6 && usable) found.push_back(address.text);
+    }
+    if (found.size() == 1) return found.front();
+    if (found.empty()) continue;
+    return Status(Code::kInvalidArgument, "the interface has several addresses, such as " +
+                                              found[0] + " and " + found[1] + ": name one");
+  }
+  return Status(Code::kInvalidArgument,
+                "it is neither an IP address nor a network interface that is up and has one");
+}
+
 }  // namespace
 
 std::vector<OwnAddress> OwnAddresses() {
@@ -96,7 +121,7 @@ std::vector<OwnAddress> OwnAddresses() {
                          : &reinterpret_cast<const sockaddr_in*>(entry->ifa_addr)->sin_addr;
     char text[INET6_ADDRSTRLEN];
     if (inet_ntop(entry->ifa_addr->sa_family, raw, text, sizeof text) == nullptr) continue;
-    out.push_back({text, v6, IsBridge(entry->ifa_name)});
+    out.push_back({text, v6, IsBridge(entry->ifa_name), entry->ifa_name});
   }
   return out;
 }
@@ -133,6 +158,30 @@ std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& ow
   if (const OwnAddress* v6 = both ? FirstGlobal(own, true) : nullptr)
     return "[" + v6->text + "]" + port;
   return "127.0.0.1" + port;
+}
+
+Result<std::string> ResolveAdvertised(const std::string& text, const std::vector<OwnAddress>& own) {
+  const auto refuse = [&text](const std::string& why) {
+    return Status(Code::kInvalidArgument, "cannot advertise \"" + text + "\": " + why);
+  };
+  auto [host, port] = Split(text);
+  const bool alone = text == host || text == "[" + host + "]";
+  if (!alone && !IsUsablePort(port)) return refuse("the port is no number from 1 to 65535");
+  in6_addr raw{};
+  const char* name = host.c_str();
+  const bool numeric =
+      host.find('\0') == std::string::npos &&
+      (inet_pton(AF_INET, name, &raw) == 1 || inet_pton(AF_INET6, name, &raw) == 1);
+  if (numeric && IN6_IS_ADDR_UNSPECIFIED(&raw))
+    return refuse("others cannot reach that address; name one of this machine's");
+  if (!numeric) {
+    const auto found = AddressOfInterface(host, own);
+    if (!found.ok()) return refuse(found.status().message());
+    host = *found;
+  }
+  std::string address = Join(host, port);
+  if (alone) address.pop_back();
+  return address;
 }
 
 ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "swarm/export.h"
+#include "swarm/status.h"
 
 namespace swarm::node {
 
@@ -14,6 +15,7 @@ struct OwnAddress {
   std::string text;
   bool v6 = false;
   bool bridge = false;  // of containers: other machines do not reach it
+  std::string interface = {};
 };
 
 // Of the interfaces that are up, in the kernel's order. [blocking], briefly.
@@ -27,6 +29,12 @@ SWARM_EXPORT std::string OwnAddressTowards(const std::string& address);
 // global address; for a wildcard of both families an IPv4 one if there is any. Loopback and
 // link-local addresses are not global; with no other the answer is loopback.
 SWARM_EXPORT std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& own);
+
+// An IP address or the name of a network interface, with or without a port, as the address to tell
+// others: "192.0.2.7", "192.0.2.7:4242", "[2001:db8::7]". An interface stands for its only IPv4
+// address or, if it has none, for its only IPv6 address. InvalidArgument says what to write.
+SWARM_EXPORT Result<std::string> ResolveAdvertised(const std::string& text,
+                                                   const std::vector<OwnAddress>& own);
 
 struct AddressHints {
   std::string configured;  // listen.advertise

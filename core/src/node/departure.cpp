@@ -13,12 +13,18 @@ Result<std::optional<std::string>> Departure::Read() const {
   return std::optional(std::move(address));
 }
 
+bool Departure::HasCluster() const {
+  return files_.Exists(state_dir_ + "/certificates") || files_.Exists(state_dir_ + "/raft") ||
+         files_.Exists(state_dir_ + "/state.json");
+}
+
 Status Departure::Leave(const std::string& join_address) {
   // First, so that a crash leaves no half of a member that comes back.
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
   for (const char* part : {"/certificates", "/raft", "/worker", "/state.json"}) {
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   }
+  SWARM_RETURN_IF_ERROR(files_.RemoveAll(advertise_path()));
   return files_.SyncDirectory(state_dir_);
 }
 

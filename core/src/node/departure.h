@@ -19,6 +19,8 @@ class SWARM_EXPORT Departure {
 
   // The join address that the configuration had when the node left; nothing if it has not.
   Result<std::optional<std::string>> Read() const;
+  // Whether the state folder has anything of a cluster.
+  bool HasCluster() const;
   // Removes all that the node has of its cluster. Begun, it is carried on by the next call, also
   // after a crash.
   Status Leave(const std::string& join_address);
@@ -26,6 +28,8 @@ class SWARM_EXPORT Departure {
   Status Forget();
 
   const std::string& path() const { return path_; }
+  // Holds the address that the node was told to advertise when it entered its cluster.
+  std::string advertise_path() const { return state_dir_ + "/advertise-address"; }
 
  private:
   FileSystem& files_;

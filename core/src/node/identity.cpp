@@ -67,6 +67,9 @@ Status Node::Life::Identify() {
 }
 
 void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
+  if (entering_) {
+    if (const Status entered = departure_->Forget(); !entered.ok()) return Refuse(entered);
+  }
   UseIdentity(std::move(identity));
   waiting_.reset();
   info_.node_id = identity_.node_id;
@@ -134,8 +137,9 @@ Result<std::vector<Peer>> Node::Life::LoadManagers() {
 // One that is not this node itself, as which an earlier life of it may be listed.
 std::string Node::Life::FormerManager(const std::vector<Peer>& known) const {
   const std::vector<OwnAddress> own = OwnAddresses();
+  const std::string advertised = AdvertisedAddress();
   const auto other = std::find_if(known.begin(), known.end(), [&](const Peer& peer) {
-    return !IsOwn(peer.address, config_.listen.remote, config_.listen.advertise, own);
+    return !IsOwn(peer.address, config_.listen.remote, advertised, own);
   });
   return other == known.end() ? "" : other->address;
 }
@@ -197,6 +201,7 @@ void Node::Life::OnNode(const pb::Node& node) noexcept {
 
 void Node::Life::FollowNode(const pb::Node& node) {
   node_ = node;
+  SettleDecision();
   if (on_duty_) {
     for (WorkerDuty* duty : Duties()) duty->OnNode(node);
   }

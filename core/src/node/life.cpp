@@ -29,6 +29,8 @@ Status MakeStateFolder(FileSystem& files, const std::string& path) {
 Node::Life::Life(NodeSetup setup)
     : config_(std::move(setup.config)),
       configured_address_(config_.join.address),
+      starts_outside_(config_.version >= 2 && configured_address_.empty() &&
+                      config_.join.token.empty() && config_.join.token_file.empty()),
       runtime_(*setup.runtime),
       network_(*setup.network),
       logger_(setup.logger.ForModule("node")),
@@ -38,6 +40,7 @@ Node::Life::Life(NodeSetup setup)
       on_closed_(std::move(setup.on_closed)),
       on_credentials_(std::move(setup.on_credentials)),
       on_left_(std::move(setup.on_left)),
+      on_waiting_(std::move(setup.on_waiting)),
       generic_resources_(std::move(setup.generic_resources)),
       only_worker_(setup.only_worker),
       metrics_(*setup.metrics),
@@ -45,12 +48,13 @@ Node::Life::Life(NodeSetup setup)
       leader_calls_(router_, runtime_, network_),
       listeners_(std::move(setup.listeners)),
       loop_(runtime_.NewLoop("node", LoopKind::kBlocking)),
-      loopback_(std::make_unique<rpc::Loopback>(runtime_, router_)),
       membership_([this](Decision decision, Function<void(Status)> done) {
         Post([decision = std::move(decision), done = std::move(done)](Life& life) mutable {
           life.Decide(std::move(decision), std::move(done));
         });
       }),
+      service_(membership_, router_),
+      loopback_(std::make_unique<rpc::Loopback>(runtime_, service_)),
       guests_(setup.guest_plugins
                   ? std::make_unique<GuestHouse>(
                         setup.guest_runtime != nullptr ? *setup.guest_runtime : runtime_,
@@ -73,6 +77,7 @@ Status Node::Life::Prepare() {
   environment.proxy_network = &leader_calls_.guarded_network();
   environment.gateway = &gateway_;
   environment.metrics = &metrics_;
+  environment.config_version = config_.version;
   environment.fatal = [self = weak_from_this()](Status why) {
     auto life = self.lock();
     if (!life) return;
@@ -102,6 +107,7 @@ void Node::Life::OnSession() noexcept {
     life.had_session_ = true;
     life.strangers_ = 0;
     life.Ready();
+    life.SettleDecision();
     if (life.role_.expelled) life.OnReadmitted();
   });
 }
@@ -123,7 +129,7 @@ void Node::Life::Begin() {
   forced_.emplace(runtime_.files(), info_.state_dir, config_.node.force_new_cluster, logger_);
   info_.force_new_cluster = forced_->wanted();
   departure_.emplace(runtime_.files(), info_.state_dir);
-  ShowDeparture();
+  if (Status found = FindStanding(); !found.ok()) return End(found, StopMode::kDetach);
   host_->node().Start(info_, Then<Status>([](Life& life, const Status& status) {
                         if (status.ok()) {
                           life.Enter();
@@ -181,9 +187,9 @@ void Node::Life::StartInstance(const std::string& name,
 }
 
 void Node::Life::Ready() {
-  if (deciding_) std::exchange(deciding_, nullptr)(Status::Ok());
   if (ready_ || ending_) return;
   ready_ = true;
+  service_.SetReady();
   logger_.Info("node is ready");
   if (on_ready_) on_ready_();
 }
@@ -198,6 +204,11 @@ void Node::Life::End(Status why, StopMode mode) {
   if (ending_) return;
   ending_ = true;
   why_ = std::move(why);
+  service_.SetStopping();
+  TakeEarlyDecisions();
+  EndStepDown(Status::Ok());
+  settle_timeout_.reset();
+  leader_timeout_.reset();
   if (deciding_) {
     std::exchange(deciding_,
                   nullptr)(why_.ok() ? Status(Code::kUnavailable, "this node is stopping") : why_);
@@ -222,10 +233,12 @@ void Node::Life::End(Status why, StopMode mode) {
   });
   AddManagerSteps();
   Add([this](Function<void()> next) {
-    listeners_->Stop();
+    // Whoever made the node leave waits on the control socket for the answer.
+    leaving_ ? listeners_->StopRemote() : listeners_->Stop();
     if (managers_) managers_->SetLocal(nullptr);
     loopback_.reset();
     Depart();
+    listeners_->Stop();
     host_->node().Stop(std::move(next));
   });
   NextStep();

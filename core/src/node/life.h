@@ -15,6 +15,7 @@
 #include "node/guests.h"
 #include "node/known_managers.h"
 #include "node/leader_scope.h"
+#include "node/membership_service.h"
 #include "node/node.h"
 #include "node/numbers.h"
 #include "node/own_gateway.h"
@@ -101,15 +102,29 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   // entering.cpp: whether it enters a cluster at all
   bool IsToldToEnter(const std::string& left_address) const;
-  void ShowDeparture();
+  Status FindStanding();
+  Status ForgetCluster(const std::string& join_address);
+  Status ListenWithoutCertificate();
+  void StopListeners();
   void Enter();
   void TakeEarlyDecisions();
   void TryToEnter();
   void Refuse(const Status& why);
   void Wait(Standing standing, const Status& why);
   void Decide(Decision decision, Function<void(Status)> done);
+  Status CheckDecision(const Decision& decision) const;
+  void SettleDecision();
+  void LimitWaitForLeader();
+  void CompleteDecision();
+  void FailFirstStart(const Status& why);
   void Leave(Function<void(Status)> done);
   void Depart();
+
+  // stepping_down.cpp
+  void StepDown(Function<void(Status)> done);
+  void RequestDemotion();
+  void Demote(const pb::Node& self);
+  void EndStepDown(const Status& outcome);
 
   // readiness.cpp
   Status Readiness() const;
@@ -146,6 +161,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Manage();
   // The control socket says that nothing can be asked here.
   void StandBy();
+  std::string AdvertisedAddress() const;
   std::string OwnAddressForOthers();
   bool HasLeader() const;
   void StopManager();
@@ -155,6 +171,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   config::NodeConfig config_;  // a person's decision changes how the node enters a cluster
   const std::string configured_address_;  // to join at
+  const bool starts_outside_;             // unless its state folder has a cluster
   Runtime& runtime_;
   Network& network_;
   Logger logger_;
@@ -164,6 +181,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   Function<void(Status)> on_closed_;
   Function<void(std::shared_ptr<const Credentials>)> on_credentials_;
   Function<void()> on_left_;
+  Function<void(const std::string&)> on_waiting_;
   const std::vector<pb::GenericResource> generic_resources_;
   const bool only_worker_;
   std::atomic<bool> started_ = false;
@@ -175,8 +193,9 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   rpc::LeaderCalls leader_calls_;
   std::unique_ptr<Listeners> listeners_;
   const std::unique_ptr<Loop> loop_;
-  std::unique_ptr<rpc::Loopback> loopback_;
   OwnMembership membership_;
+  MembershipService service_;
+  std::unique_ptr<rpc::Loopback> loopback_;
   const std::unique_ptr<GuestHouse> guests_;  // null: it has none
   OwnGateway gateway_;
   std::unique_ptr<host::PluginHost> host_;
@@ -189,6 +208,14 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::optional<Standing> waiting_;  // for a decision, or for the outcome of one
   Function<void(Status)> deciding_;  // told whether the decision led into a cluster
   Function<void(Status)> leaving_;   // told once the node has left its cluster
+  bool entering_ = false;            // the decision is to found or join, not to unlock
+  bool has_control_socket_ = false;  // while it waits
+  std::unique_ptr<Timer> settle_timeout_;
+  std::unique_ptr<Timer> leader_timeout_;
+  Function<void(Status)> stepping_down_;  // told once the node may leave
+  std::shared_ptr<Channel> step_down_channel_;
+  std::unique_ptr<Timer> step_down_timeout_;
+  std::unique_ptr<Timer> step_down_retry_;
   std::string join_token_;
   IdentityProvider* identities_ = nullptr;
   NodeIdentity identity_;

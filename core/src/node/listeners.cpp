@@ -27,7 +27,9 @@ class Sockets final : public Listeners {
       remote.tcp_address = listen.remote;
       SWARM_ASSIGN_OR_RETURN(remote_address_, Open(std::move(remote), &remote_));
     }
-    if (!listen.control.socket.empty()) {
+    if (local_) {
+      SetCredentials(options.credentials);
+    } else if (!listen.control.socket.empty()) {
       options.listener = Listener::kLocal;
       options.unix_path = listen.control.socket;
       options.mode = listen.control.mode;
@@ -62,6 +64,11 @@ class Sockets final : public Listeners {
       (*server)->Stop(kGrace);
       server->reset();
     }
+  }
+
+  void StopRemote() override {
+    if (remote_) remote_->Stop(kGrace);
+    remote_.reset();
   }
 
  private:

@@ -17,7 +17,8 @@ namespace swarm::node {
 class SWARM_EXPORT Listeners {
  public:
   virtual ~Listeners();
-  // Both listen, or none does and the error names the address.
+  // Both listen, or the error names the address and nothing new listens. A control socket that
+  // listens already stays, with the new credentials.
   virtual Status Start(const config::NodeConfig::Listen& listen,
                        std::shared_ptr<const Credentials> credentials, CallTarget& target) = 0;
   // "host:port" the remote port was bound to; empty when there is none.
@@ -27,6 +28,8 @@ class SWARM_EXPORT Listeners {
   virtual void CloseConnectionsOf(const std::string& node_id) = 0;
   // Refuses new connections, gives calls under way a moment, then ends them. Idempotent.
   virtual void Stop() = 0;
+  // The same for the remote port alone.
+  virtual void StopRemote() {}
 };
 
 // Real sockets.

@@ -69,7 +69,7 @@ void Node::Life::EndDuties(std::vector<WorkerDuty*> duties) {
 void Node::Life::StartManager() {
   if (guests_) guests_->UseManagers(nullptr);
   if (!instances_.empty()) logger_.Info("this node becomes a manager");
-  listeners_->Stop();
+  StopListeners();
   leader_calls_.End();
   auto started =
       Then<Status>([](Life& life, const Status& status) { life.OnManagerStarted(status); });
@@ -89,7 +89,7 @@ Status Node::Life::PrepareManager() {
   SWARM_ASSIGN_OR_RETURN(LogKeys keys, identities_->LoadLogKeys(Request()));
   info_.log_key = std::move(keys.current);
   info_.log_key_pending = std::move(keys.pending);
-  SWARM_RETURN_IF_ERROR(listeners_->Start(config_.listen, identity_.credentials, router_));
+  SWARM_RETURN_IF_ERROR(listeners_->Start(config_.listen, identity_.credentials, service_));
   info_.advertise_address = OwnAddressForOthers();
   const auto other = managers_->Other(info_.advertise_address);
   info_.join_address = other ? other->address : "";
@@ -103,10 +103,12 @@ void Node::Life::OnManagerStarted(const Status& status) {
     forced_->Done();
     Manage();
     OnRole({RoleEvent::kStarted});
-    if (first) StartExecutors(0);
+    if (!first) return;
+    LimitWaitForLeader();
+    StartExecutors(0);
     return;
   }
-  if (first) return End(status.WithContext("manager stopped"), StopMode::kDetach);
+  if (first) return FailFirstStart(status.WithContext("manager stopped"));
   OnRole({RoleEvent::kNotStarted});
   if (role_.phase != RolePhase::kRetrying) return;
   logger_.Error("this node cannot become a manager yet; it works on as a worker",
@@ -117,19 +119,37 @@ void Node::Life::OnManagerStarted(const Status& status) {
 void Node::Life::StandBy() {
   config::NodeConfig::Listen listen = config_.listen;
   listen.remote.clear();
-  listeners_->Stop();
+  StopListeners();
   router_.SetProxy(&bystander_);
-  const Status listening = listeners_->Start(listen, identity_.credentials, router_);
+  // Each manager answers this one itself, so it does not reach the bystander.
+  router_.Declare("docker.swarmkit.v1.Watch");
+  const Status listening = listeners_->Start(listen, identity_.credentials, service_);
   if (!listening.ok()) {
     logger_.Info("this node has no control socket while it does not manage",
                  {{"reason", listening.message()}});
   }
   BeginDuties();
+  EndStepDown(Status::Ok());
+}
+
+// The configuration comes first, so that an operator can change the address there.
+std::string Node::Life::AdvertisedAddress() const {
+  const std::string path = departure_->advertise_path();
+  if (!config_.listen.advertise.empty() || !runtime_.files().Exists(path))
+    return config_.listen.advertise;
+  auto address = ReadFile(runtime_.files(), path);
+  if (address.ok()) {
+    address = ResolveAdvertised(address->substr(0, address->find('\n')), OwnAddresses());
+  }
+  if (address.ok()) return *address;
+  logger_.Warn("the address from --advertise-addr is not used; this node detects its address",
+               {{"error", address.status().message()}, {"path", path}});
+  return "";
 }
 
 std::string Node::Life::OwnAddressForOthers() {
   const auto other = managers_->Other("");
-  AddressHints hints{config_.listen.advertise, managers_->OwnAddress()};
+  AddressHints hints{AdvertisedAddress(), managers_->OwnAddress()};
   if (other) hints.towards = [&other] { return OwnAddressTowards(other->address); };
   const ChosenAddress chosen = ChooseAddress(listeners_->remote_address(), hints, OwnAddresses());
   std::string others;
@@ -194,7 +214,7 @@ void Node::Life::StopManager() {
     life.leader_calls_.End();
     life.host_->manager().Stop(life.Then<>([](Life& l) {
       l.leader_.reset();
-      l.listeners_->Stop();
+      l.StopListeners();
       l.ForgetLog();
     }));
   }));

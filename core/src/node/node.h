@@ -59,6 +59,8 @@ struct NodeSetup {
   Metrics* metrics = &NoMetrics();
   // Others cannot reach it, so it stays a worker whatever the cluster says.
   bool only_worker = false;
+  // The node is outside of any cluster or locked, and waits for a person; on the node's loop.
+  Function<void(const std::string& what_for)> on_waiting = nullptr;
 };
 
 // Threading: [any] but construction and destruction. Destroyed after on_closed, or before Start.

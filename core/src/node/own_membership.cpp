@@ -2,6 +2,17 @@
 
 namespace swarm::node {
 
+Status NotInCluster() {
+  return {Code::kUnavailable,
+          "this node is in no cluster\nhint: `swarmctl init` founds one, and `swarmctl join "
+          "ADDRESS TOKEN` joins one"};
+}
+
+Status ManagerLocked() {
+  return {Code::kUnavailable,
+          "this manager is locked\nhint: `swarmctl unlock` takes the cluster's unlock key"};
+}
+
 Membership::Now OwnMembership::Look() const noexcept {
   const std::lock_guard lock(mutex_);
   return now_;
@@ -22,6 +33,7 @@ void OwnMembership::Leave(Function<void(Status)> done) noexcept {
 void OwnMembership::Set(Standing standing, std::string node_id, std::string why) {
   const std::lock_guard lock(mutex_);
   now_ = {standing, std::move(node_id), std::move(why)};
+  standing_ = standing;
 }
 
 void OwnMembership::Use() {

@@ -1,6 +1,7 @@
 // How plugins of this node learn of its membership, and change it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -12,11 +13,16 @@ namespace swarm::node {
 
 // What a person has decided.
 struct Decision {
-  enum Kind : unsigned char { kEnter, kUnlock, kLeave };
+  enum Kind : unsigned char { kEnter, kUnlock, kLeave, kStepDown };
   Kind kind;
-  Entrance entrance;
-  std::string unlock_key;
+  Entrance entrance = {};
+  std::string unlock_key = {};
+  std::string advertise = {};  // for kEnter, as ResolveAdvertised takes it; empty: detected
 };
+
+// What clients of the control socket hear in these two states.
+Status NotInCluster();
+Status ManagerLocked();
 
 // Threading: [any].
 class OwnMembership final : public Membership {
@@ -30,6 +36,11 @@ class OwnMembership final : public Membership {
   void Unlock(std::string key, Function<void(Status)> done) noexcept override;
   void Leave(Function<void(Status)> done) noexcept override;
 
+  void Decide(Decision decision, Function<void(Status)> done) {
+    carry_(std::move(decision), std::move(done));
+  }
+  // As Look, without a lock.
+  Standing standing() const { return standing_; }
   void Set(Standing standing, std::string node_id, std::string why = "");
   // Somebody can decide.
   void Use();
@@ -37,6 +48,7 @@ class OwnMembership final : public Membership {
 
  private:
   const Carry carry_;
+  std::atomic<Standing> standing_ = Standing::kEntering;
   mutable std::mutex mutex_;
   Now now_;            // guarded by mutex_
   bool used_ = false;  // guarded by mutex_

@@ -5,6 +5,7 @@
 
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
+#include "swarm/config_version.h"
 #include "swarm/ids.h"
 
 namespace swarm::ca {
@@ -35,10 +36,14 @@ void FillSpec(pb::ClusterSpec& spec, const NodeInfo& node) {
 }
 
 pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& external,
-                       Random& random) {
+                       int config_version, Random& random) {
   pb::Cluster cluster;
   cluster.set_id(node.cluster_id);
   FillSpec(*cluster.mutable_spec(), node);
+  if (config_version > 1) {
+    auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
+    labels[std::string(kConfigVersionLabel)] = std::to_string(config_version);
+  }
   for (const pb::ExternalCA& authority : external) {
     *cluster.mutable_spec()->mutable_ca_config()->add_external_cas() = authority;
   }
@@ -97,9 +102,9 @@ std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader) {
 }
 
 TransactionFn FoundingTransaction(const NodeInfo& info, Random& random,
-                                  const std::vector<pb::ExternalCA>& external) {
+                                  const std::vector<pb::ExternalCA>& external, int config_version) {
   // Made once, outside: a transaction may run again and must then write the same.
-  return [cluster = NewCluster(info, external, random), node = NewNode(info),
+  return [cluster = NewCluster(info, external, config_version, random), node = NewNode(info),
           ingress = IngressNetwork(random)](Transaction& tx) -> Status {
     if (!FindCluster(tx)) {
       SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));

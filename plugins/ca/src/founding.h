@@ -17,8 +17,10 @@ inline constexpr std::string_view kManagerKeySubsystem = "swarm-manager";
 std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader);
 
 // A transaction that makes the objects which are absent and leaves the others as they are.
-// `external`: who signs certificates besides, or instead of, the cluster.
+// `external`: who signs certificates besides, or instead of, the cluster. `config_version`: see
+// swarm/config_version.h.
 TransactionFn FoundingTransaction(const NodeInfo& node, Random& random,
-                                  const std::vector<pb::ExternalCA>& external = {});
+                                  const std::vector<pb::ExternalCA>& external = {},
+                                  int config_version = 1);
 
 }  // namespace swarm::ca

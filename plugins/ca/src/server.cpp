@@ -5,6 +5,7 @@
 #include "cfssl/spec.h"
 #include "founding.h"
 #include "swarm/ca.h"
+#include "swarm/config_version.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
 
@@ -90,7 +91,8 @@ void Server::Start(Function<void(Status)> done) noexcept {
         {{"path", node.state_dir}});
   }
   held->Update(
-      FoundingTransaction(node, *context_.runtime().NewRandom(), *external),
+      FoundingTransaction(node, *context_.runtime().NewRandom(), *external,
+                          ConfigVersionOf(context_)),
       [this, weak = std::weak_ptr(authority_), loop = std::weak_ptr(loop_),
        done = std::move(done)](Result<Index> founded) mutable {
         const auto held = loop.lock();

@@ -11,7 +11,6 @@
 #include "registries.h"
 #include "request.h"
 #include "server.h"
-#include "swarm/membership.h"
 #include "swarm/plugin.h"
 #include "underway.h"
 #include "workers.h"
@@ -19,10 +18,9 @@
 namespace swarm::dockerapi {
 
 struct Api {
-  Api(Runtime& runtime, std::shared_ptr<Channel> channel, Membership& of_node, NodeInfo self,
+  Api(Runtime& runtime, std::shared_ptr<Channel> channel, NodeInfo self,
       std::unique_ptr<Engines> all_engines, std::unique_ptr<Registries> of_images)
       : manager(std::move(channel)),
-        membership(of_node),
         engines(std::move(all_engines)),
         registries(std::move(of_images)),
         node(std::move(self)),
@@ -33,7 +31,6 @@ struct Api {
   static constexpr std::size_t kPatientWorkers = 16;
 
   Manager manager;
-  Membership& membership;
   const std::unique_ptr<Engines> engines;
   const std::unique_ptr<Registries> registries;
   const NodeInfo node;

@@ -3,7 +3,6 @@
 
 #include "answers.h"
 #include "api.h"
-#include "membership.h"
 #include "objects.h"
 #include "pki/certificate.h"
 #include "pki/pem.h"
@@ -16,10 +15,6 @@ namespace {
 
 // That of VXLAN, if the cluster sets no other.
 constexpr std::uint32_t kUsualVxlanPort = 4789;
-
-// How long the other managers may take to let this one go.
-constexpr Duration kRetirement = std::chrono::seconds(15);
-constexpr Duration kLookAgain = std::chrono::milliseconds(100);
 
 Result<Answer> InspectSwarm(Api& api, const Request&, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(api.manager));
@@ -73,40 +68,7 @@ Result<Answer> UnlockKey(Api& api, const Request&, const std::string&) {
   return Whole(std::move(json));
 }
 
-// The other managers would go on counting this node for their majority. Whatever does not work, the
-// node leaves: it was told to.
-void Retire(Api& api) {
-  const auto nodes = List<Nodes>(api.manager, {});
-  if (!nodes.ok()) return;
-  const pb::Node* self = nullptr;
-  bool others = false;
-  for (const pb::Node& node : (*nodes)->nodes()) {
-    if (node.id() == api.node.node_id) {
-      self = &node;
-    } else if (node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE) {
-      others = true;
-    }
-  }
-  if (self == nullptr || !others) return;
-  pb::UpdateNodeRequest demote;
-  demote.set_node_id(self->id());
-  *demote.mutable_node_version() = self->meta().version();
-  *demote.mutable_spec() = self->spec();
-  demote.mutable_spec()->set_desired_role(pb::WORKER);
-  if (!api.manager.Call<pb::UpdateNodeResponse>("UpdateNode", demote).ok()) return;
-  // The manager ends with its membership of the group.
-  const SteadyTime end = api.clock.SteadyNow() + kRetirement;
-  while (api.manager.Pause(kLookAgain) && api.clock.SteadyNow() < end) continue;
-}
-
-Status LeaveSwarm(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string&) {
-  Retire(api);
-  LeaveCluster(api.membership, exchange);
-  return Status::Ok();
-}
-
 constexpr Route kOfCluster[] = {{"GET", "/swarm", "", InspectSwarm},
-                                {"POST", "/swarm/leave", "", nullptr, LeaveSwarm},
                                 {"POST", "/swarm/update", "", UpdateSwarm},
                                 {"GET", "/swarm/unlockkey", "", UnlockKey}};
 

@@ -18,7 +18,7 @@ RegistryOptions RegistriesIn(const Settings& settings) {
 Result<std::unique_ptr<DockerApi>> DockerApi::Create(InstanceContext& context) {
   Gateway* gateway = FindGateway(context);
   auto channel = gateway != nullptr ? gateway->OpenChannel() : nullptr;
-  if (!channel || gateway->membership() == nullptr) {
+  if (!channel) {
     return Status(Code::kFailedPrecondition, "there is no node around this plugin");
   }
   SWARM_ASSIGN_OR_RETURN(Reception * reception, context.Require<Reception>());
@@ -28,14 +28,13 @@ Result<std::unique_ptr<DockerApi>> DockerApi::Create(InstanceContext& context) {
     options.pool = static_cast<EnginePool*>(pool);
   }
   SWARM_ASSIGN_OR_RETURN(auto engines, Engines::Open(context.runtime(), std::move(options)));
-  return std::make_unique<DockerApi>(context, *reception, *gateway->membership(),
-                                     std::move(channel), std::move(engines));
+  return std::make_unique<DockerApi>(context, *reception, std::move(channel), std::move(engines));
 }
 
-DockerApi::DockerApi(InstanceContext& context, Reception& reception, Membership& membership,
+DockerApi::DockerApi(InstanceContext& context, Reception& reception,
                      std::shared_ptr<Channel> channel, std::unique_ptr<Engines> engines)
     : reception_(reception),
-      api_(context.runtime(), std::move(channel), membership, context.node(), std::move(engines),
+      api_(context.runtime(), std::move(channel), context.node(), std::move(engines),
            std::make_unique<Registries>(context.runtime(), RegistriesIn(context.settings()))),
       guide_(*api_.engines),
       workers_(context.runtime(), kMostWorkers) {}

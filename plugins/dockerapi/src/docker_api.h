@@ -17,8 +17,8 @@ class DockerApi final : public Provides<void> {
   // FailedPrecondition if there is no node to be called.
   static Result<std::unique_ptr<DockerApi>> Create(InstanceContext& context);
 
-  DockerApi(InstanceContext& context, Reception& reception, Membership& membership,
-            std::shared_ptr<Channel> channel, std::unique_ptr<Engines> engines);
+  DockerApi(InstanceContext& context, Reception& reception, std::shared_ptr<Channel> channel,
+            std::unique_ptr<Engines> engines);
   ~DockerApi() override;
 
   void Start(Function<void(Status)> done) noexcept override;

@@ -12,6 +12,7 @@
 
 #include "answers.h"
 #include "machine.h"
+#include "swarmd/v1/membership.pb.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -29,6 +30,15 @@ Function<void(Status)> Later(std::shared_ptr<Exchange> exchange, std::function<A
   };
 }
 
+// `method`: of the service that swarmctl uses for the same purpose.
+template <class Message>
+void CallMembership(Channel& node, const std::string& method, Message request,
+                    Function<void(Status)> done) {
+  node.Call(
+      "/swarmd.v1.Membership/" + method, {}, Payload::Of(std::move(request)),
+      [done = std::move(done)](const Result<Payload>& reply) mutable { done(reply.status()); });
+}
+
 // Whether something was asked for: clients send empty values for all that was not.
 bool IsSet(const Json& value) {
   if (value.is_structured()) {
@@ -39,14 +49,8 @@ bool IsSet(const Json& value) {
   return value.is_boolean() && value.get<bool>();
 }
 
-// A node's addresses are its own affair, and the rest can be said once there is a cluster.
+// Where a node listens is its own affair, and the rest can be said once there is a cluster.
 Status CheckOptions(const Json& body) {
-  if (const std::string address = TextIn(body, "AdvertiseAddr"); !address.empty()) {
-    return {Code::kInvalidArgument,
-            "this node tells others its address itself: leave --advertise-addr out. To set another "
-            "one start swarmd with --advertise-remote-api " +
-                address};
-  }
   const std::string listen = TextIn(body, "ListenAddr");
   if (!listen.empty() && listen != "0.0.0.0:2377") {
     return {Code::kInvalidArgument,
@@ -96,17 +100,20 @@ Status CheckOutside(const Membership& membership) {
           "swarm and join another one."};
 }
 
-Status Init(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
+Status Init(Membership& membership, Channel& node, const std::shared_ptr<Exchange>& exchange) {
   SWARM_RETURN_IF_ERROR(CheckOutside(membership));
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(exchange->request()));
   SWARM_RETURN_IF_ERROR(CheckOptions(body));
-  membership.Enter({"", "", WantsLock(body)}, Later(exchange, [&membership] {
-                     return Whole(Json(membership.Look().node_id).dump());
-                   }));
+  swarmd::v1::InitClusterRequest init;
+  init.set_advertise_address(TextIn(body, "AdvertiseAddr"));
+  init.set_auto_lock(WantsLock(body));
+  CallMembership(node, "InitCluster", std::move(init), Later(exchange, [&membership] {
+                   return Whole(Json(membership.Look().node_id).dump());
+                 }));
   return Status::Ok();
 }
 
-Status Join(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
+Status Join(Membership& membership, Channel& node, const std::shared_ptr<Exchange>& exchange) {
   SWARM_RETURN_IF_ERROR(CheckOutside(membership));
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(exchange->request()));
   SWARM_RETURN_IF_ERROR(CheckOptions(body));
@@ -119,12 +126,15 @@ Status Join(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
   const bool has_port = colon != address.npos && address.find(']', colon) == address.npos &&
                         (address.find(':') == colon || address[colon - 1] == ']');
   if (!has_port) address += ":" + std::string(kUsualPort);
-  membership.Enter({std::move(address), TextIn(body, "JoinToken"), false},
-                   Later(exchange, [] { return Empty(); }));
+  swarmd::v1::JoinClusterRequest join;
+  join.set_address(std::move(address));
+  join.set_token(TextIn(body, "JoinToken"));
+  join.set_advertise_address(TextIn(body, "AdvertiseAddr"));
+  CallMembership(node, "JoinCluster", std::move(join), Later(exchange, [] { return Empty(); }));
   return Status::Ok();
 }
 
-Status Leave(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
+Status Leave(Membership& membership, Channel& node, const std::shared_ptr<Exchange>& exchange) {
   const Standing standing = membership.Look().standing;
   if (standing == Standing::kOutside) {
     return {Code::kUnavailable, "This node is not part of a swarm"};
@@ -135,11 +145,16 @@ Status Leave(Membership& membership, const std::shared_ptr<Exchange>& exchange) 
         "this node is a manager: leave with --force. The last manager takes the whole swarm with "
         "it"};
   }
-  LeaveCluster(membership, exchange);
+  // The channel ends when the node leaves, so it could not carry that answer.
+  CallMembership(node, "StepDown", swarmd::v1::StepDownRequest(),
+                 [&membership, exchange](const Status& status) {
+                   if (!status.ok()) return Reply(exchange, status);
+                   membership.Leave(Later(exchange, [] { return Empty(); }));
+                 });
   return Status::Ok();
 }
 
-Status Unlock(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
+Status Unlock(Membership& membership, Channel&, const std::shared_ptr<Exchange>& exchange) {
   const Standing standing = membership.Look().standing;
   if (standing != Standing::kLocked) {
     return {standing == Standing::kOutside ? Code::kUnavailable : Code::kAlreadyExists,
@@ -203,10 +218,11 @@ Answer Info(const Membership::Now& now, const Words& words) {
 
 }  // namespace
 
-bool ChangeMembership(Membership& membership, const std::shared_ptr<Exchange>& exchange) {
+bool ChangeMembership(Membership& membership, Channel& node,
+                      const std::shared_ptr<Exchange>& exchange) {
   const Request& request = exchange->request();
   if (request.method != "POST") return false;
-  using Change = Status (*)(Membership&, const std::shared_ptr<Exchange>&);
+  using Change = Status (*)(Membership&, Channel&, const std::shared_ptr<Exchange>&);
   constexpr std::array<std::pair<std::string_view, Change>, 4> kChanges = {
       {{"/swarm/init", Init},
        {"/swarm/join", Join},
@@ -214,15 +230,11 @@ bool ChangeMembership(Membership& membership, const std::shared_ptr<Exchange>& e
        {"/swarm/unlock", Unlock}}};
   for (const auto& [path, change] : kChanges) {
     if (request.path != path) continue;
-    const Status begun = change(membership, exchange);
+    const Status begun = change(membership, node, exchange);
     if (!begun.ok()) Reply(exchange, begun);
     return true;
   }
   return false;
-}
-
-void LeaveCluster(Membership& membership, std::shared_ptr<Exchange> exchange) {
-  membership.Leave(Later(std::move(exchange), [] { return Empty(); }));
 }
 
 Answer AnswerWithoutManager(const Membership::Now& now, const Request& request) {

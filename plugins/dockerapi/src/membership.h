@@ -6,14 +6,14 @@
 
 #include "server.h"
 #include "swarm/membership.h"
+#include "swarm/rpc.h"
 
 namespace swarm::dockerapi {
 
 // False: the request is about something else.
-bool ChangeMembership(Membership& membership, const std::shared_ptr<Exchange>& exchange);
-
-// Takes the node out of its cluster, and answers once that is done.
-void LeaveCluster(Membership& membership, std::shared_ptr<Exchange> exchange);
+// `node` calls this node.
+bool ChangeMembership(Membership& membership, Channel& node,
+                      const std::shared_ptr<Exchange>& exchange);
 
 Answer AnswerWithoutManager(const Membership::Now& now, const Request& request);
 

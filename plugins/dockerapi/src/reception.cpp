@@ -23,6 +23,7 @@ ReceptionUnit::ReceptionUnit(InstanceContext& context, Gateway& gateway, Members
                              const std::optional<Way>& engine)
     : gateway_(gateway),
       membership_(membership),
+      channel_(gateway.OpenChannel()),
       logger_(context.logger()),
       address_(context.settings().GetString("listen")),
       files_{context.settings().GetString("tls_certificate"),
@@ -63,14 +64,8 @@ void ReceptionUnit::Show(const Request& request, const std::function<void(Destin
 }
 
 void ReceptionUnit::Receive(const std::shared_ptr<Exchange>& exchange) {
-  const Request& request = exchange->request();
-  // A manager that leaves does so in order, if it can.
-  const bool retires = request.path == "/swarm/leave" && request.Switch("force");
+  if (ChangeMembership(membership_, *channel_, exchange)) return;
   std::unique_lock lock(mutex_);
-  if (manager_ && retires) return manager_(exchange);
-  lock.unlock();
-  if (ChangeMembership(membership_, exchange)) return;
-  lock.lock();
   if (manager_) return manager_(exchange);
   lock.unlock();
   exchange->Reply(Complete(AnswerWithoutManager(membership_.Look(), exchange->request())));

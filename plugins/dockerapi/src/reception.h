@@ -41,6 +41,7 @@ class ReceptionUnit final : public Provides<Reception> {
 
   Gateway& gateway_;
   Membership& membership_;
+  const std::shared_ptr<Channel> channel_;
   const Logger logger_;
   const std::string address_;
   const TlsFiles files_;

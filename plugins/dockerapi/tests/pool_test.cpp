@@ -33,14 +33,6 @@ class FakePool final : public EnginePool {
   std::vector<PooledEngine> engines;
 };
 
-class NoMembership final : public Membership {
- public:
-  Now Look() const noexcept override { return {}; }
-  void Enter(Entrance, Function<void(Status)>) noexcept override {}
-  void Unlock(std::string, Function<void(Status)>) noexcept override {}
-  void Leave(Function<void(Status)>) noexcept override {}
-};
-
 std::string Id(char digit) { return std::string(64, digit); }
 
 class PoolTest : public testing::Test {
@@ -72,7 +64,7 @@ class PoolTest : public testing::Test {
       pool_.engines.push_back(pooled);
     }
     api_ = std::make_unique<Api>(
-        *runtime_, nullptr, membership_, NodeInfo{},
+        *runtime_, nullptr, NodeInfo{},
         Engines::Open(*runtime_, {std::nullopt, "me", &pool_, Logger()}).value(),
         std::make_unique<Registries>(*runtime_, RegistryOptions()));
     guide_ = std::make_unique<PoolGuide>(*api_->engines);
@@ -135,7 +127,6 @@ class PoolTest : public testing::Test {
   FakeEngine db7_;
   FakeEngine db8_{FakeEngine::Kind::kTcp};
   FakePool pool_;
-  NoMembership membership_;
   std::string folder_;
   std::unique_ptr<Runtime> runtime_ = MakeRuntime();
   Workers workers_{*runtime_, 4};

@@ -44,6 +44,19 @@ class ConfigTest : public testing::Test {
     return config.plugins.front();
   }
 
+  // The executors in order, the default one with a star, on a machine that chooses docker.
+  std::string Executors(const std::string& list, const std::vector<Override>& overrides = {}) {
+    const std::string text =
+        "version: 2\n" + (list.empty() ? "" : "plugins: {executor: " + list + "}");
+    const LoadResult result = Load(text, "f.yaml", overrides, plugins_.find(),
+                                   [](const std::string&) { return std::string("docker"); });
+    std::string out = result.errors.empty() ? "" : result.errors.front();
+    for (const auto& plugin : result.config.plugins) {
+      if (plugin.section == "executor") out += plugin.name + (plugin.is_default ? "* " : " ");
+    }
+    return out;
+  }
+
   FakePlugins plugins_;
 };
 
@@ -249,16 +262,75 @@ TEST_F(ConfigTest, FlagOfAKeyNobodyHasIsAnErrorUnlessForgiven) {
   EXPECT_THAT(LoadText("", {override}).errors, IsEmpty());
 }
 
+TEST_F(ConfigTest, VersionTwoAddsContainersNetworksAndImages) {
+  const NodeConfig old = Good(BuiltInConfig());
+  const NodeConfig config = Good("version: 2");
+  EXPECT_EQ(old.version, 1);
+  EXPECT_EQ(config.version, 2);
+  std::vector<std::string> expected = Names(old);
+  expected.insert(expected.end(), {"oci", "network-overlay", "images"});
+  EXPECT_THAT(Names(config), testing::UnorderedElementsAreArray(expected));
+  EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
+  const NodeConfig more =
+      Good("version: 2\nplugins: {components: [{use: defaults}], executor: []}");
+  EXPECT_THAT(Names(more), testing::IsSupersetOf({"images", "scheduler"}));
+}
+
+TEST_F(ConfigTest, AnyOtherVersionIsRefused) {
+  for (const std::string version : {"1", "3", "two", "2.0", "[2]", ""}) {
+    EXPECT_THAT(LoadText("version: " + version).errors,
+                ElementsAre(HasSubstr("version: this swarmd knows only version 2, got ")))
+        << version;
+  }
+}
+
+TEST_F(ConfigTest, ProcessIsTheDefaultOfVersionTwoOnlyIfAskedFor) {
+  EXPECT_EQ(Executors(""), "docker* process ");
+  EXPECT_EQ(Executors("[{use: process}, {use: defaults}]"), "process docker* ");
+  EXPECT_EQ(Executors("[{use: defaults}, {use: docker, engine: x}]"), "process docker* ");
+  EXPECT_EQ(Executors("[{use: defaults}, {use: process, default: true}]"), "docker process* ");
+  EXPECT_EQ(Executors("[{use: process}]"), "process* ");
+  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "process"}}), "process* ");
+  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "oci"}}), "oci* process ");
+  EXPECT_THAT(Executors("[{use: auto, engine: x}]"), HasSubstr("unknown key \"engine\""));
+}
+
+TEST_F(ConfigTest, AutoIsChosenForTheStateFolderAndTakesFlags) {
+  const auto choose = [](const std::string& state_dir) -> Result<std::string> {
+    if (state_dir == "/flag") return std::string("docker");
+    return Status(Code::kInvalidArgument, "asked for " + state_dir);
+  };
+  const std::string text = "version: 2\nnode: {state_dir: /file}";
+  EXPECT_THAT(Load(text, "f.yaml", {}, plugins_.find(), choose).errors,
+              ElementsAre(HasSubstr("plugins.executor.auto: asked for /file")));
+  const LoadResult result = Load(text, "f.yaml",
+                                 {{"--engine-addr", "plugins.executor.docker.engine", "x", true},
+                                  {"--state-dir", "node.state_dir", "/flag"}},
+                                 plugins_.find(), choose);
+  EXPECT_THAT(result.errors, IsEmpty());
+  EXPECT_EQ(Plugin(result.config, "docker").settings.GetString("engine"), "x");
+}
+
+TEST_F(ConfigTest, OciBringsItsImagesInEveryVersion) {
+  for (const char* text : {"", "version: 2", "plugins: {components: }"}) {
+    EXPECT_THAT(Names(Good(text, {{"--executor", "plugins.executor", "oci"}})),
+                testing::Contains("images").Times(1))
+        << text;
+  }
+}
+
 TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
   const Result<std::string> printed = PrintDefault(plugins_.find(), plugins_.all());
   ASSERT_TRUE(printed.ok()) << printed.status();
   const NodeConfig from_print = Good(*printed);
-  const NodeConfig built_in = Good(BuiltInConfig());
+  const NodeConfig built_in = Good("version: 2");
+  EXPECT_EQ(from_print.version, 2);
   EXPECT_EQ(Names(from_print), Names(built_in));
   EXPECT_EQ(from_print.node.state_dir, built_in.node.state_dir);
   EXPECT_EQ(from_print.listen.control.mode, built_in.listen.control.mode);
   EXPECT_EQ(from_print.plugin_path, built_in.plugin_path);
-  EXPECT_TRUE(Plugin(from_print, "process").is_default);
+  EXPECT_TRUE(Plugin(from_print, "oci").is_default);
+  EXPECT_TRUE(Plugin(from_print, "network-overlay").settings.GetBool("optional"));
   EXPECT_EQ(Plugin(from_print, "scheduler").settings.GetStringList("filters"),
             Plugin(built_in, "scheduler").settings.GetStringList("filters"));
 }

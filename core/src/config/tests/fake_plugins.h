@@ -25,7 +25,10 @@ class FakePlugins {
     Add("agent", "agent/1", {});
     Add("executor-process", "executor/1", {});
     Add("executor-sim", "executor/1", kSim);
-    Add("network-overlay", "network/1", {});
+    Add("executor-oci", "executor/1", {});
+    Add("executor-docker", "executor/1", kDocker);
+    Add("network-overlay", "network/1", kOverlay);
+    Add("images", "images/1", {});
     Add("controlapi", "control/1", {});
     Add("dockerapi", "control/1", {});
     Add("orchestrator", "component/1", {});
@@ -67,6 +70,12 @@ class FakePlugins {
   static constexpr SettingDescriptor kSim[] = {
       {"cpus", SettingType::kInteger, "4", "Processors the node offers.", 1, 1024},
       {"labels", SettingType::kStringMap, "{}", "Engine labels."},
+  };
+  static constexpr SettingDescriptor kDocker[] = {
+      {"engine", SettingType::kString, "unix:///usual", "Where the engine is."},
+  };
+  static constexpr SettingDescriptor kOverlay[] = {
+      {"optional", SettingType::kBool, "false", "Start where it cannot work."},
   };
   static constexpr SettingDescriptor kScheduler[] = {
       {"strategy", SettingType::kChoice, "spread", "How nodes are preferred.", 0, 0,

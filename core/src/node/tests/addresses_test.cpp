@@ -84,6 +84,26 @@ TEST(AddressesTest, TheWayToAnotherMachineShowsTheOwnAddress) {
   EXPECT_EQ(OwnAddressTowards("127.0.0.1:4242"), "127.0.0.1");
 }
 
+TEST(AddressesTest, AnAddressOrAnInterfaceCanBeAdvertised) {
+  const std::vector<OwnAddress> own = {
+      {"fe80::1", true, false, "eth0"},     {"2001:db8::7", true, false, "eth0"},
+      {"192.0.2.7", false, false, "eth0"},  {"2001:db8::8", true, false, "eth1"},
+      {"192.0.2.20", false, false, "eth2"}, {"192.0.2.21", false, false, "eth2"}};
+  const auto resolve = [&own](const std::string& text) {
+    const auto address = ResolveAdvertised(text, own);
+    return address.ok() ? *address : "refused";
+  };
+  EXPECT_EQ(resolve("198.51.100.1"), "198.51.100.1");
+  EXPECT_EQ(resolve("198.51.100.1:9"), "198.51.100.1:9");
+  EXPECT_EQ(resolve("2001:db8::1"), "[2001:db8::1]");
+  EXPECT_EQ(resolve("[2001:db8::1]:9"), "[2001:db8::1]:9");
+  EXPECT_EQ(resolve("eth0"), "192.0.2.7");
+  EXPECT_EQ(resolve("eth1:9"), "[2001:db8::8]:9");
+  for (const char* bad : {"", "eth2", "eth9", "0.0.0.0", "::", "[::]:9", ":9", "eth0:", "eth0:0",
+                          "eth0:65536", "eth0:9x", "[::1", "[::1]9", "host.example"})
+    EXPECT_EQ(resolve(bad), "refused") << bad;
+}
+
 TEST(AddressesTest, ThisMachineHasItsLoopback) {
   bool loopback = false;
   for (const OwnAddress& own : OwnAddresses()) loopback |= own.text == "127.0.0.1";

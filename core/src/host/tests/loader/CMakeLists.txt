@@ -33,5 +33,5 @@ add_tiny(circle-b "TEST_ROLE=\"b/1\"" "TEST_REQUIRES=\"a/1\"")
 add_tiny(needy "TEST_REQUIRES=\"a/1\"")
 add_tiny(other-name "TEST_NAME=\"another-name\"")
 
-swarm_add_test(loader_test LABEL loader LINK swarm_core_internal SOURCES loader_test.cpp)
+swarm_add_test(loader_test LABEL loader WAITS LINK swarm_core_internal SOURCES loader_test.cpp)
 add_dependencies(loader_test ${modules})

@@ -238,7 +238,7 @@ TEST_F(LoaderTest, FileOfAnotherUser) {
   if (::chown(file.c_str(), 12345, 0) != 0) {
     // Nobody but root can give a file away; then the check is of a file that root owns.
     EXPECT_EQ(Load("good"), Status::Ok());
-    return;
+    GTEST_SKIP() << "giving a file away needs root";
   }
   EXPECT_THAT(Reason("good"),
               AllOf(HasSubstr("can be written by its owner, user 12345"),

@@ -1,0 +1,140 @@
+#include "node/membership_service.h"
+
+#include <optional>
+#include <utility>
+
+#include "swarmd/v1/membership.pb.h"
+
+namespace swarm::node {
+namespace {
+
+constexpr std::string_view kMembershipPrefix = "/swarmd.v1.Membership/";
+
+swarmd::v1::MembershipResponse::State StateOnWire(Standing standing) {
+  using Response = swarmd::v1::MembershipResponse;
+  switch (standing) {
+    case Standing::kOutside:
+      return Response::OUTSIDE;
+    case Standing::kLocked:
+      return Response::LOCKED;
+    case Standing::kWorker:
+      return Response::WORKER;
+    case Standing::kManager:
+      return Response::MANAGER;
+    case Standing::kEntering:
+      break;
+  }
+  return Response::ENTERING;
+}
+
+Status CheckHasCluster(Standing standing) {
+  if (standing == Standing::kOutside) return NotInCluster();
+  if (standing == Standing::kLocked) return ManagerLocked();
+  if (standing != Standing::kEntering) return {};
+  return {Code::kUnavailable, "this node is still entering its cluster: try again in a moment"};
+}
+
+}  // namespace
+
+void MembershipService::Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept {
+  if (context->listener() == Listener::kLocal) {
+    const std::string_view method = context->method();
+    const bool own = method.starts_with(kMembershipPrefix);
+    const Status status = own ? Serve(method.substr(kMembershipPrefix.size()), request, reply)
+                              : CheckHasCluster(membership_.standing());
+    if (!status.ok()) return reply(status);
+    if (own) return;
+  }
+  table_.Unary(std::move(context), std::move(request), std::move(reply));
+}
+
+void MembershipService::Stream(ServerStreamPtr stream) noexcept {
+  if (stream->context()->listener() == Listener::kLocal) {
+    if (stream->context()->method().starts_with(kMembershipPrefix)) return ServeStream(stream);
+    const Status status = CheckHasCluster(membership_.standing());
+    if (!status.ok()) return stream->Finish(status);
+  }
+  table_.Stream(std::move(stream));
+}
+
+// A listener hands on as a stream every call that the rpc table does not know.
+void MembershipService::ServeStream(const ServerStreamPtr& stream) {
+  stream->Read([this, stream](std::optional<Payload> request) {
+    if (!request) return stream->Finish({Code::kInvalidArgument, "no request was sent"});
+    Unary(stream->context(), std::move(*request), [stream](Result<Payload> reply) {
+      if (reply.ok()) stream->Send(std::move(*reply), [](bool) {});
+      stream->Finish(reply.status());
+    });
+  });
+}
+
+Status MembershipService::Serve(std::string_view method, const Payload& request,
+                                UnaryReply& reply) {
+  if (stopping_) return {Code::kUnavailable, "this node is stopping"};
+  if (method == "GetMembership") {
+    Respond(std::move(reply))(Status::Ok());
+    return {};
+  }
+  if (method == "LeaveCluster") {
+    SWARM_ASSIGN_OR_RETURN(const auto leave, request.As<swarmd::v1::LeaveClusterRequest>());
+    return Leave(leave->force(), reply);
+  }
+  Decision decision{Decision::kEnter};
+  if (method == "InitCluster") {
+    SWARM_ASSIGN_OR_RETURN(const auto init, request.As<swarmd::v1::InitClusterRequest>());
+    decision.entrance.auto_lock = init->auto_lock();
+    decision.advertise = init->advertise_address();
+  } else if (method == "JoinCluster") {
+    SWARM_ASSIGN_OR_RETURN(const auto join, request.As<swarmd::v1::JoinClusterRequest>());
+    if (join->address().empty())
+      return {Code::kInvalidArgument, "name the address of a manager to join"};
+    decision.entrance = {join->address(), join->token()};
+    decision.advertise = join->advertise_address();
+  } else if (method == "UnlockManager") {
+    SWARM_ASSIGN_OR_RETURN(const auto unlock, request.As<swarmd::v1::UnlockManagerRequest>());
+    if (unlock->key().empty()) return {Code::kInvalidArgument, "give the unlock key, SWMKEY-1-..."};
+    decision.kind = Decision::kUnlock;
+    decision.unlock_key = unlock->key();
+  } else if (method == "StepDown") {
+    decision.kind = Decision::kStepDown;
+  } else {
+    return {Code::kUnimplemented,
+            "unknown method " + std::string(method) + " for service swarmd.v1.Membership"};
+  }
+  membership_.Decide(std::move(decision), Respond(std::move(reply)));
+  return {};
+}
+
+Status MembershipService::Leave(bool force, UnaryReply& reply) {
+  const Standing standing = membership_.standing();
+  if (!force && standing == Standing::kEntering) {
+    return {Code::kFailedPrecondition,
+            "this node is still entering its cluster\nhint: `swarmctl leave --force` stops that"};
+  }
+  if (!force && (standing == Standing::kManager || standing == Standing::kLocked)) {
+    return {Code::kFailedPrecondition,
+            "this node is a manager\nhint: demote it first with `swarmctl node demote NODE`, or "
+            "run `swarmctl leave --force`. The last manager takes the cluster's services, secrets "
+            "and all other data with it"};
+  }
+  membership_.Decide({Decision::kStepDown},
+                     [this, done = Respond(std::move(reply))](const Status& status) mutable {
+                       if (!status.ok()) return done(status);
+                       membership_.Leave(std::move(done));
+                     });
+  return {};
+}
+
+Function<void(Status)> MembershipService::Respond(UnaryReply reply) {
+  return [this, reply = std::move(reply)](const Status& status) mutable {
+    if (!status.ok()) return reply(status);
+    const Membership::Now now = membership_.Look();
+    swarmd::v1::MembershipResponse response;
+    response.set_state(StateOnWire(now.standing));
+    response.set_node_id(now.node_id);
+    response.set_ready(ready_ && !stopping_);
+    reply(Payload::Of(std::move(response)));
+  };
+}
+
+}  // namespace swarm::node

@@ -1,0 +1,41 @@
+// Serves swarmd.v1.Membership to local callers, and passes all other calls on to the rpc table.
+// While the node is outside of any cluster or locked, it answers those with the command to type.
+#pragma once
+
+#include <atomic>
+#include <string_view>
+
+#include "node/own_membership.h"
+#include "rpc/call_target.h"
+
+namespace swarm::node {
+
+// Threading: [any]. Both references outlive it.
+class MembershipService final : public CallTarget {
+ public:
+  MembershipService(OwnMembership& membership, CallTarget& table)
+      : membership_(membership), table_(table) {}
+
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept override;
+  void Stream(ServerStreamPtr stream) noexcept override;
+
+  // The node has had a session.
+  void SetReady() { ready_ = true; }
+  // The node stops, so its loop takes no more decisions.
+  void SetStopping() { stopping_ = true; }
+
+ private:
+  void ServeStream(const ServerStreamPtr& stream);
+  // Calls `reply` unless it returns an error.
+  Status Serve(std::string_view method, const Payload& request, UnaryReply& reply);
+  Status Leave(bool force, UnaryReply& reply);
+  // Replies with the error, or with the node's state at that time.
+  Function<void(Status)> Respond(UnaryReply reply);
+
+  OwnMembership& membership_;
+  CallTarget& table_;
+  std::atomic<bool> ready_ = false;
+  std::atomic<bool> stopping_ = false;
+};
+
+}  // namespace swarm::node

@@ -1,0 +1,13 @@
+// A certificate for the control socket of a node that has none from a cluster.
+#pragma once
+
+#include "swarm/network.h"
+#include "swarm/status.h"
+
+namespace swarm::tls {
+
+// A new key and a certificate that nobody trusts. Clients of a unix socket rely on the socket's
+// permissions and do not check the certificate, but they do expect TLS.
+Result<Credentials> MakeSelfSigned();
+
+}  // namespace swarm::tls

@@ -1,0 +1,229 @@
+#include "membership_commands.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "errors.h"
+#include "join_command.h"
+#include "pki/text_keys.h"
+#include "swarmd/v1/membership.pb.h"
+#include "swarmkit/v1/ca.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+using State = swarmd::v1::MembershipResponse;
+
+// For a swarmd that was started a moment ago.
+constexpr Duration kStartTimeout = std::chrono::seconds(3);
+// For a node that stops and starts its plugins after it has left.
+constexpr Duration kRestartTimeout = std::chrono::seconds(60);
+constexpr Duration kPollInterval = std::chrono::milliseconds(20);
+
+// Each call has a connection of its own. An old one would wait a second before it tries again.
+Result<State> CallNode(Invocation& run, const std::string& method, Payload request) {
+  SWARM_ASSIGN_OR_RETURN(const auto channel, run.environment.connect(run.flags.String("socket")));
+  CallOptions options;
+  options.timeout = run.client.TimeLeft();
+  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+  const auto call =
+      channel->Call("/swarmd.v1.Membership/" + method, std::move(options), std::move(request),
+                    [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+  SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
+  SWARM_ASSIGN_OR_RETURN(const auto state, reply.As<State>());
+  return *state;
+}
+
+// Waits until the node answers.
+Status AwaitNode(Invocation& run, Duration timeout) {
+  const SteadyTime end = run.environment.steady() + timeout;
+  for (;;) {
+    const Status status = CallNode(run, "GetMembership", {}).status();
+    if (status.code() == Code::kUnimplemented) {
+      return {
+          Code::kFailedPrecondition,
+          "the node behind " + run.flags.String("socket") +
+              " is a Docker Engine or an older swarmd\nuse `docker swarm init`, `join`, `leave` "
+              "or `unlock` there"};
+    }
+    const bool lasting = status.ok() || status.code() == Code::kDeadlineExceeded ||
+                         status.message().find("ermission denied") != std::string::npos;
+    if (lasting || run.environment.steady() >= end || !run.environment.pause(kPollInterval))
+      return status;
+  }
+}
+
+template <class Request>
+Result<State> Change(Invocation& run, const std::string& method, Request request) {
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
+  const bool restarts =
+      state.ok() ? state->state() == State::OUTSIDE : state.status().code() == Code::kAborted;
+  if (!restarts) return state;
+  if (const Status back = AwaitNode(run, kRestartTimeout); !back.ok()) {
+    run.err += "Warning: swarmd does not answer any more; its log says why\n";
+  }
+  return state;
+}
+
+// Reads one line from the terminal without showing it, or else all of standard input.
+Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
+  std::string text;
+  if (run.environment.columns && run.environment.columns() > 0 && isatty(STDIN_FILENO) != 0) {
+    const char* typed = getpass(prompt);
+    text = typed != nullptr ? typed : "";
+  } else {
+    SWARM_ASSIGN_OR_RETURN(text, run.environment.read(""));
+  }
+  constexpr const char* kBlank = " \t\r\n";
+  text.erase(text.find_last_not_of(kBlank) + 1);
+  text.erase(0, text.find_first_not_of(kBlank));
+  SWARM_RETURN_IF_ERROR(CheckText(text));
+  return text;
+}
+
+std::string WithUsualPort(const std::string& address) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string::npos || address.ends_with(']')) return address + ":4242";
+  const bool bare_ipv6 = address.find(':') != colon && !address.starts_with('[');
+  return bare_ipv6 ? "[" + address + "]:4242" : address;
+}
+
+Status Init(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("init"));
+  swarmd::v1::InitClusterRequest request;
+  request.set_advertise_address(run.flags.String("advertise-addr"));
+  request.set_auto_lock(run.flags.Bool("autolock"));
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "InitCluster", std::move(request)));
+  run.out += "This node (" + state.node_id() + ") is now the manager of a new cluster.\n\n";
+  run.out += "To add a worker, run this on its machine:\n\n";
+  SWARM_RETURN_IF_ERROR(PrintWorkerJoinLine(run));
+  run.out += "\nTo add a manager, run `swarmctl node join-command manager` here.\n";
+  SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
+                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  if (lock.unlock_key().empty()) return Status::Ok();
+  run.out +=
+      "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
+      pki::FormatUnlockKey(lock.unlock_key()) + "\n";
+  return Status::Ok();
+}
+
+Status JoinCluster(Invocation& run) {
+  if (run.arguments.size() != 2 || run.arguments[0].empty() || run.arguments[1].empty() ||
+      run.arguments[0].starts_with("SWMTKN-")) {
+    return run.Misused(
+        "name a manager's address, then the join token; `swarmctl node join-command` on a manager "
+        "prints both");
+  }
+  swarmd::v1::JoinClusterRequest request;
+  request.set_address(WithUsualPort(run.arguments[0]));
+  request.set_token(run.arguments[1]);
+  if (request.token() == "-") {
+    SWARM_ASSIGN_OR_RETURN(*request.mutable_token(), ReadSecret(run, "Join token: "));
+    if (request.token().empty()) return Bad("standard input has no join token");
+  }
+  const std::string advertise = run.flags.String("advertise-addr");
+  request.set_advertise_address(advertise);
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", std::move(request)));
+  const bool manager = state.state() == State::MANAGER;
+  run.out += "This node (" + state.node_id() + ") has joined the cluster as a " +
+             (manager ? "manager" : "worker") + ".\n";
+  if (!manager && !advertise.empty()) {
+    run.err += "Note: the cluster knows a worker by the address from which it connects; " +
+               advertise + " counts once this node is promoted\n";
+  }
+  return Status::Ok();
+}
+
+Status Leave(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("leave"));
+  swarmd::v1::LeaveClusterRequest request;
+  request.set_force(run.flags.Bool("force"));
+  SWARM_RETURN_IF_ERROR(Change(run, "LeaveCluster", std::move(request)).status());
+  run.out += "This node has left its cluster.\n";
+  return Status::Ok();
+}
+
+Status Unlock(Invocation& run) {
+  if (!run.arguments.empty()) {
+    return run.Misused("unlock reads the key from standard input, where other users cannot see it");
+  }
+  // Nobody is asked for a key that is not needed.
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  if (before.state() != State::LOCKED) {
+    return {Code::kFailedPrecondition, "this node is not locked"};
+  }
+  swarmd::v1::UnlockManagerRequest request;
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
+  run.out += "This manager is unlocked.\n";
+  if (!state.ready()) {
+    run.err += "Note: the cluster has no leader yet; start and unlock a majority of its managers\n";
+  }
+  return Status::Ok();
+}
+
+FlagSpec AdvertiseFlag() {
+  return {"advertise-addr", 0, FlagKind::kString, "",
+          "IP address or network interface, with or without a port, at which other nodes reach "
+          "this one (default: detected)"};
+}
+
+}  // namespace
+
+Command InitCommand() {
+  return {"init",
+          {},
+          "",
+          "Found a cluster with this node as its manager",
+          {AdvertiseFlag(),
+           {"autolock", 0, FlagKind::kBool, "", "Make managers need an unlock key to start"}},
+          {},
+          Init};
+}
+
+Command JoinClusterCommand() {
+  return {
+      "join",
+      {},
+      "ADDRESS TOKEN",
+      "Take this node into a cluster",
+      {AdvertiseFlag()},
+      {},
+      JoinCluster,
+      Completes::kNothing,
+      "ADDRESS is a manager's; its port is 4242 unless you name one. The token decides whether\n"
+      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input."};
+}
+
+Command LeaveCommand() {
+  return {"leave",
+          {},
+          "",
+          "Take this node out of its cluster",
+          {{"force", 'f', FlagKind::kBool, "", "Leave even if this node is a manager"}},
+          {},
+          Leave,
+          Completes::kNothing,
+          "The node removes its tasks and all that it has of the cluster. The cluster lists it as\n"
+          "down until `swarmctl node remove` removes it there."};
+}
+
+Command UnlockCommand() {
+  return {"unlock",
+          {},
+          "",
+          "Unlock this manager",
+          {},
+          {},
+          Unlock,
+          Completes::kNothing,
+          "Asks for the cluster's unlock key, or reads it from standard input."};
+}
+
+}  // namespace swarm::ctl

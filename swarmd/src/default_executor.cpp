@@ -1,0 +1,91 @@
+#include "default_executor.h"
+
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <array>
+#include <fstream>
+#include <string_view>
+
+namespace swarm::daemon {
+namespace {
+
+constexpr const char* kChoiceFile = "/default-executor";
+// systemd may start the engine only when somebody connects to its socket.
+constexpr timeval kEngineTimeout = {20, 0};
+
+bool AnswersPing(int fd, const sockaddr_un& address) {
+  constexpr std::string_view kPing = "GET /_ping HTTP/1.0\r\n\r\n";
+  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kEngineTimeout, sizeof kEngineTimeout);
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kEngineTimeout, sizeof kEngineTimeout);
+  if (connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) return false;
+  if (send(fd, kPing.data(), kPing.size(), MSG_NOSIGNAL) < 0) return false;
+  std::array<char, std::string_view("HTTP/1.0 200").size()> start{};
+  if (recv(fd, start.data(), start.size(), MSG_WAITALL) < 0) return false;
+  const std::string_view line(start.data(), start.size());
+  return line.starts_with("HTTP/1.") && line.ends_with(" 200");
+}
+
+bool EngineAnswers(std::string_view engine) {
+  constexpr std::string_view kScheme = "unix://";
+  // Whoever names an engine on another machine wants it, and only the executor has its keys.
+  if (!engine.starts_with(kScheme)) return true;
+  engine.remove_prefix(kScheme.size());
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (engine.size() >= sizeof address.sun_path) return false;
+  engine.copy(address.sun_path, engine.size());
+  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const bool answers = AnswersPing(fd, address);
+  close(fd);
+  return answers;
+}
+
+}  // namespace
+
+DefaultExecutor::DefaultExecutor(const Flags& flags)
+    : starts_(flags.command == Flags::Command::kRun) {
+  for (const config::Override& flag : flags.overrides) {
+    if (flag.flag == "--engine-addr") engine_ = flag.value;
+  }
+}
+
+Result<std::string> DefaultExecutor::Choose(const std::string& state_dir) {
+  state_dir_ = state_dir;
+  std::ifstream file(state_dir + kChoiceFile);
+  remembered_ = file.is_open();
+  if (!remembered_) return chosen_ = starts_ && EngineAnswers(engine_) ? "docker" : "oci";
+  file.width(32);
+  file >> chosen_;
+  if (chosen_ == "docker" || chosen_ == "oci") return chosen_;
+  return Status(
+      Code::kInvalidArgument,
+      state_dir + kChoiceFile +
+          " says neither docker nor oci; write one of them, or remove the file to let the "
+          "node choose again");
+}
+
+Status DefaultExecutor::Remember(FileSystem& files, const Logger& logger) const {
+  if (chosen_.empty() || remembered_) return {};
+  const std::string path = state_dir_ + kChoiceFile;
+  Status saved = files.CreateDirectory(state_dir_, 0700);
+  if (saved.ok()) saved = WriteFileAtomically(files, path, chosen_ + "\n", 0600);
+  if (!saved.ok()) return saved.WithContext("node.state_dir");
+  logger.Info(chosen_ == "docker" ? "a Docker Engine answers, so this node uses the executor docker"
+                                  : "no Docker Engine answers, so this node uses the executor oci",
+              {{"engine", engine_}, {"remembered_in", path}});
+  return {};
+}
+
+std::string DefaultExecutor::Note() const {
+  if (chosen_.empty()) return "";
+  if (remembered_)
+    return "the executor auto is " + chosen_ + ", as " + state_dir_ + kChoiceFile + " says";
+  return "the executor auto becomes docker if an engine answers at " + engine_ +
+         " at the first start, else oci";
+}
+
+}  // namespace swarm::daemon

@@ -1,0 +1,36 @@
+// The executor for which `use: auto` stands: docker if a Docker Engine answers at the node's first
+// start, else oci. The node remembers the choice, because its images and volumes are with that
+// executor, and an engine that is down at a later start must not change it.
+#pragma once
+
+#include <string>
+
+#include "flags.h"
+#include "swarm/files.h"
+#include "swarm/log.h"
+#include "swarm/status.h"
+
+namespace swarm::daemon {
+
+// Threading: [blocking].
+class DefaultExecutor {
+ public:
+  explicit DefaultExecutor(const Flags& flags);
+
+  // See config::ChooseExecutor. Only a start asks the engine; for other commands a new node has
+  // oci.
+  Result<std::string> Choose(const std::string& state_dir);
+  // Saves a new choice. Does nothing if Choose was not called.
+  Status Remember(FileSystem& files, const Logger& logger) const;
+  // What `config check` says about the choice; empty if Choose was not called.
+  std::string Note() const;
+
+ private:
+  const bool starts_;
+  std::string engine_ = "unix:///var/run/docker.sock";
+  std::string state_dir_;
+  std::string chosen_;
+  bool remembered_ = false;
+};
+
+}  // namespace swarm::daemon

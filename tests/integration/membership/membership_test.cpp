@@ -1,0 +1,330 @@
+// What a person does at the local node. No command is repeated to wait for a result, because each
+// one promises that the node is settled when it returns.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "support/cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+using Words = std::vector<std::string>;
+
+constexpr const char* kSimulated =
+    "version: 2\nplugins:\n  executor: [{use: sim}]\n  network: {use: none}\n";
+
+class LocalNode : public Manager {
+ public:
+  explicit LocalNode(const std::string& yaml = kSimulated) { Configure(yaml); }
+
+  void Configure(const std::string& yaml) { WriteText(folder() / "swarmd.yaml", yaml); }
+  // Whether it runs, be it ready or waiting.
+  bool Run(Words flags = {}) {
+    flags.insert(flags.end(), {"--config", folder() / "swarmd.yaml"});
+    Start(flags);
+    return process().running();
+  }
+  bool Restart(const Words& flags = {}, int signal = SIGTERM) {
+    process().Signal(signal);
+    return process().Wait() >= 0 && Run(flags);
+  }
+  // The output of a command that must succeed.
+  std::string Ok(const Words& command) {
+    const Finished finished = Ctl(command);
+    EXPECT_EQ(finished.code, 0) << command[0] << ": " << finished.err << log();
+    return finished.out;
+  }
+  // The error of a command that must fail.
+  std::string Error(const Words& command) {
+    const Finished finished = Ctl(command);
+    EXPECT_EQ(finished.code, 255) << command[0] << ": " << finished.out << log();
+    return finished.err;
+  }
+  Finished Type(const std::string& input, const Words& command) {
+    WriteText(folder() / "typed", input);
+    Words all = {
+        "sh", "-c",    R"("$@" < "$0")", folder() / "typed", BuildDirectory() + "/bin/swarmctl",
+        "-s", socket()};
+    all.insert(all.end(), command.begin(), command.end());
+    return Execute(all);
+  }
+  // "join", the address and the token.
+  Words JoinLine(const std::string& role) {
+    const std::string text = Ok({"node", "join-command", role});
+    const std::string address = WordAfter(text, "swarmctl join ");
+    return {"join", address, WordAfter(text, "swarmctl join " + address + " ")};
+  }
+  bool IsOutside() { return Error({"node", "ls"}).find("`swarmctl init`") != std::string::npos; }
+
+  static std::string WordAfter(const std::string& text, const std::string& start) {
+    const std::size_t at = text.find(start);
+    if (at == std::string::npos) return "";
+    const std::size_t from = at + start.size();
+    return text.substr(from, text.find_first_of(" )\n", from) - from);
+  }
+};
+
+std::string IdIn(const std::string& output) { return LocalNode::WordAfter(output, "This node ("); }
+
+std::string KeyIn(const std::string& output) {
+  return "SWMKEY-" + LocalNode::WordAfter(output, "SWMKEY-");
+}
+
+TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
+  LocalNode node;
+  ASSERT_TRUE(node.Run()) << node.log();
+  for (const Words& command : std::vector<Words>{
+           {"node", "ls"}, {"info"}, {"events"}, {"service", "logs", "web"}, {"stack", "ls"}}) {
+    EXPECT_THAT(node.Error(command), HasSubstr("`swarmctl init` founds one")) << command[0];
+  }
+  EXPECT_THAT(node.Error({"leave"}), HasSubstr("in no cluster"));
+  EXPECT_THAT(node.Error({"unlock"}), HasSubstr("not locked"));
+  ASSERT_TRUE(node.Restart());
+  EXPECT_TRUE(node.IsOutside());
+
+  const std::string said = node.Ok({"init"});
+  const Words join = node.JoinLine("worker");
+  EXPECT_THAT(said, HasSubstr("    swarmctl join " + join[1] + " " + join[2] + "\n"));
+  EXPECT_THAT(node.Ok({"cluster", "inspect", "--format", "json"}), HasSubstr("\"swarm.version\""));
+  EXPECT_THAT(node.Error({"init"}), HasSubstr("in a cluster already"));
+  ASSERT_TRUE(node.Restart({}, SIGKILL));
+  EXPECT_EQ(node.Ok({"node", "ls", "-q"}), IdIn(said) + "\n");
+}
+
+TEST(MembershipTest, AClientLeavesAsksAndFoundsManyTimes) {
+  LocalNode node;
+  ASSERT_TRUE(node.Run()) << node.log();
+  for (int round = 0; round < 12 && !HasFailure(); ++round) {
+    const std::string id = IdIn(node.Ok({"init"}));
+    EXPECT_THAT(node.Ok({"node", "ls"}), HasSubstr("READY"));
+    node.Ok({"node", "update", id, "--label", "zone=a"});
+    EXPECT_EQ(node.Ok({"service", "ls", "-q"}), "");
+    node.Ok({"service", "create", "--name", "web", "--image", "web"});
+    EXPECT_THAT(node.Error({"leave"}), HasSubstr("`swarmctl leave --force`"));
+    node.Ok({"leave", "--force"});
+    EXPECT_TRUE(node.IsOutside());
+  }
+}
+
+TEST(MembershipTest, ANodeJoinsAndLeavesInBothRoles) {
+  LocalNode first;
+  LocalNode second;
+  ASSERT_TRUE(first.Run() && second.Run());
+  first.Ok({"init"});
+  const Words as_worker = first.JoinLine("worker");
+  const std::string joined = second.Ok(as_worker);
+  EXPECT_THAT(joined, HasSubstr("as a worker"));
+  EXPECT_THAT(first.Ok({"node", "inspect", IdIn(joined)}), HasSubstr("READY"));
+  EXPECT_EQ(Execute({"grep", "-rqF", as_worker[2], second.folder().path()}).code, 1);
+  ASSERT_TRUE(second.Restart());
+  for (const Words& command : std::vector<Words>{{"node", "ls"}, {"events"}})
+    EXPECT_THAT(second.Error(command), HasSubstr("`swarmctl node promote`")) << command[0];
+  EXPECT_THAT(second.Error(as_worker), HasSubstr("`swarmctl leave`"));
+  second.Ok({"leave"});
+
+  const Words as_manager = first.JoinLine("manager");
+  const Finished typed = second.Type(as_manager[2] + "\r\n", {"join", as_manager[1], "-"});
+  ASSERT_THAT(typed.out, HasSubstr("as a manager")) << typed.err;
+  second.Ok({"service", "create", "--name", "web", "--image", "web", "--replicas", "0"});
+  second.Ok({"leave", "--force"});
+  // Of two managers, one alone would have no majority.
+  first.Ok({"--timeout", "20s", "service", "remove", "web"});
+
+  // The leader can leave too.
+  second.Ok(as_manager);
+  first.Ok({"leave", "--force"});
+  second.Ok({"--timeout", "20s", "service", "create", "--name", "db", "--image", "db"});
+}
+
+TEST(MembershipTest, AJoinThatFailsLeavesTheNodeOutside) {
+  LocalNode manager;
+  LocalNode node;
+  ASSERT_TRUE(manager.Run() && node.Run());
+  node.Ok({"init"});
+  const std::string foreign = node.JoinLine("worker")[2];
+  node.Ok({"leave", "--force"});
+  manager.Ok({"init"});
+  const Words old = manager.JoinLine("worker");
+  manager.Ok({"node", "join-command", "worker", "--rotate"});
+
+  EXPECT_THAT(node.Error({"join", old[1]}), HasSubstr("then the join token"));
+  EXPECT_THAT(node.Error({"join", old[2], old[1]}), HasSubstr("then the join token"));
+  EXPECT_THAT(node.Error({"join", old[1], "SWMTKN-1-x"}), HasSubstr("invalid join token"));
+  EXPECT_THAT(node.Error({"join", old[1], foreign}), HasSubstr("of another cluster"));
+  EXPECT_THAT(node.Error({"join", "127.0.0.1:1", old[2]}),
+              HasSubstr("is a manager running at 127.0.0.1:1"));
+  EXPECT_THAT(node.Error(old), HasSubstr("the token was rotated"));
+  EXPECT_TRUE(node.IsOutside());
+  ASSERT_TRUE(node.Restart());
+  EXPECT_TRUE(node.IsOutside());
+  node.Ok(manager.JoinLine("worker"));
+}
+
+TEST(MembershipTest, AJoinThatIsInterruptedFoundsNoCluster) {
+  LocalNode manager;
+  LocalNode node;
+  ASSERT_TRUE(manager.Run() && node.Run());
+  manager.Ok({"init"});
+  const Words join = manager.JoinLine("worker");
+  manager.process().Signal(SIGSTOP);
+  for (const bool killed : {true, false}) {
+    const std::size_t from = node.log().size();
+    Process client(
+        {BuildDirectory() + "/bin/swarmctl", "-s", node.socket(), "join", join[1], join[2]},
+        node.folder() / "client.log");
+    EXPECT_TRUE(Eventually(
+        [&] { return node.log().find("joining a cluster", from) != std::string::npos; }));
+    EXPECT_THAT(node.Error({"init"}), HasSubstr("entering a cluster already"));
+    if (killed) {
+      EXPECT_TRUE(node.Restart({}, SIGKILL));
+    } else {
+      node.Ok({"leave", "--force"});
+    }
+    EXPECT_EQ(client.Wait(), 255);
+    EXPECT_TRUE(node.IsOutside());
+  }
+  manager.process().Signal(SIGCONT);
+}
+
+TEST(MembershipTest, AnInitWhosePortIsTakenCanBeRepeated) {
+  LocalNode other;
+  ASSERT_TRUE(other.Run());
+  other.Ok({"init"});
+  const std::string address = other.JoinLine("worker")[1];
+  LocalNode node;
+  node.ListenOn(address);
+  ASSERT_TRUE(node.Run());
+  EXPECT_THAT(node.Error({"init"}), HasSubstr(address));
+  EXPECT_TRUE(node.IsOutside());
+  other.Ok({"leave", "--force"});
+  node.Ok({"init"});
+}
+
+TEST(MembershipTest, TheAdvertisedAddressIsKeptUntilTheNodeLeaves) {
+  LocalNode node;
+  ASSERT_TRUE(node.Run());
+  for (const char* bad : {"no-such-interface", "0.0.0.0", "127.0.0.2:70000"})
+    EXPECT_THAT(node.Error({"init", "--advertise-addr", bad}), HasSubstr("cannot advertise"));
+  EXPECT_THAT(node.Ok({"init", "--advertise-addr", "127.0.0.2:5000"}),
+              HasSubstr("join 127.0.0.2:5000 "));
+  ASSERT_TRUE(node.Restart());
+  EXPECT_EQ(node.JoinLine("worker")[1], "127.0.0.2:5000");
+  node.Ok({"leave", "--force"});
+  EXPECT_THAT(node.Ok({"init"}), HasSubstr("join 127.0.0.1:"));
+  node.Ok({"leave", "--force"});
+  EXPECT_THAT(node.Ok({"init", "--advertise-addr", "lo:6000"}), HasSubstr("join 127.0.0.1:6000 "));
+  node.Ok({"leave", "--force"});
+  ASSERT_TRUE(node.Restart({"--advertise-remote-api", "127.0.0.3:5000"}));
+  EXPECT_THAT(node.Error({"init", "--advertise-addr", "lo"}), HasSubstr("listen.advertise"));
+}
+
+TEST(MembershipTest, ALockedManagerWithoutItsKeyFileWaitsForTheKey) {
+  LocalNode node;
+  ASSERT_TRUE(node.Run());
+  const std::string said = node.Ok({"init", "--autolock"});
+  ASSERT_TRUE(Eventually([&] {
+    return ReadText(node.state() + "/certificates/swarm-node.key").find("ENCRYPTED") !=
+           std::string::npos;
+  }));
+  node.Configure(kSimulated + ("node: {unlock_key_file: " + node.folder() / "gone" + "}\n"));
+  ASSERT_TRUE(node.Restart()) << node.log();
+  for (const Words& command : std::vector<Words>{{"node", "ls"}, {"events"}, {"init"}})
+    EXPECT_THAT(node.Error(command), HasSubstr("`swarmctl unlock`")) << command[0];
+  EXPECT_THAT(node.Error({"leave"}), HasSubstr("--force"));
+  EXPECT_THAT(node.Type("", {"unlock"}).err, HasSubstr("give the unlock key"));
+  EXPECT_EQ(node.Type("nonsense\n", {"unlock"}).code, 255);
+  EXPECT_THAT(node.Type("SWMKEY-1-" + std::string(43, 'A'), {"unlock"}).err,
+              HasSubstr("not the one"));
+  EXPECT_EQ(node.Type(KeyIn(said) + "\n", {"unlock"}).out, "This manager is unlocked.\n");
+  EXPECT_EQ(node.Ok({"node", "ls", "-q"}), IdIn(said) + "\n");
+
+  // Whoever has lost the key can begin anew.
+  ASSERT_TRUE(node.Restart());
+  node.Ok({"leave", "--force"});
+  node.Ok({"init"});
+}
+
+TEST(MembershipTest, TheFirstOfTwoLockedManagersDoesNotWaitForTheOther) {
+  LocalNode first;
+  LocalNode second;
+  ASSERT_TRUE(first.Run() && second.Run());
+  const std::string key = KeyIn(first.Ok({"init", "--autolock"}));
+  second.Ok(first.JoinLine("manager"));
+  first.process().Signal(SIGKILL);
+  ASSERT_TRUE(second.Restart({}, SIGKILL));
+  const Finished unlocked = second.Type(key, {"unlock"});
+  EXPECT_EQ(unlocked.code, 0);
+  EXPECT_THAT(unlocked.err, HasSubstr("no leader yet"));
+  second.Ok({"leave", "--force"});
+}
+
+TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
+  LocalNode old("plugins: {executor: [{use: sim}]}\n");
+  ASSERT_TRUE(old.Run());
+  const std::string id = old.Ok({"node", "ls", "-q"});
+  EXPECT_THAT(old.Error({"init"}), HasSubstr("`version: 2`"));
+  old.Configure(kSimulated);
+  ASSERT_TRUE(old.Restart());
+  EXPECT_EQ(old.Ok({"node", "ls", "-q"}), id);
+  EXPECT_THAT(old.Ok({"cluster", "inspect", "--format", "json"}), Not(HasSubstr("swarm.version")));
+
+  const Words join = old.JoinLine("worker");
+  const Words flags = {"--join-addr", join[1], "--join-token", join[2]};
+  LocalNode worker;
+  ASSERT_TRUE(worker.Run(flags));
+  worker.Ok({"leave"});
+  ASSERT_TRUE(worker.Restart(flags));
+  EXPECT_TRUE(worker.IsOutside());
+}
+
+TEST(DefaultsTest, TheExecutorIsChosenOnceByWhetherAnEngineAnswers) {
+  // Its Docker socket answers a ping as an engine does.
+  LocalNode engine;
+  ASSERT_TRUE(engine.Run());
+  const Words there = {"--engine-addr", "unix://" + engine.folder() / "swarmd-docker.sock"};
+  const Words absent = {"--engine-addr", "unix://" + engine.folder() / "absent.sock"};
+  for (const bool answers : {true, false}) {
+    LocalNode node("version: 2\nplugins: {network: {use: none}}\n");
+    const std::string chosen = answers ? "docker" : "oci";
+    ASSERT_TRUE(node.Run(answers ? there : absent)) << node.log();
+    EXPECT_THAT(node.log(), HasSubstr("uses the executor " + chosen));
+    ASSERT_TRUE(node.Restart(answers ? absent : there)) << node.log();
+    const Words check = {BuildDirectory() + "/bin/swarmd", "-d", node.state(), "config", "check",
+                         node.folder() / "swarmd.yaml"};
+    EXPECT_THAT(Execute(check).out, HasSubstr("the executor auto is " + chosen));
+    WriteText(node.state() + "/default-executor", "");
+    EXPECT_THAT(Execute(check).err, HasSubstr("default-executor says neither"));
+  }
+}
+
+TEST(DefaultsTest, ANodeWithoutRightsFoundsACluster) {
+  LocalNode node("version: 2\n");
+  if (geteuid() == 0) {
+    Words nobody = {"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"};
+    node.RunThrough(nobody);
+    nobody.insert(nobody.end(), {BuildDirectory() + "/bin/swarmd", "--version"});
+    if (Execute(nobody).code != 0) GTEST_SKIP() << "the user nobody cannot run this build";
+    std::filesystem::permissions(node.folder().path(), std::filesystem::perms::all);
+  }
+  ASSERT_TRUE(node.Run({"--engine-addr", "unix://" + node.folder() / "absent.sock"})) << node.log();
+  node.Ok({"init"});
+  EXPECT_THAT(node.Ok({"node", "ls"}), HasSubstr("READY"));
+}
+
+TEST(DefaultsTest, BothProgramsPrintTheSameVersion) {
+  const std::string daemon = Execute({BuildDirectory() + "/bin/swarmd", "--version"}).out;
+  ASSERT_THAT(daemon, testing::MatchesRegex("swarmd [0-9]+\\.[0-9]+\\.[0-9]+\n"));
+  EXPECT_EQ(Execute({BuildDirectory() + "/bin/swarmctl", "--version"}).out,
+            "swarmctl" + daemon.substr(daemon.find(' ')));
+}
+
+}  // namespace
+}  // namespace swarm::test
