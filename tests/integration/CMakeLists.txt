@@ -80,7 +80,8 @@ swarm_add_test(operator_test LABEL integration WAITS TIMEOUT 600 SOURCES operato
 add_dependencies(operator_test failing_sync)
 swarm_add_test(monitoring_test LABEL integration WAITS TIMEOUT 300 SOURCES monitoring_test.cpp
   LINK swarm_test_support swarm_core_internal swarm_http)
-swarm_add_test(webview_page_test LABEL integration WAITS TIMEOUT 300 SOURCES webview_test.cpp
+# A browser keeps the processor busy too.
+swarm_add_test(webview_page_test LABEL integration TIMEOUT 300 SOURCES webview_test.cpp
   LINK swarm_test_support swarm_core_internal swarm_http)
 
 # Nodes of several makes in one cluster.

@@ -89,8 +89,8 @@ TEST_F(DockerMembershipTest, AManagerFoundsALockedSwarmAndIsUnlocked) {
   EXPECT_THAT(Docker(first_, {"swarm", "leave"}), HasSubstr("--force"));
   EXPECT_EQ(Docker(first_, {"swarm", "leave", "--force"}), "Node left the swarm.\n");
   EXPECT_THAT(Docker(first_, {"swarm", "leave"}), HasSubstr("not part of a swarm"));
-  EXPECT_THAT(Docker(first_, {"swarm", "init", "--advertise-addr", "10.0.0.1"}),
-              HasSubstr("--advertise-remote-api 10.0.0.1"));
+  EXPECT_THAT(Docker(first_, {"swarm", "init", "--advertise-addr", "no-such-interface"}),
+              HasSubstr("cannot advertise"));
   EXPECT_THAT(Docker(first_, {"swarm", "init", "--autolock"}), HasSubstr("Swarm initialized"));
   std::string key = Docker(first_, {"swarm", "unlock-key", "-q"});
   ASSERT_THAT(key, HasSubstr("SWMKEY-1-"));

@@ -228,7 +228,14 @@ TEST_F(MixedServicesTest, ANetworkThatIsMadeAnewIsTheNewOneOnOurNode) {
   EXPECT_TRUE(Eventually([] { return Docker("network rm anew").code == 0; }));
   Good("network create --scope swarm --driver bridge --internal anew");
   Create("inside", std::string(kOnOurs) + "--network anew");
-  EXPECT_THAT(InsideBelow("inside", "ip route"), Not(HasSubstr("default")));
+  const Finished network = below_->Docker(
+      {"inspect", "-f", "{{.NetworkSettings.Networks.anew.NetworkID}}", ContainerBelow("inside")});
+  EXPECT_EQ(DockerOf(*below_, "network inspect -f {{.Internal}} " + Lines(network).at(0)).out,
+            "true\n");
+  // Debian 12's engine sets a default route on an internal network too, and drops what takes it.
+  if (NewestRelease() == EngineRelease::kNewer) {
+    EXPECT_THAT(InsideBelow("inside", "ip route"), Not(HasSubstr("default")));
+  }
 }
 
 // Names are looked for as such, not as the beginning of an id.

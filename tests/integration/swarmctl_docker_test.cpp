@@ -30,7 +30,10 @@ std::string Comparable(std::string text) {
   text = std::regex_replace(text, std::regex("\\b20[0-9-]+T[0-9:.]+Z"), "TIME");
   text = std::regex_replace(text, std::regex("\\b[0-9a-z]{25}\\b"), "ID");
   text = std::regex_replace(text, std::regex("\\b(now|[0-9]+ seconds? ago)"), "AGO");
-  return std::regex_replace(text, std::regex(" +"), " ");
+  text = std::regex_replace(text, std::regex(" +"), " ");
+  // Only swarmd reports its version in `node ls`.
+  text = std::regex_replace(text, std::regex("(Manager Status) Version(\n[- ]+) -+\n"), "$1$2\n");
+  return std::regex_replace(text, std::regex("(REACHABLE \\*) [0-9.]+\n"), "$1\n");
 }
 
 // The only manager of a swarm.

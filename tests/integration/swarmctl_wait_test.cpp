@@ -39,7 +39,9 @@ class SwarmctlWaitTest : public testing::Test {
 };
 
 TEST_F(SwarmctlWaitTest, DrawsItsProgressInPlaceOnATerminal) {
-  TerminalProgram program(Line("web", {"--replicas", "4", "--args", "sleep,3600"}));
+  // Without the label, a warning would say that the image is ignored.
+  TerminalProgram program(Line(
+      "web", {"--replicas", "4", "--args", "sleep,3600", "--label", "swarm.executor=process"}));
   EXPECT_EQ(program.Wait(), 0) << program.bytes();
   const auto lines = program.screen().Lines();
   // The id, the block in its last state, and the end: nothing of the states before is left.

@@ -132,7 +132,7 @@ TEST_F(ShippedPluginsTest, PrintedDefaultLoadsToTheBuiltInConfiguration) {
   ASSERT_TRUE(printed.ok()) << printed.status();
   const config::LoadResult again = config::Load(*printed, "printed", {}, Finder());
   EXPECT_THAT(again.errors, IsEmpty()) << *printed;
-  const config::LoadResult built_in = config::Load("", "built-in", {}, Finder());
+  const config::LoadResult built_in = config::Load("version: 2", "built-in", {}, Finder());
   ASSERT_EQ(again.config.plugins.size(), built_in.config.plugins.size());
   for (std::size_t i = 0; i < built_in.config.plugins.size(); ++i)
     EXPECT_EQ(again.config.plugins[i].name, built_in.config.plugins[i].name);
