@@ -47,6 +47,10 @@ Result<Login> ParseServiceLogin(std::string_view encoded) {
   if (!body.is_object()) return wrong;
   Login out{TextAt(body, "username"), TextAt(body, "password"), TextAt(body, "identitytoken"),
             TextAt(body, "registrytoken")};
+  // The token goes into a header as it is, where a line break would begin another one.
+  if (std::any_of(out.registry_token.begin(), out.registry_token.end(),
+                  [](unsigned char c) { return c < ' '; }))
+    return wrong;
   // An older form of the two.
   const std::string both = TextAt(body, "auth");
   if (!out.empty() || both.empty()) return out;

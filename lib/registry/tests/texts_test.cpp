@@ -57,6 +57,7 @@ TEST(Logins, AreReadAsDockersClientWritesThem) {
   EXPECT_EQ(*service(R"({"auth":")" + EncodeBase64("me:pa:ss") + R"("})"),
             (Login{"me", "pa:ss", "", ""}));
   EXPECT_TRUE(service("{}")->empty());
+  EXPECT_FALSE(service(R"({"registrytoken":"t\r\nHost: other"})").ok());
   EXPECT_TRUE(ParseServiceLogin("")->empty());
   // The alphabet of URLs, without padding.
   EXPECT_EQ(ParseServiceLogin("eyJ1c2VybmFtZSI6Ij8_Pz4-PiJ9")->username,
