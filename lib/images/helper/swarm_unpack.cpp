@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -33,7 +34,9 @@ void UnpackLayer(std::uint64_t reserve, const std::vector<std::string>& folders)
   // Libraries load settings and modules at their first use. After the chroot they would find those
   // of the archive, so OpenSSL (in Input) and iconv, which libarchive calls, are used before it.
   Input input;
-  iconv_open(nl_langinfo(CODESET), "UTF-8");
+  iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
+  Check(reinterpret_cast<std::intptr_t>(converter) == -1 ? -1 : iconv_close(converter), "load",
+        "iconv");
   if (fchdir(root.get()) != 0 || chroot(".") != 0) {
     Fail(kHelperCannotWork,
          "unpacking needs the right to change the root folder; run swarmd as root");

@@ -1,6 +1,7 @@
 #include "pull.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -33,16 +34,16 @@ Result<ImagePtr> Pull::Run() {
     parts_.collector.Sweep();
   }
   // A registry that limits its rate still says what a tag means, and refuses only the manifest.
-  if (!image.ok() && MayPass(image.status()) && !IsDiskFull(image.status()) &&
-      request_.manifest.empty() && !target.name.loaded) {
-    const auto own = parts_.catalog.Find(request_.full_name);
-    if (!own || own->digest == target.name.digest) return image;
-    parts_.options.log("The node's own " + ShortName(request_.full_name) +
-                       " is used, although there is a newer one: " + image.status().message());
-    return Obtain(
-        {{own->digest, own->manifest, own->loaded, false, own->named_at}, {Source::kPeers}});
-  }
-  return image;
+  const bool fall_back = MayPass(image.status()) && !IsDiskFull(image.status()) && fallback_ &&
+                         fallback_->name.digest != target.name.digest;
+  if (!fall_back) return image;
+  ReportFallback(image.status());
+  return Obtain(*fallback_);
+}
+
+void Pull::ReportFallback(const Status& why) const {
+  parts_.options.log("The cluster's own " + ShortName(request_.full_name) +
+                     " is used, because its registry does not give it: " + why.message());
 }
 
 Result<Pull::Target> Pull::Resolve() {
@@ -85,12 +86,11 @@ Result<Pull::Target> Pull::Resolve() {
   if (digest.ok()) {
     Target target{{*digest, "", false, false, parts_.clock.Now()}, {Source::kRegistry}};
     if (peer.ok()) target.sources.push_back(Source::kPeers);
+    fallback_ = std::move(best);
     return target;
   }
   if (!best || digest.status().code() == Code::kCancelled) return WithAdvice(digest.status());
-  parts_.options.log(
-      "The cluster's own " + ShortName(request_.full_name) +
-      " is used, because its registry does not give it: " + digest.status().message());
+  ReportFallback(digest.status());
   return *best;
 }
 
@@ -242,7 +242,9 @@ Status Pull::FetchBlob(const Descriptor& blob, bool manifest, const std::vector<
 }
 
 Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
-                      const std::vector<Source>& sources, const std::stop_token& stop) {
+                      std::vector<Source> sources, const std::stop_token& stop) {
+  if (peers_first_ && sources.front() == Source::kRegistry)
+    std::reverse(sources.begin(), sources.end());
   std::uint64_t furthest = incoming.size();
   for (int failures = 1;; ++failures) {
     Status why;
@@ -255,7 +257,10 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
       if (stop.stop_requested()) return Stopped();
       if (incoming.error().ok() && (result.ok() || incoming.overflowed())) {
         result = incoming.Commit();
-        if (result.ok()) return result;
+        if (result.ok()) {
+          peers_first_ = source == Source::kPeers;
+          return result;
+        }
         // The wrong bytes may be those of an earlier attempt, or of a mirror.
         const bool mirrored = source == Source::kRegistry &&
                               std::exchange(download.from_mirrors, false) &&

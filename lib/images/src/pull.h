@@ -2,9 +2,11 @@
 // lacks, and unpacks it.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -54,12 +56,13 @@ class Pull : public std::enable_shared_from_this<Pull> {
   Status UnpackLayer(const Image& image, std::size_t index);
   Status FetchBlob(const Descriptor& blob, bool manifest, const std::vector<Source>& sources,
                    const std::stop_token& stop);
-  Status Transfer(registry::Download download, IncomingBlob& incoming,
-                  const std::vector<Source>& sources, const std::stop_token& stop);
+  Status Transfer(registry::Download download, IncomingBlob& incoming, std::vector<Source> sources,
+                  const std::stop_token& stop);
   Status ReadFromPeers(const std::string& digest, IncomingBlob& incoming,
                        const std::stop_token& stop);
   // Waits before another attempt. Returns `why` if the registry asks for too long a wait.
   Status Pause(int failures, const Status& why, const std::stop_token& stop);
+  void ReportFallback(const Status& why) const;
   Status WithAdvice(const Status& of_registry) const;
   Peers::Request Task() const;
   void Pin(std::vector<std::string> keys);
@@ -72,7 +75,10 @@ class Pull : public std::enable_shared_from_this<Pull> {
   registry::Reference reference_;
   registry::Login login_;
   bool timed_out_ = false;
+  std::optional<Target> fallback_;  // for when the registry names an image and does not give it
   std::vector<std::shared_ptr<void>> pins_;
+  // Once other nodes have had to step in, no further blob waits for the registry first.
+  std::atomic<bool> peers_first_ = false;
 
   mutable std::mutex mutex_;  // guards what follows
   Peers::Request task_;

@@ -75,8 +75,9 @@ Status Remote::Fetch(const registry::Reference& image, const registry::Login& lo
 
 Result<Duration> Remote::RetryAfter(const std::string& registry, const registry::Login& login,
                                     const std::stop_token& stop) {
-  return AskClient<Result<Duration>>(
-      stop, [this, registry, login](auto done) { done(client_->RetryAfter(registry, login)); });
+  return AskClient<Result<Duration>>(stop, [this, registry, login](const auto& done) {
+    done(client_->RetryAfter(registry, login));
+  });
 }
 
 Result<PeerImage> Remote::ResolveAtPeers(const Peers::Request& request,

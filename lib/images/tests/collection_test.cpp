@@ -64,7 +64,7 @@ class SmallDiskTest : public testing::Test {
  protected:
   void SetUp() override {
     mount_.emplace("tmpfs", node_.folder, "size=10000000");
-    if (!*mount_) GTEST_SKIP() << "needs the right to mount";
+    if (!*mount_) GTEST_SKIP() << "this process lacks the right to mount";
     ASSERT_EQ(node_.Open([](StoreOptions& options) {
       options.collect_above_percent = 70;
       options.collect_down_to_percent = 65;

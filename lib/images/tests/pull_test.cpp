@@ -209,13 +209,14 @@ TEST_F(PullTest, FollowsItsPolicyAndKeepsLeasesOverARestart) {
   EXPECT_THAT(node_.Fetch("../t", name_), FailsWith(Code::kInvalidArgument, "no id of a task"));
 }
 
-TEST_F(PullTest, UsesItsOwnImageIfOnlyTheNewerManifestIsRefused) {
-  ASSERT_THAT(node_.Fetch("a", name_), Succeeds());
+TEST_F(PullTest, UsesTheClustersImageIfOnlyTheNewerManifestIsRefused) {
+  JoinOther();
+  ASSERT_THAT(other_.node.Fetch("a", name_), Succeeds());
   Push(server_, "team/app:v1", ImageWith("", "newer"));
   server_.Intercept([](const Request& request) {
     return request.method == "GET" ? Answer(429, "Retry-After: 3600\r\n") : "";
   });
-  EXPECT_EQ(node_.Fetch("b", name_)->id, image_.id);
+  for (Node* node : {&other_.node, &node_}) EXPECT_EQ(node->Fetch("b", name_)->id, image_.id);
 }
 
 TEST_F(PullTest, LogsInOverTlsWithAPrivateAuthority) {
@@ -411,7 +412,9 @@ TEST_F(PullTest, TakesAPulledImageFromAnotherNodeWhenTheRegistryFails) {
   for (const int status : {401, 429, 503}) {
     for (const std::string& name : {name_, name_ + "@" + image_.digest}) {
       server_.Fail(status);
+      const std::size_t asked = server_.requests().size();
       EXPECT_THAT(node_.Fetch("a", name), Succeeds()) << status;
+      EXPECT_EQ(server_.requests().size(), asked + 1);
       node_.store->Release("a");
       EXPECT_THAT(node_.Prune(false)->ids, ElementsAre(image_.id));
     }
@@ -421,7 +424,7 @@ TEST_F(PullTest, TakesAPulledImageFromAnotherNodeWhenTheRegistryFails) {
 TEST_F(PullTest, PullsFromDebiansRegistryWithALogin) {
   SKIP_UNLESS_ROOT();
   if (access("/usr/bin/docker-registry", X_OK) != 0 || access("/usr/bin/htpasswd", X_OK) != 0) {
-    GTEST_SKIP() << "needs the packages docker-registry and apache2-utils";
+    GTEST_SKIP() << "docker-registry or htpasswd is missing; run tools/setup --tests";
   }
   const TemporaryFolder folder;
   WriteText(folder / "users", swarm::test::Execute({"htpasswd", "-Bbn", "me", "secret"}).out);
@@ -450,7 +453,7 @@ TEST_F(PullTest, PullsFromDebiansRegistryWithALogin) {
         "",
         nullptr,
         true};
-    return *Await<Result<http::Reply>>([&](auto done) { transport->Send(request, done); });
+    return *Await<Result<http::Reply>>([&](const auto& done) { transport->Send(request, done); });
   };
   const std::string base = "http://" + host + "/v2/team/app/";
   for (const auto& [digest, blob] : image_.blobs) {

@@ -143,16 +143,16 @@ class Node {
   Result<std::vector<ImageInfo>> Load(const std::string& archive, const std::string& name = "") {
     WriteText(scratch / "archive", archive);
     return Await<Result<std::vector<ImageInfo>>>(
-        [&](auto done) { store->Import(scratch / "archive", name, done); });
+        [&](const auto& done) { store->Import(scratch / "archive", name, done); });
   }
   Status Export(const std::string& task, const std::string& tag, const std::string& path) {
-    return Await<Status>([&](auto done) { store->Export(task, tag, path, done); });
+    return Await<Status>([&](const auto& done) { store->Export(task, tag, path, done); });
   }
   Result<Removed> Remove(const std::string& image, bool force = false) {
-    return Await<Result<Removed>>([&](auto done) { store->Remove(image, force, done); });
+    return Await<Result<Removed>>([&](const auto& done) { store->Remove(image, force, done); });
   }
   Result<Removed> Prune(bool loaded) {
-    return Await<Result<Removed>>([&](auto done) { store->Prune(loaded, done); });
+    return Await<Result<Removed>>([&](const auto& done) { store->Prune(loaded, done); });
   }
   std::vector<std::string> Names() const {
     std::vector<std::string> out;

@@ -39,7 +39,7 @@ class UnpackTest : public testing::Test {
   void SetUp() override {
     SKIP_UNLESS_ROOT();
     ASSERT_EQ(node_.Open(), Status::Ok());
-    if (!PrivateMount("tmpfs", root_, "")) GTEST_SKIP() << "needs the right to mount";
+    if (!PrivateMount("tmpfs", root_, "")) GTEST_SKIP() << "this process lacks the right to mount";
   }
 
   Result<UnpackedImage> Unpack(const std::vector<std::string>& layers) {
