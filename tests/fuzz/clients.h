@@ -2,7 +2,9 @@
 // names that others have too.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace swarm::fuzz {
 
@@ -10,5 +12,8 @@ namespace swarm::fuzz {
 void ComposeFile(std::string_view input);
 // Targets, filters and bodies of Docker's HTTP API.
 void DockerRequest(std::string_view input);
+// Indexes, manifests and configurations of images, and the lists in their archives.
+void ImageDocument(std::string_view input);
+std::vector<std::string> ImageDocumentSeeds();
 
 }  // namespace swarm::fuzz

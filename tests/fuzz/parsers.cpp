@@ -264,6 +264,7 @@ const std::vector<Parser>& Parsers() {
         R"({"label":["a=b"]})",
         R"({"Name":"w","TaskTemplate":{"ContainerSpec":{"Image":"i","Env":["A=1"],"Mounts":)"
         R"([{"Type":"tmpfs","Target":"/t"}]}},"Mode":{"Replicated":{"Replicas":2}}})"}},
+      {"image", ImageDocument, ImageDocumentSeeds()},
       {"http2", Http2, {Http2Bytes()}},
       {"gossip", Gossip, {GossipBytes(), std::string("\x00\x83\x08\x18\x40\x40\x60", 7)}},
   };
