@@ -31,6 +31,12 @@ struct SwitchKernel {
 // Applies a script for nftables: all of it or nothing.
 Status ApplyRules(const links::NetworkNamespace& space, const std::string& script);
 
+// An interface drops packets until the kernel has noticed its carrier, which may take a second.
+// Since Linux 6.8, asking for the interface makes it notice.
+inline void NoticeCarrier(const links::Links& links, const std::string& interface) {
+  static_cast<void>(links.Find(interface));
+}
+
 // Turns IPv6 on for an interface of the calling thread's namespace.
 Status EnableIpv6(const std::string& interface);
 

@@ -136,6 +136,9 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     Forget(failed);
     return status.WithContext("task " + plug.task_id);
   }
+  // A bridge gets its carrier with its first port.
+  NoticeCarrier(kernel_->links, kGateway);
+  for (const std::string& id : task.networks) NoticeCarrier(kernel_->links, BridgeName(id));
   const std::string address = links::AddressText(task.address);
   addresses_[task.address] = plug.task_id;
   tasks_.insert_or_assign(plug.task_id, std::move(task));

@@ -61,6 +61,8 @@ Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamesp
   for (const Cable::Way& way : cable.ways) {
     SWARM_RETURN_IF_ERROR(inside.SetRoute({way.to, way.via, end->index}));
   }
+  NoticeCarrier(links, cable.port);
+  NoticeCarrier(inside, cable.name);
   return Status::Ok();
 }
 

@@ -215,6 +215,8 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
   SWARM_RETURN_IF_ERROR(kernel.links.AddAddress(inner.index, {ends.inside}));
   SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{ends.host}, 0, inner.index}));
   SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{0, 0}, ends.host, inner.index}));
+  NoticeCarrier(kernel.host_links, name);
+  NoticeCarrier(kernel.links, kUplink);
   Uplink uplink;
   uplink.name = name;
   SWARM_RETURN_IF_ERROR(kernel.host.Inside([&] {
