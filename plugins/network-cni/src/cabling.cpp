@@ -77,6 +77,12 @@ Result<Cabling::Record> Cabling::Plan(const ConnectRequest& request) const {
     return Status(Code::kNotFound,
                   "no network namespace " + out.path + ": " + std::strerror(errno));
   }
+  if (request.task.networks().empty()) {
+    return Status(Code::kFailedPrecondition,
+                  "task " + request.task.id() +
+                      " has no network, and network-cni has no default one; give its service a "
+                      "network with the driver cni");
+  }
   SWARM_ASSIGN_OR_RETURN(const Configurations all, Read());
   for (const auto& attached : request.task.networks()) {
     const pb::NetworkSpec& spec = attached.network().spec();

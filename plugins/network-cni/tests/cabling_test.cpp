@@ -52,6 +52,12 @@ TEST_F(CablingTest, ATaskIsConnectedOnce) {
                                           "CHECK bridge t1 eth0 /proc/self/ns/net"));
 }
 
+TEST_F(CablingTest, ATaskWithoutNetworksIsRefused) {
+  request_.task.clear_networks();
+  EXPECT_THAT(Refusal(), HasSubstr("give its service a network with the driver cni"));
+  EXPECT_THAT(cabling_->Tasks(), IsEmpty());
+}
+
 TEST_F(CablingTest, ATaskKeepsItsNetworkWhateverTheCheckSays) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
   place_.Forget();

@@ -1,5 +1,4 @@
 // With the plugins that Debian has: bridge, host-local, firewall and portmap.
-#include <filesystem>
 #include <future>
 
 #include "cni_networks.h"
@@ -65,12 +64,10 @@ class CniRig final : public NetworkRig {
 };
 
 std::vector<NetworkFactory> Factories() {
-  if (!std::filesystem::exists(std::string(kPrograms) + "/firewall")) return {};
   return {{"cni", [] { return std::make_unique<CniRig>(); }, {.published_ports = true}}};
 }
 
 INSTANTIATE_TEST_SUITE_P(Cni, NetworkSuite, testing::ValuesIn(Factories()));
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(NetworkSuite);
 
 }  // namespace
 }  // namespace swarm::conformance
