@@ -21,6 +21,12 @@ constexpr Duration kForgetTogether = std::chrono::seconds(1);
 
 constexpr int kLongerIpv6Header = 20;
 
+bool LeadsToOtherNodes(const PublishedService& service) {
+  return std::ranges::any_of(service.tasks, [](const PublishedTask& task) {
+    return task.ready && task.gateway_address.empty();
+  });
+}
+
 }  // namespace
 
 Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
@@ -262,7 +268,7 @@ void Overlay::ApplyPublished() {
     uplink.ingress_subnet = ingress->second.network.subnets.front().prefix;
     uplink.ingress_address = WithoutPrefix(ingress->second.network.node_address);
   }
-  saved_.SetIngressPorts(exchange_ && !services.empty());
+  saved_.SetIngressPorts(std::ranges::any_of(services, LeadsToOtherNodes));
   for (const auto& [id, task] : tasks_) {
     services.insert(services.end(), task.host_ports.begin(), task.host_ports.end());
   }

@@ -87,9 +87,10 @@ void SavedTasks::SaveNode(const pb::Node& node) {
 Status SavedTasks::Write(const std::string& name, const std::string& content) {
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
   const std::string path = folder_ + "/" + name;
+  // Not truncated, because ext4 would then write the file to the disk when it is closed.
+  (void)files_.Remove(path + ".new");
   {
     SWARM_ASSIGN_OR_RETURN(auto file, files_.Open(path + ".new", {.mode = OpenMode::kCreate}));
-    SWARM_RETURN_IF_ERROR(file->Truncate(0));
     SWARM_RETURN_IF_ERROR(file->Write(0, content));
   }
   return files_.Rename(path + ".new", path);

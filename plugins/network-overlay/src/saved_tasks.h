@@ -32,7 +32,7 @@ class SavedTasks {
   Result<std::string> IngressRecordFor(const std::string& address, const std::string& fresh);
   void ForgetIngressRecord();
 
-  // Whether this node has ports of the routing mesh. The helper program reads it too.
+  // Whether published ports lead to tasks of other nodes. The helper program reads it too.
   bool HasIngressPorts();
   void SetIngressPorts(bool has);
 

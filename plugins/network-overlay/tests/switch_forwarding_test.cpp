@@ -72,6 +72,13 @@ TEST_F(SwitchForwardingTest, TheHostForwardsOnlyForTasksAndOnlyWhileItHasASwitch
   EXPECT_EQ(ReachedFrom(task_->space, private_->space, "192.168.88.2"), "192.168.88.1");
   EXPECT_TRUE(NeighbourIsKeptOut());
 
+  // Frames that stay on a bridge are not routed, but may come through the same hook.
+  hosts_->Shell(0, "ip link add name machines type bridge");
+  EXPECT_EQ(node_->Maintain(), Status::Ok());
+  EXPECT_THAT(hosts_->Rules(0), HasSubstr(R"(iif "machines" oif "machines" accept)"));
+  hosts_->Shell(0, "ip link delete machines");
+  EXPECT_EQ(node_->Maintain(), Status::Ok());
+
   hosts_->Shell(0, "nft flush ruleset");
   EXPECT_EQ(node_->Maintain(), Status::Ok());
   EXPECT_TRUE(NeighbourIsKeptOut());
