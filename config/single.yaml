@@ -1,6 +1,11 @@
 # The configuration of swarmd. Every key is listed with its default, which also applies if the key
 # is left out. Check a changed file with: swarmd config check FILE
 
+# Selects the defaults of this file. Without this key, a node has those of earlier releases: it
+# founds a cluster at its first start, runs the commands of tasks as processes of the machine, and
+# has no overlay networks.
+version: 2
+
 # This node.
 node:
   # Name of this node. Empty: the machine's hostname.
@@ -16,7 +21,8 @@ node:
   auto_lock: false
   # Unlock key of a locked cluster: SWMKEY-1-... Empty: none.
   unlock_key: ""
-  # File that holds the unlock key. It is read only if unlock_key is empty.
+  # File that holds the unlock key. It is read only if unlock_key is empty. If it is missing, a
+  # locked manager waits for `swarmctl unlock`.
   unlock_key_file: ""
   # External authorities that sign certificates for a new cluster, each as
   # "protocol=cfssl,url=https://...".
@@ -28,7 +34,8 @@ node:
 listen:
   # host:port to listen on for managers and agents.
   remote: 0.0.0.0:4242
-  # host:port at which other nodes reach this one. Empty: detected.
+  # host:port at which other nodes reach this one. Empty: the --advertise-addr of `swarmctl init` or
+  # `swarmctl join`, or else detected.
   advertise: ""
   # host:port of the HTTP pages /metrics, /healthz and /readyz for monitoring. Everybody who reaches
   # it can read them. Empty: none.
@@ -50,8 +57,8 @@ listen:
 
 # How the node joins a cluster. This counts at its first start only.
 join:
-  # host:port of a manager to join through. Empty: continue from the state folder, or create a
-  # cluster.
+  # host:port of a manager to join through. Empty: continue from the state folder. A new node then
+  # waits for `swarmctl init` or `swarmctl join`; without `version: 2` it founds a cluster.
   address: ""
   # File that holds the join token. It is read only if token is empty.
   token_file: ""
@@ -198,12 +205,16 @@ plugins:
   # Ways to run tasks. A task selects one with the label swarm.executor. The default one runs all
   # others.
   executor:
+    # docker if a Docker Engine answers at the node's first start, else oci. The node remembers the
+    # choice in the file default-executor of its state folder. To give that executor settings, list
+    # it too. It is the default executor unless another one is marked.
+    - use: auto
     # Runs tasks as plain processes of the machine.
     - use: process
       # Name by which tasks select this executor.
       name: process
       # Run the tasks that select no executor. Exactly one executor is the default.
-      default: true
+      default: false
       # Name that this executor reports for the node. Empty: the node's own name.
       hostname: ""
       # Folder for the tasks' files. Empty: a folder in the node's state folder.
@@ -296,6 +307,54 @@ plugins:
       # # By how many percent the reservations of tasks may exceed the machine's processors and
       # # memory. Allowed: -90 to 1000.
       # overcommit: 0
+    # # Runs tasks as containers of an OCI runtime, without a daemon.
+    # - use: oci
+      # # Name by which tasks select this executor.
+      # name: oci
+      # # Run the tasks that select no executor. Exactly one executor is the default.
+      # default: false
+      # # The OCI runtime: a path, or the name of a program in the usual folders, such as crun or
+      # # runc.
+      # runtime: crun
+      # # Folder in memory below which the runtime keeps its state.
+      # runtime_dir: /run/swarmd
+      # # Static program that is the first process of containers whose service asks for init.
+      # init: catatonit
+      # # Seccomp profile, in Docker's format, of containers whose service names none.
+      # seccomp_profile: /usr/share/containers/seccomp.json
+      # # What tasks may ask for beyond Docker Swarm: privileged, device, or device:PATTERN.
+      # allow: []
+      # # Name that this executor reports for the node. Empty: the node's own name.
+      # hostname: ""
+      # # Folder for the tasks' files. Empty: a folder in the node's state folder.
+      # state_dir: ""
+      # # Path of the program swarm-container. Empty: look for it next to the plugin and next to
+      # # swarmd.
+      # helper: ""
+      # # Engine labels of the node, for placement constraints on engine.labels.*.
+      # labels: {}
+      # # Number of CPUs that the node offers. 0: all that swarmd may use. Allowed: 0 to 65536.
+      # cpus: 0
+      # # Memory that the node offers. 0: all of the machine's memory. Allowed: at least 0.
+      # memory: 0
+      # # Size at which a task's output continues in a new file. Allowed: 16KiB to 1TiB.
+      # log_file_size: 10MiB
+      # # Number of output files to keep for each task. Allowed: 1 to 1000.
+      # log_files: 5
+      # # Capabilities of tasks that run as root, and the most that other tasks can gain. A task can
+      # # add or drop capabilities. [ALL]: all that swarmd has.
+      # capabilities: [CHOWN, DAC_OVERRIDE, FSETID, FOWNER, MKNOD, NET_RAW, SETGID, SETUID, SETFCAP, SETPCAP, NET_BIND_SERVICE, SYS_CHROOT, KILL, AUDIT_WRITE]
+      # # Set no_new_privs for every task, so that setuid programs and file capabilities grant
+      # # nothing.
+      # no_new_privileges: false
+      # # Control group in which each container gets its own. It is created if it is missing.
+      # cgroup_parent: swarmd
+      # # Treatment of a task whose limits this node cannot enforce. reject: reject the task. run:
+      # # run it without the limits and say so in its output. One of: reject, run.
+      # unenforced_limits: reject
+      # # Time after the start when tasks that no manager has asked for are stopped and removed. 0:
+      # # never. Allowed: 0s to 8760h.
+      # orphans_after: 10m
     # # Simulates tasks without running anything, with delays and failures as configured.
     # - use: sim
       # # Name by which tasks select this executor.
@@ -343,7 +402,21 @@ plugins:
 
   # Networks that connect tasks across nodes. none: only Docker Engines have them.
   network:
-    use: none
+    # Connects this node's tasks to the overlay networks of Docker Engines and of other nodes.
+    use: overlay
+    # IP address of this machine to which other nodes send the traffic of tasks. Empty: the address
+    # that the managers see.
+    address: ""
+    # Addresses of the tasks on the way out of this node. Only this node sees them.
+    gateway_subnet: 169.254.64.0/18
+    # Path of the program swarm-switch. Empty: found automatically.
+    helper: ""
+    # How often the kernel's entries are compared with what the nodes tell each other. Allowed: 1s
+    # to 1h.
+    repair_interval: 10s
+    # Try at the start whether this machine can carry overlay networks. If it cannot, say why in the
+    # log and offer none.
+    optional: true
   # network:
     # # Connects tasks by plugins of the Container Network Interface (CNI).
     # use: cni
@@ -356,19 +429,6 @@ plugins:
     # state_dir: ""
     # # Longest time that one call of a CNI plugin may take. Allowed: 1s to 1h.
     # call_limit: 1m
-  # network:
-    # # Connects this node's tasks to the overlay networks of Docker Engines and of other nodes.
-    # use: overlay
-    # # IP address of this machine to which other nodes send the traffic of tasks. Empty: the
-    # # address that the managers see.
-    # address: ""
-    # # Addresses of the tasks on the way out of this node. Only this node sees them.
-    # gateway_subnet: 169.254.64.0/18
-    # # Path of the program swarm-switch. Empty: found automatically.
-    # helper: ""
-    # # How often the kernel's entries are compared with what the nodes tell each other. Allowed: 1s
-    # # to 1h.
-    # repair_interval: 10s
 
   # APIs for clients.
   control:
@@ -477,6 +537,34 @@ plugins:
       allow_unencrypted_root_access: false
       # Settings of executor-docker for these engines, such as {pull: missing}.
       docker: {}
+    # Keeps the images of a node and shares them within the cluster.
+    - use: images
+      # When a registry is asked what a tag means. always: before each task, but use the cluster's
+      # image if the registry fails. missing: only if this node has no such image. never: use only
+      # images of this node and of other nodes. One of: always, missing, never.
+      pull: always
+      # By registry, the mirrors that are asked before it, separated by commas: {docker.io:
+      # "mirror.example.com:5000"}.
+      mirrors: {}
+      # Registries and mirrors without TLS, as host:port. Those on loopback need not be named.
+      plain_http: []
+      # PEM files with authorities that sign the certificates of registries, besides the machine's.
+      authorities: []
+      # Platform of the images to pull, such as linux/arm/v7. Empty: this machine's.
+      platform: ""
+      # How many blobs are downloaded at once. Allowed: 1 to 32.
+      parallel_downloads: 4
+      # Longest wait for a registry's answer, or for the next bytes of a download. Allowed: 1s to
+      # 1h.
+      timeout: 30s
+      # Unused images are removed when the disk is fuller than this percentage. 100: never. Allowed:
+      # 1 to 100.
+      collect_above: 85
+      # Percentage of the disk at which the removal of unused images stops. Allowed: 0 to 100.
+      collect_down_to: 80
+      # As a manager, also pull the images that other nodes have pulled for their tasks, so that the
+      # cluster can run them while their registry is away.
+      copy_pulled: true
     # # Decides which services may have devices, privileges and folders.
     # - use: admission-policy
       # # Who may have what, each as "service=vpn-* allow=privileged,device:/dev/net/tun". A service

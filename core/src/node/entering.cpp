@@ -231,9 +231,8 @@ void Node::Life::Leave(Function<void(Status)> done) {
 // Once nothing runs any more that could write there.
 void Node::Life::Depart() {
   if (!leaving_) return;
-  // A join that is under way may still write its certificate, which the next start must remove.
-  const Status left =
-      waiting_ ? departure_->Leave(configured_address_) : ForgetCluster(configured_address_);
+  // The record stays for the next start: a join or a renewal may still write a certificate.
+  const Status left = departure_->Leave(configured_address_);
   if (left.ok()) membership_.Set(Standing::kOutside, "");
   if (on_left_) on_left_();
   std::exchange(leaving_, nullptr)(left);

@@ -90,7 +90,7 @@ const Broken kBroken[] = {
     {"UnknownSection",
      "nodes: {hostname: m1}\n",
      {"f.yaml:1:1: unknown key \"nodes\"; did you mean \"node\"? (allowed: node, listen, join, "
-      "log, plugins)"}},
+      "log, plugins, version)"}},
     {"UnknownKey",
      "node:\n  hostnam: m1\n",
      {"f.yaml:2:3: unknown key \"hostnam\" in node; did you mean \"hostname\"? (allowed: hostname, "
@@ -201,8 +201,8 @@ const Broken kBroken[] = {
      "plugins: {consensus: {use: rafft}}\n",
      {"f.yaml:1:28: plugins.consensus.use: no plugin rafft"}},
     {"MissingExecutor",
-     "plugins: {executor: [{use: docker}]}\n",
-     {"f.yaml:1:28: plugins.executor.use: no plugin executor-docker"}},
+     "plugins: {executor: [{use: podman}]}\n",
+     {"f.yaml:1:28: plugins.executor.use: no plugin executor-podman"}},
     {"DefaultsMisspelt",
      "plugins: {components: [{use: default}, {use: vault, address: a}]}\n",
      {"f.yaml:1:30: plugins.components.use: no plugin default; did you mean defaults, the built-in "
