@@ -50,13 +50,14 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       .node_id = host.node().node_id,
       .round_times = swarm::FindMetrics(host).GetHistogram(
           {"swarm_scheduler_round_seconds", "Time to look for nodes for the tasks that wait"})};
-  return swarm::MakeComponent(
-      host,
-      {"scheduler",
-       {swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask, swarm::Table::kVolume}},
-      [options](swarm::ComponentContext& context) {
-        return std::make_unique<swarm::scheduler::Scheduler>(context, options);
-      });
+  return swarm::MakeComponent(host,
+                              {"scheduler",
+                               {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService,
+                                swarm::Table::kTask, swarm::Table::kVolume}},
+                              [options](swarm::ComponentContext& context) {
+                                return std::make_unique<swarm::scheduler::Scheduler>(context,
+                                                                                     options);
+                              });
 }
 
 // Refuses a strategy that does not exist when the manager starts, not only once it leads.

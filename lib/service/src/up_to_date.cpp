@@ -3,6 +3,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "service/defaults.h"
 
 namespace swarm::services {
@@ -42,6 +43,15 @@ bool FitsTask(const pb::TaskSpec& wanted, const Task& task, const pb::Node* node
                                               Comparable(*task.spec, has_image));
 }
 
+// A task keeps the labels that its service had. If it waits for a node because of them, it has to
+// be replaced when they change.
+bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
+  using constraint::ExecutorNeed;
+  return task.status.state < pb::ASSIGNED &&
+         ExecutorNeed(*task.spec, task.service_annotations.get(), false) !=
+             ExecutorNeed(*task.spec, &service.spec().annotations(), false);
+}
+
 }  // namespace
 
 bool IsUpToDate(const pb::Service& service, const Task& task, const pb::Node* node) {
@@ -49,7 +59,7 @@ bool IsUpToDate(const pb::Service& service, const Task& task, const pb::Node* no
       service.spec_version().index() == task.spec_version) {
     return true;
   }
-  return FitsTask(service.spec().task(), task, node) &&
+  return FitsTask(service.spec().task(), task, node) && !WaitsForAnotherExecutor(service, task) &&
          (!task.endpoint ||
           MessageDifferencer::Equals(service.spec().endpoint(), task.endpoint->spec()));
 }

@@ -127,5 +127,16 @@ TEST(UpToDateTest, APlacementThatIsGoneConstrainsNothing) {
   EXPECT_FALSE(p.Dirty(&node));
 }
 
+TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
+  Pair p;
+  (*p.service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] = "oci";
+  EXPECT_FALSE(p.Dirty());
+  p.task.status.state = pb::PENDING;
+  EXPECT_TRUE(p.Dirty());
+  p.task.service_annotations =
+      std::make_shared<const pb::Annotations>(p.service.spec().annotations());
+  EXPECT_FALSE(p.Dirty());
+}
+
 }  // namespace
 }  // namespace swarm::services

@@ -15,6 +15,7 @@
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "root_rotation.h"
+#include "swarm/config_version.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -101,10 +102,10 @@ void SetUnlockKey(Backend& backend, bool rotate, pb::Cluster* cluster) {
   }
 }
 
-// The managers agree in a label on how they time elections. A spec without it does not mean to drop
-// it, and nobody but them may say something else. False: the spec does.
-bool KeepTiming(const pb::Cluster& stored, pb::Cluster* cluster) {
-  const std::string key(consensus::kTimingLabel);
+// For labels that the managers depend on. A spec without the label does not mean to drop it, and
+// none may change it. False: the spec does.
+bool KeepLabel(std::string_view name, const pb::Cluster& stored, pb::Cluster* cluster) {
+  const std::string key(name);
   const auto& before = stored.spec().annotations().labels();
   auto& labels = *cluster->mutable_spec()->mutable_annotations()->mutable_labels();
   const auto kept = before.find(key);
@@ -138,7 +139,11 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
         *cluster->mutable_root_ca(),
         ChangeRoot(stored->root_ca(), request.spec().ca_config(), change.rotation, backend.Now()));
   }
-  const bool timing_kept = KeepTiming(*stored, cluster.get());
+  const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
+  // A cluster that was founded without a version may choose one later.
+  const bool version_kept =
+      !stored->spec().annotations().labels().contains(std::string(kConfigVersionLabel)) ||
+      KeepLabel(kConfigVersionLabel, *stored, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());
   SetUnlockKey(backend, request.rotation().manager_unlock_key(), cluster.get());
@@ -147,6 +152,10 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
   if (!timing_kept) {
     return Invalid("the label " + std::string(consensus::kTimingLabel) +
                    " is kept by the managers themselves: leave it as it is, or out");
+  }
+  if (!version_kept) {
+    return Invalid("the label " + std::string(kConfigVersionLabel) +
+                   " cannot be changed once it is set: leave it as it is, or out");
   }
   return changed;
 }

@@ -278,5 +278,19 @@ TEST_F(ClusterUpdateTest, StopWaitsForWhatIsUnderWay) {
   EXPECT_TRUE(stopped);
 }
 
+TEST_F(ClusterUpdateTest, TheVersionCanBeAddedButNeitherChangedNorRemoved) {
+  const auto update = [this](const std::string& version) {
+    auto request = Request();
+    auto& labels = *request.mutable_spec()->mutable_annotations()->mutable_labels();
+    labels.clear();
+    if (!version.empty()) labels["swarm.version"] = version;
+    return Update(request);
+  };
+  EXPECT_TRUE(update("2").ok());
+  EXPECT_TRUE(update("").ok());
+  EXPECT_EQ(update("1").code(), Code::kInvalidArgument);
+  EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.version"), "2");
+}
+
 }  // namespace
 }  // namespace swarm::controlapi

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "constraint/needs.h"
+
 namespace swarm::dispatcher {
 namespace {
 
@@ -62,6 +64,12 @@ bool SameForAgent(const Task& a, const Task& b) {
 }
 
 void AssignmentSet::Load(const Reader& reader) {
+  // The default executor changes only with a restart, and so with a new session.
+  if (const auto node = reader.Get<pb::Node>(node_id_); node && constraint::IgnoresImages(*node)) {
+    const auto clusters = reader.Find<pb::Cluster>(By::All());
+    forbids_default_ =
+        clusters.ok() && !clusters->empty() && constraint::RequiresImages(clusters->front().get());
+  }
   // An unknown index would be a defect of the store; a node without tasks is the safe reading.
   if (auto tasks = reader.FindTasks(By::Node(node_id_)); tasks.ok()) {
     for (const TaskPtr& task : *tasks) OnTask(reader, task);
@@ -159,6 +167,8 @@ bool AssignmentSet::has_changes() const {
 
 void AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
   if (task->status.state < pb::ASSIGNED) return;
+  // It would run without its image. The orchestrator rejects it.
+  if (forbids_default_ && constraint::AwaitsDefaultExecutor(*task)) return;
   auto [found, fresh] = tasks_.try_emplace(task->id);
   Assigned& assigned = found->second;
   // The agent makes the states above ASSIGNED itself, so it need not be told of them.

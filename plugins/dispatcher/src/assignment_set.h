@@ -89,6 +89,7 @@ class AssignmentSet {
   static void Fill(const Key& key, const Item& item, pb::AssignmentChange* out);
 
   std::string node_id_;
+  bool forbids_default_ = false;  // the node's default executor ignores images, which it must not
   std::unordered_map<std::string, Assigned> tasks_;
   std::map<Key, std::uint32_t> users_;  // of secrets and configs
   std::map<std::string, PublishedVolume, std::less<>> volumes_;

@@ -362,5 +362,19 @@ TEST_F(AssignmentsTest, PortStatusIsKept) {
   EXPECT_EQ(stored.status().container().container_id(), "c");
 }
 
+TEST_F(AssignmentsTest, ANodeThatCameBackWithProcessesGetsNoNewTaskForAContainer) {
+  pb::Cluster cluster;
+  cluster.set_id("cluster");
+  (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
+  rig.Put(cluster);
+  PutTask("on-its-way", pb::ASSIGNED, SpecWith({}));
+  PutTask("runs", pb::RUNNING, SpecWith({}));
+  rig.Edit<pb::Node>("n1", [](pb::Node& node) {
+    node.mutable_description()->mutable_engine()->set_engine_version("process");
+  });
+  stream = rig.Assignments("n1", session);
+  EXPECT_EQ(Told(), std::vector<Names>{Names{"+task:runs"}});
+}
+
 }  // namespace
 }  // namespace swarm::dispatcher

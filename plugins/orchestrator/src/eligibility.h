@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "task_rules.h"
 
 namespace swarm::orchestrator {
@@ -17,14 +18,15 @@ inline bool IsPaused(const pb::Node& node) {
 // Read once for a service, then asked about each node.
 class Eligibility {
  public:
-  Eligibility(const pb::Service& service, const View& view);
+  Eligibility(const pb::Service& service, const pb::Cluster* cluster, const View& view);
   // The service's constraints.
   bool Allows(const pb::Node& node) const { return constraint::Match(constraints_, node); }
-  // Whether the node's engine can join the service's networks at all. If it cannot, a task there
+  // Whether the node has the service's executor and can join its networks. If not, a task there
   // would wait for good, and with it everyone who waits for the service.
-  bool CanJoin(const pb::Node& node) const;
+  bool CanRun(const pb::Node& node) const;
 
  private:
+  constraint::ExecutorNeed executor_;
   std::vector<constraint::Constraint> constraints_;
   std::set<std::string> drivers_;  // of the networks that the service's tasks join
 };

@@ -8,6 +8,7 @@
 
 #include "component/nodes.h"
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -171,11 +172,14 @@ std::vector<TaskPtr> FindMisplaced(const Reader& reader, const pb::Node& node) {
   Constraints constraints(reader);
   const Leftover whole(node.description().resources());
   Leftover leftover = whole;
+  const bool forbids_default =
+      constraint::IgnoresImages(node) && constraint::RequiresImages(FindCluster(reader).get());
   (void)reader.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
     if (!Judged(*task)) return true;
     // What the scheduler has not confirmed yet takes nothing from those that run.
     const bool waits = task->status.state < pb::ASSIGNED;
-    const bool fits = constraints.Allow(*task, node) &&
+    const bool fits = !(forbids_default && constraint::AwaitsDefaultExecutor(*task)) &&
+                      constraints.Allow(*task, node) &&
                       (waits ? Leftover(whole).Take(*task) : leftover.Take(*task));
     if (!fits) out.push_back(task);
     return true;

@@ -26,7 +26,7 @@ void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
 
 void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> done) {
   const ViewPtr view = tools_.context.Read();
-  const Eligibility eligibility(*service, *view);
+  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
   std::map<std::string, Slot> by_node;
   (void)view->FindTasks(By::Service(service->id()), [&by_node](const TaskPtr& task) {
     by_node[task->node_id].push_back(task);
@@ -51,8 +51,12 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
     } else if (IsPaused(node)) {
       // What runs there stays; nothing is added, so nobody waits there to take over.
       if (live.size() > 1) ShutDown(NotAssigned(std::move(live)), ops);
-    } else if (!eligibility.CanJoin(node)) {
-      ShutDown(NotAssigned(std::move(live)), ops);
+    } else if (!eligibility.CanRun(node)) {
+      // What the node has stays until the service changes, since no update could replace it.
+      std::erase_if(live, [&](const TaskPtr& t) {
+        return t->status.state >= pb::ASSIGNED && services::IsUpToDate(*service, *t, &node);
+      });
+      ShutDown(live, ops);
     } else if (live.empty()) {
       ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{0, node.id()}});
     } else {
@@ -73,7 +77,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
                            Function<void()> done) {
   const ViewPtr view = tools_.context.Read();
   const auto node = view->Get<pb::Node>(node_id);
-  const Eligibility eligibility(*service, *view);
+  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
   Slot tasks;
   (void)view->FindTasks(By::Node(node_id), [&](const TaskPtr& task) {
     if (task->service_id == service->id()) tasks.push_back(task);
@@ -82,7 +86,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
   std::vector<Op> ops;
   if (IsInvalid(node.get())) {
     ShutDown(tasks, ops);
-  } else if (!eligibility.CanJoin(*node)) {
+  } else if (!eligibility.CanRun(*node)) {
     ShutDown(NotAssigned(std::move(tasks)), ops);
   } else if (!IsPaused(*node) && eligibility.Allows(*node)) {
     bool clean = false;
@@ -101,7 +105,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
 void Global::Restart(const ServicePtr& service, const std::vector<std::string>& task_ids,
                      Function<void()> done) {
   const ViewPtr view = tools_.context.Read();
-  const Eligibility eligibility(*service, *view);
+  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
   std::vector<std::string> restart;
   std::vector<Op> ops;
   for (const std::string& id : task_ids) {
@@ -110,7 +114,7 @@ void Global::Restart(const ServicePtr& service, const std::vector<std::string>& 
     const auto node = view->Get<pb::Node>(task->node_id);
     // Its node is lost: it was shut down when that happened.
     if (IsInvalid(node.get())) continue;
-    if (IsPaused(*node) || !eligibility.Allows(*node)) {
+    if (IsPaused(*node) || !eligibility.Allows(*node) || !eligibility.CanRun(*node)) {
       ops.push_back({Op::Kind::kShutdown, id, {}});
     } else {
       restart.push_back(id);

@@ -63,7 +63,7 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
 }
 
 void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) const {
-  const Eligibility eligibility(service, view);
+  const Eligibility eligibility(service, tools_.cluster.get(), view);
   std::map<std::string, Slot> by_node;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool gone = !view.Get<pb::Node>(task->node_id);
@@ -79,7 +79,7 @@ void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) 
     const JobSlot slot = JudgeJobSlot(service, by_node[node.id()]);
     DropSurplus(slot, plan.ops);
     const bool eligible = node.spec().availability() == pb::NodeSpec::ACTIVE &&
-                          eligibility.Allows(node) && eligibility.CanJoin(node);
+                          eligibility.Allows(node) && eligibility.CanRun(node);
     PlanNode(node, eligible, slot, plan);
     return true;
   });

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "component/nodes.h"
+#include "constraint/needs.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -69,8 +70,7 @@ void Orchestrator::OnCommit(const Commit& commit) {
       OnTask(event, *view);
       reaper_.OnTask(event);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
-      tools_.cluster = std::static_pointer_cast<const pb::Cluster>(event.object);
-      reaper_.OnCluster(*tools_.cluster);
+      OnCluster(std::static_pointer_cast<const pb::Cluster>(event.object));
     } else if (event.table == Table::kNode) {
       restarts_.OnNode(event);
       OnNode(event, *view);
@@ -80,6 +80,15 @@ void Orchestrator::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kService) OnService(event);
   }
+}
+
+void Orchestrator::OnCluster(ClusterPtr cluster) {
+  const ClusterPtr before = std::exchange(tools_.cluster, std::move(cluster));
+  reaper_.OnCluster(*tools_.cluster);
+  if (constraint::RequiresImages(before.get()) == constraint::RequiresImages(tools_.cluster.get()))
+    return;
+  for (const std::string& service_id : global_services_) QueueReconcile(service_id);
+  for (const std::string& service_id : global_jobs_) QueueReconcile(service_id);
 }
 
 void Orchestrator::OnService(const Event& event) {

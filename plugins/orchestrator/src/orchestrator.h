@@ -31,6 +31,7 @@ class Orchestrator final : public ComponentLogic {
   RestartSupervisor& restarts() { return restarts_; }
 
  private:
+  void OnCluster(ClusterPtr cluster);
   void OnService(const Event& event);
   void NoteMode(const pb::Service& service);
   void OnTask(const Event& event, const View& view);

@@ -313,5 +313,21 @@ TEST_F(EnforcerTest, AGlobalTaskWhoseNodeDoesNotMatchAnyMoreIsNotReplaced) {
   EXPECT_EQ(world_.Wanted("agent").size(), 1u) << "it matches again";
 }
 
+TEST_F(EnforcerTest, ATaskThatItsNodeWouldStartWithoutItsImageIsRejected) {
+  world_.AddCluster([](pb::Cluster& cluster) {
+    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
+  });
+  AddNode();
+  const auto container = [](pb::TaskSpec& spec) { spec.mutable_container()->add_args("rm"); };
+  AddTask("on-its-way", pb::RUNNING, pb::ASSIGNED, container);
+  AddTask("runs", pb::RUNNING, pb::RUNNING, container);
+  StartOrchestrator(world_);
+  world_.EditNode("n1", [](pb::Node& node) {
+    node.mutable_description()->mutable_engine()->set_engine_version("process");
+  });
+  EXPECT_EQ(State("on-its-way"), pb::REJECTED);
+  EXPECT_EQ(State("runs"), pb::RUNNING);
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

@@ -272,5 +272,51 @@ TEST_F(GlobalTest, NodesThatCannotJoinItsNetworksAreLeftOut) {
   EXPECT_EQ(Nodes(), (Counts{{"engine", 1}, {"alone", 1}}));
 }
 
+void RunProcesses(pb::Node& node) {
+  auto& engine = *node.mutable_description()->mutable_engine();
+  engine.set_engine_version("process");
+  (*engine.mutable_labels())["swarm.executors"] = "process";
+}
+
+void AddCommand(pb::Service& service) {
+  service.mutable_spec()->mutable_task()->mutable_container()->add_args("sleep");
+}
+
+TEST_F(GlobalTest, NodesWithoutItsExecutorAreLeftOut) {
+  world_.AddNode("plain", RunProcesses);
+  world_.AddNode("engine", [](pb::Node& n) { n.mutable_description()->mutable_engine(); });
+  StartOrchestrator(world_);
+  AddGlobal("image");
+  AddGlobal("command", AddCommand);
+  AddGlobal("asks", [](pb::Service& service) {
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] =
+        "process";
+  });
+  EXPECT_EQ(Nodes("image"), (Counts{{"engine", 1}}));
+  EXPECT_EQ(Nodes("command"), (Counts{{"engine", 1}, {"plain", 1}}));
+  EXPECT_EQ(Nodes("asks"), (Counts{{"plain", 1}}));
+  world_.AddCluster([](pb::Cluster& cluster) {
+    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
+  });
+  EXPECT_EQ(Nodes("command"), (Counts{{"engine", 1}}));
+  EXPECT_EQ(Nodes("asks"), (Counts{{"plain", 1}}));
+}
+
+TEST_F(GlobalTest, ANodeThatLosesTheExecutorKeepsItsTaskUntilThatEndsOrIsOutdated) {
+  world_.AddNode("n1");
+  world_.AddNode("n2");
+  StartOrchestrator(world_);
+  AddGlobal("agent");
+  for (const TaskPtr& task : world_.Wanted("agent")) world_.SetState(task->id, pb::RUNNING);
+  world_.EditNode("n1", RunProcesses);
+  world_.EditNode("n2", RunProcesses);
+  EXPECT_EQ(Nodes(), (Counts{{"n1", 1}, {"n2", 1}}));
+  Fail("n1");
+  EXPECT_EQ(Nodes(), (Counts{{"n2", 1}}));
+  world_.UpdateService(
+      "agent", [](pb::ServiceSpec& s) { s.mutable_task()->mutable_container()->set_image("new"); });
+  EXPECT_EQ(Nodes(), Counts{});
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "component/nodes.h"
-#include "privileges/labels.h"
 
 namespace swarm::scheduler {
 namespace {
 
 using component::HasPlugin;
+using Lack = constraint::ExecutorNeed::Lack;
 
 struct Text {
   std::string_view one;
@@ -30,6 +30,7 @@ constexpr Text kTexts[] = {
     {"cannot fulfill requested CSI volume mounts on 1 node",
      "cannot fulfill requested CSI volume mounts on ", " nodes"},
     {"executor missing on 1 node", "executor missing on ", " nodes"},
+    {"no executor for images on 1 node", "no executor for images on ", " nodes"},
 };
 
 std::string Say(const Text& text, int count) {
@@ -43,16 +44,20 @@ bool NamesDriver(const pb::Mount& mount) {
   return mount.type() == pb::Mount::VOLUME && !driver.empty() && driver != "local";
 }
 
-const pb::Driver* LogDriverOf(const Task& task) {
-  if (task.extras && task.extras->log_driver) return task.extras->log_driver.get();
-  return nullptr;
-}
-
-bool NeedsPlugins(const Task& task) {
-  if (task.extras && !task.extras->networks.empty()) return true;
-  if (LogDriverOf(task)) return true;
-  const auto& mounts = task.spec->container().mounts();
-  return std::any_of(mounts.begin(), mounts.end(), NamesDriver);
+std::vector<PluginNeed> PluginsOf(const Task& task) {
+  std::vector<PluginNeed> out;
+  for (const auto& mount : task.spec->container().mounts()) {
+    if (NamesDriver(mount))
+      out.push_back({"Volume", mount.volume_options().driver_config().name()});
+  }
+  if (!task.extras) return out;
+  for (const auto& network : task.extras->networks) {
+    const std::string& driver = network.network().driver_state().name();
+    if (!driver.empty()) out.push_back({"Network", driver});
+  }
+  const pb::Driver* log = task.extras->log_driver.get();
+  if (log && !log->name().empty() && log->name() != "none") out.push_back({"Log", log->name()});
+  return out;
 }
 
 bool ListsType(const pb::Node& node, std::string_view type) {
@@ -61,23 +66,14 @@ bool ListsType(const pb::Node& node, std::string_view type) {
                      [type](const pb::PluginDescription& p) { return p.type() == type; });
 }
 
-bool HasPlugins(const Task& task, const pb::Node& node) {
-  if (!node.has_description() || !node.description().has_engine()) return true;
-  for (const auto& mount : task.spec->container().mounts()) {
-    if (NamesDriver(mount) &&
-        !HasPlugin(node, "Volume", mount.volume_options().driver_config().name())) {
-      return false;
-    }
-  }
-  if (task.extras) {
-    for (const auto& network : task.extras->networks) {
-      const std::string& driver = network.network().driver_state().name();
-      if (!driver.empty() && !HasPlugin(node, "Network", driver)) return false;
-    }
-  }
-  const pb::Driver* log = LogDriverOf(task);
-  if (!log || log->name().empty() || log->name() == "none" || !ListsType(node, "Log")) return true;
-  return HasPlugin(node, "Log", log->name());
+// The number of the first plugin that the node lacks; their count if it has all.
+std::size_t FirstMissing(const std::vector<PluginNeed>& needs, const pb::Node& node) {
+  if (!node.description().has_engine()) return needs.size();
+  const auto missing = std::find_if(needs.begin(), needs.end(), [&node](const PluginNeed& need) {
+    // Old engines do not list their log drivers.
+    return !HasPlugin(node, need.type, need.name) && (need.type != "Log" || ListsType(node, "Log"));
+  });
+  return static_cast<std::size_t>(missing - needs.begin());
 }
 
 std::string_view Canonical(std::string_view architecture) {
@@ -98,55 +94,14 @@ bool HasPlatform(const pb::Placement& placement, const pb::Node& node) {
   return false;
 }
 
-// The task's label, or "". A service's label counts more than a container's.
-std::string LabelOf(const Task& task, std::string_view name) {
-  const std::string key(name);
-  if (task.service_annotations) {
-    const auto& labels = task.service_annotations->labels();
-    if (const auto found = labels.find(key); found != labels.end()) return found->second;
-  }
-  const auto& labels = task.spec->container().labels();
-  const auto found = labels.find(key);
-  return found == labels.end() ? std::string() : found->second;
-}
-
-// Docker Engines that are workers would ignore these labels, and open a port on every address, for
-// example.
-bool AsksBeyondEngines(const Task& task) {
-  const std::string privileged = LabelOf(task, privileges::kPrivilegedLabel);
-  return (!privileged.empty() && privileged != "false") ||
-         !LabelOf(task, privileges::kDevicesLabel).empty() ||
-         !LabelOf(task, privileges::kGpusLabel).empty() ||
-         !LabelOf(task, privileges::kPublishAddressLabel).empty();
-}
-
-bool ListsExecutors(const pb::Node& node) {
-  return !node.description().has_engine() ||
-         node.description().engine().labels().contains(std::string(kExecutorsLabel));
-}
-
-bool HasExecutor(const pb::Node& node, std::string_view name) {
-  if (!node.description().has_engine()) return true;
-  const auto& engine = node.description().engine();
-  const auto label = engine.labels().find(std::string(kExecutorsLabel));
-  // Docker Engines list nothing.
-  if (label == engine.labels().end()) return name == "docker" || name == engine.engine_version();
-  for (std::string_view rest = label->second;;) {
-    const std::size_t comma = rest.find(',');
-    if (rest.substr(0, comma) == name) return true;
-    if (comma == std::string_view::npos) return false;
-    rest.remove_prefix(comma + 1);
-  }
-}
-
 }  // namespace
 
 Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surroundings)
     : task_(std::move(task)),
       service_(service),
       volumes_(surroundings.volumes),
-      executor_(LabelOf(*task_, kExecutorLabel)),
-      beyond_engines_(AsksBeyondEngines(*task_)) {
+      executor_(*task_->spec, task_->service_annotations.get(), surroundings.images_required),
+      plugins_(PluginsOf(*task_)) {
   const pb::Placement& placement = task_->spec->placement();
   const pb::Resources& wanted = task_->spec->resources().reservations();
   generic_ = GenericNeedsOf(wanted);
@@ -154,7 +109,10 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
   if (wanted.nano_cpus() != 0 || wanted.memory_bytes() != 0 || !generic_.empty()) {
     enabled_.push_back(Filter::kResources);
   }
-  if (NeedsPlugins(*task_)) enabled_.push_back(Filter::kPlugins);
+  // Before the plugins, which would be of no use to a node without the executor.
+  if (executor_.needs_images()) enabled_.push_back(Filter::kImages);
+  if (executor_.is_particular()) enabled_.push_back(Filter::kExecutor);
+  if (!plugins_.empty()) enabled_.push_back(Filter::kPlugins);
   if (auto parsed = constraint::Parse(placement.constraints()); parsed.ok() && !parsed->empty()) {
     constraints_ = *std::move(parsed);
     enabled_.push_back(Filter::kConstraints);
@@ -165,7 +123,6 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
   if (placement.max_replicas() > 0) enabled_.push_back(Filter::kMaxReplicas);
   cluster_mounts_ = ClusterMountsOf(*task_->spec);
   if (!cluster_mounts_.empty()) enabled_.push_back(Filter::kVolumes);
-  if (!executor_.empty() || beyond_engines_) enabled_.push_back(Filter::kExecutor);
   if (surroundings.plugins) judges_ = surroundings.plugins->JudgesFor(*task_);
 }
 
@@ -178,12 +135,13 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
       return Room{state.free_nano_cpus(), state.free_memory_bytes()}.Holds(room()) &&
              state.HasGeneric(generic_);
     case Filter::kPlugins:
-      return HasPlugins(*task_, node);
+      return FirstMissing(plugins_, node) == plugins_.size();
     case Filter::kConstraints:
       return constraint::Match(constraints_, node);
     case Filter::kExecutor:
-      return (executor_.empty() || HasExecutor(node, executor_)) &&
-             (!beyond_engines_ || ListsExecutors(node));
+      return executor_.LackOn(node) == Lack::kNone;
+    case Filter::kImages:
+      return !state.ignores_images();
     case Filter::kPlatform:
       return HasPlatform(task_->spec->placement(), node);
     case Filter::kHostPort:
@@ -203,6 +161,7 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
 Verdict Pipeline::Judge(const NodeState& node) const {
   for (const Filter filter : enabled_) {
     if (Passes(filter, node)) continue;
+    if (filter == Filter::kPlugins) return {filter, FirstMissing(plugins_, node.node())};
     if (filter != Filter::kConstraints) return {filter};
     const auto unmet = std::find_if(
         constraints_.begin(), constraints_.end(),
@@ -243,6 +202,7 @@ void Verdicts::Set(NodeIndex node, Verdict verdict) {
     if (v.filter == Filter::kJudge) return count_part(refused_, v.part, by);
     counts_[static_cast<std::size_t>(v.filter)] += by;
     if (v.filter == Filter::kConstraints) count_part(unmet_, v.part, by);
+    if (v.filter == Filter::kPlugins) count_part(missing_, v.part, by);
   };
   count(std::exchange(by_node_[node], verdict), -1);
   count(verdict, 1);
@@ -264,6 +224,22 @@ std::string Verdicts::Unmet(const pb::Placement& placement) const {
     const std::string& text = placement.constraints(number);
     out += (out.empty() ? "; unmet: " : ", ") + text.substr(0, kLongest);
   }
+  return out;
+}
+
+std::string Verdicts::Missing(const Pipeline& pipeline) const {
+  const auto refuses = [this](Filter filter) {
+    return counts_[static_cast<std::size_t>(filter)] > 0;
+  };
+  std::string out;
+  const auto add = [&out](const std::string& advice) { out += "; missing: " + advice; };
+  if (refuses(Filter::kPlugins)) {
+    const auto most = std::max_element(missing_.begin(), missing_.end()) - missing_.begin();
+    const PluginNeed& need = pipeline.plugins().at(static_cast<std::size_t>(most));
+    add(constraint::PluginAdvice(need.type, need.name));
+  }
+  if (refuses(Filter::kExecutor)) add(pipeline.executor().Advice(Lack::kExecutor));
+  if (refuses(Filter::kImages)) add(pipeline.executor().Advice(Lack::kImages));
   return out;
 }
 

@@ -5,9 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "node_order.h"
 #include "node_state.h"
 #include "plugin_filters.h"
@@ -25,6 +27,7 @@ enum class Filter : std::uint8_t {
   kMaxReplicas,
   kVolumes,
   kExecutor,
+  kImages,
   kJudge,  // of a plugin
   kNone,   // passes all
 };
@@ -32,7 +35,7 @@ enum class Filter : std::uint8_t {
 // Why a node may not have a task, if so.
 struct Verdict {
   Filter filter = Filter::kNone;  // the first one that it fails
-  std::size_t part = 0;           // the number of the constraint or judge that refuses it
+  std::size_t part = 0;           // the number of the constraint, plugin or judge that refuses it
   bool if_needed = false;         // it may have the task, but others should come first
 };
 
@@ -40,6 +43,13 @@ struct Verdict {
 struct Surroundings {
   VolumeTable* volumes = nullptr;
   PluginFilters* plugins = nullptr;
+  bool images_required = false;  // see constraint::RequiresImages
+};
+
+// A plugin of a node's engine that a task needs.
+struct PluginNeed {
+  std::string_view type;
+  std::string name;
 };
 
 // The filters that matter for a task, made once for all equal tasks. Threading: one user at a time.
@@ -54,6 +64,8 @@ class Pipeline {
   const std::vector<GenericNeed>& generic() const { return generic_; }
   const std::vector<const pb::Mount*>& cluster_mounts() const { return cluster_mounts_; }
   const PluginJudges& judges() const { return judges_; }
+  const constraint::ExecutorNeed& executor() const { return executor_; }
+  const std::vector<PluginNeed>& plugins() const { return plugins_; }
   // What must be free on a node.
   Room room() const;
 
@@ -63,8 +75,8 @@ class Pipeline {
   const TaskPtr task_;
   const ServiceNumber service_;
   VolumeTable* const volumes_;
-  const std::string executor_;
-  const bool beyond_engines_;
+  const constraint::ExecutorNeed executor_;
+  const std::vector<PluginNeed> plugins_;
   std::vector<Filter> enabled_;
   std::vector<constraint::Constraint> constraints_;
   std::vector<HostPort> ports_;
@@ -83,10 +95,14 @@ class Verdicts {
   std::string Explain(const PluginJudges& judges = {}) const;
   // "; unmet: node.labels.zone == eu-1", the constraints that keep most nodes away first; or "".
   std::string Unmet(const pb::Placement& placement) const;
+  // "; missing: network driver overlay (…)": the executor and the plugin that most nodes lack, each
+  // with its cure; or "".
+  std::string Missing(const Pipeline& pipeline) const;
 
  private:
   std::vector<Verdict> by_node_;
   std::vector<int> unmet_;    // nodes, by constraint
+  std::vector<int> missing_;  // nodes, by plugin
   std::vector<int> refused_;  // nodes, by judge
   std::array<int, static_cast<std::size_t>(Filter::kJudge)> counts_{};
 };

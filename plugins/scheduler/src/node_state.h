@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "constraint/needs.h"
 #include "swarm/placement.h"
 #include "swarm/runtime.h"
 #include "swarm/task.h"
@@ -50,11 +51,18 @@ class NodeState final : public NodeFacts {
  public:
   // `services`: null if nobody asks for a service by its name.
   NodeState(NodeIndex index, NodePtr node, const ServiceNumbers* services = nullptr)
-      : index_(index), node_(std::move(node)), services_(services) {}
+      : index_(index), services_(services) {
+    SetNode(std::move(node));
+  }
   NodeIndex index() const { return index_; }
   const pb::Node& node() const noexcept override { return *node_; }
   const NodePtr& shared() const { return node_; }
-  void SetNode(NodePtr node) { node_ = std::move(node); }
+  void SetNode(NodePtr node) {
+    node_ = std::move(node);
+    ignores_images_ = node_ && constraint::IgnoresImages(*node_);
+  }
+  // Known beforehand, because nearly every task asks it of every node.
+  bool ignores_images() const { return ignores_images_; }
   // Ready and active: new tasks may come.
   bool open() const;
 
@@ -95,6 +103,7 @@ class NodeState final : public NodeFacts {
   std::map<std::string, std::multiset<std::string>> named_taken_;
   double cost_ = 0;
   std::uint32_t active_ = 0;
+  bool ignores_images_ = false;
   std::unordered_map<ServiceNumber, std::uint32_t> active_by_service_;
   std::map<HostPort, int> ports_;  // counted: two tasks may overlap while one stops
   std::map<FailureKey, std::vector<SteadyTime>> failures_;

@@ -31,6 +31,10 @@ Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
              {&strategy_, &services_, !options.filters.empty() || !options.rankings.empty()}) {}
 
 void Scheduler::Begin(const ViewPtr& view) {
+  (void)view->FindMessages(Table::kCluster, By::All(), [this](const MessagePtr& message) {
+    OnCluster(static_cast<const pb::Cluster&>(*message));
+    return true;
+  });
   (void)view->FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     nodes_.Set(std::static_pointer_cast<const pb::Node>(message));
     return true;
@@ -61,6 +65,8 @@ void Scheduler::OnCommit(const Commit& commit) {
       OnTask(event);
     } else if (event.table == Table::kNode) {
       OnNode(event);
+    } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
+      OnCluster(static_cast<const pb::Cluster&>(*event.object));
     } else if (event.table == Table::kVolume) {
       OnVolume(event);
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
@@ -106,6 +112,11 @@ void Scheduler::OnNode(const Event& event) {
     nodes_.Set(node);
   }
   work_ = true;
+}
+
+void Scheduler::OnCluster(const pb::Cluster& cluster) {
+  const bool required = constraint::RequiresImages(&cluster);
+  if (std::exchange(images_required_, required) != required) rules_changed_ = work_ = true;
 }
 
 void Scheduler::OnServiceRemoved(const std::string& id) {

@@ -63,6 +63,7 @@ class Scheduler final : public ComponentLogic {
 
   void OnTask(const Event& event);
   void OnNode(const Event& event);
+  void OnCluster(const pb::Cluster& cluster);
   void OnVolume(const Event& event);
   void OnServiceRemoved(const std::string& id);
   // Whether the task could have run elsewhere, so that its failure says something about the node.
@@ -76,7 +77,7 @@ class Scheduler final : public ComponentLogic {
   void Release(std::string_view task_id);
   void Count(const TaskPtr& task, int sign);
   FailureKey FailureKeyOf(const Task& task);
-  Surroundings surroundings() { return {&volumes_, &filters_}; }
+  Surroundings surroundings() { return {&volumes_, &filters_, images_required_}; }
 
   void Arm();
   void Schedule();
@@ -85,6 +86,7 @@ class Scheduler final : public ComponentLogic {
     std::vector<NodeTable::Changed> nodes;
     bool volumes = false;
     bool plugins = false;  // filters that were in trouble are asked again
+    bool rules = false;    // whether images are required has changed
   };
   News TakeNews();
   void RetryStuck(const News& news);
@@ -123,6 +125,8 @@ class Scheduler final : public ComponentLogic {
   std::set<std::string> shut_down_;  // before they had a node
   std::vector<Decision> decisions_;
 
+  bool images_required_ = false;
+  bool rules_changed_ = false;
   bool armed_ = false;
   bool writing_ = false;
   bool work_ = false;    // something is to be looked at

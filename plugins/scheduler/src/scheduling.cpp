@@ -64,18 +64,19 @@ void Scheduler::Schedule() {
 }
 
 Scheduler::News Scheduler::TakeNews() {
-  News news{nodes_.TakeChanged(), volumes_.TakeChanged(), std::exchange(ask_plugins_, false)};
+  News news{nodes_.TakeChanged(), volumes_.TakeChanged(), std::exchange(ask_plugins_, false),
+            std::exchange(rules_changed_, false)};
   if (news.plugins) filters_.Resume();
   return news;
 }
 
 void Scheduler::RetryStuck(const News& news) {
   const bool explain = std::exchange(explain_, false);
-  if (news.nodes.empty() && !news.volumes && !news.plugins && !explain) return;
+  if (news.nodes.empty() && !news.volumes && !news.plugins && !news.rules && !explain) return;
   waiting_.VisitStuck([&](const GroupKey&, Group& group) {
     const Pipeline& pipeline = group.stuck->pipeline;
-    // What concerns all nodes: a volume, or the answers of a plugin.
-    if ((news.volumes && !pipeline.cluster_mounts().empty()) ||
+    // What concerns all nodes: the rules, a volume, or the answers of a plugin.
+    if (news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
         (news.plugins && pipeline.IsHindered())) {
       group.stuck = nullptr;
       Try(group);
@@ -112,7 +113,8 @@ void Scheduler::ReportShutDown(const View& view) {
 }
 
 void Scheduler::SchedulePreassigned(const View& view, const News& news) {
-  for (const std::string& id : preassigned_.TakeDue(news.nodes, news.volumes, news.plugins)) {
+  for (const std::string& id :
+       preassigned_.TakeDue(news.nodes, news.volumes, news.plugins || news.rules)) {
     const TaskPtr task = view.GetTask(id);
     NodeState* node = task ? nodes_.Find(task->node_id) : nullptr;
     if (!node || task->status.state != pb::PENDING || task->desired_state > pb::COMPLETE) continue;
@@ -125,8 +127,8 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
     }
     Verdicts verdicts;
     verdicts.Set(0, verdict);
-    ExplainTask(task,
-                verdicts.Explain(pipeline.judges()) + verdicts.Unmet(task->spec->placement()));
+    ExplainTask(task, verdicts.Explain(pipeline.judges()) +
+                          verdicts.Unmet(task->spec->placement()) + verdicts.Missing(pipeline));
   }
 }
 
@@ -209,7 +211,8 @@ void Scheduler::Explain(Group& group) {
   if (const std::string why = group.stuck->verdicts.Explain(group.stuck->pipeline.judges());
       !why.empty()) {
     text += " (" + why + ")" +
-            group.stuck->verdicts.Unmet(group.tasks.begin()->second->spec->placement());
+            group.stuck->verdicts.Unmet(group.tasks.begin()->second->spec->placement()) +
+            group.stuck->verdicts.Missing(group.stuck->pipeline);
   }
   for (const std::string& id : std::exchange(group.unexplained, {})) {
     const auto task = group.tasks.find(id);

@@ -1,5 +1,6 @@
 #include "scheduler.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <set>
@@ -583,6 +584,93 @@ TEST_F(SchedulerTest, TheSameSeedPlacesAlike) {
   };
   EXPECT_EQ(place(1), place(1));
   EXPECT_NE(place(1), place(2));
+}
+
+class MixedClusterTest : public SchedulerWorld {
+ protected:
+  using Placed = std::map<std::string, int>;
+
+  // `executors`: the default one first.
+  void AddNode(const std::string& id, const std::string& executors) {
+    world_.AddNode(id, [&](pb::Node& node) {
+      auto& engine = *node.mutable_description()->mutable_engine();
+      engine.set_engine_version(executors.starts_with("process") ? "process" : "28.5.1");
+      (*engine.mutable_labels())["swarm.executors"] = executors;
+    });
+  }
+  // Four tasks, named after the service.
+  void Deploy(const std::string& id, bool command, const std::string& executor = "") {
+    world_.AddService(id, 4, [&](pb::Service& service) {
+      pb::ServiceSpec& spec = *service.mutable_spec();
+      if (command) spec.mutable_task()->mutable_container()->add_args("sleep");
+      if (!executor.empty())
+        (*spec.mutable_annotations()->mutable_labels())["swarm.executor"] = executor;
+    });
+    AddTasks(id, 4, id);
+  }
+  static void SetVersionTwo(pb::Cluster& cluster) {
+    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
+  }
+};
+
+TEST_F(MixedClusterTest, ATaskWithoutACommandNeedsItsImage) {
+  Start();
+  AddNode("plain", "process");
+  Deploy("image", false);
+  EXPECT_THAT(Error("image0"),
+              testing::StartsWith("no suitable node (no executor for images on 1 node); missing: a "
+                                  "default executor that runs images (start swarmd with"));
+  AddNode("engine", "docker");
+  EXPECT_EQ(PerNode("image"), (Placed{{"engine", 4}}));
+  Deploy("command", true);
+  EXPECT_EQ(PerNode("command"), (Placed{{"engine", 2}, {"plain", 2}}));
+}
+
+TEST_F(MixedClusterTest, AnOutsideExecutorCanSayThatItIgnoresImages) {
+  Start();
+  world_.AddNode("outside", [](pb::Node& node) {
+    (*node.mutable_description()->mutable_engine()->mutable_labels())["swarm.images"] = "ignored";
+  });
+  Deploy("image", false);
+  EXPECT_EQ(PerNode("image"), Placed{});
+}
+
+TEST_F(MixedClusterTest, WithVersionTwoOnlyServicesThatAskRunAsProcesses) {
+  world_.AddCluster(SetVersionTwo);
+  Start();
+  AddNode("plain", "process,docker");
+  AddNode("engine", "oci,process");
+  Deploy("command", true);
+  EXPECT_EQ(PerNode("command"), (Placed{{"engine", 4}}));
+  Deploy("asks", true, "process");
+  EXPECT_EQ(PerNode("asks"), (Placed{{"engine", 2}, {"plain", 2}}));
+}
+
+TEST_F(MixedClusterTest, TasksThatWaitFollowAChangeOfTheClustersVersion) {
+  Start();
+  Deploy("early", true);
+  world_.AddCluster(SetVersionTwo);
+  AddNode("plain", "process");
+  EXPECT_EQ(PerNode("early"), Placed{});
+}
+
+TEST_F(MixedClusterTest, WhatIsMissingIsNamedAfterSwarmKitsText) {
+  Start();
+  AddNode("plain", "process");
+  Deploy("moon", true, "moon");
+  EXPECT_THAT(Error("moon0"), testing::StartsWith("no suitable node (executor missing on 1 node); "
+                                                  "missing: executor moon (add it to"));
+  world_.AddService("web", 1, [](pb::Service& service) {
+    service.mutable_spec()->mutable_task()->mutable_container()->add_args("serve");
+  });
+  AddTasks("web", 1, "web", [](Task& task) {
+    auto extras = std::make_shared<TaskExtras>();
+    extras->networks.emplace_back().mutable_network()->mutable_driver_state()->set_name("overlay");
+    task.extras = extras;
+  });
+  EXPECT_THAT(Error("web0"),
+              testing::StartsWith("no suitable node (missing plugin on 1 node); missing: network "
+                                  "driver overlay (set \"network: {use: overlay}\""));
 }
 
 }  // namespace

@@ -20,7 +20,8 @@ using fakes::World;
 class SchedulerWorld : public testing::Test {
  protected:
   void Start(const SchedulerOptions& options = {}) {
-    world_.Start({"scheduler", {Table::kNode, Table::kService, Table::kTask, Table::kVolume}},
+    world_.Start({"scheduler",
+                  {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kVolume}},
                  [options](ComponentContext& context) {
                    return std::make_unique<Scheduler>(context, options);
                  });

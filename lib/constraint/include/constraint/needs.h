@@ -1,0 +1,67 @@
+// What tasks need of a node although no constraint says so: an executor and plugins.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "swarm/task.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::constraint {
+
+namespace pb = ::docker::swarmkit::v1;
+
+// The engine label in which an agent reports the version of swarmd.
+inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
+
+// Whether the node's default executor runs a task's command without its image.
+bool IgnoresImages(const pb::Node& node);
+// Whether only services that name an executor may run without their image. `cluster` may be null.
+bool RequiresImages(const pb::Cluster* cluster);
+
+// Which nodes have an executor for the tasks of a service.
+class ExecutorNeed {
+ public:
+  enum class Lack : std::uint8_t {
+    kNone,
+    kExecutor,  // the one that is named, or any that knows the task's labels
+    kImages,    // the default executor would ignore the image
+  };
+
+  // `service`: null if the task has none. `images_required`: see RequiresImages.
+  ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service, bool images_required);
+
+  // Empty: the node's default executor runs the task.
+  const std::string& name() const { return name_; }
+  // Whether a node's default executor must run images.
+  bool needs_images() const { return needs_images_; }
+  // Whether any node can lack the executor, images aside.
+  bool is_particular() const { return !name_.empty() || needs_swarmd_; }
+
+  Lack LackOn(const pb::Node& node) const;
+  // What is missing, and how to provide it. Empty for kNone.
+  std::string Advice(Lack lack) const;
+
+  friend bool operator==(const ExecutorNeed&, const ExecutorNeed&) = default;
+
+ private:
+  std::string name_;
+  bool needs_swarmd_ = false;
+  bool has_command_ = false;
+  bool needs_images_ = false;
+};
+
+// Whether the task has a node that has not accepted it yet, and would get that node's default
+// executor. The node may have come back with another default since it was chosen.
+bool AwaitsDefaultExecutor(const Task& task);
+
+// The name under which nodes list the network's driver among their plugins.
+std::string DriverOf(const pb::Network& network);
+// Whether a port is published through the ingress network, which is an overlay network.
+bool UsesIngress(const pb::EndpointSpec& endpoint);
+// What is missing, and how to provide it. `type`: "Network", "Volume" or "Log".
+std::string PluginAdvice(std::string_view type, std::string_view name);
+
+}  // namespace swarm::constraint

@@ -1,0 +1,146 @@
+#include "constraint/needs.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "privileges/labels.h"
+#include "swarm/config_version.h"
+#include "swarm/placement.h"
+
+namespace swarm::constraint {
+namespace {
+
+// Names come from users, and every waiting task carries the advice.
+constexpr std::size_t kLongestName = 100;
+
+using LabelMap = google::protobuf::Map<std::string, std::string>;
+
+// Null if there is none. These maps are small, and a lookup by key would allocate.
+const std::string* FindLabel(const LabelMap& labels, std::string_view key) {
+  for (const auto& [name, value] : labels) {
+    if (name == key) return &value;
+  }
+  return nullptr;
+}
+
+bool HasLabel(const LabelMap& labels, std::string_view key, std::string_view value) {
+  const std::string* found = FindLabel(labels, key);
+  return found != nullptr && *found == value;
+}
+
+bool ListContains(std::string_view list, std::string_view name) {
+  for (;;) {
+    const std::size_t comma = list.find(',');
+    if (list.substr(0, comma) == name) return true;
+    if (comma == std::string_view::npos) return false;
+    list.remove_prefix(comma + 1);
+  }
+}
+
+std::string ShownName(std::string_view name) {
+  return name.size() <= kLongestName ? std::string(name) : "with a very long name";
+}
+
+}  // namespace
+
+bool IgnoresImages(const pb::Node& node) {
+  const pb::EngineDescription& engine = node.description().engine();
+  return engine.engine_version() == "process" ||
+         HasLabel(engine.labels(), "swarm.images", "ignored");
+}
+
+bool RequiresImages(const pb::Cluster* cluster) {
+  return cluster != nullptr &&
+         HasLabel(cluster->spec().annotations().labels(), kConfigVersionLabel, "2");
+}
+
+ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service,
+                           bool images_required) {
+  const pb::ContainerSpec& container = spec.container();
+  // A service's label counts more than a container's.
+  const auto label = [&](std::string_view key) {
+    const std::string* found = service != nullptr ? FindLabel(service->labels(), key) : nullptr;
+    if (found == nullptr) found = FindLabel(container.labels(), key);
+    return found != nullptr ? std::string_view(*found) : std::string_view();
+  };
+  name_ = label(kExecutorLabel);
+  // Docker Engines that are workers would ignore these labels, and open a port on every address,
+  // for example.
+  const std::string_view privileged = label(privileges::kPrivilegedLabel);
+  needs_swarmd_ =
+      (!privileged.empty() && privileged != "false") || !label(privileges::kDevicesLabel).empty() ||
+      !label(privileges::kGpusLabel).empty() || !label(privileges::kPublishAddressLabel).empty();
+  has_command_ = !container.command().empty() || !container.args().empty();
+  needs_images_ = spec.has_container() && name_.empty() && (images_required || !has_command_);
+}
+
+ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
+  if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
+  if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
+  const pb::EngineDescription& engine = node.description().engine();
+  const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
+  // Docker Engines list nothing.
+  const bool has = listed != nullptr
+                       ? name_.empty() || ListContains(*listed, name_)
+                       : !needs_swarmd_ && (name_ == "docker" || name_ == engine.engine_version());
+  return has ? Lack::kNone : Lack::kExecutor;
+}
+
+std::string ExecutorNeed::Advice(Lack lack) const {
+  if (lack == Lack::kNone) return "";
+  if (lack == Lack::kImages) {
+    return std::string(
+               "a default executor that runs images (start swarmd with --executor oci or "
+               "--executor docker; to run as a process, the service needs ") +
+           (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
+  }
+  if (name_.empty()) {
+    return "a node that runs swarmd (Docker Engines would ignore the service's privileges, "
+           "devices or publish address)";
+  }
+  return "executor " + ShownName(name_) +
+         " (add it to plugins.executor in the node's YAML file, or change the label "
+         "swarm.executor)";
+}
+
+bool AwaitsDefaultExecutor(const Task& task) {
+  return task.status.state == pb::ASSIGNED && task.spec &&
+         ExecutorNeed(*task.spec, task.service_annotations.get(), true).needs_images();
+}
+
+std::string DriverOf(const pb::Network& network) {
+  if (!network.driver_state().name().empty()) return network.driver_state().name();
+  // The allocator has not seen the network yet.
+  const std::string& driver = network.spec().driver_config().name();
+  if (driver == "cni") return driver + "/" + network.spec().annotations().name();
+  return driver.empty() ? "overlay" : driver;
+}
+
+bool UsesIngress(const pb::EndpointSpec& endpoint) {
+  return std::ranges::any_of(endpoint.ports(), [](const pb::PortConfig& port) {
+    return port.publish_mode() == pb::PortConfig::INGRESS;
+  });
+}
+
+std::string PluginAdvice(std::string_view type, std::string_view name) {
+  const std::string driver = " driver " + ShownName(name);
+  if (type == "Volume") {
+    return "volume" + driver + " (install it in the node's Docker Engine, or use the driver local)";
+  }
+  if (type == "Log") {
+    return "log" + driver + " (install it in the node's Docker Engine, or use json-file)";
+  }
+  if (name == "overlay") {
+    return "network driver overlay (set \"network: {use: overlay}\" under plugins in the node's "
+           "YAML file; if it is set, the node's log says why it is off. Engines added by address "
+           "cannot have it: use the network bridge, and ports with mode: host)";
+  }
+  if (name.starts_with("cni/")) {
+    return "network" + driver +
+           " (set \"network: {use: cni}\" under plugins in the node's YAML file, and give the "
+           "node a CNI configuration of that name)";
+  }
+  return "network" + driver + " (the node's default executor must provide it)";
+}
+
+}  // namespace swarm::constraint

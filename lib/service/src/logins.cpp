@@ -1,0 +1,66 @@
+#include "service/logins.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "registry/login.h"
+#include "registry/reference.h"
+
+namespace swarm::services {
+namespace {
+
+// Keys may be URLs, and that of Docker Hub is "https://index.docker.io/v1/".
+std::string_view RegistryOfKey(std::string_view key) {
+  for (const std::string_view scheme : {"https://", "http://"}) {
+    if (key.starts_with(scheme)) key.remove_prefix(scheme.size());
+  }
+  key = key.substr(0, key.find('/'));
+  return key == "index.docker.io" ? registry::kDockerHub : key;
+}
+
+// Engines read the alphabet for URLs.
+std::string EncodeLogin(const registry::Login& login, const std::string& address) {
+  nlohmann::json body = {{"serveraddress", address}};
+  const auto add = [&body](const char* key, const std::string& value) {
+    if (!value.empty()) body[key] = value;
+  };
+  add("username", login.username);
+  add("password", login.password);
+  add("identitytoken", login.identity_token);
+  add("registrytoken", login.registry_token);
+  std::string out =
+      registry::EncodeBase64(body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  std::ranges::replace(out, '+', '-');
+  std::ranges::replace(out, '/', '_');
+  return out;
+}
+
+}  // namespace
+
+std::string RegistryOf(std::string_view image) {
+  const auto reference = registry::ParseReference(image);
+  return reference.ok() ? std::string(RegistryOfKey(reference->registry)) : "";
+}
+
+Result<std::string> LoginFromDockerConfig(std::string_view config, const std::string& registry) {
+  const auto file = nlohmann::json::parse(config, nullptr, false);
+  if (!file.is_object()) return Status(Code::kInvalidArgument, "it is not a JSON object");
+  const auto logins = file.find("auths");
+  if (logins == file.end() || !logins->is_object()) return std::string();
+  for (const auto& [key, entry] : logins->items()) {
+    if (RegistryOfKey(key) != registry || !entry.is_object()) continue;
+    // An entry has the fields of a service's login, and they are all texts.
+    nlohmann::json texts = nlohmann::json::object();
+    for (const auto& [name, value] : entry.items()) {
+      if (value.is_string()) texts[name] = value.get<std::string>();
+    }
+    const auto login = registry::ParseServiceLogin(registry::EncodeBase64(texts.dump()));
+    if (!login.ok()) {
+      return Status(Code::kInvalidArgument, "its login for " + registry + " cannot be read");
+    }
+    if (!login->empty()) return EncodeLogin(*login, key);
+  }
+  return std::string();
+}
+
+}  // namespace swarm::services

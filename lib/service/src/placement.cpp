@@ -1,0 +1,131 @@
+#include "service/placement.h"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "component/nodes.h"
+#include "constraint/constraint.h"
+#include "constraint/needs.h"
+#include "swarm/placement.h"
+
+namespace swarm::services {
+namespace {
+
+using constraint::ExecutorNeed;
+using NodeList = std::vector<const pb::Node*>;
+
+ExecutorNeed NeedOf(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+  return {spec.task(), &spec.annotations(), cluster.requires_images};
+}
+
+// Nodes that are down or paused count, because they will take tasks again.
+NodeList AllowedNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+  const auto constraints = constraint::Parse(spec.task().placement().constraints());
+  NodeList out;
+  for (const pb::Node& node : cluster.nodes) {
+    if (node.spec().availability() == pb::NodeSpec::DRAIN || !node.has_description()) continue;
+    if (!constraints.ok() || constraint::Match(*constraints, node)) out.push_back(&node);
+  }
+  return out;
+}
+
+NodeList WithExecutor(NodeList nodes, const ExecutorNeed& need) {
+  std::erase_if(nodes, [&need](const pb::Node* node) {
+    return need.LackOn(*node) != ExecutorNeed::Lack::kNone;
+  });
+  return nodes;
+}
+
+NodeList WithDriver(NodeList nodes, const std::string& driver) {
+  std::erase_if(nodes, [&driver](const pb::Node* node) {
+    return node->description().has_engine() && !component::HasPlugin(*node, "Network", driver);
+  });
+  return nodes;
+}
+
+std::set<std::string> NetworkDrivers(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+  std::set<std::string> out;
+  if (constraint::UsesIngress(spec.endpoint())) out.insert("overlay");
+  for (const auto& use : spec.task().networks()) {
+    const auto found = cluster.network_drivers.find(use.target());
+    if (found != cluster.network_drivers.end()) out.insert(found->second);
+  }
+  return out;
+}
+
+// An executor for containers that one of the nodes has, or "".
+std::string ContainerExecutorAmong(const NodeList& nodes) {
+  for (const char* name : {"oci", "docker"}) {
+    pb::Annotations asking;
+    (*asking.mutable_labels())[std::string(kExecutorLabel)] = name;
+    if (!WithExecutor(nodes, ExecutorNeed({}, &asking, false)).empty()) return name;
+  }
+  return "";
+}
+
+std::string IgnoredImageWarning(const pb::ServiceSpec& spec, const NodeList& ignoring,
+                                const NodeList& allowed) {
+  const std::string more =
+      ignoring.size() > 1 ? " and " + std::to_string(ignoring.size() - 1) + " more" : "";
+  const std::string executor = ContainerExecutorAmong(allowed);
+  return "the image " + spec.task().container().image() + " is ignored on node " +
+         ignoring.front()->description().hostname() + more +
+         ", where the command runs as a process of the machine. For a container, " +
+         (executor.empty() ? "start swarmd with --executor oci or --executor docker"
+                           : "give the service the label swarm.executor=" + executor) +
+         ". If you want a process, give it the label swarm.executor=process";
+}
+
+// Empty if the service runs as its user will expect.
+std::string WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+  const std::string nowhere = "no node can run it yet; missing: ";
+  const ExecutorNeed need = NeedOf(spec, cluster);
+  const NodeList allowed = AllowedNodes(spec, cluster);
+  if (allowed.empty()) return "";
+  NodeList nodes = WithExecutor(allowed, need);
+  if (nodes.empty()) return nowhere + need.Advice(need.LackOn(*allowed.front()));
+  for (const std::string& driver : NetworkDrivers(spec, cluster)) {
+    nodes = WithDriver(std::move(nodes), driver);
+    if (nodes.empty()) return nowhere + constraint::PluginAdvice("Network", driver);
+  }
+  if (!need.name().empty() || !spec.task().has_container()) return "";
+  std::erase_if(nodes, [](const pb::Node* node) { return !constraint::IgnoresImages(*node); });
+  return nodes.empty() ? "" : IgnoredImageWarning(spec, nodes, allowed);
+}
+
+}  // namespace
+
+std::vector<std::string> PlacementWarnings(const pb::ServiceSpec& spec,
+                                           const pb::ServiceSpec* before,
+                                           const ClusterFacts& cluster) {
+  std::vector<std::string> out;
+  if (std::string text = WarningAboutNodes(spec, cluster); !text.empty()) {
+    out.push_back(std::move(text));
+  }
+  if (before != nullptr && NeedOf(*before, cluster).name() != NeedOf(spec, cluster).name() &&
+      google::protobuf::util::MessageDifferencer::Equivalent(before->task(), spec.task())) {
+    out.push_back(
+        "tasks that run stay with the executor that started them; to replace them, run "
+        "swarmctl service update --force " +
+        spec.annotations().name());
+  }
+  return out;
+}
+
+bool RunsOnlyWithoutOverlay(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+  const ExecutorNeed need = NeedOf(spec, cluster);
+  const NodeList nodes = WithExecutor(AllowedNodes(spec, cluster), need);
+  if (nodes.empty() || constraint::UsesIngress(spec.endpoint())) return false;
+  // A process without a network would listen on all addresses of its machine.
+  const bool may_be_process =
+      need.name() == "process" || std::ranges::any_of(nodes, [&need](const pb::Node* node) {
+        const bool other_executor = need.name() == "docker" || need.name() == "oci";
+        return !other_executor && constraint::IgnoresImages(*node);
+      });
+  return !may_be_process && WithDriver(nodes, "overlay").empty();
+}
+
+}  // namespace swarm::services

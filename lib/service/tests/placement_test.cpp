@@ -1,0 +1,109 @@
+#include "service/placement.h"
+
+#include <gmock/gmock.h>
+
+#include "swarm/task.h"
+
+namespace swarm::services {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class PlacementWarningsTest : public testing::Test {
+ protected:
+  PlacementWarningsTest() {
+    spec_.mutable_annotations()->set_name("web");
+    container().set_image("nginx");
+    container().add_args("serve");
+  }
+  pb::ContainerSpec& container() { return *spec_.mutable_task()->mutable_container(); }
+  void Name(const std::string& executor) {
+    (*spec_.mutable_annotations()->mutable_labels())["swarm.executor"] = executor;
+  }
+  pb::Node& AddNode(const std::string& name, const std::string& executor, bool overlay = false) {
+    pb::Node& node = cluster_.nodes.emplace_back();
+    node.mutable_description()->set_hostname(name);
+    auto& engine = *node.mutable_description()->mutable_engine();
+    engine.set_engine_version(executor);
+    (*engine.mutable_labels())["swarm.executors"] = executor;
+    if (overlay) {
+      auto& plugin = *engine.add_plugins();
+      plugin.set_type("Network");
+      plugin.set_name("overlay");
+    }
+    return node;
+  }
+  std::vector<std::string> Warnings() { return PlacementWarnings(spec_, nullptr, cluster_); }
+
+  pb::ServiceSpec spec_;
+  ClusterFacts cluster_;
+};
+
+TEST_F(PlacementWarningsTest, AnIgnoredImageIsNamedWithItsCure) {
+  AddNode("n1", "process");
+  EXPECT_THAT(Warnings(), ElementsAre(AllOf(HasSubstr("the image nginx is ignored on node n1,"),
+                                            HasSubstr("start swarmd with --executor oci"))));
+  AddNode("n2", "process");
+  AddNode("n3", "docker");
+  EXPECT_THAT(Warnings(), ElementsAre(AllOf(HasSubstr("on node n1 and 1 more"),
+                                            HasSubstr("the label swarm.executor=docker"))));
+}
+
+TEST_F(PlacementWarningsTest, NothingIsSaidIfNoImageIsIgnoredUnasked) {
+  AddNode("n1", "process");
+  AddNode("n2", "docker");
+  cluster_.requires_images = true;
+  EXPECT_THAT(Warnings(), IsEmpty());
+  cluster_.requires_images = false;
+  spec_.mutable_task()->mutable_placement()->add_constraints("node.hostname == n2");
+  EXPECT_THAT(Warnings(), IsEmpty());
+  spec_.mutable_task()->clear_placement();
+  container().clear_args();
+  EXPECT_THAT(Warnings(), IsEmpty());
+  container().add_args("serve");
+  Name("process");
+  EXPECT_THAT(Warnings(), IsEmpty());
+}
+
+TEST_F(PlacementWarningsTest, WhatNoNodeHasIsNamed) {
+  AddNode("n1", "process");
+  cluster_.requires_images = true;
+  EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: a default executor that runs images")));
+  Name("oci");
+  EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: executor oci")));
+  Name("process");
+  cluster_.network_drivers["id"] = "overlay";
+  spec_.mutable_task()->add_networks()->set_target("id");
+  EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: network driver overlay")));
+}
+
+TEST_F(PlacementWarningsTest, AnotherExecutorReplacesNoTaskByItself) {
+  AddNode("n1", "docker");
+  const pb::ServiceSpec before = spec_;
+  Name("docker");
+  EXPECT_THAT(PlacementWarnings(spec_, &before, cluster_), ElementsAre(HasSubstr("--force web")));
+  spec_.mutable_task()->set_force_update(1);
+  EXPECT_THAT(PlacementWarnings(spec_, &before, cluster_), IsEmpty());
+}
+
+TEST_F(PlacementWarningsTest, OnlyContainersDoWithoutOverlayAndOnlyIfTheyMust) {
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "nothing is known of the nodes";
+  AddNode("manager", "process");
+  AddNode("engine", "docker");
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "it could become a process";
+  Name("process");
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
+  Name("docker");
+  EXPECT_TRUE(RunsOnlyWithoutOverlay(spec_, cluster_));
+  spec_.mutable_endpoint()->add_ports()->set_publish_mode(pb::PortConfig::INGRESS);
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
+  spec_.clear_endpoint();
+  AddNode("away", "docker", true).mutable_status()->set_state(pb::NodeStatus::DOWN);
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "that node may come back";
+}
+
+}  // namespace
+}  // namespace swarm::services
