@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "constraint/needs.h"
+#include "swarm/fingerprint.h"
 #include "swarm/placement.h"
 #include "swarm/task_networks.h"
 
@@ -135,6 +137,7 @@ void Core::OnDescribed(const Result<pb::NodeDescription>& described) {
     if (fresh->has_engine()) {
       auto& labels = *fresh->mutable_engine()->mutable_labels();
       labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
+      labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
     }
     plugins_->Describe(fresh.get());
     if (p.networks) p.networks->Describe(fresh.get());

@@ -1,12 +1,33 @@
 #include "task_runner.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
+
+#include "gotext/runes.h"
+#include "swarm/progress.h"
 
 namespace swarm::agent {
 namespace {
 
 constexpr int kRemoveAttempts = 3;
+// Each text is a write to the log of every manager.
+constexpr Duration kProgressInterval = std::chrono::seconds(1);
+constexpr std::size_t kLongestProgress = 200;
+
+// One short line of valid UTF-8: a manager refuses a whole report with anything else in a string.
+std::string ProgressLine(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const std::string_view bytes = gotext::FirstRune(text);
+    const char32_t rune = gotext::DecodeRune(bytes);
+    const std::string shown = gotext::IsPrintable(rune) ? gotext::EncodeRune(rune) : " ";
+    if (out.size() + shown.size() > kLongestProgress) break;
+    out += shown;
+    text.remove_prefix(bytes.size());
+  }
+  return out;
+}
 
 }  // namespace
 
@@ -19,7 +40,35 @@ TaskRunner::TaskRunner(Parts parts, std::unique_ptr<Controller> controller, pb::
 
 TaskRunner::~TaskRunner() = default;
 
-void TaskRunner::Begin() { Run(); }
+void TaskRunner::Begin() {
+  if (auto* source = dynamic_cast<ProgressSource*>(controller_.get())) {
+    source->SetProgressHandler([weak = weak_from_this(), post = parts_.post](std::string text) {
+      post([weak, text = std::move(text)]() mutable {
+        if (auto self = weak.lock()) self->OnProgress(std::move(text));
+      });
+    });
+  }
+  Run();
+}
+
+void TaskRunner::OnProgress(std::string text) {
+  if (running_ == Operation::kNone || closing_) return;
+  progress_ = std::move(text);
+  if (!progress_pause_) PublishProgress();
+}
+
+void TaskRunner::PublishProgress() {
+  if (progress_.empty() || closing_) return;
+  // The timestamp stays, because it tells how long the task has been in its state.
+  pb::TaskStatus shown = status_;
+  shown.set_message(ProgressLine(std::exchange(progress_, {})));
+  progress_shown_ = true;
+  parts_.progressed(shown);
+  progress_pause_ = parts_.loop.After(kProgressInterval, [this] {
+    auto fired = std::move(progress_pause_);
+    PublishProgress();
+  });
+}
 
 void TaskRunner::Run() {
   if (running_ != Operation::kNone || retry_) return;
@@ -92,6 +141,9 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
   Outcome outcome = ApplyResult(step, result, &status_, std::exchange(cancelled_, false));
   Observe(result);
   Publish(before);
+  progress_.clear();
+  // The operation may have ended without a change of the status.
+  if (std::exchange(progress_shown_, false) && !closing_) parts_.progressed(status_);
   if (status_.state() >= pb::COMPLETE && parts_.connection) parts_.connection->Disconnect(nullptr);
   if (outcome == Outcome::kRetry) return Retry();
   retry_wait_ = Duration::zero();
@@ -141,6 +193,7 @@ void TaskRunner::Close(bool remove, Function<void()> done) {
   remove_ = remove;
   closed_ = std::move(done);
   retry_.reset();
+  progress_pause_.reset();
   if (running_ != Operation::kNone) return CancelOperation();
   parts_.loop.Post([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->Run();

@@ -32,6 +32,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
     std::shared_ptr<TaskConnection> connection;
     // The status has changed.
     Function<void(const pb::TaskStatus&)> changed;
+    // The same status, with the progress of an operation as its message.
+    Function<void(const pb::TaskStatus&)> progressed;
   };
   TaskRunner(Parts parts, std::unique_ptr<Controller> controller, pb::TaskState desired,
              pb::TaskStatus status);
@@ -58,6 +60,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   // Whether nobody looks for the task here any more. If not, Run follows.
   bool IsWithdrawn();
   void OnDone(const Step& step, StepResult result);
+  void OnProgress(std::string text);
+  void PublishProgress();
   void Observe(const StepResult& result);
   void Publish(const pb::TaskStatus& before);
   void Retry();
@@ -77,6 +81,9 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   bool cancelled_ = false;  // the operation that runs
   std::unique_ptr<Timer> retry_;
   Duration retry_wait_{};
+  std::string progress_;                   // the newest text that is not published yet
+  bool progress_shown_ = false;            // the manager has one in place of the status's message
+  std::unique_ptr<Timer> progress_pause_;  // after a text was published
   bool closing_ = false;
   bool remove_ = false;
   Function<void()> closed_;

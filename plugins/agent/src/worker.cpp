@@ -13,8 +13,6 @@
 namespace swarm::agent {
 namespace {
 
-constexpr const char* kExecutorLabel = "swarm.executor";
-
 // The task without what changes while it runs.
 std::string Encode(const pb::Task& task) {
   pb::Task plain = task;
@@ -69,8 +67,13 @@ void Worker::Restore(StoredTasks tasks) {
     }
     Entry& entry = tasks_[id];
     CountTasks();
+    entry.executor = TakeExecutor(&task, &stored.task);
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
+    if (entry.executor.empty()) {
+      entry.executor = InferExecutor(parts_.executors, task, entry.status);
+      Store(id, entry);
+    }
     Resolve(id, &entry, std::move(task));
     // Its removal was under way when the node stopped.
     if (!stored.assigned) Remove(id);
@@ -110,7 +113,9 @@ void Worker::TellKeepers() {
     auto* keeper = dynamic_cast<TaskKeeper*>(executor);
     if (!keeper) continue;
     std::vector<std::string> ids;
-    for (const auto& [id, entry] : tasks_) ids.push_back(id);
+    for (const auto& [id, entry] : tasks_) {
+      if (entry.executor != kLostExecutor) ids.push_back(id);
+    }
     for (const auto& [id, runner] : ending_) ids.push_back(id);
     keeper->Retain(std::move(ids));
   }
@@ -139,11 +144,14 @@ void Worker::Assign(const pb::Task& task) {
   CountTasks();
   Entry& entry = found->second;
   // What runs here knows its status better than the manager does.
-  if (fresh) entry.status = task.status();
+  if (fresh) {
+    entry.status = task.status();
+    entry.executor = ChooseExecutor(parts_.executors, task);
+  }
   bool same = !fresh && *entry.data == *data;
   if (same && entry.runner) return;
   entry.data = std::move(data);
-  if (!same) parts_.writer->Append({TaskRecord::Kind::kTask, task.id(), *entry.data});
+  if (!same) Store(task.id(), entry);
   if (!entry.runner) return Resolve(task.id(), &entry, task);
   auto copy = std::make_unique<pb::Task>(task);
   *copy->mutable_status() = entry.status;
@@ -156,6 +164,7 @@ void Worker::Assign(const pb::Task& task) {
 }
 
 void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
+  if (entry->executor == kLostExecutor && IsTerminal(entry->status.state())) return;
   *task.mutable_status() = entry->status;
   pb::TaskState desired = task.desired_state();
   const pb::TaskStatus before = entry->status;
@@ -163,12 +172,19 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   auto controller = MakeController(*entry, &task);
   if (controller.ok()) {
     ApplyResolved(&status);
-  } else {
+  } else if (!IsTerminal(before.state()) || HasExecutor(parts_.executors, entry->executor)) {
     ApplyUnresolved(controller.status(), &status);
   }
   StampIfChanged(before, parts_.clock.Now(), &status);
   SetStatus(id, status);
-  if (!controller.ok()) return;
+  if (!controller.ok()) {
+    // If the executor comes back, it is to remove what is left of the task.
+    if (before.state() <= pb::RUNNING && !HasExecutor(parts_.executors, entry->executor)) {
+      entry->executor = kLostExecutor;
+      Store(id, *entry);
+    }
+    return;
+  }
   entry->volumes = VolumesOf(task);
   const bool may_run = status.state() >= pb::STARTING && status.state() <= pb::RUNNING;
   if (may_run && !entry->volumes.empty()) parts_.volumes->Keep(id, entry->volumes);
@@ -180,7 +196,8 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
                           parts_.options.retry_maximum,
                           ReadyOf(id, entry->volumes),
                           ConnectionOf(task),
-                          [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); }};
+                          [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); },
+                          [this, id](const pb::TaskStatus& changed) { SetProgress(id, changed); }};
   entry->runner = std::make_shared<TaskRunner>(std::move(parts), std::move(*controller), desired,
                                                std::move(status));
   entry->runner->Begin();
@@ -188,27 +205,16 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
 }
 
 Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, pb::Task* task) {
-  SWARM_ASSIGN_OR_RETURN(Executor * executor, ExecutorOf(*task));
+  SWARM_ASSIGN_OR_RETURN(Executor * executor,
+                         FindExecutor(parts_.executors, entry.executor, entry.status.state()));
   SWARM_RETURN_IF_ERROR(Localize(task));
   return executor->NewController(
       *task, std::make_shared<TaskDependencies>(parts_.dependencies, *task, entry.data, node_));
 }
 
-Result<Executor*> Worker::ExecutorOf(const pb::Task& task) const {
-  std::string name;
-  for (const auto* labels :
-       {&task.spec().container().labels(), &task.service_annotations().labels()}) {
-    if (auto found = labels->find(kExecutorLabel); found != labels->end()) name = found->second;
-  }
-  for (const auto& [known, executor] : parts_.executors) {
-    if (name.empty() || name == known) return executor;
-  }
-  std::string all;
-  for (const auto& [known, executor] : parts_.executors) all += (all.empty() ? "" : ", ") + known;
-  return Status(Code::kNotFound, name.empty()
-                                     ? "this node has no executor"
-                                     : "this node has no executor \"" + name + "\" (label " +
-                                           kExecutorLabel + "), only: " + all);
+void Worker::Store(const std::string& id, const Entry& entry) {
+  parts_.writer->Append(
+      {TaskRecord::Kind::kTask, id, *entry.data + EncodeExecutor(entry.executor)});
 }
 
 std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const {
@@ -255,6 +261,10 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, status.SerializeAsString()});
   parts_.report(id, status);
   parts_.touched(id);
+}
+
+void Worker::SetProgress(const std::string& id, const pb::TaskStatus& status) {
+  if (tasks_.contains(id)) parts_.report(id, status);
 }
 
 std::vector<std::string> Worker::TaskIds() const {

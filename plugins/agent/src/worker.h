@@ -11,6 +11,7 @@
 
 #include "component/poster.h"
 #include "dependencies.h"
+#include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
 #include "swarm/executor.h"
@@ -32,7 +33,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     Logger log;
     Options options;
     std::string node_id;
-    std::vector<std::pair<std::string, Executor*>> executors;
+    Executors executors;
     TaskNetworks* networks;  // null: none
     std::shared_ptr<TaskWriter> writer;
     std::shared_ptr<DependencyStore> dependencies;
@@ -72,6 +73,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   // Of tasks there are many on a node: all but the status is kept serialised.
   struct Entry {
     std::shared_ptr<const std::string> data;  // without status and meta
+    std::string executor;                     // its name, or kLostExecutor
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
     std::vector<std::string> volumes;    // ids
@@ -89,9 +91,11 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
   // What the task's runner asks before an operation that needs the volumes.
   Function<Status()> ReadyOf(const std::string& id, const std::vector<std::string>& volumes) const;
-  Result<Executor*> ExecutorOf(const pb::Task& task) const;
+  void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
+  // Unlike a status, progress is not stored: it is worth nothing after a restart.
+  void SetProgress(const std::string& id, const pb::TaskStatus& status);
   void Remove(const std::string& id);
   void EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner, bool remove);
   void OnEnded(const std::string& id, bool remove);

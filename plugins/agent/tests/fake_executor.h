@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "swarm/executor.h"
+#include "swarm/progress.h"
 
 namespace swarm::agent {
 
@@ -31,6 +32,7 @@ struct FakeTask {
   std::vector<std::string> calls;  // "prepare", "start", ...
   std::string running;             // the operation under way
   StepDone done;
+  Function<void(std::string)> progress;
   std::vector<pb::Task> updates;
   pb::Task made_from;
   std::shared_ptr<const Dependencies> dependencies;
@@ -72,13 +74,16 @@ class FakeExecutor final : public Executor, public TaskKeeper {
   }
 };
 
-class FakeController final : public Controller, public LogSource {
+class FakeController final : public Controller, public LogSource, public ProgressSource {
  public:
   FakeController(FakeExecutor& executor, FakeTask& task) : executor_(executor), task_(task) {
     executor_.live_controllers += 1;
   }
   ~FakeController() override { executor_.live_controllers -= 1; }
 
+  void SetProgressHandler(Function<void(std::string)> report) noexcept override {
+    task_.progress = std::move(report);
+  }
   Status Update(const pb::Task& task) noexcept override {
     task_.updates.push_back(task);
     return {};

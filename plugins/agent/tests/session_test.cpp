@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "rig.h"
+#include "swarm/fingerprint.h"
 
 namespace swarm::agent {
 namespace {
@@ -44,6 +45,7 @@ TEST(AgentSessionTest, OffersWhatTheDefaultExecutorDescribesAlone) {
   EXPECT_EQ(offered.resources().nano_cpus(), 4'000'000'000);
   EXPECT_EQ(offered.engine().labels().at("default"), "yes");
   EXPECT_EQ(offered.engine().labels().at("swarm.executors"), "fake,other");
+  EXPECT_EQ(offered.engine().labels().at("swarm.agent-version"), kSdkVersion);
   EXPECT_EQ(offered.engine().plugins_size(), 0);
 }
 

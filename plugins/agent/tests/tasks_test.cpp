@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "rig.h"
+#include "task_log.h"
 
 namespace swarm::agent {
 namespace {
@@ -536,6 +537,96 @@ TEST(AgentTasksTest, OperationsOfATaskNeverOverlap) {
   }
   EXPECT_FALSE(task.overlapped);
   rig.executor.automatic = true;
+}
+
+TEST(AgentTasksTest, ATaskStaysWithItsExecutorWhenTheDefaultChanges) {
+  Rig rig;
+  rig.Start();
+  rig.Assign({MakeTask("old")});
+  rig.Stop();
+  std::swap(rig.parameters.executors[0], rig.parameters.executors[1]);
+  rig.executor.tasks.clear();
+  rig.Start();
+  rig.Assign({MakeTask("old"), MakeTask("new")});
+  EXPECT_EQ(rig.executor.tasks["old"].calls, Calls{"wait"});
+  EXPECT_TRUE(rig.executor.tasks["old"].made_from.annotations().labels().empty());
+  EXPECT_FALSE(rig.other.tasks.contains("old"));
+  EXPECT_TRUE(rig.other.tasks.contains("new"));
+  rig.Change(MakeTask("old"), true);
+  EXPECT_EQ(rig.executor.tasks["old"].calls.back(), "remove");
+}
+
+TEST(AgentTasksTest, TheExecutorOfAnOlderAgentsTaskIsInferredOnce) {
+  Rig rig;
+  {
+    TaskLog log(rig.machine.runtime().files(), rig.parameters.state_dir);
+    ASSERT_TRUE(log.Open().ok());
+    for (const auto& [id, container] : std::map<std::string, std::string>{
+             {"process", "process"}, {"container", std::string(64, 'a')}, {"unknown", "sim-1"}}) {
+      pb::TaskStatus status;
+      status.set_state(pb::RUNNING);
+      status.mutable_container()->set_container_id(container);
+      ASSERT_TRUE(log.Append({{TaskRecord::Kind::kTask, id, MakeTask(id).SerializeAsString()},
+                              {TaskRecord::Kind::kStatus, id, status.SerializeAsString()}})
+                      .ok());
+    }
+  }
+  rig.parameters.executors = {{"docker", &rig.executor}, {"process", &rig.other}};
+  for (int start = 0; start < 2; ++start) {
+    rig.Start();
+    EXPECT_TRUE(rig.other.tasks.contains("process"));
+    EXPECT_EQ(rig.other.tasks.size(), 1u);
+    EXPECT_EQ(rig.executor.tasks.size(), 2u);
+    rig.Stop();
+    std::swap(rig.parameters.executors[0], rig.parameters.executors[1]);
+  }
+}
+
+TEST(AgentTasksTest, ATaskWhoseExecutorIsGoneFailsAndIsCleanedUpWhenThatReturns) {
+  Rig rig;
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  rig.Stop();
+  const auto both = rig.parameters.executors;
+  rig.parameters.executors = {both[1]};
+  rig.Start();
+  EXPECT_EQ(rig.manager.Newest("t").state(), pb::FAILED);
+  EXPECT_THAT(rig.manager.Newest("t").err(), testing::HasSubstr("the executor \"fake\" has this"));
+  EXPECT_TRUE(rig.other.tasks.empty());
+  rig.Stop();
+  rig.parameters.executors = both;
+  rig.Start();
+  rig.Assign({MakeTask("t", pb::SHUTDOWN)});
+  EXPECT_THAT(rig.executor.retained.back(), testing::IsEmpty());
+  EXPECT_THAT(rig.manager.Newest("t").err(), testing::HasSubstr("the executor \"fake\" has this"));
+}
+
+TEST(AgentTasksTest, ProgressIsTheMessageOnceASecondUntilTheOperationEnds) {
+  Rig rig;
+  rig.executor.automatic = false;
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  FakeTask& task = rig.executor.tasks["t"];
+  const std::size_t before = rig.manager.reports.size();
+  for (int percent = 0; percent < 100; ++percent) {
+    task.progress("pulling " + std::to_string(percent));
+    rig.sim.RunFor(25ms);
+  }
+  rig.sim.RunFor(1s);
+  EXPECT_EQ(rig.manager.reports.size() - before, 4u);
+  EXPECT_EQ(rig.manager.Newest("t").message(), "pulling 99");
+  EXPECT_EQ(rig.manager.Newest("t").state(), pb::PREPARING);
+
+  task.progress("a\nb\xff" + std::string(1000, 'c'));
+  rig.sim.RunFor(1s);
+  EXPECT_EQ(rig.manager.Newest("t").message(), "a b\ufffd" + std::string(194, 'c'));
+
+  task.progress("first");
+  task.progress("too late");
+  task.End(StepResult::Failed({Code::kNotFound, "no such image"}));
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(rig.manager.Newest("t").state(), pb::REJECTED);
+  EXPECT_EQ(rig.manager.Newest("t").message(), "preparing");
 }
 
 }  // namespace

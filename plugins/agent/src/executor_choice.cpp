@@ -1,0 +1,79 @@
+#include "executor_choice.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "constraint/needs.h"
+#include "swarm/placement.h"
+
+namespace swarm::agent {
+namespace {
+
+std::string NamedExecutor(const pb::Task& task) {
+  return constraint::ExecutorNeed(task.spec(), &task.service_annotations(), false).name();
+}
+
+// Which of the two executors of older releases reports such a container, or "".
+std::string ExecutorByContainerId(const pb::Task& task, const std::string& id) {
+  constexpr std::size_t kDockerIdLength = 64;
+  if (id == task.id()) return "process";
+  const bool hex = id.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return hex && id.size() == kDockerIdLength ? "docker" : "";
+}
+
+}  // namespace
+
+std::string ChooseExecutor(const Executors& executors, const pb::Task& task) {
+  const std::string named = NamedExecutor(task);
+  return named.empty() && !executors.empty() ? executors.front().first : named;
+}
+
+std::string InferExecutor(const Executors& executors, const pb::Task& task,
+                          const pb::TaskStatus& status) {
+  std::string standard = ChooseExecutor(executors, task);
+  if (!NamedExecutor(task).empty()) return standard;
+  // Nothing is known of the ids of other executors, so such a default may have started the task.
+  if (standard != "process" && standard != "docker" && standard != "oci") return standard;
+  const std::string starter = ExecutorByContainerId(task, status.container().container_id());
+  return starter.empty() ? standard : starter;
+}
+
+bool HasExecutor(const Executors& executors, std::string_view name) {
+  return std::ranges::any_of(executors, [name](const auto& one) { return one.first == name; });
+}
+
+Result<Executor*> FindExecutor(const Executors& executors, const std::string& name,
+                               pb::TaskState state) {
+  std::string all;
+  for (const auto& [known, executor] : executors) {
+    if (known == name) return executor;
+    all += (all.empty() ? "" : ", ") + known;
+  }
+  if (state > pb::ASSIGNED) {
+    return Status(Code::kNotFound, "the executor \"" + name +
+                                       "\" has this task, but this node now has only: " + all +
+                                       ". The task may still run; to end it, add that executor to "
+                                       "plugins.executor again");
+  }
+  return Status(Code::kNotFound, "this node has no executor \"" + name + "\" (label " +
+                                     std::string(kExecutorLabel) + "), only: " + all);
+}
+
+std::string EncodeExecutor(const std::string& name) {
+  pb::Task addition;
+  (*addition.mutable_annotations()->mutable_labels())[std::string(kExecutorLabel)] = name;
+  return addition.SerializeAsString();
+}
+
+std::string TakeExecutor(pb::Task* task, std::string* bytes) {
+  const std::string key(kExecutorLabel);
+  if (!task->annotations().labels().contains(key)) return "";
+  auto& labels = *task->mutable_annotations()->mutable_labels();
+  std::string name = std::move(labels[key]);
+  labels.erase(key);
+  const std::string addition = EncodeExecutor(name);
+  if (bytes->ends_with(addition)) bytes->resize(bytes->size() - addition.size());
+  return name;
+}
+
+}  // namespace swarm::agent
