@@ -99,6 +99,7 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
   std::uint64_t given_up = 0;
   std::string dead;
   Troubles troubles;
+  Troubles activities;
   for (const auto& [name, tasks] : slots) {
     CountSlot(seen, tasks, job, out);
     const bool alive = std::any_of(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
@@ -115,6 +116,7 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
     }
     const bool waits = newest.status().state() <= pb::PENDING && !newest.status().err().empty();
     if (HasFailed(newest) || waits) troubles.Add(name, ReasonOf(newest));
+    if (const std::string text = ProgressOf(newest); !text.empty()) activities.Add(name, text);
     // While its successor waits to be started, the one before tells why.
     if (tasks.size() > 1 && !Ended(newest) && newest.status().state() < pb::RUNNING &&
         HasFailed(*tasks[1]) && !waits) {
@@ -122,6 +124,7 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
     }
   }
   out->troubles = troubles.Texts();
+  out->activities = activities.Texts();
   // Of a job on each node, those that were given up are still missing.
   out->wanted = spec.has_global()       ? active
                 : spec.has_global_job() ? active + given_up
@@ -132,7 +135,9 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
   // What has completed stays so.
   out->sure = out->reached && spec.has_replicated_job();
   if (PerNode(spec) && out->wanted == 0) {
-    out->note = "runs nowhere yet: no node meets its constraints and takes new tasks";
+    out->note =
+        "runs nowhere yet: no node meets its constraints, has its executor and networks, and takes "
+        "new tasks";
   }
   if (out->missing > 0 && !dead.empty()) {
     out->stuck = dead + " (its restart policy does not start it again)";

@@ -28,12 +28,13 @@ struct Progress {
   std::uint64_t missing = 0;                      // for which there is no task yet
   std::uint64_t outdated = 0;                     // tasks that serve until an update comes to them
   std::uint64_t leftover = 0;                     // tasks that are still to be stopped
-  std::vector<std::string> troubles;  // "web.1 and 2 more: no suitable node", one a reason
-  bool reached = false;               // everything is as it should be, now
-  bool sure = false;                  // the manager has watched it already: no need to wait more
-  std::string note;                   // what to know though nothing is wrong
-  std::string stuck;                  // why it will stay as it is, if nothing changes soon
-  std::string failed;                 // why it will never get there
+  std::vector<std::string> troubles;    // "web.1 and 2 more: no suitable node", one a reason
+  std::vector<std::string> activities;  // "web.1 and 2 more: pulling nginx: 40%"
+  bool reached = false;                 // everything is as it should be, now
+  bool sure = false;                    // the manager has watched it already: no need to wait more
+  std::string note;                     // what to know though nothing is wrong
+  std::string stuck;                    // why it will stay as it is, if nothing changes soon
+  std::string failed;                   // why it will never get there
 };
 
 // What a rollback leads to is success only when it was asked for.

@@ -47,7 +47,7 @@ std::string Fit(const std::string& line, int columns) {
 
 // In as many lines as it takes, up to a few, each but the first indented further.
 void Wrap(std::string text, int columns, std::vector<std::string>* out) {
-  constexpr int kMostLines = 4;
+  constexpr int kMostLines = 8;
   constexpr std::size_t kIndent = 4;
   for (int line = 1; line < kMostLines; ++line) {
     const std::size_t end = EndOf(text, columns - 1);
@@ -77,6 +77,7 @@ std::string Display::Show(const Progress& progress) {
   if (columns_ == 0) {
     std::string line = summary;
     if (!progress.troubles.empty()) line += " (" + progress.troubles.front() + ")";
+    if (!progress.activities.empty()) line += " (" + progress.activities.front() + ")";
     if (line == last_) return "";
     last_ = line;
     return line + "\n";
@@ -93,6 +94,9 @@ std::string Display::Show(const Progress& progress) {
   others("old running", progress.outdated, kThere);
   others("to create", progress.missing, kOnItsWay);
   others("to stop", progress.leftover, kOnItsWay);
+  for (std::size_t i = 0; i < progress.activities.size() && i < kMostTroubles; ++i) {
+    lines.push_back("  " + progress.activities[i]);
+  }
   for (std::size_t i = 0; i < progress.troubles.size() && i < kMostTroubles; ++i) {
     Wrap("  " + progress.troubles[i], columns_, &lines);
   }

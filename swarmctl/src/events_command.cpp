@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "changes/changes.h"
@@ -113,6 +114,29 @@ std::string LineOf(const changes::Change& change, WallTime at) {
          OneLine(PairText(change.attributes, ", ")) + ")";
 }
 
+// For a terminal, without ids: "TIME task update web.1 (node=n1, state=starting->running)".
+std::string ShortLineOf(changes::Change change, WallTime at) {
+  auto& attributes = change.attributes;
+  std::string name = attributes["name"].empty() ? change.id : attributes["name"];
+  // The tasks of a global service are named after their nodes.
+  if (attributes.contains("node") && name == attributes["service"] + "." + attributes["nodeid"]) {
+    name = attributes["service"] + "." + attributes["node"];
+    attributes.erase("node");
+  }
+  for (const char* key : {"name", "nodeid", "service", "serviceid"}) attributes.erase(key);
+  std::map<std::string, std::string> shown;
+  for (const auto& [key, value] : attributes) {
+    std::string& text = shown[key.substr(0, key.find('.'))];
+    // The keys are in order, so "x.new" has come before "x.old".
+    text.insert(0, key.ends_with(".old") ? value + "->" : value);
+  }
+  google::protobuf::Timestamp time;
+  SetTimestamp(at, &time);
+  time.clear_nanos();
+  return OneLine(AbsoluteTime(time) + " " + change.type + " " + change.action + " " + name +
+                 (shown.empty() ? "" : " (" + PairText(shown, ", ") + ")"));
+}
+
 class Teller {
  public:
   Teller(Invocation& run, Span span, Choice choice)
@@ -122,8 +146,11 @@ class Teller {
   Result<bool> Tell(const Feed::Change& change) {
     if (span_.until && change.at > *span_.until) return false;
     if (span_.since && change.at < *span_.since) return true;
-    const auto described = changes::Describe(change.event);
+    auto described = changes::Describe(change.event);
     if (!described || !choice_.Fits(*described, run_.client)) return true;
+    if (auto& attributes = described->attributes; attributes.contains("nodeid")) {
+      attributes["node"] = run_.client.NodeName(attributes.at("nodeid"));
+    }
     SWARM_ASSIGN_OR_RETURN(const std::string line, Format(*described, change.at));
     run_.out += line + "\n";
     return true;
@@ -132,7 +159,7 @@ class Teller {
 
  private:
   Result<std::string> Format(const changes::Change& change, WallTime at) const {
-    if (format_ == "text") return LineOf(change, at);
+    if (format_ == "text") return run_.Width() == 0 ? LineOf(change, at) : ShortLineOf(change, at);
     const nlohmann::json json = JsonOf(change, at);
     if (format_ != "json") return Render(format_, json);
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -213,6 +240,8 @@ constexpr const char* kAbout =
 Command EventsCommand() {
   std::vector<FlagSpec> flags = ListFlags("type, event, id, name, service, node");
   std::erase_if(flags, [](const FlagSpec& f) { return f.name == "quiet" || f.name == "no-trunc"; });
+  flags.push_back(
+      {"no-trunc", 0, FlagKind::kBool, "", "Show ids and exact times also on a terminal"});
   flags.push_back({"since", 0, FlagKind::kString, "",
                    "Begin with events since a time (2030-01-31T12:00:00Z) or of the last 10m"});
   flags.push_back({"until", 0, FlagKind::kString, "", "End at this time"});

@@ -154,7 +154,7 @@ void FillTable(const Invocation& run, const std::vector<Column>& columns,
     }
     table->Row(shown);
   }
-  table->Narrow(run.Width(), expendable);
+  table->Fit(run.Width(), expendable);
 }
 
 }  // namespace swarm::ctl

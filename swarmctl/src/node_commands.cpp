@@ -56,6 +56,8 @@ Status ListNodes(Invocation& run) {
       found.nodes().begin(), found.nodes().end(),
       [](const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; });
   const auto reasons = all_ready ? std::map<std::string, std::string>() : EngineReasons(run.client);
+  const bool any_version = std::ranges::any_of(
+      found.nodes(), [](const pb::Node& node) { return !SwarmdVersionOf(node).empty(); });
   using Use = Column::Use;
   ShowObjects(run, form, found.nodes(), ListTable(),
               {"ID",
@@ -69,7 +71,8 @@ Status ListNodes(Invocation& run) {
                {"Address", Use::kField},
                {"Engine Version", Use::kField},
                {"Labels", Use::kField},
-               {"Error", all_ready ? Use::kField : Use::kExpendable}},
+               {"Version", any_version ? Use::kShown : Use::kField},
+               {"Error", all_ready ? Use::kField : Use::kShown}},
               [&reasons](const pb::Node& node) {
                 return std::vector<std::string>{
                     node.id(),
@@ -83,6 +86,7 @@ Status ListNodes(Invocation& run) {
                     node.status().addr(),
                     node.description().engine().engine_version(),
                     PairText(node.spec().annotations().labels(), ","),
+                    SwarmdVersionOf(node),
                     WhyDown(node, reasons)};
               });
   return Status::Ok();

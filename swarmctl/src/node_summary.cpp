@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "constraint/needs.h"
 #include "table.h"
 #include "words.h"
 
@@ -58,6 +59,12 @@ void PrintStatus(const pb::Node& node, Table& table) {
 
 }  // namespace
 
+std::string SwarmdVersionOf(const pb::Node& node) {
+  const auto& labels = node.description().engine().labels();
+  const auto found = labels.find(std::string(constraint::kAgentVersionLabel));
+  return found == labels.end() ? "" : OneLine(found->second);
+}
+
 std::string NodeSummary(const pb::Node& node) {
   Table table = SummaryTable();
   table.Line("ID\t: " + node.id());
@@ -73,6 +80,9 @@ std::string NodeSummary(const pb::Node& node) {
   }
   if (description.has_resources()) PrintResources(description.resources(), table);
   if (description.has_engine()) PrintEngine(description.engine(), table);
+  if (const std::string version = SwarmdVersionOf(node); !version.empty()) {
+    table.Line("Swarmd Version\t: " + version);
+  }
   return table.Text();
 }
 

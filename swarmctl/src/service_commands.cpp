@@ -5,10 +5,12 @@
 #include <cctype>
 #include <map>
 
+#include "cluster_facts.h"
 #include "command.h"
 #include "filters.h"
 #include "listing.h"
 #include "logs.h"
+#include "registry_login.h"
 #include "resolve.h"
 #include "service/warnings.h"
 #include "service_flags.h"
@@ -34,6 +36,18 @@ Status ListServices(Invocation& run) {
   return ShowServices(run, form, std::move(found));
 }
 
+// A network that cannot be read keeps its id.
+pb::Service WithNetworkNames(Invocation& run, pb::Service service) {
+  if (run.flags.Given("no-resolve")) return service;
+  for (auto& use : *service.mutable_spec()->mutable_task()->mutable_networks()) {
+    pb::GetNetworkRequest request;
+    request.set_network_id(use.target());
+    const auto found = run.client.Call<pb::GetNetworkResponse>("GetNetwork", request);
+    if (found.ok()) use.set_target(found->network().spec().annotations().name());
+  }
+  return service;
+}
+
 Status InspectService(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
@@ -45,7 +59,7 @@ Status InspectService(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
     TaskCounts counts;
     for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
-    run.out += ServiceSummary(service, counts, run.now);
+    run.out += ServiceSummary(WithNetworkNames(run, service), counts, run.now);
     if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
     return Status::Ok();
   });
@@ -75,17 +89,19 @@ Status ServiceLogs(Invocation& run) {
 Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
   const Status status = ApplyServiceFlags(verb, run.flags, run.client, spec);
   if (status.code() == Code::kInvalidArgument) return run.Misused(status.message());
-  return status;
+  return status.ok() ? ApplyRegistryLogin(run, spec) : status;
 }
 
-// Prints the id, which scripts read, before anything takes time.
-Status Written(Invocation& run, const pb::Service& service, Aim aim, bool fresh) {
+// Prints the id, which scripts read, before anything takes time. `before`: null for a new service.
+Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::Service* before) {
   run.out += service.id() + "\n";
   const std::string warning = services::WarningAbout(service.spec());
   if (!warning.empty()) run.err += "Warning: " + warning + "\n";
+  WarnOfPlacement(run, service.spec(), before ? &before->spec() : nullptr,
+                  ReadClusterFacts(run.client, !service.spec().task().networks().empty()));
   if (!ShallWait(run)) return Status::Ok();
   run.Flush();
-  return AwaitService(run, service, aim, fresh);
+  return AwaitService(run, service, aim, before == nullptr);
 }
 
 // As words: the image, unless --image names it, and the command's arguments.
@@ -140,7 +156,7 @@ Status CreateService(Invocation& run) {
   SWARM_RETURN_IF_ERROR(TakeWords(run, spec->mutable_task()->mutable_container()));
   SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kCreate, spec));
   SWARM_ASSIGN_OR_RETURN(const auto response, CreateNamed(run, std::move(request)));
-  return Written(run, response.service(), Aim::kSpec, true);
+  return Written(run, response.service(), Aim::kSpec, nullptr);
 }
 
 pb::UpdateServiceRequest UpdateOf(const pb::Service& service) {
@@ -157,15 +173,16 @@ Status RollBack(Invocation& run, const std::string& text) {
   request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
-  return Written(run, response.service(), Aim::kRollback, false);
+  return Written(run, response.service(), Aim::kRollback, &service);
 }
 
 // Whether any flag says what the service is to be like.
 bool ChangesSpec(const Flags& flags) {
   const auto specs = ServiceFlags(ServiceVerb::kUpdate);
-  return std::any_of(specs.begin(), specs.end(), [&flags](const FlagSpec& flag) {
-    return flag.name != "rollback" && flags.Given(flag.name);
-  });
+  return flags.Given(RegistryLoginFlag().name) ||
+         std::any_of(specs.begin(), specs.end(), [&flags](const FlagSpec& flag) {
+           return flag.name != "rollback" && flags.Given(flag.name);
+         });
 }
 
 Status UpdateService(Invocation& run) {
@@ -184,7 +201,7 @@ Status UpdateService(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
-  return Written(run, response.service(), Aim::kSpec, false);
+  return Written(run, response.service(), Aim::kSpec, &service);
 }
 
 // The request that "web=3" stands for.
@@ -259,6 +276,12 @@ std::vector<FlagSpec> WithWaiting(std::vector<FlagSpec> flags) {
   return flags;
 }
 
+std::vector<FlagSpec> WritingFlags(ServiceVerb verb) {
+  std::vector<FlagSpec> flags = ServiceFlags(verb);
+  flags.push_back(RegistryLoginFlag());
+  return WithWaiting(std::move(flags));
+}
+
 constexpr const char* kCreateAbout =
     "For example:\n"
     "  swarmctl service create --name web --replicas 3 --publish 8080:80 --wait nginx\n"
@@ -290,7 +313,7 @@ Command ServiceCommands() {
             {},
             "[image [argument...]]",
             "Create a service",
-            WithWaiting(ServiceFlags(ServiceVerb::kCreate)),
+            WritingFlags(ServiceVerb::kCreate),
             {},
             CreateService,
             Completes::kNothing,
@@ -357,7 +380,7 @@ Command ServiceCommands() {
             {},
             "<service ID>",
             "Update a service",
-            WithWaiting(ServiceFlags(ServiceVerb::kUpdate)),
+            WritingFlags(ServiceVerb::kUpdate),
             {},
             UpdateService,
             kNames,

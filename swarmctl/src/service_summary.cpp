@@ -148,15 +148,17 @@ void PrintTemplate(const pb::Service& service, Table& table) {
 void CountTask(const pb::Service& service, const pb::Task& task, bool up, TaskCounts* counts) {
   const pb::TaskState state = task.status().state();
   if (state == pb::RUNNING && up) ++counts->running;
+  if (task.desired_state() == pb::RUNNING) ++counts->wanted;
   const std::uint64_t run = service.job_status().job_iteration().index();
   if (!task.has_job_iteration() || task.job_iteration().index() != run) return;
   if (state == pb::COMPLETE) ++counts->completed;
   if (state == pb::COMPLETE || task.desired_state() <= pb::COMPLETE) ++counts->to_complete;
 }
 
-std::string ReplicasText(const pb::Service& service, const TaskCounts& counts) {
+std::string CountsText(const pb::Service& service, const TaskCounts& counts) {
   const pb::ServiceSpec& spec = service.spec();
-  if (spec.has_global()) return "global";
+  if (spec.has_global())
+    return std::to_string(counts.running) + "/" + std::to_string(counts.wanted);
   if (spec.has_replicated()) {
     return std::to_string(counts.running) + "/" + std::to_string(spec.replicated().replicas());
   }
@@ -164,6 +166,10 @@ std::string ReplicasText(const pb::Service& service, const TaskCounts& counts) {
   const std::uint64_t wanted =
       spec.has_global_job() ? counts.to_complete : spec.replicated_job().total_completions();
   return std::to_string(counts.completed) + "/" + std::to_string(wanted) + " completed";
+}
+
+std::string ReplicasText(const pb::Service& service, const TaskCounts& counts) {
+  return (service.spec().has_global() ? "global " : "") + CountsText(service, counts);
 }
 
 std::string ServiceSummary(const pb::Service& service, const TaskCounts& counts, WallTime now) {

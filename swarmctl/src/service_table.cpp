@@ -1,5 +1,6 @@
 #include "service_table.h"
 
+#include <algorithm>
 #include <map>
 
 #include "service_summary.h"
@@ -35,23 +36,30 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
   if (form == Form::kText || form == Form::kTemplate) {
     SWARM_ASSIGN_OR_RETURN(counts, CountTasks(run.client, found.services()));
   }
+  const bool any_ports = std::ranges::any_of(
+      found.services(), [](const pb::Service& s) { return !s.endpoint().ports().empty(); });
   ShowObjects(run, form, found.services(), ListTable(),
               {"ID",
                "Name",
                "Image",
                "Replicas",
                {"Mode", Column::Use::kField},
-               {"Ports", Column::Use::kField},
-               {"Labels", Column::Use::kField}},
-              [&counts](const pb::Service& service) {
+               {"Ports", any_ports ? Column::Use::kShown : Column::Use::kField},
+               {"Labels", Column::Use::kField},
+               {"Tasks", Column::Use::kField}},
+              [&counts, form](const pb::Service& service) {
                 const pb::ServiceSpec& spec = service.spec();
+                const TaskCounts& count = counts[service.id()];
+                // Templates compare this field with the bare word.
+                const bool bare = form == Form::kTemplate && spec.has_global();
                 return std::vector<std::string>{service.id(),
                                                 spec.annotations().name(),
                                                 spec.task().container().image(),
-                                                ReplicasText(service, counts[service.id()]),
+                                                bare ? "global" : ReplicasText(service, count),
                                                 ModeOf(spec),
                                                 PortsOf(service),
-                                                PairText(spec.annotations().labels(), ",")};
+                                                PairText(spec.annotations().labels(), ","),
+                                                CountsText(service, count)};
               });
   return Status::Ok();
 }

@@ -6,6 +6,7 @@
 #include "command.h"
 #include "compose/stack.h"
 #include "listing.h"
+#include "registry_login.h"
 #include "service_table.h"
 #include "stack_deploy.h"
 #include "table.h"
@@ -43,6 +44,7 @@ std::vector<FlagSpec> DeployFlags() {
   std::vector<FlagSpec> out = FileFlags();
   out.push_back(
       {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"});
+  out.push_back(RegistryLoginFlag());
   for (FlagSpec& flag : WaitFlags()) out.push_back(std::move(flag));
   return out;
 }

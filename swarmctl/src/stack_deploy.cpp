@@ -6,7 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "cluster_facts.h"
 #include "payloads.h"
+#include "registry_login.h"
 #include "service/payload_version.h"
 #include "wait.h"
 
@@ -131,6 +133,27 @@ Result<std::map<std::string, std::string>> ProvideNetworks(Invocation& run,
   return ids;
 }
 
+// Nobody has asked for that network, and no other service is on it. So it must not keep the service
+// from the only nodes that could run it.
+void LeaveOutDefaultNetwork(Invocation& run, const services::ClusterFacts& facts,
+                            pb::ServiceSpec* spec) {
+  if (!services::RunsOnlyWithoutOverlay(*spec, facts)) return;
+  spec->mutable_task()->clear_networks();
+  run.err += "Warning: service " + spec->annotations().name() +
+             ": it runs without the stack's default network, because its nodes have no overlay "
+             "networks. Its tasks cannot find each other by name\n";
+}
+
+// Compose files have no logins. Another registry must not be shown the one that the service has.
+void KeepLogin(const pb::ServiceSpec& before, pb::ServiceSpec* spec) {
+  const pb::ContainerSpec& old = before.task().container();
+  pb::ContainerSpec* container = spec->mutable_task()->mutable_container();
+  if (old.has_pull_options() &&
+      services::RegistryOf(old.image()) == services::RegistryOf(container->image())) {
+    *container->mutable_pull_options() = old.pull_options();
+  }
+}
+
 Result<pb::Service> Put(Invocation& run, pb::ServiceSpec spec, const pb::Service* there) {
   const std::string& name = spec.annotations().name();
   if (!there) {
@@ -193,6 +216,7 @@ Status DeployStack(Invocation& run, const compose::Stack& stack, bool prune) {
   SWARM_ASSIGN_OR_RETURN(const auto networks, ProvideNetworks(run, stack));
   SWARM_ASSIGN_OR_RETURN(const auto secrets, Provide<Secrets>(run, stack.secrets));
   SWARM_ASSIGN_OR_RETURN(const auto configs, Provide<Configs>(run, stack.configs));
+  const services::ClusterFacts facts = ReadClusterFacts(run.client, true);
   std::map<std::string, std::pair<pb::Service, bool>> done;  // by key; whether it is new
   for (const auto& [key, wanted] : stack.services) {
     for (const auto& [needed, condition] : wanted.needs) {
@@ -205,11 +229,15 @@ Status DeployStack(Invocation& run, const compose::Stack& stack, bool prune) {
     for (auto& use : *spec.mutable_task()->mutable_networks()) {
       use.set_target(networks.at(use.target()));
     }
+    if (key == stack.alone_on_default) LeaveOutDefaultNetwork(run, facts, &spec);
     Point<Secrets>(secrets, &spec);
     Point<Configs>(configs, &spec);
     const auto found = there.extract(spec.annotations().name());
     const pb::Service* old = found.empty() ? nullptr : found.mapped();
+    if (old != nullptr) KeepLogin(old->spec(), &spec);
+    SWARM_RETURN_IF_ERROR(ApplyRegistryLogin(run, &spec));
     SWARM_ASSIGN_OR_RETURN(pb::Service service, Put(run, std::move(spec), old));
+    WarnOfPlacement(run, service.spec(), old ? &old->spec() : nullptr, facts);
     done[key] = {std::move(service), old == nullptr};
   }
   for (const auto& [name, service] : there) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "gotext/runes.h"
 #include "words.h"
@@ -19,13 +20,31 @@ std::size_t Width(std::string_view cell) {
       std::count_if(cell.begin(), cell.end(), [](unsigned char c) { return (c & 0xc0) != 0x80; }));
 }
 
+bool HoldsSentences(const std::string& title) {
+  return title == "Error" || title == "Reason" || title == "Progress";
+}
+
+// Indented lines of at most `width` characters. The terminal breaks a word that is longer.
+std::string Paragraph(const std::string& text, std::size_t width) {
+  std::string out;
+  std::string line = " ";
+  for (const std::string& word : Split(text, ' ')) {
+    if (line.size() > 1 && Width(line) + 1 + Width(word) > width) {
+      out += std::exchange(line, "   ") + "\n";
+    }
+    line += " " + word;
+  }
+  return out + line + "\n";
+}
+
 using Lines = std::vector<std::vector<std::string>>;
 
 // Lays out lines [first, limit), whose columns before widths.size() are done.
 class Layout {
  public:
-  Layout(const Lines& lines, std::size_t least, std::size_t padding)
-      : lines_(lines), least_(least), padding_(padding) {}
+  Layout(const Lines& lines, const std::vector<std::string>& below, std::size_t least,
+         std::size_t padding)
+      : lines_(lines), below_(below), least_(least), padding_(padding) {}
 
   std::string Text() {
     Format(0, lines_.size());
@@ -63,10 +82,12 @@ class Layout {
         }
       }
       out_ += '\n';
+      if (first < below_.size()) out_ += below_[first];
     }
   }
 
   const Lines& lines_;
+  const std::vector<std::string>& below_;
   const std::size_t least_;
   const std::size_t padding_;
   std::vector<std::size_t> widths_;
@@ -127,6 +148,36 @@ void Table::Narrow(std::size_t width, const std::vector<std::string>& expendable
   }
 }
 
-std::string Table::Text() const { return Layout(lines_, least_width_, padding_).Text(); }
+void Table::Fit(std::size_t width, const std::vector<std::string>& expendable) {
+  const std::vector<std::string> titles = lines_.front();
+  std::size_t kept = titles.size();
+  while (kept > 1 && HoldsSentences(titles[kept - 1])) --kept;
+  if (width == 0 || kept == titles.size()) return Narrow(width, expendable);
+  Table narrowed = *this;
+  narrowed.Narrow(width, expendable);
+  const auto sentences = static_cast<std::ptrdiff_t>(titles.size() - kept);
+  const bool whole =
+      std::ranges::equal(lines_, narrowed.lines_, [sentences](const auto& a, const auto& b) {
+        return std::equal(a.end() - sentences, a.end(), b.end() - sentences);
+      });
+  if (whole) {
+    *this = std::move(narrowed);
+    return;
+  }
+  below_.resize(lines_.size());
+  // The first two lines are the header.
+  for (std::size_t row = 2; row < lines_.size(); ++row) {
+    for (std::size_t i = kept; i < titles.size(); ++i) {
+      const std::string& text = lines_[row][i];
+      if (text.empty()) continue;
+      const bool repeated = row > 2 && text == lines_[row - 1][i] && Width(text) > width;
+      below_[row] += Paragraph(titles[i] + ": " + (repeated ? "the same" : text), width);
+    }
+  }
+  for (auto& line : lines_) line.resize(kept);
+  Narrow(width, expendable);
+}
+
+std::string Table::Text() const { return Layout(lines_, below_, least_width_, padding_).Text(); }
 
 }  // namespace swarm::ctl

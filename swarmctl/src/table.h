@@ -23,6 +23,9 @@ class Table {
   // that is not 0. IDs are cut first. Then the `expendable` columns are left out, one after the
   // other, and then the widest cells are cut.
   void Narrow(std::size_t width, const std::vector<std::string>& expendable = {});
+  // Like Narrow, but the last columns with sentences (Error, Reason, Progress) are never cut. If
+  // they do not fit, their texts stand below their rows.
+  void Fit(std::size_t width, const std::vector<std::string>& expendable = {});
   std::string Text() const;
 
  private:
@@ -31,6 +34,7 @@ class Table {
   std::size_t least_width_;
   std::size_t padding_;
   std::vector<std::vector<std::string>> lines_;
+  std::vector<std::string> below_;  // whole lines that follow each of lines_; empty: none
 };
 
 // Of lists, of summaries (inspect), of tasks inside summaries.

@@ -8,7 +8,8 @@ using Counts = std::map<std::string, TaskCounts>;
 
 TaskCounts CountsOf(const pb::ListServiceStatusesResponse::ServiceStatus& status) {
   const std::uint64_t completed = status.completed_tasks();
-  return {status.running_tasks(), completed, completed + status.desired_tasks()};
+  return {status.running_tasks(), completed, completed + status.desired_tasks(),
+          status.desired_tasks()};
 }
 
 // For a manager that does not count by itself.

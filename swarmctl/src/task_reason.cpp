@@ -15,4 +15,12 @@ std::string ReasonOf(const pb::Task& task) {
                                   : OneLine(status.message());
 }
 
+std::string ProgressOf(const pb::Task& task) {
+  const pb::TaskStatus& status = task.status();
+  if (status.state() != pb::PREPARING && status.state() != pb::STARTING) return "";
+  // Without progress, the message repeats the state.
+  return status.message() == Lower(pb::TaskState_Name(status.state())) ? ""
+                                                                       : OneLine(status.message());
+}
+
 }  // namespace swarm::ctl

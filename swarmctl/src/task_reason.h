@@ -11,5 +11,7 @@ namespace swarm::ctl {
 bool HasFailed(const pb::Task& task);
 // The error, or the message where that is what tells.
 std::string ReasonOf(const pb::Task& task);
+// What its executor says of a long step, such as the pull of an image; or "".
+std::string ProgressOf(const pb::Task& task);
 
 }  // namespace swarm::ctl

@@ -153,6 +153,8 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
   const auto shown = static_cast<int>(hidden - tasks.begin());
   std::copy(tasks.begin(), tasks.end(), list.pointer_begin());
   list.DeleteSubrange(shown, list.size() - shown);
+  const bool any_progress =
+      std::ranges::any_of(list, [](const pb::Task& t) { return !ProgressOf(t).empty(); });
   ShowObjects(run, form, list, ListTable(),
               {"ID",
                "Service",
@@ -162,7 +164,8 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
                "Error",
                {"Name", Use::kField},
                {"Image", Use::kField},
-               {"Current State", Use::kField}},
+               {"Current State", Use::kField},
+               {"Progress", any_progress ? Use::kShown : Use::kField}},
               [&run, &reasons](const pb::Task& t) {
                 const std::string name = PlaceName(run.client.ServiceName(t.service_id()), t);
                 const std::string state = LastState(t, run.now);
@@ -175,7 +178,8 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
                                                 reason == reasons.end() ? "" : reason->second,
                                                 name,
                                                 t.spec().container().image(),
-                                                state};
+                                                state,
+                                                ProgressOf(t)};
               });
   return Status::Ok();
 }
@@ -210,7 +214,7 @@ std::string TaskTable(Invocation& run, std::vector<pb::Task> tasks, bool all) {
                LastState(*task, run.now), run.client.NodeName(task->node_id()),
                reason == reasons.end() ? "" : reason->second});
   }
-  table.Narrow(run.Width(), {"Desired State", "Image"});
+  table.Fit(run.Width(), {"Desired State", "Image"});
   return table.Text();
 }
 

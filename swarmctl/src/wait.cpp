@@ -58,6 +58,7 @@ class Vigil {
   void Show(const Progress& progress) {
     latest_ = ProgressText(progress);
     if (!progress.troubles.empty()) latest_ += "; " + progress.troubles.front();
+    if (!progress.activities.empty()) latest_ += "; " + progress.activities.front();
     Print(display_.Show(progress));
   }
 

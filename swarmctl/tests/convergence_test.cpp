@@ -340,5 +340,14 @@ TEST_F(WaitTest, RemovalWaitsUntilNothingRuns) {
             "web: removed\n");
 }
 
+TEST(ConvergenceTest, ShowsWhatExecutorsAreDoing) {
+  const Progress progress = Once(Seen(kTwo, {kSecondStarts, R"(id: "1" slot: 1 node_id: "n"
+      desired_state: RUNNING status { state: PREPARING message: "pulling nginx: 40%" })"}));
+  EXPECT_EQ(Display("web", 0).Show(progress),
+            "web: 0/2 running, 1 starting, 1 preparing (web.1: pulling nginx: 40%)\n");
+  EXPECT_NE(Display("web", 80).Show(progress).find("  web.1: pulling nginx: 40%\n"),
+            std::string::npos);
+}
+
 }  // namespace
 }  // namespace swarm::ctl

@@ -217,5 +217,26 @@ TEST_F(TopTest, PrintsAllOnceElsewhere) {
   EXPECT_EQ(out.find('\x1b'), std::string::npos);
 }
 
+TEST_F(EventsTest, TasksNameTheirNodesAndFitATerminal) {
+  Answer("GetNode", Make<pb::GetNodeResponse>(R"(node { description { hostname: "alpha" } })"));
+  const auto shown = [this] {
+    const std::string task = R"(task { id: "t" slot: 1 node_id: "n1" service_id: "s"
+      service_annotations { name: "web" } status { state: )";
+    watch_ = std::make_shared<LiveStream>();
+    watch_->Tell(pb::WatchMessage());
+    watch_->Tell(Make<pb::WatchMessage>(
+        "events { action: WATCH_ACTION_UPDATE object { " + task + "RUNNING } } } old_object { " +
+        task + "STARTING } } } } events { action: WATCH_ACTION_REMOVE object { " + task +
+        "SHUTDOWN } } } }"));
+    manager_->watches = {watch_};
+    EndAfter(1);
+    return Run({"events"}).out;
+  };
+  EXPECT_THAT(shown(), HasSubstr(" task remove t (name=web.1, node=alpha, nodeid=n1, service=web, "
+                                 "serviceid=s, state=shutdown)\n"));
+  output_columns_ = 80;
+  EXPECT_THAT(shown(), HasSubstr("Z task update web.1 (node=alpha, state=starting->running)\n"));
+}
+
 }  // namespace
 }  // namespace swarm::ctl

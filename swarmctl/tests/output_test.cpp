@@ -2,6 +2,8 @@
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/message_differencer.h>
 
+#include <cstdlib>
+
 #include "fake_manager.h"
 #include "objects.h"
 #include "pki/certificate.h"
@@ -478,11 +480,15 @@ TEST_F(OutputTest, ListsFitTheTerminal) {
                      err: "No such image: registry/team/application:1.2.3, and nobody knows it" } })"));
   output_columns_ = 80;
   const std::string fitted = Run({"task", "ls"}).out;
-  EXPECT_EQ(
-      fitted,
-      "ID            Service  Last State               Node    Error\n"
-      "--            -------  ----------               ----    -----\n"
-      "463m3y9gtpbd  web.1    REJECTED 16 minutes ago  node-1  No such image: registry\u2026\n");
+  EXPECT_EQ(fitted,
+            "ID            Service  Desired State  Last State               Node\n"
+            "--            -------  -------------  ----------               ----\n"
+            "463m3y9gtpbd  web.1    RUNNING        REJECTED 16 minutes ago  node-1\n"
+            "  Error: No such image: registry/team/application:1.2.3, and nobody knows it\n");
+  output_columns_ = 60;
+  EXPECT_TRUE(Run({"task", "ls"})
+                  .out.ends_with("  Error: No such image: registry/team/application:1.2.3, and\n   "
+                                 " nobody knows it\n"));
   const std::string whole = Run({"task", "ls", "--no-trunc"}).out;
   EXPECT_NE(whole.find("nobody knows it"), std::string::npos);
   output_columns_ = 0;
@@ -499,6 +505,7 @@ TEST_F(OutputTest, TellsHowToJoin) {
     nodes { manager_status { addr: "10.0.0.2:4242" reachability: REACHABLE leader: true } })"));
   EXPECT_EQ(Run({"node", "join-command", "worker"}).out,
             "To add a worker, run one of these on its machine:\n\n"
+            "    swarmctl join 10.0.0.2:4242 SWMTKN-1-w\n"
             "    swarmd --join-addr 10.0.0.2:4242 --join-token SWMTKN-1-w\n"
             "    docker swarm join --token SWMTKN-1-w 10.0.0.2:4242\n");
   EXPECT_EQ(Run({"node", "join-command", "-q"}).out, "SWMTKN-1-w\nSWMTKN-1-m\n");
@@ -576,6 +583,118 @@ TEST_F(OutputTest, TellsTheUnlockKey) {
   updated.mutable_cluster()->set_id("id");
   Answer("UpdateCluster", updated);
   EXPECT_EQ(Run({"cluster", "update", "default", "--rotate-unlock-key"}).out, "id\n" + key);
+}
+
+TEST_F(OutputTest, TasksShowTheirProgress) {
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
+    tasks { id: "a" slot: 1 service_id: "web" status { state: PREPARING message: "preparing" } }
+    tasks { id: "b" slot: 2 service_id: "web" status { state: PREPARING message: "pulling 4%" } })"));
+  EXPECT_EQ(Run({"task", "ls", "--format", "{{.ID}}:{{.Progress}}"}).out, "a:\nb:pulling 4%\n");
+  EXPECT_TRUE(Run({"task", "ls"}).out.ends_with("  pulling 4%\n"));
+}
+
+TEST_F(OutputTest, NodesShowTheVersionOfSwarmd) {
+  const std::string node = R"(id: "n" description { hostname: "n" engine {
+    labels { key: "swarm.agent-version" value: "0.2.0" } } } status { state: READY })";
+  Answer("ListNodes", Make<pb::ListNodesResponse>("nodes {" + node + "}"));
+  Answer("GetNode", Make<pb::GetNodeResponse>("node {" + node + "}"));
+  Answer("ListTasks", pb::ListTasksResponse());
+  const std::string list = Run({"node", "ls"}).out;
+  EXPECT_NE(list.find("Manager Status  Version\n"), std::string::npos) << list;
+  EXPECT_TRUE(list.ends_with("  0.2.0\n")) << list;
+  EXPECT_TRUE(Run({"node", "inspect", "n"}).out.ends_with(": 0.2.0\n"));
+}
+
+TEST_F(OutputTest, ServicesShowPortsCountsAndTheNamesOfNetworks) {
+  const std::string service = R"(id: "s" endpoint { ports { target_port: 80 published_port: 8080 } }
+    spec { annotations { name: "web" } global {}
+           task { container { image: "i" } networks { target: "network-id" } } })";
+  Answer("ListServices", Make<pb::ListServicesResponse>("services {" + service + "}"));
+  Answer("GetService", Make<pb::GetServiceResponse>("service {" + service + "}"));
+  Answer("ListServiceStatuses",
+         Make<pb::ListServiceStatusesResponse>(
+             R"(statuses { service_id: "s" desired_tasks: 3 running_tasks: 2 })"));
+  Answer("ListNodes", pb::ListNodesResponse());
+  Answer("ListTasks", pb::ListTasksResponse());
+  Answer("GetNetwork",
+         Make<pb::GetNetworkResponse>(R"(network { spec { annotations { name: "back" } } })"));
+  EXPECT_EQ(Run({"service", "ls"}).out,
+            "ID  Name  Image  Replicas    Ports\n"
+            "--  ----  -----  --------    -----\n"
+            "s   web   i      global 2/3  *:8080->80/tcp\n");
+  EXPECT_EQ(Run({"service", "ls", "--format", "{{.Replicas}} {{.Tasks}}"}).out, "global 2/3\n");
+  EXPECT_NE(Run({"service", "inspect", "s"}).out.find("Networks: back\n"), std::string::npos);
+  EXPECT_NE(Run({"-n", "service", "inspect", "s"}).out.find("Networks: network-id\n"),
+            std::string::npos);
+}
+
+TEST_F(OutputTest, DeployLeavesOutOnlyADefaultNetworkThatNobodyNeeds) {
+  Answer("ListNodes",
+         Make<pb::ListNodesResponse>(
+             R"(nodes { description { hostname: "e" engine { engine_version: "20.10" } } })"));
+  Answer("ListServices", pb::ListServicesResponse());
+  Answer("ListSecrets", pb::ListSecretsResponse());
+  Answer("ListConfigs", pb::ListConfigsResponse());
+  Answer("ListNetworks",
+         Make<pb::ListNetworksResponse>(
+             R"(networks { id: "id" spec { annotations { name: "s_default" } } })"));
+  manager_->answers["CreateService"] = [](const Payload& request) {
+    pb::CreateServiceResponse response;
+    *response.mutable_service()->mutable_spec() = (*request.As<pb::CreateServiceRequest>())->spec();
+    return Payload::Of(response);
+  };
+  const auto networks_after = [this](const std::string& file, const std::string& warning) {
+    files_["/c.yaml"] = file;
+    const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s"});
+    EXPECT_EQ(outcome.exit_code, 0);
+    EXPECT_NE(outcome.err.find(warning), std::string::npos) << outcome.err;
+    return Request<pb::CreateServiceRequest>("CreateService").spec().task().networks_size();
+  };
+  const std::string missing = "missing: network driver overlay";
+  EXPECT_EQ(networks_after("services: {a: {image: i}}", "without the stack's default network"), 0);
+  EXPECT_EQ(networks_after("services: {a: {image: i}, b: {image: i}}", missing), 1);
+  EXPECT_EQ(
+      networks_after("{services: {a: {image: i}}, networks: {default: {internal: true}}}", missing),
+      1);
+}
+
+TEST_F(OutputTest, CreateWarnsOfAnImageThatIsIgnored) {
+  Answer("ListNodes",
+         Make<pb::ListNodesResponse>(
+             R"(nodes { description { hostname: "n1" engine { engine_version: "process" } } })"));
+  Answer("CreateService", Make<pb::CreateServiceResponse>(R"(service { id: "s" spec {
+    annotations { name: "web" } task { container { image: "alpine" args: "id" } } } })"));
+  const Outcome outcome = Run({"service", "create", "alpine", "id"});
+  EXPECT_EQ(outcome.out, "s\n");
+  EXPECT_TRUE(
+      outcome.err.starts_with("Warning: service web: the image alpine is ignored on node n1"))
+      << outcome.err;
+}
+
+TEST_F(OutputTest, AServiceGetsOnlyTheLoginOfItsRegistry) {
+  setenv("DOCKER_CONFIG", "/docker", 1);
+  files_["/docker/config.json"] = R"({"auths": {"https://index.docker.io/v1/": {"auth": "dTpw"},
+      "r.test:5000": {"auth": "dTo/Pz8+Pg=="}, "helper.test": {}, "bad.test": {"auth": "!"}}})";
+  Answer("CreateService", pb::CreateServiceResponse());
+  const auto create = [this](const std::string& image) {
+    const Outcome outcome =
+        Run({"service", "create", "--with-registry-auth", "--name", "w", image});
+    if (outcome.exit_code != 0) return outcome.err;
+    const auto request = Request<pb::CreateServiceRequest>("CreateService");
+    return request.spec().task().container().pull_options().registry_auth() + outcome.err;
+  };
+  // {"password":"p","serveraddress":"https://index.docker.io/v1/","username":"u"}
+  EXPECT_EQ(create("nginx"),
+            "eyJwYXNzd29yZCI6InAiLCJzZXJ2ZXJhZGRyZXNzIjoiaHR0cHM6Ly9pbmRleC5kb2NrZXIuaW8vdjEvIiwidX"
+            "Nlcm5hbWUiOiJ1In0=");
+  EXPECT_EQ(
+      create("r.test:5000/app"),
+      "eyJwYXNzd29yZCI6Ij8_Pz4-Iiwic2VydmVyYWRkcmVzcyI6InIudGVzdDo1MDAwIiwidXNlcm5hbWUiOiJ1In0=");
+  EXPECT_TRUE(create("r.test/app").starts_with("Warning: service w: no login for r.test "));
+  EXPECT_TRUE(create("helper.test/app").starts_with("Warning: "));
+  EXPECT_EQ(create("bad.test/app"),
+            "Error: /docker/config.json: its login for bad.test cannot be read\n");
+  unsetenv("DOCKER_CONFIG");
 }
 
 }  // namespace

@@ -55,8 +55,7 @@ void NoteService(const pb::Service& old, const pb::Service& service, Attributes*
   Note("updatestate", state(old), state(service), out);
 }
 
-void NoteTask(const pb::Task& old, const pb::Task& task, Attributes* out) {
-  Note("state", WordFor(old.status().state()), WordFor(task.status().state()), out);
+void NoteTask(const pb::Task& task, Attributes* out) {
   (*out)["service"] = task.service_annotations().name();
   (*out)["serviceid"] = task.service_id();
   if (!task.node_id().empty()) (*out)["nodeid"] = task.node_id();
@@ -100,7 +99,14 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
     out.type = "task";
     out.id = task.id();
     out.attributes["name"] = NameOf(task);
-    NoteTask(old, task, &out.attributes);
+    const std::string state = WordFor(task.status().state());
+    if (event.action() == pb::WATCH_ACTION_UPDATE) {
+      Note("state", changed ? WordFor(old.status().state()) : "", state, &out.attributes);
+    } else {
+      // No state changes when a task is created or removed.
+      out.attributes["state"] = state;
+    }
+    NoteTask(task, &out.attributes);
   } else if (now.has_network()) {
     name("network", now.network());
   } else if (now.has_secret()) {

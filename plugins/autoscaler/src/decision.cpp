@@ -9,6 +9,13 @@ namespace {
 constexpr double kMost = 1e9;
 
 Status NoNumbers(const Metric& metric) {
+  // The user has not written this query.
+  if (metric.by_task) {
+    return {Code::kNotFound,
+            metric.label +
+                ": Prometheus has no recent numbers of the service's tasks; run cAdvisor on each "
+                "node, and let Prometheus scrape it"};
+  }
   return {
       Code::kNotFound,
       metric.label + ": Prometheus has no recent numbers; check that the query finds something"};

@@ -38,6 +38,8 @@ TEST(WishTest, KnowsWhatIsNoLoad) {
   const auto none = WishOf(kQueue, {}, {1, {}}, kTolerance);
   EXPECT_EQ(none.status().message(),
             "label x: Prometheus has no recent numbers; check that the query finds something");
+  EXPECT_NE(WishOf(kCpu, {}, {1, {}}, kTolerance).status().message().find("run cAdvisor"),
+            std::string::npos);
   const auto many = WishOf(kQueue, {{{"", 1}, {"", 2}}, {}}, {1, {}}, kTolerance);
   EXPECT_EQ(many.status().message(),
             "label x: the query gives 2 numbers instead of one; put it into sum()");

@@ -144,6 +144,19 @@ class Order {
   std::set<std::string> done_;
 };
 
+std::string AloneOnDefault(const std::map<std::string, StackService>& services) {
+  std::string out;
+  for (const auto& [key, service] : services) {
+    const auto& uses = service.spec.task().networks();
+    if (std::ranges::none_of(uses, [](const auto& use) { return use.target() == "default"; })) {
+      continue;
+    }
+    if (!out.empty() || uses.size() > 1) return "";
+    out = key;
+  }
+  return out;
+}
+
 Status ReadServices(const Node& root, Stack* out) {
   const Node* services = PartOf(root, "services");
   if (!services || services->entries.empty()) {
@@ -162,6 +175,7 @@ Status ReadServices(const Node& root, Stack* out) {
     if (!given && key != "default") {
       return {Code::kInvalidArgument, "network " + key + " is not defined under networks"};
     }
+    if (!given) out->alone_on_default = AloneOnDefault(all);
     SWARM_ASSIGN_OR_RETURN(out->networks[key],
                            ReadNetwork(given ? *given : Node(), key, out->name, &out->warnings));
   }

@@ -44,6 +44,9 @@ struct Stack {
   std::map<std::string, StackFile> secrets;
   std::map<std::string, StackFile> configs;
   std::vector<std::pair<std::string, StackService>> services;  // after those they need
+  // The key of the only service on the network "default", if the files do not define that network
+  // and the service has no other one.
+  std::string alone_on_default;
   std::vector<std::string> warnings;
 };
 
