@@ -239,4 +239,6 @@ if __name__ == "__main__":
         print("skipped: containers need root, crun and a static /bin/busybox")
         sys.exit(77)
     result = unittest.main(exit=False).result
+    if result.skipped:
+        print("skipped: " + result.skipped[0][1])
     sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)
