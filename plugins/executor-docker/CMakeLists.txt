@@ -5,8 +5,8 @@ swarm_add_plugin(executor-docker
           src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp src/start_gate.cpp
-          src/stop.cpp src/sweep.cpp
-  LINK swarm_engine_client swarm_mount_options swarm_privileges ${CMAKE_DL_LIBS})
+          src/stop.cpp src/sweep.cpp src/image_loader.cpp
+  LINK swarm_engine_client swarm_images_role swarm_mount_options swarm_privileges ${CMAKE_DL_LIBS})
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)
@@ -25,12 +25,12 @@ if(SWARM_TESTS)
   add_dependencies(executor_docker_parts_test swarm-gate)
   swarm_add_test(executor_docker_test LABEL unit
     SOURCES tests/allowance_test.cpp tests/connect_test.cpp tests/controller_test.cpp
-            tests/outage_test.cpp tests/fake_engine.cpp
+            tests/outage_test.cpp tests/fake_engine.cpp tests/cluster_images_test.cpp
     LINK executor_docker_lib swarm_executor_conformance_rigs)
   swarm_add_test(executor_docker_conformance_test LABEL conformance
     SOURCES tests/docker_conformance_test.cpp tests/fake_engine.cpp
     LINK executor_docker_lib swarm_executor_conformance)
-  swarm_add_test(docker_engine_test LABEL interop TIMEOUT 900 NO_MAIN
+  swarm_add_test(docker_engine_test LABEL interop TIMEOUT 900 NO_MAIN WAITS
     SOURCES tests/docker_engine_test.cpp tests/docker_networks_test.cpp
     LINK executor_docker_lib swarm_executor_conformance swarm_test_engine swarm_core_internal)
   add_dependencies(docker_engine_test swarm-gate)

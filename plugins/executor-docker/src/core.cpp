@@ -43,6 +43,10 @@ Core::~Core() { Stop(); }
 void Core::Start(engine::Client& client) {
   link_ = std::make_unique<Link>(client, *loop_);
   puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options);
+  if (parts_.machine.archives != nullptr) {
+    loader_ =
+        std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, loop_, parts_.runtime);
+  }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
       [this](const std::string& task_id) { OnChanged(task_id); }, [this] { OnConnected(); },
@@ -57,6 +61,7 @@ void Core::Stop() {
   compare_.End();
   describing_.clear();
   for (auto& [id, handle] : std::exchange(handles_, {})) handle->flow.End();
+  loader_.reset();
 }
 
 void Core::Add(const HandlePtr& handle) { handles_.emplace(handle->task_id, handle); }

@@ -16,6 +16,7 @@
 #include "event_stream.h"
 #include "flow.h"
 #include "handle.h"
+#include "image_loader.h"
 #include "inspect.h"
 #include "link.h"
 #include "networking.h"
@@ -50,6 +51,8 @@ struct EngineMachine {
   // Path of the program swarm-gate. Empty: there is none.
   std::string gate = {};
   std::string proc = "/proc";
+  // The cluster's images, which an engine on any machine can be given. Null: the node has none.
+  images::Archives* archives = nullptr;
 };
 
 // Threading: [loop] unless tagged.
@@ -113,7 +116,10 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<StepResult> EnsureVolumes(Handle& handle);
   bool MayPull(const std::string& image) const;
   Flow<bool> NeedsPull(std::string image);
-  Flow<StepResult> SendCreate(Handle& handle, Status pulled);
+  Flow<bool> HasImage(std::string image);
+  Flow<StepResult> CreateFromCluster(Handle& handle, std::string id, Status pulled);
+  // `image`: the name that the engine has for the task's image.
+  Flow<StepResult> SendCreate(Handle& handle, std::string image, Status pulled);
   Flow<StepResult> Upload(Handle& handle);
   Flow<Result<CreateContext>> ContextOf(Handle& handle);
   static StepResult NotCreated(const engine::Reply& reply, const Status& pulled,
@@ -169,6 +175,7 @@ class Core : public std::enable_shared_from_this<Core> {
   const std::shared_ptr<Loop> loop_;
   std::unique_ptr<Link> link_;
   std::unique_ptr<Puller> puller_;
+  std::unique_ptr<ImageLoader> loader_;  // null without the plugin images
   std::unique_ptr<EventStream> events_;
   std::multimap<std::string, HandlePtr, std::less<>> handles_;
   // Tasks that the agent has given up before their removal was done.

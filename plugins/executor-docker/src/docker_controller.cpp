@@ -56,9 +56,14 @@ void DockerController::Cancel() noexcept {
 void DockerController::Close(Function<void()> done) noexcept {
   Post([this] {
     Interrupt();
+    handle_->progress = nullptr;
     core_->Forget(*handle_);
   });
   ControllerBase::Close(std::move(done));
+}
+
+void DockerController::SetProgressHandler(Function<void(std::string)> report) noexcept {
+  Post([this, report = std::move(report)]() mutable { handle_->progress = std::move(report); });
 }
 
 std::shared_ptr<void> DockerController::Logs(bool follow, std::int64_t tail,

@@ -5,10 +5,11 @@
 
 #include "core.h"
 #include "swarm/controller_base.h"
+#include "swarm/progress.h"
 
 namespace swarm::executor_docker {
 
-class DockerController final : public ControllerBase, public LogSource {
+class DockerController final : public ControllerBase, public LogSource, public ProgressSource {
  public:
   DockerController(std::shared_ptr<Core> core, HandlePtr handle);
 
@@ -18,6 +19,7 @@ class DockerController final : public ControllerBase, public LogSource {
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since_unix_nanos,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
+  void SetProgressHandler(Function<void(std::string)> report) noexcept override;
 
  private:
   void OnPrepare() override { Run(&Core::Prepare, Core::Patience::kTells); }

@@ -42,6 +42,7 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
   }
   const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
   if (given) machine.networks = given->networks;
+  machine.archives = context.Find<images::Archives>();
   const std::string& configured = context.settings().GetString("gate");
   auto gate = FindGate(configured);
   if (gate.ok()) {

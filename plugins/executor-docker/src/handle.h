@@ -26,9 +26,15 @@ struct Handle {
         task(std::move(its_task)),
         changed(loop) {}
 
+  // Says in the task's status what is going on.
+  void Report(std::string text) {
+    if (progress) progress(std::move(text));
+  }
+
   const std::string task_id;
   const std::shared_ptr<const Dependencies> dependencies;
   std::shared_ptr<const pb::Task> task;
+  Function<void(std::string)> progress;
   // Empty: not known, or there is none.
   std::string container_id;
   // As last seen.

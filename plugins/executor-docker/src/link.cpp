@@ -14,6 +14,7 @@ class Held final : public LinkCall {
  public:
   explicit Held(std::shared_ptr<Target> target) : target_(std::move(target)) {}
   void Set(engine::CallHandle call) { call_ = std::move(call); }
+  void ResumeUpload() override { call_->ResumeUpload(); }
 
  private:
   std::shared_ptr<Target> target_;

@@ -18,6 +18,8 @@ namespace swarm::executor_docker {
 class LinkCall {
  public:
   virtual ~LinkCall() = default;
+  // The source of the request's body has more to give.
+  virtual void ResumeUpload() = 0;
 };
 using LinkCallPtr = std::unique_ptr<LinkCall>;
 

@@ -45,21 +45,46 @@ Flow<StepResult> Core::Create(Handle& handle) {
   // A newer version of the task may take its place meanwhile.
   const std::shared_ptr<const pb::Task> task = handle.task;
   const pb::ContainerSpec& spec = task->spec().container();
+  std::optional<images::KnownImage> known;
+  if (loader_ && !ParseImage(spec.image()).is_id) known = co_await loader_->Find(handle);
+  if (known && known->loaded) co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
   const bool pull = co_await NeedsPull(spec.image());
   if (!pull) {
-    StepResult created = co_await SendCreate(handle, Status::Ok());
+    StepResult created = co_await SendCreate(handle, spec.image(), Status::Ok());
     // An engine may know an image of which it has only the parts for other platforms.
     const bool lacks_image = created.status.code() == Code::kNotFound &&
                              created.status.message().find("image") != std::string::npos;
-    if (!lacks_image || !MayPull(spec.image())) co_return created;
+    if (!lacks_image) co_return created;
+    if (!MayPull(spec.image())) {
+      if (!known) co_return created;
+      co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
+    }
   }
-  const Status pulled = co_await puller_->Pull(spec.image(), spec.pull_options().registry_auth());
+  const Status pulled =
+      co_await puller_->Pull(handle, spec.image(), spec.pull_options().registry_auth());
   if (pulled.code() == Code::kUnavailable) co_return StepResult::Retry(pulled);
   if (!pulled.ok()) {
+    if (known) {
+      const bool has_own = co_await HasImage(spec.image());
+      if (!has_own) co_return co_await CreateFromCluster(handle, known->id, pulled);
+    }
     parts_.log.Warn("pulling an image failed; using the engine's own if it has it",
                     {{"image", spec.image()}, {"error", pulled.message()}});
   }
-  co_return co_await SendCreate(handle, pulled);
+  co_return co_await SendCreate(handle, spec.image(), pulled);
+}
+
+Flow<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status pulled) {
+  const std::string image = handle.task->spec().container().image();
+  const Status loaded = co_await loader_->Load(handle, std::move(id));
+  if (loaded.code() == Code::kUnavailable) co_return StepResult::Retry(loaded);
+  if (!loaded.ok()) {
+    const std::string before = pulled.ok() ? "" : "pulling failed: " + pulled.message() + "; ";
+    co_return StepResult::Failed(
+        loaded.WithContext(before + "giving the engine the cluster's image " + image + " failed"));
+  }
+  std::string name = ParseImage(image).digest.empty() ? image : EngineTagOf(image);
+  co_return co_await SendCreate(handle, std::move(name), Status::Ok());
 }
 
 bool Core::MayPull(const std::string& image) const {
@@ -71,9 +96,14 @@ Flow<bool> Core::NeedsPull(std::string image) {
   if (!MayPull(image)) co_return false;
   const ImageReference reference = ParseImage(image);
   if (reference.digest.empty() && parts_.options.pull == PullPolicy::kAlways) co_return true;
+  const bool has = co_await HasImage(std::move(image));
+  co_return !has;
+}
+
+Flow<bool> Core::HasImage(std::string image) {
   engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
   const engine::Reply found = co_await link_->Ask(std::move(ask));
-  co_return !found.ok();
+  co_return found.ok();
 }
 
 Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
@@ -135,12 +165,11 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   co_return context;
 }
 
-Flow<StepResult> Core::SendCreate(Handle& handle, Status pulled) {
+Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pulled) {
   auto context = co_await ContextOf(handle);
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
   if (Connects(*handle.task)) {
-    const std::string& image = handle.task->spec().container().image();
     engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
     const engine::Reply found = co_await link_->Ask(std::move(ask));
     if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);
@@ -152,6 +181,7 @@ Flow<StepResult> Core::SendCreate(Handle& handle, Status pulled) {
   }
   auto body = CreateBody(*handle.task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());
+  (*body)["Image"] = image;
   engine::Request request = engine::Request::PostJson("/containers/create", *body);
   request.query.emplace_back("name", ContainerName(*handle.task));
   request.timeout = kSlowCalls * parts_.options.engine.call_timeout;

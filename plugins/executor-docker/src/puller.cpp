@@ -10,16 +10,25 @@ namespace {
 // Beyond any image; one that has more is watched less closely.
 constexpr std::size_t kMostLayers = 1000;
 
-std::string ErrorIn(const nlohmann::json& progress) {
-  const std::string detail = Text(At(At(progress, "errorDetail"), "message"));
-  return detail.empty() ? Text(At(progress, "error")) : detail;
-}
+constexpr Duration kReportInterval = std::chrono::seconds(1);
 
 }  // namespace
 
+std::string ErrorIn(const nlohmann::json& line) {
+  const std::string detail = Text(At(At(line, "errorDetail"), "message"));
+  return detail.empty() ? Text(At(line, "error")) : detail;
+}
+
+Status OutcomeOfStream(const engine::Reply& reply, const std::string& error) {
+  if (reply.ok()) return error.empty() ? Status::Ok() : Status(Code::kUnknown, error);
+  const std::string& own = reply.engine_message;
+  return {reply.engine_down() ? Code::kUnavailable : reply.status.code(),
+          own.empty() ? reply.status.message() : own};
+}
+
 // Owned by the flows that wait for it.
 struct Puller::Pulling {
-  explicit Pulling(Loop& loop) : ended_gate(loop) {}
+  explicit Pulling(Loop& loop) : news(loop) {}
 
   // Some engines repeat a layer's line several times a second, whether bytes came or not.
   bool IsNews(const nlohmann::json& progress) {
@@ -29,16 +38,47 @@ struct Puller::Pulling {
     return std::exchange(last, line) != line;
   }
 
+  void Count(const nlohmann::json& progress) {
+    const std::string status = Text(At(progress, "status"));
+    const std::string id = Text(At(progress, "id"));
+    // The first line has the tag as its id.
+    if (id.empty() || status.starts_with("Pulling from") || layers.size() > kMostLayers) return;
+    Layer& layer = layers[id];
+    layer.complete = status == "Pull complete" || status == "Already exists";
+    const nlohmann::json& bytes = At(At(progress, "progressDetail"), "current");
+    if (status == "Downloading" && bytes.is_number_unsigned()) layer.bytes = bytes;
+  }
+
+  std::string Summary() const {
+    std::size_t complete = 0;
+    std::uint64_t bytes = 0;
+    for (const auto& [id, layer] : layers) {
+      complete += layer.complete ? 1 : 0;
+      bytes += layer.bytes;
+    }
+    if (layers.empty()) return "pulling " + image;
+    return "pulling " + image + ": " + std::to_string(complete) + " of " +
+           std::to_string(layers.size()) + " layers, " + std::to_string(bytes / 1'000'000) + " MB";
+  }
+
   void End(Status how) {
     if (ended) return;
     ended = true;
     result = std::move(how);
     idle.reset();
     limit.reset();
-    ended_gate.Open();
+    report.reset();
+    news.Open();
   }
 
+  struct Layer {
+    std::uint64_t bytes = 0;
+    bool complete = false;
+  };
+
   std::string image;
+  std::map<std::string, Layer> layers;
+  std::unique_ptr<Timer> report;  // null unless a report is due
   LinkCallPtr call;
   std::unique_ptr<Timer> idle;
   std::unique_ptr<Timer> limit;
@@ -47,12 +87,15 @@ struct Puller::Pulling {
   std::string last_error;
   bool ended = false;
   Status result;
-  Gate ended_gate;
+  Gate news;  // opens for each report, and at the end
 };
 
-Flow<Status> Puller::Pull(std::string image, std::string auth) {
+Flow<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
   const std::shared_ptr<Pulling> pulling = Join(image, auth);
-  while (!pulling->ended) co_await pulling->ended_gate.Next();
+  while (!pulling->ended) {
+    co_await pulling->news.Next();
+    if (!pulling->ended) handle.Report(pulling->Summary());
+  }
   co_return pulling->result;
 }
 
@@ -83,6 +126,7 @@ void Puller::Begin(const std::shared_ptr<Pulling>& pulling, const std::string& a
       [this, weak](const nlohmann::json& progress) {
         auto pulling = weak.lock();
         if (!pulling) return;
+        pulling->Count(progress);
         if (pulling->IsNews(progress)) Watch(pulling);
         // Only how it ends counts: layers may fail and be tried again.
         pulling->last_error = ErrorIn(progress);
@@ -91,15 +135,7 @@ void Puller::Begin(const std::shared_ptr<Pulling>& pulling, const std::string& a
       [weak](const engine::Reply& reply) {
         auto pulling = weak.lock();
         if (!pulling) return;
-        const std::string& own = reply.engine_message;
-        if (!reply.ok()) {
-          pulling->End({reply.engine_down() ? Code::kUnavailable : reply.status.code(),
-                        own.empty() ? reply.status.message() : own});
-        } else if (pulling->last_error.empty()) {
-          pulling->End(Status::Ok());
-        } else {
-          pulling->End({Code::kUnknown, pulling->last_error});
-        }
+        pulling->End(OutcomeOfStream(reply, pulling->last_error));
       });
   Watch(pulling);
   if (options_.pull_timeout == Duration::zero()) return;
@@ -111,6 +147,13 @@ void Puller::Begin(const std::shared_ptr<Pulling>& pulling, const std::string& a
 }
 
 void Puller::Watch(const std::shared_ptr<Pulling>& pulling) {
+  // A pull that ends within the interval costs the managers no write.
+  if (!pulling->report) {
+    pulling->report = link_.loop().After(kReportInterval, [raw = pulling.get()] {
+      raw->news.Open();
+      raw->report.reset();
+    });
+  }
   pulling->idle =
       link_.loop().After(options_.pull_idle_timeout, [weak = std::weak_ptr<Pulling>(pulling)] {
         auto pulling = weak.lock();

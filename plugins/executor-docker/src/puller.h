@@ -8,11 +8,17 @@
 
 #include "flow.h"
 #include "gate.h"
+#include "handle.h"
 #include "link.h"
 #include "options.h"
 #include "swarm/log.h"
 
 namespace swarm::executor_docker {
+
+// The error in a line of the answer to a pull or a load. Empty if it has none.
+std::string ErrorIn(const nlohmann::json& line);
+// How such an answer has ended, if `error` was in its lines. Unavailable if the engine is away.
+Status OutcomeOfStream(const engine::Reply& reply, const std::string& error);
 
 // Threading: [loop].
 class Puller {
@@ -21,8 +27,8 @@ class Puller {
       : link_(link), log_(std::move(log)), options_(options) {}
 
   // `auth` is the registry's, as the service's author gave it. The pull ends when nobody waits for
-  // it any more. Unavailable if the engine is away: pull again later.
-  Flow<Status> Pull(std::string image, std::string auth);
+  // it any more. Unavailable if the engine is away: pull again later. Progress goes to `handle`.
+  Flow<Status> Pull(Handle& handle, std::string image, std::string auth);
 
  private:
   struct Pulling;

@@ -195,7 +195,9 @@ TEST_F(RealEngineTest, GivesPrivileges) {
   ASSERT_TRUE(inspected.ok()) << inspected.status;
   EXPECT_EQ((*inspected.Json())["HostConfig"]["Privileged"], true);
   const StepResult started = Run(task, &Controller::Start);
-  if (!started.status.ok() && !HasAllCapabilities()) return;
+  if (!started.status.ok() && !HasAllCapabilities()) {
+    GTEST_SKIP() << "this process lacks capabilities that a privileged container gets";
+  }
   ASSERT_TRUE(started.status.ok()) << started.status;
   EXPECT_TRUE(Run(task, &Controller::Wait).status.ok());
   EXPECT_EQ(OutputOf(task), "mounted\n");

@@ -1,6 +1,7 @@
 #include "fake_engine.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <regex>
@@ -194,7 +195,9 @@ class FakeClient final : public engine::Client {
                    Broken(Failure::kTimedOut, "no answer in time"));
     }
     if (request.path == "/events") return Events(request, call);
-    return Pull(request, call);
+    if (request.path != "/images/load") return Pull(request, call);
+    Load(call, std::move(request.source), "");
+    return HandleOf(call);
   }
   engine::CallHandle Stream(engine::Request request, engine::FrameStream stream) noexcept override {
     auto call = Begin(request);
@@ -291,6 +294,23 @@ class FakeClient final : public engine::Client {
       call->End({});
     });
     return HandleOf(call);
+  }
+
+  // An archive is "TAG ID".
+  void Load(const CallPtr& call, std::unique_ptr<engine::BodySource> body, std::string archive) {
+    call->timer = engine_.loop_->After(
+        std::chrono::milliseconds(1),
+        [this, call, body = std::move(body), archive = std::move(archive)]() mutable {
+          std::array<char, 16> piece{};
+          const auto part = body->Read(std::as_writable_bytes(std::span(piece)));
+          archive.append(piece.data(), part.count);
+          if (part.kind != engine::BodySource::Part::kEnd)
+            return Load(call, std::move(body), archive);
+          const std::string tag = archive.substr(0, archive.find(' '));
+          engine_.images.insert(tag);
+          engine_.image_ids[tag] = engine_.id_prefix + archive.substr(tag.size() + 1);
+          call->End({});
+        });
   }
 
   void Repeat(const CallPtr& call) {
@@ -491,7 +511,8 @@ FakeEngine::Answer FakeEngine::Handle(const engine::Request& request) {
   }
   if (parts[0] == "images") {
     const std::string image = parts[1];
-    if (images.contains(image)) return {200, json{{"Config", image_config}}.dump(), {}};
+    if (images.contains(image))
+      return {200, json{{"Config", image_config}, {"Id", image_ids[image]}}.dump(), {}};
     return {404, "No such image: " + image, {}};
   }
   return {404, "page not found", {}};

@@ -73,8 +73,10 @@ class FakeEngine {
   // By name, each as it was created and with its Id; one that a test put here may lack that.
   std::map<std::string, nlohmann::json> networks;
   std::vector<nlohmann::json> volumes;
-  std::set<std::string> images;  // present
-  nlohmann::json image_config;   // of all of them
+  std::set<std::string> images;                  // present
+  std::map<std::string, std::string> image_ids;  // of those that were loaded
+  std::string id_prefix;                         // makes them differ from those in their archives
+  nlohmann::json image_config;                   // of all of them
   // This machine's folder with its containers' files and processes. Empty: they have none.
   std::string files;
   std::map<std::string, std::string> registry;  // image: "" or the error of a pull

@@ -5,7 +5,9 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,7 +35,9 @@ class Engine : public testing::Environment {
   static std::string Gate() { return engine_->folder() + "/swarm-gate"; }
   void SetUp() override {
     if (const auto why = DockerEngine::Unavailable()) {
-      FAIL() << *why;
+      // GTEST_SKIP in an Environment would report all cases as passed.
+      std::cerr << "skipped: " << *why << "\n";
+      std::exit(77);
     }
     engine_ = std::make_unique<DockerEngine>();
     std::filesystem::copy_file(test::BuildDirectory() + "/bin/swarm-gate", Gate());

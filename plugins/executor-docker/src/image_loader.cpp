@@ -1,0 +1,195 @@
+#include "image_loader.h"
+
+#include <absl/cleanup/cleanup.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+#include <functional>
+#include <mutex>
+#include <utility>
+
+#include "image_reference.h"
+#include "json_read.h"
+#include "puller.h"
+#include "swarm/bind.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+// An engine may answer only when it has read and unpacked the whole archive.
+constexpr Duration kLoadTimeout = std::chrono::hours(1);
+
+// Where a flow waits for the result of a callback.
+template <class T>
+struct Awaited {
+  explicit Awaited(Loop& loop) : gate(loop) {}
+  void Set(T result) {
+    value.emplace(std::move(result));
+    gate.Open();
+  }
+
+  std::optional<T> value;
+  Gate gate;
+};
+
+// Returns a callback for any thread, which does nothing once the flow has ended.
+template <class T>
+auto SetterOf(const std::weak_ptr<Loop>& loop, const std::shared_ptr<Awaited<T>>& awaited) {
+  return Bind(loop, std::weak_ptr(awaited),
+              [raw = awaited.get()](T result) { raw->Set(std::move(result)); });
+}
+
+images::ImageRequest ImageRequestOf(const Handle& handle) {
+  const pb::ContainerSpec& spec = handle.task->spec().container();
+  return {handle.task_id, spec.image(), spec.pull_options().registry_auth()};
+}
+
+// A file as the body of a request. The reactor's thread must not wait for a disk, so another loop
+// reads it, one piece at a time.
+class FileBody final : public engine::BodySource {
+ public:
+  // `resume` is called on `disk` when there is more to read.
+  FileBody(std::shared_ptr<File> file, std::shared_ptr<Loop> disk, Function<void()> resume)
+      : disk_(std::move(disk)), state_(std::make_shared<State>()) {
+    state_->file = std::move(file);
+    state_->resume = std::move(resume);
+  }
+  // Closing the file frees its space, which takes time.
+  ~FileBody() override {
+    disk_->Post([state = std::move(state_)] {});
+  }
+
+  Part Read(std::span<std::byte> out) noexcept override {
+    std::unique_lock lock(state_->mutex);
+    const std::size_t count = std::min(out.size(), state_->piece.size() - state_->taken);
+    if (count > 0) {
+      std::memcpy(out.data(), state_->piece.data() + state_->taken, count);
+      state_->taken += count;
+      return {Part::kBytes, count};
+    }
+    if (state_->end) return {*state_->end, 0};
+    const bool reading = std::exchange(state_->reading, true);
+    lock.unlock();
+    if (!reading) disk_->Post([state = state_] { state->Refill(); });
+    return {Part::kLater, 0};
+  }
+
+ private:
+  struct State {
+    void Refill() {
+      constexpr std::size_t kPieceBytes = 1 << 20;
+      auto read = file->Read(offset, kPieceBytes);
+      {
+        const std::lock_guard lock(mutex);
+        if (!read.ok() || read->empty()) end = read.ok() ? Part::kEnd : Part::kFailed;
+        piece = read.ok() ? *std::move(read) : std::string();
+        offset += piece.size();
+        taken = 0;
+        reading = false;
+      }
+      resume();
+    }
+
+    std::shared_ptr<File> file;
+    Function<void()> resume;
+    std::uint64_t offset = 0;
+    std::mutex mutex;  // guards what follows
+    std::string piece;
+    std::size_t taken = 0;
+    bool reading = false;
+    std::optional<Part::Kind> end;
+  };
+
+  const std::shared_ptr<Loop> disk_;
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace
+
+std::string EngineTagOf(const std::string& image) {
+  ImageReference reference = ParseImage(image);
+  std::ranges::replace(reference.digest, ':', '-');
+  return reference.name + ":" + reference.selector();
+}
+
+Flow<std::optional<images::KnownImage>> ImageLoader::Find(Handle& handle) {
+  const auto found = std::make_shared<Awaited<Result<images::KnownImage>>>(link_.loop());
+  archives_.Find(ImageRequestOf(handle), SetterOf(loop_, found));
+  while (!found->value) co_await found->gate.Next();
+  if (!found->value->ok()) co_return std::nullopt;
+  co_return found->value->value();
+}
+
+Flow<Status> ImageLoader::Load(Handle& handle, std::string id) {
+  const std::string image = handle.task->spec().container().image();
+  const std::string tag = EngineTagOf(image);
+  if (loading_.contains(tag)) handle.Report("waiting for image " + image);
+  while (loading_.contains(tag)) co_await load_ended_.Next();
+  loading_.insert(tag);
+  const absl::Cleanup end = [this, tag] {
+    loading_.erase(tag);
+    load_ended_.Open();
+  };
+  const Result<std::string> before = co_await EngineId(tag);
+  if (!before.ok()) co_return before.status();
+  if (!before->empty()) {
+    const auto last = loaded_.find(tag);
+    const bool same =
+        last != loaded_.end() && last->second.cluster == id && last->second.engine == *before;
+    if (same || *before == id || !ParseImage(image).digest.empty()) co_return Status::Ok();
+  }
+  Result<images::Archive> archive = co_await Export(handle, tag);
+  // Unavailable would say that the engine is away.
+  if (!archive.ok()) co_return Status(Code::kUnknown, archive.status().message());
+  handle.Report("loading image " + image + " into the engine");
+  const Status sent = co_await Send(std::move(archive->file));
+  if (!sent.ok()) co_return sent;
+  const Result<std::string> after = co_await EngineId(tag);
+  if (after.ok()) loaded_[tag] = {archive->id, *after};
+  co_return after.status();
+}
+
+Flow<Result<std::string>> ImageLoader::EngineId(std::string tag) {
+  engine::Request ask = engine::Request::Get("/images/" + engine::Escape(tag) + "/json");
+  const engine::Reply found = co_await link_.Ask(std::move(ask));
+  if (found.failure == engine::Failure::kNotFound) co_return std::string();
+  if (!found.ok()) co_return OutcomeOfStream(found, "");
+  const auto described = found.Json();
+  if (!described.ok()) co_return described.status();
+  co_return Text(At(*described, "Id"));
+}
+
+Flow<Result<images::Archive>> ImageLoader::Export(Handle& handle, std::string tag) {
+  const auto made = std::make_shared<Awaited<Result<images::Archive>>>(link_.loop());
+  const std::shared_ptr<void> exporting =
+      archives_.Export(ImageRequestOf(handle), std::move(tag),
+                       Bind(loop_, std::weak_ptr(made),
+                            [&handle](std::string text) { handle.Report(std::move(text)); }),
+                       SetterOf(loop_, made));
+  while (!made->value) co_await made->gate.Next();
+  co_return *std::move(made->value);
+}
+
+Flow<Status> ImageLoader::Send(std::shared_ptr<File> archive) {
+  const auto ended = std::make_shared<Awaited<engine::Reply>>(link_.loop());
+  std::string error;
+  LinkCallPtr call;
+  engine::Request request = engine::Request::Post("/images/load");
+  request.query.emplace_back("quiet", "1");
+  request.content_type = "application/x-tar";
+  request.timeout = kLoadTimeout;
+  request.source = std::make_unique<FileBody>(
+      std::move(archive), disk_,
+      Bind(loop_, std::weak_ptr(ended), [&call] { call->ResumeUpload(); }));
+  call = link_.StreamJson(
+      std::move(request), nullptr,
+      [&error](const nlohmann::json& line) {
+        if (error.empty()) error = ErrorIn(line);
+      },
+      [&ended](engine::Reply reply) { ended->Set(std::move(reply)); });
+  while (!ended->value) co_await ended->gate.Next();
+  co_return OutcomeOfStream(*ended->value, error);
+}
+
+}  // namespace swarm::executor_docker

@@ -1,0 +1,61 @@
+// Hands the cluster's images to the engine.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "flow.h"
+#include "gate.h"
+#include "handle.h"
+#include "images/archives.h"
+#include "link.h"
+
+namespace swarm::executor_docker {
+
+// The name under which the engine gets an image of the cluster. An engine cannot load an image
+// under a digest, so such an image gets a tag that is made of it.
+std::string EngineTagOf(const std::string& image);
+
+// Threading: [loop], but the destructor is [blocking].
+class ImageLoader {
+ public:
+  ImageLoader(images::Archives& archives, Link& link, std::weak_ptr<Loop> loop, Runtime& runtime)
+      : archives_(archives),
+        link_(link),
+        loop_(std::move(loop)),
+        disk_(runtime.NewLoop("docker-images", LoopKind::kBlocking)),
+        load_ended_(link.loop()) {}
+  ~ImageLoader() { disk_->Stop(); }
+
+  // What the cluster has under the name of the task's image.
+  Flow<std::optional<images::KnownImage>> Find(Handle& handle);
+  // Afterwards the engine has that image under EngineTagOf. Tasks that want the same one share the
+  // work. Unavailable if the engine is away.
+  Flow<Status> Load(Handle& handle, std::string id);
+
+ private:
+  // The same image's ID in the cluster and in the engine. They differ if the engine keeps its
+  // images in containerd.
+  struct Ids {
+    std::string cluster;
+    std::string engine;
+  };
+
+  // Empty if the engine has no such image.
+  Flow<Result<std::string>> EngineId(std::string tag);
+  Flow<Result<images::Archive>> Export(Handle& handle, std::string tag);
+  Flow<Status> Send(std::shared_ptr<File> archive);
+
+  images::Archives& archives_;
+  Link& link_;
+  const std::weak_ptr<Loop> loop_;
+  const std::shared_ptr<Loop> disk_;
+  std::set<std::string> loading_;  // tags
+  Gate load_ended_;
+  std::map<std::string, Ids> loaded_;  // by tag
+};
+
+}  // namespace swarm::executor_docker

@@ -1,0 +1,107 @@
+// Images that the engine gets from the cluster, and the progress of pulls.
+#include <string>
+#include <vector>
+
+#include "controller_fixture.h"
+#include "swarm/progress.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+// The fake engine takes "TAG ID" for an archive.
+class FakeArchives final : public images::Archives {
+ public:
+  void Find(images::ImageRequest,
+            Function<void(Result<images::KnownImage>)> done) noexcept override {
+    done(known);
+  }
+  std::shared_ptr<void> Export(images::ImageRequest, std::string tag, Function<void(std::string)>,
+                               Function<void(Result<images::Archive>)> done) noexcept override {
+    std::shared_ptr<File> file = files->Open("/archive", {OpenMode::kCreate}).value();
+    EXPECT_TRUE(file->Truncate(0).ok() && file->Write(0, tag + " " + known->id).ok());
+    failure.ok() ? done(images::Archive{known->id, file}) : done(failure);
+    return nullptr;
+  }
+
+  FileSystem* files = nullptr;
+  Result<images::KnownImage> known = Status(Code::kNotFound, "none");
+  Status failure;
+};
+
+class ClusterImagesTest : public ControllerFixture {
+ protected:
+  ClusterImagesTest() {
+    archives_.files = &rig.sim().AddMachine("images").runtime().files();
+    rig.archives = &archives_;
+    rig.Restart();
+  }
+
+  Controller& ControlWith(const std::string& id, const std::string& image) {
+    return Control(TaskOf(id, "forever", [&](pb::Task& task) {
+      task.mutable_spec()->mutable_container()->set_image(image);
+    }));
+  }
+  Status Prepare(const std::string& id, const std::string& image = "app:1") {
+    return Run(ControlWith(id, image), &Controller::Prepare).status;
+  }
+
+  FakeArchives archives_;
+};
+
+TEST_F(ClusterImagesTest, ALoadedImageIsHandedOverOnceAndNeverPulled) {
+  archives_.known = images::KnownImage{"old", true};
+  const Pending first = Begin(ControlWith("t1", "app:1"), &Controller::Prepare);
+  const Pending second = Begin(ControlWith("t2", "app:1"), &Controller::Prepare);
+  EXPECT_EQ(Await(first).status, Status::Ok());
+  EXPECT_EQ(Await(second).status, Status::Ok());
+  EXPECT_EQ(Calls("POST /images/load"), 1);
+  archives_.known = images::KnownImage{"new", true};
+  EXPECT_EQ(Prepare("t3"), Status::Ok());
+  EXPECT_EQ(engine().image_ids["app:1"], "new");
+  EXPECT_EQ(Calls("POST /images/create"), 0);
+}
+
+TEST_F(ClusterImagesTest, AnEngineWithIdsOfItsOwnGetsAnImageOnce) {
+  archives_.known = images::KnownImage{"id", true};
+  engine().id_prefix = "manifest-of-";
+  EXPECT_EQ(Prepare("t1"), Status::Ok());
+  EXPECT_EQ(Prepare("t2"), Status::Ok());
+  EXPECT_EQ(Calls("POST /images/load"), 1);
+}
+
+TEST_F(ClusterImagesTest, APulledImageServesOnlyIfRegistryAndEngineLackIt) {
+  archives_.known = images::KnownImage{"id", false};
+  EXPECT_EQ(Prepare("t1", "busybox"), Status::Ok());
+  engine().registry.clear();
+  EXPECT_EQ(Prepare("t2", "busybox"), Status::Ok());
+  EXPECT_EQ(Calls("POST /images/load"), 0);
+  EXPECT_EQ(Prepare("t3"), Status::Ok());
+  const std::string digits(64, 'a');
+  EXPECT_EQ(Prepare("t4", "app:1@sha256:" + digits), Status::Ok());
+  EXPECT_EQ(engine().OfTask("t4")->body["Image"], "app:sha256-" + digits);
+}
+
+TEST_F(ClusterImagesTest, BothReasonsAreToldIfTheClusterFailsToo) {
+  archives_.known = images::KnownImage{"id", false};
+  archives_.failure = {Code::kUnavailable, "no node has it"};
+  const StepResult result = Run(ControlWith("t1", "app:1"), &Controller::Prepare);
+  EXPECT_FALSE(result.temporary);
+  EXPECT_THAT(result.status.message(), HasSubstr("manifest unknown"));
+  EXPECT_THAT(result.status.message(), HasSubstr("no node has it"));
+}
+
+TEST_F(ClusterImagesTest, APullReportsItsProgress) {
+  engine().pull_time = 3s;
+  engine().pull_repeats = 100ms;
+  Controller& controller = ControlWith("t1", "busybox");
+  std::vector<std::string> reports;
+  dynamic_cast<ProgressSource&>(controller).SetProgressHandler([&reports](std::string text) {
+    reports.push_back(std::move(text));
+  });
+  EXPECT_EQ(Run(controller, &Controller::Prepare).status, Status::Ok());
+  EXPECT_THAT(reports, testing::ElementsAre("pulling busybox: 0 of 1 layers, 0 MB"));
+  Close(controller);
+}
+
+}  // namespace
+}  // namespace swarm::executor_docker
