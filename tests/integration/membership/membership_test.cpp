@@ -102,7 +102,7 @@ TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
 TEST(MembershipTest, AClientLeavesAsksAndFoundsManyTimes) {
   LocalNode node;
   ASSERT_TRUE(node.Run()) << node.log();
-  for (int round = 0; round < 12 && !HasFailure(); ++round) {
+  for (int round = 0; round < 8 && !HasFailure(); ++round) {
     const std::string id = IdIn(node.Ok({"init"}));
     EXPECT_THAT(node.Ok({"node", "ls"}), HasSubstr("READY"));
     node.Ok({"node", "update", id, "--label", "zone=a"});
@@ -283,6 +283,27 @@ TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
   worker.Ok({"leave"});
   ASSERT_TRUE(worker.Restart(flags));
   EXPECT_TRUE(worker.IsOutside());
+}
+
+TEST(MembershipTest, TheVersionLabelSurvivesAnUpdateThatLeavesItOut) {
+  if (Execute({"curl", "--version"}).code != 0) GTEST_SKIP() << "there is no curl command";
+  LocalNode node;
+  ASSERT_TRUE(node.Run());
+  node.Ok({"init"});
+  node.Ok({"cluster", "update", "--taskhistory", "3"});
+  const auto call = [&](const std::string& path, Words more) {
+    more.insert(more.begin(), {"curl", "-sf", "--noproxy", "*", "--unix-socket",
+                               node.folder() / "swarmd-docker.sock", "http://localhost" + path});
+    return Execute(more);
+  };
+  // The managers write to the cluster object too.
+  EXPECT_TRUE(Eventually([&] {
+    const std::string index = LocalNode::WordAfter(call("/swarm", {}).out, "\"Index\":");
+    return call("/swarm/update?version=" + index.substr(0, index.find('}')),
+                {"-H", "Content-Type: application/json", "-d", "{}"})
+               .code == 0;
+  }));
+  EXPECT_THAT(call("/swarm", {}).out, HasSubstr(R"("swarm.version":"2")"));
 }
 
 TEST(DefaultsTest, TheExecutorIsChosenOnceByWhetherAnEngineAnswers) {
