@@ -138,6 +138,15 @@ function(swarm_without_descriptor target)
   endif()
 endfunction()
 
+# For a target whose precompiled headers other targets use.
+function(swarm_provides_headers target)
+  set_target_properties(${target} PROPERTIES SWARM_PRECOMPILED ON)
+  if(SWARM_CCACHE)
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER
+      ${CMAKE_SOURCE_DIR}/cmake/compile-header ${CMAKE_CXX_COMPILER_LAUNCHER})
+  endif()
+endfunction()
+
 # The libraries and plugins of this tree share the slowest headers precompiled.
 function(swarm_precompile name)
   # An installed SDK has no such headers.
@@ -149,7 +158,7 @@ function(swarm_precompile name)
     file(GENERATE OUTPUT ${folder}/library_headers.cpp CONTENT "")
     add_library(swarm_library_headers OBJECT EXCLUDE_FROM_ALL ${folder}/library_headers.cpp)
     target_link_libraries(swarm_library_headers PRIVATE swarm::api swarm_warnings)
-    set_target_properties(swarm_library_headers PROPERTIES SWARM_PRECOMPILED ON)
+    swarm_provides_headers(swarm_library_headers)
     swarm_without_descriptor(swarm_library_headers)
     target_compile_options(swarm_library_headers PRIVATE ${SWARM_PCH_OPTIONS})
     # g++ fails where a source is optimised more than the precompiled headers.
@@ -173,7 +182,7 @@ function(swarm_precompile_for_test name)
     file(GENERATE OUTPUT ${folder}/test_headers.cpp CONTENT "int main() {}\n")
     add_executable(swarm_test_headers EXCLUDE_FROM_ALL ${folder}/test_headers.cpp)
     target_link_libraries(swarm_test_headers PRIVATE swarm::core GTest::gtest GTest::gmock swarm_warnings)
-    set_target_properties(swarm_test_headers PROPERTIES SWARM_PRECOMPILED ON)
+    swarm_provides_headers(swarm_test_headers)
     swarm_without_descriptor(swarm_test_headers)
     target_compile_options(swarm_test_headers PRIVATE ${SWARM_PCH_OPTIONS})
     target_precompile_headers(swarm_test_headers PRIVATE
