@@ -51,7 +51,12 @@ std::string MountLayers(const std::vector<std::string>& layers, const std::strin
 
 // crun refuses a machine with both versions of control groups if the second has any controller.
 // Such a machine has the ones that matter in the first.
-void HideUnifiedHierarchy() { (void)umount2("/sys/fs/cgroup/unified", MNT_DETACH); }
+// It still makes folders at that place, which systemd has made read-only, so they go to a tmpfs.
+void HideUnifiedHierarchy() {
+  constexpr const char* kUnified = "/sys/fs/cgroup/unified";
+  if (umount2(kUnified, MNT_DETACH) != 0) return;
+  (void)mount("tmpfs", kUnified, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0755");
+}
 
 }  // namespace
 

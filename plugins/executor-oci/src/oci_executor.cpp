@@ -80,7 +80,7 @@ void OciExecutor::Start(Function<void(Status)> done) noexcept {
 void OciExecutor::Stop(Function<void()> done) noexcept {
   core()->Stop();
   FileSystem& files = core()->files();
-  // Without containers the folder has only the runtime's caches, whose names begin with a dot.
+  // Without containers the folder has only caches, whose names begin with a dot.
   if (auto names = files.List(host_->runtime_root); names.ok()) {
     std::erase_if(*names, [](const std::string& name) { return name.starts_with('.'); });
     if (names->empty()) (void)files.RemoveAll(host_->runtime_root);
