@@ -23,7 +23,7 @@ TEST(AllowanceTest, GivesNothingUnlessTold) {
   EXPECT_EQ(nothing.Check(Asking("swarm.privileged", "true")),
             Status(Code::kPermissionDenied,
                    "this node gives no task privileged; to change that, add \"privileged\" to "
-                   "`allow` of its docker executor in the YAML file"));
+                   "`allow` of its executor in the YAML file"));
   EXPECT_FALSE(nothing.Check(Asking("swarm.devices", "/dev/null")).ok());
   EXPECT_FALSE(nothing.Check(Asking("swarm.gpus", "1")).ok());
   EXPECT_EQ(nothing.Check(Asking("swarm.gpus", "some")).code(), Code::kInvalidArgument);
