@@ -1,7 +1,8 @@
 # The Debian packages swarmd, swarmctl and swarmd-dev.
 set(CPACK_GENERATOR DEB)
+set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_PACKAGE_NAME swarmd)
-set(CPACK_PACKAGE_CONTACT "swarmd <root@localhost>" CACHE STRING "Maintainer of the packages")
+set(CPACK_PACKAGE_CONTACT "The swarmd maintainers <swarmd@example.org>" CACHE STRING "Maintainer of the packages")
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR}/packages)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_INSTALL_PREFIX /usr)
@@ -21,33 +22,43 @@ set(CPACK_COMPONENT_SWARMCTL_GROUP client)
 set(CPACK_COMPONENT_LIBRARIES_GROUP client)
 
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_PACKAGE_SOURCE swarmd)
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CMAKE_LIBRARY_OUTPUT_DIRECTORY})
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/before_packing.cmake)
+set(CPACK_SWARM_LIBDIR ${CMAKE_INSTALL_LIBDIR})
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(same "(= ${PROJECT_VERSION})")
 
+set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
+
 set(CPACK_DEBIAN_DAEMON_PACKAGE_NAME swarmd)
-set(CPACK_DEBIAN_DAEMON_PACKAGE_DEPENDS "swarmctl ${same}, adduser, init-system-helpers")
+# Containers need a runtime, an init, the distribution's seccomp profile, and the authorities of registries.
+set(CPACK_DEBIAN_DAEMON_PACKAGE_DEPENDS "swarmctl ${same}, adduser, init-system-helpers (>= 1.54), \
+crun, catatonit, golang-github-containers-common, ca-certificates")
 set(CPACK_DEBIAN_DAEMON_PACKAGE_SUGGESTS docker.io)
-set(CPACK_DEBIAN_DAEMON_DESCRIPTION "This is the daemon, which runs on every node, with its plugins and the documentation.
+set(CPACK_DEBIAN_DAEMON_DESCRIPTION "This is the daemon, which runs on every node, with its plugins and the
+documentation. It runs containers without Docker.
 .
-Its service does not start when it is installed, because its first start decides to which cluster the
-node belongs. See /usr/share/doc/swarmd/docs/operating.md.")
-set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_EXTRA
-  "${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles;${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst;${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm;${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm")
+A new node belongs to no cluster until \"swarmctl init\" or \"swarmctl join\".
+See /usr/share/doc/swarmd/docs/operating.md.")
+set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_EXTRA ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME swarmctl)
-set(CPACK_DEBIAN_CLIENT_DESCRIPTION "This is the command line, for managers that run swarmd or a Docker Engine.")
+set(CPACK_DEBIAN_CLIENT_DESCRIPTION "This is the command line, for managers that run swarmd or a Docker Engine.
+It has the libraries that it shares with the daemon.")
+file(CONFIGURE OUTPUT shlibs CONTENT "libswarm_api 0 swarmctl ${same}\nlibswarm_core 0 swarmctl ${same}\n")
+set(CPACK_DEBIAN_CLIENT_PACKAGE_CONTROL_EXTRA ${debian}/triggers ${CMAKE_CURRENT_BINARY_DIR}/shlibs)
 
 set(CPACK_DEBIAN_HEADERS_PACKAGE_NAME swarmd-dev)
 set(CPACK_DEBIAN_HEADERS_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_HEADERS_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_HEADERS_PACKAGE_DEPENDS
   "swarmd ${same}, cmake, g++, pkg-config, libabsl-dev, libboost-dev, libprotobuf-dev, protobuf-compiler")
 set(CPACK_DEBIAN_HEADERS_PACKAGE_RECOMMENDS "libgtest-dev, libgmock-dev, ninja-build")
-set(CPACK_DEBIAN_HEADERS_DESCRIPTION "This is what plugins are written with: headers, a CMake package, plugins to start from, and tests
-that every plugin has to pass.")
+set(CPACK_DEBIAN_HEADERS_DESCRIPTION "This is what plugins are written with: headers, a CMake package, plugins to
+start from, and tests that every plugin has to pass.
+.
+Build plugins on the release of Debian on which these packages were built.
+They then load wherever the packages run.")
 
 install(FILES debian/copyright DESTINATION share/doc/swarmd COMPONENT swarmd)
 install(FILES debian/copyright DESTINATION share/doc/swarmctl COMPONENT swarmctl)

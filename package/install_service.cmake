@@ -10,5 +10,7 @@ configure_file(${source}/swarmd.service.in ${build}/swarmd.service @ONLY)
 file(INSTALL ${build}/swarmd.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
 # What an operator has changed stays.
 if(NOT EXISTS $ENV{DESTDIR}${etc}/swarmd/swarmd.yaml)
-  file(INSTALL ${source}/swarmd.yaml DESTINATION ${etc}/swarmd)
+  # It may come to hold a join token.
+  file(INSTALL ${source}/swarmd.yaml DESTINATION ${etc}/swarmd
+    FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
 endif()

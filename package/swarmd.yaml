@@ -1,5 +1,8 @@
 # The configuration of the service swarmd. `swarmd config default` lists every key. A key that is left
-# out has its default. Check this file with: swarmd config check /etc/swarmd/swarmd.yaml
+# out has its default. After a change: swarmd config check /etc/swarmd/swarmd.yaml, and restart the service.
+
+# The node runs containers, has overlay networks, and waits for `swarmctl init` or `swarmctl join`.
+version: 2
 
 listen:
   # host:port for managers, workers and Docker Engines.
@@ -9,8 +12,3 @@ listen:
     # root on its nodes.
     socket: /run/swarmd.sock
     group: swarmd
-
-# The first start founds a cluster. To enter one that exists, fill this in before it:
-#join:
-#  address: 10.0.0.1:4242
-#  token: SWMTKN-1-...
