@@ -1,7 +1,6 @@
 """Machines for tests: each has processes, files, a name and a network address of its own. All of it ends
 with the test."""
 import os
-import shutil
 import signal
 import subprocess
 import sys
@@ -10,10 +9,13 @@ import time
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 SOURCE = os.path.dirname(os.path.dirname(HERE))
+# The test's own address.
+BRIDGE = "10.0.0.100"
 
 
 def run(*words, timeout=60, **options):
-    return subprocess.run(words, check=True, capture_output=True, text=True, timeout=timeout, **options).stdout
+    return subprocess.run(words, check=True, capture_output=True, text=True, timeout=timeout,
+                          **options).stdout
 
 
 def eventually(what, condition, limit=90):
@@ -25,16 +27,16 @@ def eventually(what, condition, limit=90):
 
 
 class Machine:
-    """On the bridge of the test. `words`: the first process; it sets the name, and makes the file `booted`."""
+    """On the bridge of the test. `words`: the first process, which sets the name and makes `booted`."""
 
     def __init__(self, name, address, words, log, booted=None):
-        self.name = name
+        self.name, self.address = name, address
         self.process = subprocess.Popen(
             ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", *words],
             stdin=subprocess.DEVNULL, stdout=open(log, "a"), stderr=subprocess.STDOUT)
         try:
-            # Nobody may enter before the first process is there. Whoever did would become the first one, and the
-            # machine would end with them.
+            # Nobody may enter before the first process is there. Whoever did would become the first one,
+            # and the machine would end with them.
             eventually(name + " has its first process", self.first_process)
             self.pid = self.first_process()
             eventually(name + " has its name", lambda: self.finish("hostname").stdout.strip() == name and (
@@ -48,13 +50,14 @@ class Machine:
 
     def first_process(self):
         """Its id as this test sees it; empty if there is none."""
-        return subprocess.run(["pgrep", "--parent", str(self.process.pid)], capture_output=True, text=True).stdout.strip()
+        return subprocess.run(["pgrep", "--parent", str(self.process.pid)], capture_output=True,
+                              text=True).stdout.strip()
 
-    def finish(self, command, timeout=120, **environment):
-        """Types a command; what came of it."""
+    def finish(self, command, timeout=300, typed="", **environment):
+        """Types a command, and `typed` as its input; what came of it."""
         return subprocess.run(
             ["nsenter", "--target", self.pid, "--net", "--mount", "--uts", "--pid", "bash", "-c", command],
-            capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL, env={**os.environ, **environment})
+            capture_output=True, text=True, timeout=timeout, input=typed, env={**os.environ, **environment})
 
     def type(self, command, **options):
         """Types a command that has to succeed; its output."""
@@ -70,27 +73,76 @@ class Machine:
         subprocess.run(["ip", "link", "delete", self.name], capture_output=True)
 
 
-def main(inside, usage, arguments, prepare=lambda *_: None):
-    """Runs `inside(FOLDER, ARGUMENT ...)` where machines can be made, and ends with what it returns; before that
-    `prepare` with the same arguments."""
+def traces(pid, shell):
+    """Links, rules, network settings, mounts, control groups and processes, a line for each. `pid`: a process
+    in the machine's network; `shell` runs a command on the machine."""
+    def network(*words):
+        return run("nsenter", "--target", str(pid), "--net", *words).splitlines()
+
+    settings = network("sysctl", "--ignore", "--all", "--pattern", r"^net\.(ipv[46]\.(ip_|conf\.)|bridge)")
+    kinds = {
+        "link": [line.split()[0] for line in network("ip", "-brief", "link")],
+        "route": network("ip", "-4", "route", "show", "table", "all") + network("ip", "rule"),
+        "rule": network("nft", "list", "ruleset"),
+        "setting": settings,
+        "mount": shell("cut -d ' ' -f 5 /proc/self/mountinfo").splitlines(),
+        "cgroup": shell("find /sys/fs/cgroup -type d").splitlines(),
+        # Without those that have ended, and without the shell that asks.
+        "process": shell("for p in /proc/[0-9]*; do [ $p = /proc/$$ ] || [ ! -e $p/exe ] ||"
+                         " { read -r name < $p/comm && echo $name ${p#/proc/}; }; done; true").splitlines()}
+    return {kind + " " + line.strip() for kind, lines in kinds.items() for line in lines}
+
+
+def check(condition, failure):
+    if not condition:
+        raise RuntimeError(failure)
+
+
+def skip(reason):
+    print("skipped: " + reason)
+    sys.exit(77)
+
+
+def bind_text(folder, path, text):
+    """From now on, this test finds the text in that file."""
+    with tempfile.NamedTemporaryFile("w", dir=folder, delete=False) as file:
+        file.write(text)
+    os.chmod(file.name, 0o644)
+    run("mount", "--bind", file.name, path)
+
+
+def main(inside, usage, arguments, prepare=lambda *_: None, own_groups=False):
+    """Runs `inside(FOLDER, ARGUMENT ...)` where machines can be made, and ends with what it returns. There
+    is no way out of that network, so `prepare` runs before, with the same arguments. `arguments` lists how
+    many of them there may be."""
     if sys.argv[1:2] == ["--inside"]:
-        run("ip", "link", "add", "bridge", "type", "bridge")
-        run("ip", "address", "add", "10.0.0.100/24", "dev", "bridge")
-        run("ip", "link", "set", "bridge", "up")
+        sys.stdout.reconfigure(line_buffering=True)
+        for words in ("link set lo up", "link add bridge type bridge",
+                      "address add %s/24 dev bridge" % BRIDGE, "link set bridge up"):
+            run("ip", *words.split())
+        bind_text(sys.argv[2], "/etc/resolv.conf", "nameserver 127.0.0.1\n")
         sys.exit(inside(*sys.argv[2:]))
-    if len(sys.argv) != arguments + 1:
+    if len(sys.argv) - 1 not in arguments:
         sys.exit(usage)
-    if os.geteuid() != 0 or not shutil.which("ip"):
-        print("skipped: needs root and the program ip")
-        sys.exit(77)
+    if os.geteuid() != 0:
+        skip("needs root")
+    if subprocess.run(["unshare", "--mount", "--pid", "--net", "--fork", "true"],
+                      capture_output=True).returncode:
+        skip("this process lacks the right to make namespaces")
+    words = [os.path.realpath(word) if os.path.exists(word) else word for word in sys.argv[1:]]
+    environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     with tempfile.TemporaryDirectory(prefix="swarm-") as folder:
-        prepare(folder, *map(os.path.realpath, sys.argv[1:]))
+        prepare(folder, *words)
+        through = [HERE + "/own-groups", os.path.basename(folder)] if own_groups else []
         # bash waits for whatever loses its parent.
-        code = subprocess.run(
-            ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--propagation", "private",
-             "--mount-proc", "bash", "-c", '"$@" & wait $!', "bash", sys.executable, os.path.realpath(sys.argv[0]),
-             "--inside", folder, *map(os.path.realpath, sys.argv[1:])]).returncode
-        # Those of its machines and containers.
-        subprocess.run(["find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/%s*" % os.path.basename(folder),
-                        "-exec", "rmdir", "{}", "+"], capture_output=True)
+        command = ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--propagation",
+                   "private", "--mount-proc", *through, "bash", "-c", '"$@" & wait $!', "bash",
+                   sys.executable, "-B", os.path.realpath(sys.argv[0]), "--inside", folder, *words]
+        try:
+            code = subprocess.run(command, env=environment).returncode
+        finally:
+            # Those of its machines and containers.
+            groups = "*/%s*" % os.path.basename(folder)
+            subprocess.run(["find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", groups,
+                            "-exec", "rmdir", "{}", "+"], capture_output=True)
     sys.exit(code)

@@ -1,0 +1,94 @@
+"""Machines with a clean Debian and its systemd, on which the packages are installed."""
+import glob
+import itertools
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+import machines
+from machines import HERE, eventually
+
+INSTALL = "apt install ./swarmctl_*.deb ./swarmd_*.deb"
+# Without what Debian's own tools write, and the operator's own files.
+FILES = (
+    r"find / /var/lib /run -xdev \( -path /srv -o -path /root -o -path /var/lib/dpkg -o -path /var/lib/apt "
+    r"-o -path /var/log -o -path /tmp -o -path /var/tmp -o -path /var/cache -o -path /run/systemd "
+    r"-o -path /run/log -o -path /run/adduser -o -path /run/mount -o -path /var/lib/systemd/timers \) -prune "
+    r"-o ! -name '*-' -print")
+
+
+def output_of(script, *arguments):
+    """Of a script in this folder. If it fails or skips, so does the test."""
+    done = subprocess.run([os.path.join(HERE, script), *arguments], stdout=subprocess.PIPE, text=True)
+    if done.returncode != 0:
+        sys.exit(done.returncode)
+    return done.stdout.strip()
+
+
+def prepare_packages(folder, build):
+    """Puts the packages into FOLDER/shared/{old,new}, which machines see as /srv."""
+    if subprocess.run(["findmnt", "--types", "cgroup2"], capture_output=True).returncode != 0:
+        machines.skip("this machine has no control groups of version 2, which systemd needs")
+    made = output_of("make-packages", build)
+    for age in ("old", "new"):
+        shutil.copytree(os.path.join(made, age), os.path.join(folder, "shared", age))
+
+
+def prepare_root(folder, codename, *ages):
+    """Fetches a Debian with what these packages depend on, so the test must still have a way out."""
+    packages = [file for age in ages for name in ("swarmd", "swarmctl")
+                for file in glob.glob("%s/shared/%s/%s_*.deb" % (folder, age, name))]
+    os.symlink(output_of("clean-debian", codename, *packages), os.path.join(folder, codename))
+
+
+class Debian(machines.Machine):
+    numbers = itertools.count(1)
+
+    def __init__(self, name, address, folder, codename, packages, registry=None):
+        self.folder = "%s/%s-%d" % (folder, name, next(self.numbers))
+        root = os.readlink(os.path.join(folder, codename))
+        super().__init__(name, address,
+                         [HERE + "/clean-machine", name, self.folder, root, folder + "/shared"],
+                         self.folder + ".log")
+        eventually(name + " has booted",
+                   lambda: self.finish("systemctl is-active multi-user.target").returncode == 0)
+        self.type("ip route add default via " + machines.BRIDGE)
+        if registry:
+            self.type("echo %s >> /etc/hosts" % registry.hosts_line)
+            with open(registry.certificate, encoding="utf-8") as file:
+                self.type("cat >> /etc/ssl/certs/ca-certificates.crt", typed=file.read())
+        self.bring(packages)
+        self.before = self.traces()
+
+    def bring(self, packages):
+        """Puts the packages where the operator is."""
+        self.type("rm -f /root/*.deb; cp /srv/%s/swarm{ctl,d}_*.deb /root" % packages)
+
+    def finish(self, command, **options):
+        return super().finish("cd /root 2> /dev/null; " + command, HOME="/root",
+                              DEBIAN_FRONTEND="noninteractive",
+                              PATH="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", **options)
+
+    def log(self):
+        return self.finish("journalctl --output cat --unit swarmd --lines 30").stdout
+
+    def traces(self):
+        """All that swarmd could leave behind, a line for each thing."""
+        found = machines.traces(self.pid, self.type)
+        found |= {"file " + line for line in self.type(FILES).splitlines()}
+        found |= {"group " + line for line in self.type("cat /etc/group").splitlines()}
+        of_systemd = re.compile(r"process systemd|cgroup .*/(system\.slice|init\.scope|[^/]*\.mount)")
+        return {line for line in found if "swarm" in line or not of_systemd.match(line)}
+
+    def left(self, files=True):
+        """What is different from before the installation."""
+        return sorted(line for line in self.traces() ^ self.before
+                      if files or not line.startswith(("file", "group")))
+
+    def purge(self):
+        """Purges what is installed; what is left."""
+        self.type("apt purge $(dpkg-query -W -f '${db:Status-Status} ${Package}\\n' 'swarm*' |"
+                  " sed -nE 's/^(installed|config-files) //p')")
+        return self.left()
