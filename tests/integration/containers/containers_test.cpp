@@ -20,7 +20,7 @@ using testing::HasSubstr;
 using Words = std::vector<std::string>;
 
 // Prints what a process can find out about its surroundings, but for what differs between any two
-// containers.
+// containers and what the executor's README names.
 constexpr const char* kLook = R"sh(#!/bin/sh
 look() {
   echo "arguments: $*"; echo "pid: $$"; id; pwd; umask; hostname; cat /etc/hostname
@@ -29,8 +29,9 @@ look() {
   cat /proc/self/oom_score_adj; ulimit -n; ulimit -Hn
   for fd in 0 2; do readlink /proc/$$/fd/$fd | tr -d '0-9'; done
   ls /dev | grep -vx core | xargs
-  grep -v ' /sys/fs/cgroup' /proc/mounts | awk '{ split($4, o, ","); print $2, o[1] }' | sort -u |
-    grep -vE '^/(proc/interrupts|sys/devices/virtual/powercap) '
+  grep -v ' /sys/fs/cgroup' /proc/mounts | sort -u -k2,2 |
+    awk '{ split($4, o, ","); print $2, ($2 ~ "^/proc/" && $3 != "proc" ? "masked" : o[1]) }' |
+    grep -vE '^/(proc/interrupts|sys/devices/virtual/powercap|.swarm/gate|.swarm/pipe) '
   grep -E ' /(scratch|dev/shm) ' /proc/mounts | cut -d' ' -f2-
   stat -c '%n %u:%g %a' / /data /data/* /anonymous /scratch /run/secrets/* /settings 2> /dev/null
   cat /data/file /run/secrets/* /settings 2> /dev/null
