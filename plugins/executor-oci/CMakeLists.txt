@@ -1,7 +1,9 @@
+pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET libseccomp)
 swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
-          src/runtime_spec.cpp src/seccomp.cpp
-  LINK swarm_images_role swarm_privileges swarm_supervisor nlohmann_json::nlohmann_json)
+          src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp
+  LINK swarm_images_role swarm_privileges swarm_supervisor nlohmann_json::nlohmann_json
+       OpenSSL::Crypto PkgConfig::seccomp)
 
 add_executable(swarm-container
   helper/bundle.cpp helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)

@@ -2,7 +2,6 @@
 // start, exec and delete. The runtime exits after each, and this process inherits the container.
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -73,25 +72,6 @@ Descriptor ReceiveConsole(const Descriptor& listener) {
   return Descriptor(master);
 }
 
-// crun keeps the seccomp filters that it has compiled, which takes longer than all else of a start.
-// So the first container of a node is created alone: hold the result while creating one.
-class FirstCreation {
- public:
-  explicit FirstCreation(const std::string& runtime_root) : mark_(runtime_root + "/.used") {
-    if (access(mark_.c_str(), F_OK) == 0) return;
-    lock_.Reset(open(runtime_root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    flock(lock_.get(), LOCK_EX);
-    if (access(mark_.c_str(), F_OK) == 0) lock_.Reset();
-  }
-  ~FirstCreation() {
-    if (lock_) supervisor::WriteAtomically(mark_, "", false);
-  }
-
- private:
-  const std::string mark_;
-  Descriptor lock_;
-};
-
 class ContainerWorkload final : public supervisor::Workload {
  public:
   ContainerWorkload(const supervisor::Plan& plan, const std::string& folder)
@@ -121,7 +101,6 @@ class ContainerWorkload final : public supervisor::Workload {
       if (!listener) return WithErrno("cannot listen for the container's terminal");
       words.insert(words.end(), {"--console-socket", kConsoleSocket});
     }
-    const FirstCreation first(container_.runtime_root);
     created_ = true;
     if (std::string why = Call(words, request.streams, request.errors); !why.empty()) return why;
     created->pid = ReadPid(kPidFile);

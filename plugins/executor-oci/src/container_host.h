@@ -1,13 +1,20 @@
 // What this node has for containers, beyond supervisor::NodeRules.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "images/images.h"
 #include "privileges/allowance.h"
 #include "swarm/status.h"
 
 namespace swarm::executor_oci {
+
+struct SeccompFilter {
+  std::string json;     // empty: the container has no filter
+  std::string program;  // see seccomp_compiler.h; may be empty
+};
 
 // Constant once the executor has started.
 struct ContainerHost {
@@ -19,6 +26,8 @@ struct ContainerHost {
   std::string seccomp_profile;               // the file's text
   privileges::Allowance allowance;
   images::Images* images = nullptr;
+  // A cache of what the profile means for each set of capabilities. [loop]
+  mutable std::map<std::vector<std::string>, SeccompFilter> default_filters;
 };
 
 }  // namespace swarm::executor_oci

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "privileges/labels.h"
-#include "seccomp.h"
+#include "seccomp_profile.h"
 #include "supervisor/network_files.h"
 #include "swarm/task_networks.h"
 

@@ -9,7 +9,7 @@
 
 #include "container_controller.h"
 #include "container_setup.h"
-#include "seccomp.h"
+#include "seccomp_profile.h"
 
 namespace swarm::executor_oci {
 namespace {

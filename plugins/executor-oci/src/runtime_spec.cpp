@@ -11,7 +11,8 @@
 
 #include "container_setup.h"
 #include "devices.h"
-#include "seccomp.h"
+#include "seccomp_compiler.h"
+#include "seccomp_profile.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -23,6 +24,8 @@ using Words = std::vector<std::string>;
 
 // Where a Docker Engine puts it, and so where scripts look for it.
 constexpr const char* kInitPath = "/sbin/docker-init";
+
+constexpr std::size_t kMostFilters = 64;
 
 std::string Dump(const json& value) {
   return value.dump(-1, ' ', false, json::error_handler_t::replace);
@@ -186,14 +189,22 @@ json LinuxSection(const pb::Task& task, const Plan& plan, bool privileged) {
   return out;
 }
 
-// Empty: the container has no filter.
-Result<std::string> Seccomp(const pb::Task& task, const Words& capabilities, bool privileged,
-                            const ContainerHost& host) {
+Result<SeccompFilter> Seccomp(const pb::Task& task, const Words& capabilities, bool privileged,
+                              const ContainerHost& host) {
   using Options = pb::Privileges::SeccompOpts;
   const Options& asked = task.spec().container().privileges().seccomp();
-  if (asked.mode() == Options::CUSTOM) return CustomSeccomp(asked.profile(), capabilities);
-  if (privileged || asked.mode() == Options::UNCONFINED) return std::string();
-  return DefaultSeccomp(host.seccomp_profile, capabilities);
+  SeccompFilter out;
+  if (asked.mode() == Options::CUSTOM) {
+    SWARM_ASSIGN_OR_RETURN(out.json, CustomSeccomp(asked.profile(), capabilities));
+    return out;
+  }
+  if (privileged || asked.mode() == Options::UNCONFINED) return out;
+  auto& known = host.default_filters;
+  if (const auto found = known.find(capabilities); found != known.end()) return found->second;
+  SWARM_ASSIGN_OR_RETURN(out.json, DefaultSeccomp(host.seccomp_profile, capabilities));
+  out.program = CompileSeccomp(out.json);
+  if (known.size() >= kMostFilters) known.clear();
+  return known[capabilities] = std::move(out);
 }
 
 }  // namespace
@@ -231,10 +242,14 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   section["cgroupsPath"] = "/" + rules.cgroup_parent + "/" + task.id() + rules.group_suffix;
   SWARM_ASSIGN_OR_RETURN(const std::vector<DeviceNode> devices, FindDevices(labelled));
   AddDeviceRules(devices, privileged, &section);
-  SWARM_ASSIGN_OR_RETURN(const std::string seccomp, Seccomp(task, capabilities, privileged, host));
-  if (!seccomp.empty()) section["seccomp"] = json::parse(seccomp, nullptr, false);
+  SWARM_ASSIGN_OR_RETURN(const SeccompFilter seccomp,
+                         Seccomp(task, capabilities, privileged, host));
+  if (!seccomp.json.empty()) section["seccomp"] = json::parse(seccomp.json, nullptr, false);
+  json annotations = json::object();
+  if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
   out.config = Dump({{"ociVersion", "1.0.2"},
+                     {"annotations", std::move(annotations)},
                      {"hostname", plan.hostname},
                      {"root", {{"path", bundle + "/rootfs"}, {"readonly", plan.read_only}}},
                      {"mounts", Mounts(plan, bundle, privileged, init)},

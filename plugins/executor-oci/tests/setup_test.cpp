@@ -5,7 +5,8 @@
 #include <random>
 
 #include "container_setup.h"
-#include "seccomp.h"
+#include "seccomp_compiler.h"
+#include "seccomp_profile.h"
 #include "supervisor/system.h"
 
 namespace swarm::executor_oci {
@@ -101,6 +102,13 @@ TEST(SeccompTest, RulesDependOnCapabilitiesArchitectureAndKernel) {
   };
   EXPECT_EQ(*CustomSeccomp(profile, {}), with("without"));
   EXPECT_EQ(*CustomSeccomp(profile, {"CAP_BPF"}), with("with"));
+}
+
+TEST(SeccompTest, TheDefaultFilterIsCompiledAndUnusualOnesAreLeftToTheRuntime) {
+  const std::string profile = supervisor::ReadWhole("/usr/share/containers/seccomp.json");
+  EXPECT_GT(CompileSeccomp(*DefaultSeccomp(profile, {})).size(), 1000u);
+  EXPECT_EQ(CompileSeccomp(R"({"defaultAction": "SCMP_ACT_LOG", "syscalls": []})"), "");
+  EXPECT_EQ(CompileSeccomp(R"({"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [7]})"), "");
 }
 
 TEST(SeccompTest, DamagedProfilesAreRefusedOrRead) {
