@@ -84,8 +84,8 @@ class Debian(machines.Machine):
 
     def left(self, files=True):
         """What is different from before the installation."""
-        return sorted(line for line in self.traces() ^ self.before
-                      if files or not line.startswith(("file", "group")))
+        changed = machines.changed(self.before, self.traces)
+        return [line for line in changed if files or not line.startswith(("file", "group"))]
 
     def purge(self):
         """Purges what is installed; what is left."""

@@ -1,5 +1,6 @@
 """Machines for tests: each has processes, files, a name and a network address of its own. All of it ends
 with the test."""
+import contextlib
 import os
 import signal
 import subprocess
@@ -91,6 +92,13 @@ def traces(pid, shell):
         "process": shell("for p in /proc/[0-9]*; do [ $p = /proc/$$ ] || [ ! -e $p/exe ] ||"
                          " { read -r name < $p/comm && echo $name ${p#/proc/}; }; done; true").splitlines()}
     return {kind + " " + line.strip() for kind, lines in kinds.items() for line in lines}
+
+
+def changed(before, now):
+    """The traces that differ. The kernel removes the links of a namespace a moment after its last process."""
+    with contextlib.suppress(RuntimeError):
+        eventually("links go", lambda: all(line in before for line in now() if line.startswith("link")), 15)
+    return sorted(now() ^ before)
 
 
 def check(condition, failure):
