@@ -233,7 +233,7 @@ TEST_F(EventsTest, TasksNameTheirNodesAndFitATerminal) {
     return Run({"events"}).out;
   };
   EXPECT_THAT(shown(), HasSubstr(" task remove t (name=web.1, node=alpha, nodeid=n1, service=web, "
-                                 "serviceid=s, state=shutdown)\n"));
+                                 "serviceid=s, state.new=shutdown)\n"));
   output_columns_ = 80;
   EXPECT_THAT(shown(), HasSubstr("Z task update web.1 (node=alpha, state=starting->running)\n"));
 }

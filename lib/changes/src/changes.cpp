@@ -99,13 +99,10 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
     out.type = "task";
     out.id = task.id();
     out.attributes["name"] = NameOf(task);
-    const std::string state = WordFor(task.status().state());
-    if (event.action() == pb::WATCH_ACTION_UPDATE) {
-      Note("state", changed ? WordFor(old.status().state()) : "", state, &out.attributes);
-    } else {
-      // No state changes when a task is created or removed.
-      out.attributes["state"] = state;
-    }
+    // A task that is created or removed has no earlier state.
+    const bool updated = changed && event.action() == pb::WATCH_ACTION_UPDATE;
+    Note("state", updated ? WordFor(old.status().state()) : "", WordFor(task.status().state()),
+         &out.attributes);
     NoteTask(task, &out.attributes);
   } else if (now.has_network()) {
     name("network", now.network());
