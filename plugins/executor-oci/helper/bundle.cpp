@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <tuple>
 #include <vector>
 
 #include "supervisor/mount_calls.h"
@@ -49,6 +50,22 @@ std::string MountLayers(const std::vector<std::string>& layers, const std::strin
   return WithErrno("cannot mount the image with overlayfs, with a writable layer in " + writable);
 }
 
+// The runtime mounts on these paths, and follows the image's links there. A Docker Engine replaces
+// them too.
+void ReplaceLinksAtMountPoints() {
+  for (const char* folder : {"rootfs/dev", "rootfs/proc", "rootfs/sys"}) {
+    (void)unlink(folder);
+    (void)mkdir(folder, 0755);
+  }
+  const Descriptor etc = OpenInImage("/etc");
+  for (const char* name : {"hostname", "hosts", "resolv.conf"}) {
+    char target = 0;
+    if (readlinkat(etc.get(), name, &target, 1) > 0) (void)unlinkat(etc.get(), name, 0);
+  }
+  // Tools such as df read it. It fails if the image has its own.
+  if (etc) std::ignore = symlinkat("/proc/mounts", etc.get(), "mtab");
+}
+
 // crun refuses a machine with both versions of control groups if the second has any controller.
 // Such a machine has the ones that matter in the first.
 // It still makes folders at that place, which systemd has made read-only, so they go to a tmpfs.
@@ -81,6 +98,7 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
     return WithErrno("cannot make the bundle " + bundle);
   }
   if (std::string why = MountLayers(plan.container.layers, folder); !why.empty()) return why;
+  ReplaceLinksAtMountPoints();
   for (Place& place : places) {
     const PlanMount::Kind kind = place.mount->kind;
     if (kind == PlanMount::Kind::kTmpfs) continue;

@@ -145,10 +145,24 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   return {};
 }
 
+// The runtime trusts what it finds in /proc and /dev. An image must not replace that by declaring a
+// volume there, or at a link that leads there.
+bool CoversKernelFiles(const PlanMount& volume) {
+  std::string path = volume.target;
+  if (const Descriptor target = OpenInImage(volume.target)) {
+    std::error_code error;
+    const std::string root = std::filesystem::canonical("rootfs", error);
+    path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(target.get()), error);
+    path.erase(0, root.size());
+  }
+  return path.empty() || path == "/dev" || (path + "/").starts_with("/proc/");
+}
+
 }  // namespace
 
 std::string PrepareVolume(const std::string& task_folder, supervisor::Place* place) {
   const PlanMount& volume = *place->mount;
+  if (CoversKernelFiles(volume)) return "a volume cannot be at /, /dev or in /proc";
   std::string path = volume.source;
   if (!volume.device.empty()) {
     path = place->target + ".device";

@@ -65,7 +65,8 @@ void ContainerController::OnInterrupt() {
 
 void ContainerController::OnEnded() {
   host_->images->Release(task_id());
-  // A supervisor that was killed could not have the runtime delete it.
+  // These remain if the supervisor was killed, or the machine.
+  (void)core().files().RemoveAll(folder().file("layer"));
   (void)core().files().RemoveAll(host_->runtime_root + "/" + task_id());
 }
 

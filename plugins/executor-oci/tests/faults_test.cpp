@@ -19,7 +19,8 @@ class FaultsTest : public RuntimeFixture {
   std::vector<std::string> Leftovers() {
     const std::string suffix = supervisor::SuffixOf(rig_.folder());
     std::vector<std::string> places = {"/sys/fs/cgroup/swarm-test/task" + suffix,
-                                       rig_.folder() + "/run/oci" + suffix + "/task"};
+                                       rig_.folder() + "/run/oci" + suffix + "/task",
+                                       rig_.TaskFile("layer")};
     for (const auto& hierarchy : std::filesystem::directory_iterator("/sys/fs/cgroup")) {
       places.push_back(hierarchy.path() / "swarm-test" / ("task" + suffix));
     }

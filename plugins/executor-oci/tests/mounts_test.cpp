@@ -113,6 +113,22 @@ TEST_P(MountsTest, ALinkOfTheImageDoesNotCopyTheMachinesFiles) {
   EXPECT_EQ(OutputOf("ls /data/"), "");
 }
 
+TEST_P(MountsTest, AnImageCannotRedirectWhatTheRuntimeMounts) {
+  const std::string layer = rig_.AddLayer();
+  std::filesystem::create_directory(layer + "/etc");
+  std::filesystem::create_symlink("../run/resolve/resolv.conf", layer + "/etc/resolv.conf");
+  std::filesystem::create_symlink("/etc", layer + "/proc");
+  std::filesystem::create_symlink("/proc", layer + "/data");
+  EXPECT_EQ(OutputOf("stat -c %F /proc; test -L /etc/resolv.conf || readlink /etc/mtab"),
+            "directory\n/proc/mounts\n");
+  for (const std::string volume : {"/data", "/proc/sys", "/dev"}) {
+    Forget();
+    config().volumes = {volume};
+    EXPECT_EQ(FailureOf("true"),
+              "mount at " + volume + ": a volume cannot be at /, /dev or in /proc");
+  }
+}
+
 TEST_P(MountsTest, BindMountsNestAndReplaceTheUsualOnes) {
   WriteText(rig_.folder() + "/outer/inner", "covered\n");
   WriteText(rig_.folder() + "/file", "file\n");
