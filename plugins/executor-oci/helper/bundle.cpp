@@ -4,6 +4,7 @@
 #include <linux/openat2.h>
 #include <sched.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -93,8 +94,9 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
   const std::string bundle = folder + "/bundle";
   // Mounts of single files inherit these flags, and a config may be a script.
   if (!MakeFolders(bundle, 0700) ||
-      mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=0711") != 0 ||
-      chdir(bundle.c_str()) != 0 || mkdir("rootfs", 0755) != 0 || mkdir("empty", 0755) != 0) {
+      mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID, "mode=0711") != 0 ||
+      chdir(bundle.c_str()) != 0 || mkdir("rootfs", 0755) != 0 || mkdir("empty", 0755) != 0 ||
+      mknod("null", S_IFCHR | 0644, makedev(1, 3)) != 0) {
     return WithErrno("cannot make the bundle " + bundle);
   }
   if (std::string why = MountLayers(plan.container.layers, folder); !why.empty()) return why;

@@ -145,14 +145,18 @@ class ContainerWorkload final : public supervisor::Workload {
   }
 
   // In a forked process: becomes the runtime, with a command about this container.
-  [[noreturn]] void Execute(std::vector<std::string> words, const Streams& streams) const {
+  [[noreturn]] void Execute(std::vector<std::string> words, Streams streams) const {
     words.insert(words.begin(), {container_.runtime, "--root", container_.runtime_root});
     words.push_back(container_.id);
     std::vector<char*> arguments;
     arguments.reserve(words.size() + 1);
     for (std::string& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
-    std::string why = supervisor::EnterSession(streams);
+    // crun gives its standard streams to the container's user, so none may be the machine's
+    // /dev/null.
+    if (streams.input < 0) streams.input = open("null", O_RDONLY | O_CLOEXEC);
+    std::string why = streams.input < 0 ? WithErrno("cannot open the bundle's null device")
+                                        : supervisor::EnterSession(streams);
     if (why.empty()) {
       execv(arguments[0], arguments.data());
       why = WithErrno("cannot execute " + container_.runtime);

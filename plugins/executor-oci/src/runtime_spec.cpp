@@ -90,6 +90,7 @@ json TaskMount(const PlanMount& mount, const std::string& staged) {
 // `init`: path of the program, or empty.
 json Mounts(const Plan& plan, const std::string& bundle, bool privileged, const std::string& init) {
   std::vector<json> own;
+  own.reserve(plan.mounts.size() + plan.files.size() + 1);
   for (std::size_t i = 0; i < plan.mounts.size(); ++i) {
     own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i)));
   }

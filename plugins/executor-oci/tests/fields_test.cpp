@@ -37,6 +37,18 @@ TEST_P(FieldsTest, UsersAndGroupsAreThoseOfTheImage) {
             "unable to find user nobody: the image's /etc/passwd has no such entry");
 }
 
+TEST_P(FieldsTest, TheMachinesNullDeviceKeepsItsOwner) {
+  container().set_user("4242");
+  pb::HealthConfig& check = *container().mutable_healthcheck();
+  for (const char* word : {"CMD-SHELL", "true"}) check.add_test(word);
+  check.mutable_interval()->set_nanos(1'000'000);
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(StartUp().status.ok());
+  struct stat null {};
+  ASSERT_EQ(stat("/dev/null", &null), 0);
+  EXPECT_NE(null.st_uid, 4242u);
+}
+
 TEST_P(FieldsTest, ItIsIsolated) {
   EXPECT_EQ(OutputOf(R"(echo $$; ls /sys/class/net; grep -E 'CapEff|Seccomp:' /proc/self/status
       try() { "$@" > /dev/null 2>&1 && echo "allowed: $*"; }
