@@ -68,8 +68,9 @@ std::string Supervisor::MakePipes(Streams* streams, std::vector<Descriptor>* chi
     if (we_read) fcntl(ours->get(), F_SETFL, O_NONBLOCK);
     return child_ends->back().get();
   };
-  if (plan_.open_stdin && (streams->input = make(&input_, false)) < 0) {
-    return WithErrno("cannot make a pipe");
+  if (plan_.open_stdin) {
+    streams->input = make(&input_, false);
+    if (streams->input < 0) return WithErrno("cannot make a pipe");
   }
   streams->output = make(&output_.end, true);
   streams->errors = make(&errors_.end, true);

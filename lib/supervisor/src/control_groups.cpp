@@ -27,6 +27,14 @@ bool HasWord(std::string_view list, std::string_view word, char separator) {
   return false;
 }
 
+std::vector<PlanGroup> GroupsIn(const std::vector<std::string>& parents, const std::string& name) {
+  const std::string below = "/" + name;
+  std::vector<PlanGroup> out;
+  out.reserve(parents.size());
+  for (const std::string& parent : parents) out.push_back({parent + below, {}});
+  return out;
+}
+
 using Files = std::vector<PlanGroup::File>;
 
 void AddMemory(const ResourceLimits& limits, int version, Files* files) {
@@ -122,16 +130,15 @@ void ControlGroups::AddSecond(const std::string& mount, std::string_view parent)
     if (enabled) {
       controllers_[name] = {folder, 2};
     } else {
-      why_not_ = WithErrno("cannot enable " + name + " in " + folder);
+      why_not_ =
+          WithErrno(std::string("cannot enable ").append(name).append(" in ").append(folder));
     }
   }
 }
 
 std::vector<std::string> ControlGroups::Apply(const std::string& name, const ResourceLimits& limits,
                                               Plan* plan) const {
-  plan->control_groups.clear();
-  for (const std::string& folder : OwnFolders())
-    plan->control_groups.push_back({folder + "/" + name, {}});
+  plan->control_groups = GroupsIn(OwnFolders(), name);
   const auto files_of = [&](const char* controller, int* version) -> Files* {
     const auto found = controllers_.find(controller);
     if (found == controllers_.end()) return nullptr;
@@ -169,6 +176,7 @@ std::vector<std::string> ControlGroups::Apply(const std::string& name, const Res
 
 std::vector<std::string> ControlGroups::OwnFolders() const {
   std::vector<std::string> out;
+  out.reserve(controllers_.size() + 1);
   for (const auto& [name, controller] : controllers_) out.push_back(controller.folder);
   if (!tracking_.empty()) out.push_back(tracking_);
   std::sort(out.begin(), out.end());
@@ -186,9 +194,7 @@ std::vector<std::string> ControlGroups::Folders() const {
 }
 
 std::vector<PlanGroup> ControlGroups::All(const std::string& name) const {
-  std::vector<PlanGroup> out;
-  for (const std::string& folder : Folders()) out.push_back({folder + "/" + name, {}});
-  return out;
+  return GroupsIn(Folders(), name);
 }
 
 std::vector<std::string> ControlGroups::Names(std::string_view suffix) const {

@@ -7,7 +7,7 @@ namespace swarm::supervisor {
 namespace {
 
 // Between pieces other tasks have their turn.
-constexpr std::size_t kPiece = 64 * 1024;
+constexpr std::size_t kPiece = 64 << 10;
 
 bool MayGrow(const ProcessView& view) {
   return view.state == ProcessState::kRunning || view.state == ProcessState::kStarting;

@@ -8,7 +8,7 @@
 namespace swarm::supervisor {
 namespace {
 
-constexpr std::uint64_t kBlock = 64 * 1024;
+constexpr std::uint64_t kBlock = 64 << 10;
 
 // "2026-01-31T12:00:00.000000001Z"; always of this length.
 std::optional<std::int64_t> ParseTime(std::string_view text) {

@@ -34,7 +34,9 @@ void AddGenericResources(const pb::Task& task, std::vector<std::string>* out) {
     value += named ? resource.named_resource_spec().value()
                    : std::to_string(resource.discrete_resource_spec().value());
   }
-  for (const auto& [kind, value] : values) out->push_back("DOCKER_RESOURCE_" + kind + "=" + value);
+  for (const auto& [kind, value] : values) {
+    out->push_back(("DOCKER_RESOURCE_" + kind).append("=").append(value));
+  }
 }
 
 std::vector<std::string> Environment(const pb::Task& task, const std::string& hostname) {

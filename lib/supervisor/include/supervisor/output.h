@@ -32,7 +32,7 @@ class OutputLog {
   void Note(std::string_view text);
 
   // Longest piece of a line in one record.
-  static constexpr std::size_t kLongest = 16 * 1024;
+  static constexpr std::size_t kLongest = 16 << 10;
 
  private:
   void Record(const char* stream, std::string_view line, bool whole);

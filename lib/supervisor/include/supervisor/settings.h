@@ -28,7 +28,7 @@ inline constexpr SettingDescriptor kMemorySetting = {
 inline constexpr SettingDescriptor kLogFileSizeSetting = {
     "log_file_size", SettingType::kBytes,
     "10MiB",         "Size at which a task's output continues in a new file.",
-    16 * 1024,       1LL << 40};
+    16 << 10,        1LL << 40};
 inline constexpr SettingDescriptor kLogFilesSetting = {
     "log_files", SettingType::kInteger, "5", "Number of output files to keep for each task.", 1,
     1000};
