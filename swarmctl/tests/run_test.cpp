@@ -245,7 +245,7 @@ TEST_F(RunTest, HelpGroupsTheFlagsOfAService) {
 }
 
 TEST_F(RunTest, TheVersionNeedsNoManager) {
-  EXPECT_TRUE(Run({"version"}).out.starts_with("swarmctl swarmd "));
+  EXPECT_TRUE(Run({"version"}).out.starts_with("swarmctl 0."));
   EXPECT_EQ(Run({"--version"}).out, Run({"version"}).out);
   EXPECT_EQ(socket_, "");
   EXPECT_TRUE(Run({"version", "x"}).err.starts_with("Error: version command takes no arguments\n"));

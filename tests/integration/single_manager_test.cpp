@@ -197,8 +197,11 @@ TEST(SingleManagerTest, EverySampleConfigurationChecks) {
   int checked = 0;
   for (std::string name; names >> name;) {
     if (name.size() < 5 || name.substr(name.size() - 5) != ".yaml") continue;
+    const std::string file = SourceDirectory() + "/config/" + name;
     const Finished check =
-        Execute({swarmd, "config", "check", SourceDirectory() + "/config/" + name});
+        name == "quickstart.yaml"
+            ? Execute({BuildDirectory() + "/bin/swarmctl", "stack", "config", "-c", file})
+            : Execute({swarmd, "config", "check", file});
     EXPECT_EQ(check.code, 0) << name << "\n" << check.err;
     ++checked;
   }
