@@ -25,7 +25,7 @@ add_subdirectory(core)
 add_subdirectory(lib)
 add_subdirectory(sdk)
 add_subdirectory(plugins)
-swarm_optimise(swarm_core swarm_consensus swarm_constraint swarm_raft_core swarm_text swarm_wal
+swarm_optimise(swarm_core swarm_consensus swarm_constraint swarm_raft_core swarm_base swarm_wal
   allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib)
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)

@@ -17,8 +17,8 @@ add_library(swarm_ctl STATIC
   src/top_command.cpp src/version_command.cpp src/volume_commands.cpp src/wait.cpp src/watch.cpp
   src/words.cpp)
 target_include_directories(swarm_ctl PUBLIC src)
-target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_gotext swarm_pki
-  swarm_service swarm_template swarm_text nlohmann_json::nlohmann_json
+target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
+  swarm_spec swarm_template
   PRIVATE swarm_core_internal swarm_privileges yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 swarm_compile_apart(swarm_ctl src/info_command.cpp src/join_command.cpp src/service_flags.cpp

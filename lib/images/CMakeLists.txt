@@ -7,7 +7,7 @@ swarm_add_library(swarm_image_store
   SOURCES src/blobs.cpp src/catalog.cpp src/collector.cpp src/disk.cpp src/export.cpp src/helper.cpp
           src/import.cpp src/layers.cpp src/pull.cpp src/remote.cpp src/store.cpp src/workers.cpp
           src/formats.cpp
-  LINK swarm_companion swarm_registry)
+  LINK swarm_base swarm_registry)
 target_include_directories(swarm_image_store PRIVATE ../links/include)
 
 # Only this program links libarchive, so a node's own process never maps it.

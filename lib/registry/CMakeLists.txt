@@ -2,7 +2,7 @@
 swarm_add_library(swarm_registry
   SOURCES src/challenge.cpp src/client.cpp src/digest.cpp src/login.cpp
           src/reference.cpp src/token.cpp
-  LINK swarm_http nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  LINK swarm_http swarm_base OpenSSL::Crypto)
 if(SWARM_TESTS)
   # A registry in the hands of a test, on loopback.
   add_library(swarm_test_registry STATIC tests/registry_server.cpp)

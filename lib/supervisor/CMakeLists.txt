@@ -16,7 +16,7 @@ swarm_add_library(swarm_supervisor
           src/log_reader.cpp src/log_records.cpp src/network_files.cpp src/process_controller.cpp
           src/process_core.cpp src/task_folder.cpp src/task_network.cpp src/watcher.cpp src/setup.cpp
           src/setup_identity.cpp src/setup_mounts.cpp
-  LINK swarm_supervisor_plan swarm_companion swarm_mount_options)
+  LINK swarm_supervisor_plan swarm_base swarm_spec)
 
 # The rig and the fixture of both executors' tests.
 add_library(swarm_supervisor_rig INTERFACE)

@@ -5,9 +5,9 @@ swarm_add_library(swarm_template
     src/expander.cpp src/format.cpp src/functions.cpp src/letters.cpp src/lexer.cpp src/numbers.cpp
     src/output_functions.cpp src/parser.cpp src/pipeline.cpp src/pipeline_reader.cpp src/printf.cpp
     src/render.cpp src/tree.cpp src/value.cpp
-  LINK swarm::api swarm_gotext nlohmann_json::nlohmann_json)
+  LINK swarm::api swarm_base)
 swarm_add_test(template_test LABEL unit SOURCES tests/expand_test.cpp tests/go_results_test.cpp
     tests/render_test.cpp
-  LINK swarm_template nlohmann_json::nlohmann_json)
+  LINK swarm_template)
 swarm_compile_apart(swarm_template src/constants.cpp src/functions.cpp)
 swarm_compile_apart(swarm_template src/lexer.cpp src/output_functions.cpp)

@@ -1,6 +1,6 @@
 swarm_add_plugin(autoscaler
   SOURCES src/answers.cpp src/autoscaler.cpp src/decision.cpp src/prometheus.cpp src/scaling.cpp
-  LINK swarm_automation swarm_http nlohmann_json::nlohmann_json)
+  LINK swarm_automation swarm_http swarm_base)
 swarm_add_test(autoscaler_test LABEL unit
   SOURCES tests/answers_test.cpp tests/decision_test.cpp tests/labels_test.cpp tests/scaling_test.cpp
   LINK autoscaler_lib swarm_fakes)

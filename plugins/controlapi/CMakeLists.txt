@@ -7,7 +7,7 @@ swarm_add_plugin(controlapi
     src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_answer.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/task_counts.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
-  LINK swarm_cfssl swarm_component swarm_consensus swarm_constraint swarm_generation swarm_privileges swarm_secret_driver swarm_service swarm_gotext swarm_template swarm_text swarm_pki OpenSSL::Crypto)
+  LINK swarm_cfssl swarm_component swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/currency_test.cpp tests/external_ca_test.cpp
           tests/networks_test.cpp tests/nodes_test.cpp tests/payloads_test.cpp

@@ -9,7 +9,7 @@ swarm_add_plugin(dockerapi
           src/sites.cpp src/survey.cpp src/system.cpp src/tasks.cpp src/tls_door.cpp src/tunnel.cpp
           src/volumes.cpp src/workers.cpp
   LINK swarm::api swarm_changes swarm_classic swarm_engine_client swarm_http swarm_pki swarm_registry
-       swarm_service swarm_text nlohmann_json::nlohmann_json OpenSSL::SSL)
+       swarm_spec swarm_base OpenSSL::SSL)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 swarm_compile_apart(dockerapi_lib src/networks.cpp src/tunnel.cpp src/tls_door.cpp src/broadcast.cpp
   src/reach.cpp src/server.cpp)

@@ -6,7 +6,7 @@ swarm_add_plugin(executor-docker
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp src/start_gate.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp
-  LINK swarm_engine_client swarm_images_role swarm_mount_options swarm_privileges ${CMAKE_DL_LIBS})
+  LINK swarm_engine_client swarm_images_role swarm_spec swarm_privileges ${CMAKE_DL_LIBS})
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)

@@ -1,7 +1,7 @@
 swarm_add_plugin(network-cni
   SOURCES src/attachment.cpp src/cabling.cpp src/cni_networks.cpp src/configuration.cpp
           src/ports.cpp src/programs.cpp
-  LINK swarm::api swarm_privileges nlohmann_json::nlohmann_json)
+  LINK swarm::api swarm_privileges swarm_base)
 
 swarm_add_test(network_cni_test LABEL unit
   SOURCES tests/attachment_test.cpp tests/cabling_test.cpp tests/configuration_test.cpp

@@ -61,7 +61,7 @@ swarm_add_plugin(network-overlay
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
-       network_overlay_switch swarm_companion swarm_gossip_cluster swarm_privileges)
+       network_overlay_switch swarm_base swarm_gossip_cluster swarm_privileges)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
   LINK network_overlay_lib swarm_core_internal)

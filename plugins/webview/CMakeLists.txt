@@ -18,5 +18,5 @@ configure_file(${CMAKE_CURRENT_BINARY_DIR}/assets.new ${CMAKE_CURRENT_BINARY_DIR
 swarm_add_plugin(webview
   SOURCES src/actions.cpp src/lists.cpp src/live.cpp src/logs.cpp src/tally.cpp src/webview.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp
-  LINK swarm::api swarm_http_server nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  LINK swarm::api swarm_http_server swarm_base OpenSSL::Crypto)
 swarm_add_test(webview_test LABEL unit SOURCES tests/lists_test.cpp LINK webview_lib swarm_fakes)

@@ -1,11 +1,11 @@
 // swarmctl events.
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <chrono>
 #include <map>
 #include <utility>
 
+#include "base/json.h"
 #include "changes/changes.h"
 #include "command.h"
 #include "feed.h"
@@ -162,7 +162,7 @@ class Teller {
     if (format_ == "text") return run_.Width() == 0 ? LineOf(change, at) : ShortLineOf(change, at);
     const nlohmann::json json = JsonOf(change, at);
     if (format_ != "json") return Render(format_, json);
-    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    return base::WriteJson(json);
   }
 
   Invocation& run_;

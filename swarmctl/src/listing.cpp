@@ -1,7 +1,6 @@
 #include "listing.h"
 
-#include <nlohmann/json.hpp>
-
+#include "base/json.h"
 #include "template/render.h"
 
 namespace swarm::ctl {
@@ -84,7 +83,7 @@ Status ShowOne(Invocation& run, const google::protobuf::Message& object,
     run.out += json + "\n";
     return Status::Ok();
   }
-  auto shown = Render(run.flags.String("format"), nlohmann::json::parse(json));
+  auto shown = Render(run.flags.String("format"), base::ParseJson(json));
   if (!shown.ok()) {
     return {Code::kInvalidArgument,
             shown.status().message() + "\nthe fields are those that --format json shows"};

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "listing.h"
 #include "swarm/placement.h"
 #include "words.h"
@@ -245,7 +245,7 @@ Status Check(Invocation& run) {
     const std::vector<std::string> values = cells(fault);
     for (std::size_t i = 0; i < values.size(); ++i) object[Lower(columns[i].title)] = values[i];
   }
-  run.out += list.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  run.out += base::WriteJson(list, 1) + "\n";
   return Status::Ok();
 }
 

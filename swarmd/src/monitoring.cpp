@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/json.h"
 #include "base/log.h"
 #include "runtime/production.h"
 
@@ -179,8 +179,7 @@ Page Monitoring::Loops() const {
                                  {"kind", KindName(loop.kind)},
                                  {"waiting", loop.waiting},
                                  {"busy_ms", loop.busy / std::chrono::milliseconds(1)}};
-    out += (out.size() > 1 ? ",\n " : "") +
-           line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    out += (out.size() > 1 ? ",\n " : "") + base::WriteJson(line);
   }
   return JsonPage(out + "]\n");
 }
@@ -208,7 +207,7 @@ Page Monitoring::Levels(const Request& request) {
   for (const LogLevels::Module& module : levels_.modules())
     modules[module.name] = LogLevelName(module.level);
   const nlohmann::json all = {{"level", LogLevelName(levels_.level())}, {"modules", modules}};
-  return JsonPage(all.dump(2) + "\n");
+  return JsonPage(base::WriteJson(all, 2) + "\n");
 }
 
 // Many loops may share a name: those of a kind count together.

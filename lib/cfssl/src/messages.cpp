@@ -2,9 +2,9 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json.h"
 #include "cfssl/client.h"
 #include "pki/text_keys.h"
 
@@ -30,9 +30,7 @@ std::string Hex(const unsigned char* bytes, int size) {
   return out;
 }
 
-std::string Dump(const json& body) {
-  return body.dump(-1, ' ', false, json::error_handler_t::replace);
-}
+std::string Dump(const json& body) { return base::WriteJson(body); }
 
 json Name(const std::string& organization, const std::string& unit) {
   json name = json::object();
@@ -112,13 +110,13 @@ Result<std::string> CrossSignRequest(std::string_view root_pem, const pki::Priva
 
 Result<std::string> ReadAnswer(const Answer& answer) {
   if (answer.http_status != 200) {
-    const json body = json::parse(answer.body, nullptr, false);
+    const json body = base::ParseJson(answer.body);
     const std::string why = body.is_object() ? Reasons(body) : std::string();
     return Status(Code::kUnavailable, "the authority answered with HTTP status " +
                                           std::to_string(answer.http_status) +
                                           (why.empty() ? "" : ": " + why));
   }
-  const json body = json::parse(answer.body, nullptr, false);
+  const json body = base::ParseJson(answer.body);
   if (answer.too_long || body.is_discarded() || !body.is_object()) {
     return Status(Code::kUnavailable, std::string("unable to parse JSON response") +
                                           (answer.too_long ? ": it is too long" : ""));

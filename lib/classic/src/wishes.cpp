@@ -1,9 +1,10 @@
 #include "classic/wishes.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
+
+#include "base/json.h"
 
 namespace swarm::classic {
 namespace {
@@ -57,7 +58,7 @@ class Reader {
     for (const Source& source : kSources) {
       const auto label = labels.find(std::string(source.label));
       if (label == labels.end()) continue;
-      const auto list = nlohmann::json::parse(label->second, nullptr, false);
+      const auto list = base::ParseJson(label->second);
       if (!list.is_array()) return NoList(source);
       for (const auto& entry : list) {
         if (!entry.is_string()) return NoList(source);

@@ -1,5 +1,7 @@
 #include "decoders.h"
 
+#include "base/json.h"
+
 namespace swarm::engine {
 namespace {
 
@@ -55,9 +57,7 @@ Step JsonDecoder::Next(nlohmann::json& out) {
   const bool whole = FindEnd();
   if (scanned_ - begin_ > limit_) return Step::kTooLarge;
   if (!whole) return Step::kMore;
-  out = nlohmann::json::parse(buffer_.begin() + static_cast<std::ptrdiff_t>(begin_),
-                              buffer_.begin() + static_cast<std::ptrdiff_t>(scanned_), nullptr,
-                              false);
+  out = base::ParseJson(std::string_view(buffer_).substr(begin_, scanned_ - begin_));
   begin_ = scanned_;
   return out.is_object() ? Step::kItem : Step::kBad;
 }

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <nlohmann/json.hpp>
+
+#include "base/json.h"
 
 namespace swarm::engine {
 namespace {
@@ -78,7 +79,7 @@ std::string_view Trimmed(std::string_view text) {
 }
 
 std::string MessageIn(std::string_view body, int http_status) {
-  const auto json = nlohmann::json::parse(body, nullptr, false);
+  const auto json = base::ParseJson(body);
   if (json.is_object()) {
     const auto found = json.find("message");
     if (found != json.end() && found->is_string()) return found->get<std::string>();
@@ -140,7 +141,7 @@ bool Reply::engine_down() const {
 }
 
 Result<nlohmann::json> Reply::Json() const {
-  auto json = nlohmann::json::parse(body, nullptr, false);
+  auto json = base::ParseJson(body);
   if (!json.is_discarded()) return json;
   return Status(Code::kDataLoss, context + ": the answer is not JSON");
 }

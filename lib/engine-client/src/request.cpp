@@ -1,7 +1,7 @@
 // The parts of a request as text.
 #include <charconv>
-#include <nlohmann/json.hpp>
 
+#include "base/json.h"
 #include "engine_client/client.h"
 
 namespace swarm::engine {
@@ -23,7 +23,7 @@ std::optional<ApiVersion> ApiVersion::Parse(std::string_view text) {
 Request Request::PostJson(std::string path, const nlohmann::json& body) {
   Request request = Make("POST", std::move(path));
   // What is not UTF-8 becomes U+FFFD; the engine refuses it with the field's name.
-  request.body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  request.body = base::WriteJson(body);
   return request;
 }
 
@@ -32,7 +32,7 @@ std::string Filters(const std::vector<std::pair<std::string, std::vector<std::st
   for (const auto& [name, values] : filters) {
     for (const std::string& value : values) out[name][value] = true;
   }
-  return out.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return base::WriteJson(out);
 }
 
 }  // namespace swarm::engine

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
+#include "base/json.h"
 #include "registry/reference.h"
 
 namespace swarm::images {
@@ -15,30 +15,17 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr int kDeepestJson = 32;
 constexpr std::size_t kMostIndexEntries = 1000;
 constexpr std::uint64_t kLargestBlob = std::uint64_t{1} << 40;
 constexpr const char* kOciConfig = "application/vnd.oci.image.config.v1+json";
 
 Status Malformed(const std::string& why) { return {Code::kInvalidArgument, why}; }
 
-bool IsTooDeep(std::string_view text) {
-  int depth = 0;
-  bool in_string = false;
-  for (std::size_t i = 0; i < text.size() && depth <= kDeepestJson; ++i) {
-    const char c = text[i];
-    if (c == '"') in_string = !in_string;
-    if (in_string && c == '\\') ++i;
-    if (!in_string) depth += (c == '[' || c == '{') - (c == ']' || c == '}');
-  }
-  return depth > kDeepestJson;
-}
-
 Status ParseJson(std::string_view text, Json& out) {
   if (text.size() > kLargestDocument) return Malformed("it is larger than 4 MiB");
-  if (IsTooDeep(text)) return Malformed("it is nested too deeply");
-  out = Json::parse(text, nullptr, false);
-  return out.is_discarded() ? Malformed("it is no JSON") : Status::Ok();
+  std::string why;
+  out = base::ParseJson(text, &why);
+  return out.is_discarded() ? Malformed("it is no JSON: " + why) : Status::Ok();
 }
 
 // Reads fields without exceptions. A field that is absent or null is empty, and one of another type
@@ -165,9 +152,7 @@ Json ToJson(const Descriptor& descriptor) {
           {"size", descriptor.size}};
 }
 
-std::string Dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string Dump(const Json& json) { return base::WriteJson(json); }
 
 }  // namespace
 

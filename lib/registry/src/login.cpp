@@ -3,9 +3,10 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
+
+#include "base/json.h"
 
 namespace swarm::registry {
 namespace {
@@ -43,7 +44,7 @@ Result<Login> ParseServiceLogin(std::string_view encoded) {
   if (encoded.size() > kLongest) return wrong;
   const auto text = DecodeBase64(encoded);
   if (!text) return wrong;
-  const nlohmann::json body = nlohmann::json::parse(*text, nullptr, false);
+  const nlohmann::json body = base::ParseJson(*text);
   if (!body.is_object()) return wrong;
   Login out{TextAt(body, "username"), TextAt(body, "password"), TextAt(body, "identitytoken"),
             TextAt(body, "registrytoken")};

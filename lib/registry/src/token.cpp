@@ -1,8 +1,9 @@
 #include "registry/token.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
+
+#include "base/json.h"
 
 namespace swarm::registry {
 namespace {
@@ -75,7 +76,7 @@ Result<TokenAnswer> ReadToken(const http::Reply& reply) {
     return Status(Code::kUnavailable,
                   "its login server answered with HTTP status " + std::to_string(reply.status));
   }
-  const nlohmann::json body = nlohmann::json::parse(reply.body, nullptr, false);
+  const nlohmann::json body = base::ParseJson(reply.body);
   TokenAnswer out;
   for (const char* key : {"token", "access_token"}) {
     if (!body.is_object() || !out.token.empty()) break;

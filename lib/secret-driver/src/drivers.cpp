@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <mutex>
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json.h"
 #include "http/transport.h"
 #include "pki/pem.h"
 
@@ -27,14 +27,14 @@ http::Request To(const std::string& socket, const std::string& method, const Jso
   out.url = "http://plugin" + method;
   out.headers = {{"Accept", "application/vnd.docker.plugins.v1.2+json"},
                  {"Content-Type", "application/json"}};
-  if (!body.is_null()) out.body = body.dump(-1, ' ', false, Json::error_handler_t::replace);
+  if (!body.is_null()) out.body = base::WriteJson(body);
   return out;
 }
 
 // The object that the plugin answers with, or the error that it reports.
 Result<Json> Read(Result<http::Reply> reply) {
   if (!reply.ok()) return reply.status();
-  Json json = Json::parse(reply->body, nullptr, false);
+  Json json = base::ParseJson(reply->body);
   const bool object = json.is_object();
   const auto error = object ? json.find("Err") : json.end();
   if (object && error != json.end() && error->is_string() &&

@@ -1,10 +1,10 @@
 // The functions that Docker adds for --format.
 #include <algorithm>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "bad.h"
+#include "base/json.h"
 #include "format.h"
 #include "functions.h"
 #include "gotext/runes.h"
@@ -104,7 +104,7 @@ Json JsonOf(const Value& value) {
 }
 
 Result<Value> ToJson(const Arguments& arguments) {
-  return MakeText(JsonOf(arguments[0]).dump(-1, ' ', false, Json::error_handler_t::replace));
+  return MakeText(base::WriteJson(JsonOf(arguments[0])));
 }
 
 using Texts = Function::Texts;

@@ -1,9 +1,9 @@
 // Reading what Prometheus answers.
 #include <chrono>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
+#include "base/json.h"
 #include "numbers.h"
 #include "prometheus.h"
 
@@ -45,7 +45,7 @@ bool ReadValue(const json& pair, double& time, double& value) {
 }  // namespace
 
 Result<Answer> ReadAnswer(int http_status, std::string_view body) {
-  const json answer = json::parse(body, nullptr, false);
+  const json answer = base::ParseJson(body);
   const std::string status = Text(Member(answer, "status"));
   if (status == "error") {
     return Status(Code::kInvalidArgument,

@@ -1,5 +1,7 @@
 #include "answers.h"
 
+#include "base/json.h"
+
 namespace swarm::dockerapi {
 
 Result<Json> BodyOf(const Request& request) {
@@ -9,15 +11,13 @@ Result<Json> BodyOf(const Request& request) {
     return Status(Code::kInvalidArgument, "unsupported Content-Type header (" + std::string(type) +
                                               "): must be 'application/json'");
   }
-  try {
-    Json json = Json::parse(request.body);
-    if (json.is_null()) return Json::object();
-    if (!json.is_object())
-      return Status(Code::kInvalidArgument, "invalid JSON: it must be an object");
-    return json;
-  } catch (const Json::parse_error& error) {
-    return Status(Code::kInvalidArgument, "invalid JSON: " + std::string(error.what()));
-  }
+  std::string error;
+  Json json = base::ParseJson(request.body, &error);
+  if (json.is_discarded()) return Status(Code::kInvalidArgument, "invalid JSON: " + error);
+  if (json.is_null()) return Json::object();
+  if (!json.is_object())
+    return Status(Code::kInvalidArgument, "invalid JSON: it must be an object");
+  return json;
 }
 
 }  // namespace swarm::dockerapi

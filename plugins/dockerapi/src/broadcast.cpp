@@ -8,6 +8,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/json.h"
 #include "json_message.h"
 #include "text/json.h"
 
@@ -128,7 +129,7 @@ class Broadcast::Listener : public std::enable_shared_from_this<Listener> {
   }
 
   static std::string MessageOf(const std::string& body) {
-    const std::string message = TextIn(Json::parse(body, nullptr, false), "message");
+    const std::string message = TextIn(base::ParseJson(body), "message");
     return message.empty() ? body : message;
   }
 

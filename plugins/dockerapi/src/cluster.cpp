@@ -3,6 +3,7 @@
 
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "objects.h"
 #include "pki/certificate.h"
 #include "pki/pem.h"
@@ -98,9 +99,8 @@ void WriteCluster(const pb::Cluster& cluster, ObjectWriter* out) {
   }
   out->Bool("RootRotationInProgress", cluster.root_ca().has_root_rotation());
   std::string& pools = out->Key("DefaultAddrPool");
-  pools += Json(std::vector<std::string>(cluster.defaultaddresspool().begin(),
-                                         cluster.defaultaddresspool().end()))
-               .dump();
+  pools += base::WriteJson(std::vector<std::string>(cluster.defaultaddresspool().begin(),
+                                                    cluster.defaultaddresspool().end()));
   out->Number("SubnetSize", cluster.subnetsize());
   out->Number("DataPathPort",
               cluster.vxlanudpport() == 0 ? kUsualVxlanPort : cluster.vxlanudpport());

@@ -1,9 +1,9 @@
 // /containers of several engines: what is about all of them, or needs more than their own answer.
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "creation.h"
 #include "everywhere.h"
 #include "filters.h"
@@ -80,7 +80,7 @@ class Listing {
   Status ReadFilters() {
     const std::string_view text = request_.Query("filters");
     SWARM_ASSIGN_OR_RETURN(const Filters filters, Filters::Read(text, {}));
-    filters_ = text.empty() ? Json::object() : Json::parse(text, nullptr, false);
+    filters_ = text.empty() ? Json::object() : base::ParseJson(text);
     filters_.erase("node");
     for (const EnginePtr& engine : engines_.Ready()) {
       if (filters.Fits("node", engine->name()) || filters.Fits("node", engine->node_id())) {
@@ -94,7 +94,7 @@ class Listing {
         Request one;
         one.method = "GET";
         one.path = "/containers/json";
-        one.query = {{"all", "1"}, {"filters", Json{{"id", {found.id}}}.dump()}};
+        one.query = {{"all", "1"}, {"filters", base::WriteJson(Json{{"id", {found.id}}})}};
         SWARM_ASSIGN_OR_RETURN(const Json listed, AskEverywhere({found.engine}, one));
         if (listed.empty()) continue;
         limits_.push_back({filter, found.engine, listed[0].value("Created", std::int64_t{0})});
@@ -112,7 +112,7 @@ class Listing {
       if (request.query.erase("limit") > 0) request.query.emplace("all", "1");
     }
     request.query.erase("filters");
-    if (!filters.empty()) request.query.emplace("filters", filters.dump());
+    if (!filters.empty()) request.query.emplace("filters", base::WriteJson(filters));
     return QuestionOf(request);
   }
 
@@ -151,7 +151,7 @@ class Listing {
 
 Result<Answer> ListContainers(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Json all, Listing(*api.engines, request).Make());
-  return Whole(all.dump());
+  return Whole(base::WriteJson(all));
 }
 
 Result<Answer> InspectContainer(Api& api, const Request& request, const std::string& name) {
@@ -164,9 +164,9 @@ Result<Answer> InspectContainer(Api& api, const Request& request, const std::str
     if (answer.status != 200) return answer;
     body = std::move(answer.body);
   }
+  if (!base::ParseJson(body).is_object()) return Whole(body);
   // People read it in the engine's order.
   auto about = nlohmann::ordered_json::parse(body, nullptr, false);
-  if (!about.is_object()) return Whole(body);
   const Engine& engine = *found.engine;
   const std::string ip = IpOf(engine);
   about["Node"] = {{"ID", engine.node_id()},
@@ -197,7 +197,7 @@ Result<Answer> RenameContainer(Api& api, const Request& request, const std::stri
 
 Result<Answer> Prune(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(api.engines->Ready(), request));
-  return Whole(removed.dump());
+  return Whole(base::WriteJson(removed));
 }
 
 constexpr Route kOfContainers[] = {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "answers.h"
+#include "base/json.h"
 #include "everywhere.h"
 #include "order.h"
 #include "registry/reference.h"
@@ -63,7 +64,7 @@ class Creation {
   Result<Answer> Make() {
     SWARM_ASSIGN_OR_RETURN(Json body, BodyOf(request_));
     SWARM_ASSIGN_OR_RETURN(order_, ReadOrder(api_.engines->Ready(), &body));
-    request_.body = body.dump();
+    request_.body = base::WriteJson(body);
     name_ = request_.Query("name");
     sites_ = LookAround(api_, order_.needs);
     if (!order_.engine.empty()) {
@@ -90,7 +91,7 @@ class Creation {
                            }));
     auto answer = engine_->Pass(request_, kLongPatience);
     const bool made = answer.ok() && answer->status == 201;
-    api_.underway.End(ticket, made ? TextIn(Json::parse(answer->body, nullptr, false), "Id") : "");
+    api_.underway.End(ticket, made ? TextIn(base::ParseJson(answer->body), "Id") : "");
     return answer;
   }
 
@@ -129,7 +130,7 @@ class Creation {
     // A registry knows nothing of images that were only built or loaded here, or something else.
     const bool is_known =
         !having.ok() || std::any_of(having->begin(), having->end(), [](const Found& found) {
-          const Json about = Json::parse(found.about, nullptr, false);
+          const Json about = base::ParseJson(found.about);
           const Json* digests = FindField(about, "RepoDigests");
           return digests != nullptr && !digests->empty();
         });
@@ -147,11 +148,11 @@ class Creation {
 
   Answer WithWarnings(Answer answer) const {
     if (order_.warnings.empty() || answer.status != 201) return answer;
-    Json body = Json::parse(answer.body, nullptr, false);
+    Json body = base::ParseJson(answer.body);
     if (!body.is_object()) return answer;
     if (!body["Warnings"].is_array()) body["Warnings"] = Json::array();
     for (const std::string& warning : order_.warnings) body["Warnings"].push_back(warning);
-    answer.body = body.dump();
+    answer.body = base::WriteJson(body);
     return answer;
   }
 
@@ -178,7 +179,7 @@ Result<Answer> CreateSomewhere(Api& api, Request request, Json body, Needs needs
   if (sites.all.empty()) return NobodyAnswers(sites);
   SWARM_ASSIGN_OR_RETURN(const std::size_t chosen, Choose(needs, sites.all));
   if (!place.name.empty()) body["Name"] = place.name;
-  request.body = body.dump();
+  request.body = base::WriteJson(body);
   return sites.engines[chosen]->Pass(request, kLongPatience);
 }
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <future>
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json.h"
 #include "http/transport.h"
 
 namespace swarm::dockerapi {
@@ -110,7 +110,7 @@ void Engine::Send(engine::Request request, engine::ReplyDone done) {
         held->Release();
         self->Note(reply);
         if (about_itself && reply.ok()) {
-          auto info = std::make_shared<const Json>(Json::parse(reply.body, nullptr, false));
+          auto info = std::make_shared<const Json>(base::ParseJson(reply.body));
           const std::lock_guard lock(self->mutex_);
           self->info_ = std::move(info);
         }

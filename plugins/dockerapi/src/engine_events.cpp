@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json.h"
 #include "json_message.h"
 
 namespace swarm::dockerapi {
@@ -93,11 +94,10 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
       sources_[engine.address()].last = time->get<std::int64_t>();
     }
     if (pooled_) NameEngine(engine, event);
-    exchange_->Write(event->dump(-1, ' ', false, Json::error_handler_t::replace) + "\n",
-                     [call](bool sent) {
-                       if (!sent) return call->Cancel();
-                       call->With([](engine::Call& c) { c.Resume(); });
-                     });
+    exchange_->Write(base::WriteJson(*event) + "\n", [call](bool sent) {
+      if (!sent) return call->Cancel();
+      call->With([](engine::Call& c) { c.Resume(); });
+    });
   }
 
   // As the classic Docker Swarm does it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/json.h"
 #include "survey.h"
 
 namespace swarm::dockerapi {
@@ -39,7 +40,7 @@ Json InfoOfAll(Engines& engines) {
            " is left out, because it does not answer: " + said.reply.status.message());
       continue;
     }
-    const Json info = Json::parse(said.reply.body, nullptr, false);
+    const Json info = base::ParseJson(said.reply.body);
     std::int64_t containers = 0;
     for (const char* count : {"Containers", "ContainersRunning", "ContainersPaused",
                               "ContainersStopped", "Images", "NCPU", "MemTotal"}) {

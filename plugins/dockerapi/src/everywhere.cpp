@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/json.h"
+
 namespace swarm::dockerapi {
 
 void Join(const Json& part, Json* whole) {
@@ -26,7 +28,7 @@ Status RefusalOf(const std::vector<Said>& all) {
 }
 
 Json ListIn(const Said& said) {
-  Json list = said.reply.ok() ? Json::parse(said.reply.body, nullptr, false) : Json();
+  Json list = said.reply.ok() ? base::ParseJson(said.reply.body) : Json();
   return list.is_array() ? list : Json::array();
 }
 
@@ -35,7 +37,7 @@ std::vector<Named> ObjectsOf(Engines& engines, const std::vector<Said>& all, con
   Names names;
   for (const Said& said : all) {
     if (!said.reply.ok()) continue;
-    Json answer = Json::parse(said.reply.body, nullptr, false);
+    Json answer = base::ParseJson(said.reply.body);
     const Json* objects = *list == '\0' ? &answer : FindField(answer, list);
     if (objects == nullptr || !objects->is_array()) continue;
     for (const Json& object : *objects) {
@@ -59,7 +61,7 @@ Result<Json> AskEverywhere(const std::vector<EnginePtr>& engines, const Request&
   SWARM_RETURN_IF_ERROR(RefusalOf(all));
   Json whole;
   for (const Said& said : all) {
-    if (said.reply.ok()) Join(Json::parse(said.reply.body, nullptr, false), &whole);
+    if (said.reply.ok()) Join(base::ParseJson(said.reply.body), &whole);
   }
   return whole;
 }

@@ -1,7 +1,8 @@
 #include "filters.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
+
+#include "base/json.h"
 
 namespace swarm::dockerapi {
 
@@ -9,7 +10,7 @@ Result<Filters> Filters::Read(std::string_view json,
                               std::initializer_list<std::string_view> known) {
   Filters out;
   if (json.empty()) return out;
-  const auto all = nlohmann::json::parse(json, nullptr, false);
+  const auto all = base::ParseJson(json);
   const Status bad(Code::kInvalidArgument, "invalid filters: they must be a JSON object");
   if (!all.is_object()) return bad;
   for (const auto& [key, values] : all.items()) {

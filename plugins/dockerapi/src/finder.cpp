@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "base/json.h"
 #include "http/transport.h"
 
 namespace swarm::dockerapi {
@@ -38,7 +39,7 @@ struct Suspect {
 
 std::optional<Suspect> ReadSuspect(Thing thing, const std::string& wanted, const Said& said) {
   if (!said.reply.ok()) return std::nullopt;
-  const Json about = Json::parse(said.reply.body, nullptr, false);
+  const Json about = base::ParseJson(said.reply.body);
   if (!about.is_object()) return std::nullopt;
   // A network that all nodes share belongs to the cluster.
   if (thing == Thing::kNetwork && TextIn(about, "Scope") != "local") return std::nullopt;

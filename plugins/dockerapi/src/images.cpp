@@ -4,6 +4,7 @@
 
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "everywhere.h"
 
 namespace swarm::dockerapi {
@@ -44,7 +45,7 @@ Result<Answer> ListImages(Api& api, const Request& request, const std::string&) 
   std::stable_sort(out.begin(), out.end(), [](const Json& a, const Json& b) {
     return a.value("Created", std::int64_t{0}) > b.value("Created", std::int64_t{0});
   });
-  return Whole(out.dump());
+  return Whole(base::WriteJson(out));
 }
 
 // Every engine that has it does the same with it.
@@ -60,7 +61,7 @@ Result<Answer> ChangeImage(Api& api, const Request& request, const std::string& 
   for (const Json& one : done) {
     if (std::find(removed.begin(), removed.end(), one) == removed.end()) removed.push_back(one);
   }
-  return Whole(removed.dump());
+  return Whole(base::WriteJson(removed));
 }
 
 constexpr Route kOfImages[] = {{"GET", "/images/json", "", ListImages},

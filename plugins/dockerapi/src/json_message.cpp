@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <limits>
 
+#include "base/json.h"
 #include "pki/pem.h"
 #include "text/json.h"
 
@@ -229,7 +230,7 @@ class ValueReader {
     std::string text;
     if (how_.form == Form::kJson) {
       if (!IsListOfLists(json)) return Wrong(how_.json, "must be a list of lists of texts");
-      text = json.dump(-1, ' ', false, Json::error_handler_t::replace);
+      text = base::WriteJson(json);
     } else if (!json.is_string()) {
       return Wrong(how_.json, "must be text");
     } else {

@@ -3,6 +3,7 @@
 #include <sys/utsname.h>
 
 #include "answers.h"
+#include "base/json.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -72,13 +73,13 @@ void WriteMachine(const Json& engine, ObjectWriter* out) {
   for (const char* count :
        {"Containers", "ContainersRunning", "ContainersPaused", "ContainersStopped", "Images"}) {
     const Json* number = FindField(engine, count);
-    out->Key(count) += number != nullptr ? number->dump() : "0";
+    out->Key(count) += number != nullptr ? base::WriteJson(*number) : "0";
   }
   const Json* driver = FindField(engine, "Driver");
-  out->Key("Driver") += driver != nullptr ? driver->dump() : "\"\"";
+  out->Key("Driver") += driver != nullptr ? base::WriteJson(*driver) : "\"\"";
   const Json* plugins = FindField(engine, "Plugins");
   out->Key("Plugins") += plugins != nullptr
-                             ? plugins->dump()
+                             ? base::WriteJson(*plugins)
                              : R"({"Volume":null,"Network":null,"Authorization":null,"Log":null})";
   out->Text("KernelVersion", kernel.names.release);
   out->Text("OperatingSystem", "Linux");

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "answers.h"
+#include "base/json.h"
 #include "machine.h"
 #include "swarmd/v1/membership.pb.h"
 
@@ -108,7 +109,7 @@ Status Init(Membership& membership, Channel& node, const std::shared_ptr<Exchang
   init.set_advertise_address(TextIn(body, "AdvertiseAddr"));
   init.set_auto_lock(WantsLock(body));
   CallMembership(node, "InitCluster", std::move(init), Later(exchange, [&membership] {
-                   return Whole(Json(membership.Look().node_id).dump());
+                   return Whole(base::WriteJson(Json(membership.Look().node_id)));
                  }));
   return Status::Ok();
 }

@@ -4,6 +4,7 @@
 
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "creation.h"
 #include "everywhere.h"
 #include "filters.h"
@@ -91,16 +92,17 @@ bool IsPredefined(const pb::Network& network) {
 // Those that people made on engines, as JSON objects with commas between them.
 std::string LocalNetworks(Engines& engines, const Request& request) {
   Request custom = request;
-  Json filters = Json::parse(request.Query("filters"), nullptr, false);
+  Json filters = base::ParseJson(request.Query("filters"));
   if (!filters.is_object()) filters = Json::object();
   if (!filters.contains("type")) filters["type"] = {"custom"};
   custom.query.erase("filters");
-  custom.query.emplace("filters", filters.dump());
+  custom.query.emplace("filters", base::WriteJson(filters));
   const auto all =
       AskAll(engines.Ready(), [&custom](const Engine&) { return QuestionOf(custom); }).get();
   std::string out;
   for (const auto& [engine, network] : ObjectsOf(engines, all)) {
-    if (TextIn(network, "Scope") == "local") out += (out.empty() ? "" : ",") + network.dump();
+    if (TextIn(network, "Scope") == "local")
+      out += (out.empty() ? "" : ",") + base::WriteJson(network);
   }
   return out;
 }
@@ -243,7 +245,7 @@ Result<Answer> PruneNetworks(Api& api, const Request& request, const std::string
       whole["NetworksDeleted"].push_back(network.spec().annotations().name());
     }
   }
-  return Whole(whole.dump());
+  return Whole(base::WriteJson(whole));
 }
 
 // `docker network connect` and `disconnect`: where the container is.
@@ -255,7 +257,7 @@ Result<Answer> ChangeMember(Api& api, const Request& request, const std::string&
   Request there = request;
   const std::string_view what = request.path.ends_with("/connect") ? "/connect" : "/disconnect";
   there.path = "/networks/" + PlaceOf(network).name + std::string(what);
-  there.body = body.dump();
+  there.body = base::WriteJson(body);
   return container.engine->Pass(there, kLongPatience);
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/json.h"
 #include "classic/wishes.h"
 #include "finder.h"
 #include "sites.h"
@@ -155,10 +156,10 @@ class OrderReader {
     for (const std::string& entry : container.env()) {
       const auto [label, expression] = *classic::AsLabelEntry(entry);
       const std::string key(label);
-      Json list = Json::parse(TextIn(labels, key), nullptr, false);
+      Json list = base::ParseJson(TextIn(labels, key));
       if (!list.is_array()) list = Json::array();
       list.push_back(expression);
-      labels[key] = list.dump();
+      labels[key] = base::WriteJson(list);
     }
     body_["Env"] = rest;
     body_["Labels"] = std::move(labels);

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "base/json.h"
 #include "json_message.h"
 
 namespace swarm::dockerapi {
 
 std::string NamedLine(std::string_view line, const std::string& engine, std::string* error) {
-  Json object = Json::parse(line, nullptr, false);
+  Json object = base::ParseJson(line);
   if (!object.is_object()) return "";
   if (std::string text = TextIn(object, "error"); !text.empty()) {
     *error = std::move(text);
@@ -15,7 +16,7 @@ std::string NamedLine(std::string_view line, const std::string& engine, std::str
   }
   const std::string id = TextIn(object, "id");
   object["id"] = id.empty() ? engine : engine + " " + id;
-  return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\r\n";
+  return base::WriteJson(object) + "\r\n";
 }
 
 std::string WordsOf(const std::vector<Refusal>& refusals) {

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/json.h"
 #include "everywhere.h"
 #include "objects.h"
 
@@ -159,7 +160,7 @@ class Look {
   void AddVolumes(const Said& said) {
     Site* site = SiteOf(said);
     if (site == nullptr || !said.reply.ok()) return;
-    const Json all = Json::parse(said.reply.body, nullptr, false);
+    const Json all = base::ParseJson(said.reply.body);
     const Json* volumes = FindField(all, "Volumes");
     if (volumes == nullptr) return;
     for (const Json& volume : *volumes) {
@@ -193,7 +194,7 @@ class Look {
       for (const Said& one : said) {
         auto& rest = open[one.engine.get()];
         if (one.reply.ok()) {
-          const Json about = Json::parse(one.reply.body, nullptr, false);
+          const Json about = base::ParseJson(one.reply.body);
           const Json* host = FindField(about, "HostConfig");
           if (host != nullptr) ReadHostConfig(*host, rest.back());
         }

@@ -1,6 +1,7 @@
 // What clients ask of a manager before anything else, and what only engines have.
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "cluster.h"
 #include "engines_info.h"
 #include "everywhere.h"
@@ -53,7 +54,7 @@ void WriteNoSwarm(const Api& api, const Status& why, ObjectWriter* out) {
 Json InfoOfOwn(Api& api, const Request& request) {
   const EnginePtr own = api.engines->own();
   const auto answer = own ? own->Pass(request) : Result<Answer>(Answer());
-  return answer.ok() ? Json::parse(answer->body, nullptr, false) : Json();
+  return answer.ok() ? base::ParseJson(answer->body) : Json();
 }
 
 Result<Answer> Info(Api& api, const Request& request, const std::string&) {
@@ -74,7 +75,7 @@ Result<Answer> Info(Api& api, const Request& request, const std::string&) {
     WriteMachine(of_engines, &out);
     if (pooled) {
       for (const char* field : {"DriverStatus", "NCPU", "MemTotal"}) {
-        out.Key(field) += of_engines.value(field, Json(0)).dump();
+        out.Key(field) += base::WriteJson(of_engines.value(field, Json(0)));
       }
     } else {
       const auto& resources =
@@ -88,7 +89,7 @@ Result<Answer> Info(Api& api, const Request& request, const std::string&) {
     } else {
       WriteNoSwarm(api, nodes.ok() ? cluster.status() : nodes.status(), &out);
     }
-    out.Key("Warnings") += pooled ? of_engines["Warnings"].dump() : "null";
+    out.Key("Warnings") += pooled ? base::WriteJson(of_engines["Warnings"]) : "null";
   }
   return Whole(std::move(json));
 }
@@ -111,7 +112,7 @@ Result<Answer> Distribution(Api& api, const Request& request, const std::string&
 
 Result<Answer> Login(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
-  const auto login = registry::ParseServiceLogin(registry::EncodeBase64(body.dump()));
+  const auto login = registry::ParseServiceLogin(registry::EncodeBase64(base::WriteJson(body)));
   if (!login.ok()) return Status(Code::kInvalidArgument, "the login cannot be read");
   const Json* server = FindField(body, "serveraddress");
   const bool named = server != nullptr && server->is_string();
@@ -129,7 +130,7 @@ Result<Answer> DiskUsage(Api& api, const Request& request, const std::string&) {
                 {"BuildCache", Json::array()}};
   SWARM_ASSIGN_OR_RETURN(const Json used, AskEverywhere(api.engines->Ready(), request));
   Join(used, &whole);
-  return Whole(whole.dump());
+  return Whole(base::WriteJson(whole));
 }
 
 constexpr Route kOfSystem[] = {{"GET", "/_ping", "", Ping},

@@ -1,6 +1,7 @@
 // /volumes: those of the cluster, and the local ones of the engines.
 #include "answers.h"
 #include "api.h"
+#include "base/json.h"
 #include "creation.h"
 #include "everywhere.h"
 #include "filters.h"
@@ -47,7 +48,7 @@ Result<Answer> ListAll(Api& api, const Request& request, const std::string&) {
   const auto local =
       AskAll(api.engines->Ready(), [&request](const Engine&) { return QuestionOf(request); }).get();
   for (const auto& [engine, volume] : ObjectsOf(*api.engines, local, "Volumes")) {
-    next() += volume.dump();
+    next() += base::WriteJson(volume);
   }
   return Whole(R"({"Volumes":[)" + all + R"(],"Warnings":null})");
 }
@@ -116,7 +117,7 @@ Result<Answer> Prune(Api& api, const Request& request, const std::string&) {
   Json whole = {{"VolumesDeleted", Json::array()}, {"SpaceReclaimed", 0}};
   SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(api.engines->Ready(), request));
   Join(removed, &whole);
-  return Whole(whole.dump());
+  return Whole(base::WriteJson(whole));
 }
 
 constexpr Route kOfVolumes[] = {{"GET", "/volumes", "", ListAll},

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "addresses.h"
+#include "base/json.h"
 #include "engine_client/address.h"
 #include "swarm/files.h"
 
@@ -284,7 +284,7 @@ GuestOptions Keeper::OptionsFor(const Admission& admission) const {
     docker["tls_name"] = files.server_name;
   }
   for (const auto& [name, value] : access_.docker) {
-    const nlohmann::json scalar = nlohmann::json::parse(value, nullptr, false);
+    const nlohmann::json scalar = base::ParseJson(value);
     docker[name] = scalar.is_number() || scalar.is_boolean() ? scalar : nlohmann::json(value);
   }
   const nlohmann::json config = {
@@ -296,7 +296,7 @@ GuestOptions Keeper::OptionsFor(const Admission& admission) const {
         {"control", nlohmann::json::array()},
         {"components", nlohmann::json::array()}}}};
   GuestOptions options;
-  options.config = config.dump();
+  options.config = base::WriteJson(config);
   options.node_id = admission.node_id;
   options.address = ShownAddress(address_);
   return options;

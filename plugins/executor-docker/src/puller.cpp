@@ -1,5 +1,6 @@
 #include "puller.h"
 
+#include "base/json.h"
 #include "image_reference.h"
 #include "json_read.h"
 
@@ -33,7 +34,8 @@ struct Puller::Pulling {
   // Some engines repeat a layer's line several times a second, whether bytes came or not.
   bool IsNews(const nlohmann::json& progress) {
     if (lines.size() > kMostLayers) lines.clear();
-    std::string line = Text(At(progress, "status")) + At(progress, "progressDetail").dump();
+    std::string line =
+        Text(At(progress, "status")) + base::WriteJson(At(progress, "progressDetail"));
     std::string& last = lines[Text(At(progress, "id"))];
     return std::exchange(last, line) != line;
   }

@@ -7,8 +7,7 @@
 #include <limits>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "base/json.h"
 #include "container_setup.h"
 #include "devices.h"
 #include "seccomp_compiler.h"
@@ -27,9 +26,7 @@ constexpr const char* kInitPath = "/sbin/docker-init";
 
 constexpr std::size_t kMostFilters = 64;
 
-std::string Dump(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
+std::string Dump(const json& value) { return base::WriteJson(value); }
 
 json MountEntry(const std::string& target, const char* type, const std::string& source,
                 const Words& options) {
@@ -245,7 +242,7 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   AddDeviceRules(devices, privileged, &section);
   SWARM_ASSIGN_OR_RETURN(const SeccompFilter seccomp,
                          Seccomp(task, capabilities, privileged, host));
-  if (!seccomp.json.empty()) section["seccomp"] = json::parse(seccomp.json, nullptr, false);
+  if (!seccomp.json.empty()) section["seccomp"] = base::ParseJson(seccomp.json);
   json annotations = json::object();
   if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";

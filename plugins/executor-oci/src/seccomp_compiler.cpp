@@ -13,8 +13,7 @@
 #include <set>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
+#include "base/json.h"
 #include "supervisor/system.h"
 
 namespace swarm::executor_oci {
@@ -90,7 +89,7 @@ std::string CompileToBpf(const json& filter) {
 
 std::string CompileSeccomp(const std::string& filter) {
   try {
-    const std::string program = CompileToBpf(json::parse(filter));
+    const std::string program = CompileToBpf(base::ParseJson(filter));
     std::string out((program.size() + 2) / 3 * 4 + 1, '\0');
     out.resize(EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
                                reinterpret_cast<const unsigned char*>(program.data()),

@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <utility>
 
-#include <nlohmann/json.hpp>
+#include "base/json.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -166,17 +166,13 @@ Result<std::string> Convert(std::string_view text, const Names& capabilities, bo
     return Status(Code::kInvalidArgument, "the seccomp profile is invalid: " + why);
   };
   if (text.size() > kLargestSeccompProfile) return invalid("it is larger than 1 MiB");
+  std::string why;
+  const json profile = base::ParseJson(text, &why);
+  if (profile.is_discarded()) return invalid(why);
   try {
-    // Copying and writing recurse, so what lies deeper than in any profile is not kept.
-    bool too_deep = false;
-    const json profile = json::parse(text, [&](int depth, json::parse_event_t, const json&) {
-      too_deep = too_deep || depth > 16;
-      return !too_deep;
-    });
-    if (too_deep) return invalid("it is nested too deeply");
     json out = Translate(profile, capabilities);
     if (restrict) DenyWhatDockerDenies(capabilities, &out["syscalls"]);
-    return out.dump();
+    return base::WriteJson(out);
   } catch (const json::exception& error) {
     return invalid(std::string(error.what()).substr(0, 300));
   }

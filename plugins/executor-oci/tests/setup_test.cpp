@@ -114,7 +114,7 @@ TEST(SeccompTest, TheDefaultFilterIsCompiledAndUnusualOnesAreLeftToTheRuntime) {
 TEST(SeccompTest, DamagedProfilesAreRefusedOrRead) {
   EXPECT_THAT(
       CustomSeccomp(std::string(200'000, '[') + std::string(200'000, ']'), {}).status().message(),
-      testing::HasSubstr("nested too deeply"));
+      testing::HasSubstr("nested deeper than"));
   EXPECT_THAT(CustomSeccomp(std::string(kLargestSeccompProfile + 1, ' '), {}).status().message(),
               testing::HasSubstr("larger than 1 MiB"));
   const std::string good = supervisor::ReadWhole("/usr/share/containers/seccomp.json");

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/json.h"
+
 namespace swarm::network_cni {
 namespace {
 
@@ -71,7 +73,7 @@ Result<Attachment> ReadAttachment(const Json& json) {
   }
   Attachment out;
   out.interface = TextOf(json, "interface");
-  SWARM_ASSIGN_OR_RETURN(out.configuration, ParseConfiguration(configuration->dump()));
+  SWARM_ASSIGN_OR_RETURN(out.configuration, ParseConfiguration(base::WriteJson(*configuration)));
   out.capabilities = *capabilities;
   out.result = *result;
   return out;

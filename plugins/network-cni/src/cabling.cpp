@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/json.h"
 #include "ports.h"
 
 namespace swarm::network_cni {
@@ -50,7 +51,7 @@ Cabling::Cabling(FileSystem& files, Logger logger, CablingOptions options)
 std::optional<Cabling::Record> Cabling::Load(const std::string& task_id) const {
   const auto text = ReadFile(files_, FileOf(task_id));
   if (!text.ok()) return std::nullopt;
-  const Json json = Json::parse(*text, nullptr, false);
+  const Json json = base::ParseJson(*text);
   Record out{TextOf(json, "path"), TextOf(json, "space"), {}};
   const auto attachments = json.find("attachments");
   if (attachments == json.end() || !attachments->is_array()) return out;
@@ -68,7 +69,7 @@ Status Cabling::Save(const std::string& task_id, const Record& record) const {
   }
   const Json json = {
       {"path", record.path}, {"space", record.space}, {"attachments", std::move(attachments)}};
-  return WriteFileAtomically(files_, FileOf(task_id), json.dump(), 0600);
+  return WriteFileAtomically(files_, FileOf(task_id), base::WriteJson(json), 0600);
 }
 
 Result<Cabling::Record> Cabling::Plan(const ConnectRequest& request) const {

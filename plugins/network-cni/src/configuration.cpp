@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/json.h"
+
 namespace swarm::network_cni {
 namespace {
 
@@ -35,7 +37,7 @@ std::string TextOf(const Json& object, const char* key) {
 }
 
 Result<Configuration> ParseConfiguration(std::string_view text) {
-  const Json file = Json::parse(text, nullptr, false);
+  const Json file = base::ParseJson(text);
   if (!file.is_object()) return Wrong("it is not a JSON object");
   Configuration out;
   out.name = TextOf(file, "name");

@@ -13,6 +13,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/json.h"
+
 namespace swarm::network_cni {
 namespace {
 
@@ -94,7 +96,7 @@ int Await(pid_t pid, Duration limit) {
 }
 
 Status ErrorOf(const std::string& output, const std::string& complaints) {
-  const Json error = Json::parse(output, nullptr, false);
+  const Json error = base::ParseJson(output);
   std::string text = TextOf(error, "msg");
   const std::string details = TextOf(error, "details");
   if (!details.empty()) text += (text.empty() ? "" : ": ") + details;
@@ -138,7 +140,7 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
   const Buffer input;
   const Buffer output;
   const Buffer complaints;
-  if (output.get() < 0 || complaints.get() < 0 || !input.Fill(configuration.dump())) {
+  if (output.get() < 0 || complaints.get() < 0 || !input.Fill(base::WriteJson(configuration))) {
     return Status(Code::kResourceExhausted, context + ": " + std::strerror(errno));
   }
   pid_t pid = 0;
@@ -149,7 +151,7 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
   const std::string text = output.Text();
   if (status != 0) return ErrorOf(text, complaints.Text()).WithContext(context);
   if (call.command != "ADD") return Json();
-  Json answer = Json::parse(text, nullptr, false);
+  Json answer = base::ParseJson(text);
   if (answer.is_object()) return answer;
   return Status(Code::kUnknown, context + ": its answer is not a JSON object");
 }

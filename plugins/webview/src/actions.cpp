@@ -1,9 +1,9 @@
 #include "actions.h"
 
 #include <functional>
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json.h"
 #include "swarm/rpc_typed.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -88,7 +88,7 @@ void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const
   const std::string kind = path.substr(1, kind_end - 1);
   const std::string id = path.substr(kind_end + 1, id_end - kind_end - 1);
   const std::string action = kind + path.substr(id_end);
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = base::ParseJson(body);
   if (!json.is_object()) return done({Code::kInvalidArgument, "the request is no JSON object"});
   if (action == "services/remove") return RemoveService(*channel, id, std::move(done));
   if (action == "services/restart") {

@@ -1,8 +1,8 @@
 #include "logs.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json.h"
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::webview {
@@ -14,8 +14,7 @@ using Json = nlohmann::json;
 constexpr std::int64_t kLinesBefore = 100;
 
 std::string ServerEvent(const char* name, const Json& data) {
-  return "event: " + std::string(name) +
-         "\ndata: " + data.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n\n";
+  return "event: " + std::string(name) + "\ndata: " + base::WriteJson(data) + "\n\n";
 }
 
 class LogPump : public std::enable_shared_from_this<LogPump> {

@@ -7,6 +7,7 @@
 
 #include "actions.h"
 #include "assets.h"
+#include "base/json.h"
 #include "lists.h"
 #include "logs.h"
 #include "swarm/files.h"
@@ -34,8 +35,7 @@ Answer WithHeaders(Answer answer) {
 }
 
 Answer JsonAnswer(int status, const Json& json) {
-  return WithHeaders(
-      {status, json.dump(-1, ' ', false, Json::error_handler_t::replace), "application/json"});
+  return WithHeaders({status, base::WriteJson(json), "application/json"});
 }
 
 Answer ErrorAnswer(int status, const std::string& why) {

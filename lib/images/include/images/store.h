@@ -83,7 +83,7 @@ class Peers {
 struct StoreOptions {
   // An absolute path. Only one store may use it at a time.
   std::string folder;
-  // The path of swarm-unpack. Empty: it is looked for as lib/companion does.
+  // The path of swarm-unpack. Empty: it is looked for as companion/program.h says.
   std::string helper;
   PullPolicy pull = PullPolicy::kAlways;
   // By registry, such as "docker.io": "host:port" of mirrors, which are asked before it.

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include <nlohmann/json.hpp>
+#include "base/json.h"
+
 
 namespace swarm::mount_options {
 namespace {
@@ -12,7 +13,7 @@ using nlohmann::json;
 
 // Returns nothing when the text is not what Docker's managers write.
 std::optional<std::vector<std::string>> ParseJson(std::string_view text) {
-  const json parsed = json::parse(text, nullptr, false);
+  const json parsed = base::ParseJson(text);
   if (parsed.is_null()) return std::vector<std::string>();
   if (!parsed.is_array()) return std::nullopt;
   std::vector<std::string> out;

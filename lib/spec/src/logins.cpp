@@ -1,10 +1,10 @@
 #include "service/logins.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "registry/login.h"
 #include "registry/reference.h"
+#include "base/json.h"
 
 namespace swarm::services {
 namespace {
@@ -29,7 +29,7 @@ std::string EncodeLogin(const registry::Login& login, const std::string& address
   add("identitytoken", login.identity_token);
   add("registrytoken", login.registry_token);
   std::string out =
-      registry::EncodeBase64(body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+      registry::EncodeBase64(base::WriteJson(body));
   std::ranges::replace(out, '+', '-');
   std::ranges::replace(out, '/', '_');
   return out;
@@ -43,7 +43,7 @@ std::string RegistryOf(std::string_view image) {
 }
 
 Result<std::string> LoginFromDockerConfig(std::string_view config, const std::string& registry) {
-  const auto file = nlohmann::json::parse(config, nullptr, false);
+  const auto file = base::ParseJson(config);
   if (!file.is_object()) return Status(Code::kInvalidArgument, "it is not a JSON object");
   const auto logins = file.find("auths");
   if (logins == file.end() || !logins->is_object()) return std::string();
@@ -54,7 +54,7 @@ Result<std::string> LoginFromDockerConfig(std::string_view config, const std::st
     for (const auto& [name, value] : entry.items()) {
       if (value.is_string()) texts[name] = value.get<std::string>();
     }
-    const auto login = registry::ParseServiceLogin(registry::EncodeBase64(texts.dump()));
+    const auto login = registry::ParseServiceLogin(registry::EncodeBase64(base::WriteJson(texts)));
     if (!login.ok()) {
       return Status(Code::kInvalidArgument, "its login for " + registry + " cannot be read");
     }

@@ -1,0 +1,10 @@
+# Text, JSON and other basics that know nothing of clusters.
+swarm_add_library(swarm_base
+  SOURCES src/companion/program.cpp src/gotext/csv.cpp src/gotext/duration.cpp src/gotext/quote.cpp
+          src/gotext/runes.cpp src/text/json.cpp src/text/messages.cpp src/text/utf8.cpp src/json.cpp
+  LINK nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
+# Only those who read or write JSON get its parser into their programs.
+swarm_compile_alone(swarm_base src/json.cpp)
+swarm_add_test(basics_test LABEL unit
+  SOURCES tests/gotext_test.cpp tests/json_test.cpp tests/text_test.cpp
+  LINK swarm_base)

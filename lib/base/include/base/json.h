@@ -1,0 +1,21 @@
+// Reads and writes JSON text. The parser and the serializer are templates that take seconds to
+// compile, so only these functions instantiate them.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+
+namespace swarm::base {
+
+// Copying, comparing and writing a value recurse, so deeper text is refused.
+inline constexpr int kMaxJsonDepth = 64;
+
+// Never throws. If the text is no JSON or is nested too deeply, the result `is_discarded()` and
+// `error`, if given, says why.
+nlohmann::json ParseJson(std::string_view text, std::string* error = nullptr);
+
+// Never throws: bytes that are no UTF-8 become U+FFFD. Without `indent` the text is one line.
+std::string WriteJson(const nlohmann::json& value, int indent = -1);
+
+}  // namespace swarm::base
