@@ -4,11 +4,13 @@
 #include <string>
 #include <utility>
 
-#include "eligibility.h"
+#include "constraint/eligibility.h"
 #include "service/up_to_date.h"
 
 namespace swarm::orchestrator {
 namespace {
+
+bool IsPaused(const pb::Node& node) { return node.spec().availability() == pb::NodeSpec::PAUSE; }
 
 // Those that no node has got yet.
 Slot NotAssigned(Slot tasks) {
@@ -26,7 +28,7 @@ void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
 
 void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> done) {
   const ViewPtr view = tools_.context.Read();
-  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
+  const constraint::Eligibility eligibility(*service, *view);
   std::map<std::string, Slot> by_node;
   (void)view->FindTasks(By::Service(service->id()), [&by_node](const TaskPtr& task) {
     by_node[task->node_id].push_back(task);
@@ -77,7 +79,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
                            Function<void()> done) {
   const ViewPtr view = tools_.context.Read();
   const auto node = view->Get<pb::Node>(node_id);
-  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
+  const constraint::Eligibility eligibility(*service, *view);
   Slot tasks;
   (void)view->FindTasks(By::Node(node_id), [&](const TaskPtr& task) {
     if (task->service_id == service->id()) tasks.push_back(task);
@@ -105,7 +107,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
 void Global::Restart(const ServicePtr& service, const std::vector<std::string>& task_ids,
                      Function<void()> done) {
   const ViewPtr view = tools_.context.Read();
-  const Eligibility eligibility(*service, tools_.cluster.get(), *view);
+  const constraint::Eligibility eligibility(*service, *view);
   std::vector<std::string> restart;
   std::vector<Op> ops;
   for (const std::string& id : task_ids) {

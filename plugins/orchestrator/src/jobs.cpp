@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "eligibility.h"
+#include "constraint/eligibility.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -63,7 +63,7 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
 }
 
 void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) const {
-  const Eligibility eligibility(service, tools_.cluster.get(), view);
+  const constraint::Eligibility eligibility(service, view);
   std::map<std::string, Slot> by_node;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool gone = !view.Get<pb::Node>(task->node_id);

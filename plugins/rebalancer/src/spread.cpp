@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "constraint/constraint.h"
+#include "constraint/eligibility.h"
 #include "constraint/spread.h"
 
 namespace swarm::rebalancer {
@@ -69,23 +69,20 @@ bool HasHostPort(const pb::Service& service) {
 // Where the scheduler could put a task. It decides in the end, and knows more filters.
 class Fit {
  public:
-  Fit(const pb::Service& service, const Rules& rules)
+  Fit(const pb::Service& service, const Reader& reader, const Rules& rules)
       : placement_(service.spec().task().placement()),
         reserved_(service.spec().task().resources().reservations()),
         rules_(rules),
-        host_port_(HasHostPort(service)) {
-    if (auto parsed = constraint::Parse(placement_.constraints()); parsed.ok()) {
-      constraints_ = *std::move(parsed);
-    }
-  }
+        host_port_(HasHostPort(service)),
+        eligibility_(service, reader) {}
 
   bool operator()(const Place& place) const {
     const Load& load = *place.load;
     const bool room = placement_.max_replicas() == 0 || place.own < placement_.max_replicas();
     return rules_.may_take(*load.node) && room && !(host_port_ && place.own > 0) &&
            reserved_.nano_cpus() <= load.free_cpus &&
-           reserved_.memory_bytes() <= load.free_memory &&
-           constraint::Match(constraints_, *load.node);
+           reserved_.memory_bytes() <= load.free_memory && eligibility_.Allows(*load.node) &&
+           eligibility_.CanRun(*load.node);
   }
 
  private:
@@ -93,7 +90,7 @@ class Fit {
   const pb::Resources& reserved_;
   const Rules& rules_;
   const bool host_port_;
-  std::vector<constraint::Constraint> constraints_;
+  const constraint::Eligibility eligibility_;
 };
 
 // `sizes`: of all groups that the places are in.
@@ -128,7 +125,7 @@ class Places {
  public:
   Places(const pb::Service& service, const Reader& reader, Loads& loads,
          const std::set<std::string>& leaving, const Rules& rules)
-      : fits_(service, rules), rules_(rules) {
+      : fits_(service, reader, rules), rules_(rules) {
     for (auto& [id, load] : loads.nodes) {
       Place place;
       place.load = &load;
@@ -324,8 +321,8 @@ std::optional<Proposal> Confirm(const Proposal& planned, const pb::Service& serv
       if (other->service_id == service.id()) --place->own;
     }
   }
-  const bool good =
-      Fit(service, rules)(target) && Improves(source, target, GroupSizes(), rules.difference);
+  const bool good = Fit(service, reader, rules)(target) &&
+                    Improves(source, target, GroupSizes(), rules.difference);
   return good ? std::optional(Proposal{task, planned.to}) : std::nullopt;
 }
 

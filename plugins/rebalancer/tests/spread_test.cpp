@@ -129,6 +129,29 @@ TEST_F(SpreadTest, OnlyWhereTheTaskFits) {
             "");
 }
 
+TEST_F(SpreadTest, OnlyToNodesWithTheExecutorAndTheNetworks) {
+  const auto add_node = [this](const char* id, const char* executors, bool overlay) {
+    world_.AddNode(id, [&](pb::Node& node) {
+      auto& engine = *node.mutable_description()->mutable_engine();
+      (*engine.mutable_labels())["swarm.executors"] = executors;
+      auto& plugin = *engine.add_plugins();
+      plugin.set_type("Network");
+      plugin.set_name(overlay ? "overlay" : "bridge");
+    });
+  };
+  add_node("a", "oci", true);
+  add_node("b", "process", true);
+  add_node("c", "oci", false);
+  world_.AddService("web", 4, [](pb::Service& service) {
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] = "oci";
+    service.mutable_spec()->mutable_endpoint()->add_ports()->set_target_port(80);
+  });
+  AddTasks("web", "a", 4);
+  EXPECT_EQ(Next("web"), "");
+  add_node("d", "oci,process", true);
+  EXPECT_EQ(Next("web"), "a>d");
+}
+
 // The sums of squares that a good move lowers, in their order.
 std::vector<std::uint64_t> Unevenness(const Reader& reader, const std::set<std::string>& services) {
   std::map<std::string, std::uint64_t> zones;

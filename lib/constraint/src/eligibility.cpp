@@ -1,0 +1,39 @@
+#include "constraint/eligibility.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "component/nodes.h"
+
+namespace swarm::constraint {
+namespace {
+
+bool ClusterRequiresImages(const Reader& reader) {
+  const auto clusters = reader.Find<pb::Cluster>(By::All());
+  return clusters.ok() && !clusters->empty() && RequiresImages(clusters->front().get());
+}
+
+}  // namespace
+
+Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
+    : executor_(service.spec().task(), &service.spec().annotations(),
+                ClusterRequiresImages(reader)) {
+  auto parsed = Parse(service.spec().task().placement().constraints());
+  // What cannot be read constrains nothing: it was accepted by an older manager.
+  if (parsed.ok()) constraints_ = *std::move(parsed);
+  for (const auto& config : service.spec().task().networks()) {
+    const auto network = reader.Get<pb::Network>(config.target());
+    if (network) drivers_.insert(DriverOf(*network));
+  }
+  if (UsesIngress(service.spec().endpoint())) drivers_.insert("overlay");
+}
+
+bool Eligibility::CanRun(const pb::Node& node) const {
+  if (executor_.LackOn(node) != ExecutorNeed::Lack::kNone) return false;
+  if (!node.description().has_engine()) return true;
+  return std::all_of(drivers_.begin(), drivers_.end(), [&node](const std::string& driver) {
+    return component::HasPlugin(node, "Network", driver);
+  });
+}
+
+}  // namespace swarm::constraint
