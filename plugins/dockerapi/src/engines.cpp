@@ -144,6 +144,15 @@ std::vector<PooledEngine> Engines::Others() const {
   return out;
 }
 
+std::vector<std::string> Engines::Lost() const {
+  std::vector<std::string> out;
+  if (options_.pool == nullptr) return out;
+  for (PooledEngine& one : options_.pool->Engines()) {
+    if (one.state == PooledEngine::State::kLost) out.push_back(std::move(one.address));
+  }
+  return out;
+}
+
 std::string Engines::NameOf(const Engine& engine) {
   std::string name = engine.name();
   const auto is_other = [&](const EnginePtr& other) {

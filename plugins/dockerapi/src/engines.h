@@ -53,6 +53,8 @@ class Engines {
   std::vector<EnginePtr> Ready();
   // Those of the pool that cannot be asked from here, each with the reason.
   std::vector<PooledEngine> Others() const;
+  // The addresses of the pool's engines that have stopped answering.
+  std::vector<std::string> Lost() const;
   // A name that no other engine has.
   std::string NameOf(const Engine& engine);
 

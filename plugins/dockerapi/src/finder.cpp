@@ -91,6 +91,8 @@ std::string Silence(Engines& engines, const std::vector<Said>& said) {
     if (one.reply.http_status != 0 || one.reply.failure == engine::Failure::kCancelled) continue;
     names += (names.empty() ? " (" : ", ") + engines.NameOf(*one.engine);
   }
+  for (const std::string& address : engines.Lost())
+    names += (names.empty() ? " (" : ", ") + address;
   if (names.empty()) return "";
   return names + (names.find(',') == names.npos ? " does not answer)" : " do not answer)");
 }

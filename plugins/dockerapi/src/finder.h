@@ -40,7 +40,7 @@ struct Place {
 Place PlaceOf(std::string_view text);
 // Whether a client means this engine, by its name or its node's ID.
 bool IsCalled(const Engine& engine, std::string_view name);
-// " (db8 does not answer)", or nothing.
+// " (db8 does not answer)", or nothing. It also names lost engines, which nobody has asked.
 std::string Silence(Engines& engines, const std::vector<Said>& said);
 
 }  // namespace swarm::dockerapi

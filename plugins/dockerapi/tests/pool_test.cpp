@@ -166,6 +166,12 @@ TEST_F(PoolTest, AnEngineThatHangsIsLeftOutAndNamed) {
               HasSubstr("No such container: none (127.0.0.1 does not answer)"));
 }
 
+TEST_F(PoolTest, ALostEngineIsNamedWhereAContainerIsNotFound) {
+  pool_.engines.back().state = PooledEngine::State::kLost;
+  EXPECT_THAT(Ask("POST", "/containers/web/exec").body,
+              HasSubstr("No such container: web (" + db8_.address() + " does not answer)"));
+}
+
 TEST_F(PoolTest, NamesLeadToTheirEngines) {
   // A name is better than the beginning of an ID.
   Have(db7_, "con", Id('a'), "con");
