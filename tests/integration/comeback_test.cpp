@@ -87,6 +87,7 @@ TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
   const std::vector<std::string> force = {"--force-new-cluster"};
   ASSERT_TRUE(group_.Start("m1", force)) << group_["m1"].log();
   ASSERT_TRUE(Has("m1", "kept"));
+  EXPECT_EQ(group_.ManagerStatus("m1", "m2"), "UNKNOWN") << "wanted as one, and no member";
   for (const char* name : {"m3", "m4"}) {
     ASSERT_TRUE(group_.Add(name)) << group_.logs();
     ASSERT_TRUE(group_.Shows("m1", name, "REACHABLE")) << group_.logs();

@@ -2,10 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <signal.h>
-
 #include <filesystem>
-#include <future>
 #include <set>
 #include <sstream>
 
@@ -142,92 +139,6 @@ TEST_F(RolesTest, AWorkerBecomesAManagerWhileItsTasksRunOn) {
   const Finished last = group_.Ctl("w1", {"node", "demote", "w1"});
   EXPECT_NE(last.code, 0);
   EXPECT_THAT(last.err, HasSubstr("attempting to demote the last manager of the swarm"));
-}
-
-// Pinned by SwarmKit: not at the expense of the majority; one that is down can go, and finds out.
-TEST_F(RolesTest, NobodyIsDemotedAtTheExpenseOfTheMajority) {
-  ASSERT_TRUE(ThreeManagers()) << group_.logs();
-  group_.Kill("m3");
-  ASSERT_TRUE(group_.Shows("m1", "m3", "UNREACHABLE")) << group_.logs();
-  const Finished refused = group_.Ctl("m1", {"node", "demote", "m2"});
-  EXPECT_NE(refused.code, 0);
-  EXPECT_THAT(refused.err, HasSubstr("can't remove member from the raft: this would result in a "
-                                     "loss of quorum"));
-  EXPECT_EQ(group_.ManagerStatus("m1", "m2"), "REACHABLE");
-
-  ASSERT_EQ(group_.Ctl("m1", {"node", "demote", "m3"}).code, 0);
-  EXPECT_TRUE(group_.Shows("m1", "m3", ""));
-  // Its certificate is a manager's and its log says that it is a member.
-  ASSERT_TRUE(group_.Start("m3")) << group_["m3"].log();
-  ExpectWorker("m1", "m3");
-  EXPECT_THAT(group_["m3"].log(), HasSubstr("the managers have taken this node out"));
-  ASSERT_EQ(group_.Ctl("m1", {"node", "demote", "m2"}).code, 0);
-  ExpectWorker("m1", "m2");
-  // As if it had been killed before it could delete the log.
-  group_.Kill("m2");
-  std::filesystem::create_directory(group_["m2"].state() + "/raft");
-  ASSERT_TRUE(group_.Start("m2")) << group_["m2"].log();
-  ExpectWorker("m1", "m2");
-}
-
-// Pinned by SwarmKit: the majority is lost for good; one manager goes on with what there was, and
-// others join it.
-TEST_F(RolesTest, OneManagerGoesOnByForceWithWhatThereWas) {
-  ASSERT_TRUE(ThreeManagers()) << group_.logs();
-  ASSERT_EQ(
-      group_
-          .Ctl("m1", {"service", "create", "--name", "kept", "--image", "none", "--replicas", "0"})
-          .code,
-      0);
-  group_.Kill("m2");
-  group_.Kill("m3");
-  group_.Kill("m1");
-  ASSERT_TRUE(group_.Start("m1", {"--force-new-cluster"})) << group_["m1"].log();
-  EXPECT_TRUE(group_.Shows("m1", "m1", "REACHABLE *")) << group_["m1"].log();
-  EXPECT_THAT(group_.Ctl("m1", {"service", "ls"}).out, HasSubstr("kept"));
-  EXPECT_EQ(group_.ManagerStatus("m1", "m2"), "UNKNOWN") << "wanted as one, and no member";
-  // Without force from now on.
-  ASSERT_TRUE(group_.Stop("m1"));
-  ASSERT_TRUE(group_.Start("m1")) << group_["m1"].log();
-  ASSERT_TRUE(Eventually([&] { return group_.StateOf("m1", "m2") == "DOWN"; }, 120s));
-  ASSERT_EQ(group_.Ctl("m1", {"node", "remove", "m2"}).code, 0);
-
-  // The others come back as the errors say: one that is still listed by a start ...
-  EXPECT_THAT(group_.Ctl("m1", {"node", "demote", "m3"}).err,
-              HasSubstr("Start swarmd there again"));
-  ASSERT_TRUE(group_.Start("m3")) << group_["m3"].log();
-  ExpectManager("m1", "m3");
-  // ... and one that was removed as a new node.
-  auto start = std::async(std::launch::async, [this] { return group_.Start("m2"); });
-  EXPECT_TRUE(Eventually(
-      [&] {
-        return group_["m2"].log().find("remove certificates, raft and state.json") !=
-               std::string::npos;
-      },
-      60s))
-      << group_["m2"].log();
-  group_["m2"].process().Signal(SIGTERM);
-  EXPECT_FALSE(start.get()) << "a node that was removed does not get ready";
-  for (const char* file : {"/certificates", "/raft", "/state.json"})
-    std::filesystem::remove_all(group_["m2"].state() + file);
-  ASSERT_TRUE(group_.StartAsAdded({"m2"})) << group_["m2"].log();
-  ExpectManager("m1", "m2");
-  ASSERT_TRUE(group_.Add("m4")) << group_.logs();
-  ExpectManager("m1", "m4");
-  for (const char* name : {"m2", "m3", "m4"})
-    EXPECT_THAT(group_.Ctl(name, {"service", "ls"}).out, HasSubstr("kept")) << name;
-  // They count as managers: the group does without the one that was forced.
-  group_.Kill("m1");
-  ender_ = "m2";
-  EXPECT_TRUE(Eventually(
-      [&] {
-        return group_
-                   .Ctl("m2", {"service", "create", "--name", "later", "--image", "none",
-                               "--replicas", "0"})
-                   .code == 0;
-      },
-      60s))
-      << group_.logs();
 }
 
 }  // namespace

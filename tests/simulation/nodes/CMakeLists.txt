@@ -4,5 +4,5 @@ foreach(plugin raft store proxy_raft dispatcher ca agent executor_sim controlapi
   list(APPEND descriptors ${plugin}_descriptor)
 endforeach()
 swarm_add_test(nodes_simulation_test LABEL simulation TIMEOUT 36000
-  SOURCES nodes.cpp nodes_simulation_test.cpp recovery.cpp secured_network.cpp
-  LINK swarm_core_internal swarm_pki ${descriptors})
+  SOURCES nodes.cpp nodes_simulation_test.cpp recovery.cpp roles_test.cpp secured_network.cpp
+  LINK swarm_core_internal swarm_pki spdlog::spdlog ${descriptors})

@@ -1,6 +1,8 @@
 #include "nodes.h"
 
 #include <gtest/gtest.h>
+#include <spdlog/logger.h>
+#include <spdlog/sinks/ostream_sink.h>
 
 #include <chrono>
 #include <cstdlib>
@@ -98,8 +100,12 @@ void Nodes::StartProcess(int at) {
   setup.runtime = &here.host->runtime();
   setup.network = process->network.get();
   setup.listeners = network_.MakeListeners(*here.host);
+  if (keeps_logs_) {
+    setup.logger = Logger(std::make_shared<spdlog::logger>(
+        "text", std::make_shared<spdlog::sinks::ostream_sink_st>(here.log)));
+  }
   // To see what the nodes of a failing seed say.
-  if (std::getenv("SWARM_LOG") != nullptr)
+  if (!keeps_logs_ && std::getenv("SWARM_LOG") != nullptr)
     setup.logger = MakeLogger({LogLevel::kDebug, LogFormat::kText}).With("machine", NameOf(at));
   setup.on_ready = [this, at] { machine(at).ready = true; };
   setup.on_credentials = [raw = process.get()](auto now) { raw->credentials = std::move(now); };

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,10 @@ class Nodes {
   const std::string& last_words(int at) const { return machine(at).last_words; }
   std::uint64_t starts(int at) const { return machine(at).starts; }
 
+  // Keeps what nodes log that start from now on.
+  void KeepLogs() { keeps_logs_ = true; }
+  std::string log(int at) const { return machine(at).log.str(); }
+
   Machine& host(int at) { return *machine(at).host; }
   VirtualNetwork& network() { return network_.network(); }
   Simulation& simulation() { return simulation_; }
@@ -59,6 +64,7 @@ class Nodes {
   struct Virtual {
     Machine* host = nullptr;
     Change change;
+    std::ostringstream log;
     std::shared_ptr<Process> process;
     bool on = false;
     bool ready = false;
@@ -80,6 +86,7 @@ class Nodes {
   std::vector<Virtual> machines_;
   Machine& client_;
   std::unique_ptr<Network> client_network_;
+  bool keeps_logs_ = false;
 };
 
 // "m1", and where it listens: "m1:4242".

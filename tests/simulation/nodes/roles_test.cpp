@@ -1,0 +1,188 @@
+// Managers that are demoted, lost or forced. These cases wait for timeouts and run no task.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "nodes.h"
+#include "swarm/files.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::nodes {
+namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+using testing::HasSubstr;
+
+constexpr int kM1 = 0;
+constexpr int kM2 = 1;
+constexpr int kM3 = 2;
+constexpr int kM4 = 3;
+
+// The parameter is the seed.
+class RolesSimulationTest : public testing::TestWithParam<int> {
+ protected:
+  void SetUp() override {
+    nodes_.KeepLogs();
+    nodes_.PowerOn(kM1);
+    ASSERT_TRUE(Eventually([&] { return nodes_.ready(kM1); }));
+    const auto clusters =
+        nodes_.Ask<pb::ListClustersResponse>(kM1, "ListClusters", pb::ListClustersRequest());
+    ASSERT_TRUE(clusters.ok()) << clusters.status();
+    token_ = clusters->clusters(0).root_ca().join_tokens().manager();
+    Join(kM2);
+    Join(kM3);
+  }
+
+  bool Eventually(const std::function<bool()>& condition) {
+    for (int second = 0; second < 120; ++second) {
+      if (condition()) return true;
+      nodes_.RunUntil([] { return false; }, std::chrono::seconds(1));
+    }
+    return false;
+  }
+  void Join(int at) {
+    nodes_.Configure(at, [this](config::NodeConfig& config) {
+      config.join.address = AddressOf(kM1);
+      config.join.token = token_;
+    });
+    nodes_.PowerOn(at);
+    ExpectManager(at);
+  }
+
+  // As the first manager lists it; empty if it does not.
+  pb::Node Listed(int at) {
+    const auto all = nodes_.Ask<pb::ListNodesResponse>(kM1, "ListNodes", pb::ListNodesRequest());
+    if (!all.ok()) return {};
+    for (const pb::Node& node : all->nodes()) {
+      if (node.description().hostname() == NameOf(at)) return node;
+    }
+    return {};
+  }
+  bool Becomes(int at, pb::RaftMemberStatus::Reachability reachability) {
+    return Eventually([&] { return Listed(at).manager_status().reachability() == reachability; });
+  }
+  bool Becomes(int at, pb::NodeStatus::State state) {
+    return Eventually([&] { return Listed(at).status().state() == state; });
+  }
+  bool LeavesTheGroup(int at) {
+    return Eventually([&] {
+      const pb::Node node = Listed(at);
+      return !node.id().empty() && node.role() == pb::WORKER && !node.has_manager_status();
+    });
+  }
+  Status Demote(int at) {
+    const pb::Node node = Listed(at);
+    pb::UpdateNodeRequest request;
+    request.set_node_id(node.id());
+    *request.mutable_node_version() = node.meta().version();
+    *request.mutable_spec() = node.spec();
+    request.mutable_spec()->set_desired_role(pb::WORKER);
+    return nodes_.Ask<pb::UpdateNodeResponse>(kM1, "UpdateNode", request).status();
+  }
+
+  Status Write(int through, const std::string& name) {
+    pb::CreateConfigRequest request;
+    request.mutable_spec()->mutable_annotations()->set_name(name);
+    request.mutable_spec()->set_data("x");
+    return nodes_.Ask<pb::CreateConfigResponse>(through, "CreateConfig", request).status();
+  }
+  // The number of configs; -1 if the node does not answer.
+  int Count(int through) {
+    const auto all =
+        nodes_.Ask<pb::ListConfigsResponse>(through, "ListConfigs", pb::ListConfigsRequest());
+    return all.ok() ? all->configs_size() : -1;
+  }
+  FileSystem& files(int at) { return nodes_.host(at).runtime().files(); }
+
+  void ExpectManager(int at) {
+    EXPECT_TRUE(Becomes(at, pb::RaftMemberStatus::REACHABLE)) << nodes_.log(at);
+    EXPECT_TRUE(Becomes(at, pb::NodeStatus::READY));
+    EXPECT_TRUE(Eventually([&] { return Count(at) >= 0; })) << nodes_.log(at);
+  }
+  // It works on as a worker, and has forgotten that it was a manager.
+  void ExpectWorker(int at) {
+    EXPECT_TRUE(LeavesTheGroup(at)) << nodes_.log(kM1);
+    EXPECT_TRUE(Eventually([&] { return !files(at).Exists("/state/raft"); })) << nodes_.log(at);
+    EXPECT_TRUE(Eventually([&] {
+      const auto key = ReadFile(files(at), "/state/certificates/swarm-node.key");
+      return key.ok() && key->find("raft-dek") == std::string::npos;
+    }));
+    EXPECT_TRUE(Eventually([&] { return nodes_.ready(at); })) << nodes_.log(at);
+    EXPECT_TRUE(Becomes(at, pb::NodeStatus::READY)) << nodes_.log(at);
+    EXPECT_EQ(Count(at), -1) << "no control API on a worker";
+  }
+
+  Nodes nodes_{static_cast<std::uint64_t>(GetParam()), 4};
+  std::string token_;
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, RolesSimulationTest, testing::Values(1, 2, 3));
+
+// Pinned by SwarmKit: not at the expense of the majority; one that is down can go, and finds out.
+TEST_P(RolesSimulationTest, NobodyIsDemotedAtTheExpenseOfTheMajority) {
+  nodes_.PowerOff(kM3);
+  ASSERT_TRUE(Becomes(kM3, pb::RaftMemberStatus::UNREACHABLE));
+  EXPECT_THAT(
+      Demote(kM2).message(),
+      HasSubstr("can't remove member from the raft: this would result in a loss of quorum"));
+  EXPECT_EQ(Listed(kM2).manager_status().reachability(), pb::RaftMemberStatus::REACHABLE);
+
+  ASSERT_EQ(Demote(kM3), Status::Ok());
+  EXPECT_TRUE(LeavesTheGroup(kM3));
+  // Its certificate is a manager's and its log says that it is a member.
+  nodes_.PowerOn(kM3);
+  ExpectWorker(kM3);
+  EXPECT_THAT(nodes_.log(kM3), HasSubstr("the managers have taken this node out"));
+  ASSERT_EQ(Demote(kM2), Status::Ok());
+  ExpectWorker(kM2);
+  // As if it had been killed before it could delete the log.
+  nodes_.PowerOff(kM2);
+  ASSERT_EQ(files(kM2).CreateDirectory("/state/raft", 0700), Status::Ok());
+  nodes_.PowerOn(kM2);
+  ExpectWorker(kM2);
+}
+
+// Pinned by SwarmKit: the majority is lost for good; one manager goes on with what there was, and
+// others join it.
+TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
+  ASSERT_EQ(Write(kM1, "kept"), Status::Ok());
+  for (const int at : {kM2, kM3, kM1}) nodes_.PowerOff(at);
+  nodes_.Configure(kM1, [](config::NodeConfig& config) { config.node.force_new_cluster = true; });
+  nodes_.PowerOn(kM1);
+  EXPECT_TRUE(Eventually([&] { return Listed(kM1).manager_status().leader(); })) << nodes_.log(kM1);
+  EXPECT_EQ(Count(kM1), 1);
+  EXPECT_EQ(Listed(kM2).spec().desired_role(), pb::MANAGER);
+  EXPECT_FALSE(Listed(kM2).has_manager_status());
+  // Without force from now on.
+  nodes_.PowerOff(kM1);
+  nodes_.Configure(kM1, nullptr);
+  nodes_.PowerOn(kM1);
+  ASSERT_TRUE(Becomes(kM2, pb::NodeStatus::DOWN));
+  pb::RemoveNodeRequest removal;
+  removal.set_node_id(Listed(kM2).id());
+  ASSERT_EQ(nodes_.Ask<pb::RemoveNodeResponse>(kM1, "RemoveNode", removal).status(), Status::Ok());
+
+  // The others come back as the errors say: one that is still listed by a start ...
+  EXPECT_THAT(Demote(kM3).message(), HasSubstr("Start swarmd there again"));
+  nodes_.PowerOn(kM3);
+  ExpectManager(kM3);
+  // ... and one that was removed as a new node.
+  nodes_.PowerOn(kM2);
+  EXPECT_TRUE(Eventually([&] {
+    return nodes_.log(kM2).find("remove certificates, raft and state.json") != std::string::npos;
+  })) << nodes_.log(kM2);
+  EXPECT_FALSE(nodes_.ready(kM2)) << "a node that was removed does not get ready";
+  nodes_.PowerOff(kM2);
+  for (const char* path : {"/state/certificates", "/state/raft", "/state/state.json"})
+    ASSERT_EQ(files(kM2).RemoveAll(path), Status::Ok());
+  Join(kM2);
+  Join(kM4);
+  for (const int at : {kM2, kM3, kM4}) EXPECT_EQ(Count(at), 1) << NameOf(at);
+  // They count as managers: the group does without the one that was forced.
+  nodes_.PowerOff(kM1);
+  EXPECT_TRUE(Eventually([&] { return Write(kM2, "later").ok(); })) << nodes_.log(kM2);
+}
+
+}  // namespace
+}  // namespace swarm::nodes
