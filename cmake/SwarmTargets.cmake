@@ -296,8 +296,8 @@ function(swarm_with_other_builds suite)
   endif()
 endfunction()
 
-# swarm_with_debians_kernel(<suite> FILTER): these cases need IPVS, ESP or SCTP, so they run in a virtual
-# machine instead. In the suite's own folder.
+# swarm_with_debians_kernel(<suite> FILTER): these cases need more of a kernel than many machines have, so they
+# run in a virtual machine instead. In the suite's own folder.
 function(swarm_with_debians_kernel suite filter)
   if(NOT SWARM_TESTS)
     return()

@@ -18,6 +18,7 @@ swarm_add_test(executor_oci_test LABEL unit TSAN
           tests/setup_test.cpp
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
        swarm_supervisor_rig swarm_test_support)
+swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")
 if(SWARM_TESTS)
   add_dependencies(executor_oci_test swarm-container)
 endif()

@@ -86,7 +86,7 @@ ALL = (
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
     Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",
           (DEV, Step("fetch-engine", (("tools/newer-engine",),))), of_dev("newer-engine")),
-    Stage("emulated", "IPVS, ESP and SCTP, in a virtual machine with Debian's kernel",
+    Stage("emulated", "IPVS, ESP, SCTP, NFS and control groups v2, on Debian's kernel in a virtual machine",
           (DEV, Step("fetch-kernel", (("tools/debian-kernel",),))), of_dev("emulated")),
     Stage("release", "the programs of the release build", (DEV, RELEASE), (against("release", {}),)),
     Stage("packages", "the Debian packages and the operator's guide", (DEV,), of_dev("package")),

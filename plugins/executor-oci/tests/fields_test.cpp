@@ -10,6 +10,8 @@ using testing::HasSubstr;
 
 class FieldsTest : public RuntimeFixture {};
 SWARM_WITH_EACH_RUNTIME(FieldsTest);
+// That machine has only control groups of version 2, whatever this one has.
+INSTANTIATE_TEST_SUITE_P(DebiansKernel, FieldsTest, testing::Values("crun"));
 
 TEST_P(FieldsTest, TheImageGivesWhatTheServiceLeavesOut) {
   config().entrypoint = {"sh", "-c", "echo $0 $A $B $HOME; pwd; id; hostname; cat /etc/hostname"};

@@ -1,5 +1,6 @@
 // A container's file system: layers, mounts, volumes, secrets and configs.
 #include <gmock/gmock.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -144,6 +145,37 @@ TEST_P(MountsTest, BindMountsNestAndReplaceTheUsualOnes) {
   EXPECT_EQ(FailureOf("true"), "invalid bind mount source, source path not found: /no/such/folder");
 }
 
+TEST_P(MountsTest, LaterMountsPropagateAsTheBindMountSays) {
+  using Bind = pb::Mount::BindOptions;
+  const std::string source = rig_.folder() + "/source";
+  std::filesystem::create_directory(source);
+  container().add_capability_add("SYS_ADMIN");
+  Bind& options = *AddMount(pb::Mount::BIND, source, "/mnt").mutable_bind_options();
+  // Whether the machine's mount reaches the container, and the container's the machine.
+  const auto directions = [&](Bind::Propagation propagation) {
+    options.set_propagation(propagation);
+    EXPECT_EQ(mount("tmpfs", source.c_str(), "tmpfs", 0, ""), 0);
+    EXPECT_EQ(mount("", source.c_str(), "", MS_SHARED, ""), 0);
+    MakeShell(R"(cd /mnt; mkdir in out; mount -t tmpfs none out; touch out/file started
+        until [ -e mounted ]; do sleep 0.02; done; ls in)");
+    EXPECT_TRUE(StartUp().status.ok());
+    EXPECT_TRUE(
+        supervisor::Eventually([&] { return std::filesystem::exists(source + "/started"); }));
+    const bool out = std::filesystem::exists(source + "/out/file");
+    EXPECT_EQ(mount("tmpfs", (source + "/in").c_str(), "tmpfs", 0, ""), 0);
+    WriteText(source + "/in/file", "");
+    WriteText(source + "/mounted", "");
+    EXPECT_TRUE(Run(&Controller::Wait).status.ok());
+    const bool in = Output() == "file\n";
+    Forget();
+    EXPECT_EQ(umount2(source.c_str(), MNT_DETACH), 0);
+    return std::pair(in, out);
+  };
+  EXPECT_EQ(directions(Bind::RPRIVATE), std::pair(false, false));
+  EXPECT_EQ(directions(Bind::RSLAVE), std::pair(true, false));
+  EXPECT_EQ(directions(Bind::RSHARED), std::pair(true, true));
+}
+
 TEST_P(MountsTest, SecretsAndConfigsAreFilesInMemory) {
   dependencies_->payloads = {{"s", "password\n"}, {"c", "#!/bin/sh\necho script\n"}};
   auto& secret = *container().add_secrets();
@@ -159,6 +191,49 @@ TEST_P(MountsTest, SecretsAndConfigsAreFilesInMemory) {
                      "echo refused; /opt/start"),
             "password\n33 400\ntmpfs\nrefused\nscript\n");
   EXPECT_TRUE(std::filesystem::is_empty(rig_.TaskFile("bundle")));
+}
+
+// Starts the kernel's NFS server. Its caches are filled by hand, so it needs no daemon.
+constexpr const char* kServeNfs = R"sh(
+  set -e
+  modprobe nfsd
+  mount -t nfsd nfsd /proc/fs/nfsd
+  cd /proc/fs/nfsd
+  echo 10 > nfsv4gracetime
+  echo "-3" > versions
+  echo "tcp 2049" > portlist
+  echo 2 > threads
+  expiry=$(($(date +%s) + 3600))
+  cd /proc/net/rpc
+  echo "nfsd 127.0.0.1 $expiry clients" > auth.unix.ip/channel
+  # The flags: any client port, no subtree check, and the file system's number, which is 0.
+  echo "clients $1 $expiry $((0x2402)) 65534 65534 0" > nfsd.export/channel
+  printf '%s\n' "clients 1 \\x00000000 $expiry $1" > nfsd.fh/channel
+)sh";
+
+class NfsTest : public MountsTest {};
+INSTANTIATE_TEST_SUITE_P(DebiansKernel, NfsTest, testing::Values("crun"));
+
+TEST_P(NfsTest, AVolumeLiesOnTheServerAndIsFilledFromTheImage) {
+  AddData();
+  const std::string exported = rig_.folder() + "/exported";
+  std::filesystem::create_directories(exported + "/data");
+  const test::Finished served = test::Execute({"sh", "-c", kServeNfs, "sh", exported});
+  ASSERT_EQ(served.code, 0) << served.err;
+  auto& options = *AddMount(pb::Mount::VOLUME, "data", "/data")
+                       .mutable_volume_options()
+                       ->mutable_driver_config()
+                       ->mutable_options();
+  options["type"] = "nfs";
+  options["o"] = "addr=127.0.0.1,nfsvers=4,soft,rw";
+  options["device"] = ":/data";
+  EXPECT_EQ(OutputOf("stat -fc %T /data; stat -c %u:%g /data; echo more >> /data/file"),
+            "nfs\n33:44\n");
+  EXPECT_EQ(ReadText(exported + "/data/file"), "image\nmore\n");
+  Forget();
+  options["device"] = ":/missing";
+  EXPECT_EQ(FailureOf("true"),
+            "mount at /data: cannot mount :/missing as type nfs: No such file or directory");
 }
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "image_builder.h"
+#include "small_disk.h"
+#include "storage_server.h"
 #include "support/cluster.h"
 #include "support/docker_engine.h"
 
@@ -78,7 +80,7 @@ class ContainersTest : public testing::Test {
   // `more`: further executors.
   void Start(const std::string& more = "") {
     ASSERT_TRUE(node_.StartWithConfig(
-        "plugins:\n  network: {use: overlay}\n  components: [{use: defaults}, {use: images}]\n"
+        "plugins:\n  network: {use: overlay}\n" + other_plugins_ +
         "  executor: [{use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: \"" +
         node_.folder() / "run" + "\"}" + more + "]\n"))
         << node_.log();
@@ -107,6 +109,15 @@ class ContainersTest : public testing::Test {
     for (const std::string& name : names) Do({"service", "remove", "--wait", name});
   }
 
+  // A service of one task that runs the script, and then waits for its stop signal.
+  void CreateService(const std::string& name, const std::string& script, Words more = {}) {
+    more.insert(more.begin(),
+                {"service", "create", "--name", name, "--image", "look:1", "--wait", "--command",
+                 "sh,-c,trap exit USR1; " + script + "; sleep 999 & wait"});
+    Do(more);
+  }
+
+  std::string other_plugins_ = "  components: [{use: defaults}, {use: images}]\n";
   DockerEngine engine_;  // outlives the node, which ends its tasks
   Manager node_;
 };
@@ -198,6 +209,83 @@ TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNo
   EXPECT_TRUE(
       Eventually([&] { return std::filesystem::is_empty(node_.state() + "/executor-oci/tasks"); }));
   EXPECT_EQ(fetch(), "");
+}
+
+TEST_F(ContainersTest, AContainerHasAClusterVolume) {
+  csi::FakeStorage storage;
+  storage.folder = node_.folder() / "storage";
+  const csi::StorageServer plugin(storage, "n1", node_.folder() / "csi.sock");
+  const std::string plugins = "csi_plugins: {folders: " + node_.folder() / "csi.sock" + "}";
+  other_plugins_ = "  agent: {use: agent, " + plugins +
+                   "}\n  components: [{use: defaults}, {use: images}, {use: volumes, " + plugins +
+                   "}]\n";
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  ASSERT_NO_FATAL_FAILURE(Do({"volume", "create", "data", "--driver", "folders"}));
+  ASSERT_NO_FATAL_FAILURE(CreateService("app", "echo here > /mnt/visitors",
+                                        {"--mount", "type=cluster,source=data,target=/mnt"}));
+  EXPECT_TRUE(
+      Eventually([&] { return ReadText(storage.folder + "/storage-data/visitors") == "here\n"; }));
+  RemoveServices({"app"});
+  EXPECT_TRUE(Eventually([&] { return storage.NodesWith("data").empty(); })) << node_.log();
+  EXPECT_THAT(storage.damage(), testing::IsEmpty());
+}
+
+TEST_F(ContainersTest, AfterAPowerCutTheTaskIsReplacedAndOnlyItsVolumeIsLeft) {
+  // All processes of this namespace end with its first one.
+  node_.RunThrough({"unshare", "--pid", "--kill-child", "--mount-proc", "catatonit", "--"});
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  ASSERT_NO_FATAL_FAILURE(
+      CreateService("app", "touch /written; echo start >> /mnt/starts",
+                    {"--mount", "type=volume,source=kept,target=/mnt", "--restart-delay", "10ms"}));
+  const std::string executor = node_.state() + "/executor-oci";
+  const auto starts = [&] { return ReadText(executor + "/volumes/kept/starts"); };
+  const auto written = [&] { return Execute({"find", executor, "-name", "written"}).out; };
+  ASSERT_TRUE(Eventually([&] { return starts() == "start\n"; }));
+  const std::string first = written();
+  ASSERT_NE(first, "");
+
+  node_.process().Signal(SIGKILL);
+  node_.process().Wait();
+  // The node ends after the process that was killed, and holds its state folder until then.
+  ASSERT_TRUE(Eventually([&] { return Execute({"pgrep", "-f", node_.state()}).code == 1; }));
+  std::filesystem::remove_all(node_.folder() / "run");
+  node_.RunThrough({});
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_TRUE(Eventually([&] { return starts() == "start\nstart\n"; })) << node_.log();
+  EXPECT_THAT(node_.Ctl({"service", "ps", "app", "--all", "--no-trunc"}).out,
+              HasSubstr("its supervisor or the machine was stopped"));
+  EXPECT_TRUE(Eventually([&] { return written().find(first) == std::string::npos; })) << first;
+  RemoveServices({"app"});
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(executor + "/tasks"); }));
+}
+
+TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) {
+  SmallDisk disk(node_.state() + "/executor-oci", "8m");
+  ASSERT_TRUE(disk.mounted());
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  ASSERT_NO_FATAL_FAILURE(CreateService(
+      "writer",
+      "while echo more >> /tmp/file; do echo wrote; sleep 0.01; head -c 5000 /bin/busybox >> "
+      "/tmp/file; done; until echo more >> /tmp/file; do echo refused; sleep 0.1; done; "
+      "while :; do echo END; sleep 0.1; done"));
+  const std::string writer = node_.Ctl({"task", "ls", "-q"}).out;
+  disk.Fill();
+  ASSERT_NO_FATAL_FAILURE(
+      Do({"service", "create", "--name", "late", "--image", "look:1", "--restart-delay", "200ms"}));
+  std::string tasks;
+  EXPECT_TRUE(Eventually([&] {
+    tasks = node_.Ctl({"service", "ps", "late", "--all", "--no-trunc"}).out;
+    return tasks.find("No space left on device") != std::string::npos;
+  })) << tasks;
+
+  disk.Free();
+  OutputOf("late");
+  OutputOf("writer");
+  EXPECT_EQ(node_.Ctl({"service", "ps", "writer", "--all", "-q"}).out, writer);
+  RemoveServices({"late", "writer"});
 }
 
 }  // namespace
