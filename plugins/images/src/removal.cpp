@@ -128,11 +128,17 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
     if (request.all() && ServiceWith(services, image) == nullptr) out.withdrawn.push_back(name);
   }
   for (const std::string& node : directory.Nodes()) {
-    if (!directory.managers().contains(node)) {
+    // A worker does not know the services, and has the only copy of what was loaded on it.
+    const bool has_only_copy =
+        request.all() &&
+        std::ranges::any_of(directory.ImagesOf(node), [&](const api::Image& image) {
+          return image.loaded_here() && ServiceWith(services, image) != nullptr;
+        });
+    if (!directory.managers().contains(node) && !has_only_copy) {
       *out.orders[node].mutable_prune() = request;
       continue;
     }
-    // A manager also keeps what the tasks of other nodes may need.
+    // Such a worker and every manager also keep what the tasks of other nodes may need.
     const auto tasks = ImagesOfTasks(node, reader);
     for (const api::Image& image : directory.ImagesOf(node)) {
       const bool needed =

@@ -337,6 +337,24 @@ TEST_F(SharingTest, PruneLeavesManagersWhatServicesName) {
   EXPECT_EQ(Resolve(manager, "", "loaded").status().code(), Code::kNotFound);
 }
 
+TEST_F(SharingTest, PruneLeavesAWorkerTheOnlyCopyOfWhatAServiceNames) {
+  Lead();
+  TestNode& manager = AddNode("m1");
+  TestNode& worker = AddNode("w1");
+  for (const char* name : {"named", "unused"}) {
+    images::ImageInfo info = InfoOf(name, name, true);
+    info.loaded_here = true;
+    worker.store.Add(info, name);
+  }
+  AddTask("t1", "w2", "named");
+  Settle();
+  api::PruneImagesRequest request;
+  request.set_all(true);
+  EXPECT_THAT(Call<api::RemoveImagesResponse>(manager, kPruneMethod, request).value().names(),
+              testing::ElementsAre("docker.io/library/unused:latest"));
+  EXPECT_EQ(worker.store.prunes, 0);
+}
+
 TEST_F(SharingTest, LeasesOfTasksThatAreGoneEnd) {
   Lead();
   TestNode& worker = AddNode("w1");
