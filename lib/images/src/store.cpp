@@ -129,6 +129,9 @@ class DiskStore final : public Store {
   }
 
   std::string TemporaryPath() noexcept override { return parts_.disk.TemporaryPath(); }
+  Status CheckRoom(std::uint64_t bytes) const noexcept override {
+    return parts_.disk.CheckRoom(bytes);
+  }
 
   void Import(std::string path, std::string name,
               Function<void(Result<std::vector<ImageInfo>>)> done) noexcept override {

@@ -115,6 +115,8 @@ TEST_F(SmallDiskTest, AFullDiskFailsClearlyAndDamagesNothing) {
   EXPECT_THAT(node_.Load(OciArchive({ImageWith("large", Noise(8'000'000, 3))})),
               FailsWith(Code::kResourceExhausted, "no space left"));
   EXPECT_EQ(available(), before);
+  EXPECT_EQ(node_.store->CheckRoom(1), Status::Ok());
+  EXPECT_EQ(node_.store->CheckRoom(before).code(), Code::kResourceExhausted);
 
   // Somebody else takes the last byte.
   WriteText(node_.folder + "/filler", std::string(before, 'x'));

@@ -140,6 +140,9 @@ Status OperatorService::WritePiece(Upload& upload, const Payload& message) {
     SWARM_RETURN_IF_ERROR(images::FullName(piece->name()).status());
     upload.name = piece->name();
   }
+  // The managers' log and the containers may share the disk, so an archive must not fill it.
+  SWARM_RETURN_IF_ERROR(
+      store_.CheckRoom(piece->data().size()).WithContext("storing the archive failed"));
   SWARM_RETURN_IF_ERROR(
       upload.file->Write(upload.size, piece->data()).WithContext("storing the archive failed"));
   upload.size += piece->data().size();

@@ -62,6 +62,7 @@ class FakeStore final : public images::Store {
     return blob.substr(std::min<std::size_t>(offset, blob.size()), size);
   }
   std::string TemporaryPath() noexcept override { return {}; }
+  Status CheckRoom(std::uint64_t) const noexcept override { return Status::Ok(); }
   void Import(std::string, std::string,
               Function<void(Result<std::vector<images::ImageInfo>>)>) noexcept override {}
   void Export(std::string, std::string, std::string, Function<void(Status)>) noexcept override {}

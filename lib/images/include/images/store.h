@@ -149,6 +149,8 @@ class Store : public Images {
   // A new path on the store's disk, for an archive on its way in or out. The caller removes the
   // file; what is left is removed by the next Open.
   virtual std::string TemporaryPath() noexcept = 0;
+  // [blocking] ResourceExhausted if that many more bytes would take what the store leaves free.
+  virtual Status CheckRoom(std::uint64_t bytes) const noexcept = 0;
   // Loads the images of an archive of `docker save` or in the OCI layout, plain or compressed.
   // `name` may be empty; else the archive must hold one image, which gets that name instead of its
   // own.
