@@ -64,7 +64,7 @@ Result<Pull::Target> Pull::Resolve() {
   if (own && pinned) return *best;
 
   const auto peer = parts_.remote.ResolveAtPeers(Task(), stop_.get_token());
-  timed_out_ = peer.status().code() == Code::kDeadlineExceeded;
+  peers_timed_out_ = peer.status().code() == Code::kDeadlineExceeded;
   if (peer.ok() && (!pinned || peer->digest == reference_.digest)) {
     const bool better =
         !own || std::pair(peer->loaded, peer->named_at) > std::pair(own->loaded, own->named_at);
@@ -72,7 +72,7 @@ Result<Pull::Target> Pull::Resolve() {
       best = known({peer->digest, "", peer->loaded, false, peer->named_at});
     }
   }
-  if (best && (best->name.loaded || policy == PullPolicy::kNever ||
+  if (best && (best->name.loaded || request_.registry_is_silent || policy == PullPolicy::kNever ||
                (own && policy == PullPolicy::kMissing)))
     return *best;
   if (policy == PullPolicy::kNever) {
@@ -82,7 +82,7 @@ Result<Pull::Target> Pull::Resolve() {
   }
 
   const auto digest = pinned ? Result<std::string>(reference_.digest) : AskRegistry(!best);
-  timed_out_ = timed_out_ || digest.status().code() == Code::kDeadlineExceeded;
+  registry_timed_out_ = digest.status().code() == Code::kDeadlineExceeded;
   if (digest.ok()) {
     Target target{{*digest, "", false, false, parts_.clock.Now()}, {Source::kRegistry}};
     if (peer.ok()) target.sources.push_back(Source::kPeers);

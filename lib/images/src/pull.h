@@ -27,6 +27,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
     bool unpack = true;
     // Not empty: this image of the catalog is meant, whatever the name means by now.
     std::string manifest;
+    // The registry has just timed out, so it is asked only if the cluster has no such image.
+    bool registry_is_silent = false;
   };
 
   Pull(Parts& parts, Request request) : parts_(parts), request_(std::move(request)) {}
@@ -37,8 +39,9 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // Other nodes give an image only for a task that needs it.
   void AskPeersFor(Peers::Request task);
   std::string Progress() const;
-  // After Run: whether a registry or the other nodes let the question about the name time out.
-  bool timed_out() const { return timed_out_; }
+  // After Run: who let the question about the name time out.
+  bool peers_timed_out() const { return peers_timed_out_; }
+  bool registry_timed_out() const { return registry_timed_out_; }
 
  private:
   enum class Source : std::uint8_t { kRegistry, kPeers };
@@ -74,7 +77,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // Run sets these before other threads work for it.
   registry::Reference reference_;
   registry::Login login_;
-  bool timed_out_ = false;
+  bool peers_timed_out_ = false;
+  bool registry_timed_out_ = false;
   std::optional<Target> fallback_;  // for when the registry names an image and does not give it
   std::vector<std::shared_ptr<void>> pins_;
   // Once other nodes have had to step in, no further blob waits for the registry first.

@@ -192,6 +192,9 @@ class DiskStore final : public Store {
 
     Pull::Request wanted{*full_name, request.registry_auth, waiter->unpack,
                          leased ? leased->manifest : ""};
+    const auto silent = silent_until_.find(*full_name);
+    wanted.registry_is_silent =
+        silent != silent_until_.end() && parts_.clock.SteadyNow() < silent->second;
     const std::string key = wanted.full_name + (wanted.unpack ? " 1 " : " 0 ") + wanted.manifest +
                             " " + wanted.registry_auth;
     Job& job = jobs_[key];
@@ -238,9 +241,13 @@ class DiskStore final : public Store {
     jobs_.erase(found);
     if (image.ok() && !answered.empty()) {
       const SteadyTime now = parts_.clock.SteadyNow();
-      std::erase_if(answered_until_, [now](const auto& entry) { return entry.second <= now; });
+      const auto is_over = [now](const auto& entry) { return entry.second <= now; };
+      std::erase_if(answered_until_, is_over);
+      std::erase_if(silent_until_, is_over);
+      // The other nodes are still asked meanwhile, because somebody may load that name.
+      if (pull.registry_timed_out()) silent_until_[answered] = now + kReuseAfterTimeout;
       answered_until_[answered] =
-          now + (pull.timed_out() ? kReuseAfterTimeout : parts_.options.reuse_answer_for);
+          now + (pull.peers_timed_out() ? kReuseAfterTimeout : parts_.options.reuse_answer_for);
     }
     for (const WaiterPtr& waiter : waiters) {
       if (image.ok())
@@ -322,6 +329,7 @@ class DiskStore final : public Store {
   // Of the loop.
   std::map<std::string, Job> jobs_;
   std::map<std::string, SteadyTime> answered_until_;  // by full name
+  std::map<std::string, SteadyTime> silent_until_;    // by full name: its registry has timed out
   std::unique_ptr<Timer> ticker_;
   std::unique_ptr<Timer> collection_;
 };

@@ -406,6 +406,25 @@ TEST_F(PullTest, TakesALoadedImageFromAnotherNodeAndAsksNoRegistry) {
   EXPECT_EQ(node_.Fetch("3", name_)->id, info.id);
 }
 
+TEST_F(PullTest, ALoadCountsAtOnceAlthoughTheRegistryHasTimedOut) {
+  JoinOther();
+  ASSERT_THAT(node_.Fetch("a", name_), Succeeds());
+  ASSERT_EQ(node_.Open([this](StoreOptions& options) {
+    options.peers = &other_;
+    options.plain_http = {server_.host()};
+    options.timeout = std::chrono::seconds(1);
+  }),
+            Status::Ok());
+  server_.Intercept([this](const Request&) {
+    gate_.Pass();
+    return "";
+  });
+  EXPECT_EQ(node_.Fetch("b", name_)->id, image_.id);
+  const BuiltImage loaded = ImageWith(name_, "loaded");
+  ASSERT_THAT(other_.node.Load(OciArchive({loaded})), Succeeds());
+  EXPECT_EQ(node_.Fetch("c", name_)->id, loaded.id);
+}
+
 TEST_F(PullTest, TakesAPulledImageFromAnotherNodeWhenTheRegistryFails) {
   JoinOther();
   ASSERT_THAT(other_.node.Fetch("a", name_), Succeeds());
