@@ -40,7 +40,8 @@ Result<Response> Unpack(Invocation& run, const Result<Payload>& reply) {
   if (reply.status().code() == Code::kUnimplemented) {
     return Status(Code::kFailedPrecondition,
                   "this node keeps no images: add {use: images} to plugins.components in its "
-                  "configuration\non a Docker Engine, use `docker image` instead");
+                  "configuration; a new list needs {use: defaults} too\non a Docker Engine, use "
+                  "`docker image` instead");
   }
   SWARM_RETURN_IF_ERROR(reply.status());
   SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<Response>());
