@@ -116,6 +116,9 @@ int Run(const std::vector<std::string>& arguments) {
     std::vector<std::string> folders(arguments.begin() + 3, arguments.end());
     folders.push_back(arguments[2]);
     UnpackLayer(reserve, folders);
+    // Exit handlers must not run in the layer's root: LeakSanitizer's fails without /proc.
+    std::fflush(stdout);
+    _exit(0);
   } else if (command == "split" && count == 3) {
     Split(reserve, arguments[2]);
   } else if (command == "decompress" && count == 2) {
