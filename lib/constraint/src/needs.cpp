@@ -90,8 +90,9 @@ std::string ExecutorNeed::Advice(Lack lack) const {
   if (lack == Lack::kNone) return "";
   if (lack == Lack::kImages) {
     return std::string(
-               "a default executor that runs images (start swarmd with --executor oci or "
-               "--executor docker; to run as a process, the service needs ") +
+               "a default executor that runs images (set \"executor: [{use: oci, default: true}, "
+               "{use: process}]\" under plugins in the node's YAML file, or the same with docker; "
+               "to run as a process, the service needs ") +
            (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
   }
   if (name_.empty()) {

@@ -74,7 +74,8 @@ std::string IgnoredImageWarning(const pb::ServiceSpec& spec, const NodeList& ign
   return "the image " + spec.task().container().image() + " is ignored on node " +
          ignoring.front()->description().hostname() + more +
          ", where the command runs as a process of the machine. For a container, " +
-         (executor.empty() ? "start swarmd with --executor oci or --executor docker"
+         (executor.empty() ? "set \"executor: [{use: oci, default: true}, {use: process}]\" under "
+                             "plugins in the node's YAML file, or the same with docker"
                            : "give the service the label swarm.executor=" + executor) +
          ". If you want a process, give it the label swarm.executor=process";
 }

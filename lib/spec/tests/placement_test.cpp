@@ -44,8 +44,9 @@ class PlacementWarningsTest : public testing::Test {
 
 TEST_F(PlacementWarningsTest, AnIgnoredImageIsNamedWithItsCure) {
   AddNode("n1", "process");
-  EXPECT_THAT(Warnings(), ElementsAre(AllOf(HasSubstr("the image nginx is ignored on node n1,"),
-                                            HasSubstr("start swarmd with --executor oci"))));
+  EXPECT_THAT(Warnings(),
+              ElementsAre(AllOf(HasSubstr("the image nginx is ignored on node n1,"),
+                                HasSubstr("{use: oci, default: true}, {use: process}"))));
   AddNode("n2", "process");
   AddNode("n3", "docker");
   EXPECT_THAT(Warnings(), ElementsAre(AllOf(HasSubstr("on node n1 and 1 more"),

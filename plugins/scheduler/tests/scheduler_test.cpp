@@ -619,7 +619,7 @@ TEST_F(MixedClusterTest, ATaskWithoutACommandNeedsItsImage) {
   Deploy("image", false);
   EXPECT_THAT(Error("image0"),
               testing::StartsWith("no suitable node (no executor for images on 1 node); missing: a "
-                                  "default executor that runs images (start swarmd with"));
+                                  "default executor that runs images (set"));
   AddNode("engine", "docker");
   EXPECT_EQ(PerNode("image"), (Placed{{"engine", 4}}));
   Deploy("command", true);
