@@ -167,8 +167,12 @@ bool AssignmentSet::has_changes() const {
 
 void AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
   if (task->status.state < pb::ASSIGNED) return;
-  // It would run without its image. The orchestrator rejects it.
-  if (forbids_default_ && constraint::AwaitsDefaultExecutor(*task)) return;
+  // It would run without its image. The orchestrator rejects it, unless it is to stop: then only
+  // the agent can end it.
+  if (forbids_default_ && task->desired_state < pb::SHUTDOWN &&
+      constraint::AwaitsDefaultExecutor(*task)) {
+    return;
+  }
   auto [found, fresh] = tasks_.try_emplace(task->id);
   Assigned& assigned = found->second;
   // The agent makes the states above ASSIGNED itself, so it need not be told of them.

@@ -374,6 +374,11 @@ TEST_F(AssignmentsTest, ANodeThatCameBackWithProcessesGetsNoNewTaskForAContainer
   });
   stream = rig.Assignments("n1", session);
   EXPECT_EQ(Told(), std::vector<Names>{Names{"+task:runs"}});
+
+  rig.EditTask("on-its-way", [](Task& task) { task.desired_state = pb::REMOVE; });
+  stream = rig.Assignments("n1", session);
+  const Names both = {"+task:on-its-way", "+task:runs"};
+  EXPECT_EQ(Told(), std::vector<Names>{both});
 }
 
 }  // namespace
