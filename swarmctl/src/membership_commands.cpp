@@ -143,8 +143,16 @@ Status Leave(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("leave"));
   swarmd::v1::LeaveClusterRequest request;
   request.set_force(run.flags.Bool("force"));
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   SWARM_RETURN_IF_ERROR(Change(run, "LeaveCluster", std::move(request)).status());
   run.out += "This node has left its cluster.\n";
+  // A locked manager runs no agent.
+  if (before.state() == State::LOCKED) {
+    run.err +=
+        "Warning: this manager was locked, so it could not end its tasks. They may still run; end "
+        "them yourself, or restart the machine\n";
+  }
   return Status::Ok();
 }
 

@@ -248,7 +248,9 @@ TEST(MembershipTest, ALockedManagerWithoutItsKeyFileWaitsForTheKey) {
 
   // Whoever has lost the key can begin anew.
   ASSERT_TRUE(node.Restart());
-  node.Ok({"leave", "--force"});
+  const Finished left = node.Ctl({"leave", "--force"});
+  EXPECT_EQ(left.code, 0) << left.err;
+  EXPECT_THAT(left.err, HasSubstr("could not end its tasks"));
   node.Ok({"init"});
 }
 
