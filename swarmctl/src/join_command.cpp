@@ -58,9 +58,11 @@ std::string JoinLine(const std::string& address, const std::string& token) {
 
 void WarnOfLoopback(Invocation& run, const std::string& address) {
   if (!address.starts_with("127.") && !address.starts_with("[::1]")) return;
-  run.err += "Warning: " + address +
-             " is an address of this machine alone; for others to join, start the manager with "
-             "--advertise-remote-api\n";
+  run.err +=
+      "Warning: " + address +
+      " is an address of this machine alone; for others to join, give the manager another in "
+      "listen.remote and listen.advertise, or with --listen-remote-api and "
+      "--advertise-remote-api\n";
 }
 
 void Print(Invocation& run, const std::string& role, const std::string& token,

@@ -135,7 +135,7 @@ Result<NodeIdentity> Identities::LoadOrCreate(const IdentityRequest& request) no
   if (!request.join_token.empty()) {
     return Status(Code::kInvalidArgument,
                   "a join token is given, but no join address\nhint: name a manager of the cluster "
-                  "with --join-addr or join.address; without the token a new cluster is made");
+                  "with --join-addr or join.address, or leave the token out");
   }
   RememberKek(request.state_dir, "");
   return Found(files, request.state_dir);

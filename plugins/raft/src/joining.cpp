@@ -53,7 +53,8 @@ Status ExplainJoin(const Status& why, const std::string& manager) {
   if (Unreachable(why)) {
     return with(
         "the other managers have to reach this one: name its address as they see it with "
-        "--advertise-remote-api or listen.advertise, and let no firewall stand in between");
+        "--advertise-remote-api or listen.advertise (swarmctl join: --advertise-addr), and let no "
+        "firewall stand in between");
   }
   if (why.code() == Code::kUnimplemented) {
     return with(
