@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <string_view>
 
@@ -119,16 +120,43 @@ std::string CopyTree(const Descriptor& from, const std::string& to) {
   return "cannot copy the image's files into the volume: " + said.substr(0, said.find('\n'));
 }
 
+// Beside the volume, so that no container can open it.
+std::string FileBeside(const PlanMount& volume, const char* ending) {
+  return supervisor::FolderOf(volume.source) + "/." +
+         volume.source.substr(volume.source.rfind('/') + 1) + ending;
+}
+
+// Containers that start together wait for the first.
+std::string LockVolume(const PlanMount& volume, Descriptor* lock) {
+  const std::string path = FileBeside(volume, ".lock");
+  lock->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  return *lock && flock(lock->get(), LOCK_EX) == 0 ? "" : WithErrno("cannot lock " + path);
+}
+
+// If the marker came back after a crash, the next copy would overwrite the user's data.
+bool RemoveMarker(const std::string& marker) {
+  const Descriptor parent(
+      open(supervisor::FolderOf(marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return (unlink(marker.c_str()) == 0 || errno == ENOENT) && fsync(parent.get()) == 0;
+}
+
+// A container may write to a volume without having filled it, as with `nocopy`. To repeat a failed
+// copy after that would overwrite its data.
+std::string AbandonCopy(const PlanMount& volume) {
+  const std::string marker = FileBeside(volume, ".incomplete");
+  if (access(marker.c_str(), F_OK) != 0) return {};
+  Descriptor lock;
+  if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
+  return RemoveMarker(marker) ? "" : WithErrno("cannot remove " + marker);
+}
+
 // `durable`: the volume outlives the task, so a copy that a crash has cut short must be noticed.
 std::string FillFromImage(const PlanMount& volume, const std::string& path, bool durable) {
   const Descriptor image = OpenInImage(volume.target);
   if (!image || !supervisor::IsFolder(image)) return {};
-  // Containers that start together wait for the first. None of them can open the lock.
-  const std::string own = supervisor::FolderOf(volume.source) + "/." +
-                          volume.source.substr(volume.source.rfind('/') + 1);
-  const Descriptor lock(open((own + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || flock(lock.get(), LOCK_EX) != 0) return WithErrno("cannot lock " + own + ".lock");
-  const std::string marker = own + ".incomplete";
+  Descriptor lock;
+  if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
+  const std::string marker = FileBeside(volume, ".incomplete");
   std::error_code error;
   const bool empty = std::filesystem::is_empty(path, error);
   if (!empty && access(marker.c_str(), F_OK) != 0) return {};
@@ -136,10 +164,7 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   if (!supervisor::WriteAtomically(marker, "", true)) return WithErrno("cannot write " + marker);
   if (std::string why = CopyTree(image, path); !why.empty()) return why;
   const Descriptor filled(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // If the marker came back after a crash, the next copy would overwrite the user's data.
-  const Descriptor parent(
-      open(supervisor::FolderOf(marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (syncfs(filled.get()) != 0 || unlink(marker.c_str()) != 0 || fsync(parent.get()) != 0) {
+  if (syncfs(filled.get()) != 0 || !RemoveMarker(marker)) {
     return WithErrno("cannot write the image's files to the volume");
   }
   return {};
@@ -171,6 +196,9 @@ std::string PrepareVolume(const std::string& task_folder, supervisor::Place* pla
   if (volume.copy_image && volume.subpath.empty() && access(path.c_str(), W_OK) == 0) {
     const bool named = !volume.source.starts_with(task_folder + "/");
     if (std::string why = FillFromImage(volume, path, named); !why.empty()) return why;
+  }
+  if (!volume.read_only) {
+    if (std::string why = AbandonCopy(volume); !why.empty()) return why;
   }
   // Containers write to volumes, so a link in the subpath must not lead out of it.
   const Descriptor part = supervisor::OpenBelow(path, "./" + volume.subpath, RESOLVE_BENEATH);

@@ -60,6 +60,17 @@ TEST_P(MountsTest, ACopyThatWasCutShortIsRepeated) {
   EXPECT_FALSE(std::filesystem::exists(rig_.folder() + "/volumes/.data.incomplete"));
 }
 
+TEST_P(MountsTest, ACopyIsNotRepeatedOverAContainersData) {
+  AddData();
+  WriteText(rig_.folder() + "/volumes/.data.incomplete", "");
+  auto& options = *AddMount(pb::Mount::VOLUME, "data", "/data").mutable_volume_options();
+  options.set_nocopy(true);
+  EXPECT_EQ(OutputOf("echo own > /data/file"), "");
+  Forget();
+  options.set_nocopy(false);
+  EXPECT_EQ(OutputOf("cat /data/file"), "own\n");
+}
+
 TEST_P(MountsTest, TheImagesVolumesAreWritableOnAReadOnlyRoot) {
   AddData();
   config().volumes = {"/data/"};
