@@ -85,6 +85,14 @@ void ProcessCore::Claim(const std::string& task_id) {
   if (!swept_) claimed_.insert(task_id);
 }
 
+void ProcessCore::Dismiss(const std::string& task_id) {
+  loop_->Post([this, task_id] {
+    if (!TaskFolder(files_, FolderOf(task_id)).Inspect().alive()) return;
+    logger_.Warn("Removing a running task that this node now refuses", {{"task.id", task_id}});
+    SweepOrphan(task_id);
+  });
+}
+
 Status ProcessCore::Launch(const std::string& task_id, const std::string& plan) {
   SWARM_ASSIGN_OR_RETURN(LaunchedHelper helper,
                          supervisor::Launch(helper_, FolderOf(task_id), plan));
@@ -142,12 +150,13 @@ void ProcessCore::SweepOrphans() {
   const auto folders = files_.List(rules_.state_dir + "/tasks");
   if (!folders.ok()) return;
   for (const std::string& task_id : *folders) {
-    if (!claimed.contains(task_id)) SweepOrphan(task_id);
+    if (claimed.contains(task_id)) continue;
+    logger_.Warn("Removing a task that nobody knows", {{"task.id", task_id}});
+    SweepOrphan(task_id);
   }
 }
 
 void ProcessCore::SweepOrphan(const std::string& task_id) {
-  logger_.Warn("Removing a task that nobody knows", {{"task.id", task_id}});
   ProcessController& task = *orphans_.emplace_back(make_orphan_(task_id));
   task.Shutdown([this, &task, task_id](const StepResult&) {
     task.Remove([this, task_id](const StepResult& result) {

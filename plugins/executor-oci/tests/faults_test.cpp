@@ -73,6 +73,20 @@ TEST_P(FaultsTest, AContainerIsTakenOverWithoutItsImageOrItsRuntime) {
   EXPECT_EQ(Run(&Controller::Shutdown).exit_code, 7);
 }
 
+TEST_P(FaultsTest, AContainerThatIsNoLongerAllowedIsStopped) {
+  rig_.options().allowance = *privileges::Allowance::Parse({"all"});
+  rig_.Restart();
+  Label("swarm.devices", "/dev/kmsg");
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(StartUp().status.ok());
+  Close();
+  rig_.options().allowance = privileges::Allowance();
+  rig_.Restart();
+  EXPECT_FALSE(TryMake().ok());
+  EXPECT_TRUE(Eventually([&] { return View().state == supervisor::ProcessState::kAbsent; }));
+  EXPECT_THAT(Leftovers(), IsEmpty());
+}
+
 TEST_P(FaultsTest, ARestartBetweenAnyTwoStepsStartsItOnce) {
   MakeShell("echo once");
   ASSERT_TRUE(Run(&Controller::Prepare).status.ok());

@@ -53,6 +53,8 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   }
   // [any] The task has an owner, so its folder is no orphan.
   void Claim(const std::string& task_id);
+  // [any] The task gets no controller, so it is stopped and removed if it runs.
+  void Dismiss(const std::string& task_id);
 
   // Starts the task's process through the helper program, which takes a moment.
   Status Launch(const std::string& task_id, const std::string& plan);
