@@ -1,9 +1,13 @@
 #include "supervisor/process_core.h"
 
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "companion/program.h"
@@ -17,6 +21,16 @@ namespace {
 
 // Far longer than a task's process takes to enter the group that was made for it.
 constexpr Duration kSecondLook = std::chrono::seconds(10);
+// A start takes a moment, unless it fills a volume or waits for a file server.
+constexpr std::int64_t kNanosForLaunches = 5'000'000'000;
+
+// The child only waits for the supervisor, which goes on without it.
+void KillIfLate(std::int32_t child, std::int64_t deadline) {
+  const std::int64_t left = std::max<std::int64_t>(deadline - SteadyNanos(), 0) / 1'000'000;
+  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));
+  pollfd ended{process.get(), POLLIN, 0};
+  if (poll(&ended, 1, static_cast<int>(left)) != 1) kill(child, SIGKILL);
+}
 
 }  // namespace
 
@@ -69,8 +83,10 @@ void ProcessCore::Stop() {
   loop_->Stop();
   watcher_.Stop();
   // They are on their way to the background; not to leave zombies.
+  const std::int64_t deadline = SteadyNanos() + kNanosForLaunches;
   for (auto& [task_id, launching] : launching_) {
     launching.watch.reset();
+    KillIfLate(launching.helper.pid, deadline);
     (void)Finish(std::move(launching.helper));
   }
   launching_.clear();

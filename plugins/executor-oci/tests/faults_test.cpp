@@ -1,6 +1,8 @@
 // What goes wrong around a container, and what is left afterwards.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <signal.h>
+#include <sys/file.h>
 
 #include "oci_rig.h"
 #include "supervisor/proc_stat.h"
@@ -109,6 +111,27 @@ TEST_P(FaultsTest, ANetworkThatFailsKeepsTheCommandFromRunning) {
   EXPECT_EQ(FailureOf("echo ran"), "port 80 is taken");
   EXPECT_THAT(Leftovers(), IsEmpty());
   EXPECT_EQ(Output(), "");
+}
+
+using SlowStartTest = OciFixture;
+
+TEST_F(SlowStartTest, ItDoesNotKeepTheNodeFromStopping) {
+  WriteText(rig_.AddLayer() + "/data/file", "image\n");
+  AddMount(pb::Mount::VOLUME, "data", "/data");
+  const std::string path = rig_.folder() + "/volumes/.data.lock";
+  supervisor::Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  ASSERT_EQ(flock(lock.get(), LOCK_EX), 0);
+  MakeShell("cat /data/file");
+  ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+  const Pending first = Begin(&Controller::Start);
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(rig_.TaskFile("bundle")); }));
+  Close();
+  rig_.Restart();
+  lock.Reset();
+  ASSERT_TRUE(TryMake().ok());
+  ASSERT_TRUE(Eventually([&] { return View().alive(); }));
+  EXPECT_TRUE(RunToEnd().status.ok());
+  EXPECT_EQ(Output(), "image\n");
 }
 
 using ImageFaultsTest = OciFixture;
