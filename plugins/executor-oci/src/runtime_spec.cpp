@@ -246,10 +246,11 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   json annotations = json::object();
   if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
+  // The root is relative to the bundle, because runc refuses a path with a symbolic link in it.
   out.config = Dump({{"ociVersion", "1.0.2"},
                      {"annotations", std::move(annotations)},
                      {"hostname", plan.hostname},
-                     {"root", {{"path", bundle + "/rootfs"}, {"readonly", plan.read_only}}},
+                     {"root", {{"path", "rootfs"}, {"readonly", plan.read_only}}},
                      {"mounts", Mounts(plan, bundle, privileged, init)},
                      {"linux", std::move(section)}});
   return out;
