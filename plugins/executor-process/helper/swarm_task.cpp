@@ -52,6 +52,13 @@ class ProcessWorkload final : public Workload {
     if (plan.own_network) {
       if (std::string why = EnterNewNetwork(); !why.empty()) return why;
     }
+    Streams streams = request.streams;
+    Descriptor null;
+    // Unlike the pipes, any user can open it again as /dev/stdout.
+    if (!plan.keep_output) {
+      null.Reset(open("/dev/null", O_WRONLY | O_CLOEXEC));
+      if (null) streams.output = streams.errors = null.get();
+    }
     int go[2];
     int report[2];
     if (pipe2(go, O_CLOEXEC) != 0 || pipe2(report, O_CLOEXEC) != 0) {
@@ -66,7 +73,7 @@ class ProcessWorkload final : public Workload {
     if (command_ == 0) {
       go_.Reset();
       request.let_go();
-      RunCommand(around_, request.streams, go[0], report[1]);
+      RunCommand(around_, streams, go[0], report[1]);
     }
     created->pid = command_;
     return {};

@@ -151,7 +151,7 @@ TEST_F(LogsTest, ATaskMaySizeItsOwnOutputOrKeepNone) {
   driver.set_name("none");
   container().clear_command();
   container().clear_args();
-  EXPECT_EQ(OutputOf("echo unheard"), "");
+  EXPECT_EQ(OutputOf("echo unheard; test -c /dev/stdout"), "");
 }
 
 }  // namespace
