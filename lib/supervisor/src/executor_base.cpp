@@ -122,8 +122,11 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   }
   core_->Claim(id);
-  SWARM_ASSIGN_OR_RETURN(auto controller, Control(task, std::move(dependencies)));
-  return std::unique_ptr<Controller>(std::move(controller));
+  auto controller = Control(task, std::move(dependencies));
+  if (controller.ok()) return std::unique_ptr<Controller>(*std::move(controller));
+  // It may run from before a change of the settings. The agent reports it as failed.
+  core_->Dismiss(id);
+  return controller.status();
 }
 
 void ExecutorBase::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {

@@ -127,11 +127,7 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
 
 Result<std::unique_ptr<supervisor::ProcessController>> OciExecutor::Control(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) {
-  if (Status refused = CheckContainerTask(task, core()->rules(), *host_); !refused.ok()) {
-    // It may run from before a change of the settings. The agent reports it as failed.
-    core()->Dismiss(task.id());
-    return refused;
-  }
+  SWARM_RETURN_IF_ERROR(CheckContainerTask(task, core()->rules(), *host_));
   return std::unique_ptr<supervisor::ProcessController>(
       std::make_unique<ContainerController>(core(), host_, task, std::move(dependencies)));
 }
