@@ -62,7 +62,9 @@ class OutsideTest : public testing::Test {
         Shell("cmake -G Ninja -S '" + source + "' -B '" + build + "' -DCMAKE_PREFIX_PATH='" +
               folder_ + "/prefix' -DCMAKE_CXX_FLAGS='-O0 -Werror' " + Launcher());
     EXPECT_EQ(configured.code, 0) << configured.output;
-    const Finished built = Shell("cmake --build '" + build + "'");
+    const Finished built = Shell(
+        // The folder's name is new in each run, and must not keep ccache from knowing the sources.
+        "CCACHE_BASEDIR='" + folder_ + "' CCACHE_NOHASHDIR=true cmake --build '" + build + "'");
     EXPECT_EQ(built.code, 0) << built.output;
     return build + "/plugins";
   }
