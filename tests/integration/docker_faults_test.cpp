@@ -132,10 +132,13 @@ TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
   const auto containers = rig_->Running("web");
   disk_->Fill();
   ASSERT_EQ(rig_->manager.Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
-  const std::string rejected = TaskIn("REJECTED");
-  ASSERT_NE(rejected, "") << rig_->manager.log();
-  EXPECT_THAT(TaskField(rig_->manager, rejected, "Error"),
-              testing::HasSubstr("no space left on device"));
+  // Tasks are replaced so quickly that one may leave the history before it is inspected.
+  std::string error;
+  ASSERT_TRUE(Eventually([&] {
+    error = TaskField(rig_->manager, TaskIn("REJECTED"), "Error");
+    return !error.empty();
+  })) << rig_->manager.log();
+  EXPECT_THAT(error, testing::HasSubstr("no space left on device"));
   EXPECT_EQ(rig_->Running("web"), containers) << "what runs is left alone";
   disk_->Free();
   EXPECT_TRUE(Runs(5)) << rig_->manager.log();
