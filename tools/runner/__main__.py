@@ -82,7 +82,8 @@ def main() -> int:
         return 1
     run = Run(Options(arguments.names, limits(arguments.jobs), arguments.repeat, arguments.load,
                       not arguments.no_build), allowed)
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    # A shell starts a background job with SIGINT and SIGQUIT ignored, and the suites would inherit that.
+    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
         signal.signal(number, signal.default_int_handler)
     try:
         run.run(chosen)
