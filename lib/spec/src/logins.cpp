@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/json.h"
 #include "registry/login.h"
 #include "registry/reference.h"
-#include "base/json.h"
 
 namespace swarm::services {
 namespace {
@@ -28,8 +28,7 @@ std::string EncodeLogin(const registry::Login& login, const std::string& address
   add("password", login.password);
   add("identitytoken", login.identity_token);
   add("registrytoken", login.registry_token);
-  std::string out =
-      registry::EncodeBase64(base::WriteJson(body));
+  std::string out = registry::EncodeBase64(base::WriteJson(body));
   std::ranges::replace(out, '+', '-');
   std::ranges::replace(out, '/', '_');
   return out;

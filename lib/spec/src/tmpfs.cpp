@@ -5,7 +5,6 @@
 
 #include "base/json.h"
 
-
 namespace swarm::mount_options {
 namespace {
 
