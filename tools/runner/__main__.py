@@ -8,6 +8,7 @@ import textwrap
 from pathlib import Path
 
 import stages
+from jobs import STOP_SIGNALS
 from results import AllowedSkips
 from run import Options, Run, say
 from schedule import Limits
@@ -83,7 +84,7 @@ def main() -> int:
     run = Run(Options(arguments.names, limits(arguments.jobs), arguments.repeat, arguments.load,
                       not arguments.no_build), allowed)
     # A shell starts a background job with SIGINT and SIGQUIT ignored, and the suites would inherit that.
-    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
+    for number in STOP_SIGNALS:
         signal.signal(number, signal.default_int_handler)
     try:
         run.run(chosen)

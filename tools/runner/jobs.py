@@ -1,4 +1,5 @@
 """One run of one suite: its process, its output and its logs."""
+import contextlib
 import enum
 import os
 import shutil
@@ -6,9 +7,26 @@ import signal
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from suites import Suite
+
+STOP_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT)
+
+
+@contextlib.contextmanager
+def uninterrupted() -> Iterator[None]:
+    """Defers an interruption until the end of the block. A signal mask would be inherited by children."""
+    caught: list[int] = []
+    handlers = {number: signal.signal(number, lambda got, _: caught.append(got)) for number in STOP_SIGNALS}
+    try:
+        yield
+    finally:
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+        if caught:
+            raise KeyboardInterrupt
 
 
 class Kind(enum.Enum):
@@ -58,7 +76,8 @@ class Job:
         environment.update(GTEST_OUTPUT=f"xml:{self.report.absolute()}", SWARM_TEST_LOGS=self._live_logs)
         through = ["nice", "-n", "5"] if self.kind is Kind.VIRTUAL else []
         try:
-            with self.output.open("wb") as output:
+            # The suite runs before Popen returns. If that were interrupted, nobody would end it.
+            with uninterrupted(), self.output.open("wb") as output:
                 self._process = subprocess.Popen(
                     through + self.suite.command, cwd=self.suite.directory, env=environment, process_group=0,
                     stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
