@@ -21,8 +21,8 @@ class SupervisedRig : public conformance::ThreadedRig {
  public:
   ~SupervisedRig() override { (void)runtime_->files().RemoveAll(folder_); }
   static std::string NewFolder() {
-    char name[] = "/tmp/swarm-process-XXXXXX";
-    const std::string path = mkdtemp(name);
+    std::string name = testing::TempDir() + "swarm-process-XXXXXX";
+    const std::string path = mkdtemp(name.data());
     // Tasks of other users pass through it.
     EXPECT_EQ(chmod(path.c_str(), 0711), 0);
     return path;
