@@ -37,7 +37,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--list", action="store_true", help="show the suites of every stage, and run nothing")
     add("--repeat", type=positive, default=1, metavar="N", help="run each suite N times")
     add("--load", action="store_true", help="keep every core busy while suites run")
-    add("--jobs", type=positive, metavar="N", help="suites that wait, at once (default: two for each core)")
+    add("--jobs", type=positive, metavar="N", help="suites that wait, at once (default: three for each core)")
     add("--no-build", action="store_true", help="use what is built and fetched already")
     add("--soak", action="store_true", help="use full counts of seeds and rounds; takes hours")
     add("--quick", action="store_true", help="has no effect")
@@ -59,7 +59,7 @@ def limits(jobs: int | None) -> Limits:
     cores = len(os.sched_getaffinity(0))
     # Without network namespaces, suites that wait would get in the way of each other's ports.
     apart = subprocess.run(["unshare", "--net", "true"], capture_output=True).returncode == 0
-    return Limits(cores, (jobs or 2 * cores) if apart else 1)
+    return Limits(cores, (jobs or 3 * cores) if apart else 1)
 
 
 def main() -> int:
