@@ -266,13 +266,16 @@ TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) 
   ASSERT_TRUE(disk.mounted());
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_NO_FATAL_FAILURE(LoadImage());
+  const TemporaryFolder shared;
   ASSERT_NO_FATAL_FAILURE(CreateService(
       "writer",
-      "while echo more >> /tmp/file; do echo wrote; sleep 0.01; head -c 5000 /bin/busybox >> "
-      "/tmp/file; done; until echo more >> /tmp/file; do echo refused; sleep 0.1; done; "
-      "while :; do echo END; sleep 0.1; done"));
+      "until [ -e /mnt/full ]; do sleep 0.02; done; "
+      "while sleep 0.1; do cp /bin/busybox /tmp && echo END || touch /mnt/refused; done",
+      {"--mount", "type=bind,source=" + shared / "" + ",target=/mnt"}));
   const std::string writer = node_.Ctl({"task", "ls", "-q"}).out;
   disk.Fill();
+  WriteText(shared / "full", "");
+  ASSERT_TRUE(Eventually([&] { return std::filesystem::exists(shared / "refused"); }));
   ASSERT_NO_FATAL_FAILURE(
       Do({"service", "create", "--name", "late", "--image", "look:1", "--restart-delay", "200ms"}));
   std::string tasks;
