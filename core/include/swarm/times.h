@@ -4,6 +4,7 @@
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/timestamp.pb.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
@@ -32,8 +33,14 @@ inline void SetTimestamp(WallTime time, google::protobuf::Timestamp* out) {
   out->set_nanos(value.nanos);
 }
 
+// About 114 years. Two such durations can be added to the present time without an overflow.
+inline constexpr std::chrono::seconds kMaxStoredDuration = std::chrono::hours(1'000'000);
+
+// Another manager may have stored any value, so longer ones count as kMaxStoredDuration.
 inline Duration ToDuration(const google::protobuf::Duration& duration) {
-  return std::chrono::seconds(duration.seconds()) + std::chrono::nanoseconds(duration.nanos());
+  const std::chrono::seconds seconds(duration.seconds());
+  return std::clamp(seconds, -kMaxStoredDuration, kMaxStoredDuration) +
+         std::chrono::nanoseconds(duration.nanos());
 }
 
 }  // namespace swarm
