@@ -184,8 +184,11 @@ plugins:
     # Time that a manager has to send the first message of a session, or to answer a heartbeat.
     # Allowed: 1ms to 1h.
     rpc_timeout: 5s
-    # How often the agent asks the executor what this node offers. Allowed: 100ms to 24h.
+    # How often the agent asks the executors what this node offers. Allowed: 100ms to 24h.
     describe_interval: 20s
+    # Time without an answer after which an executor gets no new tasks, and those that it has not
+    # started go to other nodes. Allowed: 0s to 24h.
+    unavailable_after: 30s
     # Wait before an operation is retried after a temporary failure. It doubles with each retry.
     # Allowed: 1ms to 1h.
     retry_initial: 1s

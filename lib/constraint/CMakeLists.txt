@@ -1,6 +1,7 @@
 # Placement constraints: checked by the control API, obeyed by the scheduler and the orchestrators.
 swarm_add_library(swarm_constraint
   SOURCES src/address.cpp src/constraint.cpp src/spread.cpp src/needs.cpp src/eligibility.cpp
+          src/availability.cpp
   LINK swarm::api)
 target_link_libraries(swarm_constraint PRIVATE swarm_component swarm_privileges)
 swarm_add_test(constraint_test LABEL unit SOURCES tests/constraint_test.cpp LINK swarm_constraint)

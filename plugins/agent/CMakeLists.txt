@@ -4,6 +4,7 @@ swarm_add_plugin(agent
           src/reporter.cpp src/session.cpp src/state_machine.cpp src/take_over.cpp src/task_log.cpp
           src/task_connection.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
           src/volume_reports.cpp src/volumes.cpp src/worker.cpp src/executor_choice.cpp
+          src/executor_health.cpp
   LINK swarm::api swarm_component swarm_constraint swarm_csi swarm_base swarm_template)
 
 swarm_add_test(agent_parts_test LABEL unit

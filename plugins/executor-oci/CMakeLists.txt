@@ -2,7 +2,7 @@ pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET libseccomp)
 swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
           src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp
-  LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base
+  LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base swarm_constraint
        OpenSSL::Crypto PkgConfig::seccomp)
 
 add_executable(swarm-container

@@ -4,16 +4,14 @@
 #include <utility>
 
 #include "component/nodes.h"
+#include "constraint/availability.h"
 
 namespace swarm::constraint {
-namespace {
 
 bool ClusterRequiresImages(const Reader& reader) {
   const auto clusters = reader.Find<pb::Cluster>(By::All());
   return clusters.ok() && !clusters->empty() && RequiresImages(clusters->front().get());
 }
-
-}  // namespace
 
 Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
     : executor_(service.spec().task(), &service.spec().annotations(),
@@ -30,6 +28,7 @@ Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
 
 bool Eligibility::CanRun(const pb::Node& node) const {
   if (executor_.LackOn(node) != ExecutorNeed::Lack::kNone) return false;
+  if (OutageOf(node.description(), executor_.name())) return false;
   if (!node.description().has_engine()) return true;
   return std::all_of(drivers_.begin(), drivers_.end(), [&node](const std::string& driver) {
     return component::HasPlugin(node, "Network", driver);

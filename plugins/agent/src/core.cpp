@@ -6,6 +6,7 @@
 #include "constraint/needs.h"
 #include "swarm/fingerprint.h"
 #include "swarm/placement.h"
+#include "swarm/task.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::agent {
@@ -23,6 +24,7 @@ Core::Core(Parts parts)
     : parts_(std::move(parts)),
       random_(parts_.runtime.NewRandom()),
       description_(std::make_shared<const pb::NodeDescription>()),
+      health_(parts_.log, parts_.options.unavailable_after),
       roots_(parts_.parameters.tls_info.trust_root()) {}
 
 void Core::MakeVolumes() {
@@ -55,14 +57,17 @@ void Core::Start(Function<void(Status)> done) {
                                                            parts_.options.writer_idle});
   reporter_ = std::make_shared<Reporter>(parts_.post, parts_.log);
   MakeVolumes();
-  worker_ = std::make_shared<Worker>(Worker::Parts{
-      parts_.loop, parts_.post, clock, parts_.log, parts_.options, p.node_id, p.executors,
-      p.networks, writer_, dependencies_, volumes_,
-      [this](const std::string& id, const pb::TaskStatus& s) { reporter_->Report(id, s); },
-      [this](const std::string& id) { reporter_->Forget(id); },
-      [this](const std::string& id) { logs_->OnTask(id); },
-      [this](const std::string& id) { logs_->OnTaskGoing(id); },
-      parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"})});
+  worker_ = std::make_shared<Worker>(
+      Worker::Parts{parts_.loop, parts_.post, clock, parts_.log, parts_.options, p.node_id,
+                    p.executors, p.networks, writer_, dependencies_, volumes_,
+                    [this](const std::string& id, const pb::TaskStatus& s) {
+                      reporter_->Report(id, s);
+                      if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
+                    },
+                    [this](const std::string& id) { reporter_->Forget(id); },
+                    [this](const std::string& id) { logs_->OnTask(id); },
+                    [this](const std::string& id) { logs_->OnTaskGoing(id); },
+                    parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"})});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
       parts_.loop, parts_.post, parts_.log, parts_.options, p.node_id, *worker_});
   // Tasks that were here before need the description for their templates.
@@ -98,55 +103,79 @@ void Core::ConfigureAll(const pb::Node& node) {
   if (parts_.parameters.networks) parts_.parameters.networks->Configure(node);
 }
 
-// `then` runs when the executor has answered, or has not for too long.
+// `then` runs when the default executor has answered, or has not for too long.
 void Core::Describe(Function<void()> then) {
-  if (then) described_ = std::move(then);
-  if (std::exchange(describing_, true)) return;
-  if (parts_.parameters.executors.empty()) {
-    return OnDescribed(Status(Code::kFailedPrecondition, "this node has no executor"));
+  if (then) {
+    described_ = std::move(then);
+    describe_limit_ = parts_.loop.After(parts_.options.rpc_timeout, [this] {
+      auto fired = std::move(describe_limit_);
+      if (described_) std::exchange(described_, nullptr)();
+    });
   }
-  describe_limit_ = parts_.loop.After(parts_.options.rpc_timeout, [this] {
-    auto fired = std::move(describe_limit_);
-    if (described_) std::exchange(described_, nullptr)();
-  });
-  parts_.parameters.executors.front().second->Describe(
-      [weak = weak_from_this(), post = parts_.post](Result<pb::NodeDescription> described) {
-        post([weak, described = std::move(described)] {
-          if (auto self = weak.lock()) self->OnDescribed(described);
-        });
+  if (parts_.parameters.executors.empty()) {
+    return OnDescribed("", Status(Code::kFailedPrecondition, "this node has no executor"));
+  }
+  for (const auto& [name, executor] : parts_.parameters.executors) {
+    if (!health_.BeginAsking(name)) continue;
+    executor->Describe([weak = weak_from_this(), post = parts_.post,
+                        name = name](Result<pb::NodeDescription> described) {
+      post([weak, name, described = std::move(described)] {
+        if (auto self = weak.lock()) self->OnDescribed(name, described);
       });
+    });
+  }
 }
 
-void Core::OnDescribed(const Result<pb::NodeDescription>& described) {
-  describing_ = false;
-  describe_limit_.reset();
+void Core::OnDescribed(const std::string& executor, const Result<pb::NodeDescription>& described) {
   if (stopped_) return;
-  if (!described.ok()) {
-    parts_.log.Warn("The executor cannot describe this node",
-                    {{"error", described.status().ToString()}});
-  }
-  auto fresh = std::make_shared<pb::NodeDescription>(described.ok() ? *described : *description_);
   const AgentParameters& p = parts_.parameters;
-  if (!p.hostname.empty()) fresh->set_hostname(p.hostname);
-  // The last description, kept after an error, has them already.
-  if (described.ok()) {
-    for (const auto& resource : p.generic_resources) {
-      *fresh->mutable_resources()->add_generic() = resource;
-    }
-    // The scheduler keeps tasks away that ask for another one.
-    if (fresh->has_engine()) {
-      auto& labels = *fresh->mutable_engine()->mutable_labels();
-      labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
-      labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
-    }
-    plugins_->Describe(fresh.get());
-    if (p.networks) p.networks->Describe(fresh.get());
+  const bool is_default = p.executors.empty() || executor == p.executors.front().first;
+  health_.OnAnswer(executor, described, parts_.runtime.clock().SteadyNow());
+  if (health_.AnyFailing()) DescribeSoon();
+  auto fresh = std::make_shared<pb::NodeDescription>(*description_);
+  if (is_default && described.ok()) {
+    *fresh = *described;
+    CompleteDescription(fresh.get());
+  } else if (is_default && health_.IsUnavailable(executor) && !fresh->has_engine()) {
+    // Only engine labels can tell the managers.
+    fresh->Clear();
+    fresh->mutable_engine();
+    CompleteDescription(fresh.get());
   }
+  health_.Describe(fresh.get());
+  if (!p.hostname.empty()) fresh->set_hostname(p.hostname);
   *fresh->mutable_tls_info() = p.tls_info;
   description_ = std::move(fresh);
   worker_->SetNode(description_);
-  if (described_) std::exchange(described_, nullptr)();
+  if (is_default && described_) {
+    describe_limit_.reset();
+    std::exchange(described_, nullptr)();
+  }
   if (registered_) OfferAnew();
+}
+
+void Core::CompleteDescription(pb::NodeDescription* description) const {
+  const AgentParameters& p = parts_.parameters;
+  for (const auto& resource : p.generic_resources) {
+    *description->mutable_resources()->add_generic() = resource;
+  }
+  // The scheduler keeps tasks away that ask for another one.
+  if (description->has_engine()) {
+    auto& labels = *description->mutable_engine()->mutable_labels();
+    labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
+    labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
+  }
+  plugins_->Describe(description);
+  if (p.networks) p.networks->Describe(description);
+}
+
+void Core::DescribeSoon() {
+  constexpr Duration kRecheck = std::chrono::seconds(2);
+  if (recheck_timer_ || stopped_) return;
+  recheck_timer_ = parts_.loop.After(kRecheck, [this] {
+    auto fired = std::move(recheck_timer_);
+    Describe(nullptr);
+  });
 }
 
 void Core::ScheduleDescribe() {
@@ -193,6 +222,7 @@ void Core::Stop(Function<void()> done) {
   if (std::exchange(stopped_, true) || !writer_) return done();
   connect_timer_.reset();
   describe_timer_.reset();
+  recheck_timer_.reset();
   describe_limit_.reset();
   if (described_) std::exchange(described_, nullptr)();
   reporter_->End();

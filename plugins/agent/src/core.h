@@ -10,6 +10,7 @@
 
 #include "component/poster.h"
 #include "csi_plugins.h"
+#include "executor_health.h"
 #include "log_subscriptions.h"
 #include "options.h"
 #include "reporter.h"
@@ -50,8 +51,12 @@ class Core : public std::enable_shared_from_this<Core> {
   // Tells executors and networks.
   void ConfigureAll(const pb::Node& node);
   void Describe(Function<void()> then);
-  void OnDescribed(const Result<pb::NodeDescription>& described);
+  void OnDescribed(const std::string& executor, const Result<pb::NodeDescription>& described);
+  // Adds what the agent knows to what the default executor has described.
+  void CompleteDescription(pb::NodeDescription* description) const;
   void ScheduleDescribe();
+  // An executor is in trouble, or may be.
+  void DescribeSoon();
   void EndLeaving(const Status& status);
 
   // connecting.cpp: sessions
@@ -82,7 +87,8 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<const pb::NodeDescription> offered_;      // when the session was opened
   std::unique_ptr<Timer> describe_timer_;
   std::unique_ptr<Timer> describe_limit_;
-  bool describing_ = false;
+  std::unique_ptr<Timer> recheck_timer_;
+  ExecutorHealth health_;
   Function<void()> described_;
 
   std::shared_ptr<Session> session_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "component/times.h"
 #include "swarm/task.h"
 
 namespace swarm::agent {
@@ -12,7 +13,7 @@ LogRequest LogRequest::From(const pb::LogSubscriptionOptions& options) {
   out.follow = options.follow();
   out.tail = options.tail();
   if (options.has_since()) {
-    out.since = options.since().seconds() * 1'000'000'000 + options.since().nanos();
+    out.since = component::BoundedTime(options.since()).time_since_epoch().count();
   }
   if (!options.streams().empty()) {
     const auto has = [&](pb::LogStream stream) {

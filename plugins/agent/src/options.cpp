@@ -21,7 +21,12 @@ constexpr SettingDescriptor kSettings[] = {
      "Time that a manager has to send the first message of a session, or to answer a heartbeat",
      kMillisecond, kHour},
     {"describe_interval", SettingType::kDuration, "20s",
-     "How often the agent asks the executor what this node offers", 100 * kMillisecond, 24 * kHour},
+     "How often the agent asks the executors what this node offers", 100 * kMillisecond,
+     24 * kHour},
+    {"unavailable_after", SettingType::kDuration, "30s",
+     "Time without an answer after which an executor gets no new tasks, and those that it has not "
+     "started go to other nodes",
+     0, 24 * kHour},
     {"retry_initial", SettingType::kDuration, "1s",
      "Wait before an operation is retried after a temporary failure. It doubles with each retry",
      kMillisecond, kHour},
@@ -48,6 +53,7 @@ Options Options::From(const Settings& settings) {
   o.backoff_maximum = settings.GetDuration("backoff_maximum");
   o.rpc_timeout = settings.GetDuration("rpc_timeout");
   o.describe_interval = settings.GetDuration("describe_interval");
+  o.unavailable_after = settings.GetDuration("unavailable_after");
   o.retry_initial = settings.GetDuration("retry_initial");
   o.retry_maximum = settings.GetDuration("retry_maximum");
   o.leave_timeout = settings.GetDuration("leave_timeout");

@@ -13,6 +13,7 @@ struct Options {
   Duration backoff_maximum{};
   Duration rpc_timeout{};
   Duration describe_interval{};
+  Duration unavailable_after{};
   Duration retry_initial{};
   Duration retry_maximum{};
   Duration leave_timeout{};

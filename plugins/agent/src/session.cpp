@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
+#include "swarm/times.h"
 
 namespace swarm::agent {
 namespace {
@@ -63,8 +64,7 @@ void Session::Beat() {
 void Session::OnBeat(const Result<std::shared_ptr<const pb::HeartbeatResponse>>& reply) {
   if (over_) return;
   if (!reply.ok()) return Fail(reply.status());
-  const auto& period = (*reply)->period();
-  Duration wait = std::chrono::seconds(period.seconds()) + Duration(period.nanos());
+  const Duration wait = ToDuration((*reply)->period());
   timer_ = parts_.loop.After(std::max(wait, kShortestPeriod), [this] {
     auto fired = std::move(timer_);
     Beat();

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "component/status_text.h"
 #include "gotext/runes.h"
 #include "swarm/progress.h"
 
@@ -93,7 +94,7 @@ bool TaskRunner::IsReady(const Step& step) {
   const Status missing = parts_.ready();
   if (missing.ok()) return true;
   const pb::TaskStatus before = status_;
-  status_.set_err(missing.message());
+  status_.set_err(component::StatusText(missing.message()));
   Publish(before);
   return false;
 }

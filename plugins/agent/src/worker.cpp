@@ -114,7 +114,8 @@ void Worker::TellKeepers() {
     if (!keeper) continue;
     std::vector<std::string> ids;
     for (const auto& [id, entry] : tasks_) {
-      if (entry.executor != kLostExecutor) ids.push_back(id);
+      // A task without a controller has failed, but may still run from before a restart.
+      if (entry.runner) ids.push_back(id);
     }
     for (const auto& [id, runner] : ending_) ids.push_back(id);
     keeper->Retain(std::move(ids));

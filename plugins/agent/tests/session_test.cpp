@@ -293,5 +293,52 @@ TEST(AgentSessionTest, MissingParametersAreExplained) {
   EXPECT_EQ(AgentUnit::Create(context).status().message(), "the agent knows no managers");
 }
 
+// The reason that the manager has last been told, or "".
+std::string ToldOutage(const Rig& rig, const std::string& executor) {
+  const auto& labels = rig.manager.session_requests.back().description().engine().labels();
+  const auto found = labels.find("swarm.unavailable." + executor);
+  return found == labels.end() ? "" : found->second;
+}
+
+TEST(AgentSessionTest, AnExecutorIsUnavailableOnlyAfterALongOutage) {
+  Rig rig;
+  rig.executor.description->mutable_engine()->set_engine_version("20");
+  const pb::NodeDescription whole = *rig.executor.description;
+  rig.Start();
+  for (int restarts = 0; restarts < 10; ++restarts) {
+    rig.executor.description = Status(Code::kUnavailable, "engine away");
+    rig.sim.RunFor(27s);
+    rig.executor.description = whole;
+    rig.sim.RunFor(3s);
+  }
+  rig.executor.description = Status(Code::kDeadlineExceeded, "busy");
+  rig.sim.RunFor(5min);
+  EXPECT_EQ(rig.manager.sessions.size(), 1u);
+
+  rig.executor.description = Status(Code::kUnavailable, "engine away");
+  rig.sim.RunFor(1min);
+  rig.executor.description = Status(Code::kUnavailable, "in other words");
+  rig.sim.RunFor(1min);
+  EXPECT_EQ(rig.manager.sessions.size(), 2u);
+  EXPECT_EQ(ToldOutage(rig, "fake"), "engine away");
+  EXPECT_EQ(ToldOutage(rig, "other"), "");
+  EXPECT_EQ(rig.manager.session_requests.back().description().engine().engine_version(), "20");
+  rig.executor.description = whole;
+  rig.sim.RunFor(3s);
+  EXPECT_EQ(ToldOutage(rig, "fake"), "");
+}
+
+TEST(AgentSessionTest, AnExecutorThatHasNeverAnsweredOrSaysSoIsUnavailableAtOnce) {
+  Rig rig;
+  rig.executor.description = Status(Code::kUnavailable, "engine away");
+  (*rig.other.description->mutable_engine()->mutable_labels())["swarm.unavailable"] = "no runtime";
+  rig.Start();
+  EXPECT_EQ(ToldOutage(rig, "fake"), "engine away");
+  EXPECT_EQ(ToldOutage(rig, "other"), "no runtime");
+  rig.executor.description = Status(Code::kDeadlineExceeded, "busy");
+  rig.sim.RunFor(1min);
+  EXPECT_EQ(ToldOutage(rig, "fake"), "engine away") << "what it offers is still unknown";
+}
+
 }  // namespace
 }  // namespace swarm::agent

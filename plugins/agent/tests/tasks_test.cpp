@@ -629,5 +629,25 @@ TEST(AgentTasksTest, ProgressIsTheMessageOnceASecondUntilTheOperationEnds) {
   EXPECT_EQ(rig.manager.Newest("t").message(), "preparing");
 }
 
+TEST(AgentTasksTest, ATaskThatIsRefusedAfterARestartIsNotKept) {
+  Rig rig;
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  rig.Stop();
+  rig.executor.refuse = Status(Code::kPermissionDenied, "no longer allowed");
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  EXPECT_EQ(rig.manager.Newest("t").state(), pb::FAILED);
+  EXPECT_THAT(rig.executor.retained.back(), testing::IsEmpty());
+}
+
+TEST(AgentTasksTest, AnErrorIsShortenedAndMadeValidText) {
+  Rig rig;
+  rig.executor.refuse = Status(Code::kUnknown, "\xff" + std::string(5 << 20, 'x'));
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  EXPECT_EQ(rig.manager.Newest("t").err(), "\ufffd" + std::string(4095, 'x'));
+}
+
 }  // namespace
 }  // namespace swarm::agent

@@ -7,6 +7,7 @@
 
 #include <utility>
 
+#include "constraint/availability.h"
 #include "container_controller.h"
 #include "container_setup.h"
 #include "seccomp_profile.h"
@@ -123,6 +124,9 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
   bridge->set_type("Network");
   bridge->set_name("bridge");
   host_->allowance.Describe(description);
+  if (host_->usable.ok()) return;
+  (*description->mutable_engine()->mutable_labels())[std::string(constraint::kUnavailableLabel)] =
+      host_->usable.message();
 }
 
 Result<std::unique_ptr<supervisor::ProcessController>> OciExecutor::Control(

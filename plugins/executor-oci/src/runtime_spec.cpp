@@ -26,8 +26,6 @@ constexpr const char* kInitPath = "/sbin/docker-init";
 
 constexpr std::size_t kMostFilters = 64;
 
-std::string Dump(const json& value) { return base::WriteJson(value); }
-
 json MountEntry(const std::string& target, const char* type, const std::string& source,
                 const Words& options) {
   return {{"destination", target}, {"type", type}, {"source", source}, {"options", options}};
@@ -225,7 +223,7 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   if (!plan.health.command.empty()) {
     json probe = process;
     probe["args"] = plan.health.command;
-    out.probe = Dump(probe);
+    out.probe = base::WriteJson(probe);
   }
   std::string init;
   if (spec.init().value()) {
@@ -234,7 +232,7 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
     process["args"].insert(process["args"].begin(), {kInitPath, "--"});
   }
   process["terminal"] = spec.tty();
-  out.process = Dump(process);
+  out.process = base::WriteJson(process);
 
   json section = LinuxSection(task, plan, privileged);
   section["cgroupsPath"] = "/" + rules.cgroup_parent + "/" + task.id() + rules.group_suffix;
@@ -247,12 +245,12 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
   // The root is relative to the bundle, because runc refuses a path with a symbolic link in it.
-  out.config = Dump({{"ociVersion", "1.0.2"},
-                     {"annotations", std::move(annotations)},
-                     {"hostname", plan.hostname},
-                     {"root", {{"path", "rootfs"}, {"readonly", plan.read_only}}},
-                     {"mounts", Mounts(plan, bundle, privileged, init)},
-                     {"linux", std::move(section)}});
+  out.config = base::WriteJson({{"ociVersion", "1.0.2"},
+                                {"annotations", std::move(annotations)},
+                                {"hostname", plan.hostname},
+                                {"root", {{"path", "rootfs"}, {"readonly", plan.read_only}}},
+                                {"mounts", Mounts(plan, bundle, privileged, init)},
+                                {"linux", std::move(section)}});
   return out;
 }
 

@@ -166,6 +166,9 @@ TEST_F(ImageFaultsTest, ReasonsNameTheCause) {
   EXPECT_THAT(
       FailureOf("true"),
       HasSubstr("this node cannot run containers: the program no-such-runtime is not installed"));
+  pb::NodeDescription node;
+  rig_.executor().Describe([&node](const Result<pb::NodeDescription>& made) { node = *made; });
+  EXPECT_THAT(node.engine().labels().at("swarm.unavailable"), HasSubstr("no-such-runtime"));
 }
 
 }  // namespace

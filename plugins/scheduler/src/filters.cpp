@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "component/nodes.h"
+#include "component/status_text.h"
+#include "constraint/availability.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -31,6 +33,7 @@ constexpr Text kTexts[] = {
      "cannot fulfill requested CSI volume mounts on ", " nodes"},
     {"executor missing on 1 node", "executor missing on ", " nodes"},
     {"no executor for images on 1 node", "no executor for images on ", " nodes"},
+    {"executor unavailable on 1 node", "executor unavailable on ", " nodes"},
 };
 
 std::string Say(const Text& text, int count) {
@@ -106,6 +109,8 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
   const pb::Resources& wanted = task_->spec->resources().reservations();
   generic_ = GenericNeedsOf(wanted);
   enabled_.push_back(Filter::kReady);
+  // Before the others, because a node whose executor has never answered offers nothing.
+  enabled_.push_back(Filter::kUnavailable);
   if (wanted.nano_cpus() != 0 || wanted.memory_bytes() != 0 || !generic_.empty()) {
     enabled_.push_back(Filter::kResources);
   }
@@ -142,6 +147,8 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
       return executor_.LackOn(node) == Lack::kNone;
     case Filter::kImages:
       return !state.ignores_images();
+    case Filter::kUnavailable:
+      return !constraint::OutageOf(node.description(), executor_.name());
     case Filter::kPlatform:
       return HasPlatform(task_->spec->placement(), node);
     case Filter::kHostPort:
@@ -162,6 +169,7 @@ Verdict Pipeline::Judge(const NodeState& node) const {
   for (const Filter filter : enabled_) {
     if (Passes(filter, node)) continue;
     if (filter == Filter::kPlugins) return {filter, FirstMissing(plugins_, node.node())};
+    if (filter == Filter::kUnavailable) return {filter, 0, false, node.shared()};
     if (filter != Filter::kConstraints) return {filter};
     const auto unmet = std::find_if(
         constraints_.begin(), constraints_.end(),
@@ -204,8 +212,8 @@ void Verdicts::Set(NodeIndex node, Verdict verdict) {
     if (v.filter == Filter::kConstraints) count_part(unmet_, v.part, by);
     if (v.filter == Filter::kPlugins) count_part(missing_, v.part, by);
   };
-  count(std::exchange(by_node_[node], verdict), -1);
   count(verdict, 1);
+  count(std::exchange(by_node_[node], std::move(verdict)), -1);
 }
 
 std::string Verdicts::Unmet(const pb::Placement& placement) const {
@@ -240,6 +248,15 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
   }
   if (refuses(Filter::kExecutor)) add(pipeline.executor().Advice(Lack::kExecutor));
   if (refuses(Filter::kImages)) add(pipeline.executor().Advice(Lack::kImages));
+  if (refuses(Filter::kUnavailable)) {
+    constexpr std::size_t kLongest = 400;
+    const auto first = std::ranges::find(by_node_, Filter::kUnavailable, &Verdict::filter);
+    const pb::NodeDescription& node = first->unavailable->description();
+    const auto outage = constraint::OutageOf(node, pipeline.executor().name());
+    out += component::StatusText("; executor " + std::string(outage->executor) + " on " +
+                                     node.hostname() + ": " + std::string(outage->reason),
+                                 kLongest);
+  }
   return out;
 }
 

@@ -28,6 +28,7 @@ enum class Filter : std::uint8_t {
   kVolumes,
   kExecutor,
   kImages,
+  kUnavailable,
   kJudge,  // of a plugin
   kNone,   // passes all
 };
@@ -37,6 +38,7 @@ struct Verdict {
   Filter filter = Filter::kNone;  // the first one that it fails
   std::size_t part = 0;           // the number of the constraint, plugin or judge that refuses it
   bool if_needed = false;         // it may have the task, but others should come first
+  NodePtr unavailable = nullptr;  // for kUnavailable: the node, which has the reason
 };
 
 // What filters look at besides the task and the node. Null: the cluster has none.
@@ -96,7 +98,7 @@ class Verdicts {
   // "; unmet: node.labels.zone == eu-1", the constraints that keep most nodes away first; or "".
   std::string Unmet(const pb::Placement& placement) const;
   // "; missing: network driver overlay (…)": the executor and the plugin that most nodes lack, each
-  // with its cure; or "".
+  // with its cure; then why the executor of one node is unavailable; or "".
   std::string Missing(const Pipeline& pipeline) const;
 
  private:

@@ -12,14 +12,17 @@
 
 namespace swarm::constraint {
 
+// RequiresImages for the cluster in the store.
+bool ClusterRequiresImages(const Reader& reader);
+
 // Read once for a service, then asked about each node.
 class Eligibility {
  public:
   Eligibility(const pb::Service& service, const Reader& reader);
   // The service's constraints.
   bool Allows(const pb::Node& node) const { return Match(constraints_, node); }
-  // Whether the node has the service's executor and can join its networks. If not, a task there
-  // would wait for good, and with it everyone who waits for the service.
+  // Whether the service's executor is available on the node, and the node can join its networks.
+  // If not, a task there would wait, and with it everyone who waits for the service.
   bool CanRun(const pb::Node& node) const;
 
  private:

@@ -1,0 +1,33 @@
+// Executors that a node has, but that cannot run tasks at present.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "swarm/task.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::constraint {
+
+// The engine label with which an executor tells its agent why it cannot run tasks.
+inline constexpr std::string_view kUnavailableLabel = "swarm.unavailable";
+// The agent tells the managers with an engine label of this prefix and the executor's name.
+inline constexpr std::string_view kUnavailablePrefix = "swarm.unavailable.";
+
+// Valid as long as the description.
+struct Outage {
+  std::string_view executor;
+  std::string_view reason;
+};
+
+bool HasOutage(const pb::NodeDescription& node);
+// An empty `executor` stands for the node's default.
+std::optional<Outage> OutageOf(const pb::NodeDescription& node, std::string_view executor);
+void ClearOutages(pb::NodeDescription* node);
+
+// Whether the task has not begun to start and cannot, because its executor on `node` is
+// unavailable. Such a task is given up like one on a node that is down.
+bool IsStranded(const Task& task, const pb::Node& node);
+
+}  // namespace swarm::constraint

@@ -1,0 +1,71 @@
+#include "executor_health.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "component/status_text.h"
+#include "constraint/availability.h"
+
+namespace swarm::agent {
+
+bool ExecutorHealth::BeginAsking(const std::string& executor) {
+  return !std::exchange(states_[executor].asking, true);
+}
+
+void ExecutorHealth::OnAnswer(const std::string& executor,
+                              const Result<pb::NodeDescription>& answer, SteadyTime now) {
+  constexpr std::size_t kLongestReason = 300;
+  State& state = states_[executor];
+  state.asking = false;
+  if (!answer.ok() && !state.failing_since) {
+    log_.Warn("The executor cannot describe this node",
+              {{"executor", executor}, {"error", answer.status().ToString()}});
+  }
+  std::string reason;
+  // Other errors do not say that tasks cannot run.
+  if (answer.status().code() == Code::kUnavailable) {
+    if (!state.failing_since) state.failing_since = now;
+    if (state.answered && now - *state.failing_since < patience_) return;
+    reason = answer.status().message().empty() ? "no answer" : answer.status().message();
+  } else if (!answer.ok() && !state.answered && state.failing_since) {
+    // Nothing is known yet of what it offers.
+    return;
+  } else {
+    state.answered = true;
+    state.failing_since.reset();
+  }
+  if (answer.ok()) {
+    const auto& labels = answer->engine().labels();
+    const auto own = labels.find(std::string(constraint::kUnavailableLabel));
+    if (own != labels.end()) reason = own->second;
+  }
+  // The first reason stays, because each change of the description renews the session.
+  if (reason.empty() == state.reason.empty()) return;
+  state.reason = component::StatusText(reason, kLongestReason);
+  if (reason.empty()) return log_.Info("The executor is available again", {{"executor", executor}});
+  log_.Warn("The executor is unavailable and gets no new tasks",
+            {{"executor", executor}, {"reason", state.reason}});
+}
+
+bool ExecutorHealth::AnyFailing() const {
+  return std::ranges::any_of(states_,
+                             [](const auto& one) { return one.second.failing_since.has_value(); });
+}
+
+bool ExecutorHealth::IsUnavailable(const std::string& executor) const {
+  const auto found = states_.find(executor);
+  return found != states_.end() && !found->second.reason.empty();
+}
+
+void ExecutorHealth::Describe(pb::NodeDescription* description) const {
+  if (!description->has_engine()) return;
+  constraint::ClearOutages(description);
+  auto& labels = *description->mutable_engine()->mutable_labels();
+  labels.erase(std::string(constraint::kUnavailableLabel));
+  for (const auto& [executor, state] : states_) {
+    if (state.reason.empty()) continue;
+    labels[std::string(constraint::kUnavailablePrefix) + executor] = state.reason;
+  }
+}
+
+}  // namespace swarm::agent

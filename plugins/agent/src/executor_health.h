@@ -1,0 +1,45 @@
+// Which of a node's executors cannot run tasks, judged by their answers to Describe.
+// Threading: [loop].
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "swarm/executor.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+
+namespace swarm::agent {
+
+class ExecutorHealth {
+ public:
+  // `patience`: how long an executor that has answered before may fail, as during a restart.
+  ExecutorHealth(Logger log, Duration patience) : log_(std::move(log)), patience_(patience) {}
+
+  // False if the executor's last answer is still to come.
+  bool BeginAsking(const std::string& executor);
+  void OnAnswer(const std::string& executor, const Result<pb::NodeDescription>& answer,
+                SteadyTime now);
+
+  // Whether an executor should be asked again soon.
+  bool AnyFailing() const;
+  bool IsUnavailable(const std::string& executor) const;
+  // Replaces the engine labels that name the unavailable executors.
+  void Describe(pb::NodeDescription* description) const;
+
+ private:
+  struct State {
+    bool asking = false;
+    bool answered = false;  // ever
+    std::optional<SteadyTime> failing_since;
+    std::string reason;  // empty: available
+  };
+
+  const Logger log_;
+  const Duration patience_;
+  std::map<std::string, State> states_;
+};
+
+}  // namespace swarm::agent
