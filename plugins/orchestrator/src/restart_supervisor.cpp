@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "component/times.h"
+#include "constraint/availability.h"
 #include "job_rules.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -20,11 +22,13 @@ pb::RestartPolicy PolicyOf(const pb::TaskSpec& spec) {
   return any;
 }
 
-void EraseOne(std::multimap<std::string, std::string>& map, const std::string& key,
-              const std::string& value) {
-  const auto [first, last] = map.equal_range(key);
-  const auto found = std::find_if(first, last, [&](const auto& e) { return e.second == value; });
-  if (found != last) map.erase(found);
+std::vector<std::string> WaitersOf(const std::set<std::pair<std::string, std::string>>& waiting,
+                                   const std::string& id) {
+  std::vector<std::string> out;
+  for (auto it = waiting.lower_bound({id, ""}); it != waiting.end() && it->first == id; ++it) {
+    out.push_back(it->second);
+  }
+  return out;
 }
 
 // Whether an up-to-date task is on its way, or there, in the place of one that has to end: it was
@@ -64,7 +68,8 @@ struct RestartSupervisor::Replacement {
   std::string new_id;  // empty: not replaced
   SlotKey slot;
   Duration delay{};
-  TaskPtr wait_for;  // null: nobody
+  TaskPtr wait_for;    // null: nobody
+  bool counts = true;  // as an attempt of the restart policy
   bool done = false;
   std::shared_ptr<Task> task;
 };
@@ -96,14 +101,18 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     Replacement next;
     next.old_id = id;
     next.slot = SlotOf(*task, mode);
-    const bool again = IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
-                                   : ShouldRestart(*task) && !HasSuccessor(*view, *service, *task);
+    const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
+    // Its replacement is the first start, which the restart policy has no say in.
+    const bool stranded = node && constraint::IsStranded(*task, *node);
+    next.counts = !stranded;
+    const bool again =
+        IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
+                    : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
     if (again) {
-      const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
       const bool drained = node && node->spec().availability() == pb::NodeSpec::DRAIN;
       const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
       next.new_id = context_.NewId();
-      next.delay = drained ? Duration::zero() : DelayAfter(*task);
+      next.delay = drained || stranded ? Duration::zero() : DelayAfter(*task);
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
     }
     plan->push_back(std::move(next));
@@ -132,7 +141,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
                    // exist.
                    for (const Replacement& next : *plan) {
                      if (!next.done || next.new_id.empty()) continue;
-                     if (!IsOfJob(*next.task)) Record(*next.task, context_.Now());
+                     if (next.counts && !IsOfJob(*next.task)) Record(*next.task, context_.Now());
                      StartLater(next.new_id, next.delay, next.wait_for);
                    }
                    done();
@@ -162,9 +171,10 @@ bool RestartSupervisor::Exhausted(const Task& task, const pb::RestartPolicy& pol
   if (task.has_spec_version && task.spec_version != history.spec_version) return false;
   const Duration window = ToDuration(policy.window());
   if (window <= Duration::zero()) return history.total >= policy.max_attempts();
-  const WallTime until = ToWallTime(TaskTimestamp(task));
+  const WallTime until = component::BoundedTime(TaskTimestamp(task));
   const WallTime from = until - window;
   while (!history.times.empty() && history.times.front() <= from) history.times.pop_front();
+  if (history.times.size() < policy.max_attempts()) return false;
   const auto inside = std::count_if(history.times.begin(), history.times.end(),
                                     [until](WallTime time) { return time < until; });
   return static_cast<std::uint64_t>(inside) >= policy.max_attempts();
@@ -190,8 +200,9 @@ void RestartSupervisor::StartLater(const std::string& task_id, Duration delay,
   if (old_task) {
     delayed.old_task_id = old_task->id;
     delayed.old_node_id = old_task->node_id;
+    delayed.until =
+        context_.SteadyNow() + stop_timeout_.value_or(component::StopTimeoutOf(*old_task->spec));
   }
-  delayed.armed = context_.SteadyNow();
   delayed.timer = context_.loop().After(delay, [this, task_id] { DelayOver(task_id); });
   delayed_[task_id] = std::move(delayed);
 }
@@ -204,14 +215,15 @@ bool RestartSupervisor::OldTaskStopped(const Delayed& delayed) const {
   // Not yet on a node when it was shut down: nobody runs it.
   if (old->status.state < pb::ASSIGNED) return true;
   const auto node = view->Get<pb::Node>(old->node_id);
-  return !node || node->status().state() == pb::NodeStatus::DOWN;
+  return !node || node->status().state() == pb::NodeStatus::DOWN ||
+         constraint::IsStranded(*old, *node);
 }
 
 void RestartSupervisor::DelayOver(std::string task_id) {
   const auto found = delayed_.find(task_id);
   if (found == delayed_.end()) return;
   Delayed& delayed = found->second;
-  const Duration left = stop_timeout_ - (context_.SteadyNow() - delayed.armed);
+  const Duration left = delayed.until - context_.SteadyNow();
   if (OldTaskStopped(delayed) || left <= Duration::zero()) return Promote(task_id);
   delayed.over = true;
   waiting_for_task_.emplace(delayed.old_task_id, task_id);
@@ -224,8 +236,8 @@ std::optional<RestartSupervisor::Delayed> RestartSupervisor::TakeDelayed(
   auto found = delayed_.extract(task_id);
   if (found.empty()) return std::nullopt;
   if (found.mapped().over) {
-    EraseOne(waiting_for_task_, found.mapped().old_task_id, task_id);
-    EraseOne(waiting_for_node_, found.mapped().old_node_id, task_id);
+    waiting_for_task_.erase({found.mapped().old_task_id, task_id});
+    waiting_for_node_.erase({found.mapped().old_node_id, task_id});
   }
   return std::move(found.mapped());
 }
@@ -249,19 +261,23 @@ void RestartSupervisor::OnTask(const Event& event) {
   const bool gone = event.change == Change::kRemove;
   if (!gone && !IsTerminal(event.task->status.state)) return;
   if (gone) (void)TakeDelayed(id);
-  std::vector<std::string> freed;
-  const auto [first, last] = waiting_for_task_.equal_range(id);
-  for (auto it = first; it != last; ++it) freed.push_back(it->second);
-  for (const std::string& task_id : freed) Promote(task_id);
+  for (const std::string& task_id : WaitersOf(waiting_for_task_, id)) Promote(task_id);
 }
 
 void RestartSupervisor::OnNode(const Event& event) {
   const auto& node = static_cast<const pb::Node&>(*event.object);
-  if (event.change != Change::kRemove && node.status().state() != pb::NodeStatus::DOWN) return;
-  std::vector<std::string> freed;
-  const auto [first, last] = waiting_for_node_.equal_range(node.id());
-  for (auto it = first; it != last; ++it) freed.push_back(it->second);
-  for (const std::string& task_id : freed) Promote(task_id);
+  const bool lost =
+      event.change == Change::kRemove || node.status().state() == pb::NodeStatus::DOWN;
+  if (!lost && !constraint::HasOutage(node.description())) return;
+  for (const std::string& task_id : WaitersOf(waiting_for_node_, node.id())) {
+    if (lost || OldTaskStopped(delayed_.at(task_id))) Promote(task_id);
+  }
+  if (lost) return;
+  const ViewPtr view = context_.Read();
+  (void)view->FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
+    if (IsWanted(*task) && IsLost(*task, *view)) restart_again_(task->service_id, task->id);
+    return true;
+  });
 }
 
 }  // namespace swarm::orchestrator

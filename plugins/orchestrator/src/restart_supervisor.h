@@ -7,8 +7,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "swarm/component.h"
@@ -20,7 +22,8 @@ namespace swarm::orchestrator {
 // Threading: [loop].
 class RestartSupervisor {
  public:
-  // `restart_again` is asked to queue a restart of a task that failed during its delayed start.
+  // `restart_again` is asked to queue a restart of a task that failed during its delayed start,
+  // or whose executor has become unavailable.
   RestartSupervisor(
       ComponentContext& context, PartsCache& parts,
       Function<void(const std::string& service_id, const std::string& task_id)> restart_again);
@@ -34,7 +37,7 @@ class RestartSupervisor {
   bool ShouldRestart(const Task& task);
 
   // Starts a task that is held after `delay`, and, if `old_task` is given, not before that one has
-  // stopped, its node is lost, or the stop timeout has passed.
+  // stopped, its node is lost, or its grace period is well over.
   void StartLater(const std::string& task_id, Duration delay, const TaskPtr& old_task);
 
   // Takes a restart into account that happened before this leader.
@@ -46,7 +49,7 @@ class RestartSupervisor {
 
   // How long the successor of a task is held.
   static Duration DelayAfter(const Task& old_task);
-  // How long a stop is waited for; shorter in tests.
+  // How long a stop is waited for, whatever the grace period.
   void SetStopTimeoutForTest(Duration timeout) { stop_timeout_ = timeout; }
 
  private:
@@ -54,7 +57,7 @@ class RestartSupervisor {
     std::string service_id;
     std::string old_task_id;  // empty: waits for nobody
     std::string old_node_id;
-    SteadyTime armed;
+    SteadyTime until;            // the old task is waited for no longer
     bool over = false;           // the delay is; now waiting for the old task
     bool restart_after = false;  // it failed already
     std::unique_ptr<Timer> timer;
@@ -65,6 +68,7 @@ class RestartSupervisor {
     std::deque<WallTime> times;
   };
   struct Replacement;
+  using Waiting = std::set<std::pair<std::string, std::string>>;
 
   bool Exhausted(const Task& task, const pb::RestartPolicy& policy);
   // By value: they end the timer whose callback holds the original.
@@ -77,11 +81,11 @@ class RestartSupervisor {
   ComponentContext& context_;
   PartsCache& parts_;
   Function<void(const std::string&, const std::string&)> restart_again_;
-  Duration stop_timeout_ = std::chrono::minutes(1);
+  std::optional<Duration> stop_timeout_;
   std::unordered_map<std::string, Delayed> delayed_;  // by new task
   // Old tasks whose end is waited for, and their nodes: to the new task.
-  std::multimap<std::string, std::string> waiting_for_task_;
-  std::multimap<std::string, std::string> waiting_for_node_;
+  Waiting waiting_for_task_;
+  Waiting waiting_for_node_;
   std::unordered_map<std::string, std::map<SlotKey, History>> history_;  // by service
 };
 

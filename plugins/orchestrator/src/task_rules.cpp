@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "constraint/availability.h"
 #include "service/up_to_date.h"
 
 namespace swarm::orchestrator {
@@ -74,7 +75,9 @@ bool IsInvalid(const pb::Node* node) {
 }
 
 bool IsLost(const Task& task, const Reader& reader) {
-  return !task.node_id.empty() && IsInvalid(reader.Get<pb::Node>(task.node_id).get());
+  if (task.node_id.empty()) return false;
+  const NodePtr node = reader.Get<pb::Node>(task.node_id);
+  return IsInvalid(node.get()) || constraint::IsStranded(task, *node);
 }
 
 bool IsUpToDate(const pb::Service& service, const Task& task, const View& view) {

@@ -54,7 +54,7 @@ using Slot = std::vector<TaskPtr>;
 
 // Missing, down or drained: what it runs must run elsewhere.
 bool IsInvalid(const pb::Node* node);
-// Whether the task is on such a node.
+// Whether the task is on such a node, or cannot start because its executor is unavailable.
 bool IsLost(const Task& task, const Reader& reader);
 
 // Whether the task still is what its service asks for; its node is looked up.

@@ -1,11 +1,13 @@
 #include "updater.h"
 
+#include <google/protobuf/util/field_comparator.h>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "swarm/batch.h"
+#include "swarm/store_errors.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -32,7 +34,28 @@ pb::UpdateConfig DefaultConfig() {
   return config;
 }
 
+// A task of the slot that an earlier update or restart has told to stop, and that may still run.
+TaskPtr StillStopping(const View& view, const std::string& service_id, const SlotKey& slot) {
+  TaskPtr found;
+  FindInSlot(view, service_id, slot, [&](const TaskPtr& task) {
+    const pb::TaskState state = task->status.state;
+    if (IsWanted(*task) || state < pb::STARTING || IsTerminal(state)) return true;
+    const auto node = view.Get<pb::Node>(task->node_id);
+    if (node && node->status().state() != pb::NodeStatus::DOWN) found = task;
+    return !found;
+  });
+  return found;
+}
+
 }  // namespace
+
+bool SameContent(const google::protobuf::Message& a, const google::protobuf::Message& b) {
+  google::protobuf::util::DefaultFieldComparator fields;
+  fields.set_treat_nan_as_equal(true);
+  MessageDifferencer differencer;
+  differencer.set_field_comparator(&fields);
+  return differencer.Compare(a, b);
+}
 
 Updater::Updater(UpdateTools tools, ServicePtr service, ClusterPtr cluster,
                  Function<void(const Updater*)> finished)
@@ -52,9 +75,18 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   for (const Slot& slot : slots) {
     Slot kept = slot.size() == 1 ? slot : WithoutSurplus(*view, slot, surplus);
     if (kept.size() == 2) handing_over_.insert(SlotOf(*kept[0]));
-    if (kept.size() > 1 || !IsUpToDate(*service_, *kept[0], *view))
+    if (kept.size() > 1 || !IsUpToDate(*service_, *kept[0], *view)) {
       pending_.push_back(std::move(kept));
+    } else if (kept[0]->status.state < pb::ASSIGNED) {
+      additional_.insert(kept[0]->id);
+    } else if (kept[0]->status.state == pb::RUNNING) {
+      version_runs_ = true;
+    }
   }
+  // An outdated task without a node would take the room that the update makes.
+  std::stable_partition(pending_.begin(), pending_.end(), [](const Slot& slot) {
+    return slot.size() == 1 && slot[0]->status.state < pb::ASSIGNED;
+  });
   ShutDown(std::move(surplus));
   if (state == UpdateState::PAUSED || state == UpdateState::ROLLBACK_PAUSED) {
     stage_ = Stage::kPaused;
@@ -71,7 +103,7 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   const pb::ServiceSpec& spec = service_->spec();
   const bool configured = rolling_back_ ? spec.has_rollback() : spec.has_update();
   config_ = !configured ? DefaultConfig() : rolling_back_ ? spec.rollback() : spec.update();
-  delay_ = ToDuration(config_.delay());
+  delay_ = std::max(ToDuration(config_.delay()), Duration::zero());
   monitor_ = config_.has_monitor() ? ToDuration(config_.monitor()) : kDefaultMonitor;
   workers_ = config_.parallelism() == 0
                  ? dirty_count_
@@ -182,6 +214,11 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
     // What never got to a node cannot serve meanwhile.
     serves |= task->status.state >= pb::ASSIGNED && !IsTerminal(task->status.state);
   }
+  if (!active->wait_for || active->wait_for->status.state < pb::STARTING) {
+    if (TaskPtr stopping = StillStopping(view, id_, active->key)) {
+      active->wait_for = std::move(stopping);
+    }
+  }
   const bool start_first = config_.order() == pb::UpdateConfig::START_FIRST && serves;
   if (start_first && existing && IsTerminal(existing->status.state)) {
     // About to be restarted: whichever runs in the end takes over.
@@ -197,6 +234,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   active->start_first = start_first && active->await;
   active->new_id = existing ? existing->id : tools_.context.NewId();
   if (active->await) taking_over_.insert(active->new_id);
+  if (active->await && !serves) additional_.insert(active->new_id);
   if (!existing || existing->desired_state < pb::RUNNING) active->start_id = active->new_id;
   return active;
 }
@@ -236,6 +274,11 @@ void Updater::StartSlots(Function<void()> release) {
           self->tools_.context.logger().Warn(
               "update not written", {{"service.id", self->id_}, {"error", status.ToString()}});
         }
+        // Trying again would fail again.
+        if (!self->over() && status.message().starts_with(store_errors::kTooLarge)) {
+          self->Pause(self->rolling_back_ ? UpdateState::ROLLBACK_PAUSED : UpdateState::PAUSED,
+                      "update paused: a task is too large to be stored; make the service smaller");
+        }
         self->Started(*slots);
         release();
       });
@@ -257,13 +300,52 @@ void Updater::Started(const std::vector<ActivePtr>& slots) {
       SlotDone();
       continue;
     }
-    waiting_[active->new_id] = active;
-    // It may have got there while the batch was under way, or its node been lost.
-    if (!IsWanted(*task)) {
-      GivenUp(active->new_id);
-    } else if (task->status.state >= pb::RUNNING) {
-      NewTaskRuns(active->new_id);
+    Await(*task, active);
+  }
+}
+
+// The task may have got there while the batch was under way, or its node been lost.
+void Updater::Await(const Task& task, const ActivePtr& active) {
+  waiting_[task.id] = active;
+  last_awaited_[active->key] = task.id;
+  if (!IsWanted(task)) return GivenUp(task.id);
+  FollowPlacement(task);
+  if (task.status.state >= pb::RUNNING) NewTaskRuns(task.id);
+}
+
+void Updater::FollowPlacement(const Task& task) {
+  const bool own = taking_over_.contains(task.id);
+  blocked_.erase(task.id);
+  skippable_.erase(task.id);
+  if (!IsWanted(task)) {
+    additional_.erase(task.id);
+  } else if (task.status.state >= pb::RUNNING) {
+    surplus_ += additional_.erase(task.id);
+    version_runs_ |= own && task.status.state == pb::RUNNING;
+  } else if (FindsNoNode(task)) {
+    if (!own) additional_.insert(task.id);
+    const auto awaited = waiting_.find(task.id);
+    if (awaited != waiting_.end() && !awaited->second->start_first) {
+      (additional_.contains(task.id) ? skippable_ : blocked_).insert(task.id);
     }
+  }
+  SkipSlotsWithoutNode();
+}
+
+void Updater::SkipSlotsWithoutNode() {
+  // An update of which no task has ever run is not complete.
+  if (version_runs_ || !pending_.empty()) {
+    for (const std::string& id : std::exchange(skippable_, {})) {
+      // Nothing was stopped or started, so there is no reason for the delay.
+      if (waiting_.erase(id) > 0) Later(Duration::zero(), &Updater::WorkerFree);
+    }
+  }
+  while (surplus_ > 0 && !blocked_.empty()) {
+    auto slot = blocked_.extract(blocked_.begin());
+    if (waiting_.erase(slot.value()) == 0) continue;
+    --surplus_;
+    additional_.insert(std::move(slot));
+    SlotDone();
   }
 }
 
@@ -272,13 +354,18 @@ void Updater::OnTask(const Event& event) {
   const Task& task = *event.task;
   if (event.change != Change::kRemove && task.status.state == pb::RUNNING) HandOver(task);
   if (over()) return;
+  // Only the first task of a new slot is not held.
+  if (event.change == Change::kCreate && task.desired_state == pb::RUNNING) {
+    additional_.insert(task.id);
+  }
+  if (event.change != Change::kRemove) FollowPlacement(task);
   if (!taking_over_.contains(task.id)) return;
   if (event.change == Change::kRemove) {
     if (waiting_.contains(task.id)) NewTaskRuns(task.id);
     return;
   }
   if (!IsWanted(task)) return GivenUp(task.id);
-  if (task.status.state == pb::PENDING && !task.status.err.empty()) LookForWaitingLater();
+  if (FindsNoNode(task)) LookForWaitingLater();
   // Its node was removed: it will be given up, which is no failure either.
   if (task.status.state == pb::ORPHANED) return;
   if (task.status.state == pb::RUNNING) {
@@ -297,9 +384,9 @@ void Updater::HandOver(const Task& task) {
   // Given up with its node, and heard of once more.
   if (!IsWanted(task)) return;
   const SlotKey key = SlotOf(task);
-  const auto awaited = std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& entry) {
-    return entry.second->key == key && entry.first != task.id;
-  });
+  const auto last = last_awaited_.find(key);
+  const bool other = last != last_awaited_.end() && last->second != task.id;
+  const auto awaited = other ? waiting_.find(last->second) : waiting_.end();
   if (!handing_over_.contains(key) && awaited == waiting_.end()) return;
   const ViewPtr view = tools_.context.Read();
   if (!IsUpToDate(*service_, task, *view)) return;
@@ -350,8 +437,9 @@ void Updater::GivenUp(const std::string& task_id) {
   if (!next) return SlotDone();
   active->new_id = next->id;
   taking_over_.insert(next->id);
-  waiting_[next->id] = active;
-  if (next->status.state >= pb::RUNNING) NewTaskRuns(next->id);
+  // The room that is missing now was lost with the node, not by the update.
+  if (!active->start_first) additional_.insert(next->id);
+  Await(*next, active);
 }
 
 void Updater::Later(Duration delay, void (Updater::*then)()) {
@@ -426,7 +514,7 @@ void UpdateSupervisor::Update(const ServicePtr& service, const ClusterPtr& clust
   const std::string& id = service->id();
   if (const auto found = updaters_.find(id); found != updaters_.end()) {
     Updater& running = *found->second;
-    if (!running.over() && MessageDifferencer::Equals(running.target().spec(), service->spec())) {
+    if (!running.over() && SameContent(running.target().spec(), service->spec())) {
       running.Keep(*service);
       return;
     }

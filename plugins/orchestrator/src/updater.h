@@ -18,6 +18,14 @@
 
 namespace swarm::orchestrator {
 
+// Unlike MessageDifferencer::Equals, it finds a failure ratio that is not a number equal to itself.
+bool SameContent(const google::protobuf::Message& a, const google::protobuf::Message& b);
+
+// Whether the scheduler has looked for a node in vain.
+inline bool FindsNoNode(const Task& task) {
+  return task.status.state == pb::PENDING && !task.status.err.empty();
+}
+
 // What updaters use. Borrowed; outlives them.
 struct UpdateTools {
   ComponentContext& context;
@@ -78,6 +86,9 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void HandOver(const Task& task);
   void NewTaskRuns(const std::string& task_id);
   void GivenUp(const std::string& task_id);
+  void Await(const Task& task, const ActivePtr& active);
+  void FollowPlacement(const Task& task);
+  void SkipSlotsWithoutNode();
   void SlotDone();
   void WorkerFree();
   void MonitoringOver();
@@ -116,12 +127,22 @@ class Updater : public std::enable_shared_from_this<Updater> {
   std::size_t workers_ = 0;  // that may still begin a slot
   std::size_t busy_ = 0;     // slots under way, delays included
   std::size_t dirty_count_ = 0;
-  std::map<std::string, ActivePtr> waiting_;  // new tasks not yet running
-  std::set<std::string> taking_over_;         // every new task of this update
+  std::map<std::string, ActivePtr> waiting_;     // new tasks not yet running
+  std::map<SlotKey, std::string> last_awaited_;  // finds those by slot; may name one that runs
+  std::set<std::string> taking_over_;            // every new task of this update
   // Where an up-to-date task is on its way, but not awaited, and others serve until it runs.
   std::set<SlotKey> handing_over_;
   std::map<std::string, SteadyTime> running_since_;
   std::set<std::string> failed_;
+
+  // A slot whose new task finds no node holds the update up only if the service has lost a running
+  // task by that. Otherwise a version that fits nowhere would stop all tasks.
+  std::set<std::string> additional_;  // tasks that take the place of none that served
+  std::size_t surplus_ = 0;          // how many of them have started, less the slots skipped for it
+  std::set<std::string> blocked_;    // awaited, without a node, and not additional
+  std::set<std::string> skippable_;  // awaited, without a node, and additional
+  bool version_runs_ = false;        // a task of this version has run
+
   bool will_look_ = false;  // for tasks that find no node
   std::map<std::uint64_t, std::unique_ptr<Timer>> timers_;
   std::uint64_t next_timer_ = 0;

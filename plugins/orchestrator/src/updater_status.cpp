@@ -1,6 +1,4 @@
 // What an updater writes into its service: how it stands, and the return to the previous version.
-#include <google/protobuf/util/message_differencer.h>
-
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,7 +9,6 @@
 namespace swarm::orchestrator {
 namespace {
 
-using google::protobuf::util::MessageDifferencer;
 using UpdateState = pb::UpdateStatus;
 
 // Mostly, a place is found sooner.
@@ -28,7 +25,7 @@ void Updater::WriteService(Function<Status(pb::Service&)> edit) {
         if (!current) return Status::Ok();
         auto changed = std::make_shared<pb::Service>(*current);
         SWARM_RETURN_IF_ERROR((*shared)(*changed));
-        if (MessageDifferencer::Equals(*changed, *current)) return Status::Ok();
+        if (SameContent(*changed, *current)) return Status::Ok();
         return tx.Update(std::move(changed));
       },
       [logger = tools_.context.logger(), id = id_](const Status& status) {
@@ -81,7 +78,7 @@ void Updater::TellWhoWaits() {
   std::string text;
   for (const auto& [id, active] : waiting_) {
     const TaskPtr task = view->GetTask(id);
-    if (!task || task->status.state != pb::PENDING || task->status.err.empty()) continue;
+    if (!task || !FindsNoNode(*task)) continue;
     const SlotKey& key = active->key;
     text = kWaiting + service_->spec().annotations().name() + "." +
            (key.node_id.empty() ? std::to_string(key.number) : key.node_id) +
