@@ -35,6 +35,7 @@ Payload Assignee::Next() {
   }
   message.set_results_in(std::to_string(++sequence));
   set.TakeChanges(&message);
+  if (set.has_changes()) feed->Wake();
   return Payload::Of(std::move(message));
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "constraint/eligibility.h"
 #include "constraint/needs.h"
 
 namespace swarm::dispatcher {
@@ -66,9 +67,7 @@ bool SameForAgent(const Task& a, const Task& b) {
 void AssignmentSet::Load(const Reader& reader) {
   // The default executor changes only with a restart, and so with a new session.
   if (const auto node = reader.Get<pb::Node>(node_id_); node && constraint::IgnoresImages(*node)) {
-    const auto clusters = reader.Find<pb::Cluster>(By::All());
-    forbids_default_ =
-        clusters.ok() && !clusters->empty() && constraint::RequiresImages(clusters->front().get());
+    forbids_default_ = constraint::ClusterRequiresImages(reader);
   }
   // An unknown index would be a defect of the store; a node without tasks is the safe reading.
   if (auto tasks = reader.FindTasks(By::Node(node_id_)); tasks.ok()) {
@@ -264,11 +263,21 @@ void AssignmentSet::Fill(const Key& key, const Item& item, pb::AssignmentChange*
 }
 
 void AssignmentSet::TakeChanges(pb::AssignmentsMessage* out) {
-  std::erase_if(changes_, [&](const auto& change) {
-    if (IsHeldBack(change.first, change.second)) return false;
-    Fill(change.first, change.second, out->add_changes());
-    return true;
-  });
+  // Tasks share their specification here, but each has a copy in a message.
+  constexpr std::size_t kEnoughBytes = 1 << 20;
+  // An agent ends the tasks that a complete message does not name.
+  const bool all = out->type() == pb::AssignmentsMessage::COMPLETE;
+  std::size_t bytes = 0;
+  for (auto change = changes_.begin(); change != changes_.end() && bytes < kEnoughBytes;) {
+    if (IsHeldBack(change->first, change->second)) {
+      ++change;
+      continue;
+    }
+    pb::AssignmentChange* added = out->add_changes();
+    Fill(change->first, change->second, added);
+    if (!all) bytes += added->ByteSizeLong();
+    change = changes_.erase(change);
+  }
 }
 
 void AssignmentSet::TakeAllTasks(pb::TasksMessage* out) {

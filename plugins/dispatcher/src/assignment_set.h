@@ -49,7 +49,8 @@ class AssignmentSet {
   bool waits() const { return !waiting_.empty(); }
 
   bool has_changes() const;
-  // Moves the changes into `out`: dependencies before the tasks that use them.
+  // Moves the changes into `out`: dependencies before the tasks that use them. An incremental
+  // message gets about 1 MiB of them, and the others stay.
   void TakeChanges(pb::AssignmentsMessage* out);
   // For peers of the older protocol, which are sent all tasks each time.
   void TakeAllTasks(pb::TasksMessage* out);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swarm/times.h"
+
 namespace swarm::dispatcher {
 namespace {
 
@@ -78,7 +80,9 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   const auto& period = cluster.spec().dispatcher().heartbeat_period();
   // Too short a period would have every agent call all the time, and expire between two calls.
   constexpr Duration kFloor = std::chrono::milliseconds(100);
-  Duration wanted = std::chrono::seconds(period.seconds()) + Duration(period.nanos());
+  // The period is multiplied by up to 1,000.
+  constexpr Duration kCeiling = std::chrono::hours(24 * 30);
+  const Duration wanted = std::min(ToDuration(period), kCeiling);
   period_ = wanted > Duration::zero() ? std::max(wanted, kFloor) : parts_.options.heartbeat_period;
   pb::SessionMessage common = common_;
   common.set_rootca(cluster.root_ca().ca_cert());

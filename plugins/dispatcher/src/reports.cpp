@@ -1,6 +1,8 @@
 // What agents report of their tasks and volumes.
 #include <utility>
 
+#include "component/status_text.h"
+#include "component/times.h"
 #include "generation/volumes.h"
 #include "hub.h"
 
@@ -11,7 +13,7 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
   auto record = Check(context, request.session_id());
   if (!record.ok()) return reply(record.status());
   ViewPtr view = parts_.store.Read();
-  std::vector<const pb::UpdateTaskStatusRequest::TaskStatusUpdate*> accepted;
+  std::vector<std::pair<const std::string*, pb::TaskStatus>> accepted;  // with the task's id
   for (const auto& update : request.updates()) {
     if (!update.has_status()) continue;
     TaskPtr task = view->GetTask(update.task_id());
@@ -19,18 +21,19 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
     if (task->node_id != (*record)->id) {
       return reply(Status(Code::kPermissionDenied, "cannot update a task not assigned this node"));
     }
+    pb::TaskStatus status = update.status();
+    status.set_message(component::StatusText(status.message()));
+    status.set_err(component::StatusText(status.err()));
     // After each reconnection agents report everything again: what is known costs no write.
-    bool news = writes_->HasTask(task->id) || (task->status.state <= update.status().state() &&
-                                               !SameReport(*task, update.status()));
-    if (news) accepted.push_back(&update);
+    bool news = writes_->HasTask(task->id) ||
+                (task->status.state <= status.state() && !SameReport(*task, status));
+    if (news) accepted.emplace_back(&update.task_id(), std::move(status));
     if (task->status.state < pb::RUNNING && update.status().state() == pb::RUNNING) {
-      const Duration age = parts_.runtime.clock().Now().time_since_epoch() -
-                           std::chrono::seconds(task->created_at.seconds) -
-                           Duration(task->created_at.nanos);
-      scheduling_delay_->Observe(age);
+      scheduling_delay_->Observe(parts_.runtime.clock().Now() -
+                                 component::BoundedTime(task->created_at));
     }
   }
-  for (const auto* update : accepted) writes_->ReportTask(update->task_id(), update->status());
+  for (auto& [task_id, status] : accepted) writes_->ReportTask(*task_id, std::move(status));
   reply(Payload::Of(pb::UpdateTaskStatusResponse()));
 }
 

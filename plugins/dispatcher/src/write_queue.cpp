@@ -6,7 +6,11 @@
 #include <limits>
 #include <utility>
 
+#include "constraint/availability.h"
 #include "generation/volumes.h"
+#include "swarm/placement.h"
+#include "swarm/store_errors.h"
+#include "swarm/times.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -16,12 +20,6 @@ using google::protobuf::util::MessageDifferencer;
 constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 // After a refused batch.
 constexpr Duration kRetryInterval = std::chrono::seconds(1);
-
-TaskTime ToTaskTime(WallTime time) {
-  auto nanos = time.time_since_epoch().count();
-  constexpr std::int64_t kSecond = 1'000'000'000;
-  return {nanos / kSecond, static_cast<std::int32_t>(nanos % kSecond), true};
-}
 
 bool SameContainer(const Task& task, const pb::TaskStatus& report) {
   const TaskContainerStatus* have = task.status.container.get();
@@ -40,6 +38,38 @@ bool SamePorts(const Task& task, const pb::TaskStatus& report) {
 void Complete(NodeReport older, NodeReport* report) {
   if (report->address.empty()) report->address = std::move(older.address);
   if (!report->description) report->description = std::move(older.description);
+}
+
+std::string ExecutorsOf(const pb::NodeDescription& node) {
+  const auto found = node.engine().labels().find(std::string(kExecutorsLabel));
+  return found == node.engine().labels().end() ? "" : found->second;
+}
+
+// An agent that starts while its default executor is unavailable knows nothing of the machine. The
+// node keeps what it offered before, because its tasks would otherwise be rejected as unfit.
+void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* stored) {
+  const bool unknown = !reported.has_platform() && constraint::OutageOf(reported, "");
+  if (!unknown || !stored->has_platform() || ExecutorsOf(reported) != ExecutorsOf(*stored)) {
+    *stored = reported;
+    return;
+  }
+  constraint::ClearOutages(stored);
+  for (const auto& [key, value] : reported.engine().labels()) {
+    (*stored->mutable_engine()->mutable_labels())[key] = value;
+  }
+  if (!reported.hostname().empty()) stored->set_hostname(reported.hostname());
+  *stored->mutable_tls_info() = reported.tls_info();
+}
+
+// Leaves only what the orchestrator needs. False if nothing more was there.
+bool ReduceToState(pb::TaskStatus* status) {
+  constexpr const char* kReduced = "the status is too large to be stored";
+  if (status->err() == kReduced) return false;
+  status->clear_message();
+  status->clear_runtime_status();
+  status->clear_port_status();
+  status->set_err(kReduced);
+  return true;
 }
 
 template <class Map>
@@ -90,7 +120,7 @@ struct WriteQueue::Flight {
     status->set_state(report.state);
     status->set_message(report.message);
     if (!report.address.empty()) status->set_addr(report.address);
-    if (report.description) *node->mutable_description() = *report.description;
+    if (report.description) ApplyDescription(*report.description, node->mutable_description());
     if (MessageDifferencer::Equals(*node, *stored)) return {};
     return tx.Update(std::move(node));
   }
@@ -187,7 +217,7 @@ void WriteQueue::ReportUnpublished(const std::string& volume_id, const std::stri
 
 void WriteQueue::Schedule() {
   if (flight_ || timer_ || pending_.size() == 0) return;
-  const Duration interval = refused_ ? kRetryInterval : parts_.interval;
+  const Duration interval = refused_ && !too_large_ ? kRetryInterval : parts_.interval;
   Duration wait{};
   if (last_flush_) wait = *last_flush_ + interval - parts_.clock.SteadyNow();
   if (wait <= Duration::zero()) return Flush();
@@ -235,6 +265,12 @@ void WriteQueue::Keep(Reports refused, const Status& why) {
                     {{"error", why.ToString()}});
   }
   const bool for_now = why.code() == Code::kResourceExhausted || why.code() == Code::kUnavailable;
+  too_large_ = why.message().starts_with(store_errors::kTooLarge);
+  if (too_large_ && refused.size() == 1 && !refused.tasks.empty() &&
+      ReduceToState(&refused.tasks.begin()->second)) {
+    most_ = kAll;
+    return pending_.PutBack(std::move(refused));
+  }
   if (!for_now && refused.size() <= 1) {
     most_ = kAll;
     if (refused.size() == 0) return;

@@ -86,6 +86,7 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
   std::shared_ptr<Flight> flight_;  // null: nothing is being written
   std::size_t most_;                // reports in the next batch
   bool refused_ = false;            // the last batch
+  bool too_large_ = false;          // why it was refused; waiting would not help
   bool stopped_ = false;
   std::optional<SteadyTime> last_flush_;
   std::unique_ptr<Timer> timer_;

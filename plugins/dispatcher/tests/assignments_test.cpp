@@ -381,5 +381,32 @@ TEST_F(AssignmentsTest, ANodeThatCameBackWithProcessesGetsNoNewTaskForAContainer
   EXPECT_EQ(Told(), std::vector<Names>{both});
 }
 
+TEST_F(AssignmentsTest, LargeChangesComeInPortionsButTheFirstMessageIsWhole) {
+  auto stream = rig.Assignments("n1", session);
+  auto spec = std::make_shared<pb::TaskSpec>();
+  spec->mutable_container()->add_env(std::string(100'000, 'x'));
+  spec->mutable_container()->add_secrets()->set_secret_id("s1");
+  constexpr std::size_t kTasks = 60;
+  rig.store.consensus().Hold();
+  for (std::size_t i = 0; i < kTasks; ++i) {
+    Task task = MakeTask("t" + std::to_string(i), "n1", pb::ASSIGNED);
+    task.spec = spec;
+    rig.store.writer()->Update(
+        [task = std::make_shared<Task>(task)](Transaction& tx) { return tx.CreateTask(task); },
+        [](const Result<Index>& written) { EXPECT_TRUE(written.ok()); });
+  }
+  rig.sim.Settle();
+  rig.store.consensus().StopHolding();
+  rig.sim.Settle();
+  std::size_t changes = 0;
+  for (const auto& message : stream->messages) {
+    EXPECT_LT(message->ByteSizeLong(), 1'200'000u);
+    changes += message->changes().size();
+  }
+  EXPECT_EQ(changes, kTasks + 1);
+  EXPECT_TRUE(stream->messages.at(1)->changes(0).assignment().has_secret());
+  EXPECT_EQ(Changes(*rig.Assignments("n1", session)->messages.at(0)).size(), kTasks + 1);
+}
+
 }  // namespace
 }  // namespace swarm::dispatcher

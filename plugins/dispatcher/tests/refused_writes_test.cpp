@@ -63,17 +63,36 @@ TEST_F(RefusedWritesTest, ANodeThatCouldNotRegisterIsToldSoAndStaysDown) {
   EXPECT_EQ(NodeState(), pb::NodeStatus::DOWN);
 }
 
-TEST_F(RefusedWritesTest, AReportThatIsAtFaultItselfHoldsUpNoOther) {
-  rig_.store.consensus().Hold();
-  ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::RUNNING, "a write under way").ok());
+TEST_F(RefusedWritesTest, LongTextsAreCut) {
   ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::FAILED, std::string(2 << 20, 'x')).ok());
-  ASSERT_TRUE(rig_.Report("n1", session_, "t2", pb::FAILED).ok());
-  rig_.store.consensus().StopHolding();
+  EXPECT_EQ(rig_.store.Read()->GetTask("t1")->status.message, std::string(4096, 'x'));
+}
+
+TEST_F(RefusedWritesTest, AReportThatIsRefusedForGoodIsNotTriedForEver) {
+  Refuse({Code::kInternal, "never"});
+  ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::FAILED).ok());
   rig_.sim.RunFor(5s);
   EXPECT_EQ(State("t1"), pb::RUNNING);
-  EXPECT_EQ(State("t2"), pb::FAILED);
   ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::FAILED).ok());
-  EXPECT_EQ(State("t1"), pb::FAILED) << "and it is not tried for ever";
+  EXPECT_EQ(State("t1"), pb::FAILED);
+}
+
+TEST_F(RefusedWritesTest, AReportThatIsTooLargeHoldsUpNoOtherAndKeepsItsState) {
+  pb::UpdateTaskStatusRequest large;
+  large.set_session_id(session_);
+  auto& update = *large.add_updates();
+  update.set_task_id("t1");
+  update.mutable_status()->set_state(pb::FAILED);
+  update.mutable_status()->mutable_container()->set_container_id(std::string(2 << 20, 'x'));
+  rig_.store.consensus().Hold();
+  ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::RUNNING, "a write under way").ok());
+  ASSERT_TRUE(rig_.Call<pb::UpdateTaskStatusResponse>("n1", "UpdateTaskStatus", large).ok());
+  ASSERT_TRUE(rig_.Report("n1", session_, "t2", pb::FAILED).ok());
+  rig_.store.consensus().StopHolding();
+  rig_.sim.RunFor(100ms);
+  EXPECT_EQ(State("t2"), pb::FAILED);
+  EXPECT_EQ(State("t1"), pb::FAILED);
+  EXPECT_EQ(rig_.store.Read()->GetTask("t1")->status.err, "the status is too large to be stored");
 }
 
 TEST_F(RefusedWritesTest, TasksOfALostNodeAreGivenUpOnceThereIsRoom) {

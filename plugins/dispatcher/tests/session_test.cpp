@@ -348,5 +348,39 @@ TEST(SessionTest, StopsTwiceAndStartsAgain) {
   EXPECT_FALSE(rig.Session("n1")->messages.empty());
 }
 
+TEST(SessionTest, ANodeThatStartsWithoutItsEngineKeepsWhatItOffered) {
+  Rig rig;
+  rig.Start();
+  rig.PutNode("n1");
+  const auto describe = [&rig](const pb::NodeDescription& description) {
+    pb::SessionRequest request;
+    *request.mutable_description() = description;
+    rig.Open<pb::SessionMessage>("n1", "Session", request);
+    return rig.store.Read()->Get<pb::Node>("n1")->description();
+  };
+  pb::NodeDescription whole;
+  (*whole.mutable_engine()->mutable_labels())["swarm.executors"] = "docker";
+  pb::NodeDescription blank = whole;
+  (*blank.mutable_engine()->mutable_labels())["swarm.unavailable.docker"] = "refused";
+  whole.mutable_platform()->set_os("linux");
+  whole.mutable_resources()->set_memory_bytes(5);
+  describe(whole);
+  const pb::NodeDescription kept = describe(blank);
+  EXPECT_EQ(kept.resources().memory_bytes(), 5);
+  EXPECT_TRUE(kept.engine().labels().contains("swarm.unavailable.docker"));
+  EXPECT_FALSE(describe(whole).engine().labels().contains("swarm.unavailable.docker"));
+}
+
+TEST(SessionTest, AHeartbeatPeriodThatOverflowsIsVeryLong) {
+  Rig rig;
+  pb::Cluster cluster = DefaultCluster();
+  cluster.mutable_spec()->mutable_dispatcher()->mutable_heartbeat_period()->set_seconds(INT64_MAX);
+  rig.Put(cluster);
+  rig.Start();
+  const auto beat = rig.Beat("n1", rig.Connect("n1"));
+  ASSERT_TRUE(beat.ok());
+  EXPECT_EQ((*beat)->period().seconds(), 30 * 24 * 3600);
+}
+
 }  // namespace
 }  // namespace swarm::dispatcher
