@@ -6,4 +6,3 @@ swarm_add_plugin(logbroker
 swarm_add_test(logbroker_test LABEL unit
   SOURCES tests/broker_test.cpp tests/flow_test.cpp tests/parts_test.cpp
   LINK logbroker_lib swarm_test_manager)
-swarm_compile_alone(logbroker_lib src/progress.cpp)

@@ -32,9 +32,10 @@ std::string Subscription::IdFor(const std::string& node_id) const {
 Broker::Broker(Parts parts) : parts_(std::move(parts)), random_(parts_.runtime.NewRandom()) {}
 
 void Broker::Start() {
-  watch_ = parts_.store.Watch({{Table::kTask}}, parts_.loop, [this](const CommitPtr& commit) {
-    if (!stopped_) OnCommit(*commit);
-  });
+  watch_ = parts_.store.Watch({{Table::kNode, Table::kTask}}, parts_.loop,
+                              [this](const CommitPtr& commit) {
+                                if (!stopped_) OnCommit(*commit);
+                              });
 }
 
 void Broker::Stop() {
@@ -169,6 +170,9 @@ void Broker::ContinueWhereItWas(Subscription* subscription, const std::string& n
 }
 
 void Broker::OnCommit(const Commit& commit) {
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kNode) OnNode(static_cast<const pb::Node&>(*event.object).id());
+  }
   for (const auto& [id, subscription] : subscriptions_) {
     if (!subscription->selection.follow()) continue;
     for (const Event& event : commit.events) {
@@ -178,6 +182,21 @@ void Broker::OnCommit(const Commit& commit) {
       if (listener) Tell(subscription, *listener);
     }
   }
+}
+
+// The connection to a node that was cut off stays open for a long time.
+void Broker::OnNode(const std::string& node_id) {
+  const auto node = parts_.store.Read()->Get<pb::Node>(node_id);
+  if (node && node->status().state() != pb::NodeStatus::DOWN) return;
+  Disconnect(node_id, {Code::kAborted, "node " + node_id + " is down"});
+  NodeGone(node_id);
+}
+
+void Broker::Disconnect(const std::string& node_id, const Status& why) {
+  const auto listener = listeners_.extract(node_id);
+  if (listener.empty()) return;
+  listener.mapped()->Finish(why);
+  EndPublishersOf(node_id, why);
 }
 
 void Broker::NodeDone(const SubscriptionPtr& subscription, const std::string& node_id,
@@ -214,12 +233,9 @@ Listener* Broker::ListenerOf(const std::string& node_id) const {
 void Broker::Listen(ServerStreamPtr stream) {
   auto caller = CallerOf(*stream->context());
   if (!caller.ok()) return stream->Finish(caller.status());
-  if (auto before = listeners_.extract(*caller); !before.empty()) {
-    // The node has begun anew: what is left of its last connection is dead, whether we have heard
-    // so or not.
-    before.mapped()->Finish({Code::kAborted, "node " + *caller + " listens anew"});
-    EndPublishersOf(*caller);
-  }
+  // The node has begun anew: what is left of its last connection is dead, whether we have heard so
+  // or not.
+  Disconnect(*caller, {Code::kAborted, "node " + *caller + " listens anew"});
   auto listener = std::make_shared<Listener>(parts_.post, *caller, std::move(stream));
   listeners_[*caller] = listener;
   listener->Begin([this, raw = listener.get()] { OnListenerGone(*raw); });
@@ -232,6 +248,10 @@ void Broker::OnListenerGone(const Listener& listener) {
   const std::string node_id = listener.node_id();
   if (ListenerOf(node_id) != &listener) return;
   listeners_.erase(node_id);
+  NodeGone(node_id);
+}
+
+void Broker::NodeGone(const std::string& node_id) {
   std::vector<SubscriptionPtr> all;  // some of them end
   for (const auto& [id, subscription] : subscriptions_) all.push_back(subscription);
   for (const auto& subscription : all) {

@@ -80,7 +80,11 @@ class Broker : public std::enable_shared_from_this<Broker> {
   void NodeDone(const SubscriptionPtr& subscription, const std::string& node_id,
                 std::string why_not = {});
   void End(const std::string& subscription_id);
+  void OnNode(const std::string& node_id);
+  // Ends the node's streams, if it has any.
+  void Disconnect(const std::string& node_id, const Status& why);
   void OnListenerGone(const Listener& listener);
+  void NodeGone(const std::string& node_id);
   Listener* ListenerOf(const std::string& node_id) const;
   // By an id that `node_id` was told; null when there is none.
   SubscriptionPtr Find(const std::string& id, const std::string& node_id) const;
@@ -95,7 +99,7 @@ class Broker : public std::enable_shared_from_this<Broker> {
   void OnHalfClosed(const std::shared_ptr<Publisher>& publisher);
   void EndPublisher(const std::shared_ptr<Publisher>& publisher, const Status& status,
                     std::string why_not = {});
-  void EndPublishersOf(const std::string& node_id);
+  void EndPublishersOf(const std::string& node_id, const Status& why);
 
   Parts parts_;
   std::unique_ptr<Random> random_;

@@ -2,17 +2,14 @@
 
 #include <algorithm>
 
+#include "component/times.h"
+
 namespace swarm::logbroker {
-namespace {
-
-constexpr std::int64_t kNanosASecond = 1'000'000'000;
-
-}  // namespace
 
 bool Progress::Accept(const pb::LogMessage& line) {
   // Lines without a time cannot be told from each other.
   if (!line.has_timestamp()) return true;
-  const std::int64_t time = line.timestamp().seconds() * kNanosASecond + line.timestamp().nanos();
+  const std::int64_t time = component::BoundedTime(line.timestamp()).time_since_epoch().count();
   Mark& mark = marks_[line.context().task_id()];
   if (mark.repeating) {
     if (time < mark.time) return false;

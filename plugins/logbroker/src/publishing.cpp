@@ -123,15 +123,12 @@ void Broker::EndPublisher(const std::shared_ptr<Publisher>& publisher, const Sta
   }
 }
 
-void Broker::EndPublishersOf(const std::string& node_id) {
+void Broker::EndPublishersOf(const std::string& node_id, const Status& why) {
   std::vector<std::shared_ptr<Publisher>> dead;
   for (const auto& publisher : publishers_) {
     if (publisher->node_id() == node_id) dead.push_back(publisher);
   }
-  for (const auto& publisher : dead) {
-    EndPublisher(publisher, {Code::kAborted, "node " + node_id + " listens anew"},
-                 Disconnected(*publisher));
-  }
+  for (const auto& publisher : dead) EndPublisher(publisher, why, Disconnected(*publisher));
 }
 
 }  // namespace swarm::logbroker

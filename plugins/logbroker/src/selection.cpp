@@ -71,9 +71,19 @@ void Selection::Done(const std::string& node_id, std::string why_not) {
 Status Selection::Outcome() const {
   if (reasons_.empty() && unscheduled_.empty()) return Status::Ok();
   std::string all;
-  const auto add = [&all](const std::string& reason) { all += (all.empty() ? "" : ", ") + reason; };
+  // The text travels in a trailer, and gRPC's clients refuse more than 8 KiB of those.
+  constexpr std::size_t kLongest = 2000;
+  std::size_t omitted = 0;
+  const auto add = [&](const std::string& reason) {
+    if (all.size() + reason.size() > kLongest) {
+      ++omitted;
+    } else {
+      all += (all.empty() ? "" : ", ") + reason;
+    }
+  };
   for (const std::string& reason : reasons_) add(reason);
   for (const std::string& id : unscheduled_) add("task " + id + " has not been scheduled");
+  if (omitted > 0) all += " (" + std::to_string(omitted) + " more are not shown)";
   return {Code::kUnknown,
           "warning: incomplete log stream. some logs could not be retrieved for the following "
           "reasons: " +

@@ -384,5 +384,36 @@ TEST(LogBrokerTest, WorkersMayNotReadLogs) {
   EXPECT_EQ(stolen->end->code(), Code::kPermissionDenied);
 }
 
+TEST(LogBrokerTest, ANodeThatGoesDownWithOpenStreamsEndsRequestsWithoutFollow) {
+  Rig rig;
+  rig.PutNode("n1", pb::NodeStatus::READY);
+  auto agent = rig.Listen("n1");
+  auto begun = rig.Subscribe(OfNodes({"n1"}, false));
+  auto unanswered = rig.Subscribe(OfNodes({"n1"}, false));
+  auto following = rig.Subscribe(OfNodes({"n1"}, true));
+  auto publisher = rig.Publish("n1");
+  publisher->Send(Line(agent->messages.at(0)->id(), "n1", "t", "first"));
+  rig.Edit<pb::Node>("n1",
+                     [](auto& node) { node.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+  const std::string warning = std::string(kIncomplete) + "node n1 ";
+  ExpectEnd(begun->end, Code::kUnknown, warning + "disconnected unexpectedly");
+  EXPECT_THAT(Texts(*begun), ElementsAre("first"));
+  ExpectEnd(unanswered->end, Code::kUnknown, warning + "disconnected unexpectedly");
+  ExpectEnd(rig.Subscribe(OfNodes({"n1"}, false))->end, Code::kUnknown,
+            warning + "is not available");
+  EXPECT_FALSE(following->end);
+  EXPECT_FALSE(rig.Listen("n1")->messages.back()->close()) << "it is asked again";
+}
+
+TEST(LogBrokerTest, TheWarningStaysShortHoweverManyNodesAreMissing) {
+  Rig rig;
+  std::vector<std::string> nodes(1000);
+  for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i] = "node-" + std::to_string(i);
+  const auto client = rig.Subscribe(OfNodes(nodes, false));
+  ASSERT_TRUE(client->end);
+  EXPECT_LT(client->end->message().size(), 2200u);
+  EXPECT_THAT(client->end->message(), HasSubstr("more are not shown"));
+}
+
 }  // namespace
 }  // namespace swarm::logbroker
