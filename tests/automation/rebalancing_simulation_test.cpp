@@ -259,5 +259,46 @@ TEST(RebalancingTest, Ends) {
   }
 }
 
+TEST(RebalancingTest, FailingServicesMoveNoHealthyTask) {
+  RebalancingWorld world;
+  world.AddNodes({"a", "b"});
+  world.Lead();
+  std::set<std::string> healthy;
+  for (const char* id : {"w", "x", "y", "z"}) {
+    world.AddService(id, 1);
+    ASSERT_TRUE(world.Until([&] { return world.Running(id).size() == 1; }));
+    healthy.insert(world.Running(id)[0]->id);
+  }
+  // The scheduler sends tasks that have failed often to the nodes in turn.
+  constexpr int kFailing = 7;
+  for (int i = 0; i < kFailing; ++i) world.AddService("bad" + std::to_string(i), 1);
+  for (int round = 0; round < 600; ++round) {
+    const auto tasks = world.Running("bad" + std::to_string(world.sim().random().Below(kFailing)));
+    if (!tasks.empty()) world.SetState(tasks[0]->id, pb::FAILED);
+    world.sim().RunFor(2s);
+  }
+  for (const std::string& id : healthy) {
+    ASSERT_NE(world.GetTask(id), nullptr);
+    EXPECT_EQ(world.GetTask(id)->desired_state, pb::RUNNING);
+  }
+}
+
+TEST(RebalancingTest, TasksThatFailedOnceAttractNoneAndMoveAgainLater) {
+  RebalancingWorld world;
+  world.AddNodes({"a", "b"});
+  world.Lead();
+  world.AddWeb(4);
+  for (const TaskPtr& task : world.Running("web")) {
+    if (task->node_id == "b") world.SetState(task->id, pb::FAILED);
+  }
+  world.sim().RunFor(20min);
+  EXPECT_EQ(world.Tasks("web").size(), 6u) << world.Describe();
+  for (const TaskPtr& task : world.Running("web")) world.SetState(task->id, pb::FAILED);
+  world.sim().RunFor(10s);
+  world.AddNodes({"c", "d"});
+  EXPECT_FALSE(world.Until([&] { return world.Counts().size() > 2; }, 9min));
+  EXPECT_TRUE(world.Until([&] { return world.Counts().size() == 4; }, 5min));
+}
+
 }  // namespace
 }  // namespace swarm::test

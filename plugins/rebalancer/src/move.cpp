@@ -15,8 +15,6 @@ namespace {
 
 // The scheduler refuses a node at once, if it does.
 constexpr Duration kUntilAssigned = std::chrono::seconds(30);
-// As long as the orchestrator waits for a task to stop.
-constexpr Duration kUntilStopped = std::chrono::minutes(1);
 // How long a slot must have had one task, because a restart may be on its way.
 constexpr Duration kUntilQuiet = std::chrono::seconds(10);
 
@@ -92,7 +90,7 @@ Step Move::Next(const View& view, WallTime wall, SteadyTime now) {
 void Move::Taken(bool held, SteadyTime now) {
   if (!held || after_step_ == phase_) return;
   phase_ = after_step_;
-  phase_end_ = now + (phase_ == Phase::kStopping ? kUntilStopped : patience_);
+  phase_end_ = now + (phase_ == Phase::kStopping ? pace_.stop : patience_);
 }
 
 void Move::GiveUp(SteadyTime now, bool failed) {

@@ -26,6 +26,8 @@ struct Pace {
   bool start_first = false;
   // How long a new task is watched before the next one is moved.
   Duration watch{};
+  // How long the old task may take to stop.
+  Duration stop{};
 };
 Pace PaceOf(const pb::ServiceSpec& spec);
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "swarm/times.h"
+#include "component/times.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -12,6 +12,8 @@ namespace {
 constexpr std::size_t kServicesAtOnce = 100;
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kRefusal = std::chrono::minutes(10);
+// For this long after a failure, a slot is expected to fail again.
+constexpr Duration kFailing = std::chrono::minutes(10);
 // Services that were changed are left alone for some seconds.
 constexpr Duration kAfterChange = std::chrono::seconds(10);
 // What is planned is checked again before it begins. But services that have become uneven since are
@@ -46,6 +48,7 @@ void Rebalancer::OnCommit(const Commit& commit) {
     loads_.OnEvent(event);
     if (event.table == Table::kNode) OnNode(event);
     if (event.table != Table::kTask) continue;
+    OnTask(event);
     moved |= std::any_of(moves_.begin(), moves_.end(), [&event](const EntryPtr& entry) {
       return entry->move.tasks().service_id == event.task->service_id;
     });
@@ -63,6 +66,18 @@ void Rebalancer::OnNode(const Event& event) {
   if (changed) planned_.clear();
 }
 
+void Rebalancer::OnTask(const Event& event) {
+  const Task& task = *event.task;
+  const bool ended =
+      event.old_task && !IsTerminal(event.old_task->status.state) && IsTerminal(task.status.state);
+  // A task that was to stop or to complete has not failed.
+  const bool failed = task.desired_state <= pb::RUNNING ||
+                      (task.desired_state == pb::COMPLETE && task.status.state != pb::COMPLETE);
+  if (!ended || !failed) return;
+  failing_[{task.service_id, task.slot}] = context_.SteadyNow() + kFailing;
+  Expect(kFailing + options_.pause + kAfterChange);
+}
+
 // There may be something to do until then.
 void Rebalancer::Expect(Duration delay) {
   quiet_after_ = std::max(quiet_after_, context_.SteadyNow() + delay);
@@ -74,6 +89,7 @@ void Rebalancer::Tick() {
   const SteadyTime now = context_.SteadyNow();
   for (const EntryPtr& entry : std::vector(moves_)) Advance(entry);
   std::erase_if(refused_, [now](const auto& refusal) { return refusal.second <= now; });
+  std::erase_if(failing_, [now](const auto& slot) { return slot.second <= now; });
   if (now >= planned_until_) planned_.clear();
   if (!search_ && now >= next_move_ && moves_.size() < options_.moves && !BeginPlanned()) {
     BeginSearch();
@@ -85,7 +101,7 @@ void Rebalancer::Tick() {
 void Rebalancer::BeginSearch() {
   search_ = std::make_unique<Search>();
   search_->view = context_.Read();
-  search_->leaving = Leaving();
+  search_->leaving = WithFailing(Leaving(), *search_->view);
   search_->loads = loads_.Now(*search_->view, search_->leaving);
   auto& services = search_->services;
   (void)search_->view->FindMessages(
@@ -125,8 +141,10 @@ void Rebalancer::GoOn() {
 
 // Begins behind the service that was last, so that each has its turn.
 bool Rebalancer::BeginPlanned() {
+  if (planned_.empty()) return false;
   const ViewPtr view = context_.Read();
   const auto leaving = Leaving();
+  const auto uncounted = WithFailing(leaving, *view);
   const WallTime wall = context_.Now();
   bool waits = false;
   auto next = planned_.upper_bound(last_service_);
@@ -144,8 +162,12 @@ bool Rebalancer::BeginPlanned() {
     while (may_move && !moves.empty()) {
       const Proposal planned = std::move(moves.front());
       moves.pop_front();
-      const auto good = Confirm(planned, *service, *view, loads_, leaving, RulesFor(id));
-      if (!good) continue;
+      // Failing tasks change nodes, so they are no reason for a move. But they may also recover,
+      // and then a move that is only good without them would be undone.
+      const Rules rules = RulesFor(id);
+      const auto good = Confirm(planned, *service, *view, loads_, uncounted, rules);
+      if (!good || uncounted.contains(good->task->id)) continue;
+      if (!failing_.empty() && !Confirm(*good, *service, *view, loads_, leaving, rules)) continue;
       Begin(*good);
       return true;
     }
@@ -162,6 +184,17 @@ std::set<std::string> Rebalancer::Leaving() const {
   return out;
 }
 
+std::set<std::string> Rebalancer::WithFailing(std::set<std::string> task_ids,
+                                              const Reader& reader) const {
+  for (const auto& [slot, until] : failing_) {
+    (void)reader.FindTasks(By::Slot(slot.first, slot.second), [&task_ids](const TaskPtr& task) {
+      if (!IsTerminal(task->status.state)) task_ids.insert(task->id);
+      return true;
+    });
+  }
+  return task_ids;
+}
+
 Rules Rebalancer::RulesFor(const std::string& service_id) const {
   const SteadyTime now = context_.SteadyNow();
   const WallTime settled = context_.Now() - options_.steady;
@@ -174,7 +207,7 @@ Rules Rebalancer::RulesFor(const std::string& service_id) const {
     });
     return !moves && task.desired_state == pb::RUNNING && task.status.state == pb::RUNNING &&
            task.slot != 0 && open_since_.contains(task.node_id) &&
-           ToWallTime(task.created_at) <= settled;
+           component::BoundedTime(task.created_at) <= settled;
   };
   rules.may_take = [this, now, service_id](const pb::Node& node) {
     const auto since = open_since_.find(node.id());

@@ -54,6 +54,7 @@ class Rebalancer final : public ComponentLogic {
   using EntryPtr = std::shared_ptr<Entry>;
 
   void OnNode(const Event& event);
+  void OnTask(const Event& event);
   void Tick();
   void BeginSearch();
   void GoOn();
@@ -61,6 +62,8 @@ class Rebalancer final : public ComponentLogic {
   bool BeginPlanned();
   void Begin(const Proposal& proposal);
   std::set<std::string> Leaving() const;
+  // Adds the tasks of failing slots.
+  std::set<std::string> WithFailing(std::set<std::string> task_ids, const Reader& reader) const;
   void Advance(const EntryPtr& entry);
   void Ended(const EntryPtr& entry);
   std::uint64_t MovesOf(const std::string& service_id) const;
@@ -74,6 +77,8 @@ class Rebalancer final : public ComponentLogic {
   std::map<std::string, SteadyTime> open_since_;  // nodes that take tasks
   // Nodes that could not take over a task of a service, and until when they are not asked again.
   std::map<std::pair<std::string, std::string>, SteadyTime> refused_;
+  // Slots in which a task has failed, by service and number, and until when they count as failing.
+  std::map<std::pair<std::string, std::uint64_t>, SteadyTime> failing_;
   std::unique_ptr<Search> search_;
   Plan planned_;
   SteadyTime planned_until_;

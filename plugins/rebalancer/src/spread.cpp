@@ -40,6 +40,15 @@ bool Stays(const Task& task, const std::set<std::string>& leaving) {
          !IsTerminal(task.status.state) && !leaving.contains(task.id);
 }
 
+std::uint64_t Amount(std::int64_t value) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(value, 0));
+}
+
+// What asks for nothing fits on a node that has given away too much.
+std::int64_t Remaining(std::int64_t offered, std::uint64_t taken) {
+  return static_cast<std::int64_t>(Amount(offered) - std::min(Amount(offered), taken));
+}
+
 bool HasGroups(const pb::Service& service) {
   return service.spec().task().placement().preferences_size() > 0;
 }
@@ -172,8 +181,9 @@ class Places {
     --source.load->tasks;
     ++target.own;
     ++target.load->tasks;
-    target.load->free_cpus -= reserved.nano_cpus();
-    target.load->free_memory -= reserved.memory_bytes();
+    Load& load = *target.load;
+    load.free_cpus = Remaining(load.free_cpus, Amount(reserved.nano_cpus()));
+    load.free_memory = Remaining(load.free_memory, Amount(reserved.memory_bytes()));
     Enter(source);
     Enter(target);
     return made;
@@ -238,8 +248,8 @@ void LoadTable::Count(const Task& task, int sign) {
     own->second += static_cast<std::uint64_t>(sign);
     if (own->second == 0) used.by_service.erase(own);
   }
-  used.cpus += sign * reserved.nano_cpus();
-  used.memory += sign * reserved.memory_bytes();
+  used.cpus += static_cast<std::uint64_t>(sign) * Amount(reserved.nano_cpus());
+  used.memory += static_cast<std::uint64_t>(sign) * Amount(reserved.memory_bytes());
 }
 
 std::optional<Load> LoadTable::Of(const std::string& node_id) const {
@@ -251,9 +261,8 @@ std::optional<Load> LoadTable::Of(const std::string& node_id) const {
   if (found == used_.end()) return load;
   const Used& used = found->second;
   load.tasks = used.tasks;
-  // What asks for nothing fits on a node that has given away too much.
-  load.free_cpus = std::max<std::int64_t>(load.free_cpus - used.cpus, 0);
-  load.free_memory = std::max<std::int64_t>(load.free_memory - used.memory, 0);
+  load.free_cpus = Remaining(load.free_cpus, used.cpus);
+  load.free_memory = Remaining(load.free_memory, used.memory);
   return load;
 }
 

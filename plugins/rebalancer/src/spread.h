@@ -39,7 +39,7 @@ class LoadTable {
   void Begin(const Reader& reader);
   void OnEvent(const Event& event);
 
-  // Tasks in `leaving` are about to stop, because others are to run in their place.
+  // Tasks in `leaving` are not counted, for example because others are to run in their place.
   Loads Now(const Reader& reader, const std::set<std::string>& leaving) const;
   // Of one node, and its tasks of one service; both with those that are about to stop. Nothing: the
   // node is gone.
@@ -49,8 +49,9 @@ class LoadTable {
  private:
   struct Used {
     std::uint64_t tasks = 0;
-    std::int64_t cpus = 0;
-    std::int64_t memory = 0;
+    // Unsigned, so that sums of absurd reservations wrap around and come back.
+    std::uint64_t cpus = 0;
+    std::uint64_t memory = 0;
     std::map<std::string, std::uint64_t> by_service;  // of `tasks`
   };
   void Count(const Task& task, int sign);

@@ -75,5 +75,14 @@ TEST(RebalancePolicyTest, ThePaceIsThatOfUpdates) {
   EXPECT_EQ(PaceOf(service.spec()).watch, 40s);
 }
 
+TEST(PaceTest, AMoveWaitsForTheGracePeriodAndNoDurationOverflows) {
+  pb::ServiceSpec spec;
+  EXPECT_EQ(PaceOf(spec).stop, std::chrono::minutes(1));
+  spec.mutable_task()->mutable_container()->mutable_stop_grace_period()->set_seconds(300);
+  spec.mutable_update()->mutable_delay()->set_seconds(INT64_MAX);
+  EXPECT_EQ(PaceOf(spec).stop, std::chrono::seconds(330));
+  EXPECT_EQ(PaceOf(spec).watch, std::chrono::hours(1'000'000));
+}
+
 }  // namespace
 }  // namespace swarm::rebalancer
