@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <limits>
 #include <memory>
 #include <sstream>
 #include <utility>
@@ -42,10 +43,12 @@ void AddMemory(const ResourceLimits& limits, int version, Files* files) {
   // Engines allow as much swap again unless told otherwise.
   const std::int64_t swap = limits.swap.value_or(limits.memory);
   const bool told = limits.swap.has_value();
+  const bool unlimited =
+      swap < 0 || swap > std::numeric_limits<std::int64_t>::max() - limits.memory;
   if (version == 1) {
     files->push_back({"memory.limit_in_bytes", std::to_string(limits.memory)});
     files->push_back({"memory.memsw.limit_in_bytes",
-                      std::to_string(swap < 0 ? -1 : limits.memory + swap), told});
+                      std::to_string(unlimited ? -1 : limits.memory + swap), told});
     if (limits.swappiness) {
       files->push_back({"memory.swappiness", std::to_string(*limits.swappiness)});
     }

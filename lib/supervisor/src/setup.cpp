@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "swarm/times.h"
+
 namespace swarm::supervisor {
 namespace {
 
@@ -67,8 +69,7 @@ Status SetUpStop(const pb::ContainerSpec& container, TaskManners* out) {
     SWARM_ASSIGN_OR_RETURN(out->stop_signal, ParseSignal(container.stop_signal()));
   }
   if (container.has_stop_grace_period()) {
-    out->grace = std::chrono::seconds(container.stop_grace_period().seconds()) +
-                 std::chrono::nanoseconds(container.stop_grace_period().nanos());
+    out->grace = ToDuration(container.stop_grace_period());
   }
   return Status::Ok();
 }

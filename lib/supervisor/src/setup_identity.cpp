@@ -11,6 +11,7 @@
 
 #include "supervisor/proc_stat.h"
 #include "supervisor/setup.h"
+#include "swarm/times.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -134,10 +135,6 @@ Status SetUpUlimits(const pb::ContainerSpec& container, Plan* plan) {
   return Status::Ok();
 }
 
-std::int64_t Nanos(const google::protobuf::Duration& duration) {
-  return duration.seconds() * 1'000'000'000 + duration.nanos();
-}
-
 }  // namespace
 
 Permissions OwnPermissions() {
@@ -244,7 +241,7 @@ Status SetUpHealth(const pb::HealthConfig& config, PlanHealth* out) {
   }
   const auto take = [](const google::protobuf::Duration& given, std::int64_t usual,
                        const char* name, std::int64_t* value) -> Status {
-    const std::int64_t nanos = Nanos(given);
+    const std::int64_t nanos = ToDuration(given).count();
     if (nanos != 0 && nanos < 1'000'000) {
       return {Code::kInvalidArgument,
               std::string(name) + " in Healthcheck cannot be less than 1ms"};

@@ -147,7 +147,7 @@ Flow<StepResult> Core::NotConnected(Handle& handle, const ContainerView& contain
   if (status.code() == Code::kUnavailable || HasBegun(handle, container)) {
     co_return StepResult::Retry({Code::kAborted, status.message()});
   }
-  StepResult stopped = co_await SendStop(handle.container_id, Duration::zero());
+  StepResult stopped = co_await SendStop(handle.container_id, std::chrono::seconds(0));
   if (!stopped.status.ok()) co_return stopped;
   (void)co_await Inspect(handle);
   co_return StepResult::Failed(status);

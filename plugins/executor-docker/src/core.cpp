@@ -6,9 +6,9 @@
 
 #include "describe.h"
 #include "names.h"
+#include "swarm/task.h"
 
 namespace swarm::executor_docker {
-namespace {}  // namespace
 
 StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
 
@@ -49,8 +49,8 @@ void Core::Start(engine::Client& client) {
   }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
-      [this](const std::string& task_id) { OnChanged(task_id); }, [this] { OnConnected(); },
-      [this] { compare_.Run<bool>(CompareAll(), [](bool) {}); }});
+      [this](const std::string& task_id, bool started) { OnChanged(task_id, started); },
+      [this] { OnConnected(); }, [this] { compare_.Run<bool>(CompareAll(), [](bool) {}); }});
   loop_->Post([this] { events_->Begin(); });
 }
 
@@ -59,18 +59,27 @@ void Core::Stop() {
   if (events_) events_->End();
   clean_up_.End();
   compare_.End();
+  compare_timer_.reset();
   describing_.clear();
-  for (auto& [id, handle] : std::exchange(handles_, {})) handle->flow.End();
+  for (auto& [id, handle] : std::exchange(handles_, {})) {
+    handle->flow.End();
+    handle->stopping_again.End();
+  }
   loader_.reset();
 }
 
-void Core::Add(const HandlePtr& handle) { handles_.emplace(handle->task_id, handle); }
+void Core::Add(const HandlePtr& handle) {
+  handles_.emplace(handle->task_id, handle);
+  handle->ended = IsTerminal(handle->task->status().state());
+  if (handle->ended) CompareSoon();
+}
 
 void Core::Forget(Handle& handle) {
   const auto [first, last] = handles_.equal_range(handle.task_id);
   const auto found = std::find_if(
       first, last, [&handle](const auto& entry) { return entry.second.get() == &handle; });
   if (found == last) return;
+  handle.stopping_again.End();
   if (handle.removal == Removal::kBegun) unfinished_[handle.task_id] = found->second;
   handles_.erase(found);
   BeginCleanUp();
@@ -79,11 +88,18 @@ void Core::Forget(Handle& handle) {
 // --- operations ---
 
 Flow<StepResult> Core::Persist(Handle& handle, Step step, Patience patience) {
+  handle.ended = false;
   while (true) {
     StepResult result = co_await (this->*step)(handle);
     const bool away = result.temporary && result.status.code() == Code::kUnavailable;
     if (!away) {
       handle.told = false;
+      const bool waited = step == &Core::Wait;
+      const bool stopped = step == &Core::Shutdown || step == &Core::Terminate;
+      handle.ended =
+          !result.temporary && step != &Core::Remove && (waited || stopped || !result.status.ok());
+      // The container may have been started again while the engine was asked about its end.
+      if (handle.ended && waited && handle.changed.raised()) CompareSoon();
       co_return result;
     }
     const bool waits =
@@ -161,13 +177,19 @@ Flow<engine::Reply> Core::Make(engine::Request request) {
 
 // --- what the engine tells ---
 
-void Core::OnChanged(const std::string& task_id) {
+void Core::OnChanged(const std::string& task_id, bool started) {
   const auto [first, last] = handles_.equal_range(task_id);
-  for (auto entry = first; entry != last; ++entry) entry->second->changed.Raise();
+  for (auto entry = first; entry != last; ++entry) {
+    entry->second->changed.Raise();
+    if (started && entry->second->ended) CompareSoon();
+  }
 }
 
 void Core::OnConnected() {
-  for (auto& [id, handle] : handles_) handle->changed.Raise();
+  for (auto& [id, handle] : handles_) {
+    handle->changed.Raise();
+    if (handle->ended) CompareSoon();
+  }
   BeginCleanUp();
 }
 
@@ -177,7 +199,17 @@ Flow<Result<pb::NodeDescription>> Core::AskDescription() {
   engine::Request ask_info = engine::Request::Get("/info");
   ask_info.timeout = kDescribeTimeout;
   const engine::Reply info = co_await link_->Ask(std::move(ask_info));
-  if (!info.ok()) co_return info.status;
+  if (!info.ok()) {
+    // A busy engine is slow to describe itself, but runs tasks.
+    if (events_->connected()) {
+      engine::Request ping = engine::Request::Get("/_ping");
+      ping.fresh = true;
+      ping.timeout = kDescribeTimeout;
+      const engine::Reply there = co_await link_->Ask(std::move(ping));
+      if (there.ok()) co_return info.status;
+    }
+    co_return Status(Code::kUnavailable, info.status.message());
+  }
   const auto info_body = info.Json();
   if (!info_body.ok()) co_return info_body.status();
   engine::Request ask_plugins = engine::Request::Get("/plugins");

@@ -5,6 +5,7 @@
 // whatever happened to swarmd or to the engine, none is made twice.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -138,7 +139,9 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
   // Of the others.
   Flow<StepResult> Unhealthy(Handle& handle);
-  Flow<StepResult> SendStop(std::string container, Duration grace);
+  Flow<StepResult> SendStop(std::string container, std::chrono::seconds grace);
+  // Somebody has started the container of a task that has ended.
+  void StopAgain(Handle& handle, const std::string& container);
   Flow<StepResult> SendRemove(std::string container);
 
   // networks.cpp: networks that the engine has.
@@ -164,8 +167,10 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<bool> FinishRemovals();
   Flow<bool> Sweep();
   Flow<bool> CompareAll();
+  // One comparison serves all reasons that come together.
+  void CompareSoon();
   void OnConnected();
-  void OnChanged(const std::string& task_id);
+  void OnChanged(const std::string& task_id, bool started);
   Flow<Result<pb::NodeDescription>> AskDescription();
   // reservations.cpp
   Flow<Reserved> AskOthers();
@@ -186,6 +191,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::optional<std::set<std::string>> retained_;  // since the last sweep that worked: nothing
   FlowSlot clean_up_;
   FlowSlot compare_;
+  std::unique_ptr<Timer> compare_timer_;
   std::map<std::uint64_t, std::unique_ptr<Describing>> describing_;
   std::uint64_t next_description_ = 0;
 };

@@ -7,6 +7,7 @@
 #include "names.h"
 #include "networking.h"
 #include "start_gate.h"
+#include "swarm/times.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -76,6 +77,10 @@ void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
   (*body)["Cmd"] = std::move(command);
 }
 
+std::int64_t Nanoseconds(const google::protobuf::Duration& duration) {
+  return ToDuration(duration).count();
+}
+
 json HealthCheck(const pb::HealthConfig& health) {
   json out = {{"Test", List(health.test())}};
   if (health.has_interval()) out["Interval"] = Nanoseconds(health.interval());
@@ -115,8 +120,12 @@ void MoveInterfaceSysctls(const CreateContext& context, json* body) {
 
 }  // namespace
 
-std::int64_t Nanoseconds(const google::protobuf::Duration& duration) {
-  return duration.seconds() * 1'000'000'000 + duration.nanos();
+std::chrono::seconds GraceOf(const pb::Task& task) {
+  constexpr std::chrono::seconds kDefaultGrace(10);
+  const pb::ContainerSpec& spec = task.spec().container();
+  if (!spec.has_stop_grace_period()) return kDefaultGrace;
+  const Duration grace = std::max(ToDuration(spec.stop_grace_period()), Duration::zero());
+  return std::chrono::ceil<std::chrono::seconds>(grace);
 }
 
 Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
@@ -135,6 +144,8 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (!spec.dir().empty()) body["WorkingDir"] = spec.dir();
   if (!spec.user().empty()) body["User"] = spec.user();
   if (!spec.stop_signal().empty()) body["StopSignal"] = spec.stop_signal();
+  // For stops that the engine makes by itself, as when it shuts down.
+  if (spec.has_stop_grace_period()) body["StopTimeout"] = GraceOf(task).count();
   if (spec.tty()) body["Tty"] = true;
   if (spec.open_stdin()) body["OpenStdin"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());

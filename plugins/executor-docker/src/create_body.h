@@ -1,6 +1,7 @@
 // A task as the body of the engine's POST /containers/create. Pure.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <string>
@@ -61,8 +62,8 @@ Status AddMounts(const pb::ContainerSpec& spec, const CreateContext& context,
 // Adds ExposedPorts, and PortBindings to its HostConfig: ports in host mode only.
 void AddPorts(const pb::Task& task, nlohmann::json* body);
 
-// The whole of a duration; it has no fractions below.
-std::int64_t Nanoseconds(const google::protobuf::Duration& duration);
+// The stop grace period. The engine counts whole seconds, so it is rounded up.
+std::chrono::seconds GraceOf(const pb::Task& task);
 
 // Volumes to be made before the container: bodies of POST /volumes/create.
 std::vector<nlohmann::json> VolumeBodies(const pb::ContainerSpec& spec);

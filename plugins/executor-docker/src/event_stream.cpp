@@ -66,7 +66,7 @@ void EventStream::OnStarted() {
 void EventStream::OnObject(const nlohmann::json& event) {
   const std::string task =
       Text(At(At(At(event, "Actor"), "Attributes"), std::string(kLabelTaskId).c_str()));
-  if (!task.empty()) parts_.changed(task);
+  if (!task.empty()) parts_.changed(task, Text(At(event, "Action")) == "start");
 }
 
 void EventStream::OnEnded(const Status& status) {

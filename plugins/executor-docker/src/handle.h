@@ -50,6 +50,8 @@ struct Handle {
   bool unhealthy = false;
   // The agent has been told that the engine is away.
   bool told = false;
+  // The task is over, so its container must not run.
+  bool ended = false;
   Removal removal = Removal::kNone;
 
   // For the agent, as last seen.
@@ -58,6 +60,7 @@ struct Handle {
 
   // The operation under way. It goes before everything it uses.
   FlowSlot flow;
+  FlowSlot stopping_again;
 };
 using HandlePtr = std::shared_ptr<Handle>;
 

@@ -1,4 +1,5 @@
 // HostConfig: limits, isolation and what else concerns the container and its host.
+#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,7 +34,8 @@ void AddLimits(const pb::Task& task, json* out) {
   if (resources.has_swap_bytes() && memory > 0) {
     // It counts memory and swap together; below zero means any amount.
     const std::int64_t swap = resources.swap_bytes().value();
-    (*out)["MemorySwap"] = swap < 0 ? -1 : memory + swap;
+    const bool unlimited = swap < 0 || swap > std::numeric_limits<std::int64_t>::max() - memory;
+    (*out)["MemorySwap"] = unlimited ? -1 : memory + swap;
   }
   if (resources.has_memory_swappiness()) {
     (*out)["MemorySwappiness"] = resources.memory_swappiness().value();

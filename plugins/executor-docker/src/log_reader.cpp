@@ -21,7 +21,7 @@ engine::Request RequestOf(const std::string& container, const LogRequest& wanted
   if (wanted.since_unix_nanos > 0) {
     out.query.emplace_back("since", SinceText(wanted.since_unix_nanos));
   }
-  if (wanted.tail < 0) out.query.emplace_back("tail", std::to_string(-wanted.tail - 1));
+  if (wanted.tail < 0) out.query.emplace_back("tail", std::to_string(-(wanted.tail + 1)));
   return out;
 }
 

@@ -12,6 +12,14 @@ namespace {
 constexpr std::int64_t kCpu = 1'000'000'000;
 constexpr std::int64_t kUsualPeriod = 100'000;  // of a quota, in microseconds
 
+// An engine may answer with any number. These keep sums and products of them from overflowing.
+constexpr std::int64_t kLargestAmount = std::int64_t{1} << 53;
+constexpr std::int64_t kLargestQuota = std::int64_t{1} << 32;
+
+std::int64_t Bounded(std::int64_t amount) {
+  return std::clamp<std::int64_t>(amount, 0, kLargestAmount);
+}
+
 std::int64_t Scale(std::int64_t value, std::int64_t percent) {
   return value / 100 * percent + value % 100 * percent / 100;
 }
@@ -31,9 +39,9 @@ std::vector<std::string> OthersIn(const nlohmann::json& list, const std::string&
 Reserved ReservedBy(const nlohmann::json& container) {
   const nlohmann::json& host = At(container, "HostConfig");
   Reserved out;
-  out.memory_bytes = std::max<std::int64_t>(Number(At(host, "Memory")), 0);
-  out.nano_cpus = std::max<std::int64_t>(Number(At(host, "NanoCpus")), 0);
-  const std::int64_t quota = Number(At(host, "CpuQuota"));
+  out.memory_bytes = Bounded(Number(At(host, "Memory")));
+  out.nano_cpus = Bounded(Number(At(host, "NanoCpus")));
+  const std::int64_t quota = std::min(Number(At(host, "CpuQuota")), kLargestQuota);
   if (out.nano_cpus == 0 && quota > 0) {
     const std::int64_t period = Number(At(host, "CpuPeriod"));
     out.nano_cpus = quota * (kCpu / 1000) / (period > 0 ? period : kUsualPeriod) * 1000;
@@ -43,7 +51,7 @@ Reserved ReservedBy(const nlohmann::json& container) {
 
 void Reduce(const Reserved& others, std::int64_t overcommit, pb::Resources* resources) {
   const auto left = [overcommit](std::int64_t total, std::int64_t reserved) {
-    return std::max<std::int64_t>(Scale(total, 100 + overcommit) - reserved, 0);
+    return std::max<std::int64_t>(Scale(Bounded(total), 100 + overcommit) - reserved, 0);
   };
   resources->set_nano_cpus(left(resources->nano_cpus(), others.nano_cpus));
   resources->set_memory_bytes(left(resources->memory_bytes(), others.memory_bytes));
@@ -64,8 +72,8 @@ Flow<Reserved> Core::AskOthers() {
     const auto container = found.ok() ? found.Json() : Result<nlohmann::json>(found.status);
     if (!container.ok()) continue;
     const Reserved one = ReservedBy(*container);
-    all.nano_cpus += one.nano_cpus;
-    all.memory_bytes += one.memory_bytes;
+    all.nano_cpus = Bounded(all.nano_cpus + one.nano_cpus);
+    all.memory_bytes = Bounded(all.memory_bytes + one.memory_bytes);
   }
   co_return all;
 }

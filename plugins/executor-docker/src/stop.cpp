@@ -8,7 +8,6 @@
 namespace swarm::executor_docker {
 namespace {
 
-constexpr Duration kDefaultGrace = std::chrono::seconds(10);
 // What the engine needs beyond the grace period to kill and to tidy up.
 constexpr Duration kStopMargin = std::chrono::seconds(60);
 // An engine tries for some seconds to remove files that are in use, and then says so.
@@ -16,23 +15,12 @@ constexpr int kSlowCalls = 5;
 constexpr Duration kRemovalPause = std::chrono::milliseconds(500);
 constexpr int kRemovalLooks = 60;
 
-Duration GraceOf(const pb::Task& task) {
-  const pb::ContainerSpec& spec = task.spec().container();
-  if (!spec.has_stop_grace_period()) return kDefaultGrace;
-  return std::max(Duration::zero(), Duration(Nanoseconds(spec.stop_grace_period())));
-}
-
-// The engine counts whole seconds; a process gets at least what it was promised.
-std::string Seconds(Duration grace) {
-  return std::to_string(std::chrono::ceil<std::chrono::seconds>(grace).count());
-}
-
 }  // namespace
 
-Flow<StepResult> Core::SendStop(std::string container, Duration grace) {
+Flow<StepResult> Core::SendStop(std::string container, std::chrono::seconds grace) {
   engine::Request request =
       engine::Request::Post("/containers/" + engine::Escape(container) + "/stop");
-  request.query.emplace_back("t", Seconds(grace));
+  request.query.emplace_back("t", std::to_string(grace.count()));
   request.timeout = grace + kStopMargin;
   const engine::Reply reply = co_await link_->Ask(std::move(request));
   if (reply.ok() || reply.failure == engine::Failure::kNotFound) co_return StepResult::Ok();
@@ -58,6 +46,15 @@ Flow<StepResult> Core::Shutdown(Handle& handle) {
   // The cluster forgets such a task once it has stopped. Whoever waits for that finds nothing left.
   if (handle.task->desired_state() == pb::REMOVE) (void)co_await Remove(handle);
   co_return result;
+}
+
+void Core::StopAgain(Handle& handle, const std::string& container) {
+  if (handle.stopping_again.busy()) return;
+  parts_.log.Info("stopping a container that runs although its task has ended",
+                  {{"container.id", container}, {"task.id", handle.task_id}});
+  // After a failure, the next regular look finds the container again.
+  handle.stopping_again.Run<StepResult>(SendStop(container, GraceOf(*handle.task)),
+                                        [](const StepResult&) {});
 }
 
 Flow<StepResult> Core::Terminate(Handle& handle) {

@@ -8,7 +8,8 @@
 namespace swarm::executor_docker {
 namespace {
 
-constexpr Duration kOrphanGrace = std::chrono::seconds(10);
+constexpr std::chrono::seconds kOrphanGrace(10);
+constexpr Duration kBeforeComparing = std::chrono::milliseconds(500);
 
 engine::Request ListOf(const std::string& node_id) {
   engine::Request list = engine::Request::Get("/containers/json");
@@ -92,6 +93,14 @@ Flow<bool> Core::Sweep() {
   co_return clean;
 }
 
+void Core::CompareSoon() {
+  if (compare_timer_) return;
+  compare_timer_ = loop_->After(kBeforeComparing, [this] {
+    auto fired = std::move(compare_timer_);
+    if (events_->connected()) compare_.Run<bool>(CompareAll(), [](bool) {});
+  });
+}
+
 Flow<bool> Core::CompareAll() {
   if (node_id_.empty()) co_return false;
   engine::Request list = ListOf(node_id_);
@@ -103,7 +112,13 @@ Flow<bool> Core::CompareAll() {
   const auto rows = RowsOf(reply);
   if (!rows.ok()) co_return false;
   std::map<std::string, RunState> states;
-  for (const ContainerRow& row : *rows) states.emplace(row.id, row.state);
+  for (const ContainerRow& row : *rows) {
+    states.emplace(row.id, row.state);
+    const auto owner = handles_.find(row.task_id);
+    if (row.state == RunState::kRunning && owner != handles_.end() && owner->second->ended) {
+      StopAgain(*owner->second, row.id);
+    }
+  }
   for (const auto& [id, handle] : handles_) {
     if (handle->container_id.empty()) continue;
     const auto found = states.find(handle->container_id);

@@ -214,7 +214,7 @@ TEST_F(ConnectTest, ARestartedContainerIsConnectedAnewIfItsEndWasNotSeen) {
   EXPECT_EQ(engine().OfTask("t1")->begun, 2);
 }
 
-TEST_F(ConnectTest, ARestartedContainerWhoseTaskHasFailedOnlyWaits) {
+TEST_F(ConnectTest, ARestartedContainerWhoseTaskHasFailedIsStoppedAtItsGate) {
   Controller& task = Control(Connected("t1"));
   Launch(task);
   const Pending wait = Begin(task, &Controller::Wait);
@@ -224,8 +224,10 @@ TEST_F(ConnectTest, ARestartedContainerWhoseTaskHasFailedOnlyWaits) {
   const std::string start = "/containers/" + engine().OfTask("t1")->id + "/start";
   const auto user = engine().Connect();
   const auto call = user->Send(engine::Request::Post(start), [](const engine::Reply&) {});
-  rig.sim().RunFor(5s);
+  Settle();
   EXPECT_EQ(engine().OfTask("t1")->state, "running");
+  rig.sim().RunFor(15s);
+  EXPECT_EQ(engine().OfTask("t1")->state, "exited");
   EXPECT_EQ(engine().OfTask("t1")->begun, 1) << "its replacement may run already";
   EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
 }

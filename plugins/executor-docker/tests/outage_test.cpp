@@ -224,5 +224,36 @@ TEST_F(OutageTest, TheSweepWaitsForTheEngine) {
   EXPECT_TRUE(rig.Until([&] { return engine().containers.empty(); }));
 }
 
+TEST_F(OutageTest, TheContainerOfAnEndedTaskIsStoppedAlsoAfterARestartOrAMissedEvent) {
+  Controller& before = Control(TaskOf("t1"));
+  Launch(before);
+  Close(before);
+  Control(TaskOf("t1", "forever", [](pb::Task& t) { t.mutable_status()->set_state(pb::FAILED); }));
+  rig.sim().RunFor(5s);
+  EXPECT_EQ(engine().OfTask("t1")->state, "exited");
+  engine().Mute(true);
+  engine().Restart(*engine().OfTask("t1"));
+  rig.sim().RunFor(35s);
+  EXPECT_EQ(engine().OfTask("t1")->state, "exited");
+}
+
+TEST_F(OutageTest, OnlyAnEngineThatAnswersNothingIsUnavailable) {
+  const auto describe = [this] {
+    std::optional<Code> code;
+    rig.executor().Describe(
+        [&](const Result<pb::NodeDescription>& d) { code = d.status().code(); });
+    EXPECT_TRUE(rig.Until([&] { return code.has_value(); }));
+    return code;
+  };
+  Settle();
+  engine().FailNext("GET /info", 500, "busy");
+  EXPECT_NE(describe(), Code::kUnavailable);
+  engine().Hang(true);
+  EXPECT_EQ(describe(), Code::kUnavailable);
+  engine().Hang(false);
+  engine().GoDown();
+  EXPECT_EQ(describe(), Code::kUnavailable);
+}
+
 }  // namespace
 }  // namespace swarm::executor_docker

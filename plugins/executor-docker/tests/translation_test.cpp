@@ -202,6 +202,15 @@ TEST(TranslationTest, HealthcheckMapsAllItsFields) {
 }
 
 // Pinned by SwarmKit.
+TEST(TranslationTest, TheStopTimeoutIsTheGracePeriodInWholeSeconds) {
+  const auto timeout = [](const std::string& grace) {
+    return BodyOf(ContainerTask("stop_grace_period {" + grace + "}"))["StopTimeout"];
+  };
+  EXPECT_EQ(timeout("seconds: 1 nanos: 1"), 2);
+  EXPECT_EQ(timeout("seconds: -9223372036854775808"), 0);
+  EXPECT_EQ(timeout("seconds: 9223372036854775807"), 3'600'000'000);
+}
+
 TEST(TranslationTest, MapsStopSignalInitIsolationAndPidsLimit) {
   EXPECT_EQ(BodyOf(ContainerTask("stop_signal: 'SIGUSR1'"))["StopSignal"], "SIGUSR1");
   EXPECT_FALSE(HostOf("").contains("Init"));

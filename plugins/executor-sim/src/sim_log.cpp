@@ -33,7 +33,7 @@ void SimLog::Begin(WallTime start, std::optional<WallTime> end, const LogScript&
   end_ = end;
   script_ = script;
   const std::int64_t written = CountAt(end_.value_or(clock_.Now()));
-  if (wish_.tail < 0) next_ = std::max<std::int64_t>(0, written - (-wish_.tail - 1));
+  if (wish_.tail < 0) next_ = std::max<std::int64_t>(0, written + (wish_.tail + 1));
   if (wish_.since != 0) {
     // The first line not before it; times never go back.
     std::int64_t low = next_;
