@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "salvage.h"
+
 namespace swarm::consensus {
 namespace {
 
@@ -19,6 +21,7 @@ Status CreateFirst(Runtime& runtime, const Options& options) {
                 "copy, which swarmd goes on with; or move " +
                 old + " away to begin an empty cluster"};
   }
+  SWARM_RETURN_IF_ERROR(CheckMayFound(runtime.files(), options));
   RaftMember self;
   self.set_raft_id((runtime.NewRandom()->Next() >> 1) + 1);
   self.set_node_id(options.node_id);
@@ -28,14 +31,26 @@ Status CreateFirst(Runtime& runtime, const Options& options) {
   return wal::CreateStorage(runtime.files(), options.storage, self.SerializeAsString());
 }
 
-void Report(const wal::Storage& storage, const Logger& log) {
-  for (const std::string& path : storage.broken_snapshots) {
-    log.Warn("A snapshot is damaged and was set aside; an older one is used", {{"file", path}});
+// A member that has dropped entries must not vote in its group, so it has to begin a new one.
+Result<wal::Storage> OpenOrSalvage(Runtime& runtime, const Options& options, const Logger& log) {
+  FileSystem& files = runtime.files();
+  const std::string request = SalvageRequestPath(options);
+  const bool requested = files.Exists(request);
+  if (!requested && !wal::StorageExists(files, options.storage)) {
+    SWARM_RETURN_IF_ERROR(CreateFirst(runtime, options));
   }
-  if (!storage.contents.broken_copy.empty()) {
-    log.Warn("The last write before a crash was incomplete; the log was cut before it",
-             {{"copy", storage.contents.broken_copy}});
+  Result<wal::Storage> storage = wal::OpenStorage(runtime, options.storage);
+  if (storage.status().code() == Code::kDataLoss && requested && options.force_new_cluster) {
+    SWARM_RETURN_IF_ERROR(Salvage(runtime, options, log));
+    storage = wal::OpenStorage(runtime, options.storage);
   }
+  if (!storage.ok()) return WithCures(storage.status(), options);
+  if (requested) {
+    // It must not count for later damage.
+    SWARM_RETURN_IF_ERROR(files.Remove(request));
+    SWARM_RETURN_IF_ERROR(files.SyncDirectory(options.storage.directory));
+  }
+  return storage;
 }
 
 Status ReadMembership(OpenedMember& member) {
@@ -77,6 +92,16 @@ Index CertainCommit(const OpenedMember& member) {
 }
 
 }  // namespace
+
+void ReportRepairs(const wal::Storage& storage, const Logger& log) {
+  for (const std::string& path : storage.broken_snapshots) {
+    log.Warn("A snapshot is damaged and was set aside; an older one is used", {{"file", path}});
+  }
+  if (!storage.contents.broken_copy.empty()) {
+    log.Warn("The last write before a crash was incomplete; the log was cut before it",
+             {{"copy", storage.contents.broken_copy}});
+  }
+}
 
 void EntryWriter::Add(wal::EntryType type, std::string data) {
   member_.last = member_.last.Next();
@@ -125,12 +150,9 @@ Status CreateJoined(Runtime& runtime, const Options& options, const RaftMember& 
 }
 
 Result<OpenedMember> OpenMember(Runtime& runtime, const Options& options, const Logger& log) {
-  if (!wal::StorageExists(runtime.files(), options.storage)) {
-    SWARM_RETURN_IF_ERROR(CreateFirst(runtime, options));
-  }
   OpenedMember member;
-  SWARM_ASSIGN_OR_RETURN(member.storage, wal::OpenStorage(runtime, options.storage));
-  Report(member.storage, log);
+  SWARM_ASSIGN_OR_RETURN(member.storage, OpenOrSalvage(runtime, options, log));
+  ReportRepairs(member.storage, log);
   if (!member.self.ParseFromString(member.storage.contents.metadata) ||
       member.self.raft_id() == 0) {
     return Status(Code::kDataLoss,

@@ -28,6 +28,7 @@ Options ReadOptions(const Settings& settings, const NodeInfo& node) {
   options.node_id = node.node_id;
   options.address = node.advertise_address;
   options.force_new_cluster = node.force_new_cluster;
+  options.founder = !node.root_key_pem.empty();
   options.join_address = node.join_address;
   options.snapshot_interval = rule("snapshot_interval");
   options.keep_old_snapshots = rule("keep_old_snapshots");

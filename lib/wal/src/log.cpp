@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "wal/synced_position.h"
+
 namespace swarm::wal {
 namespace {
 
@@ -105,11 +107,22 @@ Status Log::Flush() {
   zeroed_ = std::max(zeroed_, offset_);
   pending_.clear();
   if (pending_.capacity() > kKeptBuffer) pending_.shrink_to_fit();
-  if (offset_ < options_.segment_bytes) return Status::Ok();
-  // What was appended is durable whether or not a new file can be begun.
-  Status rotated = Rotate();
-  if (!rotated.ok() && rotated.code() != Code::kResourceExhausted) dead_ = std::move(rotated);
+  if (offset_ >= options_.segment_bytes) {
+    // What was appended is durable whether or not a new file can be begun.
+    Status rotated = Rotate();
+    if (!rotated.ok() && rotated.code() != Code::kResourceExhausted) dead_ = std::move(rotated);
+  }
+  NoteSyncedPosition();
   return Status::Ok();
+}
+
+void Log::NoteSyncedPosition() {
+  if (position_file_ == nullptr) {
+    auto file = files_.Open(PathOf(kSyncedPositionFile), {.mode = OpenMode::kCreate});
+    if (!file.ok()) return;  // The disk may be full. The next sync tries again.
+    position_file_ = *std::move(file);
+  }
+  WriteSyncedPosition(*position_file_, {segments_.back().name, offset_});
 }
 
 // Brings the last segment back to its last good sync; the log goes on only where the disk was
@@ -230,6 +243,7 @@ void Log::Close() {
   }
   dead_ = Status(Code::kFailedPrecondition, "log in " + options_.directory + ": it is closed");
   spare_.reset();
+  position_file_.reset();
   segments_.clear();
 }
 

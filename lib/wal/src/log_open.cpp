@@ -3,21 +3,37 @@
 #include <utility>
 
 #include "wal/log.h"
+#include "wal/synced_position.h"
 
 namespace swarm::wal {
 namespace {
 
 constexpr std::size_t kCopySize = 1 << 20;
+// A disk loses data in blocks of this size.
+constexpr std::size_t kBlockSize = 4 << 10;
 
-Status CopyFile(FileSystem& files, File& from, const std::string& path) {
-  SWARM_RETURN_IF_ERROR(files.Remove(path));
+// Copies the first `size` bytes, and syncs them.
+Status CopyFile(FileSystem& files, File& from, std::uint64_t size, const std::string& path) {
   SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> to,
                          files.Open(path, {.mode = OpenMode::kCreate, .permissions = 0600}));
-  for (std::uint64_t offset = 0;; offset += kCopySize) {
-    SWARM_ASSIGN_OR_RETURN(const std::string bytes, from.Read(offset, kCopySize));
+  for (std::uint64_t offset = 0; offset < size; offset += kCopySize) {
+    SWARM_ASSIGN_OR_RETURN(const std::string bytes,
+                           from.Read(offset, std::min<std::uint64_t>(kCopySize, size - offset)));
     SWARM_RETURN_IF_ERROR(to->Write(offset, bytes));
-    if (bytes.size() < kCopySize) return Status::Ok();
   }
+  return to->Sync();
+}
+
+// The whole file, with zeros in place of the blocks that the disk cannot read.
+Result<std::string> ReadWhatIsReadable(FileSystem& files, const std::string& path) {
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  SWARM_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
+  std::string bytes(size, '\0');
+  for (std::uint64_t offset = 0; offset < size; offset += kBlockSize) {
+    const Result<std::string> block = file->Read(offset, kBlockSize);
+    if (block.ok()) bytes.replace(offset, block->size(), *block);
+  }
+  return bytes;
 }
 
 Status Damaged(const std::string& path, std::string_view what) {
@@ -140,6 +156,9 @@ Result<Log::Opened> Log::Open(FileSystem& files, const LogOptions& options,
                               const SnapshotMark& snapshot, Unsealer& unsealer,
                               std::unique_ptr<Sealer> sealer) {
   std::unique_ptr<Log> log(new Log(files, options, std::move(sealer)));
+  if (!files.Exists(options.directory)) {
+    return Status(Code::kDataLoss, "log in " + options.directory + ": the folder is missing");
+  }
   SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(options.directory));
   for (const std::string& name : names) {
     if (name.ends_with(".tmp")) SWARM_RETURN_IF_ERROR(files.Remove(log->PathOf(name)));
@@ -162,6 +181,7 @@ Result<Log::Opened> Log::Open(FileSystem& files, const LogOptions& options,
 Status Log::ReadAll(const SnapshotMark& snapshot, Unsealer& unsealer, LogContents& contents) {
   Collector collector(snapshot, unsealer, contents);
   std::uint32_t crc = 0;
+  bool torn = false;
   for (Segment& segment : segments_) {
     const std::string path = PathOf(segment.name.ToString());
     const bool last = &segment == &segments_.back();
@@ -170,8 +190,8 @@ Status Log::ReadAll(const SnapshotMark& snapshot, Unsealer& unsealer, LogContent
       const std::uint64_t offset = reader.offset();
       const Result<std::optional<Record>> record = reader.Next(crc);
       if (!record.ok() && !reader.torn()) return record.status();
-      if (!record.ok()) SWARM_RETURN_IF_ERROR(KeepCopy(segment, contents));
-      if (!record.ok() || !*record) break;
+      torn = !record.ok();
+      if (torn || !*record) break;
       const Status status = collector.Take(**record);
       if (status.ok() && !collector.wants_place()) continue;
       std::string place = "log file " + path + ": record at offset " + std::to_string(offset);
@@ -182,18 +202,43 @@ Status Log::ReadAll(const SnapshotMark& snapshot, Unsealer& unsealer, LogContent
       return Damaged(path, "it has no records");
     offset_ = reader.offset();
   }
+  SWARM_RETURN_IF_ERROR(CheckSyncedPosition());
   SWARM_RETURN_IF_ERROR(collector.Finish());
   encoder_.set_crc(crc);
   last_index_ = Index(snapshot.index.value() + contents.entries.size());
-  if (contents.hard_state.commit <= last_index_) return Status::Ok();
+  if (contents.hard_state.commit <= last_index_) return KeepTornEnd(torn, contents);
   return Damaged(PathOf(segments_.back().name.ToString()),
                  "it ends with entry " + std::to_string(last_index_.value()) + ", but entry " +
                      std::to_string(contents.hard_state.commit.value()) + " was committed");
 }
 
-Status Log::KeepCopy(const Segment& segment, LogContents& contents) {
-  contents.broken_copy = PathOf(segment.name.ToString()) + ".broken";
-  return CopyFile(files_, *segment.file, contents.broken_copy);
+Status Log::CheckSyncedPosition() {
+  const auto synced = ReadSyncedPosition(files_, PathOf(kSyncedPositionFile));
+  const std::uint64_t last = segments_.back().name.sequence;
+  if (!synced || synced->segment.sequence < last) return Status::Ok();
+  const std::string path = PathOf(synced->segment.ToString());
+  if (synced->segment.sequence > last) return Damaged(path, "it is missing");
+  if (synced->offset <= offset_) return Status::Ok();
+  return Damaged(path, "it is damaged at offset " + std::to_string(offset_) +
+                           ", and was written up to offset " + std::to_string(synced->offset));
+}
+
+// Whatever lies behind the last good record is about to be cut off.
+Status Log::KeepTornEnd(bool torn, LogContents& contents) {
+  SWARM_ASSIGN_OR_RETURN(const std::uint64_t end, EndOfData(tail(), offset_));
+  if (end == offset_ && !torn) return Status::Ok();
+  const std::string path = PathOf(segments_.back().name.ToString());
+  SWARM_ASSIGN_OR_RETURN(const std::string rest, tail().Read(offset_, end - offset_));
+  if (HoldsSeveralWrites(rest)) {
+    return Damaged(
+        path, "it is damaged at offset " + std::to_string(offset_) + ", and later writes follow");
+  }
+  contents.broken_copy = UnusedCopyPath(files_, path);
+  Status copied = CopyFile(files_, tail(), end, contents.broken_copy);
+  if (copied.ok()) return files_.SyncDirectory(options_.directory);
+  // A part of a copy would take up the space that the next attempt needs.
+  static_cast<void>(files_.Remove(contents.broken_copy));
+  return copied;
 }
 
 // Nothing may lie behind the end, or it would come back once the space before it is filled.
@@ -204,7 +249,9 @@ Status Log::StartAppending(const LogContents& contents) {
   SWARM_RETURN_IF_ERROR(tail().Truncate(offset_));
   Status status = tail().Allocate(options_.segment_bytes);
   if (!status.ok() && status.code() != Code::kResourceExhausted) return status;
-  return tail().Sync();
+  SWARM_RETURN_IF_ERROR(tail().Sync());
+  NoteSyncedPosition();
+  return Status::Ok();
 }
 
 Result<std::vector<Entry>> ReadEntries(FileSystem& files, std::string_view directory,
@@ -235,6 +282,33 @@ Result<std::vector<Entry>> ReadEntries(FileSystem& files, std::string_view direc
   if (complete()) return entries;
   return Status(Code::kOutOfRange, "log in " + std::string(directory) +
                                        ": it does not reach entry " + std::to_string(to.value()));
+}
+
+Result<LogContents> ReadUntilDamage(FileSystem& files, const std::string& directory,
+                                    const SnapshotMark& snapshot, Unsealer& unsealer) {
+  LogContents contents;
+  if (!files.Exists(directory)) return contents;
+  SWARM_ASSIGN_OR_RETURN(const std::vector<SegmentName> segments, ListSegments(files, directory));
+  Collector collector(snapshot, unsealer, contents);
+  std::uint32_t crc = 0;
+  // Whether reading goes on behind the record.
+  const auto take = [&](const Record& record) {
+    if (CheckCrc(record, crc)) return collector.Take(record).ok();
+    crc = record.crc;
+    // What is lost may have replaced entries, so none can be added to those that came before it.
+    return contents.entries.empty();
+  };
+  for (const SegmentName& name : segments) {
+    SWARM_ASSIGN_OR_RETURN(const std::string bytes,
+                           ReadWhatIsReadable(files, directory + "/" + name.ToString()));
+    std::string_view rest = bytes;
+    std::optional<Record> record = FindRecord(rest);
+    while (record && take(*record)) record = FindRecord(rest);
+    if (record) break;
+  }
+  if (collector.wants_place()) collector.NotePlace("log in " + directory);
+  SWARM_RETURN_IF_ERROR(collector.Finish());
+  return contents;
 }
 
 }  // namespace swarm::wal

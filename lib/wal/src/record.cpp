@@ -193,6 +193,27 @@ bool LooksTorn(std::string_view frame, std::uint64_t offset, bool zeros_follow) 
   return false;
 }
 
+std::optional<Record> FindRecord(std::string_view& bytes) {
+  for (; bytes.size() >= kWordSize; bytes.remove_prefix(kAlignment)) {
+    const Parsed parsed = ParseRecord(bytes);
+    if (parsed.outcome != ParseOutcome::kRecord) continue;
+    bytes.remove_prefix(parsed.frame_size);
+    return parsed.record;
+  }
+  return std::nullopt;
+}
+
+bool HoldsSeveralWrites(std::string_view bytes) {
+  bool has_entry = false;
+  while (const std::optional<Record> record = FindRecord(bytes)) {
+    has_entry = has_entry || record->type == RecordType::kEntry;
+    const bool ends_write = record->type == RecordType::kSnapshot ||
+                            (record->type == RecordType::kHardState && has_entry);
+    if (ends_write) return FindRecord(bytes).has_value();
+  }
+  return false;
+}
+
 Result<Entry> DecodeEntry(std::string_view data) {
   Entry entry;
   std::uint64_t type = 0;

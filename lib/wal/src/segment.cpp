@@ -70,7 +70,8 @@ Result<std::vector<SegmentName>> SegmentsAfter(FileSystem& files, std::string_vi
                   log + (segments.empty() ? "it has no files"
                                           : "it begins at " + segments[0].ToString() +
                                                 ", after index " + std::to_string(index.value()) +
-                                                " of the newest usable snapshot"));
+                                                " of the newest usable snapshot; a snapshot or an "
+                                                "earlier log file is missing"));
   }
   segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(start - 1));
   for (std::size_t i = 1; i < segments.size(); ++i) {
@@ -98,6 +99,24 @@ Status RemoveSegments(FileSystem& files, std::string_view directory, Index index
     SWARM_RETURN_IF_ERROR(files.Remove(path));
   }
   return Status::Ok();
+}
+
+Result<std::uint64_t> EndOfData(File& file, std::uint64_t from) {
+  const std::string zeros(kReadSize, '\0');
+  std::uint64_t end = from;
+  for (std::uint64_t offset = from;; offset += kReadSize) {
+    SWARM_ASSIGN_OR_RETURN(const std::string bytes, file.Read(offset, kReadSize));
+    if (!zeros.starts_with(bytes)) end = offset + bytes.size();
+    if (bytes.size() < kReadSize) return end;
+  }
+}
+
+std::string UnusedCopyPath(FileSystem& files, const std::string& path) {
+  std::string copy = path + ".broken";
+  for (int number = 2; files.Exists(copy); ++number) {
+    copy = path + "." + std::to_string(number) + ".broken";
+  }
+  return copy;
 }
 
 Result<std::string_view> SegmentReader::Peek(std::uint64_t size) {
@@ -136,7 +155,10 @@ Result<std::optional<Record>> SegmentReader::Next(std::uint32_t& crc) {
   const std::uint32_t before = crc;
   if (!CheckCrc(parsed.record, crc)) {
     crc = before;
-    return Bad(parsed.frame_size, "wrong checksum");
+    return Bad(parsed.frame_size,
+               parsed.record.type == RecordType::kCrc
+                   ? "wrong checksum of the file before this one, whose end is damaged"
+                   : "wrong checksum");
   }
   offset_ += parsed.frame_size;
   return std::optional<Record>(parsed.record);
@@ -146,20 +168,11 @@ Status SegmentReader::Bad(std::uint64_t frame_size, std::string_view reason) {
   if (last_) {
     SWARM_ASSIGN_OR_RETURN(std::string_view bytes, Peek(std::min(frame_size, kMaxFrame)));
     const std::string frame(bytes.substr(0, frame_size));
-    SWARM_ASSIGN_OR_RETURN(const bool zeros, OnlyZerosFrom(offset_ + frame.size()));
-    torn_ = LooksTorn(frame, offset_, zeros);
+    SWARM_ASSIGN_OR_RETURN(const std::uint64_t end, EndOfData(file_, offset_ + frame.size()));
+    torn_ = LooksTorn(frame, offset_, end == offset_ + frame.size());
   }
   return Status(Code::kDataLoss, "log file " + path_ + ": record at offset " +
                                      std::to_string(offset_) + ": " + std::string(reason));
-}
-
-Result<bool> SegmentReader::OnlyZerosFrom(std::uint64_t offset) {
-  while (true) {
-    SWARM_ASSIGN_OR_RETURN(const std::string bytes, file_.Read(offset, kReadSize));
-    if (bytes.find_first_not_of('\0') != std::string::npos) return false;
-    if (bytes.size() < kReadSize) return true;
-    offset += bytes.size();
-  }
 }
 
 }  // namespace swarm::wal

@@ -50,10 +50,18 @@ TEST_F(FuzzTest, ADamagedLogGivesABeginningOrAnError) {
   ASSERT_EQ(LogFiles().size(), 1U);
   const std::string path = PathOf(LogFiles()[0]);
   const std::string whole = *ReadFile(disk(), path);
+  const std::string position = *ReadFile(disk(), PositionPath());
   int opened = 0;
   int refused = 0;
   for (int i = 0; i < 4000; ++i) {
     Put(path, Mutate(whole));
+    const bool knows_end = i % 4 == 0;
+    Put(PositionPath(), knows_end ? position : "");
+    ASSERT_TRUE(disk().Remove(path + ".broken").ok());
+    const IntactPart intact = ReadIntactPart(machine_.runtime(), options_).value();
+    for (std::size_t k = 0; k < intact.contents.entries.size(); ++k) {
+      ASSERT_EQ(intact.contents.entries[k].data, DataOf(k + 1, 60));
+    }
     const Status status = Open();
     if (!status.ok()) {
       ++refused;
@@ -62,6 +70,7 @@ TEST_F(FuzzTest, ADamagedLogGivesABeginningOrAnError) {
     }
     ++opened;
     ASSERT_LE(entries().size(), 14U);
+    ASSERT_TRUE(!knows_end || entries().size() == 14);
     for (std::size_t k = 0; k < entries().size(); ++k) {
       ASSERT_EQ(entries()[k].data, DataOf(k + 1, 60));
     }
@@ -103,6 +112,7 @@ TEST_F(FuzzTest, AnyBytesAreParsedWithinTheirBounds) {
           std::string(1, static_cast<char>((bytes.size() - 8) & ~7ULL)) + std::string(7, '\0'));
     }
     static_cast<void>(ParseRecord(bytes));
+    static_cast<void>(HoldsSeveralWrites(bytes));
     static_cast<void>(LooksTorn(bytes, Pick(1000), Pick(2) == 0));
     static_cast<void>(DecodeEntry(bytes).ok());
     static_cast<void>(DecodeHardState(bytes).ok());

@@ -9,6 +9,7 @@
 
 #include "swarm/simulation.h"
 #include "wal/storage.h"
+#include "wal/synced_position.h"
 
 namespace swarm::wal {
 
@@ -83,6 +84,9 @@ class LogFixture : public testing::Test {
     return files;
   }
   std::string PathOf(const std::string& name) { return options_.log_directory() + "/" + name; }
+  std::string PositionPath() { return PathOf(std::string(kSyncedPositionFile)); }
+  // As in a log that a Docker Engine or an earlier release has written.
+  void ForgetPosition() { ASSERT_EQ(disk().Remove(PositionPath()), Status::Ok()); }
 
   Simulation simulation_;
   Machine& machine_;

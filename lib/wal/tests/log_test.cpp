@@ -198,6 +198,8 @@ TEST_F(LogTest, RepairsALogThatEndsInsideOfARecord) {
     AppendMany(1, 6, 20);
     Close();
     Cut(size);
+    ASSERT_EQ(Open().code(), Code::kDataLoss) << "it is known to have been longer";
+    ForgetPosition();
     ASSERT_EQ(Open(), Status::Ok()) << size;
     EXPECT_LT(entries().size(), 5U);
     EXPECT_EQ(storage_->contents.broken_copy, PathOf(kFirst) + ".broken");
@@ -257,6 +259,56 @@ TEST_F(LogTest, RefusesAMissingFile) {
   const Status status = Open();
   EXPECT_EQ(status.code(), Code::kDataLoss);
   EXPECT_THAT(status.message(), HasSubstr("missing"));
+}
+
+TEST_F(LogTest, RefusesAMissingLastFileAndNamesIt) {
+  CreateAndOpen();
+  AppendMany(1, 60, 1000);
+  Close();
+  const std::string last = PathOf(LogFiles().back());
+  ASSERT_TRUE(disk().Remove(last).ok());
+  EXPECT_THAT(Open().message(), HasSubstr(last + ": it is missing"));
+}
+
+TEST_F(LogTest, RefusesAHoleThatLaterWritesFollowEvenWithoutThePosition) {
+  CreateAndOpen();
+  AppendMany(1, 4);
+  const std::uint64_t offset = EndOfData();
+  AppendMany(4, 12);
+  Close();
+  ForgetPosition();
+  Overwrite(offset, std::string(512, '\0'));
+  EXPECT_THAT(Open().message(),
+              HasSubstr("offset " + std::to_string(offset) + ", and later writes follow"));
+}
+
+// The first sector of a write has not reached the disk, and the others have.
+TEST_F(LogTest, EachTornWriteIsCutOffAndKeptInACopyOfItsOwn) {
+  CreateAndOpen();
+  AppendMany(1, 4);
+  std::set<std::string> copies;
+  for (int round = 0; round < 2; ++round) {
+    const std::uint64_t offset = EndOfData();
+    const std::string position = ReadFile(disk(), PositionPath()).value();
+    const std::string data(600, 'x');
+    std::vector<EntryView> views;
+    for (std::uint64_t i = 4; i < 9; ++i) {
+      views.push_back({Term(1), Index(i), EntryType::kNormal, data, {}});
+    }
+    ASSERT_EQ(log().Append({Term(1), RaftId(7), Index(8)}, views, true), Status::Ok());
+    Close();
+    Overwrite(offset, std::string(512 - offset % 512, '\0'));
+    ASSERT_EQ(WriteFileAtomically(disk(), PositionPath(), position, 0600), Status::Ok());
+    const std::string torn = ReadFile(disk(), PathOf(kFirst)).value();
+    ASSERT_EQ(Open(), Status::Ok());
+    ExpectEntries(1, 4);
+    const std::string copy = storage_->contents.broken_copy;
+    copies.insert(copy);
+    Crash();
+    EXPECT_EQ(ReadFile(disk(), copy).value(), torn);
+    ASSERT_EQ(Open(), Status::Ok());
+  }
+  EXPECT_THAT(copies, SizeIs(2));
 }
 
 TEST_F(LogTest, ReadsRangesWhileItIsOpen) {

@@ -131,6 +131,22 @@ TEST_F(SnapshotTest, ALogThatBeginsAfterTheSnapshotIsRefused) {
   EXPECT_THAT(status.message(), testing::HasSubstr("begins at"));
 }
 
+TEST_F(SnapshotTest, TheIntactPartPassesOverDamageThatTheSnapshotCovers) {
+  options_.segment_bytes = 64 << 10;
+  CreateAndOpen();
+  AppendMany(1, 30, 1000);
+  ASSERT_EQ(Take(20), Status::Ok());
+  Close();
+  ASSERT_TRUE(disk().Corrupt(PathOf(LogFiles().at(0)), 4096, std::string(512, '\0')).ok());
+  ASSERT_EQ(Open().code(), Code::kDataLoss);
+  const IntactPart part = ReadIntactPart(machine_.runtime(), options_).value();
+  EXPECT_EQ(ReplaceLog(machine_.runtime(), options_, part).value(),
+            options_.log_directory() + ".broken");
+  Crash();
+  ASSERT_EQ(Open(), Status::Ok());
+  ExpectEntries(21, 30, 1000);
+}
+
 TEST_F(SnapshotTest, TheWrongKeyOpensNothingAndHarmsNothing) {
   CreateAndOpen();
   AppendMany(1, 30);

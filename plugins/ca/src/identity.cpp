@@ -33,10 +33,11 @@ bool Expired(const Status& status) { return Says(status, "has expired"); }
 
 Result<Held> Check(const pki::NodeFiles::Pair& pair, const pki::RootCa& root,
                    const std::string& kek, WallTime now, pki::Expiry expiry) {
-  SWARM_ASSIGN_OR_RETURN(const auto file, pki::KeyFile::Parse(pair.key_pem, kek));
+  const auto file = pki::KeyFile::Parse(pair.key_pem, kek);
   // The log's keys tell better than the file itself whether the unlock key is right.
-  SWARM_RETURN_IF_ERROR(ReadLogKeys(file, kek).status());
-  return CheckHeld(pair.certificate_pem, file.key, root, now, expiry);
+  const Status readable = file.ok() ? ReadLogKeys(*file, kek).status() : file.status();
+  SWARM_RETURN_IF_ERROR(readable.WithContext("its key swarm-node.key"));
+  return CheckHeld(pair.certificate_pem, file->key, root, now, expiry);
 }
 
 // As SwarmKit words it, with what to do on a second line.
@@ -52,6 +53,19 @@ Status Explain(const Status& status, const pki::NodeFiles& files, const std::str
                            "\nhint: check this machine's clock. If it is right, this node has to "
                            "join anew: start it with a join address and token, and remove the old "
                            "node with `swarmctl node remove`"};
+}
+
+// Adds the cure to an error that says that a file is damaged.
+Status WithCure(const Status& why, const std::string& state_dir) {
+  const bool damaged = why.code() == Code::kInvalidArgument || why.code() == Code::kDataLoss;
+  if (!damaged || Says(why, "\nhint: ") || Says(why, "is not yet valid")) return why;
+  return {why.code(),
+          why.message() + "\nhint: put " + state_dir +
+              "/certificates back from a backup. Without one, remove certificates, raft and "
+              "state.json from " +
+              state_dir +
+              ", and let this node join again. A cluster's only manager loses the "
+              "cluster's data that way"};
 }
 
 // Runs `fn` where the key file is changed, and tells its outcome.
@@ -128,7 +142,9 @@ Result<NodeIdentity> Identities::LoadOrCreate(const IdentityRequest& request) no
     return identity;
   }
   // A part is missing: as good as nothing.
-  if (identity.status().code() != Code::kNotFound) return identity;
+  if (identity.status().code() != Code::kNotFound) {
+    return WithCure(identity.status(), request.state_dir);
+  }
   if (!request.join_address.empty()) {
     return Status(Code::kNotFound, "this node has no certificate yet");
   }
@@ -153,7 +169,7 @@ Result<NodeIdentity> Identities::Recover(pki::NodeFiles& files, const IdentityRe
   // A locked manager needs its key, and one whose clock is behind another certificate would not
   // help.
   if (why.code() == Code::kUnauthenticated || Says(why, "is not yet valid")) return why;
-  const Status recovered = RecoverCertificate(runtime_, request.state_dir, kek);
+  const Status recovered = RecoverCertificate(runtime_, request.state_dir, kek, logger_);
   if (recovered.ok()) {
     logger_.Warn("the manager's certificate was made anew from the cluster's data on this machine",
                  {{"reason", why.message()}});

@@ -5,6 +5,7 @@
 
 #include "cluster_root.h"
 #include "consensus/membership.h"
+#include "consensus/opening.h"
 #include "founding.h"
 #include "log_keys.h"
 #include "pki/key_file.h"
@@ -98,7 +99,8 @@ bool HasLog(Runtime& runtime, std::string_view state_dir) {
   return wal::StorageExists(runtime.files(), LogOptions(state_dir));
 }
 
-Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const std::string& kek) {
+Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const std::string& kek,
+                          const Logger& logger) {
   const std::string folder(state_dir);
   pki::NodeFiles files(runtime.files(), folder);
   const auto key_pem = ReadFile(runtime.files(), files.KeyPath());
@@ -109,6 +111,7 @@ Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const st
   SWARM_ASSIGN_OR_RETURN(const pki::KeyFile file, pki::KeyFile::Parse(*key_pem, kek));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, ReadLogKeys(file, kek));
   SWARM_ASSIGN_OR_RETURN(const wal::Storage storage, OpenLog(runtime, folder, keys));
+  consensus::ReportRepairs(storage, logger);
   pb::RaftMember self;
   if (!self.ParseFromString(storage.contents.metadata) || self.node_id().empty()) {
     return {Code::kDataLoss, "the log in " + folder + "/raft names no node"};

@@ -239,9 +239,12 @@ TEST(MemberDiskTest, ATornTailIsCutOffAndKept) {
   member.Add(2);
   member.Settle();
   const std::size_t whole = ReadFile(member.files(), kLogFile)->find_last_not_of('\0');
+  const char* position_file = "/state/raft/wal-v3-encrypted/synced-position";
+  const std::string position = *ReadFile(member.files(), position_file);
   member.Add(1);
   member.Settle();
   member.Stop();
+  ASSERT_EQ(member.files().Corrupt(position_file, 0, position), Status::Ok());
   // The sectors that the last write had not reached when the power went.
   const std::size_t size = ReadFile(member.files(), kLogFile)->size();
   const std::size_t reached = (whole / 512 + 2) * 512;

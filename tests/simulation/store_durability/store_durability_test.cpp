@@ -88,6 +88,8 @@ TEST(StoreDurabilityTest, EverySyncIsNeeded) {
   // Whoever makes the log's folder durable makes the folder above it durable too: the log gets its
   // name by a rename there, which no disk keeps without the folder it happened in.
   kinds.erase("/state");
+  // The copy of a torn end is for people. No start reads it.
+  std::erase_if(kinds, [](const std::string& kind) { return kind.ends_with(".broken"); });
   ASSERT_GE(kinds.size(), 8u);
   for (const std::string& kind : kinds) {
     bool noticed = false;

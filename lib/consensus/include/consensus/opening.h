@@ -29,9 +29,13 @@ struct OpenedMember {
 
 // [blocking] Reads the folder. Without one it is made, and the log begins as that of SwarmKit's
 // first manager does: with its own addition. The hard state's commit index may be higher than the
-// log says, where later entries prove it. Errors name the folder or file. FailedPrecondition when
-// there is only a log that SwarmKit's first versions wrote.
+// log says, where later entries prove it. Errors name the folder or file. DataLoss, with the
+// cures, when a part is damaged or missing. FailedPrecondition when there is only a log that
+// SwarmKit's first versions wrote.
 Result<OpenedMember> OpenMember(Runtime& runtime, const Options& options, const Logger& log);
+
+// Warns of what opening has set aside or cut off.
+void ReportRepairs(const wal::Storage& storage, const Logger& log);
 
 // [blocking] The folder of a member that a group has taken up as `self`; its log is empty, and in
 // term 1 from the beginning, which tells it from the one of a first member that was cut short.

@@ -25,6 +25,8 @@ struct Options {
   std::string node_id;
   std::string address;
   bool force_new_cluster = false;
+  // The node has just made the cluster's certificates.
+  bool founder = false;
   // A manager of the cluster this node became part of; empty: it begins one.
   std::string join_address;
   // What this manager's own configuration says; absent: the cluster's rules are in force.

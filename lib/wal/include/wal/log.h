@@ -53,15 +53,16 @@ class Log {
   static Status Create(FileSystem& files, const LogOptions& options, std::string_view metadata);
 
   // Reads all entries after `snapshot` and locks the files. A torn end is cut off once. DataLoss
-  // names file and offset of what is damaged; Unauthenticated: a key is missing;
-  // FailedPrecondition: another process has it open.
+  // names what is damaged or missing; Unauthenticated: a key is missing; FailedPrecondition:
+  // another process has it open.
   static Result<Opened> Open(FileSystem& files, const LogOptions& options,
                              const SnapshotMark& snapshot, Unsealer& unsealer,
                              std::unique_ptr<Sealer> sealer);
 
   // Adds entries, then the hard state unless it is empty or the last one written. Without `sync` it
   // may stay in memory until a later call. An entry may repeat an index: it replaces that entry and
-  // all after it.
+  // all after it. Only the very first entry may do without `sync`: Open relies on that when it
+  // tells a torn write from damage.
   Status Append(const HardState& state, std::span<const EntryView> entries, bool sync);
   // Says durably that a snapshot is about to be written.
   Status MarkSnapshot(const SnapshotMark& mark, std::span<const RaftId> voters);
@@ -97,10 +98,12 @@ class Log {
       : files_(files), options_(std::move(options)), sealer_(std::move(sealer)) {}
 
   Status ReadAll(const SnapshotMark& snapshot, Unsealer& unsealer, LogContents& contents);
-  Status KeepCopy(const Segment& segment, LogContents& contents);
+  Status CheckSyncedPosition();
+  Status KeepTornEnd(bool torn, LogContents& contents);
   Status StartAppending(const LogContents& contents);
 
   Status Flush();
+  void NoteSyncedPosition();
   Status Undo(Status why);
   Status Rotate();
   Status WriteSpare(Spare& spare, std::uint64_t& size);
@@ -114,7 +117,8 @@ class Log {
   const LogOptions options_;
   const std::unique_ptr<Sealer> sealer_;
 
-  std::vector<Segment> segments_;  // oldest first; records go to the last
+  std::vector<Segment> segments_;        // oldest first; records go to the last
+  std::unique_ptr<File> position_file_;  // null: it could not be made
   std::string metadata_;
   RecordEncoder encoder_;
   HardState hard_state_;
@@ -136,5 +140,10 @@ struct Log::Opened {
 // when they are not there.
 Result<std::vector<Entry>> ReadEntries(FileSystem& files, std::string_view directory,
                                        Unsealer& unsealer, Index from, Index to);
+
+// Reads a damaged log as far as its entries continue `snapshot`. Damage to what the snapshot stands
+// for is passed over. The metadata is empty if no file has it any more.
+Result<LogContents> ReadUntilDamage(FileSystem& files, const std::string& directory,
+                                    const SnapshotMark& snapshot, Unsealer& unsealer);
 
 }  // namespace swarm::wal

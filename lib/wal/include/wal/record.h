@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -86,6 +87,15 @@ bool CheckCrc(const Record& record, std::uint32_t& crc);
 //   offset: where it lies in the file.
 //   zeros_follow: nothing but zeros, or nothing, comes after `frame`.
 bool LooksTorn(std::string_view frame, std::uint64_t offset, bool zeros_follow);
+
+// The next record in `bytes`, however much damage precedes it; `bytes` then begins behind it.
+// `bytes` must begin at a multiple of 8 of its file. Checks the form, not the checksum.
+std::optional<Record> FindRecord(std::string_view& bytes);
+
+// Whether the records in `bytes` are of more than one write. A write with entries ends with a hard
+// state, if it has one, and a write with a snapshot mark ends with the mark. Both are synced before
+// the next write begins, so a power cut cannot have torn them if a record follows.
+bool HoldsSeveralWrites(std::string_view bytes);
 
 // Of a kEntry record; its data is still sealed.
 Result<Entry> DecodeEntry(std::string_view data);

@@ -36,6 +36,12 @@ Result<std::vector<SegmentName>> SegmentsAfter(FileSystem& files, std::string_vi
 // Those that somebody has locked stay.
 Status RemoveSegments(FileSystem& files, std::string_view directory, Index index);
 
+// Where the last block with data ends, or `from` if the file has only zeros from there on.
+Result<std::uint64_t> EndOfData(File& file, std::uint64_t from);
+
+// A name for the copy of a damaged file or folder that no earlier copy has.
+std::string UnusedCopyPath(FileSystem& files, const std::string& path);
+
 // Reads the records of one file in pieces.
 class SegmentReader {
  public:
@@ -57,7 +63,6 @@ class SegmentReader {
   // What lies at `offset_`; at least `size` bytes unless the file ends before.
   Result<std::string_view> Peek(std::uint64_t size);
   Status Bad(std::uint64_t frame_size, std::string_view reason);
-  Result<bool> OnlyZerosFrom(std::uint64_t offset);
 
   File& file_;
   const std::string path_;

@@ -47,6 +47,7 @@ struct Storage {
   bool needs_old_key = false;
 };
 
+// Also true if only a part is left, which OpenStorage then refuses.
 bool StorageExists(FileSystem& files, const StorageOptions& options);
 // The folder of a log that SwarmKit's first versions wrote, which did not encrypt it. Empty: there
 // is none.
@@ -57,6 +58,17 @@ Status CreateStorage(FileSystem& files, const StorageOptions& options, std::stri
 
 // As Log::Open and SnapshotFiles::Load. InvalidArgument without a key.
 Result<Storage> OpenStorage(Runtime& runtime, const StorageOptions& options);
+
+// What precedes the damage of a storage that does not open. Its hard state commits all of it.
+struct IntactPart {
+  std::optional<Snapshot> snapshot;
+  LogContents contents;
+};
+Result<IntactPart> ReadIntactPart(Runtime& runtime, const StorageOptions& options);
+// Puts a new log with the contents of `part` in the place of the present one, whose folder is
+// renamed. Returns the new name of that folder; empty if there was none.
+Result<std::string> ReplaceLog(Runtime& runtime, const StorageOptions& options,
+                               const IntactPart& part);
 
 // Removes what `current` makes superfluous, but for `keep` older snapshots. The log keeps all after
 // the oldest of these and after `keep_after`.
