@@ -29,6 +29,8 @@ node:
   external_cas: []
   # Resources other than CPU and memory that the node offers, such as "fpga=2,gpu=UUID1,gpu=UUID2".
   generic_resources: ""
+  # Serve the control API but act on no service, so that a harmful object can be removed.
+  safe_mode: false
 
 # Addresses on which this node listens.
 listen:

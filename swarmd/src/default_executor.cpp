@@ -9,6 +9,8 @@
 #include <fstream>
 #include <string_view>
 
+#include "config/token_file.h"
+
 namespace swarm::daemon {
 namespace {
 
@@ -58,8 +60,11 @@ Result<std::string> DefaultExecutor::Choose(const std::string& state_dir) {
   std::ifstream file(state_dir + kChoiceFile);
   remembered_ = file.is_open();
   if (!remembered_) return chosen_ = starts_ && EngineAnswers(engine_) ? "docker" : "oci";
-  file.width(32);
-  file >> chosen_;
+  // The message below asks people to edit it.
+  std::string bytes(64, '\0');
+  file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  bytes.resize(static_cast<std::size_t>(file.gcount()));
+  if (const auto words = config::FindTokens(bytes, "", ""); words.ok()) chosen_ = words->front();
   if (chosen_ == "docker" || chosen_ == "oci") return chosen_;
   return Status(
       Code::kInvalidArgument,

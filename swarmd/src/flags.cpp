@@ -53,6 +53,8 @@ constexpr KeyFlag kKeyFlags[] = {
 constexpr KeyFlag kSwitches[] = {
     {"--force-new-cluster", "node.force_new_cluster",
      "Keep the cluster's data but drop its other managers; counts for one start"},
+    {"--safe-mode", "node.safe_mode",
+     "Serve the control API but act on no service, so that a harmful object can be removed"},
     {"--autolock", "node.auto_lock", "Lock the managers of a new cluster"},
 };
 

@@ -19,6 +19,7 @@
 
 #include "base/log.h"
 #include "base/log_levels.h"
+#include "config/token_file.h"
 #include "generic/parse.h"
 #include "monitoring.h"
 #include "node/kept_sockets.h"
@@ -147,10 +148,17 @@ Status ReadUnlockKey(config::NodeConfig::Node& node, const Logger& logger) {
                 " is missing; if this manager is locked, `swarmctl unlock` takes the key");
     return {};
   }
-  std::ifstream in(node.unlock_key_file);
-  if (!(in >> node.unlock_key))
+  // It may be a pipe.
+  std::ifstream in(node.unlock_key_file, std::ios::binary);
+  std::string bytes(config::kMaxTokenFileBytes + 1, '\0');
+  in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  if (in.gcount() == 0)
     return Status(Code::kNotFound, "node.unlock_key_file: " + node.unlock_key_file +
                                        " cannot be read or is empty; it holds SWMKEY-1-...");
+  bytes.resize(static_cast<std::size_t>(in.gcount()));
+  const auto keys = config::FindTokens(bytes, node.unlock_key_file, "SWMKEY-");
+  if (!keys.ok()) return keys.status().WithContext("node.unlock_key_file");
+  node.unlock_key = keys->front();
   return {};
 }
 
@@ -261,6 +269,7 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
     const auto done = std::move(node);
     lock.unlock();  // the node ends its loop, which may be about to take it
     if (again) credentials->Set(nullptr);
+    config.node.safe_mode = false;  // It was meant for the cluster that the node has left.
   }
   signals.Join();
   return end.ok() ? 0 : fail(end, fatal ? kFatal : kFailed);

@@ -26,6 +26,7 @@ struct NodeConfig {
     std::string unlock_key_file;            // read when `unlock_key` is empty
     std::vector<std::string> external_cas;  // "protocol=cfssl,url=https://..."
     std::string generic_resources;          // "gpu=UUID1,fpga=2"
+    bool safe_mode = false;
   } node;
   struct Listen {
     std::string remote;     // "host:port"; empty: none

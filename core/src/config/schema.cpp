@@ -20,7 +20,7 @@ constexpr SettingDescriptor Choice(const char* key, const char* value, const cha
   return {key, SettingType::kChoice, value, help, 0, 0, choices};
 }
 
-constexpr std::array<SettingDescriptor, 9> kNode = {{
+constexpr std::array<SettingDescriptor, 10> kNode = {{
     Text("hostname", "\"\"", "Name of this node. Empty: the machine's hostname."),
     Text("state_dir", "/var/lib/swarmd",
          "Folder for everything the node stores. It is created if it is missing."),
@@ -42,6 +42,8 @@ constexpr std::array<SettingDescriptor, 9> kNode = {{
     Text("generic_resources", "\"\"",
          "Resources other than CPU and memory that the node offers, such as "
          "\"fpga=2,gpu=UUID1,gpu=UUID2\"."),
+    {"safe_mode", SettingType::kBool, "false",
+     "Serve the control API but act on no service, so that a harmful object can be removed."},
 }};
 
 constexpr std::array<SettingDescriptor, 4> kListen = {{
@@ -274,7 +276,8 @@ void FillCore(const Node& root, NodeConfig& config, Errors& errors) {
                  node.GetString("unlock_key"),
                  node.GetString("unlock_key_file"),
                  node.GetStringList("external_cas"),
-                 node.GetString("generic_resources")};
+                 node.GetString("generic_resources"),
+                 node.GetBool("safe_mode")};
   const Settings& listen = values.at("listen");
   config.listen.remote = listen.GetString("remote");
   config.listen.advertise = listen.GetString("advertise");

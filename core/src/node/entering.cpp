@@ -126,6 +126,12 @@ void Node::Life::Decide(Decision decision, Function<void(Status)> done) {
     early_decisions_.emplace_back(std::move(decision), std::move(done));
     return;
   }
+  // Leaving needs the agent, which ends the tasks, and founding needs the leader scope.
+  if (config_.node.safe_mode && decision.kind != Decision::kUnlock) {
+    return done({Code::kFailedPrecondition,
+                 "this node is in safe mode and does not leave or enter a cluster\nhint: restart "
+                 "it without --safe-mode first"});
+  }
   if (decision.kind == Decision::kStepDown) return StepDown(std::move(done));
   if (decision.kind == Decision::kLeave) return Leave(std::move(done));
   if (const Status allowed = CheckDecision(decision); !allowed.ok()) return done(allowed);

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/token_file.h"
 #include "node/addresses.h"
 #include "node/life.h"
 #include "swarm/files.h"
@@ -12,12 +13,21 @@ constexpr std::string_view kPeersFile = "/state.json";
 // So many sessions in a row that fail for want of trust are no accident.
 constexpr int kStrangers = 5;
 
+Result<std::string> ReadJoinToken(FileSystem& files, const std::string& path) {
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  SWARM_ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, config::kMaxTokenFileBytes + 1));
+  SWARM_ASSIGN_OR_RETURN(const auto tokens, config::FindTokens(bytes, path, "SWMTKN-"));
+  if (tokens.size() == 1) return tokens.front();
+  // The token decides whether the node becomes a manager.
+  return Status(Code::kInvalidArgument,
+                path + " holds several join tokens; keep only the one for this node's role");
+}
+
 Result<std::string> JoinToken(Runtime& runtime, const config::NodeConfig::Join& join) {
   if (!join.token.empty() || join.token_file.empty()) return join.token;
-  auto text = ReadFile(runtime.files(), join.token_file);
-  if (!text.ok()) return text.status().WithContext("join.token_file");
-  while (!text->empty() && (text->back() == '\n' || text->back() == ' ')) text->pop_back();
-  return std::move(*text);
+  auto token = ReadJoinToken(runtime.files(), join.token_file);
+  if (!token.ok()) return token.status().WithContext("join.token_file");
+  return token;
 }
 
 }  // namespace
@@ -77,6 +87,14 @@ void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
   info_.root_key_pem = identity_.root_key_pem;
   logger_ = logger_.With("node.id", identity_.node_id);
   role_.desired = identity_.role;
+  log_marker_.emplace(runtime_.files(), config_.node.state_dir, identity_.node_id);
+  if (identity_.role == pb::MANAGER) {
+    if (Status found = log_marker_->CheckLog(); !found.ok()) return End(found, StopMode::kDetach);
+  }
+  if (config_.node.safe_mode && (identity_.role != pb::MANAGER || !info_.root_key_pem.empty())) {
+    config_.node.safe_mode = false;
+    logger_.Warn("--safe-mode is ignored, because this node is a worker or founds a cluster");
+  }
   managers_ = std::make_shared<KnownManagers>(
       network_, runtime_.NewRandom(), identity_.node_id,
       Each<std::vector<Peer>>(
@@ -91,7 +109,7 @@ void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
                     " and knows no manager of it; name one with --join-addr or join.address"},
                StopMode::kDetach);
   }
-  if (runtime_.files().Exists(config_.node.state_dir + std::string(kLogFolder))) {
+  if (log_marker_->HasTraces()) {
     // The process ended while its manager stopped.
     role_.phase = RolePhase::kStopping;
     ForgetLog();
@@ -130,8 +148,11 @@ Result<std::vector<Peer>> Node::Life::LoadManagers() {
   if (text.status().code() == Code::kNotFound) return std::vector<Peer>();
   if (!text.ok()) return text.status();
   auto peers = ParsePeers(*text);
-  if (!peers.ok()) return peers.status().WithContext(path);
-  return peers;
+  if (peers.ok()) return peers;
+  return Status(peers.status().code(),
+                path + ": " + peers.status().message() +
+                    "\nhint: remove this list of the managers. A manager finds the others in its "
+                    "log. A worker then needs --join-addr with a manager's address for one start");
 }
 
 // One that is not this node itself, as which an earlier life of it may be listed.

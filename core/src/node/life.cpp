@@ -129,6 +129,13 @@ void Node::Life::Begin() {
   forced_.emplace(runtime_.files(), info_.state_dir, config_.node.force_new_cluster, logger_);
   info_.force_new_cluster = forced_->wanted();
   departure_.emplace(runtime_.files(), info_.state_dir);
+  if (config_.node.safe_mode && !departure_->HasCluster()) {
+    return End({Code::kFailedPrecondition,
+                "--safe-mode is for a manager of a cluster, and " + info_.state_dir +
+                    " holds no cluster\nhint: name the manager's state folder with --state-dir or "
+                    "--config, or start without --safe-mode"},
+               StopMode::kDetach);
+  }
   if (Status found = FindStanding(); !found.ok()) return End(found, StopMode::kDetach);
   host_->node().Start(info_, Then<Status>([](Life& life, const Status& status) {
                         if (status.ok()) {
@@ -192,6 +199,7 @@ void Node::Life::Ready() {
   service_.SetReady();
   logger_.Info("node is ready");
   if (on_ready_) on_ready_();
+  if (config_.node.safe_mode && on_waiting_) on_waiting_("in safe mode: it acts on no service");
 }
 
 void Node::Life::OnFatal(const Status& why) {
@@ -215,6 +223,9 @@ void Node::Life::End(Status why, StopMode mode) {
   }
   const bool leave =
       mode == StopMode::kLeave || (mode == StopMode::kAsConfigured && config_.node.leave_on_stop);
+  if (leave && agent_ == nullptr && config_.node.safe_mode) {
+    logger_.Warn("this node's tasks are not removed, because it is in safe mode");
+  }
   if (leave && agent_ != nullptr) {
     logger_.Info("leaving: removing this node's tasks");
     Add([this](Function<void()> next) {
@@ -223,6 +234,7 @@ void Node::Life::End(Status why, StopMode mode) {
   }
   renewal_.reset();
   role_timer_.reset();
+  safe_mode_timer_.reset();
   for (auto owned = instances_.rbegin(); owned != instances_.rend(); ++owned) {
     Add([&instance = *owned->instance](Function<void()> next) { instance.Stop(std::move(next)); });
   }

@@ -15,6 +15,7 @@
 #include "node/guests.h"
 #include "node/known_managers.h"
 #include "node/leader_scope.h"
+#include "node/log_marker.h"
 #include "node/membership_service.h"
 #include "node/node.h"
 #include "node/numbers.h"
@@ -126,6 +127,11 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Demote(const pb::Node& self);
   void EndStepDown(const Status& outcome);
 
+  // safe_mode.cpp
+  void BeginSafeMode();
+  void RefuseLeaderCalls();
+  void CheckLeaderInSafeMode();
+
   // readiness.cpp
   Status Readiness() const;
 
@@ -219,6 +225,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::string join_token_;
   IdentityProvider* identities_ = nullptr;
   NodeIdentity identity_;
+  std::optional<LogMarker> log_marker_;
   std::shared_ptr<KnownManagers> managers_;
   std::unique_ptr<Renewal> renewal_;
   bool had_session_ = false;
@@ -232,6 +239,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<LeaderScope> leader_;
   std::unique_ptr<Subscription> leadership_;
   std::unique_ptr<RemovedNodes> removed_;
+  std::vector<std::unique_ptr<Registration>> safe_mode_refusals_;
+  std::unique_ptr<Timer> safe_mode_timer_;
   std::vector<Owned> instances_;  // executors, then the agent
   std::vector<std::pair<std::string, Executor*>> executors_;
   Agent* agent_ = nullptr;

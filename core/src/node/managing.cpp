@@ -101,12 +101,15 @@ void Node::Life::OnManagerStarted(const Status& status) {
   const bool first = instances_.empty();
   if (status.ok()) {
     forced_->Done();
+    if (const Status marked = log_marker_->Set(); !marked.ok()) {
+      logger_.Warn("a loss of this manager's log would not be noticed at the next start",
+                   {{"error", marked.message()}});
+    }
     Manage();
     OnRole({RoleEvent::kStarted});
     if (!first) return;
     LimitWaitForLeader();
-    StartExecutors(0);
-    return;
+    return config_.node.safe_mode ? BeginSafeMode() : StartExecutors(0);
   }
   if (first) return FailFirstStart(status.WithContext("manager stopped"));
   OnRole({RoleEvent::kNotStarted});
@@ -166,6 +169,7 @@ std::string Node::Life::OwnAddressForOthers() {
 }
 
 void Node::Life::Manage() {
+  if (config_.node.safe_mode) RefuseLeaderCalls();
   leader_calls_.Begin(host_->manager().FindAs<RouteFinder>(RouteFinder::kRole),
                       host_->manager().FindAs<Proxy>(Proxy::kRole));
   leader_ = std::make_unique<LeaderScope>(
@@ -179,7 +183,8 @@ void Node::Life::Manage() {
           auto life = self.lock();
           if (!life || life->ending_ || !life->leader_) return;
           life->numbers_.leader->Set(epoch ? 1 : 0);
-          life->leader_->OnLeadership(epoch);
+          if (!life->config_.node.safe_mode) return life->leader_->OnLeadership(epoch);
+          if (epoch) life->logger_.Warn("leading in safe mode: no component is started");
         });
   }
   managers_->SetLocal(loopback_->NewChannel({Listener::kLocal, std::nullopt, "@"}));
@@ -209,6 +214,7 @@ void Node::Life::StopManager() {
   managers_->SetLocal(nullptr);
   leadership_.reset();
   numbers_.leader->Set(0);
+  safe_mode_refusals_.clear();
   removed_.reset();
   leader_->Stop(Then<>([](Life& life) {
     life.leader_calls_.End();
@@ -234,10 +240,8 @@ void Node::Life::RememberManagers() {
 
 // The log is of a group that this node has left. At a promotion it joins with an empty one.
 void Node::Life::ForgetLog() {
-  FileSystem& files = runtime_.files();
-  Status removed = files.RemoveAll(config_.node.state_dir + std::string(kLogFolder));
   // Durable first: a log that comes back after a power cut cannot be read without its key.
-  if (removed.ok()) removed = files.SyncDirectory(config_.node.state_dir);
+  const Status removed = log_marker_->RemoveWithLog();
   if (!removed.ok()) {
     logger_.Warn("the log was not removed", {{"error", removed.message()}});
     return Post([](Life& life) { life.OnRole({RoleEvent::kStopped}); });

@@ -59,7 +59,8 @@ struct NodeSetup {
   Metrics* metrics = &NoMetrics();
   // Others cannot reach it, so it stays a worker whatever the cluster says.
   bool only_worker = false;
-  // The node is outside of any cluster or locked, and waits for a person; on the node's loop.
+  // The node is outside of any cluster, locked or in safe mode, and waits for a person; on the
+  // node's loop.
   Function<void(const std::string& what_for)> on_waiting = nullptr;
 };
 

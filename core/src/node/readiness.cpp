@@ -16,6 +16,7 @@ Status Node::Life::Readiness() const {
     return {Code::kUnavailable, why.empty() ? "this node waits for a decision" : why};
   }
   if (role_.phase == RolePhase::kManaging) {
+    if (config_.node.safe_mode) return {Code::kUnavailable, "this manager is in safe mode"};
     if (!HasLeader()) return {Code::kUnavailable, "the managers have no leader"};
     return ready_ ? Status::Ok() : Status(Code::kUnavailable, "this manager is starting");
   }

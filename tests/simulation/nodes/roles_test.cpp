@@ -184,5 +184,36 @@ TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
   EXPECT_TRUE(Eventually([&] { return Write(kM2, "later").ok(); })) << nodes_.log(kM2);
 }
 
+TEST_P(RolesSimulationTest, SafeModeDeclaresNoNodeDownAndLetsNoneBeDeclaredDown) {
+  const auto restart = [&](int at, bool safe) {
+    nodes_.PowerOff(at);
+    nodes_.Configure(at, [safe](config::NodeConfig& config) { config.node.safe_mode = safe; });
+    nodes_.PowerOn(at);
+  };
+  const auto stays_up = [&](int at) {
+    return !Eventually([&] { return Listed(at).status().state() == pb::NodeStatus::DOWN; });
+  };
+  // A leader that is not in safe mode would move the tasks of a node without an agent.
+  restart(kM3, true);
+  EXPECT_TRUE(stays_up(kM3)) << nodes_.log(kM3);
+  EXPECT_THAT(nodes_.log(kM3), HasSubstr("the leader is not in safe mode"));
+
+  for (const int at : {kM1, kM2}) restart(at, true);
+  ASSERT_TRUE(Eventually([&] { return Write(kM1, "written").ok(); })) << nodes_.log(kM1);
+  nodes_.PowerOff(kM3);
+  EXPECT_TRUE(stays_up(kM3));
+  EXPECT_TRUE(nodes_.ready(kM1) && nodes_.ready(kM2));
+  for (const int at : {kM1, kM2}) {
+    EXPECT_THAT(nodes_.log(at), testing::Not(HasSubstr("the leader is not in safe mode")));
+  }
+
+  // Whichever of them leads in between.
+  for (const int at : {kM3, kM2, kM1}) {
+    restart(at, false);
+    for (const int other : {kM1, kM2, kM3}) EXPECT_TRUE(stays_up(other)) << nodes_.log(other);
+  }
+  for (const int at : {kM1, kM2, kM3}) ExpectManager(at);
+}
+
 }  // namespace
 }  // namespace swarm::nodes

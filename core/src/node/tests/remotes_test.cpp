@@ -91,9 +91,12 @@ TEST(PeersFileTest, IsSwarmKits) {
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(*read, (std::vector<Peer>{{"a", "10.0.0.1:1"}, {"", "h:2"}}));
   EXPECT_EQ(ParsePeers("null").value().size(), 0U);
-  for (const char* bad : {"", "{}", "[1]", "[{]", "\"x\""}) {
+  for (const char* bad : {"", "{}", "[1]", "[{]", "\"x\"", "[1e999]", "[\"\xff\"]"}) {
     EXPECT_EQ(ParsePeers(bad).status().code(), Code::kInvalidArgument) << bad;
   }
+  const std::string nested = std::string(500'000, '[') + std::string(500'000, ']');
+  EXPECT_EQ(ParsePeers(nested).status().code(), Code::kInvalidArgument);
+  EXPECT_TRUE(ParsePeers(R"([{"addr":)" + nested + "}]").value().empty());
 }
 
 }  // namespace

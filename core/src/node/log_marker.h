@@ -1,0 +1,37 @@
+// Remembers beside a manager's certificate that it has a log. Without that, a manager whose log
+// folder is lost could not be told from a new one, and would begin with an empty store.
+#pragma once
+
+#include <string>
+
+#include "swarm/files.h"
+#include "swarm/status.h"
+
+namespace swarm::node {
+
+// Threading: [blocking].
+class LogMarker {
+ public:
+  LogMarker(FileSystem& files, const std::string& state_dir, std::string node_id);
+
+  // DataLoss, with the cures, if this node had a log and has none.
+  Status CheckLog() const;
+  // Whether RemoveWithLog has something to do.
+  bool HasTraces() const;
+  // Does nothing if consensus keeps no log in the state folder.
+  Status Set();
+  // Removes the marker and the log. A crash leaves either the whole log or none.
+  Status RemoveWithLog();
+
+ private:
+  bool IsSet() const;
+
+  FileSystem& files_;
+  const std::string state_dir_;
+  const std::string node_id_;
+  const std::string path_;
+  const std::string log_folder_;
+  const std::string removed_folder_;  // the log's while it is being removed
+};
+
+}  // namespace swarm::node

@@ -1,0 +1,86 @@
+// A manager in safe mode serves the control API, and runs nothing that reads a stored object in
+// order to act on it. It never starts the leader scope, which holds all that plans, places and
+// declares nodes down. Its executors and its agent do not start either, so its tasks stay as they
+// are.
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "node/life.h"
+#include "rpc/method_table.h"
+#include "swarm/consensus.h"
+#include "swarmkit/v1/dispatcher.pb.h"
+
+namespace swarm::node {
+namespace {
+
+constexpr Duration kLeaderCheckInterval = std::chrono::milliseconds(500);
+constexpr Duration kLeaderCheckTimeout = std::chrono::seconds(5);
+
+class SafeModeRefusal final : public UnaryHandler, public StreamHandler {
+ public:
+  explicit SafeModeRefusal(const std::string& hostname)
+      : why_(Code::kFailedPrecondition,
+             "the leading manager " + hostname +
+                 " is in safe mode and does not serve this; restart it without --safe-mode") {}
+
+  void Handle(CallContextPtr, Payload, UnaryReply reply) noexcept override { reply(why_); }
+  void Open(ServerStreamPtr stream) noexcept override { stream->Finish(why_); }
+
+ private:
+  const Status why_;
+};
+
+}  // namespace
+
+void Node::Life::BeginSafeMode() {
+  logger_.Warn(
+      "SAFE MODE: this manager serves the control API but acts on no service. While it leads, no "
+      "task starts, stops or moves. Remove or change what does harm, then restart it without "
+      "--safe-mode");
+  CheckLeaderInSafeMode();
+}
+
+// Callers would else hear that this version does not have the method.
+void Node::Life::RefuseLeaderCalls() {
+  const auto refusal = std::make_shared<SafeModeRefusal>(info_.hostname);
+  for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+    if (method.remote != rpc::Answer::LEADER && method.local != rpc::Answer::LEADER) continue;
+    auto registered = method.unary()
+                          ? router_.Register(method.name, std::shared_ptr<UnaryHandler>(refusal))
+                          : router_.Register(method.name, std::shared_ptr<StreamHandler>(refusal));
+    // The methods of the manager scope have their handlers already.
+    if (registered.ok()) safe_mode_refusals_.push_back(*std::move(registered));
+  }
+}
+
+// A leader that is not in safe mode would declare this node down and move its tasks. So the agent
+// starts after all, once the leader is seen to have a dispatcher.
+void Node::Life::CheckLeaderInSafeMode() {
+  if (role_.phase != RolePhase::kManaging) return StartExecutors(0);
+  const auto check_later = [](Life& life) {
+    life.safe_mode_timer_ = life.loop_->After(
+        kLeaderCheckInterval, life.Then<>([](Life& l) { l.CheckLeaderInSafeMode(); }));
+  };
+  if (!HasLeader()) return check_later(*this);
+  Ready();
+  CompleteDecision();
+  if (host_->manager().FindAs<Consensus>(kConsensusRole)->Leader().self) return check_later(*this);
+  CallOptions options;
+  options.timeout = kLeaderCheckTimeout;
+  managers_->Local()->Call(
+      "/docker.swarmkit.v1.Dispatcher/Heartbeat", std::move(options),
+      Payload::Of(pb::HeartbeatRequest()),
+      Then<Result<Payload>>([check_later](Life& life, const Result<Payload>& reply) {
+        // A dispatcher answers a heartbeat without a session in one of these two ways.
+        const Code code = reply.status().code();
+        if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later(life);
+        life.logger_.Warn(
+            "the leader is not in safe mode and acts on services. This node's agent follows it, so "
+            "that the node is not declared down. To stop all action, start every manager with "
+            "--safe-mode");
+        life.StartExecutors(0);
+      }));
+}
+
+}  // namespace swarm::node
