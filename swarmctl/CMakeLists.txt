@@ -15,7 +15,7 @@ add_library(swarm_ctl STATIC
   src/stack_deploy.cpp src/table.cpp src/task_commands.cpp src/task_counts.cpp
   src/task_names.cpp src/task_reason.cpp src/task_table.cpp src/terminal_screen.cpp
   src/top_command.cpp src/version_command.cpp src/volume_commands.cpp src/wait.cpp src/watch.cpp
-  src/words.cpp)
+  src/words.cpp src/output.cpp)
 target_include_directories(swarm_ctl PUBLIC src)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
   swarm_spec swarm_template
@@ -47,4 +47,5 @@ swarm_add_test(swarmctl_test LABEL unit
   SOURCES tests/arguments_test.cpp tests/completion_test.cpp tests/compose_test.cpp tests/convergence_test.cpp
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp
+          tests/guards_test.cpp
   LINK swarm_ctl swarm_core_internal)

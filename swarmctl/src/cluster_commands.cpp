@@ -5,6 +5,7 @@
 
 #include "cfssl/spec.h"
 #include "command.h"
+#include "credentials.h"
 #include "filters.h"
 #include "listing.h"
 #include "log_driver.h"
@@ -101,7 +102,7 @@ Result<std::string> ReadPem(Invocation& run, const std::string& what, const std:
   std::stringstream text;
   if (in) text << in.rdbuf();
   if (!in) return run.Misused("cannot read the " + what + " from " + path);
-  return text.str();
+  return DecodeCredential(text.str(), path);
 }
 
 // A root to move the cluster to.
@@ -243,6 +244,7 @@ std::vector<FlagSpec> UpdateFlags() {
     if (flag.name == "rotate-join-token") flag.choices = {"worker", "manager"};
     if (flag.name == "ca-cert" || flag.name == "ca-key") flag.completes = Completes::kFiles;
   }
+  AllowEmpty({"external-ca", "log-driver"}, &out);
   return out;
 }
 

@@ -40,7 +40,7 @@ inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_network
 inline void WarnOfPlacement(Invocation& run, const pb::ServiceSpec& spec,
                             const pb::ServiceSpec* before, const services::ClusterFacts& facts) {
   for (const std::string& text : services::PlacementWarnings(spec, before, facts)) {
-    run.err += "Warning: service " + spec.annotations().name() + ": " + text + "\n";
+    run.Warn("service " + spec.annotations().name() + ": " + text);
   }
 }
 

@@ -104,9 +104,7 @@ std::size_t Invocation::Width() const {
 
 void Invocation::Flush() {
   if (!environment.show) return;
-  environment.show(out, err);
-  out.clear();
-  err.clear();
+  environment.show(out.Take(), err.Take());
 }
 
 Status Invocation::NoArguments(std::string_view command) {

@@ -8,6 +8,7 @@
 
 #include "client.h"
 #include "flags.h"
+#include "output.h"
 #include "run.h"
 #include "swarm/status.h"
 
@@ -40,6 +41,8 @@ class Invocation {
   // The only argument, or an error with one of the two texts.
   Result<std::string> OneArgument(std::string_view missing, std::string_view too_many);
   Status NoArguments(std::string_view command);
+  // Adds one line to standard error.
+  void Warn(std::string_view text) { err += "Warning: " + Escaped(text) + "\n"; }
   // Shows what has been printed so far.
   void Flush();
 
@@ -48,8 +51,8 @@ class Invocation {
   const Flags flags;
   const std::vector<std::string> arguments;
   const WallTime now;
-  std::string out;  // what it prints
-  std::string err;
+  Output out;
+  Output err;
   std::vector<Status> complaints;
   bool show_usage = false;
   int exit_code = 0;  // of a command that has not failed
@@ -68,6 +71,9 @@ struct Command {
   // No flags follow behind this many words and one more: the rest is the command of a container.
   std::size_t words_before_command = kAnyNumber;
 };
+
+// The whole tree. `program`: the name of its root.
+Command RootCommand(const std::string& program);
 
 // The groups, each in a file of its own.
 Command ClusterCommands();

@@ -149,7 +149,8 @@ class Line {
     std::string previous;
     for (const Candidate& candidate : candidates) {
       if (candidate.word.empty() || !candidate.word.starts_with(start)) continue;
-      if (candidate.word == previous) continue;
+      // A line end in a name would make another candidate.
+      if (candidate.word == previous || Escaped(candidate.word) != candidate.word) continue;
       previous = candidate.word;
       out += before + candidate.word;
       if (!candidate.description.empty()) out += "\t" + candidate.description;

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "output.h"
 #include "words.h"
 
 namespace swarm::ctl {
@@ -36,13 +37,10 @@ std::size_t EndOf(std::string_view text, int count) {
 }
 
 // Takes one line of the terminal, and shows where it was cut; no byte sequences that control it.
-std::string Fit(const std::string& line, int columns) {
+std::string Fit(const std::string& text, int columns) {
+  const std::string line = Escaped(text);
   const bool whole = EndOf(line, columns - 1) == line.size();
-  std::string out = whole ? line : line.substr(0, EndOf(line, columns - 2));
-  for (char& c : out) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return whole ? out : out + "\u2026";
+  return whole ? line : line.substr(0, EndOf(line, columns - 2)) + "\u2026";
 }
 
 // In as many lines as it takes, up to a few, each but the first indented further.
@@ -80,7 +78,7 @@ std::string Display::Show(const Progress& progress) {
     if (!progress.activities.empty()) line += " (" + progress.activities.front() + ")";
     if (line == last_) return "";
     last_ = line;
-    return line + "\n";
+    return Escaped(line) + "\n";
   }
   std::vector<std::string> lines{summary};
   const std::uint64_t total = progress.wanted + progress.leftover;
@@ -108,7 +106,7 @@ std::string Display::Note(const std::string& text) {
   if (columns_ != 0) return Draw({line});
   if (line == last_) return "";
   last_ = line;
-  return line + "\n";
+  return Escaped(line) + "\n";
 }
 
 }  // namespace swarm::ctl

@@ -117,7 +117,7 @@ Status Inspect(Invocation& run) {
     if (value.empty()) continue;
     std::string line = title;
     line += "\t: ";
-    line += value;
+    line += OneLine(value);
     table.Line(line);
   }
   run.out += table.Text();
@@ -183,6 +183,8 @@ Command EngineCommands() {
                       {},
                       {},
                       Completes::kNodes};
+  FlagSpec new_host = host;
+  new_host.may_be_empty = true;
   return {
       "engine",
       {},
@@ -193,7 +195,7 @@ Command EngineCommands() {
        {"inspect", {}, "<address>", "Inspect an engine", {FormatFlag()}, {}, Inspect},
        {"ls", {}, "", "List engines, and why one is no node", ListFlags(""), {}, List},
        {"remove", {"rm"}, "<address>", "Remove an engine, its tasks and its node", {}, {}, Remove},
-       {"update", {}, "<address>", "Change who may host an engine", {host}, {}, Update}},
+       {"update", {}, "<address>", "Change who may host an engine", {new_host}, {}, Update}},
       nullptr,
       Completes::kNothing,
       "An address is tcp://host:port, or unix:///path on the node that hosts the engine.\n"

@@ -26,12 +26,18 @@ std::string ConnectionText(const std::string& text, const std::string& socket) {
          ": connect: " + reason + "\"";
 }
 
-// Whether the transport speaks, and not a manager that answers so.
+// Whether the connection to the control socket has failed. The transport then names the socket.
 bool IsUnreachable(const std::string& text) {
-  const std::string lower = Lower(text);
-  for (const char* part : {"connect", "socket", "broken pipe", "handshake", "tls", "ssl",
-                           "wrong version number", "no such file"}) {
-    if (Has(lower, part)) return true;
+  const bool connection = Has(text, "failed to connect to ") || Has(text, "the connection to ");
+  return text == "Socket closed" || (connection && Has(text, " unix:"));
+}
+
+// Whether the manager has lost its connection to the leader, to which it forwards calls. The last
+// texts are those of a Docker Engine's manager.
+bool IsLeaderUnreachable(const std::string& text) {
+  for (const char* start : {"failed to connect to ", "the connection to ", "connection error: ",
+                            "transport is closing", "error reading from server: "}) {
+    if (text.starts_with(start)) return true;
   }
   return false;
 }
@@ -87,8 +93,13 @@ std::string ErrorText(const Status& status, const std::string& socket) {
                "\nanother manager is taking over: see what has changed, and run the command "
                "again";
       }
-      if (!IsUnreachable(text)) return text;
-      return ConnectionText(text, socket) + "\n" + ConnectionHint(text, socket);
+      if (IsUnreachable(text)) {
+        return ConnectionText(text, socket) + "\n" + ConnectionHint(text, socket);
+      }
+      if (!IsLeaderUnreachable(text)) return text;
+      return text +
+             "\nthis manager cannot reach the leader; another one takes over if a majority of the "
+             "managers runs: see what has changed, and run the command again";
     case Code::kUnimplemented:
       if (Has(text, "unknown method") || Has(text, "unknown service")) {
         return text + "\nthe manager behind " + socket + " is of a version that does not have this";

@@ -111,7 +111,7 @@ std::string LineOf(const changes::Change& change, WallTime at) {
   google::protobuf::Timestamp time;
   SetTimestamp(at, &time);
   return AbsoluteTime(time) + " " + change.type + " " + change.action + " " + change.id + " (" +
-         OneLine(PairText(change.attributes, ", ")) + ")";
+         Escaped(PairText(change.attributes, ", ")) + ")";
 }
 
 // For a terminal, without ids: "TIME task update web.1 (node=n1, state=starting->running)".
@@ -133,7 +133,7 @@ std::string ShortLineOf(changes::Change change, WallTime at) {
   google::protobuf::Timestamp time;
   SetTimestamp(at, &time);
   time.clear_nanos();
-  return OneLine(AbsoluteTime(time) + " " + change.type + " " + change.action + " " + name +
+  return Escaped(AbsoluteTime(time) + " " + change.type + " " + change.action + " " + name +
                  (shown.empty() ? "" : " (" + PairText(shown, ", ") + ")"));
 }
 
@@ -151,18 +151,22 @@ class Teller {
     if (auto& attributes = described->attributes; attributes.contains("nodeid")) {
       attributes["node"] = run_.client.NodeName(attributes.at("nodeid"));
     }
-    SWARM_ASSIGN_OR_RETURN(const std::string line, Format(*described, change.at));
-    run_.out += line + "\n";
+    SWARM_RETURN_IF_ERROR(Print(*described, change.at));
     return true;
   }
   bool IsOver(WallTime now) const { return span_.until && now >= *span_.until; }
 
  private:
-  Result<std::string> Format(const changes::Change& change, WallTime at) const {
-    if (format_ == "text") return run_.Width() == 0 ? LineOf(change, at) : ShortLineOf(change, at);
-    const nlohmann::json json = JsonOf(change, at);
-    if (format_ != "json") return Render(format_, json);
-    return base::WriteJson(json);
+  Status Print(const changes::Change& change, WallTime at) {
+    if (format_ == "text") {
+      run_.out += (run_.Width() == 0 ? LineOf(change, at) : ShortLineOf(change, at)) + "\n";
+    } else if (format_ == "json") {
+      run_.out += base::WriteJson(JsonOf(change, at)) + "\n";
+    } else {
+      SWARM_ASSIGN_OR_RETURN(const std::string line, Render(format_, JsonOf(change, at)));
+      PrintRendered(run_, line);
+    }
+    return Status::Ok();
   }
 
   Invocation& run_;

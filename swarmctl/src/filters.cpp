@@ -27,7 +27,9 @@ Status ReadFilters(Invocation& run, const std::vector<FilterKey>& keys) {
     if (key == keys.end()) {
       return run.Misused("unknown filter \"" + name + "\"; keys: " + KeyNames(keys));
     }
-    const Status status = key->add(text.substr(equal + 1));
+    const std::string value = text.substr(equal + 1);
+    Status status = CheckNotBlank("the value", value);
+    if (status.ok()) status = key->add(value);
     if (status.code() == Code::kInvalidArgument) {
       return run.Misused("filter " + name + ": " + status.message());
     }

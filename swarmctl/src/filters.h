@@ -32,9 +32,13 @@ template <class Labels>
 FilterKey LabelFilter(std::string name, Labels* into) {
   return {std::move(name), [into](const std::string& value) {
             const auto equal = value.find('=');
-            (*into)[value.substr(0, equal)] =
-                equal == std::string::npos ? "" : value.substr(equal + 1);
-            return Status::Ok();
+            const std::string key = value.substr(0, equal);
+            SWARM_RETURN_IF_ERROR(CheckNotBlank("the label's name", key));
+            std::string& wanted = (*into)[key];
+            if (equal == std::string::npos) return Status::Ok();
+            // A manager takes an empty value for any value.
+            wanted = value.substr(equal + 1);
+            return CheckNotBlank("the label's value", wanted);
           }};
 }
 

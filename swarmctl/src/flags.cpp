@@ -70,7 +70,32 @@ Result<std::vector<std::string>> ParseList(FlagKind kind, const std::string& tex
   return out;
 }
 
+// `list`: the entries of `text`, if the flag takes several.
+Status CheckValueNotBlank(const FlagSpec& spec, const std::string& text,
+                          const std::vector<std::string>& list) {
+  if (spec.kind == FlagKind::kTexts) return Status::Ok();
+  const bool pairs = spec.kind == FlagKind::kPairs;
+  if (text.empty() && (spec.may_be_empty || pairs)) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(CheckNotBlank("the value", text));
+  for (const std::string& entry : list) {
+    SWARM_RETURN_IF_ERROR(pairs ? CheckNotBlank("a name", entry.substr(0, entry.find('=')))
+                                : CheckNotBlank("an entry", entry));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
+
+void AllowEmpty(std::initializer_list<std::string_view> names, std::vector<FlagSpec>* specs) {
+  for (FlagSpec& spec : *specs) {
+    if (std::ranges::find(names, spec.name) != names.end()) spec.may_be_empty = true;
+  }
+}
+
+Status CheckNotBlank(const std::string& what, std::string_view text) {
+  if (!IsBlank(text)) return Status::Ok();
+  return Bad(what + " is empty or blank; if it comes from a variable, check that this is set");
+}
 
 Status CheckText(const std::string& text) {
   if (gotext::IsUtf8(text)) return Status::Ok();
@@ -105,6 +130,7 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
   };
   switch (spec.kind) {
     case FlagKind::kString:
+      status = CheckValueNotBlank(spec, text, {});
       break;
     case FlagKind::kBool:
       number(ParseBool(text));
@@ -127,8 +153,8 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
     case FlagKind::kTexts:
     case FlagKind::kPairs: {
       const auto parsed = ParseList(spec.kind, text);
-      status = parsed.status();
-      if (parsed.ok()) {
+      status = parsed.ok() ? CheckValueNotBlank(spec, text, *parsed) : parsed.status();
+      if (status.ok()) {
         value.list = given_[spec.name].list;
         value.list.insert(value.list.end(), parsed->begin(), parsed->end());
       }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <string>
 #include <string_view>
@@ -51,7 +52,13 @@ struct FlagSpec {
   std::vector<std::string> choices = {};
   Completes completes = Completes::kNothing;
   std::vector<std::string> aliases = {};  // other names, which help does not show
+  // An empty value clears what the flag sets. Without this it is an error, but for kTexts and
+  // kPairs.
+  bool may_be_empty = false;
 };
+
+// Sets `may_be_empty` of the named flags.
+void AllowEmpty(std::initializer_list<std::string_view> names, std::vector<FlagSpec>* specs);
 
 inline constexpr std::size_t kAnyNumber = static_cast<std::size_t>(-1);
 
@@ -96,6 +103,8 @@ using gotext::ParseCsv;
 
 // An error when a manager could not keep it.
 Status CheckText(const std::string& text);
+// For names, ids and filters. `what`: the subject of the error, such as "argument 1".
+Status CheckNotBlank(const std::string& what, std::string_view text);
 
 // Numbers as Go's strconv reads them, with its texts: `strconv.ParseUint: parsing "-1": invalid
 // syntax`. Base 0 also knows 0x, 0o and 0b.

@@ -1,8 +1,7 @@
 // swarmctl info.
-#include <nlohmann/json.hpp>
-
 #include <utility>
 
+#include "base/json.h"
 #include "command.h"
 #include "listing.h"
 #include "table.h"
@@ -74,7 +73,7 @@ Status Info(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   std::vector<Column> columns;
   std::vector<std::string> values;
-  nlohmann::ordered_json json;
+  nlohmann::json json;
   Table table = SummaryTable();
   for (const Fact& fact : facts) {
     columns.emplace_back(fact.title);
@@ -85,7 +84,7 @@ Status Info(Invocation& run) {
     table.Line(std::string(fact.title) + "\t: " + fact.value);
   }
   if (form == Form::kJson) {
-    run.out += json.dump(1) + "\n";
+    run.out += base::WriteJson(json, 1) + "\n";
   } else if (form == Form::kText) {
     run.out += table.Text();
   } else {

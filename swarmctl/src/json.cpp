@@ -1,5 +1,6 @@
 #include "json.h"
 
+#include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
@@ -35,6 +36,8 @@ std::string PrintedByProtobuf(const Message& message) {
   options.add_whitespace = true;
   options.always_print_primitive_fields = true;
   options.preserve_proto_field_names = true;
+  // It would write the name of an unknown type to standard error, with its control characters.
+  const google::protobuf::LogSilencer silencer;
   std::string out;
   const auto status =
       util::BinaryToJsonString(types.get(), kTypes + ("/" + message.GetDescriptor()->full_name()),
@@ -74,6 +77,7 @@ struct JsonWriter::Shape {
     const Shape* content;          // of messages
     const FieldDescriptor* value;  // of a map's entries
     bool may_be_absent;
+    bool hidden = false;
   };
   enum class Kind : unsigned char { kFields, kTime, kDuration, kSpecial };
   Kind kind = Kind::kFields;
@@ -100,7 +104,8 @@ const JsonWriter::Shape* JsonWriter::ShapeOf(const Descriptor* type) {
     const bool message = value->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE;
     shape.fields.push_back(
         {field, "\"" + field->name() + "\": ", message ? ShapeOf(value->message_type()) : nullptr,
-         value, !field->is_repeated() && (message || field->containing_oneof())});
+         value, !field->is_repeated() && (message || field->containing_oneof()),
+         field->name() == "registry_auth"});
   }
   // Protobuf's printer puts messages that are written as one value behind the others.
   const auto last = std::ranges::stable_partition(shape.fields, [](const Shape::Field& f) {
@@ -214,6 +219,8 @@ class JsonWriter::Object {
       case FieldDescriptor::CPPTYPE_MESSAGE:
         return Object(reflection_.GetMessage(message_, f), depth_ + 1, out_).Append(*field.content);
       case FieldDescriptor::CPPTYPE_STRING:
+        // Output ends up in logs. It tells only whether there is a login.
+        if (field.hidden && reflection_.HasField(message_, f)) return AppendText(f, "(hidden)");
         return AppendText(f, reflection_.GetStringReference(message_, f, &scratch));
       case FieldDescriptor::CPPTYPE_ENUM:
         return AppendEnum(f, reflection_.GetEnumValue(message_, f));

@@ -1,5 +1,5 @@
 // Objects as protobuf's JSON: fields named as in the .proto files and always present, map entries
-// in order of their keys, 64-bit numbers and bytes as strings.
+// in order of their keys, 64-bit numbers and bytes as strings. Registry logins are hidden.
 #pragma once
 
 #include <google/protobuf/message.h>

@@ -59,6 +59,12 @@ Result<std::string> Render(const std::string& format, const nlohmann::json& data
   return templates::Render(Unescaped(format), data);
 }
 
+void PrintRendered(Invocation& run, const std::string& text) {
+  const bool terminal = run.environment.output_columns && run.environment.output_columns() > 0;
+  run.out.AppendRaw(terminal ? Escaped(text, "\n\t" + run.flags.String("format")) : text);
+  run.out += "\n";
+}
+
 Result<Form> WantedForm(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   const auto& specs = run.flags.specs();
@@ -88,7 +94,7 @@ Status ShowOne(Invocation& run, const google::protobuf::Message& object,
     return {Code::kInvalidArgument,
             shown.status().message() + "\nthe fields are those that --format json shows"};
   }
-  run.out += *shown + "\n";
+  PrintRendered(run, *shown);
   return Status::Ok();
 }
 
@@ -110,7 +116,9 @@ RowTemplate::RowTemplate(Invocation& run, const std::vector<Column>& columns)
 
 bool RowTemplate::Fill(const std::vector<std::string>& cells, std::string* out) {
   nlohmann::json data;
-  for (std::size_t i = 0; i < cells.size(); ++i) data[fields_[i]] = cells[i];
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    data[fields_[i]] = in_table_ ? Escaped(cells[i]) : cells[i];
+  }
   auto shown = Render(text_, data);
   if (!shown.ok()) {
     run_.Complain({Code::kInvalidArgument,
@@ -125,9 +133,9 @@ bool RowTemplate::Add(const std::vector<std::string>& cells) {
   std::string line;
   if (!run_.complaints.empty() || !Fill(cells, &line)) return false;
   if (in_table_) {
-    table_.Line(line);
+    for (const std::string& row : Split(line, '\n')) table_.Row(Split(row, '\t'));
   } else {
-    run_.out += line + "\n";
+    PrintRendered(run_, line);
   }
   return true;
 }

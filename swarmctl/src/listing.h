@@ -43,6 +43,9 @@ Result<Form> ReadForm(Invocation& run);
 Result<Form> WantedForm(Invocation& run);
 // `data` as the template `format` has it.
 Result<std::string> Render(const std::string& format, const nlohmann::json& data);
+// Prints what the template of --format has made, and a line end. Programs get the values as they
+// are. A terminal gets only tabs, line ends and the control characters of the template itself.
+void PrintRendered(Invocation& run, const std::string& text);
 
 // Shows one object as --format asks; `summarize` does so for people.
 Status ShowOne(Invocation& run, const google::protobuf::Message& object,
@@ -71,11 +74,11 @@ template <class Objects>
 void ShowJson(Invocation& run, const Objects& objects) {
   constexpr std::size_t kEnough = 1 << 20;
   JsonWriter writer;
-  const char* before = "[\n";
+  std::string text = "[\n";
   for (const auto& object : objects) {
-    run.out += before;
-    writer.Append(object, run.out);
-    before = ",\n";
+    writer.Append(object, text);
+    run.out += text;
+    text = ",\n";
     if (run.out.size() > kEnough) run.Flush();
   }
   run.out += objects.empty() ? "[]\n" : "\n]\n";

@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "errors.h"
 #include "gotext/gotext.h"
 #include "log_order.h"
 #include "task_names.h"
@@ -55,15 +56,15 @@ class LogPrinter {
     if (!messages.empty()) names_.CatchUp();
     for (const pb::LogMessage& message : messages) {
       const bool error = message.stream() == pb::LOG_STREAM_STDERR;
-      std::string& into = error ? run_.err : run_.out;
+      Output& into = error ? run_.err : run_.out;
       std::string& unfinished = error ? unfinished_error_ : unfinished_output_;
       const std::string source = SourceOf(message);
       if (unfinished != source) {
         const std::string beginning = Beginning(run_.client, message, style_);
         if (!unfinished.empty() && !beginning.empty()) into += "\n";
-        into += beginning;
+        into += Escaped(beginning);
       }
-      into += message.data();
+      into.AppendRaw(message.data());
       unfinished = message.data().ends_with('\n') ? "" : source;
       // The two streams keep their order.
       run_.Flush();
@@ -96,22 +97,23 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run) {
 
 Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
                                                const std::string& flag) {
+  using google::protobuf::util::TimeUtil;
   google::protobuf::Timestamp out;
-  if (google::protobuf::util::TimeUtil::FromString(text, &out)) return out;
   if (const auto seconds = ParseInt(text, 10, 64); seconds.ok()) {
     out.set_seconds(*seconds);
-    return out;
+  } else if (const auto ago = gotext::ParseDuration(text); ago.ok()) {
+    out = TimeUtil::NanosecondsToTimestamp(now.time_since_epoch().count()) -
+          TimeUtil::NanosecondsToDuration(ago->count());
+  } else if (!TimeUtil::FromString(text, &out)) {
+    return Bad(flag +
+               " must be a time (2030-01-31T12:00:00Z), seconds since 1970, or how long ago "
+               "(10m): " +
+               text);
   }
-  if (const auto ago = gotext::ParseDuration(text); ago.ok()) {
-    const Duration since = (now - *ago).time_since_epoch();
-    out.set_seconds(since / 1s);
-    out.set_nanos(static_cast<std::int32_t>((since % 1s).count()));
-    return out;
-  }
-  return Status(Code::kInvalidArgument, flag +
-                                            " must be a time (2030-01-31T12:00:00Z), seconds "
-                                            "since 1970, or how long ago (10m): " +
-                                            text);
+  // Times are compared as nanoseconds in 64 bits.
+  constexpr std::int64_t kMaxSeconds = Duration::max() / 1s - 1;
+  if (out.seconds() >= -kMaxSeconds && out.seconds() <= kMaxSeconds) return out;
+  return Bad(flag + " must be between the years 1678 and 2261: " + text);
 }
 
 Result<std::int64_t> ParseTail(const std::string& text) {

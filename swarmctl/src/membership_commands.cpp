@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "credentials.h"
 #include "errors.h"
 #include "join_command.h"
 #include "pki/text_keys.h"
@@ -79,11 +80,8 @@ Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
   } else {
     SWARM_ASSIGN_OR_RETURN(text, run.environment.read(""));
   }
-  constexpr const char* kBlank = " \t\r\n";
-  text.erase(text.find_last_not_of(kBlank) + 1);
-  text.erase(0, text.find_first_not_of(kBlank));
-  SWARM_RETURN_IF_ERROR(CheckText(text));
-  return text;
+  SWARM_ASSIGN_OR_RETURN(text, DecodeCredential(text, "standard input"));
+  return Trim(text);
 }
 
 std::string WithUsualPort(const std::string& address) {
@@ -113,15 +111,16 @@ Status Init(Invocation& run) {
 }
 
 Status JoinCluster(Invocation& run) {
-  if (run.arguments.size() != 2 || run.arguments[0].empty() || run.arguments[1].empty() ||
-      run.arguments[0].starts_with("SWMTKN-")) {
+  if (run.arguments.size() != 2 || run.arguments[0].starts_with("SWMTKN-")) {
     return run.Misused(
         "name a manager's address, then the join token; `swarmctl node join-command` on a manager "
         "prints both");
   }
   swarmd::v1::JoinClusterRequest request;
   request.set_address(WithUsualPort(run.arguments[0]));
-  request.set_token(run.arguments[1]);
+  // "$(cat FILE)" keeps the file's byte-order mark and carriage return.
+  SWARM_ASSIGN_OR_RETURN(const std::string token, DecodeCredential(run.arguments[1], "the token"));
+  request.set_token(Trim(token));
   if (request.token() == "-") {
     SWARM_ASSIGN_OR_RETURN(*request.mutable_token(), ReadSecret(run, "Join token: "));
     if (request.token().empty()) return Bad("standard input has no join token");
@@ -168,6 +167,7 @@ Status Unlock(Invocation& run) {
   }
   swarmd::v1::UnlockManagerRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
+  if (request.key().empty()) return Bad("standard input has no unlock key");
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {

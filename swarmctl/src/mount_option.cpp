@@ -86,6 +86,7 @@ Status SetField(const std::string& key, const std::string& value, pb::Mount* mou
     SWARM_RETURN_IF_ERROR(SetWord(key, value, &pb::Mount::Type_Parse, &type));
     mount->set_type(type);
   } else if (key == "source" || key == "src") {
+    SWARM_RETURN_IF_ERROR(CheckNotBlank("the source of a mount", value));
     mount->set_source(value);
   } else if (key == "target" || key == "dst" || key == "destination") {
     mount->set_target(value);

@@ -166,7 +166,7 @@ struct NetworkReport {
 // Adds the node if it is not in the circle, and returns whether it did.
 bool AddOutsider(const Circle& circle, const pb::Node& node, WallTime now, NetworkReport* report) {
   if (circle.speaker == nullptr || circle.Has(node)) return false;
-  const std::string& name = node.description().hostname();
+  const std::string name = Escaped(node.description().hostname());
   if (!circle.strangers.empty() && !HasLabel(node, kMembersLabel)) {
     // One of ours that measures and has no circle of its own is in another node's.
     if (HasLabel(node, kFaultsLabel)) return false;
@@ -187,7 +187,7 @@ NetworkReport ReadReport(const pb::ListNodesResponse& all, WallTime now) {
   NetworkReport report;
   const Circle circle = LargestCircle(all);
   for (const pb::Node& node : all.nodes()) {
-    const std::string& name = node.description().hostname();
+    const std::string name = Escaped(node.description().hostname());
     const bool measures = HasLabel(node, kFaultsLabel) || HasLabel(node, kMembersLabel);
     if (!IsReady(node)) {
       report.notes += name + " is not ready, so it is left out\n";
@@ -218,7 +218,7 @@ Status Check(Invocation& run) {
   const NetworkReport report = ReadReport(nodes, run.now);
   if (!report.faults.empty()) run.exit_code = kFaultsFound;
   if (form == Form::kText) {
-    for (const NetworkFault& fault : report.faults) run.out += Sentence(fault) + "\n";
+    for (const NetworkFault& fault : report.faults) run.out += Escaped(Sentence(fault)) + "\n";
     run.out += report.notes;
     if (report.faults.empty() && report.certain && report.measured > 0) {
       run.out += "No faults: " + std::to_string(report.measured) +

@@ -32,8 +32,9 @@ std::string ShownManagerStatus(const pb::Node& node) {
   return node.spec().desired_role() == pb::MANAGER ? "UNKNOWN" : "";
 }
 
-std::string WhyDown(const pb::Node& node, const std::map<std::string, std::string>& reasons) {
-  if (node.status().state() == pb::NodeStatus::READY) return "";
+// Why it takes no tasks, or not all.
+std::string ErrorOfNode(const pb::Node& node, const std::map<std::string, std::string>& reasons) {
+  if (node.status().state() == pb::NodeStatus::READY) return Join(UnavailableExecutors(node), "; ");
   const auto reason = reasons.find(node.id());
   return reason != reasons.end() && !reason->second.empty() ? reason->second
                                                             : node.status().message();
@@ -56,6 +57,9 @@ Status ListNodes(Invocation& run) {
       found.nodes().begin(), found.nodes().end(),
       [](const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; });
   const auto reasons = all_ready ? std::map<std::string, std::string>() : EngineReasons(run.client);
+  const bool any_error = !all_ready || std::ranges::any_of(found.nodes(), [](const pb::Node& node) {
+    return !UnavailableExecutors(node).empty();
+  });
   const bool any_version = std::ranges::any_of(
       found.nodes(), [](const pb::Node& node) { return !SwarmdVersionOf(node).empty(); });
   using Use = Column::Use;
@@ -72,7 +76,7 @@ Status ListNodes(Invocation& run) {
                {"Engine Version", Use::kField},
                {"Labels", Use::kField},
                {"Version", any_version ? Use::kShown : Use::kField},
-               {"Error", all_ready ? Use::kField : Use::kShown}},
+               {"Error", any_error ? Use::kShown : Use::kField}},
               [&reasons](const pb::Node& node) {
                 return std::vector<std::string>{
                     node.id(),
@@ -87,7 +91,7 @@ Status ListNodes(Invocation& run) {
                     node.description().engine().engine_version(),
                     PairText(node.spec().annotations().labels(), ","),
                     SwarmdVersionOf(node),
-                    WhyDown(node, reasons)};
+                    OneLine(ErrorOfNode(node, reasons))};
               });
   return Status::Ok();
 }

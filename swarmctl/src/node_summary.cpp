@@ -1,8 +1,10 @@
 #include "node_summary.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
+#include "constraint/availability.h"
 #include "constraint/needs.h"
 #include "table.h"
 #include "words.h"
@@ -47,6 +49,7 @@ void PrintStatus(const pb::Node& node, Table& table) {
   table.Line("Status:\t");
   table.Line("  State\t: " + pb::NodeStatus::State_Name(node.status().state()));
   if (!node.status().message().empty()) table.Line("  Message\t: " + node.status().message());
+  for (const std::string& text : UnavailableExecutors(node)) table.Line("  Error\t: " + text);
   table.Line("  Availability\t: " + pb::NodeSpec::Availability_Name(node.spec().availability()));
   if (!node.status().addr().empty()) table.Line("  Address\t: " + node.status().addr());
   if (!node.has_manager_status()) return;
@@ -63,6 +66,19 @@ std::string SwarmdVersionOf(const pb::Node& node) {
   const auto& labels = node.description().engine().labels();
   const auto found = labels.find(std::string(constraint::kAgentVersionLabel));
   return found == labels.end() ? "" : OneLine(found->second);
+}
+
+std::vector<std::string> UnavailableExecutors(const pb::Node& node) {
+  constexpr std::string_view kPrefix = constraint::kUnavailablePrefix;
+  std::vector<std::string> out;
+  // What a node that is down has reported last may not hold any more.
+  if (node.status().state() != pb::NodeStatus::READY) return out;
+  for (const auto& [label, reason] : node.description().engine().labels()) {
+    if (!label.starts_with(kPrefix)) continue;
+    out.push_back("executor " + label.substr(kPrefix.size()) + " is unavailable: " + reason);
+  }
+  std::ranges::sort(out);
+  return out;
 }
 
 std::string NodeSummary(const pb::Node& node) {

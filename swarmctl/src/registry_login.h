@@ -5,6 +5,7 @@
 #include <string>
 
 #include "command.h"
+#include "credentials.h"
 #include "service/logins.h"
 
 namespace swarm::ctl {
@@ -26,7 +27,9 @@ inline Status ApplyRegistryLogin(Invocation& run, pb::ServiceSpec* spec) {
       (folder.empty() ? variable("HOME") + "/.docker" : folder) + "/config.json";
   const std::string registry = services::RegistryOf(spec->task().container().image());
   const auto config = run.environment.read(path);
-  const auto login = services::LoginFromDockerConfig(config.ok() ? *config : "{}", registry);
+  SWARM_ASSIGN_OR_RETURN(const std::string json,
+                         DecodeCredential(config.ok() ? *config : "{}", path));
+  const auto login = services::LoginFromDockerConfig(json, registry);
   if (!login.ok()) return login.status().WithContext(path);
   if (!login->empty()) {
     spec->mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth(*login);

@@ -4,6 +4,8 @@
 #include <type_traits>
 #include <vector>
 
+#include "flags.h"
+#include "output.h"
 #include "words.h"
 
 namespace swarm::ctl {
@@ -14,7 +16,7 @@ constexpr std::size_t kLeastPrefix = 4;
 constexpr std::size_t kIdSize = 25;
 
 Status NotFound(const std::string& word, const std::string& text) {
-  return {Code::kNotFound, word + " " + text + " not found"};
+  return {Code::kNotFound, word + " " + Escaped(text) + " not found"};
 }
 
 template <class Object>
@@ -26,7 +28,8 @@ Status Ambiguous(const std::string& word, const std::string& text,
     ids += (i == 0 ? "" : ", ") + found[i].id();
   }
   if (found.size() > kMostNamed) ids += " ...";
-  return {Code::kNotFound, word + " " + text + " is ambiguous (" + std::to_string(found.size()) +
+  return {Code::kNotFound, word + " " + Escaped(text) + " is ambiguous (" +
+                               std::to_string(found.size()) +
                                " matches found)\nname one by its id: " + ids};
 }
 
@@ -178,6 +181,12 @@ Result<Found<Kind>> ByNameInAnyCase(Client& client, const std::string& name) {
   return all;
 }
 
+// Names also come from parts of arguments, as in "--secret source=NAME".
+template <class Kind>
+Status CheckName(const std::string& text) {
+  return CheckNotBlank(std::string("the ") + Kind::kWord + "'s name", text);
+}
+
 template <class Kind>
 Result<typename Kind::Object> Only(Found<Kind> found, const std::string& text) {
   if (found.empty()) return NotFound(Kind::kWord, text);
@@ -187,6 +196,7 @@ Result<typename Kind::Object> Only(Found<Kind> found, const std::string& text) {
 
 template <class Kind>
 Result<typename Kind::Object> Find(Client& client, const std::string& text) {
+  SWARM_RETURN_IF_ERROR(CheckName<Kind>(text));
   typename Kind::GetRequest get;
   Kind::SetId(get, text);
   const auto got = client.Call<typename Kind::GetResponse>(Kind::kGet, get);
@@ -207,7 +217,8 @@ Result<typename Kind::Object> Find(Client& client, const std::string& text) {
 // "web.1", or "web.<node id>" of a global service.
 Result<Found<TaskKind>> BySlot(Client& client, const std::string& text) {
   const auto dot = text.rfind('.');
-  if (dot == std::string::npos) return Found<TaskKind>();
+  // An empty slot would match the tasks that have no node yet.
+  if (dot == std::string::npos || dot == 0 || dot + 1 == text.size()) return Found<TaskKind>();
   SWARM_ASSIGN_OR_RETURN(const auto services, ByName<ServiceKind>(client, text.substr(0, dot)));
   if (services.empty()) return Found<TaskKind>();
   pb::ListTasksRequest request;
@@ -224,6 +235,7 @@ Result<Found<TaskKind>> BySlot(Client& client, const std::string& text) {
 template <class Kind>
 Result<typename Kind::Object> FindInOneList(Client& client, const std::string& text,
                                             Purpose purpose) {
+  SWARM_RETURN_IF_ERROR(CheckName<Kind>(text));
   typename Kind::ListRequest request;
   request.mutable_filters()->add_names(text);
   request.mutable_filters()->add_id_prefixes(text);

@@ -1,5 +1,7 @@
 #include "run.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "command.h"
@@ -11,6 +13,9 @@
 namespace swarm::ctl {
 namespace {
 
+// Clocks count nanoseconds in 64 bits, so a deadline cannot be much later.
+constexpr Duration kMaxTimeout = std::chrono::years(100);
+
 std::vector<FlagSpec> GlobalFlags(const std::string& socket) {
   std::vector<FlagSpec> out = {
       {"socket", 's', FlagKind::kString, socket, "Control socket of the manager"},
@@ -20,35 +25,13 @@ std::vector<FlagSpec> GlobalFlags(const std::string& socket) {
   return out;
 }
 
-Command Root(const std::string& program) {
-  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{program,
-               {},
-               "",
-               "Control a swarm cluster",
-               {},
-               {ClusterCommands(),    CompletionCommands(), ConfigCommands(),
-                EngineCommands(),     EventsCommand(),      help,
-                ImageCommands(),      InfoCommand(),        InitCommand(),
-                JoinClusterCommand(), LeaveCommand(),       NetworkCommands(),
-                NodeCommands(),       SecretCommands(),     ServiceCommands(),
-                StackCommands(),      TaskCommands(),       TopCommand(),
-                UnlockCommand(),      VersionCommand(),     VolumeCommands()},
-               nullptr};
-  root.about =
-      "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
-      "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
-      "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
-  return root;
-}
-
 // One run from beginning to end.
 class Session {
  public:
   Session(std::vector<std::string> arguments, const Environment& environment)
       : environment_(environment),
         global_(GlobalFlags(environment.default_socket)),
-        root_(Root(environment.program)),
+        root_(RootCommand(environment.program)),
         arguments_(std::move(arguments)) {}
 
   Outcome Run() {
@@ -73,11 +56,27 @@ class Session {
     for (const std::string& argument : arguments_) {
       if (const Status bad = CheckText(argument); !bad.ok()) return Fail(bad.message(), false);
     }
+    if (const Status blank = CheckNames(flags); !blank.ok()) return Fail(blank.message(), true);
+    if (flags.Time("timeout") > kMaxTimeout) {
+      return Fail("--timeout is longer than 100 years: " + flags.String("timeout") +
+                      "\nleave it out to wait without a limit",
+                  false);
+    }
     return Execute(std::move(flags));
   }
 
  private:
   Outcome Help() const { return {0, HelpText(path_, global_), ""}; }
+
+  // A blank argument is mostly a script's variable that is not set. As a prefix or a filter, it
+  // would match every object. Only the words of a container's command are no names.
+  Status CheckNames(const Flags& flags) const {
+    const std::size_t names = flags.Given("image") ? 0 : path_.back()->words_before_command;
+    for (std::size_t i = 0; i < std::min(names, arguments_.size()); ++i) {
+      SWARM_RETURN_IF_ERROR(CheckNotBlank("argument " + std::to_string(i + 1), arguments_[i]));
+    }
+    return Status::Ok();
+  }
 
   Outcome Complete() const {
     const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
@@ -85,7 +84,7 @@ class Session {
   }
 
   Outcome Fail(const std::string& text, bool usage) const {
-    std::string err = "Error: " + text + "\n";
+    std::string err = "Error: " + Escaped(text, "\n\t") + "\n";
     if (usage) err += UsageHint(path_);
     return {kFailure, "", std::move(err)};
   }
@@ -105,22 +104,21 @@ class Session {
     Client client([&] { return environment_.connect(socket); }, Options(flags));
     Invocation run(client, environment_, std::move(flags), arguments_);
     Status status = path_.back()->run(run);
-    std::string complaints;
     for (const Status& complaint : run.complaints) {
       if (status.ok() && &complaint == &run.complaints.back()) {
         status = complaint;
       } else {
-        complaints += "Error: " + ErrorText(complaint, socket) + "\n";
+        run.err += "Error: " + ErrorText(complaint, socket) + "\n";
       }
     }
-    if (status.ok()) return {run.exit_code, std::move(run.out), std::move(run.err)};
+    if (status.ok()) return {run.exit_code, run.out.Take(), run.err.Take()};
     std::string text = ErrorText(status, socket);
     if (status.code() == Code::kDeadlineExceeded && !timeout.empty()) {
       text += "\ngave up after " + timeout + ", as --timeout says";
     }
     Outcome failed = Fail(text, run.show_usage);
-    failed.out = std::move(run.out);
-    failed.err = std::move(run.err) + complaints + failed.err;
+    failed.out = run.out.Take();
+    failed.err = run.err.Take() + failed.err;
     return failed;
   }
 
@@ -132,6 +130,28 @@ class Session {
 };
 
 }  // namespace
+
+Command RootCommand(const std::string& program) {
+  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
+  Command root{program,
+               {},
+               "",
+               "Control a swarm cluster",
+               {},
+               {ClusterCommands(),    CompletionCommands(), ConfigCommands(),
+                EngineCommands(),     EventsCommand(),      help,
+                ImageCommands(),      InfoCommand(),        InitCommand(),
+                JoinClusterCommand(), LeaveCommand(),       NetworkCommands(),
+                NodeCommands(),       SecretCommands(),     ServiceCommands(),
+                StackCommands(),      TaskCommands(),       TopCommand(),
+                UnlockCommand(),      VersionCommand(),     VolumeCommands()},
+               nullptr};
+  root.about =
+      "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
+      "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
+      "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
+  return root;
+}
 
 Outcome RunCtl(std::vector<std::string> arguments, const Environment& environment) {
   return Session(std::move(arguments), environment).Run();

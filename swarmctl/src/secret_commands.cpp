@@ -94,8 +94,9 @@ Status ListObjects(Invocation& run) {
 
 void PrintPayload(const pb::Secret&, Invocation&) {}  // managers do not tell it
 void PrintPayload(const pb::Config& config, Invocation& run) {
-  run.out += "Payload:\n\n" + config.spec().data();
-  if (!config.spec().data().ends_with('\n')) run.out += '\n';
+  run.out += "Payload:\n\n";
+  run.out.AppendRaw(config.spec().data());
+  if (!config.spec().data().ends_with('\n')) run.out += "\n";
 }
 
 template <class Object>

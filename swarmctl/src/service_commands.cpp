@@ -96,7 +96,7 @@ Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
 Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::Service* before) {
   run.out += service.id() + "\n";
   const std::string warning = services::WarningAbout(service.spec());
-  if (!warning.empty()) run.err += "Warning: " + warning + "\n";
+  if (!warning.empty()) run.Warn(warning);
   WarnOfPlacement(run, service.spec(), before ? &before->spec() : nullptr,
                   ReadClusterFacts(run.client, !service.spec().task().networks().empty()));
   if (!ShallWait(run)) return Status::Ok();
@@ -230,19 +230,16 @@ Status Scale(Invocation& run) {
   for (const std::string& text : run.arguments) {
     SWARM_ASSIGN_OR_RETURN(requests.emplace_back(), ScalingOf(run, text));
   }
-  std::vector<pb::Service> scaled;
+  std::vector<AwaitedService> scaled;
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
                            run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
-    scaled.push_back(response.service());
+    scaled.push_back({response.service(), false});
     run.out += response.service().id() + "\n";
   }
   if (!ShallWait(run)) return Status::Ok();
   run.Flush();
-  for (const pb::Service& service : scaled) {
-    SWARM_RETURN_IF_ERROR(AwaitService(run, service, Aim::kSpec, false));
-  }
-  return Status::Ok();
+  return AwaitServices(run, scaled);
 }
 
 Status Rollback(Invocation& run) {

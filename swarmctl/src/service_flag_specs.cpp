@@ -284,6 +284,12 @@ std::vector<FlagSpec> ServiceFlags(ServiceVerb verb) {
   }
   for (const char* name : {"secret", "secret-add"}) Describe(&out, name, {}, Completes::kSecrets);
   for (const char* name : {"config", "config-add"}) Describe(&out, name, {}, Completes::kConfigs);
+  AllowEmpty({"constraint", "dir", "dns", "dns-option", "dns-search", "generic-resources", "group",
+              "health-cmd", "host", "hostname", "log-driver", "placement-pref", "platform", "ports",
+              "stop-signal", "ulimit", "user"},
+             &out);
+  // A new service has no networks to clear, so there it would be an empty name.
+  if (verb == ServiceVerb::kUpdate) AllowEmpty({"network"}, &out);
   SetAliases(&out);
   return out;
 }

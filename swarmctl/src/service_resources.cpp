@@ -86,7 +86,11 @@ Status ApplyGeneric(const Flags& flags, pb::Resources* reservations) {
     }
     const std::string kind = term.substr(0, equal);
     const auto value = ParseInt(term.substr(equal + 1), 10, 64);
-    if (!value.ok() || *value < 0) return Bad("invalid argument for resource " + kind);
+    if (!value.ok() || *value < 0) {
+      return Bad("invalid argument for resource " + kind +
+                 "\nits amount is a whole number from 0 to " + std::to_string(INT64_MAX) +
+                 ", not " + term.substr(equal + 1));
+    }
     auto* resource = reservations->add_generic()->mutable_discrete_resource_spec();
     resource->set_kind(kind);
     resource->set_value(*value);
@@ -168,6 +172,9 @@ Result<std::int64_t> ParseNanoCpus(std::string_view text) {
   const Wide scale = PowerOfTen(number.places) * divisor.digits;
   if (nanos % scale != 0) {
     return Bad("CPU value cannot have more than 9 decimal places: " + std::string(text));
+  }
+  if (nanos / scale > std::numeric_limits<std::int64_t>::max()) {
+    return Bad("CPU value is too large: " + std::string(text));
   }
   return static_cast<std::int64_t>(nanos / scale);
 }

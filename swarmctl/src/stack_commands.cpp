@@ -69,30 +69,40 @@ Result<compose::Sources> SourcesOf(Invocation& run) {
   return run.Misused("there is no compose.yaml here; name a file with -c");
 }
 
+// Reads the files and prints their warnings. `name`: empty for that in the files.
+Result<compose::Stack> ReadStack(Invocation& run, const std::string& name,
+                                 compose::Project* project) {
+  SWARM_ASSIGN_OR_RETURN(const compose::Sources sources, SourcesOf(run));
+  auto stack = [&]() -> Result<compose::Stack> {
+    SWARM_ASSIGN_OR_RETURN(*project, compose::ReadProject(sources));
+    return compose::ToStack(*project, name, sources);
+  }();
+  // These errors have one line, so a line end in them is from the file.
+  if (!stack.ok()) return Status(stack.status().code(), Escaped(stack.status().message()));
+  for (const std::string& warning : stack->warnings) run.Warn(warning);
+  return stack;
+}
+
 Status Config(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("config"));
-  SWARM_ASSIGN_OR_RETURN(const compose::Sources sources, SourcesOf(run));
-  SWARM_ASSIGN_OR_RETURN(const compose::Project project, compose::ReadProject(sources));
+  compose::Project project;
   // The name does not matter for whether it can be deployed.
-  SWARM_ASSIGN_OR_RETURN(const compose::Stack stack, compose::ToStack(project, "stack", sources));
-  for (const std::string& warning : stack.warnings) run.err += "Warning: " + warning + "\n";
+  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", &project).status());
   run.out += compose::ToYaml(project.root);
   return Status::Ok();
 }
 
 Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
-  SWARM_ASSIGN_OR_RETURN(const compose::Sources sources, SourcesOf(run));
-  SWARM_ASSIGN_OR_RETURN(const compose::Project project, compose::ReadProject(sources));
   const std::string name = run.arguments.empty() ? "" : run.arguments[0];
-  SWARM_ASSIGN_OR_RETURN(const compose::Stack stack, compose::ToStack(project, name, sources));
-  for (const std::string& warning : stack.warnings) run.err += "Warning: " + warning + "\n";
+  compose::Project project;
+  SWARM_ASSIGN_OR_RETURN(const compose::Stack stack, ReadStack(run, name, &project));
   return DeployStack(run, stack, run.flags.Bool("prune"));
 }
 
 Status ListStacks(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
-  SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOf(run.client, ""));
+  SWARM_ASSIGN_OR_RETURN(const auto found, AllServices(run.client));
   std::map<std::string, int> stacks;
   for (const pb::Service& service : found.services()) {
     const auto& labels = service.spec().annotations().labels();
@@ -112,7 +122,7 @@ Result<pb::ListServicesResponse> ServicesOfStack(Invocation& run, const std::str
       run.OneArgument("stack name missing", command + " command takes exactly 1 argument"));
   SWARM_ASSIGN_OR_RETURN(auto found, ServicesOf(run.client, name));
   if (!found.services().empty()) return found;
-  return Status(Code::kNotFound, "no service belongs to a stack named " + name);
+  return Status(Code::kNotFound, "no service belongs to a stack named " + Escaped(name));
 }
 
 Status ListServicesOfStack(Invocation& run) {

@@ -201,9 +201,14 @@ Status RemoveAll(Invocation& run, const std::string& stack) {
 
 }  // namespace
 
+Result<pb::ListServicesResponse> AllServices(Client& client) {
+  return client.Call<pb::ListServicesResponse>("ListServices", pb::ListServicesRequest());
+}
+
 Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack) {
+  SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
   pb::ListServicesRequest request;
-  if (!stack.empty()) (*request.mutable_filters()->mutable_labels())[kNamespace] = stack;
+  (*request.mutable_filters()->mutable_labels())[kNamespace] = stack;
   return client.Call<pb::ListServicesResponse>("ListServices", request);
 }
 
@@ -217,14 +222,16 @@ Status DeployStack(Invocation& run, const compose::Stack& stack, bool prune) {
   SWARM_ASSIGN_OR_RETURN(const auto secrets, Provide<Secrets>(run, stack.secrets));
   SWARM_ASSIGN_OR_RETURN(const auto configs, Provide<Configs>(run, stack.configs));
   const services::ClusterFacts facts = ReadClusterFacts(run.client, true);
-  std::map<std::string, std::pair<pb::Service, bool>> done;  // by key; whether it is new
+  // By key. Those that another service has waited for are not waited for again until the end.
+  std::map<std::string, AwaitedService> done;
+  std::set<std::string> awaited;
   for (const auto& [key, wanted] : stack.services) {
+    std::vector<AwaitedService> needs;
     for (const auto& [needed, condition] : wanted.needs) {
-      if (condition == "service_started") continue;
-      run.Flush();
-      const auto& [service, fresh] = done.at(needed);
-      SWARM_RETURN_IF_ERROR(AwaitService(run, service, Aim::kSpec, fresh));
+      if (condition == "service_started" || !awaited.insert(needed).second) continue;
+      needs.push_back(done.at(needed));
     }
+    SWARM_RETURN_IF_ERROR(AwaitServices(run, needs));
     pb::ServiceSpec spec = wanted.spec;
     for (auto& use : *spec.mutable_task()->mutable_networks()) {
       use.set_target(networks.at(use.target()));
@@ -236,7 +243,12 @@ Status DeployStack(Invocation& run, const compose::Stack& stack, bool prune) {
     const pb::Service* old = found.empty() ? nullptr : found.mapped();
     if (old != nullptr) KeepLogin(old->spec(), &spec);
     SWARM_RETURN_IF_ERROR(ApplyRegistryLogin(run, &spec));
-    SWARM_ASSIGN_OR_RETURN(pb::Service service, Put(run, std::move(spec), old));
+    auto put = Put(run, std::move(spec), old);
+    // The manager does not always say which of the stack's services it refuses.
+    if (put.status().code() == Code::kInvalidArgument) {
+      return put.status().WithContext("services." + Escaped(key));
+    }
+    SWARM_ASSIGN_OR_RETURN(pb::Service service, std::move(put));
     WarnOfPlacement(run, service.spec(), old ? &old->spec() : nullptr, facts);
     done[key] = {std::move(service), old == nullptr};
   }
@@ -244,17 +256,18 @@ Status DeployStack(Invocation& run, const compose::Stack& stack, bool prune) {
     if (prune) SWARM_RETURN_IF_ERROR(RemoveService(run, *service));
   }
   if (ShallWait(run)) {
-    run.Flush();
-    for (const auto& [key, service] : done) {
-      SWARM_RETURN_IF_ERROR(AwaitService(run, service.first, Aim::kSpec, service.second));
-    }
+    std::vector<AwaitedService> all;
+    all.reserve(done.size());
+    for (auto& [key, service] : done) all.push_back(std::move(service));
+    SWARM_RETURN_IF_ERROR(AwaitServices(run, all));
   }
-  SWARM_ASSIGN_OR_RETURN(const auto after, ServicesOf(run.client, ""));
+  SWARM_ASSIGN_OR_RETURN(const auto after, AllServices(run.client));
   SWARM_RETURN_IF_ERROR(RemoveUnused<Secrets>(run, stack.name, secrets, after));
   return RemoveUnused<Configs>(run, stack.name, configs, after);
 }
 
 Status RemoveStack(Invocation& run, const std::string& name) {
+  const std::size_t printed = run.out.size();
   SWARM_ASSIGN_OR_RETURN(const auto services, ServicesOf(run.client, name));
   for (const pb::Service& service : services.services()) {
     SWARM_RETURN_IF_ERROR(RemoveService(run, service));
@@ -276,8 +289,8 @@ Status RemoveStack(Invocation& run, const std::string& name) {
     SWARM_RETURN_IF_ERROR(removed);
     run.out += "network " + network.spec().annotations().name() + " removed\n";
   }
-  if (run.out.empty()) return {Code::kNotFound, "nothing belongs to a stack named " + name};
-  return Status::Ok();
+  if (run.out.size() > printed) return Status::Ok();
+  return {Code::kNotFound, "nothing belongs to a stack named " + Escaped(name)};
 }
 
 }  // namespace swarm::ctl

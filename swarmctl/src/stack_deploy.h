@@ -7,7 +7,8 @@
 
 namespace swarm::ctl {
 
-// The services of a stack; with an empty name, all there are.
+Result<pb::ListServicesResponse> AllServices(Client& client);
+// A blank name is an error, because a manager takes a label without a value for any value.
 Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack);
 
 // Creates what is missing and updates what has changed, and says so. `prune`: removes services that

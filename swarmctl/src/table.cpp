@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gotext/runes.h"
+#include "output.h"
 #include "words.h"
 
 namespace swarm::ctl {
@@ -96,7 +97,12 @@ class Layout {
 
 }  // namespace
 
-void Table::Line(std::string_view line) { lines_.push_back(Split(line, '\t')); }
+void Table::Line(std::string_view line) {
+  std::size_t tab = std::min(line.find("\t: "), line.find("\t= "));
+  if (tab == std::string_view::npos && line.ends_with('\t')) tab = line.size() - 1;
+  if (tab == std::string_view::npos) return Row({std::string(line)});
+  Row({std::string(line.substr(0, tab)), std::string(line.substr(tab + 1))});
+}
 
 void Table::Header(const std::vector<std::string>& titles) {
   Row(titles);
@@ -105,7 +111,11 @@ void Table::Header(const std::vector<std::string>& titles) {
   Row(dashes);
 }
 
-void Table::Row(const std::vector<std::string>& cells) { lines_.push_back(cells); }
+void Table::Row(const std::vector<std::string>& cells) {
+  auto& line = lines_.emplace_back();
+  line.reserve(cells.size());
+  for (const std::string& cell : cells) line.push_back(Escaped(cell));
+}
 
 std::size_t Table::ExcessOver(std::size_t width, const std::vector<std::size_t>& widths) const {
   const std::size_t all =

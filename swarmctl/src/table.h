@@ -13,7 +13,8 @@ class Table {
   Table(std::size_t least_width, std::size_t padding)
       : least_width_(least_width), padding_(padding) {}
 
-  // One line; cells separated by tabs.
+  // A line of a summary: "Name\t: value", "Name\t= value", "Heading\t", or text that stands apart
+  // from the columns. Control characters other than that tab are escaped, as they are in rows.
   void Line(std::string_view line);
   // A header and dashes as long as each title.
   void Header(const std::vector<std::string>& titles);

@@ -25,7 +25,7 @@ void PrintTaskStatus(const pb::Task& task, WallTime now, Table& table) {
                RelativeTime(ReportedAt(task), now) + ")");
   }
   if (!status.message().empty()) table.Line("  Message\t: " + status.message());
-  if (!status.err().empty()) table.Line("  Error\t: " + status.err());
+  if (!status.err().empty()) table.Line("  Error\t: " + OneLine(status.err()));
   if (!status.has_container()) return;
   table.Line("  ContainerID:\t: " + status.container().container_id());
   if (status.container().pid() != 0) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "display.h"
@@ -62,15 +63,17 @@ class Vigil {
     Print(display_.Show(progress));
   }
 
-  void Print(const std::string& text) {
-    run_.err += text;
-    run_.Flush();
-  }
+  void Say(const std::string& text) { Print(Escaped(name_ + ": " + text) + "\n"); }
 
   SteadyTime Now() const { return run_.environment.steady(); }
   const std::string& name() const { return name_; }
 
  private:
+  void Print(const std::string& text) {
+    run_.err.AppendRaw(text);
+    run_.Flush();
+  }
+
   // A manager that does not answer may come back; any other error ends the waiting.
   Status Endure(const Status& error) {
     if (TimeIsOver()) return Late();
@@ -134,6 +137,66 @@ Status NotConverged(const std::string& name, const std::string& why) {
   return {Code::kAborted, "service " + name + " does not converge: " + why};
 }
 
+std::set<std::string> RunningTasks(const Observation& seen) {
+  std::set<std::string> out;
+  for (const pb::Task& task : seen.tasks) {
+    if (task.status().state() == pb::RUNNING) out.insert(task.id());
+  }
+  return out;
+}
+
+std::uint64_t MostFailures(const Flags& flags) {
+  constexpr std::uint64_t kDefault = 5;
+  return flags.Given(kMostFailuresFlag) ? flags.Uint(kMostFailuresFlag) : kDefault;
+}
+
+enum class Goal : unsigned char {
+  kReached,  // the service is complete at this moment
+  kSettled,  // it has stayed so for kSettle
+};
+
+// Waits for one service. The time between two calls counts if the same tasks still run after it.
+class ServiceWait {
+ public:
+  ServiceWait(Invocation& run, const pb::Service& service, Aim aim, bool fresh)
+      : run_(run), service_(service), judge_(aim, MostFailures(run.flags), fresh) {}
+
+  Status Until(Goal goal) {
+    if (settled_) return Status::Ok();
+    Vigil vigil(run_, service_, false);
+    Since stuck;
+    bool shown = std::exchange(called_, true);
+    return vigil.Keep([&](const Observation& seen) -> Result<Verdict> {
+      const Progress progress = judge_.Assess(seen);
+      // An earlier call has shown that it is complete.
+      shown = shown && progress.reached;
+      if (!shown) vigil.Show(progress);
+      if (!progress.failed.empty()) return NotConverged(vigil.name(), progress.failed);
+      if (stuck.Update(!progress.stuck.empty(), vigil.Now()) >= kSettle) {
+        return NotConverged(vigil.name(), progress.stuck);
+      }
+      auto running = progress.reached ? RunningTasks(seen) : std::set<std::string>();
+      if (running != running_) reached_ = {};
+      running_ = std::move(running);
+      const Duration held = reached_.Update(progress.reached, vigil.Now());
+      if (!progress.reached) return Verdict::kGoOn;
+      settled_ = progress.sure || held >= kSettle;
+      if (settled_ && !progress.note.empty()) vigil.Say(progress.note);
+      if (settled_) vigil.Say("converged");
+      return settled_ || goal == Goal::kReached ? Verdict::kDone : Verdict::kGoOn;
+    });
+  }
+
+ private:
+  Invocation& run_;
+  const pb::Service& service_;
+  Judge judge_;
+  Since reached_;
+  std::set<std::string> running_;  // ids of the tasks with which it is complete
+  bool called_ = false;
+  bool settled_ = false;
+};
+
 }  // namespace
 
 std::vector<FlagSpec> WaitFlags() {
@@ -147,26 +210,20 @@ std::vector<FlagSpec> WaitFlags() {
 bool ShallWait(const Invocation& run) { return run.flags.Bool("wait"); }
 
 Status AwaitService(Invocation& run, const pb::Service& service, Aim aim, bool fresh) {
-  constexpr std::uint64_t kMostFailures = 5;
-  const bool given = run.flags.Given(kMostFailuresFlag);
-  Judge judge(aim, given ? run.flags.Uint(kMostFailuresFlag) : kMostFailures, fresh);
-  Vigil vigil(run, service, false);
-  Since reached, stuck;
-  return vigil.Keep([&](const Observation& seen) -> Result<Verdict> {
-    const Progress progress = judge.Assess(seen);
-    vigil.Show(progress);
-    if (!progress.failed.empty()) return NotConverged(vigil.name(), progress.failed);
-    if (stuck.Update(!progress.stuck.empty(), vigil.Now()) >= kSettle) {
-      return NotConverged(vigil.name(), progress.stuck);
-    }
-    const Duration held = reached.Update(progress.reached, vigil.Now());
-    const bool done = progress.reached && (progress.sure || held >= kSettle);
-    if (done && !progress.note.empty()) {
-      vigil.Print(vigil.name() + ": " + progress.note + "\n");
-    }
-    if (done) vigil.Print(vigil.name() + ": converged\n");
-    return done ? Verdict::kDone : Verdict::kGoOn;
-  });
+  return ServiceWait(run, service, aim, fresh).Until(Goal::kSettled);
+}
+
+// One service is watched at a time, because a stack may have more than a manager allows streams.
+Status AwaitServices(Invocation& run, const std::vector<AwaitedService>& services) {
+  std::vector<ServiceWait> waits;
+  waits.reserve(services.size());
+  for (const auto& [service, fresh] : services) {
+    run.Flush();
+    waits.emplace_back(run, service, Aim::kSpec, fresh);
+    if (services.size() > 1) SWARM_RETURN_IF_ERROR(waits.back().Until(Goal::kReached));
+  }
+  for (ServiceWait& wait : waits) SWARM_RETURN_IF_ERROR(wait.Until(Goal::kSettled));
+  return Status::Ok();
 }
 
 Status AwaitRemoval(Invocation& run, const pb::Service& service) {
@@ -179,7 +236,7 @@ Status AwaitRemoval(Invocation& run, const pb::Service& service) {
     }
     vigil.Show(progress);
     if (progress.leftover > 0) return Verdict::kGoOn;
-    vigil.Print(vigil.name() + ": removed\n");
+    vigil.Say("removed");
     return Verdict::kDone;
   });
 }

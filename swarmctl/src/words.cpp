@@ -10,6 +10,7 @@
 
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
+#include "output.h"
 
 namespace swarm::ctl {
 namespace {
@@ -154,6 +155,15 @@ std::string Trim(const std::string& text) {
   return text.substr(first, text.find_last_not_of(" \t\n\r") - first + 1);
 }
 
+bool IsBlank(std::string_view text) {
+  while (!text.empty()) {
+    const std::string_view rune = gotext::FirstRune(text);
+    if (rune != " " && gotext::IsPrintable(gotext::DecodeRune(rune))) return false;
+    text.remove_prefix(rune.size());
+  }
+  return true;
+}
+
 bool Precedes(const std::string& a, const std::string& b) {
   return strverscmp(a.c_str(), b.c_str()) < 0;
 }
@@ -166,11 +176,11 @@ std::string Shortened(const std::string& text, std::size_t width) {
 std::string OneLine(const std::string& text) {
   std::string out;
   for (const char c : text) {
-    const bool space = static_cast<unsigned char>(c) <= ' ' || c == 0x7f;
+    const bool space = c == ' ' || c == '\t' || c == '\n' || c == '\r';
     if (!space) out += c;
     if (space && !out.empty() && out.back() != ' ') out += ' ';
   }
-  return Trim(out);
+  return Escaped(Trim(out));
 }
 
 std::vector<std::string> NearWords(std::string_view text, const std::vector<std::string>& known) {

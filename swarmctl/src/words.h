@@ -40,11 +40,14 @@ std::vector<std::string> Split(std::string_view text, char separator);
 std::string Lower(std::string text);
 // Without white space at both ends.
 std::string Trim(const std::string& text);
+// Whether nothing of it can be seen.
+bool IsBlank(std::string_view text);
 // Whether `a` comes before `b` in the order that people expect: web2 before web10.
 bool Precedes(const std::string& a, const std::string& b);
 // At most `width` characters; a longer text ends in an ellipsis.
 std::string Shortened(const std::string& text, std::size_t width);
-// Without line breaks and other control characters.
+// For sentences: each run of white space becomes one space, and other control characters are
+// escaped.
 std::string OneLine(const std::string& text);
 // Those of `known` that `text` is probably meant to be, the nearest first.
 std::vector<std::string> NearWords(std::string_view text, const std::vector<std::string>& known);

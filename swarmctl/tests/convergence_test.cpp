@@ -200,7 +200,7 @@ TEST(DisplayTest, DrawsABlockAgainInPlace) {
 TEST(DisplayTest, LinesFitTheTerminalAndCannotControlIt) {
   Display display("web", 20);
   EXPECT_EQ(display.Note("\x1b[2J and a line that is far too long"),
-            "\r\x1b[Kweb:  [2J and a li\u2026\n");
+            "\r\x1b[Kweb: \\x1b[2J and a\u2026\n");
 }
 
 TEST(DisplayTest, AReasonTakesTheLinesItNeeds) {

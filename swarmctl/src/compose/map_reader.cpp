@@ -42,17 +42,14 @@ Status MapReader::Bool(std::string_view key, bool* out) {
   return Status::Ok();
 }
 
-Status MapReader::Integer(std::string_view key, std::int64_t* out, bool* there) {
-  const Node* found = Get(key);
-  *there = found != nullptr;
-  if (!found) return Status::Ok();
-  const auto value = ParseInt(found->scalar, 10, 64);
-  if (found->kind != Kind::kScalar || !value.ok()) {
-    return Wrong(*found,
-                 what_ + "." + std::string(key) + " is a whole number, not " + Describe(*found));
-  }
-  *out = *value;
-  return Status::Ok();
+Result<std::int64_t> MapReader::Integer(std::string_view key, std::int64_t min, std::int64_t max) {
+  const Node& found = *Get(key);
+  auto value = ParseInt(found.scalar, 10, 64);
+  if (value.ok() && *value >= min && *value <= max) return value;
+  const bool number = value.ok() || value.status().message().ends_with("out of range");
+  const std::string range = " from " + std::to_string(min) + " to " + std::to_string(max);
+  return Wrong(found, what_ + "." + std::string(key) + " is a whole number" +
+                          (number ? range : "") + ", not " + Describe(found));
 }
 
 Status MapReader::Texts(std::string_view key, std::vector<std::string>* out) {

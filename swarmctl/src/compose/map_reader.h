@@ -1,7 +1,10 @@
 // Reads the keys of a map in a Compose file, and knows which of them nobody asked for.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <initializer_list>
+#include <limits>
 #include <set>
 #include <string>
 #include <string_view>
@@ -27,10 +30,11 @@ class MapReader {
   Status Bool(std::string_view key, bool* out);
   template <class Number>
   Status Whole(std::string_view key, Number* out) {
-    std::int64_t value = 0;
-    bool there = false;
-    SWARM_RETURN_IF_ERROR(Integer(key, &value, &there));
-    if (there) *out = static_cast<Number>(value);
+    if (!Get(key)) return Status::Ok();
+    using Limits = std::numeric_limits<Number>;
+    constexpr auto kMax = std::min<std::uint64_t>(Limits::max(), INT64_MAX);
+    SWARM_ASSIGN_OR_RETURN(const std::int64_t value, Integer(key, Limits::min(), kMax));
+    *out = static_cast<Number>(value);
     return Status::Ok();
   }
   // One text counts as a list of one.
@@ -52,7 +56,8 @@ class MapReader {
   const std::string& what() const { return what_; }
 
  private:
-  Status Integer(std::string_view key, std::int64_t* out, bool* there);
+  // The key has a value.
+  Result<std::int64_t> Integer(std::string_view key, std::int64_t min, std::int64_t max);
 
   const config::Node* const map_;
   const std::string what_;

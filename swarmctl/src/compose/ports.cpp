@@ -31,6 +31,15 @@ bool ReadRange(const std::string& text, Range* out) {
   return true;
 }
 
+// The first port of "80" or "80-82" that is too large, as it is written; or nothing.
+std::string PortAboveRange(const std::string& text) {
+  for (const std::string& port : Split(text, '-')) {
+    const bool number = !port.empty() && port.find_first_not_of("0123456789") == port.npos;
+    if (number && !ParseUint(port, 10, 16).ok()) return port;
+  }
+  return "";
+}
+
 bool ReadProtocol(const std::string& text, pb::PortConfig* port) {
   std::string upper = text.empty() ? "TCP" : text;
   for (char& c : upper) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
@@ -47,12 +56,19 @@ struct One {
 
 Result<One> Spread(const Node& node, const pb::PortConfig& like, const std::string& target,
                    const std::string& published, std::string address) {
+  for (const std::string& port : {PortAboveRange(published), PortAboveRange(target)}) {
+    if (!port.empty()) return Wrong(node, "port " + port + " is above 65535, the highest port");
+  }
   Range inside;
   Range outside;
   const bool good = ReadRange(target, &inside) &&
                     (published.empty() || ReadRange(published, &outside)) &&
                     (published.empty() || outside.size() == inside.size());
-  if (!good) return Wrong(node, Describe(node) + kForm);
+  if (!good) {
+    const bool map = node.kind == Node::Kind::kMap;
+    const std::string both = published.empty() ? target : published + ":" + target;
+    return Wrong(node, (map ? "\"" + both + "\"" : Describe(node)) + kForm);
+  }
   if (!address.empty() && !IsIp(address)) return Wrong(node, address + " is no IP address");
   One out;
   out.address = std::move(address);
@@ -116,6 +132,14 @@ Result<One> ReadMap(const Node& node, const std::string& what, std::vector<std::
 
 }  // namespace
 
+Status CheckPortCount(const Node& node, std::size_t count) {
+  constexpr std::size_t kMaxPorts = 100'000;
+  if (count <= kMaxPorts) return Status::Ok();
+  return Wrong(node, "this makes " + std::to_string(count) +
+                         " ports, and one command takes at most " + std::to_string(kMaxPorts) +
+                         "; publish smaller ranges");
+}
+
 Result<Ports> ReadPorts(const Node& ports, const std::string& what,
                         std::vector<std::string>* warnings) {
   Ports out;
@@ -123,6 +147,7 @@ Result<Ports> ReadPorts(const Node& ports, const std::string& what,
   for (const Node& item : ports.items) {
     const bool map = item.kind == Node::Kind::kMap;
     SWARM_ASSIGN_OR_RETURN(One one, map ? ReadMap(item, what, warnings) : ReadText(item));
+    SWARM_RETURN_IF_ERROR(CheckPortCount(item, out.all.size() + one.ports.size()));
     addresses.insert(one.address);
     if (addresses.size() > 1) {
       return Wrong(item, "a service publishes all its ports on one address, or all on every one");

@@ -16,6 +16,10 @@ struct Ports {
   std::string address;
 };
 
+// A short range stands for many ports, and each takes memory before a manager can refuse it.
+// `count`: of one command, up to and with those of `node`.
+Status CheckPortCount(const config::Node& node, std::size_t count);
+
 // "8080:80", "127.0.0.1:8080:80/udp", "9000-9002:9000-9002", or maps. InvalidArgument if some have
 // an address and others have not: the cluster has one for the whole service.
 Result<Ports> ReadPorts(const config::Node& ports, const std::string& what,

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "output.h"
 #include "words.h"
 
 namespace swarm::ctl::compose {
@@ -328,7 +329,8 @@ void Emit(const Node& node, YAML::Emitter* out, bool text = false) {
       return;
     case Kind::kScalar: {
       // What stood in quotes keeps them: without, it could be read as something else.
-      const bool plain = !node.scalar.empty() && Trim(node.scalar) == node.scalar;
+      const bool plain = !node.scalar.empty() && Trim(node.scalar) == node.scalar &&
+                         Escaped(node.scalar) == node.scalar;
       *out << (plain && !text && !node.quoted ? YAML::Auto : YAML::DoubleQuoted) << node.scalar;
       return;
     }
@@ -340,7 +342,8 @@ void Emit(const Node& node, YAML::Emitter* out, bool text = false) {
     case Kind::kMap:
       *out << YAML::BeginMap;
       for (const Entry& entry : node.entries) {
-        *out << YAML::Key << entry.key << YAML::Value;
+        *out << YAML::Key << (Escaped(entry.key) == entry.key ? YAML::Auto : YAML::DoubleQuoted)
+             << entry.key << YAML::Value;
         // Docker's client wants it to be text.
         Emit(entry.value, out, entry.key == "version");
       }

@@ -20,6 +20,9 @@ using config::Entry;
 using config::Node;
 using Kind = Node::Kind;
 
+// The parsers of flags put advice on a second line. Errors about a file have one line.
+std::string InOneLine(const Status& error) { return Join(Split(error.message(), '\n'), "; "); }
+
 // A hand-over from the text of a key to a function that reads such texts.
 template <class Fn>
 Status With(MapReader* map, std::string_view key, Fn fn) {
@@ -28,7 +31,7 @@ Status With(MapReader* map, std::string_view key, Fn fn) {
   if (text.empty()) return Status::Ok();
   const Status status = fn(text);
   if (status.ok()) return status;
-  return Wrong(*map->Get(key), map->what() + "." + std::string(key) + ": " + status.message());
+  return Wrong(*map->Get(key), map->what() + "." + std::string(key) + ": " + InOneLine(status));
 }
 
 Status ReadTime(MapReader* map, std::string_view key,
@@ -609,7 +612,7 @@ class ServiceReader {
     SWARM_RETURN_IF_ERROR(map->Texts("tmpfs", &temporary));
     for (const std::string& text : temporary) {
       auto mount = ParseTmpfs(text);
-      if (!mount.ok()) return Wrong(*map->Get("tmpfs"), mount.status().message());
+      if (!mount.ok()) return Wrong(*map->Get("tmpfs"), InOneLine(mount.status()));
       *container().add_mounts() = *std::move(mount);
     }
     return Status::Ok();

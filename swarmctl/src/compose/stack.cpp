@@ -4,7 +4,9 @@
 #include <set>
 
 #include "compose/map_reader.h"
+#include "compose/ports.h"
 #include "ip_ranges.h"
+#include "words.h"
 
 namespace swarm::ctl::compose {
 namespace {
@@ -164,9 +166,12 @@ Status ReadServices(const Node& root, Stack* out) {
   }
   std::map<std::string, StackService> all;
   std::set<std::string> networks;
+  std::size_t ports = 0;
   for (const Entry& entry : services->entries) {
     SWARM_ASSIGN_OR_RETURN(all[entry.key],
                            ToService(entry.value, entry.key, root, out->name, &out->warnings));
+    ports += all[entry.key].spec.endpoint().ports_size();
+    SWARM_RETURN_IF_ERROR(CheckPortCount(entry.value, ports));
     for (const auto& use : all[entry.key].spec.task().networks()) networks.insert(use.target());
   }
   for (const std::string& key : networks) {
@@ -203,7 +208,7 @@ Result<Stack> ToStack(const Project& project, const std::string& name, const Sou
   MapReader top(&root, "");
   SWARM_RETURN_IF_ERROR(top.Text("name", &out.name));
   if (!name.empty()) out.name = name;
-  if (out.name.empty()) {
+  if (IsBlank(out.name)) {
     return Status(Code::kInvalidArgument, "the stack has no name: add one to the command");
   }
   for (const char* key : {"version", "services", "networks", "volumes", "secrets", "configs"}) {
