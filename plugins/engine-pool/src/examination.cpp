@@ -4,13 +4,11 @@
 
 #include <chrono>
 
-#include "swarm/times.h"
-
 namespace swarm::engine_pool {
 namespace {
 
 // What tasks and their logs say of times would mislead.
-constexpr Duration kMostOff = std::chrono::minutes(1);
+constexpr std::chrono::seconds kMostOff = std::chrono::minutes(1);
 
 std::string Text(const nlohmann::json& info, const char* name) {
   const auto found = info.find(name);
@@ -19,15 +17,17 @@ std::string Text(const nlohmann::json& info, const char* name) {
 
 std::int64_t Number(const nlohmann::json& info, const char* name) {
   const auto found = info.find(name);
-  return found != info.end() && found->is_number() ? found->get<std::int64_t>() : 0;
+  return found != info.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
 }
 
 Status CheckClock(const std::string& text, WallTime now) {
   google::protobuf::Timestamp time;
   if (!google::protobuf::util::TimeUtil::FromString(text, &time)) return Status::Ok();
-  const Duration ahead = ToWallTime(time) - now;
+  // In seconds, because the year 1 does not fit into nanoseconds.
+  const auto ahead = std::chrono::seconds(time.seconds()) -
+                     std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
   if (ahead < kMostOff && ahead > -kMostOff) return Status::Ok();
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead).count();
+  const auto seconds = ahead.count();
   return {Code::kFailedPrecondition,
           "its clock is " + std::to_string(seconds < 0 ? -seconds : seconds) + " seconds " +
               (seconds < 0 ? "behind" : "ahead of") + " this machine's"};

@@ -45,6 +45,9 @@ TEST(ExaminationTest, SaysWhatIsMissing) {
             "its clock is 120 seconds behind this machine's");
   EXPECT_EQ(why("SystemTime", "2026-01-02T16:04:05Z"),
             "its clock is 3600 seconds ahead of this machine's");
+  EXPECT_EQ(why("SystemTime", "0001-01-01T00:00:00Z"),
+            "its clock is 63902963045 seconds behind this machine's");
+  EXPECT_EQ(why("NCPU", 1e300), "it offers no processors or no memory");
   EXPECT_EQ(Examine(json(), kNow).status().message(), "it does not say what it is");
 }
 
