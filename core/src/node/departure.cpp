@@ -21,7 +21,8 @@ bool Departure::HasCluster() const {
 Status Departure::Leave(const std::string& join_address) {
   // First, so that a crash leaves no half of a member that comes back.
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
-  for (const char* part : {"/certificates", "/raft", "/worker", "/state.json"}) {
+  // The nodes that this one hosts are in "engines", with their keys.
+  for (const char* part : {"/certificates", "/raft", "/worker", "/engines", "/state.json"}) {
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   }
   SWARM_RETURN_IF_ERROR(files_.RemoveAll(advertise_path()));

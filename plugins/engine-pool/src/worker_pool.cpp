@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "remote_records.h"
+#include "swarm/files.h"
 #include "swarm/gateway.h"
 
 namespace swarm::engine_pool {
@@ -20,6 +21,15 @@ void WorkerPool::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> 
   if (loop_) return;
   node_ = node;
   managers_ = std::move(managers);
+  // After a crash. The worker may have lost its right meanwhile, and may never hear of that.
+  RemoveFolder();
+}
+
+void WorkerPool::RemoveFolder() {
+  const Status removed = context_.runtime().files().RemoveAll(Folder());
+  if (removed.ok()) return;
+  context_.logger().Warn("the keys to the engines cannot be removed; remove the folder yourself",
+                         {{"folder", Folder()}, {"error", removed.message()}});
 }
 
 void WorkerPool::OnNode(const pb::Node& node) noexcept {
@@ -54,6 +64,7 @@ void WorkerPool::Settle() {
     return pool_->Stop([this] {
       loop_->Post([this] {
         pool_.reset();
+        RemoveFolder();
         stopping_ = false;
         Settle();
       });
@@ -76,7 +87,7 @@ std::unique_ptr<Pool> WorkerPool::MakePool() {
   const auto make = [&](const Pool::Loops& loops, Ledger::Changed changed) {
     return std::make_unique<RemoteRecords>(
         RemoteRecords::Parts{loops.own, loops.aside, context_.runtime(), managers_,
-                             context_.logger(), node_.state_dir + "/engines", *options},
+                             context_.logger(), Folder(), *options},
         std::move(changed));
   };
   return std::make_unique<Pool>(context_, Pool::Role::kWorker, node_, *options, *guests, make);

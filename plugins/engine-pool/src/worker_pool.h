@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "pool.h"
@@ -28,6 +29,9 @@ class WorkerPool final : public Provides<WorkerDuty> {
   // On loop_: begins or ends the pool, as wanted.
   void Settle();
   std::unique_ptr<Pool> MakePool();
+  // Only while there is no pool. The folder holds the keys that the leader lends.
+  void RemoveFolder();
+  std::string Folder() const { return node_.state_dir + "/engines"; }
 
   InstanceContext& context_;
   NodeInfo node_;
