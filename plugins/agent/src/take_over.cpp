@@ -26,8 +26,14 @@ Result<StoredTasks> OpenOrTakeOver(FileSystem& files, const std::string& directo
   const std::string path = directory + kDatabase;
   const bool first = !files.Exists(log.path());
   SWARM_ASSIGN_OR_RETURN(StoredTasks tasks, log.Open());
-  if (!first || !files.Exists(path)) return tasks;
-  const auto bytes = ReadFile(files, path);
+  if (!files.Exists(path)) return tasks;
+  const auto bytes = first ? ReadFile(files, path) : Result<std::string>(std::string());
+  // It is read only once, and its tasks have their registry logins.
+  if (const Status removed = files.Remove(path); !removed.ok()) {
+    logger.Warn("the old task database cannot be removed; it may hold registry logins",
+                {{"path", path}, {"error", removed.message()}});
+  }
+  if (!first) return tasks;
   auto found = bytes.ok() ? ReadBoltTasks(*bytes) : Result<StoredTasks>(bytes.status());
   if (!found.ok()) {
     logger.Warn(

@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "swarmkit/v1/objects.pb.h"
+
 namespace swarm::agent {
 namespace {
 
@@ -82,9 +84,31 @@ Status MakeFolder(FileSystem& files, const std::string& path) {
   return {};
 }
 
-StoredTasks Replay(std::string_view bytes, std::size_t* good) {
+// Returns whether the record had a login.
+bool RemoveLogin(TaskRecord* record) {
+  // Most tasks need no parsing, because they lack these bytes, with which the field begins.
+  static_assert(docker::swarmkit::v1::ContainerSpec::PullOptions::kRegistryAuthFieldNumber == 64);
+  constexpr std::string_view kTag = "\x82\x04";
+  if (record->kind != TaskRecord::Kind::kTask || record->bytes.find(kTag) == std::string::npos) {
+    return false;
+  }
+  docker::swarmkit::v1::Task task;
+  if (!task.ParseFromString(record->bytes) ||
+      task.spec().container().pull_options().registry_auth().empty()) {
+    return false;
+  }
+  task.mutable_spec()->mutable_container()->mutable_pull_options()->clear_registry_auth();
+  record->bytes = task.SerializeAsString();
+  return true;
+}
+
+// With `had_login`, the tasks come without logins, and it tells whether any record had one.
+StoredTasks Replay(std::string_view bytes, std::size_t* good, bool* had_login) {
   StoredTasks tasks;
-  for (TaskRecord& record : DecodeRecords(bytes, good)) Apply(std::move(record), &tasks);
+  for (TaskRecord& record : DecodeRecords(bytes, good)) {
+    if (had_login != nullptr && RemoveLogin(&record)) *had_login = true;
+    Apply(std::move(record), &tasks);
+  }
   return tasks;
 }
 
@@ -136,10 +160,13 @@ Result<StoredTasks> TaskLog::Open() {
   SWARM_ASSIGN_OR_RETURN(std::uint64_t size, file_->Size());
   SWARM_ASSIGN_OR_RETURN(std::string bytes, file_->Read(0, size));
   std::size_t good = 0;
-  StoredTasks tasks = Replay(bytes, &good);
+  StoredTasks tasks = Replay(bytes, &good, &has_logins_);
   end_ = good;
-  uncertain_ = good < bytes.size();
+  // A torn record may hold a login too.
+  uncertain_ = good < bytes.size() && !file_->Truncate(end_).ok();
   rewrite_at_ = std::max(kSmallFile, end_);
+  // A full disk must not keep the node from starting. The next write tries again, and reports it.
+  if (has_logins_) (void)Rewrite();
   return tasks;
 }
 
@@ -149,19 +176,22 @@ Status TaskLog::Append(const std::vector<TaskRecord>& records) {
     uncertain_ = false;
   }
   std::string bytes;
-  for (const TaskRecord& record : records) bytes += EncodeRecord(record);
+  for (TaskRecord record : records) {
+    RemoveLogin(&record);
+    bytes += EncodeRecord(record);
+  }
   uncertain_ = true;
   SWARM_RETURN_IF_ERROR(file_->Write(end_, bytes));
   SWARM_RETURN_IF_ERROR(file_->Sync());
   uncertain_ = false;
   end_ += bytes.size();
-  return end_ > rewrite_at_ ? Rewrite() : Status();
+  return end_ > rewrite_at_ || has_logins_ ? Rewrite() : Status();
 }
 
 Status TaskLog::Rewrite() {
   SWARM_ASSIGN_OR_RETURN(std::string old, file_->Read(0, end_));
   std::size_t good = 0;
-  StoredTasks tasks = Replay(old, &good);
+  StoredTasks tasks = Replay(old, &good, has_logins_ ? &has_logins_ : nullptr);
   if (good != end_) return {Code::kDataLoss, path_ + " has changed under this process"};
   std::string bytes;
   using Kind = TaskRecord::Kind;
@@ -173,6 +203,8 @@ Status TaskLog::Rewrite() {
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, bytes, 0600));
   SWARM_ASSIGN_OR_RETURN(file_, files_.Open(path_, {.mode = OpenMode::kWrite}));
   end_ = bytes.size();
+  uncertain_ = false;
+  has_logins_ = false;
   // Each rewrite is paid for by as much growth.
   rewrite_at_ = std::max(kSmallFile, 3 * end_);
   return {};

@@ -4,6 +4,9 @@
 // A record that was not wholly written ends the file when it is read: what followed was never
 // reported as stored. Nothing depends on the newest records: an older status makes the agent
 // repeat operations, which are idempotent.
+//
+// Registry logins are left out, because the file is not encrypted. A task that had one keeps empty
+// `pull_options`, and gets the login from a manager again.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +45,8 @@ class TaskLog {
  public:
   TaskLog(FileSystem& files, std::string directory);
 
-  // Makes the folder and file if absent. Fails when another process has them.
+  // Makes the folder and file if absent, and removes the logins that an older agent has stored.
+  // Fails when another process has them.
   Result<StoredTasks> Open();
   const std::string& path() const { return path_; }
   // Durable once it returns.
@@ -60,6 +64,7 @@ class TaskLog {
   std::uint64_t end_ = 0;         // of what is stored for certain
   bool uncertain_ = false;        // a write failed: there may be something after it
   std::uint64_t rewrite_at_ = 0;  // size from which most of the file is outdated
+  bool has_logins_ = false;       // an older agent has written them
 };
 
 // For tests and tools.

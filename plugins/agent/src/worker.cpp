@@ -70,6 +70,9 @@ void Worker::Restore(StoredTasks tasks) {
     entry.executor = TakeExecutor(&task, &stored.task);
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
+    const pb::ContainerSpec& container = task.spec().container();
+    entry.lacks_login =
+        container.has_pull_options() && container.pull_options().registry_auth().empty();
     if (entry.executor.empty()) {
       entry.executor = InferExecutor(parts_.executors, task, entry.status);
       Store(id, entry);
@@ -149,7 +152,7 @@ void Worker::Assign(const pb::Task& task) {
     entry.status = task.status();
     entry.executor = ChooseExecutor(parts_.executors, task);
   }
-  bool same = !fresh && *entry.data == *data;
+  bool same = !std::exchange(entry.lacks_login, false) && !fresh && *entry.data == *data;
   if (same && entry.runner) return;
   entry.data = std::move(data);
   if (!same) Store(task.id(), entry);
@@ -195,7 +198,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
                           parts_.log.With("task.id", id),
                           parts_.options.retry_initial,
                           parts_.options.retry_maximum,
-                          ReadyOf(id, entry->volumes),
+                          ReadyOf(id, *entry),
                           ConnectionOf(task),
                           [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); },
                           [this, id](const pb::TaskStatus& changed) { SetProgress(id, changed); }};
@@ -225,10 +228,14 @@ std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const
                                           known);
 }
 
-Function<Status()> Worker::ReadyOf(const std::string& id,
-                                   const std::vector<std::string>& volumes) const {
-  if (volumes.empty()) return nullptr;
-  return [this, id, volumes] { return parts_.volumes->Take(id, volumes); };
+Function<Status()> Worker::ReadyOf(const std::string& id, const Entry& entry) const {
+  if (entry.volumes.empty() && !entry.lacks_login) return nullptr;
+  return [this, id, volumes = entry.volumes] {
+    if (const auto found = tasks_.find(id); found != tasks_.end() && found->second.lacks_login) {
+      return Status(Code::kUnavailable, "waiting for a manager to send the registry login again");
+    }
+    return volumes.empty() ? Status::Ok() : parts_.volumes->Take(id, volumes);
+  };
 }
 
 void Worker::Continue(const std::string& id) {

@@ -77,6 +77,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
     std::vector<std::string> volumes;    // ids
+    bool lacks_login = false;            // it is from the task log, which keeps no logins
   };
 
   void Assign(const pb::Task& task);
@@ -89,8 +90,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   Status Localize(pb::Task* task) const;
   // Null if the task is on none of the node's networks.
   std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
-  // What the task's runner asks before an operation that needs the volumes.
-  Function<Status()> ReadyOf(const std::string& id, const std::vector<std::string>& volumes) const;
+  // What the task's runner asks before an operation that needs the login or the volumes.
+  Function<Status()> ReadyOf(const std::string& id, const Entry& entry) const;
   void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);

@@ -139,6 +139,7 @@ class TakeOverTest : public testing::Test {
 TEST_F(TakeOverTest, OnceAndForGood) {
   Put(Database());
   EXPECT_EQ(Open()->size(), 2U);
+  EXPECT_FALSE(machine_.runtime().files().Exists("/worker/tasks.db")) << "it has logins";
   machine_.Crash();
   ASSERT_TRUE(machine_.runtime().files().Remove("/worker/tasks.db").ok());
   const auto again = Open();

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "swarm/simulation.h"
+#include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::agent {
 namespace {
@@ -63,6 +64,35 @@ TEST_F(TaskLogTest, TornEndIsCutAndWritingGoesOn) {
   auto tasks = Reopen();
   EXPECT_EQ(tasks.size(), 2u);
   EXPECT_TRUE(tasks.contains("c"));
+}
+
+TEST_F(TaskLogTest, LoginsAreLeftOutAlsoOfAnOlderAgentsFile) {
+  docker::swarmkit::v1::Task task;
+  task.mutable_spec()->mutable_container()->set_image("private/app");
+  task.mutable_spec()->mutable_container()->mutable_pull_options()->set_registry_auth("LOGIN");
+  const std::string with_login = task.SerializeAsString();
+  task.mutable_spec()->mutable_container()->mutable_pull_options()->clear_registry_auth();
+  FileSystem& files = machine.runtime().files();
+  const std::string path = "/state/worker/tasks.v1.log";
+  Reopen();
+  Append({{Kind::kTask, "a", with_login}});
+  EXPECT_EQ(ReadFile(files, path)->find("LOGIN"), std::string::npos);
+  const std::string clean = *ReadFile(files, path);
+
+  const std::string current = EncodeRecord({Kind::kTask, "a", with_login});
+  const std::string other = EncodeRecord({Kind::kTask, "b", with_login + "more"});
+  const std::string forgotten =
+      EncodeRecord({Kind::kTask, "b", with_login}) + EncodeRecord({Kind::kForgotten, "b", ""});
+  for (const std::string& old : {current, forgotten, other.substr(0, other.size() - 1)}) {
+    log.reset();
+    ASSERT_TRUE(WriteFileAtomically(files, path, clean + old, 0600).ok());
+    StoredTasks tasks = Reopen();
+    EXPECT_EQ(tasks.size(), 1u);
+    EXPECT_EQ(tasks["a"].task, task.SerializeAsString());
+    EXPECT_EQ(*ReadFile(files, path), clean);
+    Append({{Kind::kStatus, "a", "later"}});
+    EXPECT_EQ(Reopen()["a"].status, "later");
+  }
 }
 
 TEST_F(TaskLogTest, DecodingAnythingEndsAtTheFirstBadRecord) {

@@ -458,6 +458,35 @@ TEST(AgentTasksTest, RestartedAgentAdoptsItsTasksWithoutAManager) {
   EXPECT_TRUE(rig.executor.tasks["ready"].closed) << "no longer assigned";
 }
 
+TEST(AgentTasksTest, AfterARestartAPullWaitsForTheLoginFromTheManager) {
+  std::vector<pb::Task> tasks = {MakeTask("runs"), MakeTask("pulls")};
+  for (pb::Task& task : tasks) {
+    task.mutable_spec()->mutable_container()->mutable_pull_options()->set_registry_auth("LOGIN");
+  }
+  Rig rig;
+  rig.Start();
+  rig.Assign({tasks[0]});
+  rig.executor.automatic = false;
+  rig.Change(tasks[1]);
+  rig.sim.RunFor(2s);
+  ASSERT_EQ(rig.executor.tasks["pulls"].running, "prepare");
+  rig.Stop();
+  rig.executor.tasks.clear();
+  rig.executor.automatic = true;
+  rig.parameters.executors = {{"other", &rig.other}, {"fake", &rig.executor}};
+  rig.Start();
+  rig.sim.RunFor(10s);
+  EXPECT_EQ(rig.executor.tasks["runs"].calls, (Calls{"wait"}));
+  EXPECT_EQ(rig.executor.tasks["pulls"].calls, Calls{});
+  rig.Assign(tasks);
+  const FakeTask& pulls = rig.executor.tasks["pulls"];
+  ASSERT_EQ(pulls.updates.size(), 1u);
+  EXPECT_EQ(pulls.updates[0].spec().container().pull_options().registry_auth(), "LOGIN");
+  EXPECT_EQ(pulls.calls, (Calls{"prepare", "start", "wait"}));
+  EXPECT_EQ(rig.manager.Newest("pulls").err(), "");
+  EXPECT_EQ(rig.manager.Newest("runs").state(), pb::RUNNING);
+}
+
 TEST(AgentTasksTest, RemovalThatARestartInterruptedIsFinished) {
   Rig rig;
   rig.Start();
