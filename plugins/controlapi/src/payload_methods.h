@@ -124,6 +124,9 @@ struct PayloadMethods {
   static Status Remove(const std::string& id, Transaction& tx) {
     const auto stored = tx.template Get<Object>(id);
     if (!stored) return {Code::kNotFound, "could not find " + Word() + " " + id};
+    if constexpr (requires { Kind::CheckNoVolumeUses(*stored, tx); }) {
+      SWARM_RETURN_IF_ERROR(Kind::CheckNoVolumeUses(*stored, tx));
+    }
     SWARM_ASSIGN_OR_RETURN(const auto users, Users(id, tx));
     if (users.empty()) return tx.template Remove<Object>(id);
     std::string text = Word() + " '" + stored->spec().annotations().name() +

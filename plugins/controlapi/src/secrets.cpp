@@ -32,6 +32,20 @@ struct SecretKind {
   static bool HasVersion(const UpdateRequest& r) { return r.has_secret_version(); }
   static By Users(const std::string& id) { return By::ReferencedSecret(id); }
 
+  // A volume's secrets cannot be replaced, and its plugin may need them until it is deleted.
+  static Status CheckNoVolumeUses(const pb::Secret& secret, const Reader& reader) {
+    SWARM_ASSIGN_OR_RETURN(const auto volumes, reader.Find<pb::Volume>(By::All()));
+    for (const auto& volume : volumes) {
+      for (const pb::VolumeSecret& used : volume->spec().secrets()) {
+        if (used.secret() != secret.id()) continue;
+        return Invalid("secret '" + secret.spec().annotations().name() +
+                       "' is in use by the cluster volume " + volume->spec().annotations().name() +
+                       "; remove the volume first");
+      }
+    }
+    return Status::Ok();
+  }
+
   static Ptr Shown(const Ptr& secret) { return Redact(*secret); }
   static bool Hidden(const pb::Secret& secret) { return secret.internal(); }
 

@@ -176,5 +176,30 @@ TEST_F(VolumesTest, ChangesNothingBesideAManagerThatDoesNotKnowVolumes) {
   EXPECT_EQ(Remove("none", true), Status(Code::kNotFound, "volume none not found"));
 }
 
+TEST_F(VolumesTest, ASecretStaysWhileAVolumeNamesIt) {
+  pb::Secret secret;
+  secret.set_id("key-id");
+  secret.mutable_spec()->mutable_annotations()->set_name("key");
+  Put(secret);
+  pb::Volume volume;
+  volume.set_id("data-id");
+  volume.mutable_spec()->mutable_annotations()->set_name("data");
+  volume.mutable_spec()->mutable_driver();
+  volume.mutable_spec()->add_secrets()->set_secret("key-id");
+  Put(volume);
+  pb::RemoveSecretRequest request;
+  request.set_secret_id("key-id");
+  const auto remove = [&] {
+    return Call<pb::RemoveSecretResponse>("RemoveSecret", request).status();
+  };
+  const Status in_use(Code::kInvalidArgument,
+                      "secret 'key' is in use by the cluster volume data; remove the volume first");
+  EXPECT_EQ(remove(), in_use);
+  ASSERT_TRUE(Remove("data-id", false).ok());
+  EXPECT_EQ(remove(), in_use) << "its storage is still to be deleted";
+  ASSERT_TRUE(Remove("data-id", true).ok());
+  EXPECT_EQ(remove(), Status::Ok());
+}
+
 }  // namespace
 }  // namespace swarm::controlapi
