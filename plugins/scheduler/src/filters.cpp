@@ -31,6 +31,8 @@ constexpr Text kTexts[] = {
     {"max replicas per node limit exceed", "", ""},
     {"cannot fulfill requested CSI volume mounts on 1 node",
      "cannot fulfill requested CSI volume mounts on ", " nodes"},
+    {"CSI plugin's limit of volumes reached on 1 node", "CSI plugin's limit of volumes reached on ",
+     " nodes"},
     {"executor missing on 1 node", "executor missing on ", " nodes"},
     {"no executor for images on 1 node", "no executor for images on ", " nodes"},
     {"executor unavailable on 1 node", "executor unavailable on ", " nodes"},
@@ -127,7 +129,10 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
   if (!ports_.empty()) enabled_.push_back(Filter::kHostPort);
   if (placement.max_replicas() > 0) enabled_.push_back(Filter::kMaxReplicas);
   cluster_mounts_ = ClusterMountsOf(*task_->spec);
-  if (!cluster_mounts_.empty()) enabled_.push_back(Filter::kVolumes);
+  if (!cluster_mounts_.empty()) {
+    enabled_.push_back(Filter::kVolumes);
+    enabled_.push_back(Filter::kVolumeLimit);
+  }
   if (surroundings.plugins) judges_ = surroundings.plugins->JudgesFor(*task_);
 }
 
@@ -157,7 +162,9 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kMaxReplicas:
       return state.ActiveOf(service_) < task_->spec->placement().max_replicas();
     case Filter::kVolumes:
-      return volumes_ && volumes_->Choose(cluster_mounts_, node).has_value();
+    case Filter::kVolumeLimit:
+      return volumes_ &&
+             volumes_->Choose(cluster_mounts_, node, filter == Filter::kVolumeLimit).has_value();
     case Filter::kJudge:
     case Filter::kNone:
       break;

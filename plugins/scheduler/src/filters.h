@@ -26,6 +26,7 @@ enum class Filter : std::uint8_t {
   kHostPort,
   kMaxReplicas,
   kVolumes,
+  kVolumeLimit,
   kExecutor,
   kImages,
   kUnavailable,

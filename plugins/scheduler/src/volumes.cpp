@@ -79,7 +79,15 @@ std::vector<const pb::Mount*> ClusterMountsOf(const pb::TaskSpec& spec) {
   return out;
 }
 
+void VolumeTable::CountOn(const std::string& node_id, const std::string& id, int sign) {
+  auto& volumes = by_node_[node_id];
+  if ((volumes[id] += sign) == 0) volumes.erase(id);
+  if (volumes.empty()) by_node_.erase(node_id);
+}
+
 void VolumeTable::Unindex(const pb::Volume& volume) {
+  for (const PublishStatus& status : volume.publish_status())
+    CountOn(status.node_id(), volume.id(), -1);
   for (const std::string& source :
        {volume.spec().annotations().name(), std::string(kGroupPrefix) + volume.spec().group()}) {
     const auto found = by_source_.find(source);
@@ -98,6 +106,7 @@ void VolumeTable::Set(const VolumePtr& volume) {
     by_source_[std::string(kGroupPrefix) + volume->spec().group()].insert(volume->id());
   }
   const auto& published = volume->publish_status();
+  for (const PublishStatus& status : published) CountOn(status.node_id(), volume->id(), 1);
   if (std::any_of(published.begin(), published.end(), [&entry](const PublishStatus& status) {
         return status.state() == PublishStatus::PUBLISHED &&
                !entry.nodes.contains(status.node_id());
@@ -112,6 +121,7 @@ void VolumeTable::Remove(const std::string& id) {
   if (found == entries_.end()) return;
   if (found->second.volume) Unindex(*found->second.volume);
   found->second.volume = nullptr;
+  changed_ = true;
   if (found->second.users == 0) entries_.erase(found);
 }
 
@@ -129,6 +139,7 @@ void VolumeTable::Count(const Task& task, int sign) {
 
 void VolumeTable::Use(const std::string& id, const std::string& node_id, bool writes, int sign) {
   Entry& entry = entries_[id];
+  CountOn(node_id, id, sign);
   entry.users += sign;
   if (writes) entry.writers += sign;
   const auto on_node = entry.nodes[node_id] += sign;
@@ -138,6 +149,23 @@ void VolumeTable::Use(const std::string& id, const std::string& node_id, bool wr
   }
   if (sign < 0) changed_ = true;
   if (entry.users == 0 && !entry.volume) entries_.erase(id);
+}
+
+VolumeTable::Limits VolumeTable::LimitsOf(const pb::Node& node) const {
+  Limits out;
+  for (const pb::NodeCSIInfo& info : node.description().csi_info()) {
+    if (info.max_volumes_per_node() <= 0) continue;
+    out[info.plugin_name()].most = static_cast<std::size_t>(info.max_volumes_per_node());
+  }
+  const auto on_node = by_node_.find(node.id());
+  if (out.empty() || on_node == by_node_.end()) return out;
+  for (const auto& [id, count] : on_node->second) {
+    const auto entry = entries_.find(id);
+    if (entry == entries_.end() || !entry->second.volume) continue;
+    const auto limit = out.find(entry->second.volume->spec().driver().name());
+    if (limit != out.end()) limit->second.volumes.insert(id);
+  }
+  return out;
 }
 
 bool VolumeTable::IsFree(const Entry& entry, const pb::Mount& mount, const pb::Node& node) {
@@ -154,13 +182,18 @@ bool VolumeTable::IsFree(const Entry& entry, const pb::Mount& mount, const pb::N
 }
 
 VolumeTable::Entry* VolumeTable::ChooseOne(const pb::Mount& mount, const pb::Node& node,
-                                           std::string& id) {
+                                           const Limits& limits, std::string& id) {
   const auto candidates = by_source_.find(mount.source());
   if (candidates == by_source_.end()) return nullptr;
   Entry* best = nullptr;
   for (const std::string& candidate : candidates->second) {
     Entry& entry = entries_.at(candidate);
     if (!IsFree(entry, mount, node) || (best && best->users <= entry.users)) continue;
+    const auto limit = limits.find(entry.volume->spec().driver().name());
+    if (limit != limits.end() && limit->second.volumes.size() >= limit->second.most &&
+        !limit->second.volumes.contains(candidate)) {
+      continue;
+    }
     best = &entry;
     id = candidate;
   }
@@ -168,14 +201,17 @@ VolumeTable::Entry* VolumeTable::ChooseOne(const pb::Mount& mount, const pb::Nod
 }
 
 std::optional<std::vector<pb::VolumeAttachment>> VolumeTable::Choose(
-    const std::vector<const pb::Mount*>& mounts, const pb::Node& node) {
+    const std::vector<const pb::Mount*>& mounts, const pb::Node& node, bool within_limits) {
   if (!writable_) return std::nullopt;
+  Limits limits = within_limits ? LimitsOf(node) : Limits();
   std::vector<pb::VolumeAttachment> out;
   std::vector<std::pair<Entry*, bool>> taken;  // for the mounts that follow
   for (const pb::Mount* mount : mounts) {
     std::string id;
-    Entry* entry = ChooseOne(*mount, node, id);
+    Entry* entry = ChooseOne(*mount, node, limits, id);
     if (!entry) break;
+    const auto limit = limits.find(entry->volume->spec().driver().name());
+    if (limit != limits.end()) limit->second.volumes.insert(entry->volume->id());
     taken.emplace_back(entry, !mount->readonly());
     ++entry->users;
     entry->writers += taken.back().second;

@@ -29,9 +29,10 @@ class VolumeTable {
   void Count(const Task& task, int sign);
 
   // A volume for each of the mounts, so that a task with all of them may run on the node; nullopt
-  // if one of the mounts gets none.
+  // if one of the mounts gets none. `within_limits`: of the node's plugins, which may say how many
+  // of their volumes it can have.
   std::optional<std::vector<pb::VolumeAttachment>> Choose(
-      const std::vector<const pb::Mount*>& mounts, const pb::Node& node);
+      const std::vector<const pb::Mount*>& mounts, const pb::Node& node, bool within_limits = true);
 
   // False while nobody may write volumes: then no task gets one, and none is taken back.
   void SetWritable(bool writable);
@@ -53,14 +54,27 @@ class VolumeTable {
     int users = 0;
     int writers = 0;
   };
+  // Of one plugin on one node.
+  struct Limit {
+    std::size_t most = 0;
+    std::set<std::string_view> volumes = {};  // that count against it
+  };
+  using Limits = std::map<std::string_view, Limit>;  // by driver
+
+  Limits LimitsOf(const pb::Node& node) const;
   static bool IsFree(const Entry& entry, const pb::Mount& mount, const pb::Node& node);
   // Null if no volume is free for the mount.
-  Entry* ChooseOne(const pb::Mount& mount, const pb::Node& node, std::string& id);
+  Entry* ChooseOne(const pb::Mount& mount, const pb::Node& node, const Limits& limits,
+                   std::string& id);
   void Use(const std::string& id, const std::string& node_id, bool writes, int sign);
+  void CountOn(const std::string& node_id, const std::string& id, int sign);
   void Unindex(const pb::Volume& volume);
 
   std::map<std::string, Entry> entries_;
   std::map<std::string, std::set<std::string>, std::less<>> by_source_;
+  // By node and volume: its mounts there, and 1 while it is announced, attached or not yet
+  // detached.
+  std::map<std::string, std::map<std::string, int>> by_node_;
   std::set<std::string> unused_;
   bool changed_ = false;
   bool writable_ = true;

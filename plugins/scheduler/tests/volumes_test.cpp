@@ -350,5 +350,33 @@ TEST_F(VolumesTest, NoVolumeIsTouchedBesideAManagerThatDoesNotKnowThem) {
   EXPECT_NE(NodeOf("task0"), "");
 }
 
+TEST_F(VolumesTest, ANodeGetsNoMoreVolumesThanItsPluginAllows) {
+  world_.RemoveNode("n2");
+  world_.EditNode("n1", [](pb::Node& node) {
+    auto* info = node.mutable_description()->add_csi_info();
+    info->set_plugin_name("csi");
+    info->set_max_volumes_per_node(2);
+  });
+  Start();
+  for (const char* id : {"a", "b", "c"}) AddVolume(id);
+  AddVolume("other",
+            [](pb::Volume& volume) { volume.mutable_spec()->mutable_driver()->set_name("nfs"); });
+  const auto place = [this](const std::string& service, const std::vector<pb::Mount>& mounts) {
+    AddServiceWith(service, mounts);
+    AddTasks(service, 1, service);
+    return NodeOf(service + "0");
+  };
+  EXPECT_EQ(place("three", {MountOf("a"), MountOf("b"), MountOf("c")}), "");
+  EXPECT_EQ(place("two", {MountOf("a"), MountOf("b")}), "n1");
+  EXPECT_EQ(place("same", {MountOf("a"), MountOf("other")}), "n1");
+  EXPECT_EQ(place("late", {MountOf("c")}), "");
+  EXPECT_EQ(Error("late0"), "no suitable node (CSI plugin's limit of volumes reached on 1 node)");
+  ConfirmPublished("b");
+  world_.SetState("two0", pb::SHUTDOWN);
+  EXPECT_EQ(NodeOf("late0"), "") << "b is still attached";
+  EditVolume("b", [](pb::Volume& volume) { volume.clear_publish_status(); });
+  EXPECT_EQ(NodeOf("late0"), "n1");
+}
+
 }  // namespace
 }  // namespace swarm::scheduler
