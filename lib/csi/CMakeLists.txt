@@ -4,6 +4,7 @@ swarm_add_protocol(swarm_csi_protocol csi)
 swarm_add_library(swarm_csi
   SOURCES src/abilities.cpp src/messages.cpp src/plugin.cpp src/retrier.cpp
   LINK swarm_csi_protocol swarm::api)
+target_link_libraries(swarm_csi PRIVATE swarm_base)
 
 if(SWARM_TESTS)
   # A plugin in the hands of a test: in memory, or on a socket.

@@ -17,6 +17,10 @@ constexpr SettingDescriptor kSettings[] = {
      .help = "CSI plugins that create cluster volumes, each with the path of its socket on this "
              "manager. A volume names one of them as its driver. List the same ones on all "
              "managers, because any of them may lead"},
+    {"csi_timeout", SettingType::kDuration, "15s",
+     "How long a CSI plugin may take for one call, such as the creation of a volume. The call is "
+     "then repeated",
+     1'000'000'000, 3'600'000'000'000},
 };
 
 swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& host) {
@@ -29,8 +33,9 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
   return swarm::MakeComponent(
       host, {"volumes", {swarm::Table::kVolume, swarm::Table::kTask, swarm::Table::kNode}},
       [&host, &sockets](swarm::ComponentContext& context) {
-        return std::make_unique<swarm::volumes::VolumeManager>(context, host.node().node_id,
-                                                               swarm::volumes::Dial(host, sockets));
+        return std::make_unique<swarm::volumes::VolumeManager>(
+            context, host.node().node_id,
+            swarm::volumes::Dial(host, sockets, host.settings().GetDuration("csi_timeout")));
       });
 }
 

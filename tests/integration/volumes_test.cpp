@@ -28,7 +28,7 @@ class VolumesTest : public testing::Test {
   }
 
   // The first founds the cluster, the others join it as managers.
-  bool Add(const std::string& name) {
+  bool Add(const std::string& name, const std::string& agent_settings = "") {
     auto& node = nodes_[name];
     node = std::make_unique<Node>();
     const std::string socket = folder_ / name + ".sock";
@@ -36,7 +36,7 @@ class VolumesTest : public testing::Test {
     const std::string plugins = "csi_plugins: {folders: " + socket + "}";
     const std::string config = folder_ / name + ".yaml";
     WriteText(config, "plugins:\n  path: [" + BuildDirectory() +
-                          "/plugins]\n  agent: {use: agent, " + plugins +
+                          "/plugins]\n  agent: {use: agent, " + agent_settings + plugins +
                           "}\n  components: [{use: defaults}, {use: volumes, " + plugins + "}]\n");
     const std::string address = "127.0.0.1:" + std::to_string(FreePort());
     node->manager.ListenOn(address);
@@ -126,6 +126,29 @@ TEST_F(VolumesTest, AVolumeFollowsItsTaskAlthoughTheLeaderDies) {
   EXPECT_TRUE(Eventually([&] { return survivor.Ctl({"volume", "ls", "-q"}).out.empty(); }));
   EXPECT_THAT(storage_.damage(), IsEmpty());
   RemoveServices(survivor);
+}
+
+// As a plugin that is packaged for Docker has.
+TEST_F(VolumesTest, APluginMayHaveAFileSystemOfItsOwn) {
+  storage_.root = folder_ / "rootfs";
+  ASSERT_TRUE(
+      Add("m1", "csi_folders: {folders: '" + storage_.root + "/data/published:/data/published'}, "))
+      << Logs();
+  Manager& manager = On("m1");
+  ASSERT_EQ(manager.Ctl({"volume", "create", "data", "--driver", "folders"}).code, 0);
+  const Finished service =
+      manager.Ctl({"service", "create", "--name", "app", "--image", "none", "--mount",
+                   "type=cluster,source=data,target=" + folder_ / "data", "--args",
+                   "sh,-c,echo here > " + folder_ / "data/visitors" + "; exec sleep 100000"});
+  ASSERT_EQ(service.code, 0) << service.err;
+  EXPECT_TRUE(Eventually([&] { return Written() == "here\n"; }))
+      << manager.Ctl({"task", "ls"}).out << Logs();
+  const std::string links = manager.state() + "/worker/volumes/published";
+  EXPECT_FALSE(std::filesystem::is_empty(links));
+  RemoveServices(manager);
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(links); })) << Logs();
+  EXPECT_THAT(storage_.NodesWith("data"), IsEmpty());
+  EXPECT_THAT(storage_.damage(), IsEmpty());
 }
 
 }  // namespace

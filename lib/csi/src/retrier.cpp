@@ -24,8 +24,9 @@ Retrier::Retrier(Loop& loop, Work work)
 
 Retrier::~Retrier() { *self_ = nullptr; }
 
-void Retrier::Wake(const std::string& key) {
+void Retrier::Wake(const std::string& key, const std::string& plugin) {
   Item& item = items_[key];
+  if (!item.busy && !item.queued) item.plugin = plugin;
   item.gone = false;
   item.failures = 0;
   item.timer.reset();
@@ -49,37 +50,40 @@ void Retrier::Forget(const std::string& key) {
 
 void Retrier::Queue(const std::string& key, Item* item) {
   if (std::exchange(item->queued, true)) return;
-  queue_.push_back(key);
-  Schedule();
+  queues_[item->plugin].keys.push_back(key);
+  Schedule(item->plugin);
 }
 
 // Never inside the caller, who may be in the middle of a change of its own.
-void Retrier::Schedule() {
-  loop_.Post([self = self_] {
-    if (*self) (*self)->Begin();
+void Retrier::Schedule(const std::string& plugin) {
+  loop_.Post([self = self_, plugin] {
+    if (*self) (*self)->Begin(plugin);
   });
 }
 
-void Retrier::Begin() {
-  while (busy_ < kMostBusy && !queue_.empty()) {
-    const std::string key = std::move(queue_.front());
-    queue_.pop_front();
+void Retrier::Begin(const std::string& plugin) {
+  PluginQueue& queue = queues_[plugin];
+  while (queue.busy < kMostBusy && !queue.keys.empty()) {
+    const std::string key = std::move(queue.keys.front());
+    queue.keys.pop_front();
     const auto found = items_.find(key);
     if (found == items_.end() || found->second.busy || !found->second.queued) continue;
     found->second.queued = false;
     found->second.busy = true;
-    ++busy_;
+    ++queues_[found->second.plugin].busy;
     work_(key, [self = self_, key](const Status& status) {
       if (*self) (*self)->OnDone(key, status);
     });
   }
+  if (queue.busy == 0 && queue.keys.empty()) queues_.erase(plugin);
 }
 
 void Retrier::OnDone(const std::string& key, const Status& status) {
-  --busy_;
   const auto found = items_.find(key);
   Item& item = found->second;
   item.busy = false;
+  --queues_.at(item.plugin).busy;
+  Schedule(item.plugin);
   if (!item.gone && std::exchange(item.news, false)) {
     Queue(key, &item);
   } else if (item.gone || status.ok()) {
@@ -91,7 +95,6 @@ void Retrier::OnDone(const std::string& key, const Status& status) {
       Queue(key, &again);
     });
   }
-  if (!queue_.empty()) Schedule();
 }
 
 }  // namespace swarm::csi

@@ -125,6 +125,7 @@ Result<wire::ControllerPublishVolumeResponse> FakeStorage::Do(
 
 Result<wire::ControllerUnpublishVolumeResponse> FakeStorage::Do(
     const std::string&, const wire::ControllerUnpublishVolumeRequest& request) {
+  if (request.node_id().empty()) Note("a volume was detached from all nodes");
   if (Held* held = Find(request.volume_id())) {
     if (held->published.contains(request.node_id()) || held->staged.contains(request.node_id())) {
       Note("a volume was detached from " + request.node_id() + ", which still had it");
@@ -159,7 +160,7 @@ Result<wire::NodeStageVolumeResponse> FakeStorage::Do(const std::string& node,
   if (!held) return NoVolume(request.volume_id());
   const std::string id = "csi-" + node;
   if (publishes && !held->attached.contains(id)) Note("a volume was staged before it was attached");
-  if (!folder.empty() && !std::filesystem::is_directory(request.staging_target_path())) {
+  if (!folder.empty() && !std::filesystem::is_directory(root + request.staging_target_path())) {
     return Status(Code::kInternal, "there is no folder " + request.staging_target_path());
   }
   held->staged.insert(id);
@@ -184,10 +185,13 @@ Result<wire::NodePublishVolumeResponse> FakeStorage::Do(
   if (publishes && request.publish_context().count("attached to") == 0) {
     Note("a volume was published without its context");
   }
+  if (request.publish_context().size() > 1) Note("a volume was published with another context");
   held->published[id] = request.target_path();
   if (held->single_node && held->published.size() > 1) Note("two nodes have a volume for one");
-  if (!folder.empty() && !std::filesystem::is_symlink(request.target_path())) {
-    std::filesystem::create_directory_symlink(folder + "/" + held->id, request.target_path());
+  const std::filesystem::path target = root + request.target_path();
+  if (!folder.empty() && !std::filesystem::is_symlink(target)) {
+    std::filesystem::create_directories(target.parent_path());
+    std::filesystem::create_directory_symlink(folder + "/" + held->id, target);
   }
   return wire::NodePublishVolumeResponse();
 }
@@ -197,7 +201,7 @@ Result<wire::NodeUnpublishVolumeResponse> FakeStorage::Do(
   Held* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
   held->published.erase("csi-" + node);
-  if (!folder.empty()) std::filesystem::remove(request.target_path());
+  if (!folder.empty()) std::filesystem::remove(root + request.target_path());
   return wire::NodeUnpublishVolumeResponse();
 }
 
@@ -238,8 +242,9 @@ class FakeStorageNetwork::PluginChannel final : public Channel {
   PluginChannel(FakeStorageNetwork& network, std::string node)
       : network_(network), node_(std::move(node)) {}
 
-  std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions, Payload request,
+  std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,
                                     Function<void(Result<Payload>)> done) noexcept override {
+    network_.last_timeout = options.timeout;
     auto answer = network_.storage_.Answer(node_, method, request.Bytes());
     Function<void()> reply = [done = std::move(done), answer = std::move(answer)]() mutable {
       if (!answer.ok()) return done(answer.status());

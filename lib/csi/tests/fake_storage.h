@@ -27,6 +27,8 @@ class FakeStorage {
   // Where volumes are folders, and published ones symbolic links to them. Empty: there are no
   // files.
   std::string folder;
+  // What the plugins see as "/", as in a container. Empty: the same as everybody.
+  std::string root;
   // Decides about a call, "CreateVolume" and so on, before it is carried out; null: all are.
   std::function<Status(const std::string& node, const std::string& method)> refuse;
 
@@ -98,6 +100,7 @@ class FakeStorageNetwork final : public Network {
   // While true, answers wait for Release: the call has been carried out, but nobody knows.
   bool hold = false;
   void Release();
+  std::optional<Duration> last_timeout;
 
  private:
   class PluginChannel;

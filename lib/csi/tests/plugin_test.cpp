@@ -100,5 +100,15 @@ TEST_F(PluginTest, ASocketHasAnAbsolutePath) {
   EXPECT_FALSE(Plugin::At(*network_, "tcp://127.0.0.1:9").ok());
 }
 
+TEST_F(PluginTest, ErrorsAreFitToBeStored) {
+  storage_.refuse = [](const std::string&, const std::string&) {
+    return Status(Code::kInternal, "caf\xe9 " + std::string(4000, 'x'));
+  };
+  const StorageServer server(storage_, "n1", socket());
+  const std::string error = Call(Reach(), wire::ProbeRequest()).status().message();
+  EXPECT_THAT(error, testing::StartsWith("Probe: caf\uFFFD x"));
+  EXPECT_LT(error.size(), 1100U);
+}
+
 }  // namespace
 }  // namespace swarm::csi

@@ -112,5 +112,14 @@ TEST_F(RetrierTest, NothingComesAfterItsEnd) {
   EXPECT_EQ(begun_.size(), 1U);
 }
 
+TEST_F(RetrierTest, APluginThatHangsHoldsUpNoOther) {
+  hold_ = true;
+  for (int i = 0; i < 100; ++i) retrier_->Wake(std::to_string(i), "hangs");
+  retrier_->Wake("other", "works");
+  sim_.Settle();
+  EXPECT_EQ(begun_.size(), 17U);
+  EXPECT_THAT(begun_, testing::Contains("other"));
+}
+
 }  // namespace
 }  // namespace swarm::csi

@@ -5,19 +5,6 @@
 #include "core.h"
 
 namespace swarm::agent {
-namespace {
-
-Result<CsiPlugins::ByName> Dial(InstanceContext& context) {
-  CsiPlugins::ByName out;
-  for (const auto& [name, socket] : context.settings().GetStringMap("csi_plugins")) {
-    auto plugin = csi::Plugin::At(context.network(), socket);
-    if (!plugin.ok()) return plugin.status().WithContext("csi_plugins: " + name);
-    out[name] = *std::move(plugin);
-  }
-  return out;
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Instance>> AgentUnit::Create(InstanceContext& context) {
   auto* parameters = dynamic_cast<const AgentParameters*>(context.parameters());
@@ -26,7 +13,7 @@ Result<std::unique_ptr<Instance>> AgentUnit::Create(InstanceContext& context) {
   if (parameters->executors.empty()) {
     return Status(Code::kInvalidArgument, "the agent has no executor");
   }
-  SWARM_ASSIGN_OR_RETURN(auto plugins, Dial(context));
+  SWARM_ASSIGN_OR_RETURN(auto plugins, CsiPlugins::Dial(context));
   if (!plugins.empty() && parameters->state_dir.empty()) {
     return Status(Code::kInvalidArgument, "csi_plugins: this agent has no folder for volumes");
   }

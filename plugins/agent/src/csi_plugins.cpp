@@ -8,26 +8,53 @@
 
 namespace swarm::agent {
 
+Result<CsiPlugins::ByName> CsiPlugins::Dial(InstanceContext& context) {
+  const Settings& settings = context.settings();
+  ByName out;
+  for (const auto& [name, socket] : settings.GetStringMap("csi_plugins")) {
+    auto client = csi::Plugin::At(context.network(), socket, settings.GetDuration("csi_timeout"));
+    if (!client.ok()) return client.status().WithContext("csi_plugins: " + name);
+    out[name].client = *std::move(client);
+  }
+  for (const auto& [name, paths] : settings.GetStringMap("csi_folders")) {
+    const auto plugin = out.find(name);
+    const std::size_t colon = paths.rfind(":/");
+    Status wrong;
+    if (plugin == out.end()) {
+      wrong = {Code::kInvalidArgument, "there is no such plugin; name it under csi_plugins too"};
+    } else if (!paths.starts_with('/') || colon == std::string::npos) {
+      wrong = {Code::kInvalidArgument,
+               "\"" + paths + "\" is not of the form /PATH_ON_THE_NODE:/PATH_IN_THE_PLUGIN"};
+    }
+    if (!wrong.ok()) return wrong.WithContext("csi_folders: " + name);
+    plugin->second.node_folder = paths.substr(0, colon);
+    plugin->second.plugin_folder = paths.substr(colon + 1);
+  }
+  return out;
+}
+
 void CsiPlugins::Refresh() {
   for (const auto& [name, plugin] : plugins_) {
-    plugin->Call(csi::wire::NodeGetInfoRequest(),
-                 [weak = weak_from_this(), post = post_, name = name](auto response) {
-                   post([weak, name, response = std::move(response)] {
-                     if (auto self = weak.lock()) self->OnInfo(name, response);
-                   });
-                 });
+    plugin.client->Call(csi::wire::NodeGetInfoRequest(),
+                        [weak = weak_from_this(), post = post_, name = name](auto response) {
+                          post([weak, name, response = std::move(response)] {
+                            if (auto self = weak.lock()) self->OnInfo(name, response);
+                          });
+                        });
   }
 }
 
 void CsiPlugins::OnInfo(const std::string& name,
                         const Result<csi::wire::NodeGetInfoResponse>& response) {
-  if (!response.ok()) {
+  // Only plugins that attach volumes to nodes have to know this call.
+  if (!response.ok() && response.status().code() != Code::kUnimplemented) {
     if (!silent_.insert(name).second) return;
     return log_.Warn("A CSI plugin does not answer",
                      {{"plugin", name}, {"error", response.status().ToString()}});
   }
   silent_.erase(name);
-  pb::NodeCSIInfo info = csi::NodeInfoOf(name, *response);
+  pb::NodeCSIInfo info =
+      csi::NodeInfoOf(name, response.ok() ? *response : csi::wire::NodeGetInfoResponse());
   pb::NodeCSIInfo& known = known_[name];
   if (google::protobuf::util::MessageDifferencer::Equals(known, info)) return;
   known = std::move(info);
@@ -43,9 +70,9 @@ void CsiPlugins::Describe(pb::NodeDescription* out) const {
   }
 }
 
-csi::PluginPtr CsiPlugins::Find(std::string_view name) const {
+const CsiPlugin* CsiPlugins::Find(std::string_view name) const {
   const auto found = plugins_.find(name);
-  return found == plugins_.end() ? nullptr : found->second;
+  return found == plugins_.end() ? nullptr : &found->second;
 }
 
 }  // namespace swarm::agent

@@ -12,15 +12,27 @@
 #include "csi/plugin.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
+#include "swarm/plugin.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::agent {
 
 namespace pb = ::docker::swarmkit::v1;
 
+struct CsiPlugin {
+  csi::PluginPtr client;
+  // The folder that it shares with this node, as each of them sees it. Empty: it sees all of the
+  // node's folders at their own paths.
+  std::string node_folder = {};
+  std::string plugin_folder = {};
+};
+
 class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
  public:
-  using ByName = std::map<std::string, csi::PluginPtr, std::less<>>;
+  using ByName = std::map<std::string, CsiPlugin, std::less<>>;
+
+  // The plugins that the agent's settings name. Connects to nobody yet.
+  static Result<ByName> Dial(InstanceContext& context);
 
   // `changed`: a plugin has said something new.
   CsiPlugins(component::Poster post, Logger log, ByName plugins, Function<void()> changed)
@@ -34,7 +46,7 @@ class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
   // Adds what they have said. Of one that does not answer, what it said last.
   void Describe(pb::NodeDescription* out) const;
   // Null if this node has none of that name.
-  csi::PluginPtr Find(std::string_view name) const;
+  const CsiPlugin* Find(std::string_view name) const;
 
  private:
   void OnInfo(const std::string& name, const Result<csi::wire::NodeGetInfoResponse>& response);

@@ -44,6 +44,13 @@ constexpr SettingDescriptor kSettings[] = {
     {"csi_plugins", SettingType::kStringMap, "{}",
      "CSI plugins that mount cluster volumes on this node, each with the path of its socket. Their "
      "names are the drivers that volumes name"},
+    {"csi_folders", SettingType::kStringMap, "{}",
+     "For CSI plugins with a file system of their own, such as those packaged for Docker: the "
+     "folder that each shares with this node, as PATH_ON_THE_NODE:PATH_IN_THE_PLUGIN. Other "
+     "plugins mount volumes in the state folder"},
+    {"csi_timeout", SettingType::kDuration, "15s",
+     "How long a CSI plugin may take for one call, such as a mount. The call is then repeated",
+     1'000'000'000, 3'600'000'000'000},
 };
 constexpr std::size_t kSettingCount = std::size(kSettings);
 

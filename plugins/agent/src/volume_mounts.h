@@ -2,11 +2,13 @@
 // Threading: [loop]; `done` runs there too.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "component/poster.h"
 #include "csi/plugin.h"
+#include "csi_plugins.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
 #include "swarmkit/v1/dispatcher.pb.h"
@@ -24,14 +26,13 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   VolumeMounts(component::Poster post, Runtime& runtime, std::string folder)
       : post_(std::move(post)), runtime_(runtime), folder_(std::move(folder)) {}
 
-  // Where tasks find the volume while it is mounted.
-  std::string PathOf(const std::string& volume_id) const {
-    return folder_ + "/published/" + volume_id;
-  }
+  // Where tasks find the volume while it is mounted. Tasks need the path before the volume's plugin
+  // is known, so it is a symbolic link if the plugin mounts elsewhere.
+  std::string PathOf(const std::string& volume_id) const;
   // Both may be repeated, also after a restart.
-  void Mount(const csi::PluginPtr& plugin, const pb::VolumeAssignment& volume, Secrets secrets,
+  void Mount(const CsiPlugin& plugin, const pb::VolumeAssignment& volume, Secrets secrets,
              Done done);
-  void Unmount(const csi::PluginPtr& plugin, const pb::VolumeAssignment& volume, Done done);
+  void Unmount(const CsiPlugin& plugin, const pb::VolumeAssignment& volume, Done done);
   // Nothing is called back any more, and no thread is left.
   void Close();
 
@@ -39,13 +40,14 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
 
+  JobPtr NewJob(const CsiPlugin& plugin, const pb::VolumeAssignment& volume, Done done) const;
+  // Runs `work` where it may block. If it succeeds, `then` follows on the loop; else the job fails.
+  void OnFiles(const JobPtr& job, Function<Status(FileSystem&)> work, std::function<void()> then);
   void MakeFolders(const JobPtr& job);
   void Stage(const JobPtr& job);
   void Publish(const JobPtr& job);
+  void Link(const JobPtr& job);
   void Unstage(const JobPtr& job);
-  std::string StagingPathOf(const std::string& volume_id) const {
-    return folder_ + "/staged/" + volume_id;
-  }
   // A callback for any thread: `fn(result)` then runs on the loop.
   template <class Fn>
   auto Then(Fn fn) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "csi/messages.h"
+
 namespace swarm::agent {
 namespace {
 
@@ -31,6 +33,7 @@ void Volumes::Apply(const pb::AssignmentsMessage& message, bool complete) {
     listed.insert(volume.id());
     Entry& entry = entries_[volume.id()];
     entry.assignment = volume;
+    entry.assignment.mutable_publish_context()->erase(csi::kNodeIdKey);
     entry.known = true;
     if (change.action() == pb::AssignmentChange::REMOVE) {
       entry.awaited = true;
@@ -113,7 +116,7 @@ Result<VolumeMounts::Secrets> Volumes::SecretsOf(const pb::VolumeAssignment& vol
 
 void Volumes::Mount(const std::string& id, Entry* entry, csi::Retrier::Done done) {
   const std::string& driver = entry->assignment.driver().name();
-  const auto plugin = parts_.plugins->Find(driver);
+  const CsiPlugin* plugin = parts_.plugins->Find(driver);
   auto secrets = SecretsOf(entry->assignment);
   Status refused = secrets.status();
   if (!plugin) {
@@ -124,7 +127,7 @@ void Volumes::Mount(const std::string& id, Entry* entry, csi::Retrier::Done done
     OnMounted(id, refused);
     return done(refused);
   }
-  parts_.mounts->Mount(plugin, entry->assignment, *std::move(secrets),
+  parts_.mounts->Mount(*plugin, entry->assignment, *std::move(secrets),
                        [this, id, done = std::move(done)](const Status& status) mutable {
                          OnMounted(id, status);
                          done(status);
@@ -151,12 +154,12 @@ void Volumes::Tell(Entry* entry) {
 void Volumes::Unmount(const std::string& id, Entry* entry, csi::Retrier::Done done) {
   // From now on tasks wait until it is mounted anew.
   entry->here = false;
-  const auto plugin = parts_.plugins->Find(entry->assignment.driver().name());
+  const CsiPlugin* plugin = parts_.plugins->Find(entry->assignment.driver().name());
   if (!plugin) {  // so it was never here
     OnUnmounted(id);
     return done({});
   }
-  parts_.mounts->Unmount(plugin, entry->assignment,
+  parts_.mounts->Unmount(*plugin, entry->assignment,
                          [this, id, done = std::move(done)](const Status& status) mutable {
                            if (status.ok()) {
                              OnUnmounted(id);

@@ -67,7 +67,7 @@ class Volumes {
   };
 
   void Wake(const std::string& id) {
-    if (retrier_) retrier_->Wake(id);
+    if (retrier_) retrier_->Wake(id, entries_.at(id).assignment.driver().name());
   }
   void Work(const std::string& id, csi::Retrier::Done done);
   void Mount(const std::string& id, Entry* entry, csi::Retrier::Done done);

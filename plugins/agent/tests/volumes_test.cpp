@@ -50,6 +50,7 @@ class AgentVolumesTest : public testing::Test {
     volume->set_volume_id("storage-data");
     volume->mutable_driver()->set_name("folders");
     (*volume->mutable_publish_context())["attached to"] = "csi-n1";
+    (*volume->mutable_publish_context())["swarm.csi-node-id"] = "csi-n1";
   }
   static pb::Task MakeUser(const std::string& id, pb::TaskState desired = pb::RUNNING) {
     pb::Task task = MakeTask(id, desired);
@@ -223,6 +224,35 @@ TEST_F(AgentVolumesTest, SaysWhatATaskCannotHave) {
   EXPECT_THAT(rig_.manager.Newest("t").err(), HasSubstr("this node has no CSI plugin \"folders\""));
   SendVolume(true);
   EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1")) << "it was never here";
+}
+
+TEST_F(AgentVolumesTest, DescribesAPluginThatDoesNotKnowNodeGetInfo) {
+  storage_.refuse = [](const std::string&, const std::string& method) {
+    return method == "NodeGetInfo" ? Status(Code::kUnimplemented, "unknown method") : Status();
+  };
+  rig_.Start();
+  const pb::NodeDescription& offered = rig_.manager.session_requests.back().description();
+  ASSERT_EQ(offered.csi_info_size(), 1);
+  EXPECT_EQ(offered.csi_info(0).plugin_name(), "folders");
+  EXPECT_EQ(offered.csi_info(0).node_id(), "");
+}
+
+TEST_F(AgentVolumesTest, TheTimeoutIsASetting) {
+  rig_.settings = {{"csi_plugins", "{folders: /csi/n1.sock}"}, {"csi_timeout", "3m"}};
+  rig_.Start();
+  EXPECT_EQ(network_.last_timeout, 3min);
+}
+
+TEST_F(AgentVolumesTest, SaysThatThePluginMountsWhereTheNodeDoesNotLook) {
+  rig_.settings = {{"csi_plugins", "{folders: /csi/n1.sock}"},
+                   {"csi_folders", "{folders: '/wrong:/data'}"}};
+  rig_.Start();
+  rig_.Assign({MakeUser("t")});
+  SendVolume();
+  EXPECT_THAT(
+      rig_.manager.Newest("t").err(),
+      HasSubstr("at /data/published/v1, but this node does not see it at /wrong/published/v1"));
+  EXPECT_THAT(TaskOf("t").calls, IsEmpty());
 }
 
 }  // namespace

@@ -4,10 +4,11 @@
 
 namespace swarm::volumes {
 
-Plugins Dial(InstanceContext& host, const std::map<std::string, std::string>& sockets) {
+Plugins Dial(InstanceContext& host, const std::map<std::string, std::string>& sockets,
+             Duration timeout) {
   Plugins out;
   for (const auto& [name, socket] : sockets) {
-    if (auto plugin = csi::Plugin::At(host.network(), socket); plugin.ok()) {
+    if (auto plugin = csi::Plugin::At(host.network(), socket, timeout); plugin.ok()) {
       out[name] = *std::move(plugin);
     } else {
       host.logger().Error("A CSI plugin cannot be reached",
@@ -19,6 +20,11 @@ Plugins Dial(InstanceContext& host, const std::map<std::string, std::string>& so
 
 Controllers::Controllers(ComponentContext& context, const Plugins& plugins) : context_(context) {
   for (const auto& [name, plugin] : plugins) known_[name].plugin = plugin;
+}
+
+bool Controllers::MayAttach(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() && (!found->second.abilities || found->second.abilities->publishes);
 }
 
 void Controllers::Find(const std::string& name, Function<void(Result<Controller>)> done) {

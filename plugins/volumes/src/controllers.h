@@ -13,7 +13,8 @@ namespace swarm::volumes {
 using Plugins = std::map<std::string, csi::PluginPtr, std::less<>>;
 
 // `sockets`: their paths, by the plugins' names. Connects to nobody yet.
-Plugins Dial(InstanceContext& host, const std::map<std::string, std::string>& sockets);
+Plugins Dial(InstanceContext& host, const std::map<std::string, std::string>& sockets,
+             Duration timeout);
 
 struct Controller {
   csi::PluginPtr plugin;
@@ -26,6 +27,8 @@ class Controllers {
   Controllers(ComponentContext& context, const Plugins& plugins);
 
   bool Has(const std::string& name) const { return known_.contains(name); }
+  // Whether it attaches volumes to nodes, or has not yet said.
+  bool MayAttach(const std::string& name) const;
   // The plugin, once it has said what it can do. `done` runs on the loop. FailedPrecondition if the
   // settings do not name it.
   void Find(const std::string& name, Function<void(Result<Controller>)> done);

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <unordered_set>
+
+#include "csi/messages.h"
 
 namespace swarm::volumes {
 namespace {
@@ -19,11 +22,10 @@ bool AnyTask(const Reader& reader, const std::string& volume_id, Match match) {
   return found;
 }
 
-std::optional<Publish::State> NextState(const Reader& reader, const pb::Volume& volume,
-                                        const Publish& status) {
+std::optional<Publish::State> NextState(const Reader& reader, const Publish& status, bool used) {
   if (status.state() == Publish::PENDING_UNPUBLISH) return std::nullopt;
   const bool leaving = status.state() == Publish::PENDING_NODE_UNPUBLISH;
-  if (!leaving && IsUsed(reader, volume.id(), status.node_id())) return std::nullopt;
+  if (!leaving && used) return std::nullopt;
   // The plugin may have attached it without our knowledge; the node has never heard of it.
   if (status.state() == Publish::PENDING_PUBLISH) return Publish::PENDING_UNPUBLISH;
   if (!reader.Get<pb::Node>(status.node_id())) return Publish::PENDING_UNPUBLISH;
@@ -41,6 +43,25 @@ bool IsElsewhere(const pb::Volume& volume, const std::string& node_id) {
 
 }  // namespace
 
+std::string ReportedNodeId(const Reader& reader, const pb::Volume& volume,
+                           const std::string& node_id) {
+  const auto node = reader.Get<pb::Node>(node_id);
+  if (!node) return "";
+  for (const pb::NodeCSIInfo& info : node->description().csi_info()) {
+    if (info.plugin_name() == volume.spec().driver().name()) return info.node_id();
+  }
+  return "";
+}
+
+std::string StoredNodeId(const pb::Volume& volume, const std::string& node_id) {
+  for (const Publish& status : volume.publish_status()) {
+    if (status.node_id() != node_id) continue;
+    const auto found = status.publish_context().find(csi::kNodeIdKey);
+    if (found != status.publish_context().end()) return found->second;
+  }
+  return "";
+}
+
 bool IsUsed(const Reader& reader, const std::string& volume_id, const std::string& node_id) {
   return AnyTask(reader, volume_id, [&node_id](const Task& task) {
     return task.node_id == node_id && !IsTerminal(task.status.state);
@@ -52,9 +73,14 @@ bool IsEvicted(const Task& task) {
 }
 
 bool Advance(const Reader& reader, pb::Volume* volume) {
+  std::unordered_set<std::string> used;  // nodes
+  (void)reader.FindTasks(By::VolumeAttachment(volume->id()), [&used](const TaskPtr& task) {
+    if (!IsTerminal(task->status.state)) used.insert(task->node_id);
+    return true;
+  });
   bool changed = false;
   for (Publish& status : *volume->mutable_publish_status()) {
-    const auto next = NextState(reader, *volume, status);
+    const auto next = NextState(reader, status, used.contains(status.node_id()));
     if (!next) continue;
     status.set_state(*next);
     changed = true;
@@ -63,9 +89,12 @@ bool Advance(const Reader& reader, pb::Volume* volume) {
 }
 
 Step NextStep(const Reader& reader, const pb::Volume& volume,
-              const std::set<std::string>& passed_over) {
+              const std::set<std::string>& passed_over, bool attaches) {
+  const auto is_due = [&](const Task& task) {
+    return IsEvicted(task) && !passed_over.contains(task.id);
+  };
   if (volume.spec().availability() == pb::VolumeSpec::DRAIN &&
-      AnyTask(reader, volume.id(), IsEvicted)) {
+      AnyTask(reader, volume.id(), is_due)) {
     return {Action::kEvict};
   }
   if (volume.volume_info().volume_id().empty()) return {Action::kCreate};
@@ -77,6 +106,11 @@ Step NextStep(const Reader& reader, const pb::Volume& volume,
     if (status.state() == Publish::PENDING_UNPUBLISH) return {Action::kDetach, node_id};
     if (status.state() == Publish::PENDING_PUBLISH && !IsElsewhere(volume, node_id)) {
       return {Action::kAttach, node_id};
+    }
+    if (attaches && status.state() != Publish::PENDING_PUBLISH &&
+        !status.publish_context().contains(csi::kNodeIdKey) &&
+        !ReportedNodeId(reader, volume, node_id).empty()) {
+      return {Action::kIdentify, node_id};
     }
   }
   if (volume.pending_delete() && volume.publish_status().empty()) return {Action::kDelete};

@@ -4,22 +4,26 @@
 
 namespace swarm::volumes {
 
-Result<Secrets> SecretsOf(const Reader& reader, const pb::Volume& volume) {
-  Secrets out;
+Status ReadSecrets(const Reader& reader, const pb::Volume& volume, Secrets* out) {
+  out->clear();
+  Status missing;
   for (const pb::VolumeSecret& wanted : volume.spec().secrets()) {
-    const auto secret = reader.Get<pb::Secret>(wanted.secret());
-    if (!secret) {
-      return Status(Code::kFailedPrecondition, "secret " + wanted.secret() + " does not exist");
+    if (const auto secret = reader.Get<pb::Secret>(wanted.secret())) {
+      (*out)[wanted.key()] = secret->spec().data();
+    } else {
+      missing = {Code::kFailedPrecondition, "secret " + wanted.secret() + " does not exist"};
     }
-    out[wanted.key()] = secret->spec().data();
   }
-  return out;
+  return missing;
 }
 
 void CreateStorage(const Controller& controller, const pb::Volume& volume, Secrets secrets,
                    Function<void(Result<pb::VolumeInfo>)> done) {
   if (!controller.abilities.creates) {
     // The storage is there already, under the volume's name.
+    if (volume.spec().annotations().name().empty()) {
+      return done(Status(Code::kInvalidArgument, "the volume has no name; remove it"));
+    }
     pb::VolumeInfo info;
     info.set_volume_id(volume.spec().annotations().name());
     return done(std::move(info));

@@ -13,8 +13,9 @@ namespace swarm::volumes {
 using Secrets = google::protobuf::Map<std::string, std::string>;
 using Context = google::protobuf::Map<std::string, std::string>;
 
-// The values of the volume's secrets. FailedPrecondition if one does not exist.
-Result<Secrets> SecretsOf(const Reader& reader, const pb::Volume& volume);
+// Sets `out` to the values of those of the volume's secrets that exist. FailedPrecondition if one
+// does not.
+Status ReadSecrets(const Reader& reader, const pb::Volume& volume, Secrets* out);
 
 // Each calls the plugin, unless it has no such call, and then `done` on any thread.
 void CreateStorage(const Controller& controller, const pb::Volume& volume, Secrets secrets,

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "component/nodes.h"
 #include "generation/volumes.h"
 #include "writes.h"
 
@@ -12,6 +14,8 @@ namespace swarm::volumes {
 namespace {
 
 using google::protobuf::util::MessageDifferencer;
+
+constexpr std::size_t kEvictionsAtOnce = 1000;
 
 // Whether the change is one of messages for people: our own, which must not start another attempt.
 bool OnlyMessagesDiffer(const pb::Volume& before, const pb::Volume& after) {
@@ -30,23 +34,32 @@ bool IsNews(const pb::Node& before, const pb::Node& after) {
   const auto& is = after.description();
   return before.role() != after.role() ||
          before.spec().desired_role() != after.spec().desired_role() ||
-         was.engine().engine_version() != is.engine().engine_version() ||
+         !MessageDifferencer::Equals(was.engine(), is.engine()) ||
          !std::equal(was.csi_info().begin(), was.csi_info().end(), is.csi_info().begin(),
                      is.csi_info().end(),
                      [](const auto& a, const auto& b) { return MessageDifferencer::Equals(a, b); });
 }
 
-// Whether a volume is on its way to the node, there, or on its way back.
-bool HasVolumes(const Reader& reader, const std::string& node_id) {
-  bool found = false;
-  // A query for everything cannot be wrong.
-  (void)reader.FindMessages(Table::kVolume, By::All(), [&](const MessagePtr& message) {
-    const auto& all = static_cast<const pb::Volume&>(*message).publish_status();
-    found = std::any_of(all.begin(), all.end(),
-                        [&node_id](const auto& status) { return status.node_id() == node_id; });
-    return !found;
+// Plugins that attach nothing need not answer NodeGetInfo, so a Docker Engine may list one only
+// among its plugins.
+bool HasNodePlugin(const Reader& reader, const std::string& node_id, const std::string& driver) {
+  const auto node = reader.Get<pb::Node>(node_id);
+  if (!node) return false;
+  return component::HasPlugin(*node, "csinode", driver) ||
+         std::ranges::any_of(node->description().csi_info(),
+                             [&driver](const auto& info) { return info.plugin_name() == driver; });
+}
+
+// Whether a volume for several nodes is also wanted by another node under the same id of the
+// plugin: the machine has joined again as a new node.
+bool SharesNodeId(const pb::Volume& volume, const std::string& node_id,
+                  const std::string& known_as) {
+  if (volume.spec().access_mode().scope() == pb::VolumeAccessMode::SINGLE_NODE) return false;
+  return std::ranges::any_of(volume.publish_status(), [&](const pb::VolumePublishStatus& other) {
+    const auto id = other.publish_context().find(csi::kNodeIdKey);
+    return other.node_id() != node_id && id != other.publish_context().end() &&
+           id->second == known_as;
   });
-  return found;
 }
 
 // The plugin has refused for good, so there is no storage to delete.
@@ -62,7 +75,9 @@ struct VolumeManager::Run {
   csi::Retrier::Done done;
   std::shared_ptr<const pb::Volume> volume;  // as the present step has found it
   Secrets secrets;
-  std::set<std::string> passed_over;  // nodes
+  Status missing_secret;
+  std::set<std::string> passed_over;  // nodes and tasks
+  std::vector<std::string> to_evict;  // tasks
   Status failure;                     // the first one
 
   void End() { done(failure); }
@@ -81,10 +96,14 @@ VolumeManager::VolumeManager(ComponentContext& context, std::string self, const 
 
 void VolumeManager::Begin(const ViewPtr& view) { WakeAll(*view); }
 
+void VolumeManager::Wake(const pb::Volume& volume) {
+  retrier_.Wake(volume.id(), volume.spec().driver().name());
+}
+
 void VolumeManager::WakeAll(const Reader& reader) {
   // A query for everything cannot be wrong.
   (void)reader.FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& volume) {
-    retrier_.Wake(static_cast<const pb::Volume&>(*volume).id());
+    Wake(static_cast<const pb::Volume&>(*volume));
     return true;
   });
 }
@@ -104,75 +123,97 @@ void VolumeManager::OnVolume(const Event& event) {
       OnlyMessagesDiffer(static_cast<const pb::Volume&>(*event.old_object), volume)) {
     return;
   }
-  retrier_.Wake(volume.id());
+  Wake(volume);
 }
 
 void VolumeManager::OnTask(const Event& event) {
   if (!event.task->extras) return;
   if (event.change != Change::kRemove && !IsTerminal(event.task->status.state)) return;
-  for (const auto& attached : event.task->extras->volumes) retrier_.Wake(attached.id());
+  for (const auto& attached : event.task->extras->volumes) {
+    if (const auto volume = context_.Read()->Get<pb::Volume>(attached.id())) Wake(*volume);
+  }
 }
 
 void VolumeManager::OnNode(const Event& event) {
   const ViewPtr view = context_.Read();
   if (view->Count(Table::kVolume) == 0) return;
   const auto& node = static_cast<const pb::Node&>(*event.object);
-  if (event.change == Change::kRemove) {
-    if (node.description().csi_info_size() > 0 && HasVolumes(*view, node.id())) {
-      removed_nodes_[node.id()] = node.description();
-    }
-  } else if (event.old_object && !IsNews(static_cast<const pb::Node&>(*event.old_object), node)) {
-    return;
+  if (event.change == Change::kRemove || !event.old_object ||
+      IsNews(static_cast<const pb::Node&>(*event.old_object), node)) {
+    WakeAll(*view);
   }
-  WakeAll(*view);
-}
-
-std::string VolumeManager::PluginsNodeId(const Reader& reader, const pb::Volume& volume,
-                                         const std::string& node_id) const {
-  const auto node = reader.Get<pb::Node>(node_id);
-  const auto removed = removed_nodes_.find(node_id);
-  if (!node && removed == removed_nodes_.end()) return "";
-  const auto& all = node ? node->description().csi_info() : removed->second.csi_info();
-  const auto info = std::find_if(all.begin(), all.end(), [&volume](const auto& one) {
-    return one.plugin_name() == volume.spec().driver().name();
-  });
-  return info == all.end() ? "" : info->node_id();
 }
 
 void VolumeManager::Continue(const RunPtr& run) {
   const ViewPtr view = context_.Read();
   run->volume = view->Get<pb::Volume>(run->volume_id);
   if (!run->volume) return run->End();
-  const Step step = NextStep(*view, *run->volume, run->passed_over);
+  const Step step = NextStep(*view, *run->volume, run->passed_over,
+                             controllers_.MayAttach(run->volume->spec().driver().name()));
   if (step.action == Action::kNone) return run->End();
+  run->missing_secret = {};
   // Before the plugin is called: its answer could not be written.
   if (const Status may = generation::CheckVolumesMayChange(*view, self_); !may.ok()) {
     return Fail(run, {}, may);
   }
-  if (step.action == Action::kEvict) {
-    return Write(run, [id = run->volume_id](Transaction& tx) { return WriteEvictions(tx, id); });
-  }
+  if (step.action == Action::kEvict) return Evict(run, *view);
   if (step.action == Action::kRecord) {
-    return Write(run, [id = run->volume_id](Transaction& tx) { return WriteAdvance(tx, id); });
+    return Write(run, step,
+                 [id = run->volume_id](Transaction& tx) { return WriteAdvance(tx, id); });
   }
-  auto secrets = SecretsOf(*view, *run->volume);
-  if (!secrets.ok()) return Fail(run, step, secrets.status());
-  run->secrets = *std::move(secrets);
+  // A Docker Engine lets a secret be removed while a volume names it. The volume can then not be
+  // used any more, but many plugins detach and delete without secrets.
+  const Status secrets = ReadSecrets(*view, *run->volume, &run->secrets);
+  const bool begins_use = step.action == Action::kAttach ||
+                          (step.action == Action::kCreate && !run->volume->pending_delete());
+  if (!secrets.ok() && begins_use) return Fail(run, step, secrets);
+  run->missing_secret = secrets;
   Take(run, step);
+}
+
+// Each task in a transaction of its own, so that one that cannot be written holds up no other.
+void VolumeManager::Evict(const RunPtr& run, const Reader& reader) {
+  if (run->to_evict.empty()) {
+    (void)reader.FindTasks(By::VolumeAttachment(run->volume_id), [&run](const TaskPtr& task) {
+      if (IsEvicted(*task) && !run->passed_over.contains(task->id))
+        run->to_evict.push_back(task->id);
+      return true;
+    });
+  }
+  const auto left = std::make_shared<std::size_t>(std::min(run->to_evict.size(), kEvictionsAtOnce));
+  for (std::size_t count = *left; count > 0; --count) {
+    const std::string task_id = std::move(run->to_evict.back());
+    run->to_evict.pop_back();
+    context_.Update(
+        [id = run->volume_id, task_id](Transaction& tx) { return WriteEviction(tx, id, task_id); },
+        [this, run, left, task_id](const Status& status) {
+          if (!status.ok()) run->passed_over.insert(task_id);
+          if (!status.ok() && run->failure.ok()) {
+            run->failure = status;
+            context_.logger().Warn("A task of a drained cluster volume cannot be ended yet",
+                                   {{"volume.id", run->volume_id},
+                                    {"task.id", task_id},
+                                    {"error", status.ToString()}});
+          }
+          if (--*left == 0) Continue(run);
+        });
+  }
 }
 
 void VolumeManager::Take(const RunPtr& run, const Step& step) {
   const std::string& driver = run->volume->spec().driver().name();
   const bool unmade = run->volume->pending_delete() && step.action == Action::kCreate;
   if (unmade && !controllers_.Has(driver)) {
-    return Write(run, [id = run->volume_id](Transaction& tx) { return WriteDeleted(tx, id); });
+    return Write(run, step,
+                 [id = run->volume_id](Transaction& tx) { return WriteDeleted(tx, id); });
   }
   controllers_.Find(driver, [this, run, step](const Result<Controller>& controller) {
     if (!controller.ok()) return Fail(run, step, controller.status());
     if (step.action == Action::kCreate) return Create(run, *controller);
     if (step.action == Action::kDelete) return Delete(run, *controller);
     if (step.action == Action::kAttach) return Attach(run, *controller, step.node_id);
-    Detach(run, *controller, step.node_id);
+    if (step.action == Action::kDetach) return Detach(run, *controller, step.node_id);
+    controller->abilities.publishes ? Identify(run, step) : Continue(run);
   });
 }
 
@@ -182,14 +223,14 @@ void VolumeManager::Create(const RunPtr& run, const Controller& controller) {
   CreateStorage(controller, *run->volume, std::move(run->secrets),
                 context_.Bind([this, run](const Result<pb::VolumeInfo>& info) {
                   if (info.ok()) {
-                    return Write(run, [id = run->volume_id, info = *info](Transaction& tx) {
+                    return Write(run, {}, [id = run->volume_id, info = *info](Transaction& tx) {
                       return WriteCreated(tx, id, info);
                     });
                   }
                   if (!run->volume->pending_delete() || !NothingWasMade(info.status())) {
                     return Fail(run, {Action::kCreate}, info.status());
                   }
-                  Write(run,
+                  Write(run, {},
                         [id = run->volume_id](Transaction& tx) { return WriteDeleted(tx, id); });
                 }));
 }
@@ -198,7 +239,7 @@ void VolumeManager::Delete(const RunPtr& run, const Controller& controller) {
   DeleteStorage(controller, *run->volume, std::move(run->secrets),
                 context_.Bind([this, run](const Status& status) {
                   if (!status.ok()) return Fail(run, {Action::kDelete}, status);
-                  Write(run,
+                  Write(run, {},
                         [id = run->volume_id](Transaction& tx) { return WriteDeleted(tx, id); });
                 }));
 }
@@ -206,19 +247,35 @@ void VolumeManager::Delete(const RunPtr& run, const Controller& controller) {
 void VolumeManager::Attach(const RunPtr& run, const Controller& controller,
                            const std::string& node_id) {
   const Step step{Action::kAttach, node_id};
-  const std::string known_as = PluginsNodeId(*context_.Read(), *run->volume, node_id);
-  if (known_as.empty()) {
-    return Fail(run, step,
-                {Code::kFailedPrecondition,
-                 "node " + node_id + " has no CSI plugin \"" + run->volume->spec().driver().name() +
-                     "\" that answers; name it under csi_plugins of its agent"});
+  const ViewPtr view = context_.Read();
+  const std::string& driver = run->volume->spec().driver().name();
+  // A Docker Engine without the plugin would never report that it has given the volume back.
+  if (!HasNodePlugin(*view, node_id, driver)) {
+    return Fail(
+        run, step,
+        {Code::kFailedPrecondition, "node " + node_id + " has no CSI plugin \"" + driver +
+                                        "\" that answers; name it under csi_plugins of its agent"});
+  }
+  std::string known_as;
+  if (controller.abilities.publishes) {
+    known_as = ReportedNodeId(*view, *run->volume, node_id);
+    if (known_as.empty()) {
+      return Fail(run, step,
+                  {Code::kFailedPrecondition,
+                   "the CSI plugin \"" + driver + "\" on node " + node_id +
+                       " does not answer NodeGetInfo with an id; see the plugin's log there"});
+    }
+    // First, so that every later leader knows where the volume may be attached.
+    if (known_as != StoredNodeId(*run->volume, node_id)) return Identify(run, step);
   }
   volumes::Attach(controller, *run->volume, known_as, std::move(run->secrets),
-                  context_.Bind([this, run, step](const Result<Context>& context) {
+                  context_.Bind([this, run, step, known_as](Result<Context> context) {
                     if (!context.ok()) return Fail(run, step, context.status());
-                    Write(run, [id = run->volume_id, step, context = *context](Transaction& tx) {
-                      return WriteAttached(tx, id, step.node_id, context);
-                    });
+                    if (!known_as.empty()) (*context)[csi::kNodeIdKey] = known_as;
+                    Write(run, step,
+                          [id = run->volume_id, step, context = *context](Transaction& tx) {
+                            return WriteAttached(tx, id, step.node_id, context);
+                          });
                   }));
 }
 
@@ -227,42 +284,55 @@ void VolumeManager::Detach(const RunPtr& run, const Controller& controller,
   const Step step{Action::kDetach, node_id};
   const auto detached = [this, run, step](const Status& status) {
     if (!status.ok()) return Fail(run, step, status);
-    Write(run, [id = run->volume_id, step](Transaction& tx) {
+    Write(run, step, [id = run->volume_id, step](Transaction& tx) {
       return WriteDetached(tx, id, step.node_id);
     });
   };
-  const std::string known_as = PluginsNodeId(*context_.Read(), *run->volume, node_id);
-  const bool single =
-      run->volume->spec().access_mode().scope() == pb::VolumeAccessMode::SINGLE_NODE;
-  // Without a node, plugins detach the volume from all nodes, which suits only a volume for one.
-  if (known_as.empty() && !single) return detached({});
+  std::string known_as = StoredNodeId(*run->volume, node_id);
+  // A Docker Engine that leads stores no id.
+  if (known_as.empty()) known_as = ReportedNodeId(*context_.Read(), *run->volume, node_id);
+  // Without an id nothing was attached. A call without one would mean all nodes, which many plugins
+  // refuse, and which would take the volume from a node that is down and may still write.
+  if (known_as.empty() || SharesNodeId(*run->volume, node_id, known_as)) return detached({});
   volumes::Detach(controller, *run->volume, known_as, std::move(run->secrets),
                   context_.Bind(detached));
 }
 
-void VolumeManager::Write(const RunPtr& run, TransactionFn fn) {
+void VolumeManager::Identify(const RunPtr& run, const Step& step) {
+  const std::string known_as = ReportedNodeId(*context_.Read(), *run->volume, step.node_id);
+  if (known_as.empty()) return Continue(run);
+  Write(run, step, [id = run->volume_id, step, known_as](Transaction& tx) {
+    return WriteNodeId(tx, id, step.node_id, known_as);
+  });
+}
+
+void VolumeManager::Write(const RunPtr& run, const Step& step, TransactionFn fn) {
   context_.Update(
       [self = self_, fn = std::move(fn)](Transaction& tx) mutable -> Status {
         SWARM_RETURN_IF_ERROR(generation::CheckVolumesMayChange(tx, self));
         return fn(tx);
       },
-      [this, run](const Status& status) {
-        if (!status.ok()) return Fail(run, {}, status);
+      [this, run, step](const Status& status) {
+        if (!status.ok()) return Fail(run, step, status);
         Continue(run);
       });
 }
 
 void VolumeManager::Fail(const RunPtr& run, const Step& step, const Status& why) {
   if (run->failure.ok()) run->failure = why;
+  std::string error = why.message();
+  if (!run->missing_secret.ok()) error += " (" + run->missing_secret.message() + ")";
   context_.logger().Warn(
       "A cluster volume has to wait",
-      {{"volume.id", run->volume_id}, {"node.id", step.node_id}, {"error", why.ToString()}});
+      {{"volume.id", run->volume_id}, {"node.id", step.node_id}, {"error", error}});
   if (step.node_id.empty()) return run->End();
   run->passed_over.insert(step.node_id);
+  // The volume works on that node, so its entry shows no error.
+  if (step.action == Action::kIdentify) return Continue(run);
   const std::string message = (step.action == Action::kAttach ? "error publishing volume: "
                                                               : "error unpublishing volume: ") +
-                              why.message();
-  Write(run, [id = run->volume_id, step, message](Transaction& tx) {
+                              error;
+  Write(run, {}, [id = run->volume_id, step, message](Transaction& tx) {
     return WriteMessage(tx, id, step.node_id, message);
   });
 }

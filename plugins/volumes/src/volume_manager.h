@@ -3,7 +3,6 @@
 // leader continues where the last one stopped; every call to a plugin may be repeated.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -33,27 +32,25 @@ class VolumeManager final : public ComponentLogic {
   void OnVolume(const Event& event);
   void OnTask(const Event& event);
   void OnNode(const Event& event);
+  void Wake(const pb::Volume& volume);
   void WakeAll(const Reader& reader);
 
   void Continue(const RunPtr& run);
+  void Evict(const RunPtr& run, const Reader& reader);
   void Take(const RunPtr& run, const Step& step);
   void Create(const RunPtr& run, const Controller& controller);
   void Delete(const RunPtr& run, const Controller& controller);
   void Attach(const RunPtr& run, const Controller& controller, const std::string& node_id);
   void Detach(const RunPtr& run, const Controller& controller, const std::string& node_id);
-  // Writes, then continues.
-  void Write(const RunPtr& run, TransactionFn fn);
+  void Identify(const RunPtr& run, const Step& step);
+  // Writes the outcome of the step, then continues.
+  void Write(const RunPtr& run, const Step& step, TransactionFn fn);
   // The step failed. The volume's steps on other nodes go on; the rest is tried again later.
   void Fail(const RunPtr& run, const Step& step, const Status& why);
-  // The node, as the volume's plugin knows it; empty if that is not known.
-  std::string PluginsNodeId(const Reader& reader, const pb::Volume& volume,
-                            const std::string& node_id) const;
 
   ComponentContext& context_;
   const std::string self_;
   Controllers controllers_;
-  // Of removed nodes, whose volumes must still be detached: what plugins call them.
-  std::map<std::string, pb::NodeDescription, std::less<>> removed_nodes_;
   csi::Retrier retrier_;
 };
 

@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "next_step.h"
 
@@ -41,21 +40,17 @@ Status WriteAdvance(Transaction& tx, const std::string& volume_id) {
   return Edit(tx, volume_id, [&tx](pb::Volume& volume) { return Advance(tx, &volume); });
 }
 
-Status WriteEvictions(Transaction& tx, const std::string& volume_id) {
+Status WriteEviction(Transaction& tx, const std::string& volume_id, const std::string& task_id) {
   const auto volume = tx.Get<pb::Volume>(volume_id);
   if (!volume || volume->spec().availability() != pb::VolumeSpec::DRAIN) return Status::Ok();
-  SWARM_ASSIGN_OR_RETURN(const std::vector<TaskPtr> tasks,
-                         tx.FindTasks(By::VolumeAttachment(volume_id)));
-  for (const TaskPtr& task : tasks) {
-    if (!IsEvicted(*task)) continue;
-    auto ended = std::make_shared<Task>(*task);
-    // The observed state, so that the service's restart policy decides what follows.
-    ended->status.state = pb::REJECTED;
-    ended->status.message = "task rejected by volume enforcer";
-    ended->status.err = "attached to volume which is being drained";
-    SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(ended)));
-  }
-  return Status::Ok();
+  const TaskPtr task = tx.GetTask(task_id);
+  if (!task || !IsEvicted(*task)) return Status::Ok();
+  auto ended = std::make_shared<Task>(*task);
+  // The observed state, so that the service's restart policy decides what follows.
+  ended->status.state = pb::REJECTED;
+  ended->status.message = "task rejected by volume enforcer";
+  ended->status.err = "attached to volume which is being drained";
+  return tx.UpdateTask(std::move(ended));
 }
 
 Status WriteCreated(Transaction& tx, const std::string& volume_id, const pb::VolumeInfo& info) {
@@ -69,6 +64,17 @@ Status WriteDeleted(Transaction& tx, const std::string& volume_id) {
   const auto volume = tx.Get<pb::Volume>(volume_id);
   if (!volume || !volume->pending_delete()) return Status::Ok();
   return tx.Remove<pb::Volume>(volume_id);
+}
+
+Status WriteNodeId(Transaction& tx, const std::string& volume_id, const std::string& node_id,
+                   const std::string& known_as) {
+  return Edit(tx, volume_id, [&](pb::Volume& volume) {
+    for (Publish& status : *volume.mutable_publish_status()) {
+      if (status.node_id() != node_id) continue;
+      (*status.mutable_publish_context())[csi::kNodeIdKey] = known_as;
+    }
+    return true;
+  });
 }
 
 Status WriteAttached(Transaction& tx, const std::string& volume_id, const std::string& node_id,

@@ -10,10 +10,13 @@
 namespace swarm::volumes {
 
 Status WriteAdvance(Transaction& tx, const std::string& volume_id);
-Status WriteEvictions(Transaction& tx, const std::string& volume_id);
+Status WriteEviction(Transaction& tx, const std::string& volume_id, const std::string& task_id);
 Status WriteCreated(Transaction& tx, const std::string& volume_id, const pb::VolumeInfo& info);
 // Unless somebody has changed his mind about it, which only `force` can.
 Status WriteDeleted(Transaction& tx, const std::string& volume_id);
+// `known_as`: the plugin's id of the node.
+Status WriteNodeId(Transaction& tx, const std::string& volume_id, const std::string& node_id,
+                   const std::string& known_as);
 Status WriteAttached(Transaction& tx, const std::string& volume_id, const std::string& node_id,
                      const Context& context);
 // A task that came to the node meanwhile gets the volume anew.

@@ -98,6 +98,14 @@ class VolumeManagerTest : public testing::Test {
     return out;
   }
 
+  void AddSecret(const std::string& id) {
+    world_.Write([&](Transaction& tx) {
+      auto secret = std::make_shared<pb::Secret>();
+      secret->set_id(id);
+      return tx.Create(std::move(secret));
+    });
+  }
+
   FakeStorage storage_;
   csi::FakeStorageNetwork network_{storage_};
   fakes::World world_;
@@ -322,6 +330,127 @@ TEST_F(VolumeManagerTest, WritesNothingBesideAManagerOf2021) {
   EXPECT_THAT(storage_.calls(), IsEmpty());
   world_.EditNode("old", [](pb::Node& node) { node.set_role(pb::WORKER); });
   EXPECT_TRUE(Get("v")->has_volume_info());
+}
+
+TEST_F(VolumeManagerTest, WhatWasNeverAttachedIsNotDetached) {
+  Start();
+  AddVolume("v");
+  world_.AddNode("bare");
+  Assign("t1", "bare", "v");
+  world_.SetState("t1", pb::SHUTDOWN);
+  Assign("t2", "n1", "v");
+  EXPECT_THAT(Places("v"), ElementsAre("n1 PUBLISHED"));
+  EXPECT_THAT(storage_.calls(), ElementsAre("m1: CreateVolume", "m1: ControllerPublishVolume"));
+}
+
+// The storage refuses the second node unless the volume was detached from the first by its id.
+TEST_F(VolumeManagerTest, ANewLeaderDetachesFromARemovedNode) {
+  Start();
+  AddVolume("lost");
+  AddVolume("older");
+  Assign("t1", "n1", "older");
+  world_.Stop();
+  // As a Docker Engine that leads has written it.
+  EditVolume("older", [](pb::Volume& volume) {
+    volume.mutable_publish_status(0)->mutable_publish_context()->erase("swarm.csi-node-id");
+  });
+  Start();
+  network_.hold = true;
+  Assign("t2", "n1", "lost");
+  world_.Stop();
+  network_.Release();
+  world_.RemoveNode("n1");
+  world_.SetState("t1", pb::ORPHANED);
+  world_.SetState("t2", pb::ORPHANED);
+  Start();
+  Assign("t3", "n2", "lost");
+  Assign("t4", "n2", "older");
+  EXPECT_THAT(Places("lost"), ElementsAre("n2 PUBLISHED"));
+  EXPECT_THAT(Places("older"), ElementsAre("n2 PUBLISHED"));
+}
+
+TEST_F(VolumeManagerTest, AMachineThatHasJoinedAgainKeepsItsVolume) {
+  Start();
+  AddVolume("v", [](pb::Volume& volume) {
+    volume.mutable_spec()->mutable_access_mode()->set_scope(pb::VolumeAccessMode::MULTI_NODE);
+  });
+  Assign("t1", "n1", "v");
+  world_.EditNode("n2", [](pb::Node& node) {
+    node.mutable_description()->mutable_csi_info(0)->set_node_id("csi-n1");
+  });
+  Assign("t2", "n2", "v");
+  world_.RemoveNode("n1");
+  world_.SetState("t1", pb::ORPHANED);
+  EXPECT_THAT(Places("v"), ElementsAre("n2 PUBLISHED"));
+  EXPECT_THAT(storage_.calls(), testing::Not(testing::Contains("m1: ControllerUnpublishVolume")));
+}
+
+TEST_F(VolumeManagerTest, OnlyPluginsThatAttachNeedANodeId) {
+  world_.AddNode("engine", [](pb::Node& node) {
+    auto* plugin = node.mutable_description()->mutable_engine()->add_plugins();
+    plugin->set_type("csinode");
+    plugin->set_name("folders:latest");
+  });
+  Start();
+  AddVolume("v");
+  Assign("t1", "engine", "v");
+  EXPECT_THAT(Get("v")->publish_status(0).message(), HasSubstr("does not answer NodeGetInfo"));
+  world_.Stop();
+  storage_.publishes = false;
+  Start();
+  EXPECT_THAT(Places("v"), ElementsAre("engine PUBLISHED"));
+}
+
+TEST_F(VolumeManagerTest, DetachesAndDeletesWithoutARemovedSecret) {
+  Start();
+  AddSecret("s1");
+  AddVolume("v",
+            [](pb::Volume& volume) { volume.mutable_spec()->add_secrets()->set_secret("s1"); });
+  Assign("t1", "n1", "v");
+  world_.Write([](Transaction& tx) { return tx.Remove<pb::Secret>("s1"); });
+  storage_.refuse = [](const std::string&, const std::string&) {
+    return Status(Code::kUnauthenticated, "who?");
+  };
+  world_.SetState("t1", pb::SHUTDOWN);
+  NodeHasUnpublished("v");
+  EXPECT_THAT(Get("v")->publish_status(0).message(), HasSubstr("who? (secret s1 does not exist)"));
+  storage_.refuse = nullptr;
+  EditVolume("v", [](pb::Volume& volume) { volume.set_pending_delete(true); });
+  EXPECT_FALSE(Get("v"));
+  EXPECT_THAT(storage_.volumes(), IsEmpty());
+}
+
+TEST_F(VolumeManagerTest, TheTimeoutIsASetting) {
+  world_.Start(swarm_plugin_volumes,
+               {{"csi_plugins", "{folders: /csi/m1.sock}"}, {"csi_timeout", "3m"}});
+  AddVolume("v");
+  EXPECT_EQ(network_.last_timeout, 3min);
+}
+
+TEST_F(VolumeManagerTest, DrainingEndsTasksThatNoTransactionHoldsTogether) {
+  Start();
+  AddVolume("v");
+  for (const char* id : {"t1", "t2", "t3"}) {
+    Assign(id, "n1", "v");
+    world_.EditTask(id, [](Task& task) {
+      auto spec = std::make_shared<pb::TaskSpec>();
+      spec->mutable_container()->add_env(std::string(700'000, 'x'));
+      task.spec = std::move(spec);
+    });
+  }
+  EditVolume("v", [](pb::Volume& volume) {
+    volume.mutable_spec()->set_availability(pb::VolumeSpec::DRAIN);
+  });
+  EXPECT_THAT(Places("v"), ElementsAre("n1 PENDING_NODE_UNPUBLISH"));
+}
+
+TEST_F(VolumeManagerTest, AVolumeWithoutANameIsNotWrittenForEver) {
+  storage_.has_controller = false;
+  Start();
+  AddVolume("v", [](pb::Volume& volume) { volume.mutable_spec()->clear_annotations(); });
+  const auto version = Get("v")->meta().version().index();
+  world_.sim().RunFor(1min);
+  EXPECT_EQ(Get("v")->meta().version().index(), version);
 }
 
 }  // namespace

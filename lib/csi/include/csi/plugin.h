@@ -3,6 +3,7 @@
 
 #include <google/protobuf/message_lite.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -47,13 +48,15 @@ Result<std::string> AddressOf(const std::string& socket);
 // Threading: [any].
 class Plugin {
  public:
-  // Connects when it is first called.
-  static Result<std::shared_ptr<Plugin>> At(Network& network, const std::string& socket);
+  // Connects when it is first called. `timeout` applies to each call.
+  static Result<std::shared_ptr<Plugin>> At(Network& network, const std::string& socket,
+                                            Duration timeout = std::chrono::seconds(15));
 
-  explicit Plugin(std::shared_ptr<Channel> channel) : channel_(std::move(channel)) {}
+  Plugin(std::shared_ptr<Channel> channel, Duration timeout)
+      : channel_(std::move(channel)), timeout_(timeout) {}
 
-  // Calls done(Result<Response>) once, on any thread, after a quarter of a minute at the latest. An
-  // error names the method.
+  // Calls done(Result<Response>) once, on any thread. An error names the method, and is short and
+  // valid UTF-8, so that it can be stored.
   template <class Request, class Done>
   void Call(const Request& request, Done done) {
     using Method = MethodOf<Request>;
@@ -75,6 +78,7 @@ class Plugin {
   void Send(std::string_view path, std::string request, Function<void(Result<std::string>)> done);
 
   const std::shared_ptr<Channel> channel_;
+  const Duration timeout_;
 };
 using PluginPtr = std::shared_ptr<Plugin>;
 

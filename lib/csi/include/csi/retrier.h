@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -26,13 +27,15 @@ class Retrier {
   ~Retrier();
 
   // There is news of the object. Its work begins at once, or again once what is under way has
-  // ended; failures before count no more.
-  void Wake(const std::string& key);
+  // ended; failures before count no more. The limit on work under way applies to each `plugin`, so
+  // that one that hangs does not hold up the objects of the others.
+  void Wake(const std::string& key, const std::string& plugin = {});
   // No more work on the object. What is under way goes on.
   void Forget(const std::string& key);
 
  private:
   struct Item {
+    std::string plugin;
     bool busy = false;
     bool queued = false;
     bool news = false;  // since the work under way began
@@ -40,17 +43,20 @@ class Retrier {
     unsigned failures = 0;
     std::unique_ptr<Timer> timer;
   };
+  struct PluginQueue {
+    std::deque<std::string> keys;
+    std::size_t busy = 0;
+  };
 
   void Queue(const std::string& key, Item* item);
-  void Schedule();
-  void Begin();
+  void Schedule(const std::string& plugin);
+  void Begin(const std::string& plugin);
   void OnDone(const std::string& key, const Status& status);
 
   Loop& loop_;
   Work work_;
   std::unordered_map<std::string, Item> items_;
-  std::deque<std::string> queue_;
-  std::size_t busy_ = 0;
+  std::map<std::string, PluginQueue> queues_;
   const std::shared_ptr<Retrier*> self_;  // null once destroyed
 };
 
