@@ -41,9 +41,18 @@ Status ErrorOf(int status) {
     case 429:
       return {Code::kResourceExhausted, "the registry wants fewer questions"};
     default:
-      return {Code::kUnavailable,
+      // The registry works and refuses this request, as Harbor does with 412 for a blocked image.
+      // Only a timeout may pass by itself.
+      return {status < 500 && status != 408 ? Code::kFailedPrecondition : Code::kUnavailable,
               "the registry answered with HTTP status " + std::to_string(status)};
   }
+}
+
+void NoteRateLimit(const http::Reply& reply, const std::string& key, SteadyTime now,
+                   std::map<std::string, SteadyTime>* limited_until) {
+  if (reply.status != 429) return;
+  std::erase_if(*limited_until, [now](const auto& entry) { return entry.second <= now; });
+  (*limited_until)[key] = now + std::min(reply.retry_after, kLongestRateLimit);
 }
 
 bool IsLoopback(const std::string& host) {
@@ -101,6 +110,7 @@ struct Client::Question {
     static const Login kNobody;
     return host == image.registry ? login : kNobody;
   }
+  std::string limit_key() const { return host + "\n" + login_here().username; }
   std::string token_key() const {
     const Login& own = login_here();
     return host + "\n" + image.repository + "\n" + own.username + "\n" + own.password + "\n" +
@@ -233,12 +243,7 @@ void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
     found_plain_.insert(host);
     question->other_scheme = Status::Ok();
   }
-  if (reply->status == 429) {
-    const SteadyTime now = clock_.SteadyNow();
-    std::erase_if(limited_until_, [now](const auto& entry) { return entry.second <= now; });
-    limited_until_[host + "\n" + question->login_here().username] =
-        now + std::min(reply->retry_after, kLongestRateLimit);
-  }
+  NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
   if (reply->status == 401 && !reply->redirected_to.empty()) {
     // Another server must not choose where the registry's login is sent.
     const auto origin = OriginOf(reply->redirected_to);
@@ -300,6 +305,7 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
 }
 
 void Client::OnToken(const QuestionPtr& question, const Result<http::Reply>& reply) {
+  if (reply.ok()) NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
   const auto token = reply.ok() ? ReadToken(*reply) : Result<TokenAnswer>(reply.status());
   if (!token.ok()) return GiveUp(question, token.status());
   question->authorization = "Bearer " + token->token;

@@ -73,7 +73,12 @@ Result<TokenAnswer> ReadToken(const http::Reply& reply) {
     return Status(Code::kUnauthenticated, "the login is refused");
   }
   if (reply.status != 200) {
-    return Status(Code::kUnavailable,
+    Code code =
+        reply.status < 500 && reply.status != 408 ? Code::kFailedPrecondition : Code::kUnavailable;
+    // OAuth 2 refuses a refresh token that has expired in this way (RFC 6749, section 5.2).
+    if (reply.status == 400) code = Code::kUnauthenticated;
+    if (reply.status == 429) code = Code::kResourceExhausted;
+    return Status(code,
                   "its login server answered with HTTP status " + std::to_string(reply.status));
   }
   const nlohmann::json body = base::ParseJson(reply.body);

@@ -177,11 +177,25 @@ TEST_F(ClientTest, SaysWhatIsWrong) {
   };
   EXPECT_EQ(code(403), Code::kPermissionDenied);
   EXPECT_EQ(code(404), Code::kNotFound);
+  EXPECT_EQ(code(408), Code::kUnavailable);
+  EXPECT_EQ(code(412), Code::kFailedPrecondition);
   EXPECT_EQ(code(429), Code::kResourceExhausted);
   EXPECT_EQ(code(500), Code::kUnavailable);
   script_.replies = {Status(Code::kUnavailable, "connection refused")};
   EXPECT_EQ(Ask("h.example/app").status(),
             Status(Code::kUnavailable, "h.example: connection refused"));
+}
+
+TEST_F(ClientTest, ALoginServerThatRefusesIsNotSilent) {
+  const auto code = [this](int status) {
+    script_.replies = {Wants(R"(Bearer realm="https://a.example/t")"),
+                       http::Reply{status, {}, "", "", std::chrono::seconds(30)}};
+    return Ask("h.example/app", {"", "", "expired", ""}).status().code();
+  };
+  EXPECT_EQ(code(400), Code::kUnauthenticated);
+  EXPECT_EQ(code(404), Code::kFailedPrecondition);
+  EXPECT_EQ(code(429), Code::kResourceExhausted);
+  EXPECT_EQ(client_->RetryAfter("h.example", {}), std::chrono::seconds(30));
 }
 
 }  // namespace

@@ -107,6 +107,12 @@ TEST(Tokens, OnlyGoodOnesAreTaken) {
   EXPECT_EQ(read(500, "{}").status().code(), Code::kUnavailable);
   for (const char* bad : {"", "[]", "{}", "{\"token\":7}", "{\"token\":\"a\\r\\nB: c\"}"})
     EXPECT_EQ(read(200, bad).status().code(), Code::kUnavailable) << bad;
+  EXPECT_FALSE(read(200, R"({"token":"t","expires_in":1e999})").ok());
+  EXPECT_FALSE(read(200, std::string(1 << 20, '[')).ok());
+  for (const std::string odd : {"18446744073709551615", "null", "\"300\"", "[]"}) {
+    EXPECT_EQ(read(200, R"({"token":"t","expires_in":)" + odd + "}")->lifetime,
+              std::chrono::seconds(60));
+  }
 }
 
 TEST(Origins, HaveNoLoginInThem) {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "http/bound.h"
-#include "swarm/batch.h"
 
 namespace swarm::image_updates {
 namespace {
@@ -77,6 +76,7 @@ void ImageUpdates::Follow(const pb::Service& service) {
 void ImageUpdates::Forget(const std::string& service_id) {
   const auto followed = followed_.extract(service_id);
   if (followed.empty()) return;
+  unwritten_.erase(service_id);
   const auto watched = images_.find(followed.mapped());
   watched->second.services.erase(service_id);
   if (watched->second.services.empty()) images_.erase(watched);
@@ -103,6 +103,7 @@ void ImageUpdates::AskNext() {
   const SteadyTime now = context_.SteadyNow();
   if (next != images_.end() && next->second.due <= now) {
     next->second.asked = true;
+    next->second.asked_at = now;
     next_question_ = now + options_.pause;
     ++questions_;
     // A copy: the entry may go before the answer comes.
@@ -150,27 +151,39 @@ void ImageUpdates::Take(const Image& image, Watched& watched,
     Postpone(watched.registry, now);
     watched.due = own;
   }
-  if (!answer.ok()) return Complain(image, watched, answer.status());
+  // If it fails again although the registry has answered meanwhile, the fault is this image's.
+  const bool failed_before = std::exchange(watched.unanswered, IsSilence(code));
+  if (IsSilence(code) && (!failed_before || silent_.contains(watched.registry))) {
+    return OnSilence(watched, answer.status());
+  }
+  if (!answer.ok()) {
+    // The texts of timeouts differ each time.
+    const std::string& why = answer.status().message();
+    const std::string reason = IsSilence(code) ? "no answer" : why;
+    if (std::exchange(watched.complaint, reason) == reason) return;
+    return context_.logger().Warn("cannot tell whether there is a new image",
+                                  {{"image", image.name}, {"error", why}});
+  }
   watched.known = *answer;
   watched.complaint.clear();
   RollOut(image, watched);
 }
 
-// Once for a registry that does not answer, whatever its images, and once for each other fault.
-void ImageUpdates::Complain(const Image& image, Watched& watched, const Status& why) {
-  if (IsSilence(why.code())) {
-    // This image alone finds out when the registry is back.
-    const SteadyTime own = watched.due;
-    Postpone(watched.registry, own + options_.interval);
-    watched.due = own;
-    if (!silent_.insert(watched.registry).second) return;
-    return context_.logger().Warn(
-        "an image registry does not answer; services keep their images until it does",
-        {{"registry", watched.registry}, {"error", why.message()}});
+// One question in each interval finds out when the registry is back. Its images take turns, because
+// the fault may lie with one of them.
+void ImageUpdates::OnSilence(const Watched& watched, const Status& why) {
+  const SteadyTime due = watched.due;
+  Postpone(watched.registry, due + options_.interval);
+  Watched* probe = nullptr;
+  for (auto& [image, other] : images_) {
+    if (other.registry != watched.registry || other.asked) continue;
+    if (!probe || other.asked_at < probe->asked_at) probe = &other;
   }
-  if (std::exchange(watched.complaint, why.message()) == why.message()) return;
-  context_.logger().Warn("cannot tell whether there is a new image",
-                         {{"image", image.name}, {"error", why.message()}});
+  if (probe) probe->due = due;
+  if (!silent_.insert(watched.registry).second) return;
+  context_.logger().Warn(
+      "an image registry does not answer; services keep their images until it does",
+      {{"registry", watched.registry}, {"error", why.message()}});
 }
 
 void ImageUpdates::Postpone(const std::string& registry, SteadyTime due) {
@@ -187,20 +200,36 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
     const auto service = view->Get<pb::Service>(id);
     if (service && IsDue(*service, image, digest)) due.push_back(id);
   }
-  if (due.empty()) return;
-  context_.logger().Info(
-      "a tag has moved; its services are updated",
-      {{"image", image.name}, {"digest", digest}, {"services", std::to_string(due.size())}});
-  context_.Batch(ForEach(std::move(due),
-                         [image, digest](Transaction& tx, const std::string& id) {
-                           const auto stored = tx.Get<pb::Service>(id);
-                           // Somebody else may have changed it.
-                           if (!stored || !IsDue(*stored, image, digest)) return Status::Ok();
-                           auto service = std::make_shared<pb::Service>(*stored);
-                           Pin(digest, service.get());
-                           return tx.Update(std::move(service));
-                         }),
-                 [](const Status&) {});  // if it failed, the next answer brings it up again
+  const auto fresh =
+      std::ranges::count_if(due, [this](const auto& id) { return !unwritten_.contains(id); });
+  if (fresh > 0) {
+    context_.logger().Info(
+        "a tag has moved; its services are updated",
+        {{"image", image.name}, {"digest", digest}, {"services", std::to_string(fresh)}});
+  }
+  // Each in a transaction of its own, so that one that cannot be written holds up no other.
+  for (const std::string& id : due) {
+    context_.Update(
+        [id, image, digest](Transaction& tx) {
+          const auto stored = tx.Get<pb::Service>(id);
+          // Somebody else may have changed it.
+          if (!stored || !IsDue(*stored, image, digest)) return Status::Ok();
+          auto service = std::make_shared<pb::Service>(*stored);
+          Pin(digest, service.get());
+          return tx.Update(std::move(service));
+        },
+        [this, id](const Status& status) { OnWritten(id, status); });
+  }
+}
+
+// If it has failed, the next answer of the registry brings it up again.
+void ImageUpdates::OnWritten(const std::string& service_id, const Status& status) {
+  if (status.ok() || !followed_.contains(service_id)) {
+    unwritten_.erase(service_id);
+  } else if (std::exchange(unwritten_[service_id], status) != status) {
+    context_.logger().Warn("service keeps its image because its update cannot be stored",
+                           {{"service.id", service_id}, {"error", status.message()}});
+  }
 }
 
 std::vector<registry::Login> ImageUpdates::LoginsFor(const Image& image,

@@ -29,6 +29,8 @@ class ImageUpdates final : public ComponentLogic {
     std::set<std::string> services;
     SteadyTime due;
     bool asked = false;  // a question is under way
+    SteadyTime asked_at = SteadyTime::min();
+    bool unanswered = false;  // its last question
     registry::Pinned known;
     std::string complaint;  // in the log already
   };
@@ -43,18 +45,20 @@ class ImageUpdates final : public ComponentLogic {
   void OnAnswer(const Image& image, std::vector<registry::Login> others,
                 const Result<registry::Pinned>& answer);
   void Take(const Image& image, Watched& watched, const Result<registry::Pinned>& answer);
-  void Complain(const Image& image, Watched& watched, const Status& why);
+  void OnSilence(const Watched& watched, const Status& why);
   // Sets when the images of a registry are asked for next.
   void Postpone(const std::string& registry, SteadyTime due);
   void RollOut(const Image& image, const Watched& watched);
+  void OnWritten(const std::string& service_id, const Status& status);
   std::vector<registry::Login> LoginsFor(const Image& image, const std::string& registry) const;
 
   ComponentContext& context_;
   const Options options_;
   registry::Client client_;
   std::map<Image, Watched> images_;
-  std::map<std::string, Image> followed_;  // by service
-  std::set<std::string> silent_;           // registries that did not answer last
+  std::map<std::string, Image> followed_;    // by service
+  std::set<std::string> silent_;             // registries that did not answer last
+  std::map<std::string, Status> unwritten_;  // by service: why its last rollout failed
   SteadyTime next_question_{};
   int questions_ = 0;  // under way
   std::unique_ptr<Timer> timer_;

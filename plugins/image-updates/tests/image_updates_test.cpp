@@ -28,6 +28,7 @@ std::string Digest(char c) { return "sha256:" + std::string(64, c); }
 struct Tags {
   std::map<std::string, std::string> digests;  // by the URL's path
   std::string login;                           // header that is wanted; empty: none
+  std::map<std::string, int> statuses;         // by the URL's path, in place of an answer
   bool down = false;
   std::vector<std::string> asked;  // URLs
 };
@@ -45,7 +46,9 @@ class TagTable final : public http::Transport {
     if (!tags_.login.empty() && shown != tags_.login) {
       return done(http::Reply{401, {{"www-authenticate", "Basic realm=x"}}, ""});
     }
-    const auto found = tags_.digests.find(request.url.substr(request.url.find("/v2/") + 4));
+    const std::string path = request.url.substr(request.url.find("/v2/") + 4);
+    if (tags_.statuses.contains(path)) return done(http::Reply{tags_.statuses[path], {}, ""});
+    const auto found = tags_.digests.find(path);
     if (found == tags_.digests.end()) return done(http::Reply{404, {}, ""});
     done(http::Reply{200, {{"docker-content-digest", found->second}}, ""});
   }
@@ -153,6 +156,40 @@ TEST_F(ImageUpdatesTest, ARegistryThatIsDownChangesNothingAndIsToldOnce) {
   tags_.down = false;
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('b')));
   EXPECT_THAT(lines_.str(), HasSubstr("answers again"));
+}
+
+TEST_F(ImageUpdatesTest, ImagesThatAlwaysFailHoldUpNoOther) {
+  tags_.statuses = {{"a/manifests/v1", 500}, {"b/manifests/v1", 412}, {"d/manifests/v1", 502}};
+  for (const std::string name : {"a", "b", "c", "d", "e"})
+    AddService(name, "h.example/" + name + ":v1");
+  Start();
+  world_.sim().RunFor(30min);
+  const std::string told = lines_.str();
+  EXPECT_THAT(told, HasSubstr("HTTP status 412"));
+  EXPECT_THAT(told, HasSubstr("HTTP status 502"));
+  world_.sim().RunFor(2h);
+  EXPECT_EQ(lines_.str(), told) << "all is said once";
+  for (const char version : {'1', '2', '3'}) {
+    tags_.digests["c/manifests/v1"] = tags_.digests["e/manifests/v1"] = Digest(version);
+    world_.sim().RunFor(6min);
+    EXPECT_EQ(ImageOf("c"), "h.example/c:v1@" + Digest(version));
+    EXPECT_EQ(ImageOf("e"), "h.example/e:v1@" + Digest(version));
+  }
+}
+
+TEST_F(ImageUpdatesTest, AServiceThatIsTooLargeHoldsUpNoOther) {
+  tags_.digests["app/manifests/v1"] = Digest('b');
+  AddService("large", "h.example/app:v1", [](pb::Service& service) {
+    service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(900'000, 'x'));
+  });
+  AddService("small", "h.example/app:v1");
+  Start();
+  EXPECT_TRUE(UntilImage("small", "h.example/app:v1@" + Digest('b')));
+  world_.sim().RunFor(1h);
+  EXPECT_EQ(ImageOf("large"), "h.example/app:v1");
+  const std::string told = lines_.str();
+  EXPECT_THAT(told, HasSubstr("too large"));
+  EXPECT_EQ(told.find("too large"), told.rfind("too large")) << told;
 }
 
 TEST_F(ImageUpdatesTest, EqualImagesAreAskedForOnceAndSlowly) {

@@ -63,8 +63,9 @@ class Client {
   ~Client();
 
   // NotFound: there is no such image, or it is hidden. Unauthenticated, PermissionDenied: the login
-  // is wrong, or not enough. ResourceExhausted: too many questions. Unavailable,
-  // DeadlineExceeded: the registry cannot be reached or is broken.
+  // is wrong, or not enough. ResourceExhausted: too many questions. FailedPrecondition: it
+  // refuses this image for another reason. Unavailable, DeadlineExceeded: the registry cannot be
+  // reached or is broken.
   void Resolve(Reference image, Login login, Pinned known, Function<void(Result<Pinned>)> done);
   // Whether the registry takes the login. Errors as for Resolve.
   void Check(std::string registry, Login login, Function<void(Status)> done);
