@@ -48,9 +48,9 @@ Result<Answer> ReadAnswer(int http_status, std::string_view body) {
   const json answer = base::ParseJson(body);
   const std::string status = Text(Member(answer, "status"));
   if (status == "error") {
-    return Status(Code::kInvalidArgument,
-                  "Prometheus refuses the query: " + Text(Member(answer, "errorType")) + ": " +
-                      Text(Member(answer, "error")));
+    const std::string error = Text(Member(answer, "errorType"));
+    return Status(error == "timeout" ? Code::kUnavailable : Code::kInvalidArgument,
+                  "Prometheus refuses the query: " + error + ": " + Text(Member(answer, "error")));
   }
   const json& data = Member(answer, "data");
   const json& result = Member(data, "result");

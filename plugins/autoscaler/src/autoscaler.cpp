@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "automation/labels.h"
 #include "automation/update_state.h"
 #include "swarm/times.h"
 
@@ -13,6 +14,8 @@ namespace {
 
 using automation::UpdateState;
 using automation::UpdateStateOf;
+
+constexpr int kMostSlowAtOnce = 2;
 
 // Zero replicas where the labels ask for more: a user has stopped the service.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
@@ -26,7 +29,7 @@ Present PresentOf(const Reader& reader, const pb::Service& service, WallTime old
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     if (task->desired_state == pb::RUNNING && task->status.state == pb::RUNNING) {
       out.running.insert(task->id);
-      out.measured &= ToWallTime(task->status.timestamp) <= oldest;
+      out.measured &= task->status.timestamp <= ToTaskTime(oldest);
     }
     return true;
   });
@@ -42,50 +45,68 @@ Autoscaler::Autoscaler(ComponentContext& context, Options options,
 void Autoscaler::Begin(const ViewPtr&) { Later(); }
 
 void Autoscaler::Later() {
-  timer_ = context_.loop().After(options_.interval, [this] { Ask(); });
+  timer_ = context_.loop().After(options_.interval, [this] { AskAll(); });
 }
 
-void Autoscaler::Ask() {
-  std::vector<Question> questions;
-  std::vector<std::string> queries;
+// Each service is asked for on its own, so that none waits for the query of another.
+void Autoscaler::AskAll() {
   std::set<std::string> present;
   (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    auto scaling = ReadScaling(service.spec(), options_.defaults);
-    if (scaling.ok() && !scaling->has_value()) return true;
-    present.insert(service.id());
-    if (!scaling.ok()) {
-      Complain(service.id(), scaling.status().message());
-    } else if (!IsStopped(service, **scaling)) {
-      for (const Metric& metric : (*scaling)->metrics) queries.push_back(metric.query);
-      questions.push_back({service.id(), **std::move(scaling)});
-    }
+    if (automation::Labels(service.spec(), kPrefix).any()) present.insert(service.id());
     return true;
   });
   std::erase_if(known_, [&present](const auto& entry) { return !present.contains(entry.first); });
-  if (questions.empty()) return Later();
-  server_->Ask(std::move(queries),
-               context_.Bind([this, questions = std::move(questions)](
-                                 const Result<MetricsServer::Answers>& answers) {
-                 Answered(questions, answers);
-                 Later();
-               }));
+  for (const std::string& id : present) {
+    if (!pending_.insert(id).second) continue;
+    if (known_[id].unanswered.ok()) {
+      Ask(id, false);
+    } else {
+      slow_.push_back(id);
+    }
+  }
+  AskSlow();
+  Later();
 }
 
-void Autoscaler::Answered(const std::vector<Question>& questions,
-                          const Result<MetricsServer::Answers>& answers) {
-  const std::string failure = answers.ok() ? "" : answers.status().message();
-  if (!failure.empty() && failure != server_complaint_) {
-    context_.logger().Warn("no service is scaled while the metrics server does not answer",
-                           {{"error", failure}});
+void Autoscaler::AskSlow() {
+  while (slow_under_way_ < kMostSlowAtOnce && !slow_.empty()) {
+    if (Ask(slow_.front(), true)) ++slow_under_way_;
+    slow_.pop_front();
   }
-  server_complaint_ = failure;
-  if (!answers.ok()) return;
-  const Result<Answer>* next = (*answers).data();
-  for (const Question& question : questions) {
-    Consider(question, next);
-    next += question.scaling.metrics.size();
+}
+
+bool Autoscaler::Ask(const std::string& service_id, bool slow) {
+  const auto service = context_.Read()->Get<pb::Service>(service_id);
+  auto scaling = service ? ReadScaling(service->spec(), options_.defaults)
+                         : Result<std::optional<Scaling>>(std::nullopt);
+  if (!scaling.ok()) Complain(service_id, scaling.status().message());
+  if (!scaling.ok() || !scaling->has_value() || IsStopped(*service, **scaling)) {
+    pending_.erase(service_id);
+    return false;
   }
+  Question question{service_id, **std::move(scaling)};
+  std::vector<std::string> queries;
+  queries.reserve(question.scaling.metrics.size());
+  for (const Metric& metric : question.scaling.metrics) queries.push_back(metric.query);
+  server_->Ask(std::move(queries),
+               context_.Bind([this, slow, question = std::move(question)](
+                                 const Result<MetricsServer::Answers>& answers) {
+                 pending_.erase(question.service_id);
+                 if (slow) --slow_under_way_;
+                 Answered(question, answers);
+                 AskSlow();
+               }));
+  return true;
+}
+
+void Autoscaler::Answered(const Question& question, const Result<MetricsServer::Answers>& answers) {
+  Status& unanswered = known_[question.service_id].unanswered;
+  // The texts of timeouts differ each time, and the log is to get only the first.
+  if (answers.ok() || unanswered.ok()) unanswered = answers.status();
+  if (answers.ok()) return Consider(question, (*answers).data());
+  const MetricsServer::Answers none(question.scaling.metrics.size(), Result<Answer>(unanswered));
+  Consider(question, none.data());
 }
 
 // `answers`: one for each metric.

@@ -2,8 +2,10 @@
 // and changes services that need another number.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,12 +42,15 @@ class Autoscaler final : public ComponentLogic {
   struct Known {
     Memory memory;
     std::string complaint;
+    Status unanswered;  // why its questions have had no answer, since the first of them
   };
 
   void Later();
-  void Ask();
-  void Answered(const std::vector<Question>& questions,
-                const Result<MetricsServer::Answers>& answers);
+  void AskAll();
+  void AskSlow();
+  // Returns whether there was something to ask.
+  bool Ask(const std::string& service_id, bool slow);
+  void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);
   void Consider(const Question& question, const Result<Answer>* answers);
   void Scale(const Question& question, std::uint64_t from, std::uint64_t to);
   void Complain(const std::string& service_id, const std::string& what);
@@ -54,7 +59,10 @@ class Autoscaler final : public ComponentLogic {
   const Options options_;
   const std::unique_ptr<MetricsServer> server_;
   std::map<std::string, Known> known_;
-  std::string server_complaint_;
+  std::set<std::string> pending_;  // services whose question waits or is under way
+  // Services that had no answer last time wait here, so that they cannot take all connections.
+  std::deque<std::string> slow_;
+  int slow_under_way_ = 0;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -31,7 +31,7 @@ class MetricsServer {
   // Ends what is under way; `done` is then not called any more.
   virtual ~MetricsServer() = default;
   // Calls `done` once, on any thread, with an answer for each query in order; or with an error if
-  // the server does not answer at all. One call at a time.
+  // the server does not answer one of them. Several calls may be under way.
   virtual void Ask(std::vector<std::string> queries, Function<void(Result<Answers>)> done) = 0;
 };
 

@@ -12,8 +12,8 @@ namespace swarm::autoscaler {
 // The series' label with a task's id, as cAdvisor names it.
 inline constexpr std::string_view kTaskLabel = "container_label_com_docker_swarm_task_id";
 
-// What a server answered to a query. The error is what it says is wrong with the query, or that
-// this is no answer of Prometheus.
+// What a server answered to a query. InvalidArgument: it says what is wrong with the query.
+// Unavailable: the query took too long, or this is no answer of Prometheus.
 Result<Answer> ReadAnswer(int http_status, std::string_view body);
 
 // InvalidArgument unless it is a URL of HTTP.

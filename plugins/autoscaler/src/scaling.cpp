@@ -25,8 +25,9 @@ std::optional<double> Positive(std::string_view text) {
 std::optional<double> Share(std::string_view text, double whole) {
   if (!text.ends_with('%')) return std::nullopt;
   const auto percent = Positive(text.substr(0, text.size() - 1));
-  if (!percent || whole <= 0) return std::nullopt;
-  return *percent / 100 * whole;
+  const double share = percent.value_or(0) / 100 * whole;
+  // The load is divided by it, and a tiny percentage is rounded to 0.
+  return share > 0 ? std::optional(share) : std::nullopt;
 }
 
 std::optional<double> Bytes(std::string_view text) {

@@ -49,6 +49,9 @@ TEST(AnswersTest, NothingElseIsAnAnswer) {
         R"({"status":"success","data":{"resultType":"vector","result":[{"value":[1]}]}})",
         R"({"status":"success","data":{"resultType":"vector","result":[{"value":[1,"x"]}]}})",
         R"({"status":"success","data":{"resultType":"scalar","result":[1e300,"1"]}})",
+        R"({"status":"success","data":{"resultType":"scalar","result":[1e999,"1"]}})",
+        R"({"status":7,"data":{"resultType":[],"result":[{"metric":3,"value":{}}]}})",
+        R"({"status":"error","errorType":"timeout","error":"query timed out"})",
         R"({"status":"success","data":{"resultType":"scalar","result":[-1,"1"]}})"}) {
     EXPECT_EQ(ReadAnswer(502, body).status().code(), Code::kUnavailable) << body;
   }

@@ -94,5 +94,11 @@ TEST(AutoscaleLabelsTest, ErrorsSayWhatIsMissing) {
   EXPECT_EQ(ErrorOf(global), "service web cannot be scaled, because it is not replicated");
 }
 
+TEST(AutoscaleLabelsTest, ATargetIsNeverZero) {
+  auto spec = SpecWith({{"min", "1"}, {"max", "9"}, {"cpu", "1e-320%"}});
+  spec.mutable_task()->mutable_resources()->mutable_limits()->set_nano_cpus(1);
+  EXPECT_NE(ErrorOf(spec).find("use a number of CPUs"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace swarm::autoscaler

@@ -18,6 +18,8 @@ struct Numbers {
   Status outage;
   bool old = false;
   int questions = 0;
+  // Of the query "slow", which the test answers.
+  std::vector<Function<void(Result<MetricsServer::Answers>)>> waiting;
 };
 
 class FakeServer final : public MetricsServer {
@@ -26,6 +28,7 @@ class FakeServer final : public MetricsServer {
 
   void Ask(std::vector<std::string> queries, Function<void(Result<Answers>)> done) override {
     ++numbers_.questions;
+    if (queries.at(0) == "slow") return numbers_.waiting.push_back(std::move(done));
     if (!numbers_.outage.ok()) return done(numbers_.outage);
     Answers answers;
     for (const std::string& query : queries) {
@@ -161,6 +164,36 @@ TEST_F(AutoscalerTest, AWrongLabelStopsNobodyElse) {
   numbers_.by_query["queue"] = 50;
   EXPECT_EQ(ReplicasAfter(16s), 10u);
   EXPECT_EQ(world_.Service("bad")->spec().replicated().replicas(), 3u);
+}
+
+TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
+  for (int i = 0; i < 10; ++i) {
+    world_.AddService("heavy" + std::to_string(i), 3, [this](pb::Service& service) {
+      auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
+      labels = world_.Service("web")->spec().annotations().labels();
+      labels["swarm.autoscale.query"] = "slow";
+    });
+  }
+  const auto time_out = [this] {
+    for (auto& done : std::exchange(numbers_.waiting, {}))
+      done(Status(Code::kUnavailable, "timed out"));
+  };
+  world_.sim().RunFor(1min);
+  numbers_.by_query["queue"] = 50;
+  EXPECT_EQ(ReplicasAfter(16s), 10u);
+  EXPECT_EQ(numbers_.waiting.size(), 10u) << "none is asked twice at a time";
+  time_out();
+  world_.sim().RunFor(1min);
+  EXPECT_EQ(numbers_.waiting.size(), 2u) << "they leave connections for the others";
+  world_.UpdateService("heavy9", [](pb::ServiceSpec& spec) {
+    (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.query"] = "queue";
+  });
+  for (int i = 0; i < 10; ++i) {
+    time_out();
+    world_.sim().RunFor(16s);
+  }
+  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "each has its turn";
+  EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
 }
 
 }  // namespace

@@ -57,6 +57,7 @@ TEST_F(ServerTest, AsksEachQuery) {
   EXPECT_EQ((*answers)[0]->samples.at(0).value, 5);
   EXPECT_EQ((*answers)[1].status().message(), "Prometheus refuses the query: bad_data: no");
   EXPECT_NE(server_.Asked().at(0).find("lookback_delta=120s"), std::string::npos);
+  EXPECT_NE(server_.Asked().at(0).find("&timeout=5000ms"), std::string::npos);
 }
 
 TEST_F(ServerTest, AServerThatDoesNotAnswerIsAskedOnce) {
