@@ -17,7 +17,9 @@ constexpr Duration kBetweenTasks = std::chrono::seconds(10);
 
 bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   const std::uint64_t iteration = service.job_status().job_iteration().index();
-  WallTime latest = ToWallTime(service.job_status().last_execution());
+  // Stored times may lie beyond the range of a WallTime.
+  const auto& begun = service.job_status().last_execution();
+  TaskTime latest{begun.seconds(), begun.nanos(), true};
   std::uint64_t completed = 0;
   bool live = false;
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
@@ -26,13 +28,13 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
     if (!current) return true;
     live = task->desired_state <= pb::COMPLETE && !IsTerminal(task->status.state);
     if (task->status.state == pb::COMPLETE) ++completed;
-    latest = std::max(latest, ToWallTime(TaskTimestamp(*task)));
+    latest = std::max(latest, TaskTimestamp(*task));
     return !live;
   });
   if (live) return true;
   const auto& mode = service.spec().replicated_job();
   if (mode.total_completions() > 0 && completed >= mode.total_completions()) return false;
-  return now >= latest && now - latest < kBetweenTasks;
+  return latest <= ToTaskTime(now) && latest > ToTaskTime(now - kBetweenTasks);
 }
 
 void BeginIteration(pb::Service* service, WallTime now) {

@@ -5,6 +5,7 @@
 
 #include "record.h"
 #include "schedule.h"
+#include "swarm/store_errors.h"
 
 namespace swarm::schedules {
 namespace {
@@ -34,6 +35,9 @@ std::string_view TextOf(Action action) {
       return "scheduled run skipped because no manager led at its time";
     case Action::kSkippedBlocked:
       return "scheduled restart skipped because the service's update is paused";
+    case Action::kSkippedTooLarge:
+      return "scheduled run skipped because the service is too large to be updated; make it "
+             "smaller";
     case Action::kNone:
       break;
   }
@@ -104,20 +108,25 @@ void Schedules::VisitDue() {
   Arm();
 }
 
-void Schedules::Visit(const std::string& service_id) {
+void Schedules::Visit(const std::string& service_id, bool too_large) {
   changed_.erase(service_id);
   auto outcome = std::make_shared<Outcome>();
   context_.Update(
-      [outcome, service_id, now = context_.Now(), options = options_](Transaction& tx) {
-        auto made = VisitService(tx, service_id, now, options);
+      [outcome, service_id, too_large, now = context_.Now(), options = options_](Transaction& tx) {
+        auto made = VisitService(tx, service_id, now, options, too_large);
         if (!made.ok()) return made.status();
         *outcome = *std::move(made);
         return Status::Ok();
       },
-      [this, outcome, service_id](const Status& status) {
+      [this, outcome, service_id, too_large](const Status& status) {
+        // To repeat the run would not help.
+        if (!too_large && store_errors::Is(status, store_errors::kTooLarge))
+          return Visit(service_id, true);
         if (!status.ok()) {
-          context_.logger().Warn("schedule not followed yet",
-                                 {{"service.id", service_id}, {"error", status.ToString()}});
+          if (std::exchange(complaints_[service_id], status.message()) != status.message()) {
+            context_.logger().Warn("schedule not followed yet",
+                                   {{"service.id", service_id}, {"error", status.ToString()}});
+          }
           VisitSoon(service_id, kAfterFailure);
         } else {
           Report(service_id, *outcome);
@@ -127,7 +136,9 @@ void Schedules::Visit(const std::string& service_id) {
 }
 
 void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
-  if (outcome.action != Action::kNone) {
+  if (outcome.action == Action::kSkippedTooLarge) {
+    context_.logger().Warn(TextOf(outcome.action), {{"service.id", service_id}});
+  } else if (outcome.action != Action::kNone) {
     context_.logger().Info(TextOf(outcome.action), {{"service.id", service_id}});
   }
   if (outcome.wrong.ok()) {

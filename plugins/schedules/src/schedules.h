@@ -26,7 +26,7 @@ class Schedules final : public ComponentLogic {
   void Forget(const std::string& service_id);
   void Arm();
   void VisitDue();
-  void Visit(const std::string& service_id);
+  void Visit(const std::string& service_id, bool too_large = false);
   void Report(const std::string& service_id, const Outcome& outcome);
 
   ComponentContext& context_;
@@ -35,7 +35,7 @@ class Schedules final : public ComponentLogic {
   std::map<std::string, cron::Time> times_;
   std::set<std::pair<cron::Time, std::string>> due_;
   std::set<std::string> changed_;                  // since their last visit began
-  std::map<std::string, std::string> complaints_;  // the last one about each service's labels
+  std::map<std::string, std::string> complaints_;  // the last one about each service
   std::unique_ptr<Timer> timer_;
 };
 

@@ -22,10 +22,11 @@ struct Options {
 enum class Action : unsigned char {
   kNone,
   kRan,
-  kQueued,          // waits for the end of the run before
-  kSkippedBusy,     // the run before is not over
-  kSkippedMissed,   // nobody led at its time
-  kSkippedBlocked,  // the service's update is paused
+  kQueued,           // waits for the end of the run before
+  kSkippedBusy,      // the run before is not over
+  kSkippedMissed,    // nobody led at its time
+  kSkippedBlocked,   // the service's update is paused
+  kSkippedTooLarge,  // the store does not take the changed service
 };
 
 struct Outcome {
@@ -38,8 +39,9 @@ struct Outcome {
   Status wrong;
 };
 
-// The visit of a service that is gone removes what was known of it.
+// The visit of a service that is gone removes what was known of it. `too_large`: the last visit
+// could not be stored for its size.
 Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, WallTime now,
-                             const Options& options);
+                             const Options& options, bool too_large);
 
 }  // namespace swarm::schedules

@@ -225,5 +225,38 @@ TEST_F(RunsTest, ManyServicesRunAtOneTime) {
   for (int i = 0; i < 300; ++i) EXPECT_EQ(world_.Iteration("job" + std::to_string(i)), 1u);
 }
 
+TEST_F(RunsTest, AServiceThatIsTooLargeSkipsItsRunsAndHoldsUpNoOther) {
+  world_.Lead();
+  world_.AddService("large", 1, [](pb::Service& service) {
+    SchedulesWorld::Label(*service.mutable_spec(), {{"", "* * * * *"}, {".missed", "once"}});
+    service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(900'000, 'x'));
+  });
+  world_.AddRestarted("small", {{"", "* * * * *"}});
+  world_.sim().RunFor(5min);
+  EXPECT_GE(world_.Restarts("small"), 4u);
+  EXPECT_EQ(world_.Restarts("large"), 0u);
+  const auto record = ReadRecord(*world_.view(), "large");
+  ASSERT_TRUE(record);
+  EXPECT_TRUE(record->settled > world_.Now() - 62s) << "its runs are not tried again and again";
+  EXPECT_FALSE(record->last_run);
+}
+
+TEST_F(RunsTest, StoredTimesMayBeAnything) {
+  world_.Lead();
+  world_.AddJob("job", {{"", "* * * * *"}});
+  world_.sim().RunFor(2s);
+  world_.Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("job"));
+    service->mutable_job_status()->mutable_last_execution()->set_seconds(INT64_MAX);
+    SWARM_RETURN_IF_ERROR(tx.Update(std::move(service)));
+    auto record = std::make_shared<pb::Resource>(*tx.Get<pb::Resource>("swarm.schedule.job"));
+    (*record->mutable_annotations()->mutable_labels())["settled"] = "infinite-past";
+    return tx.Update(std::move(record));
+  });
+  world_.sim().RunFor(3min);
+  EXPECT_GE(world_.Iteration("job"), 2u);
+  EXPECT_LE(world_.Iteration("job"), 4u);
+}
+
 }  // namespace
 }  // namespace swarm::schedules
