@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "images/errors.h"
 #include "swarm/files.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -53,7 +54,6 @@ class Disk {
 };
 
 // A registry's rate limit has the same code.
-bool IsDiskFull(const Status& status);
 // For errno, after a call that failed.
 Status SystemError(std::string_view action, const std::string& path);
 std::optional<std::uint64_t> SizeOfFile(const std::string& path);

@@ -5,16 +5,13 @@
 #include <optional>
 #include <utility>
 
+#include "images/errors.h"
+
 namespace swarm::images {
 namespace {
 
 constexpr int kMostFailures = 4;
 constexpr Duration kLongestPause = std::chrono::minutes(1);
-
-bool MayPass(const Status& status) {
-  return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
-         status.code() == Code::kResourceExhausted;
-}
 
 std::string ShortDigest(const std::string& digest) { return HexOf(digest).substr(0, 12); }
 

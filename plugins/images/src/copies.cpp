@@ -5,12 +5,17 @@
 #include <set>
 #include <utility>
 
+#include "images/errors.h"
+
 namespace swarm::image_sharing {
 namespace {
 
 constexpr std::string_view kCopyPrefix = "copy-";
 constexpr Duration kFirstCopyRetry = kAnswerLifetime;
 constexpr Duration kLongestCopyRetry = std::chrono::minutes(1);
+// Each wait is twice as long as the one before, which makes about six hours in all.
+constexpr Duration kFirstPullRetry = std::chrono::seconds(10);
+constexpr int kMostPullAttempts = 12;
 
 std::string CopyLease(const std::string& name, const std::string& digest) {
   return std::string(kCopyPrefix) + KeyOf(name + " " + digest);
@@ -77,17 +82,52 @@ void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedIm
 
 void Copies::Pull(const api::ImageOrder::Pull& order) {
   const std::string lease = CopyLease(order.image(), "");
-  if (!copy_pulled_ || pulls_.contains(lease)) return;
-  pulls_[lease] = store_.AcquirePacked(
-      {lease, order.image(), order.registry_auth()}, [](const std::string&) {},
-      context_.OnLoop(
-          [this, lease, name = order.image()](const Result<images::UnpackedImage>& image) {
-            pulls_.erase(lease);
-            store_.Release(lease);
-            if (image.ok()) return;
-            context_.logger.Warn("this manager could not pull a copy of a service's image",
-                                 {{"image", name}, {"error", image.status().message()}});
-          }));
+  if (!copy_pulled_) return;
+  PulledCopy& copy = pulls_[lease];
+  copy.order = order;
+  copy.attempts = 0;
+  copy.ordered_again = copy.under_way;
+  if (!copy.under_way) BeginPull(lease);
+}
+
+void Copies::BeginPull(const std::string& lease) {
+  PulledCopy& copy = pulls_.at(lease);
+  copy.retry.reset();
+  copy.under_way = true;
+  ++copy.attempts;
+  copy.pull = store_.AcquirePacked(
+      {lease, copy.order.image(), copy.order.registry_auth()}, [](const std::string&) {},
+      context_.OnLoop([this, lease](const Result<images::UnpackedImage>& image) {
+        OnPulled(lease, image.status());
+      }));
+}
+
+void Copies::OnPulled(const std::string& lease, const Status& status) {
+  store_.Release(lease);
+  const auto found = pulls_.find(lease);
+  if (found == pulls_.end()) return;
+  PulledCopy& copy = found->second;
+  copy.pull.reset();
+  copy.under_way = false;
+  if (std::exchange(copy.ordered_again, false)) return BeginPull(lease);
+  const bool again =
+      images::MayPass(status) && !images::IsDiskFull(status) && copy.attempts < kMostPullAttempts;
+  if (!status.ok() && (!again || copy.attempts == 1)) {
+    context_.logger.Warn(again ? "this manager has no copy of a service's image yet; trying again"
+                               : "this manager could not pull a copy of a service's image",
+                         {{"image", copy.order.image()}, {"error", status.message()}});
+  }
+  if (!again) {
+    pulls_.erase(found);
+    return;
+  }
+  copy.retry = context_.loop->After(kFirstPullRetry * (1 << std::max(copy.attempts - 1, 0)),
+                                    [this, lease] { BeginPull(lease); });
+}
+
+void Copies::DropAll() {
+  pulls_.clear();
+  Keep({});
 }
 
 }  // namespace swarm::image_sharing

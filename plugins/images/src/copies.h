@@ -26,8 +26,11 @@ class Copies {
   void Keep(const api::ImageOrder::Keep& wanted);
   // Removes the names that were removed from the cluster while this manager was away.
   void RemoveWithdrawn(const api::ImageOrder::Keep& wanted);
-  // Tries once, and leaves no lease: a full disk matters more to a manager than this copy.
+  // Leaves no lease: a full disk matters more to a manager than this copy. While the registry is
+  // away or limits its rate, it tries again for some hours.
   void Pull(const api::ImageOrder::Pull& order);
+  // The node is a worker, which keeps no copies for the cluster.
+  void DropAll();
 
  private:
   struct Copy {
@@ -37,7 +40,17 @@ class Copies {
     std::unique_ptr<Timer> retry = nullptr;
     Duration backoff{};
   };
+  struct PulledCopy {
+    api::ImageOrder::Pull order;
+    std::shared_ptr<void> pull = nullptr;
+    std::unique_ptr<Timer> retry = nullptr;
+    bool under_way = false;
+    bool ordered_again = false;  // meanwhile, so the tag may have moved
+    int attempts = 0;
+  };
 
+  void BeginPull(const std::string& lease);
+  void OnPulled(const std::string& lease, const Status& status);
   void Fetch(const std::string& lease);
   void OnFetched(const std::string& lease, const Result<images::UnpackedImage>& image);
 
@@ -46,7 +59,7 @@ class Copies {
   const bool copy_pulled_;
   // Both by lease.
   std::map<std::string, Copy> kept_;
-  std::map<std::string, std::shared_ptr<void>> pulls_;
+  std::map<std::string, PulledCopy> pulls_;
   std::uint64_t last_attempt_ = 0;
 };
 

@@ -110,8 +110,7 @@ void NodeImages::Attach(Attachment attachment, Function<void()> done) {
   if (!parts_) return done();
   parts_->context.loop->Post(
       [parts = parts_.get(), attachment = std::move(attachment), done = std::move(done)]() mutable {
-        // A worker keeps no copies for the cluster.
-        if (attachment.managers) parts->users->copies.Keep({});
+        if (attachment.managers) parts->users->copies.DropAll();
         parts->uplink.Attach(std::move(attachment));
         parts->session->Restart();
         done();

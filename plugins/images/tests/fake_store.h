@@ -34,7 +34,7 @@ class FakeStore final : public images::Store {
   std::shared_ptr<void> AcquirePacked(images::ImageRequest request, Function<void(std::string)>,
                                       Done done) noexcept override {
     requests.push_back(request);
-    const auto info = Find(request.image);
+    const auto info = failure.ok() ? Find(request.image) : Result<images::ImageInfo>(failure);
     if (info.ok()) leases.insert(request.task_id);
     info.ok() ? done(images::UnpackedImage{info->id, {}, {}}) : done(info.status());
     return nullptr;
@@ -87,6 +87,7 @@ class FakeStore final : public images::Store {
   std::map<std::string, std::string> blobs;
   std::set<std::string> leases;
   std::vector<images::ImageRequest> requests;
+  Status failure;  // of every pull
   int prunes = 0;
   Function<void()> changed;
 };

@@ -216,6 +216,26 @@ TEST_F(SharingTest, ChangingReportsMakeManagersAskARegistryOnlyNowAndThen) {
   EXPECT_EQ(manager.store.requests.size(), 2U);
 }
 
+TEST_F(SharingTest, AManagerPullsAgainWhileTheRegistryIsAway) {
+  Lead();
+  TestNode& manager = AddNode("m1");
+  TestNode& late = AddNode("m2");
+  TestNode& full = AddNode("m3");
+  manager.store.failure = late.store.failure = {Code::kUnavailable, "connection refused"};
+  full.store.failure = {Code::kResourceExhausted, "no space left on the disk of /state"};
+  AddTask("t1", "w1", "app");
+  AddNode("w1").Add("app", "content");
+  world_.sim().RunFor(1min);
+  EXPECT_EQ(manager.store.requests.size(), 3U) << "at once, after 10 s and after 30 s";
+  manager.store.failure = {};
+  manager.Add("app", "content");
+  world_.sim().RunFor(8h);
+  EXPECT_EQ(manager.store.requests.size(), 4U);
+  EXPECT_TRUE(manager.store.leases.empty());
+  EXPECT_EQ(late.store.requests.size(), 12U);
+  EXPECT_EQ(full.store.requests.size(), 1U);
+}
+
 TEST_F(SharingTest, AnImageWithADigestComesFromAnyNodeThatAnswers) {
   Lead();
   TestNode& stuck = AddNode("w1");
