@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 
+#include <chrono>
 #include <utility>
 
 #include "supervisor/log_reader.h"
@@ -13,6 +14,8 @@ namespace {
 StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
 
 constexpr const char* kUnderWay = "another start of the task is under way";
+// A start takes a moment, unless it fills a volume or waits for a file server.
+constexpr Duration kTimeToEndStart = std::chrono::seconds(3);
 
 std::string FormatBytes(std::int64_t bytes) {
   constexpr std::int64_t kMebi = 1 << 20;
@@ -122,7 +125,7 @@ void ProcessController::OnWait() {
 }
 
 void ProcessController::OnShutdown() {
-  OnceLaunched([this](const std::string&) {
+  OnceLaunchedOrKilled([this](const std::string&) {
     const ProcessView view = Look();
     if (view.state == ProcessState::kRunning) StopGracefully(view);
     // Its command has not begun.
@@ -132,14 +135,14 @@ void ProcessController::OnShutdown() {
 }
 
 void ProcessController::OnTerminate() {
-  OnceLaunched([this](const std::string&) {
+  OnceLaunchedOrKilled([this](const std::string&) {
     KillTask(Look().record);
     Await(Then::kTellStopped);
   });
 }
 
 void ProcessController::OnRemove() {
-  OnceLaunched([this](const std::string&) {
+  OnceLaunchedOrKilled([this](const std::string&) {
     KillTask(Look().record);
     Await(Then::kRemove);
   });
@@ -164,6 +167,20 @@ bool ProcessController::Launched() {
 void ProcessController::OnceLaunched(Function<void(const std::string& words)> then) {
   if (!core_->launching(task_id_)) return then("");
   core_->OnceLaunched(task_id_, Resume(std::move(then)));
+}
+
+void ProcessController::OnceLaunchedOrKilled(Function<void(const std::string& words)> then) {
+  if (core_->launching(task_id_)) {
+    SetTimer(kTimeToEndStart, [this] {
+      folder_.KillStart();
+      // It may also hang after its process has been recorded.
+      if (core_->launching(task_id_)) KillTask(Look().record);
+    });
+  } else {
+    // It may have begun before the node was restarted.
+    folder_.KillStart();
+  }
+  OnceLaunched(std::move(then));
 }
 
 Result<std::string> ProcessController::PlanWithFiles() const {

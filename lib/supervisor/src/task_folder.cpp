@@ -2,10 +2,13 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <signal.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 #include <sstream>
+#include <vector>
 
 #include "supervisor/proc_stat.h"
 #include "supervisor/system.h"
@@ -13,17 +16,30 @@
 namespace swarm::supervisor {
 namespace {
 
-// The supervisor of a folder by its command line: for when its record is damaged.
-Result<ProcessRecord> FindSupervisor(const std::string& folder) {
+// The processes of the helper program for a folder, by their command lines.
+std::vector<std::int32_t> FindHelpers(const std::string& folder) {
   const std::string argument = std::string(1, '\0') + folder + std::string(1, '\0');
+  std::vector<std::int32_t> out;
   const std::unique_ptr<DIR, int (*)(DIR*)> processes(opendir("/proc"), &closedir);
   while (const dirent* entry = processes ? readdir(processes.get()) : nullptr) {
     const auto pid = static_cast<std::int32_t>(std::strtol(entry->d_name, nullptr, 10));
     if (pid <= 1) continue;
-    const std::string own = "/proc/" + std::string(entry->d_name);
-    const std::string line = ReadProcFile(own + "/cmdline");
-    if (!line.ends_with(argument) || line.find("/swarm-") == std::string::npos) continue;
-    const std::string children = ReadProcFile(own + "/task/" + entry->d_name + "/children");
+    const std::string line = ReadProcFile("/proc/" + std::to_string(pid) + "/cmdline");
+    if (line.ends_with(argument) && line.find("/swarm-") != std::string::npos) out.push_back(pid);
+  }
+  return out;
+}
+
+std::string ChildrenOf(std::int32_t pid) {
+  const std::string number = std::to_string(pid);
+  return ReadProcFile("/proc/" + number + "/task/" + number + "/children");
+}
+
+// The supervisor of a folder, for when its record is damaged.
+Result<ProcessRecord> FindSupervisor(const std::string& folder) {
+  const std::vector<std::int32_t> helpers = FindHelpers(folder);
+  for (const std::int32_t pid : helpers) {
+    const std::string children = ChildrenOf(pid);
     ProcessRecord out;
     out.boot_id = BootId();
     out.supervisor = pid;
@@ -32,7 +48,7 @@ Result<ProcessRecord> FindSupervisor(const std::string& folder) {
     out.process_start = StartTimeOf(out.process);
     // The one that only waits for the other has that one as its child. None is left when the task
     // is about to end.
-    const bool waits = ReadProcFile("/proc/" + std::to_string(out.process) + "/cmdline") == line;
+    const bool waits = std::ranges::find(helpers, out.process) != helpers.end();
     if (!waits) return out;
   }
   return Status(Code::kNotFound, "no supervisor of " + folder);
@@ -112,6 +128,18 @@ ProcessView TaskFolder::Inspect() {
   // It may have written its status and ended between the two looks above.
   if (view.state == ProcessState::kLost) view = InspectOnce();
   return view;
+}
+
+void TaskFolder::KillStart() {
+  if (Inspect().state != ProcessState::kStarting) return;
+  // All are found first, because the children of a dead process get another parent.
+  std::vector<std::int32_t> all;
+  for (const std::int32_t helper : FindHelpers(path_)) {
+    all.push_back(helper);
+    std::istringstream children(ChildrenOf(helper));
+    for (std::int32_t child = 0; children >> child;) all.push_back(child);
+  }
+  for (const std::int32_t pid : all) kill(pid, SIGKILL);
 }
 
 HealthView TaskFolder::Health() {

@@ -134,6 +134,25 @@ TEST_F(SlowStartTest, ItDoesNotKeepTheNodeFromStopping) {
   EXPECT_EQ(Output(), "image\n");
 }
 
+// The lock stands for a file server that does not answer.
+TEST_F(SlowStartTest, ItDoesNotKeepTheTaskFromStopping) {
+  WriteText(rig_.AddLayer() + "/data/file", "image\n");
+  AddMount(pb::Mount::VOLUME, "data", "/data");
+  const std::string path = rig_.folder() + "/volumes/.data.lock";
+  const supervisor::Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  ASSERT_EQ(flock(lock.get(), LOCK_EX), 0);
+  MakeShell("cat /data/file");
+  ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+  const Pending start = Begin(&Controller::Start);
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(rig_.TaskFile("bundle")); }));
+  controller_->Cancel();
+  EXPECT_EQ(Await(start).status.code(), Code::kCancelled);
+  // It asks for a retry while the killed processes are still ending.
+  EXPECT_TRUE(Eventually([&] { return Run(&Controller::Shutdown).status.ok(); }));
+  EXPECT_EQ(View().state, supervisor::ProcessState::kPrepared);
+  EXPECT_EQ(rig_.images.leases(), 0u);
+}
+
 using ImageFaultsTest = OciFixture;
 
 TEST_F(ImageFaultsTest, APullReportsProgressAndCanBeCancelled) {

@@ -64,6 +64,8 @@ class ProcessController : public ControllerBase, public LogSource {
   // Runs `then` with what the helper program said, once no start of the task is under way. There is
   // nothing to say if none was.
   void OnceLaunched(Function<void(const std::string& words)> then);
+  // The same for a task that is to stop. A start that does not end soon is killed.
+  void OnceLaunchedOrKilled(Function<void(const std::string& words)> then);
   // Looks at the process, and sets the status that the agent sees.
   ProcessView Look();
   // Connects the task's network, for which its command waits, or which has forgotten it after a

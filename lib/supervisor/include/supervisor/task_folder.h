@@ -63,6 +63,8 @@ class TaskFolder {
 
   Status Create();
   ProcessView Inspect();
+  // In the state kStarting: kills the helper program and what it has begun.
+  void KillStart();
   HealthView Health();
   Status Remove();
 
