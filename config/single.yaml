@@ -206,6 +206,13 @@ plugins:
     # CSI plugins that mount cluster volumes on this node, each with the path of its socket. Their
     # names are the drivers that volumes name.
     csi_plugins: {}
+    # For CSI plugins with a file system of their own, such as those packaged for Docker: the folder
+    # that each shares with this node, as PATH_ON_THE_NODE:PATH_IN_THE_PLUGIN. Other plugins mount
+    # volumes in the state folder.
+    csi_folders: {}
+    # How long a CSI plugin may take for one call, such as a mount. The call is then repeated.
+    # Allowed: 1s to 1h.
+    csi_timeout: 15s
 
   # Ways to run tasks. A task selects one with the label swarm.executor. The default one runs all
   # others.
@@ -521,6 +528,9 @@ plugins:
       # volume names one of them as its driver. List the same ones on all managers, because any of
       # them may lead.
       csi_plugins: {}
+      # How long a CSI plugin may take for one call, such as the creation of a volume. The call is
+      # then repeated. Allowed: 1s to 1h.
+      csi_timeout: 15s
     # Makes nodes of Docker Engines that are known by their addresses.
     - use: engine-pool
       # Addresses of the engines: tcp://host:port or unix:///path. 10.0.0.[1:20]:2376 names twenty.
