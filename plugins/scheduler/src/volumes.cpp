@@ -81,7 +81,8 @@ std::vector<const pb::Mount*> ClusterMountsOf(const pb::TaskSpec& spec) {
 
 void VolumeTable::CountOn(const std::string& node_id, const std::string& id, int sign) {
   auto& volumes = by_node_[node_id];
-  if ((volumes[id] += sign) == 0) volumes.erase(id);
+  const int count = volumes[id] += sign;
+  if (count == 0) volumes.erase(id);
   if (volumes.empty()) by_node_.erase(node_id);
 }
 
