@@ -5,17 +5,29 @@ namespace {
 
 // The parser quotes the token at which it stopped, which may be as long as the input.
 constexpr std::size_t kMaxErrorLength = 300;
+// A value of three bytes, `{},`, takes up to a hundred in memory.
+constexpr std::size_t kMaxValues = 4'000'000;
 
-bool IsTooDeep(std::string_view text) {
+// Says which limit the text exceeds; empty if none.
+std::string ExceededLimit(std::string_view text) {
   int depth = 0;
+  std::size_t values = 0;
   bool in_string = false;
-  for (std::size_t i = 0; i < text.size() && depth >= 0 && depth <= kMaxJsonDepth; ++i) {
+  for (std::size_t i = 0; i < text.size() && depth >= 0; ++i) {
     const char c = text[i];
     if (c == '"') in_string = !in_string;
     if (in_string && c == '\\') ++i;
-    if (!in_string) depth += (c == '[' || c == '{') - (c == ']' || c == '}');
+    if (in_string) continue;
+    const bool opens = c == '[' || c == '{';
+    depth += opens - (c == ']' || c == '}');
+    if (depth > kMaxJsonDepth) {
+      return "it is nested deeper than " + std::to_string(kMaxJsonDepth) + " levels";
+    }
+    if ((opens || c == ',') && ++values > kMaxValues) {
+      return "it has more than " + std::to_string(kMaxValues) + " values";
+    }
   }
-  return depth > kMaxJsonDepth;
+  return "";
 }
 
 nlohmann::json Refuse(std::string_view why, std::string* error) {
@@ -26,9 +38,7 @@ nlohmann::json Refuse(std::string_view why, std::string* error) {
 }  // namespace
 
 nlohmann::json ParseJson(std::string_view text, std::string* error) {
-  if (IsTooDeep(text)) {
-    return Refuse("it is nested deeper than " + std::to_string(kMaxJsonDepth) + " levels", error);
-  }
+  if (const std::string why = ExceededLimit(text); !why.empty()) return Refuse(why, error);
   try {
     return nlohmann::json::parse(text);
   } catch (const nlohmann::json::exception& exception) {

@@ -35,6 +35,12 @@ TEST(JsonTextTest, RefusesTextBeyondTheDepthLimit) {
   EXPECT_EQ(ErrorOf(Nested(1000000)), "it is nested deeper than 64 levels");
 }
 
+TEST(JsonTextTest, RefusesTextWithTooManyValues) {
+  std::string text = "[0";
+  for (int i = 0; i < 4'000'000; ++i) text += ",0";
+  EXPECT_EQ(ErrorOf(text + "]"), "it has more than 4000000 values");
+}
+
 TEST(JsonTextTest, BracketsInStringsAreNoDepth) {
   EXPECT_TRUE(ParseJson(R"(["\")" + std::string(100, '[') + R"("])").is_array());
   EXPECT_THAT(ErrorOf(R"(["\\",)" + Nested(100) + "]"), HasSubstr("nested deeper"));

@@ -30,8 +30,6 @@ std::string Hex(const unsigned char* bytes, int size) {
   return out;
 }
 
-std::string Dump(const json& body) { return base::WriteJson(body); }
-
 json Name(const std::string& organization, const std::string& unit) {
   json name = json::object();
   if (!organization.empty()) name["O"] = organization;
@@ -80,7 +78,7 @@ std::string NodeRequest(std::string_view csr_pem, const pki::NodeSubject& subjec
       Request(csr_pem, subject.node_id, json::array({Name(subject.organization, subject.unit)}));
   body["hosts"] = {subject.unit, subject.node_id};
   if (subject.unit == pki::kManagerUnit) body["hosts"].push_back(pki::kCaName);
-  return Dump(body);
+  return base::WriteJson(body);
 }
 
 Result<std::string> CrossSignRequest(std::string_view root_pem, const pki::PrivateKey& key) {
@@ -105,7 +103,7 @@ Result<std::string> CrossSignRequest(std::string_view root_pem, const pki::Priva
       json::array({{{"id", kBasicConstraints},
                     {"critical", X509_EXTENSION_get_critical(extension) == 1},
                     {"value", Hex(ASN1_STRING_get0_data(value), ASN1_STRING_length(value))}}});
-  return Dump(body);
+  return base::WriteJson(body);
 }
 
 Result<std::string> ReadAnswer(const Answer& answer) {

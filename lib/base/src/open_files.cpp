@@ -1,0 +1,33 @@
+#include "base/open_files.h"
+
+#include <cstdlib>
+#include <string>
+
+namespace swarm::base {
+namespace {
+
+// Each plugin has its own copy of this library, so a variable of it would not reach them.
+constexpr const char* kOriginalSoftLimit = "SWARMD_ORIGINAL_OPEN_FILES";
+
+}  // namespace
+
+void RaiseOpenFileLimit() {
+  unsetenv(kOriginalSoftLimit);
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
+  const rlimit raised{limit.rlim_max, limit.rlim_max};
+  if (setrlimit(RLIMIT_NOFILE, &raised) != 0) return;
+  setenv(kOriginalSoftLimit, std::to_string(limit.rlim_cur).c_str(), 1);
+}
+
+std::optional<rlimit> OriginalOpenFileLimit() {
+  const char* text = std::getenv(kOriginalSoftLimit);
+  rlimit limit{};
+  if (text == nullptr || getrlimit(RLIMIT_NOFILE, &limit) != 0) return std::nullopt;
+  // Somebody may have lowered the limit since.
+  const rlim_t original = std::strtoull(text, nullptr, 10);
+  if (original >= limit.rlim_cur) return std::nullopt;
+  return rlimit{original, limit.rlim_max};
+}
+
+}  // namespace swarm::base
