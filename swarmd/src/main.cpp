@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/open_files.h"
 #include "default_executor.h"
 #include "flags.h"
 #include "host/registry.h"
@@ -190,6 +191,7 @@ class Program {
 int main(int argc, char** argv) {
   auto parsed = swarm::daemon::ParseFlags(argc, argv);
   if (parsed.exit) return parsed.code;
+  swarm::base::RaiseOpenFileLimit();
   const int code = swarm::daemon::Program(std::move(parsed.flags)).Run();
   swarm::EndProcess(code);
 }

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "base/open_files.h"
 #include "supervisor/proc_stat.h"
 #include "supervisor/setup.h"
 #include "swarm/times.h"
@@ -131,6 +132,12 @@ Status SetUpUlimits(const pb::ContainerSpec& container, Plan* plan) {
                   std::to_string(limit.soft()) + ":" + std::to_string(limit.hard())};
     }
     plan->limits.push_back({found->number, limit.soft(), limit.hard(), limit.name()});
+  }
+  const auto files = base::OriginalOpenFileLimit();
+  const auto is_of_files = [](const PlanLimit& limit) { return limit.resource == RLIMIT_NOFILE; };
+  if (files && std::ranges::none_of(plan->limits, is_of_files)) {
+    plan->limits.push_back({RLIMIT_NOFILE, static_cast<std::int64_t>(files->rlim_cur),
+                            static_cast<std::int64_t>(files->rlim_max), "nofile"});
   }
   return Status::Ok();
 }

@@ -14,6 +14,7 @@
 #include <cstring>
 
 #include "base/json.h"
+#include "base/open_files.h"
 
 namespace swarm::network_cni {
 namespace {
@@ -78,6 +79,10 @@ int Spawn(const std::string& path, std::vector<std::string> environment, const B
                                 Pointers(environment).data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
+  // posix_spawn cannot set limits. The program is still being loaded now.
+  if (const auto limit = base::OriginalOpenFileLimit(); limit && error == 0) {
+    prlimit(*pid, RLIMIT_NOFILE, &*limit, nullptr);
+  }
   return error;
 }
 
