@@ -5,6 +5,7 @@ swarm_add_library(network_overlay_names
   SOURCES src/name_forwarder.cpp src/name_listener.cpp src/name_server.cpp src/names.cpp src/shares.cpp
   LINK swarm_dns Boost::boost Boost::system)
 target_include_directories(network_overlay_names PUBLIC src)
+target_link_libraries(network_overlay_names PRIVATE swarm_base)
 swarm_add_test(network_overlay_names_test LABEL unit TSAN
   SOURCES tests/name_forwarding_test.cpp tests/name_server_test.cpp tests/names_test.cpp
   LINK network_overlay_names swarm_core_internal resolv)
@@ -21,6 +22,7 @@ swarm_add_library(network_overlay_balancing
           src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
   LINK swarm_links Boost::boost Boost::system)
 target_include_directories(network_overlay_balancing PUBLIC src)
+target_link_libraries(network_overlay_balancing PRIVATE swarm_base)
 swarm_add_test(balancing_rules_test LABEL unit
   SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
 swarm_add_test(balancing_network_test LABEL integration WAITS TIMEOUT 300

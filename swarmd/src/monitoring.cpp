@@ -61,7 +61,7 @@ class Monitoring::Door {
       : key_(key),
         address_(std::move(address)),
         logger_(std::move(logger)),
-        server_(runtime, key, std::move(handler)),
+        server_(runtime, key, std::move(handler), {}, logger_),
         loop_(runtime.NewLoop(key, LoopKind::kBlocking)) {
     loop_->Post([this] { Listen(); });
   }
@@ -187,6 +187,9 @@ Page Monitoring::Loops() const {
 Page Monitoring::Levels(const Request& request) {
   if (request.method == "PUT") {
     const std::string module(request.Query("module"));
+    if (module.empty() && request.query.contains("module")) {
+      return Text(400, "module is empty: name one, or leave it out to change all");
+    }
     const std::string_view wanted = request.Query("level");
     const bool reset = wanted == "default" && !module.empty();
     const Result<LogLevel> level =

@@ -97,14 +97,12 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
   }
 
   void Pause(int error) {
-    if (!std::exchange(paused_, true)) {
+    if (refusals_.Line("accept", Now())) {
       options_.logger.Warn("cannot accept connections for now", {{"error", ErrnoText(error)}});
     }
     pause_.expires_after(kAcceptPause);
     pause_.async_wait([core = shared_from_this()](error_code cancelled) {
-      if (cancelled) return;
-      core->paused_ = false;
-      core->WaitForConnection();
+      if (!cancelled) core->WaitForConnection();
     });
   }
 
@@ -222,7 +220,6 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
   Repeats refusals_;
   std::unordered_set<std::shared_ptr<ServedConnection>> open_;
   bool waiting_ = false;
-  bool paused_ = false;
   bool stopped_ = false;
 };
 

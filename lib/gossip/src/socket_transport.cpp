@@ -7,6 +7,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/connection_limit.h"
 #include "gossip/transport.h"
 #include "socket_stream.h"
 
@@ -18,7 +19,9 @@ using asio::ip::tcp;
 using asio::ip::udp;
 
 constexpr Duration kStreamLimit = 10s;
-constexpr std::size_t kMostIncoming = 128;
+constexpr std::size_t kMostIncoming = 256;
+// Of these, the streams whose frame has not come yet. A further one replaces one of them.
+constexpr std::size_t kMostUnread = 128;
 constexpr std::size_t kMostIncomingOfOne = 16;  // from one address
 constexpr std::size_t kMostOutgoing = 64;       // at once; the others wait
 constexpr int kMostPackets = 1024;              // that wait for the participant
@@ -43,8 +46,11 @@ struct Receiver {
 
 class Sockets final : public std::enable_shared_from_this<Sockets> {
  public:
-  Sockets(const Clock& clock, Loop& loop, std::weak_ptr<Receiver> receiver)
-      : clock_(clock), loop_(loop), receiver_(std::move(receiver)) {}
+  Sockets(const Clock& clock, Loop& loop, std::weak_ptr<Receiver> receiver, Logger log)
+      : clock_(clock),
+        loop_(loop),
+        receiver_(std::move(receiver)),
+        unread_("gossip", kMostUnread, clock, std::move(log)) {}
 
   Status Open(const Endpoint& listen);
   // The rest on the thread that runs `io`.
@@ -74,6 +80,7 @@ class Sockets final : public std::enable_shared_from_this<Sockets> {
   const Clock& clock_;
   Loop& loop_;
   const std::weak_ptr<Receiver> receiver_;
+  base::ConnectionLimit unread_;
   asio::executor_work_guard<asio::io_context::executor_type> work_{io.get_executor()};
   asio::ip::address address_;
   tcp::acceptor acceptor_{io};
@@ -180,6 +187,7 @@ void Sockets::Accept() {
     if (!self->acceptor_.is_open()) return;
     if (error) {
       // Too many open files, for example: it passes.
+      self->unread_.LogAcceptFailure(error.message());
       self->pause_.expires_after(100ms);
       return self->pause_.async_wait([self](error_code stopped) {
         if (!stopped) self->Accept();
@@ -187,20 +195,21 @@ void Sockets::Accept() {
     }
     error_code gone;
     const Endpoint from = EndpointFrom(socket.remote_endpoint(gone));
-    if (!gone && self->all_incoming_ < kMostIncoming &&
-        self->incoming_[from.address] < kMostIncomingOfOne) {
-      self->Serve(std::make_shared<SocketStream>(std::move(socket)), from);
-    }
+    if (!gone) self->Serve(std::make_shared<SocketStream>(std::move(socket)), from);
     self->Accept();
   });
 }
 
 void Sockets::Serve(const std::shared_ptr<SocketStream>& stream, const Endpoint& from) {
+  if (all_incoming_ >= kMostIncoming || incoming_[from.address] >= kMostIncomingOfOne) {
+    return unread_.LogRefusal(from.address, "too many streams are open");
+  }
+  auto ticket = unread_.Add(from.address, [open = stream.get()] { open->Close(); });
   streams_.insert(stream);
   ++all_incoming_;
   ++incoming_[from.address];
-  stream->Read(kStreamLimit, [weak = weak_from_this(), stream = std::weak_ptr(stream),
-                              from](Result<std::string> frame) {
+  stream->Read(kStreamLimit, [weak = weak_from_this(), stream = std::weak_ptr(stream), from,
+                              ticket = std::move(ticket)](Result<std::string> frame) {
     const auto self = weak.lock();
     const auto open = stream.lock();
     if (!self || !open) return;
@@ -263,12 +272,12 @@ void Sockets::AskNext() {
 
 class SocketTransport final : public Transport {
  public:
-  SocketTransport(Runtime& runtime, Loop& loop, Endpoint listen)
+  SocketTransport(Runtime& runtime, Loop& loop, Endpoint listen, Logger log)
       : clock_(runtime.clock()),
         loop_(loop),
         listen_(std::move(listen)),
         receiver_(std::make_shared<Receiver>()),
-        sockets_(std::make_shared<Sockets>(clock_, loop, receiver_)),
+        sockets_(std::make_shared<Sockets>(clock_, loop, receiver_, std::move(log))),
         thread_(runtime.NewLoop("gossip-io", LoopKind::kThread)) {}
   ~SocketTransport() override {
     receiver_.reset();
@@ -325,8 +334,9 @@ class SocketTransport final : public Transport {
 
 }  // namespace
 
-std::unique_ptr<Transport> MakeSocketTransport(Runtime& runtime, Loop& loop, Endpoint listen) {
-  return std::make_unique<SocketTransport>(runtime, loop, std::move(listen));
+std::unique_ptr<Transport> MakeSocketTransport(Runtime& runtime, Loop& loop, Endpoint listen,
+                                               Logger log) {
+  return std::make_unique<SocketTransport>(runtime, loop, std::move(listen), std::move(log));
 }
 
 }  // namespace swarm::gossip

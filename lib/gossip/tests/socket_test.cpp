@@ -95,9 +95,12 @@ class Node final : public ParticipantEvents {
 // A client that is no member.
 class Stranger {
  public:
-  explicit Stranger(const std::string& to) : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit Stranger(const std::string& to, const std::string& from = "0.0.0.0")
+      : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
+    inet_pton(AF_INET, from.c_str(), &address.sin_addr);
+    EXPECT_EQ(bind(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
     address.sin_port = htons(kPort);
     inet_pton(AF_INET, to.c_str(), &address.sin_addr);
     connected_ = connect(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
@@ -168,6 +171,17 @@ TEST(SocketTest, StrangersAreSentAway) {
   silent.reserve(16);
   for (int i = 0; i < 16; ++i) silent.push_back(std::make_unique<Stranger>(Address(1)));
   EXPECT_TRUE(Stranger(Address(1)).IsSentAway());
+}
+
+TEST(SocketTest, SilentStrangersAtManyAddressesMakeRoom) {
+  const auto runtime = MakeRuntime();
+  Node first(*runtime, 1);
+  std::vector<std::unique_ptr<Stranger>> silent(128);
+  int number = 0;
+  for (auto& one : silent) one = std::make_unique<Stranger>(Address(1), Address(10 + number++ % 8));
+  Node second(*runtime, 2);
+  EXPECT_TRUE(first.Hears({"m2"}));
+  EXPECT_TRUE(silent.front()->IsSentAway());
 }
 
 }  // namespace

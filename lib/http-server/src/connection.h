@@ -41,6 +41,9 @@ class Reception {
  public:
   virtual ~Reception() = default;
   virtual void Receive(const std::shared_ptr<Client>& client, Request request) = 0;
+  // False if there are too many.
+  virtual bool AddStream(Client* client) = 0;
+  virtual void OnHandshakeFailed(Client* client, const std::string& why) = 0;
   virtual void Forget(Client* client) = 0;
   const Limits limits;
 
@@ -60,7 +63,15 @@ class Connection final : public Client {
   void Start() override {
     if constexpr (kSecure) {
       socket().expires_after(reception_->limits.answer);
-      stream_.async_handshake(asio::ssl::stream_base::server, Then(&Connection::ReadNext));
+      stream_.async_handshake(
+          asio::ssl::stream_base::server,
+          [this, next = Then(&Connection::ReadNext)](error_code error) {
+            // Whoever only looks whether the port is open deserves no line in the log.
+            if (error && !closed_ && error != asio::ssl::error::stream_truncated) {
+              reception_->OnHandshakeFailed(this, error.message());
+            }
+            next(error);
+          });
     } else {
       ReadNext();
     }
@@ -78,7 +89,12 @@ class Connection final : public Client {
 
   void Begin(const Answer& answer) override {
     if (begun_ || closed_) return Close();
-    begun_ = writing_ = true;
+    writing_ = true;
+    if (!reception_->AddStream(this)) {
+      ended_ = true;
+      return Refuse(503, "too many streams are open\n");
+    }
+    begun_ = true;
     Header header = HeaderOf(answer);
     chunked_ = header.version() >= 11;
     header.chunked(chunked_);

@@ -4,10 +4,12 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "base/connection_limit.h"
 #include "connection.h"
 
 namespace swarm::http_server {
@@ -65,10 +67,20 @@ Result<tcp::endpoint> Resolve(asio::io_context& io, const std::string& address) 
 // Lives on the thread that runs `io`; others post to it.
 class Server::Core final : public Reception, public std::enable_shared_from_this<Core> {
  public:
-  Core(Handler handler, Limits limits) : Reception(limits), handler_(std::move(handler)) {}
+  Core(const std::string& name, const Clock& clock, Handler handler, Limits limits, Logger logger)
+      : Reception(limits),
+        handler_(std::move(handler)),
+        limit_(name, limits.clients, clock, std::move(logger)) {}
 
   void Receive(const std::shared_ptr<Client>& client, Request request) override;
-  void Forget(Client* client) override { clients_.erase(client); }
+  bool AddStream(Client* client) override;
+  void OnHandshakeFailed(Client* client, const std::string& why) override {
+    limit_.LogRefusal(clients_[client].host, "the TLS handshake failed: " + why);
+  }
+  void Forget(Client* client) override {
+    clients_.erase(client);
+    streams_.erase(client);
+  }
 
   void Accept(const std::shared_ptr<tcp::acceptor>& acceptor,
               const std::shared_ptr<asio::ssl::context>& tls) {
@@ -82,6 +94,10 @@ class Server::Core final : public Reception, public std::enable_shared_from_this
 
  private:
   class ExchangeOf;
+  struct Peer {
+    std::string host;
+    base::ConnectionLimit::Ticket ticket;
+  };
 
   void AcceptNext(const std::shared_ptr<tcp::acceptor>& acceptor,
                   const std::shared_ptr<asio::ssl::context>& tls);
@@ -90,7 +106,9 @@ class Server::Core final : public Reception, public std::enable_shared_from_this
   const Handler handler_;
   asio::executor_work_guard<asio::io_context::executor_type> work_{io.get_executor()};
   std::vector<std::shared_ptr<tcp::acceptor>> acceptors_;
-  std::unordered_set<Client*> clients_;
+  base::ConnectionLimit limit_;
+  std::unordered_map<Client*, Peer> clients_;
+  std::unordered_set<Client*> streams_;  // of these
   bool closed_ = false;
 };
 
@@ -147,6 +165,18 @@ void Server::Core::Receive(const std::shared_ptr<Client>& client, Request reques
   handler_(std::make_shared<ExchangeOf>(shared_from_this(), client, std::move(request)));
 }
 
+bool Server::Core::AddStream(Client* client) {
+  Peer& peer = clients_[client];
+  if (streams_.size() >= limits.streams) {
+    limit_.LogRefusal(peer.host,
+                      "the limit of " + std::to_string(limits.streams) + " streams is reached");
+    return false;
+  }
+  streams_.insert(client);
+  peer.ticket.reset();
+  return true;
+}
+
 void Server::Core::AcceptNext(const std::shared_ptr<tcp::acceptor>& acceptor,
                               const std::shared_ptr<asio::ssl::context>& tls) {
   acceptor->async_accept(
@@ -157,6 +187,7 @@ void Server::Core::AcceptNext(const std::shared_ptr<tcp::acceptor>& acceptor,
           return self->AcceptNext(acceptor, tls);
         }
         // Too many open files, for example: it passes.
+        self->limit_.LogAcceptFailure(error.message());
         auto timer = std::make_shared<asio::steady_timer>(self->io, kAcceptAgain);
         timer->async_wait([self, acceptor, tls, timer](error_code) {
           if (!self->closed_) self->AcceptNext(acceptor, tls);
@@ -165,7 +196,9 @@ void Server::Core::AcceptNext(const std::shared_ptr<tcp::acceptor>& acceptor,
 }
 
 void Server::Core::Serve(tcp::socket socket, const std::shared_ptr<asio::ssl::context>& tls) {
-  if (clients_.size() >= limits.clients) return;
+  error_code gone;
+  const std::string host = socket.remote_endpoint(gone).address().to_string();
+  if (gone) return;
   std::shared_ptr<Client> client;
   if (tls) {
     client = std::make_shared<Connection<beast::ssl_stream<beast::tcp_stream>>>(
@@ -173,7 +206,8 @@ void Server::Core::Serve(tcp::socket socket, const std::shared_ptr<asio::ssl::co
   } else {
     client = std::make_shared<Connection<beast::tcp_stream>>(shared_from_this(), std::move(socket));
   }
-  clients_.insert(client.get());
+  auto ticket = limit_.Add(host, [open = client.get()] { open->Close(); });
+  clients_[client.get()] = {host, std::move(ticket)};
   client->Start();
 }
 
@@ -185,13 +219,15 @@ void Server::Core::Close() {
   }
   std::vector<std::shared_ptr<Client>> open;
   open.reserve(clients_.size());
-  for (Client* client : clients_) open.push_back(client->shared_from_this());
+  for (const auto& [client, peer] : clients_) open.push_back(client->shared_from_this());
   for (const auto& client : open) client->Close();
   work_.reset();
 }
 
-Server::Server(Runtime& runtime, const std::string& name, Handler handler, Limits limits)
-    : core_(std::make_shared<Core>(std::move(handler), limits)),
+Server::Server(Runtime& runtime, const std::string& name, Handler handler, Limits limits,
+               Logger logger)
+    : core_(std::make_shared<Core>(name, runtime.clock(), std::move(handler), limits,
+                                   std::move(logger))),
       loop_(runtime.NewLoop(name, LoopKind::kThread)) {
   loop_->Post([core = core_] { core->io.run(); });
 }

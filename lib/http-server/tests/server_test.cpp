@@ -57,6 +57,7 @@ class HttpServerTest : public testing::Test {
     const Request& request = exchange->request();
     if (request.path == "/dropped") return;
     if (request.path == "/large") return exchange->Reply({200, std::string(16 << 20, 'x')});
+    if (request.path == "/other-stream") return exchange->Begin({});
     if (request.path == "/stream") {
       exchange->OnGone([this] { gone_.set_value(); });
       exchange->Begin({});
@@ -82,7 +83,7 @@ class HttpServerTest : public testing::Test {
   Server server_{*runtime_,
                  "test",
                  [this](const std::shared_ptr<Exchange>& exchange) { Handle(exchange); },
-                 {.clients = 8, .body = 1000}};
+                 {.clients = 8, .streams = 1, .body = 1000}};
   const std::string address_;
 };
 
@@ -123,8 +124,7 @@ TEST_F(HttpServerTest, NoticesThatAListenerHasGone) {
   stream_.reset();
 }
 
-// Neither half a request nor an answer that nobody reads keeps others waiting; beyond the limit,
-// clients are let go.
+// Neither half a request nor an answer that nobody reads keeps others waiting.
 TEST_F(HttpServerTest, SlowClientsHoldUpNobody) {
   std::vector<int> slow;
   for (int i = 0; i < 3; ++i) {
@@ -136,11 +136,35 @@ TEST_F(HttpServerTest, SlowClientsHoldUpNobody) {
   const auto reply = Ask({.method = "", .url = "/quick", .headers = {}, .body = ""});
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(reply->body, "GET /quick  ");
-  slow.push_back(Connect());  // The eighth, with the one that Ask keeps open.
-  const int beyond = Connect();
-  EXPECT_EQ(ReadAll(beyond), "");
   for (const int fd : slow) close(fd);
-  close(beyond);
+}
+
+TEST_F(HttpServerTest, BeyondTheLimitTheOldestIdleClientGoesAndAStreamStays) {
+  const int stream = Connect();
+  Say(stream, "GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
+  std::string text;
+  char byte = 0;
+  while (!text.ends_with("two") && read(stream, &byte, 1) == 1) text += byte;
+  std::vector<int> idle(8);
+  for (int& fd : idle) fd = Connect();
+  EXPECT_TRUE(Ask({.method = "", .url = "/end", .headers = {}, .body = ""}).ok());
+  EXPECT_EQ(ReadAll(idle[0]), "");
+  Say(idle[1], "GET /next HTTP/1.0\r\n\r\n");
+  EXPECT_THAT(ReadAll(idle[1]), HasSubstr("GET /next"));
+  EXPECT_EQ(ReadAll(stream), "\r\n0\r\n\r\n");
+  for (const int fd : idle) close(fd);
+  close(stream);
+}
+
+TEST_F(HttpServerTest, AStreamBeyondTheLimitIsRefused) {
+  const int fd = Connect();
+  Say(fd, "GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
+  char byte = 0;
+  EXPECT_EQ(read(fd, &byte, 1), 1);
+  EXPECT_EQ(Ask({.method = "", .url = "/other-stream", .headers = {}, .body = ""})->status, 503);
+  EXPECT_TRUE(Ask({.method = "", .url = "/end", .headers = {}, .body = ""}).ok());
+  EXPECT_THAT(ReadAll(fd), testing::EndsWith("0\r\n\r\n"));
+  close(fd);
 }
 
 TEST_F(HttpServerTest, SaysWhatIsWrongWithAnAddress) {

@@ -62,7 +62,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     gossip::Participant::Parts parts{
         loop_, runtime_.clock(), runtime_.NewRandom(),
         std::make_unique<WatchedTransport>(
-            gossip::MakeSocketTransport(runtime_, loop_, {options_.address, options_.port}),
+            gossip::MakeSocketTransport(runtime_, loop_, {options_.address, options_.port}, log_),
             [this](const gossip::Endpoint& to, bool works) {
               seen_(to.address, PortText("tcp", to.port), works);
             }),

@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/connection_limit.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -35,7 +37,8 @@ class Relayed : public std::enable_shared_from_this<Relayed> {
         timer_(client_.get_executor(), kConnectLimit),
         ended_(std::move(ended)) {}
 
-  void Start(std::uint16_t port) {
+  void Start(std::uint16_t port, const std::string& host, base::ConnectionLimit& limit) {
+    ticket_ = limit.Add(host, [this] { End(); });
     timer_.async_wait([self = shared_from_this()](error_code error) {
       if (!error) self->End();
     });
@@ -50,6 +53,7 @@ class Relayed : public std::enable_shared_from_this<Relayed> {
 
   void Close() {
     ended_ = nullptr;
+    ticket_.reset();
     timer_.cancel();
     for (tcp::socket* socket : {&client_, &task_}) {
       error_code ignored;
@@ -103,6 +107,7 @@ class Relayed : public std::enable_shared_from_this<Relayed> {
   tcp::socket task_;
   asio::steady_timer timer_;  // until the task's side is connected
   Function<void(Relayed*)> ended_;
+  base::ConnectionLimit::Ticket ticket_;
   Buffer to_task_{};
   Buffer to_client_{};
   bool half_closed_ = false;
@@ -112,6 +117,9 @@ class Relayed : public std::enable_shared_from_this<Relayed> {
 
 class Ipv6Relay::Core : public std::enable_shared_from_this<Core> {
  public:
+  Core(const Clock& clock, Logger log)
+      : limit_("published ports over IPv6", kMostConnections, clock, std::move(log)) {}
+
   void Add(std::uint16_t port, int listener) {
     auto acceptor = std::make_shared<tcp::acceptor>(io);
     error_code error;
@@ -141,7 +149,10 @@ class Ipv6Relay::Core : public std::enable_shared_from_this<Core> {
     acceptor->async_accept(
         [self = shared_from_this(), port, acceptor](error_code error, tcp::socket client) {
           if (!acceptor->is_open()) return;
-          if (error) return self->AcceptLater(port, acceptor);
+          if (error) {
+            self->limit_.LogAcceptFailure(error.message());
+            return self->AcceptLater(port, acceptor);
+          }
           self->Relay(port, std::move(client));
           self->Accept(port, acceptor);
         });
@@ -156,22 +167,30 @@ class Ipv6Relay::Core : public std::enable_shared_from_this<Core> {
   }
 
   void Relay(std::uint16_t port, tcp::socket client) {
+    error_code gone;
+    const std::string host = client.remote_endpoint(gone).address().to_string();
+    if (gone) return;
     auto connection = std::make_shared<Relayed>(std::move(client), [this](Relayed* ended) {
       connections_.erase(ended->shared_from_this());
     });
-    if (connections_.size() >= kMostConnections) return connection->Close();
+    if (limit_.HasItsShare(host)) {
+      limit_.LogRefusal(host, "the limit of connections is reached, and this host has the most");
+      return connection->Close();
+    }
     connections_.insert(connection);
-    connection->Start(port);
+    connection->Start(port, host, limit_);
   }
 
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work_{
       asio::make_work_guard(io)};
   std::map<std::uint16_t, std::shared_ptr<tcp::acceptor>> acceptors_;
+  base::ConnectionLimit limit_;
   std::set<std::shared_ptr<Relayed>> connections_;
 };
 
-Ipv6Relay::Ipv6Relay(Runtime& runtime)
-    : core_(std::make_shared<Core>()), loop_(runtime.NewLoop("ipv6-relay", LoopKind::kThread)) {
+Ipv6Relay::Ipv6Relay(Runtime& runtime, Logger log)
+    : core_(std::make_shared<Core>(runtime.clock(), std::move(log))),
+      loop_(runtime.NewLoop("ipv6-relay", LoopKind::kThread)) {
   loop_->Post([core = core_] { core->io.run(); });
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "swarm/log.h"
 #include "swarm/runtime.h"
 
 namespace swarm::network_overlay {
@@ -13,10 +14,11 @@ namespace swarm::network_overlay {
 // Threading: [any].
 class Ipv6Relay {
  public:
-  // Further connections are refused.
+  // Further connections of the host that has the most are refused. Those of other hosts replace
+  // its oldest ones.
   static constexpr std::size_t kMostConnections = 1000;
 
-  explicit Ipv6Relay(Runtime& runtime);
+  explicit Ipv6Relay(Runtime& runtime, Logger log = {});
   // Ends all connections.
   ~Ipv6Relay();
   Ipv6Relay(const Ipv6Relay&) = delete;

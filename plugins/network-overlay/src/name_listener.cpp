@@ -5,7 +5,11 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <chrono>
+#include <limits>
 #include <utility>
+
+#include "base/connection_limit.h"
+#include "shares.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -21,6 +25,8 @@ constexpr std::size_t kLongestQuestion = 4096;
 constexpr auto kAgainAfter = std::chrono::milliseconds(100);
 // For a client to send its next question, or to take an answer.
 constexpr auto kClientPatience = std::chrono::seconds(10);
+constexpr std::size_t kClients = 512;
+constexpr std::size_t kClientsOfOneTask = 64;
 
 class UdpListener final : public NameListener, public std::enable_shared_from_this<UdpListener> {
  public:
@@ -80,6 +86,15 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
         place_(std::move(place)),
         handler_(handler) {}
 
+  void Start(base::ConnectionLimit& limit) {
+    ticket_ = limit.Add(address_, [this] {
+      error_code ignored;
+      socket_.close(ignored);
+    });
+    Read();
+  }
+
+ private:
   void Read() {
     LimitTime();
     ReadMessage(socket_, message_, [self = shared_from_this()](bool ok) {
@@ -90,7 +105,6 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
     });
   }
 
- private:
   void Write(std::string answer) {
     LimitTime();
     WriteMessage(socket_, std::move(answer), [self = shared_from_this()](bool ok) {
@@ -111,16 +125,17 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
   asio::steady_timer patience_;
   const std::string address_;
   const std::shared_ptr<void> place_;
+  base::ConnectionLimit::Ticket ticket_;
   const NameHandler& handler_;
   std::string message_;
 };
 
 class TcpListener final : public NameListener, public std::enable_shared_from_this<TcpListener> {
  public:
-  TcpListener(tcp::acceptor acceptor, Shares clients, const NameHandler& handler)
+  TcpListener(tcp::acceptor acceptor, const Clock& clock, Logger log, const NameHandler& handler)
       : acceptor_(std::move(acceptor)),
         again_(acceptor_.get_executor()),
-        clients_(std::move(clients)),
+        limit_("DNS", kClients, clock, std::move(log)),
         handler_(handler) {}
 
   void Accept() {
@@ -130,6 +145,7 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
         self->Serve(std::move(socket));
         return self->Accept();
       }
+      self->limit_.LogAcceptFailure(error.message());
       self->again_.expires_after(kAgainAfter);
       self->again_.async_wait([self](error_code) {
         if (self->acceptor_.is_open()) self->Accept();
@@ -150,14 +166,18 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
     if (error) return;
     std::string address = from.address().to_string();
     auto place = clients_.Take(address);
-    if (place == nullptr) return;
+    if (place == nullptr) {
+      return limit_.LogRefusal(
+          address, "this task has " + std::to_string(kClientsOfOneTask) + " connections already");
+    }
     std::make_shared<TcpClient>(std::move(socket), std::move(address), std::move(place), handler_)
-        ->Read();
+        ->Start(limit_);
   }
 
   tcp::acceptor acceptor_;
   asio::steady_timer again_;
-  Shares clients_;
+  base::ConnectionLimit limit_;
+  Shares clients_{std::numeric_limits<std::size_t>::max(), kClientsOfOneTask};
   const NameHandler& handler_;
 };
 
@@ -169,9 +189,10 @@ std::shared_ptr<NameListener> ListenByUdp(udp::socket socket, const NameHandler&
   return listener;
 }
 
-std::shared_ptr<NameListener> ListenByTcp(tcp::acceptor acceptor, Shares clients,
+std::shared_ptr<NameListener> ListenByTcp(tcp::acceptor acceptor, const Clock& clock, Logger log,
                                           const NameHandler& handler) {
-  auto listener = std::make_shared<TcpListener>(std::move(acceptor), std::move(clients), handler);
+  auto listener =
+      std::make_shared<TcpListener>(std::move(acceptor), clock, std::move(log), handler);
   listener->Accept();
   return listener;
 }

@@ -7,8 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "shares.h"
 #include "swarm/function.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
 
 namespace swarm::network_overlay {
 
@@ -32,8 +33,8 @@ class NameListener {
 
 std::shared_ptr<NameListener> ListenByUdp(boost::asio::ip::udp::socket socket,
                                           const NameHandler& handler);
-// `clients`: how many may be connected.
-std::shared_ptr<NameListener> ListenByTcp(boost::asio::ip::tcp::acceptor acceptor, Shares clients,
+std::shared_ptr<NameListener> ListenByTcp(boost::asio::ip::tcp::acceptor acceptor,
+                                          const Clock& clock, Logger log,
                                           const NameHandler& handler);
 
 // Messages on a stream: two bytes with the length, then the message. `done(whether it worked)` must

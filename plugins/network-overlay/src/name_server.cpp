@@ -35,8 +35,6 @@ constexpr std::uint32_t kSecondsOfTasks = 1;
 constexpr std::size_t kMostByUdp = 4096;
 constexpr std::size_t kForwardedAtOnce = 1024;
 constexpr std::size_t kForwardedOfOneTask = 256;
-constexpr std::size_t kClients = 512;
-constexpr std::size_t kClientsOfOneTask = 64;
 constexpr std::size_t kLongestResolvConf = 64 << 10;
 // Of questions that wait while many tasks start. The kernel keeps fewer for others.
 constexpr int kWaitingBytes = 1 << 20;
@@ -70,8 +68,7 @@ class Server final : public NameServer {
       listeners_.clear();
       if (by_udp.is_open()) listeners_.push_back(ListenByUdp(std::move(by_udp), handler_));
       if (by_tcp.is_open()) {
-        listeners_.push_back(
-            ListenByTcp(std::move(by_tcp), Shares(kClients, kClientsOfOneTask), handler_));
+        listeners_.push_back(ListenByTcp(std::move(by_tcp), clock_, log_, handler_));
       }
     });
   }

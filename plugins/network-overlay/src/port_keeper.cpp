@@ -64,8 +64,8 @@ Status WhyNot(Protocol protocol, std::uint16_t port, const std::string& address)
 
 }  // namespace
 
-PortKeeper::PortKeeper(Runtime& runtime, std::string uplink)
-    : uplink_(std::move(uplink)), relay_(runtime) {}
+PortKeeper::PortKeeper(Runtime& runtime, std::string uplink, Logger log)
+    : uplink_(std::move(uplink)), relay_(runtime, std::move(log)) {}
 
 Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                                        const std::string& address) {

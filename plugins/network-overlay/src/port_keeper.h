@@ -23,7 +23,7 @@ namespace swarm::network_overlay {
 class PortKeeper {
  public:
   // `uplink`: name of the host's end, see Switch::name.
-  PortKeeper(Runtime& runtime, std::string uplink);
+  PortKeeper(Runtime& runtime, std::string uplink, Logger log = {});
   PortKeeper(const PortKeeper&) = delete;
   PortKeeper& operator=(const PortKeeper&) = delete;
 

@@ -32,7 +32,7 @@ bool SameBut(const Uplink& a, const Uplink& b) {
 
 Result<std::uint16_t> PublishedPorts::Take(const std::string& uplink, Protocol protocol,
                                            std::uint16_t port, const std::string& address) {
-  if (!keeper_) keeper_ = std::make_unique<PortKeeper>(runtime_, uplink);
+  if (!keeper_) keeper_ = std::make_unique<PortKeeper>(runtime_, uplink, log_);
   auto taken = keeper_->Take(protocol, port, address);
   if (taken.ok()) taken_.emplace(protocol, *taken);
   return taken;

@@ -31,7 +31,7 @@ class NameServerFixture : public testing::Test {
     server_ = NameServer::Make(*runtime_, Logger(), std::move(options));
     const int udp = BindTo(SOCK_DGRAM, "127.0.0.1");
     const int tcp = BindTo(SOCK_STREAM, "127.0.0.1");
-    ASSERT_EQ(listen(tcp, 16), 0);
+    ASSERT_EQ(listen(tcp, SOMAXCONN), 0);
     by_udp_ = Loopback("127.0.0.1", PortOf(udp));
     by_tcp_ = Loopback("127.0.0.1", PortOf(tcp));
     server_->Listen({udp, tcp});

@@ -118,6 +118,17 @@ TEST_F(NameServerTest, BadMessagesGetAnErrorOrNothing) {
   EXPECT_THAT(client.Ask("web").data, ElementsAre("10.0.1.1"));
 }
 
+TEST_F(NameServerTest, IdleConnectionsOfOtherTasksLockNobodyOut) {
+  Set(MakeTask("n1", "web", 1, "10.0.1.1"));
+  std::vector<int> idle;
+  for (int i = 0; i < 512; ++i) {
+    idle.push_back(BindTo(SOCK_STREAM, "127.0.1." + std::to_string(1 + i % 8)));
+    ASSERT_EQ(connect(idle.back(), reinterpret_cast<const sockaddr*>(&by_tcp_), sizeof by_tcp_), 0);
+  }
+  EXPECT_THAT(Client("127.0.0.2").AskByTcp("web").data, ElementsAre("10.0.1.1"));
+  for (const int fd : idle) close(fd);
+}
+
 TEST_F(NameServerTest, TakesOverNewSockets) {
   Set(MakeTask("n1", "web", 1, "10.0.1.1"));
   const int udp = BindTo(SOCK_DGRAM, "127.0.0.1");

@@ -58,6 +58,10 @@ int HttpStatus(Code code) {
   }
 }
 
+constexpr const char* kBlanks = " \r\n\t";
+
+bool IsBlank(std::string_view text) { return text.find_first_not_of(kBlanks) == text.npos; }
+
 std::string NewToken(Random& random) {
   std::array<std::byte, 24> bytes{};
   random.Fill(bytes);
@@ -86,8 +90,10 @@ Webview::Webview(InstanceContext& context, Store& store, std::shared_ptr<Channel
       channel_(std::move(channel)),
       loop_(context.runtime().NewLoop("webview", LoopKind::kShared)),
       live_(store, context.runtime().clock(), *loop_),
-      server_(context.runtime(), "webview-http",
-              [this](const std::shared_ptr<Exchange>& exchange) { Serve(exchange); }) {}
+      server_(
+          context.runtime(), "webview-http",
+          [this](const std::shared_ptr<Exchange>& exchange) { Serve(exchange); }, {},
+          context.logger()) {}
 
 Webview::~Webview() {
   Stop([] {});
@@ -126,11 +132,19 @@ Status Webview::ReadToken() {
     SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path, *text + "\n", 0600));
   }
   if (!text.ok()) return text.status().WithContext("token_file");
-  token_ = text->substr(0, text->find_last_not_of(" \r\n\t") + 1);
+  // Editors on Windows add a byte order mark, and in UTF-16 a zero byte to each character.
+  token_ = *std::move(text);
+  for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
+    if (token_.starts_with(mark)) token_.erase(0, mark.size());
+  }
+  std::erase(token_, '\0');
+  token_.erase(token_.find_last_not_of(kBlanks) + 1);
+  token_.erase(0, token_.find_first_not_of(kBlanks));
   if (token_.size() < kShortestToken) {
-    return {Code::kInvalidArgument, "token_file: " + path + " must hold " +
-                                        std::to_string(kShortestToken) +
-                                        " characters at least, or somebody could guess them"};
+    return {Code::kInvalidArgument,
+            "token_file: " + path + " must hold " + std::to_string(kShortestToken) +
+                " characters at least, or somebody could guess them" +
+                (own ? "; remove the file, and the manager makes a new token" : "")};
   }
   context_.logger().Info("the page asks for the token in this file", {{"file", path}});
   return Status::Ok();
@@ -194,6 +208,13 @@ void Webview::Show(const std::shared_ptr<Exchange>& exchange, const std::string&
   if (!range.ok()) return exchange->Reply(ErrorAnswer(400, range.status().message()));
   if (path == "/changes") return live_.Listen(exchange);
   const std::string service(request.Query("service"));
+  const std::string node(request.Query("node"));
+  const bool names_one =
+      request.query.contains("service") ? !IsBlank(service) : path == "/tasks" && !IsBlank(node);
+  if (!names_one && (path == "/logs" || path == "/tasks")) {
+    return exchange->Reply(
+        ErrorAnswer(400, path == "/logs" ? "name a service" : "name a service or a node"));
+  }
   if (path == "/logs") return FollowLogs(*channel_, service, exchange);
   const Tally& tally = live_.tally();
   const ViewPtr view = store_.Read();
@@ -207,10 +228,7 @@ void Webview::Show(const std::shared_ptr<Exchange>& exchange, const std::string&
   if (path == "/nodes") return reply(Nodes(*view, tally, *range));
   if (path == "/networks") return reply(Networks(*view, *range));
   if (path == "/tasks") {
-    return reply(
-        Tasks(*view,
-              service.empty() ? By::Node(std::string(request.Query("node"))) : By::Service(service),
-              *range));
+    return reply(Tasks(*view, service.empty() ? By::Node(node) : By::Service(service), *range));
   }
   const std::string id = path.substr(path.rfind('/') + 1);
   if (path.starts_with("/services/")) {

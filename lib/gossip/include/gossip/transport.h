@@ -7,6 +7,7 @@
 #include <string>
 
 #include "swarm/function.h"
+#include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
@@ -43,6 +44,7 @@ class Transport {
 };
 
 // On `listen` ("0.0.0.0", "10.0.0.7"), with one thread.
-std::unique_ptr<Transport> MakeSocketTransport(Runtime& runtime, Loop& loop, Endpoint listen);
+std::unique_ptr<Transport> MakeSocketTransport(Runtime& runtime, Loop& loop, Endpoint listen,
+                                               Logger log = {});
 
 }  // namespace swarm::gossip

@@ -11,6 +11,7 @@
 
 #include "http-server/message.h"
 #include "swarm/function.h"
+#include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
@@ -33,7 +34,11 @@ class Exchange {
 };
 
 struct Limits {
-  std::size_t clients = 256;  // further ones are let go at once
+  // A further one replaces the oldest connection of the host that has the most.
+  std::size_t clients = 256;
+  // Answers in pieces. Their clients do not count above and are never replaced, so a handler should
+  // begin one only for a client that it knows. A further one gets the status 503.
+  std::size_t streams = 256;
   std::uint32_t header = 16 << 10;
   std::uint64_t body = 1 << 20;
   // For a client to send a request, from the answer to the one before.
@@ -55,8 +60,9 @@ class Server {
   // Runs on the server's thread and must not block.
   using Handler = std::function<void(std::shared_ptr<Exchange>)>;
 
-  // `name`: of the thread.
-  Server(Runtime& runtime, const std::string& name, Handler handler, Limits limits = {});
+  // `name`: of the thread, and of the listener in the log.
+  Server(Runtime& runtime, const std::string& name, Handler handler, Limits limits = {},
+         Logger logger = {});
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
