@@ -1,6 +1,7 @@
 #include "api.h"
 
 #include <charconv>
+#include <exception>
 #include <initializer_list>
 
 #include "machine.h"
@@ -38,7 +39,33 @@ const Route* Find(const Request& request, bool pooled, std::string* object) {
   return nullptr;
 }
 
+// Replies if `begin` fails or throws; otherwise that is up to `begin`.
+void ReplyOnError(Exchange& exchange, Function<Status()> begin) {
+  Status status;
+  try {
+    status = begin();
+  } catch (const std::exception& exception) {
+    status = {Code::kInternal, std::string(kInternalError) + exception.what()};
+  }
+  if (!status.ok()) exchange.Reply(Complete(ErrorAnswer(status)));
+}
+
 }  // namespace
+
+void Api::Close() {
+  manager.Close();
+  registries->Close();
+  engines->Close();
+  for (Workers* pool : {&workers, &engine_workers, &patient_workers}) pool->Stop();
+}
+
+void Respond(Exchange& exchange, Function<Result<Answer>()> answer) {
+  ReplyOnError(exchange, [&]() -> Status {
+    SWARM_ASSIGN_OR_RETURN(Answer given, answer());
+    exchange.Reply(Complete(std::move(given)));
+    return Status::Ok();
+  });
+}
 
 void Serve(Api& api, const std::shared_ptr<Exchange>& exchange) {
   const Request& request = exchange->request();
@@ -52,16 +79,22 @@ void Serve(Api& api, const std::shared_ptr<Exchange>& exchange) {
                           : "page not found";
     return exchange->Reply(Complete(ErrorAnswer({Code::kNotFound, why})));
   }
-  if (route->stream != nullptr) {
-    const Status begun = route->stream(api, exchange, object);
-    if (!begun.ok()) exchange->Reply(Complete(ErrorAnswer(begun)));
-    return;
-  }
-  const auto reply = [&api, exchange, route, object] {
-    auto answer = route->answer(api, exchange->request(), object);
-    exchange->Reply(Complete(answer.ok() ? *std::move(answer) : ErrorAnswer(answer.status())));
+  auto work = [&api, exchange, route, object = std::move(object)] {
+    if (route->stream != nullptr) {
+      return ReplyOnError(*exchange, [&] { return route->stream(api, exchange, object); });
+    }
+    Respond(*exchange, [&] { return route->answer(api, exchange->request(), object); });
   };
-  route->takes_long ? api.patient_workers.Post(reply) : reply();
+  switch (route->waits) {
+    case Waits::kForNothing:
+      return work();
+    case Waits::kForManager:
+      return api.workers.Post(std::move(work));
+    case Waits::kForEngines:
+      return api.engine_workers.Post(std::move(work));
+    case Waits::kLong:
+      return api.patient_workers.Post(std::move(work));
+  }
 }
 
 Result<std::uint64_t> VersionOf(const Request& request) {

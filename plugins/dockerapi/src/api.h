@@ -26,7 +26,16 @@ struct Api {
         node(std::move(self)),
         clock(runtime.clock()),
         underway(clock),
+        workers(runtime, kWorkers),
+        engine_workers(runtime, kEngineWorkers),
         patient_workers(runtime, kPatientWorkers) {}
+  // Ends what is under way. [blocking]
+  void Close();
+
+  // Each waits for a manager's answer, which rarely takes a millisecond.
+  static constexpr std::size_t kWorkers = 32;
+  // Each may wait for an engine that hangs.
+  static constexpr std::size_t kEngineWorkers = 32;
   // Each may wait for an engine that fetches an image.
   static constexpr std::size_t kPatientWorkers = 16;
 
@@ -36,14 +45,24 @@ struct Api {
   const NodeInfo node;
   const Clock& clock;
   Underway underway;
+  Workers workers;
+  Workers engine_workers;
   Workers patient_workers;
 };
 
 // `object`: what stands in the path between `before` and `after`.
 using AnswerFn = Result<Answer> (*)(Api& api, const Request& request, const std::string& object);
-// For answers without an end; the exchange may be kept.
+// For answers that come later or have no end; the exchange may be kept.
 using StreamFn = Status (*)(Api& api, const std::shared_ptr<Exchange>& exchange,
                             const std::string& object);
+
+// Each kind has its own threads, so that it cannot hold up the others.
+enum class Waits : unsigned char {
+  kForManager,
+  kForNothing,
+  kForEngines,
+  kLong,  // minutes are possible
+};
 
 struct Route {
   std::string_view method;
@@ -51,13 +70,18 @@ struct Route {
   std::string_view after;   // "/update"
   AnswerFn answer = nullptr;
   StreamFn stream = nullptr;
-  bool takes_long = false;  // minutes are possible
+  Waits waits = Waits::kForManager;
 };
 
 using Routes = std::span<const Route>;
 
-// Finds the method and answers. [blocking]
+// Finds the method and has it answered. [any]
 void Serve(Api& api, const std::shared_ptr<Exchange>& exchange);
+
+// Replies with what `answer` returns. An exception becomes the status 500.
+void Respond(Exchange& exchange, Function<Result<Answer>()> answer);
+// With which the message of that answer begins.
+inline constexpr std::string_view kInternalError = "internal error: ";
 
 // By object, each list in a file of its own.
 extern const Routes kSystemRoutes;

@@ -20,6 +20,7 @@ namespace http = boost::beast::http;
 using Trouble = boost::system::error_code;
 
 constexpr auto kToTakeBytes = std::chrono::seconds(60);
+constexpr std::size_t kLongestLine = 1 << 20;
 constexpr std::string_view kBegin =
     "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n"
     "Connection: close\r\n\r\n";
@@ -99,6 +100,9 @@ class Broadcast::Listener : public std::enable_shared_from_this<Listener> {
   void OnRead(Trouble trouble) {
     const bool over = trouble || answer_.is_done();
     const int status = answer_.is_header_done() ? answer_.get().result_int() : 0;
+    if (text_.size() + answer_.get().body().size() > kLongestLine) {
+      return End("a line of its answer is longer than 1 MiB", 500);
+    }
     if (status != 200) {
       if (!over) return ReadAnswer();
       return status == 0 ? End("it does not answer", 0)

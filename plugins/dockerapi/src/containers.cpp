@@ -40,19 +40,26 @@ class Listing {
             .get();
     std::vector<Json> found;
     Names names;
+    std::vector<std::string> failures;
     for (const Said& said : all) {
       const int status = said.reply.http_status;
       if (status >= 400 && status < 500) return RefusalOf({said});
-      for (Json& one : ListIn(said)) {
+      auto listed = ListIn(said);
+      if (!listed.ok()) {
+        failures.push_back(listed.status().message());
+        continue;
+      }
+      for (Json& one : *listed) {
         if (!Fits(one, *said.engine)) continue;
         names.Count(NameIn(one));
         found.push_back(std::move(one));
         engines_of_.emplace(TextIn(found.back(), "Id"), said.engine);
       }
     }
-    std::stable_sort(found.begin(), found.end(), [](const Json& a, const Json& b) {
-      return a.value("Created", std::int64_t{0}) > b.value("Created", std::int64_t{0});
-    });
+    if (failures.size() == all.size() && (!all.empty() || !by_node_)) {
+      return NoEngineAnswers(failures, engines_.Others());
+    }
+    SortByAge(&found);
     const int most = std::atoi(std::string(request_.Query("limit")).c_str());
     if (most > 0 && found.size() > static_cast<std::size_t>(most)) {
       found.resize(static_cast<std::size_t>(most));
@@ -82,6 +89,7 @@ class Listing {
     SWARM_ASSIGN_OR_RETURN(const Filters filters, Filters::Read(text, {}));
     filters_ = text.empty() ? Json::object() : base::ParseJson(text);
     filters_.erase("node");
+    by_node_ = filters.Has("node");
     for (const EnginePtr& engine : engines_.Ready()) {
       if (filters.Fits("node", engine->name()) || filters.Fits("node", engine->node_id())) {
         asked_.push_back(engine);
@@ -95,9 +103,11 @@ class Listing {
         one.method = "GET";
         one.path = "/containers/json";
         one.query = {{"all", "1"}, {"filters", base::WriteJson(Json{{"id", {found.id}}})}};
-        SWARM_ASSIGN_OR_RETURN(const Json listed, AskEverywhere({found.engine}, one));
+        const auto said =
+            AskAll({found.engine}, [&one](const Engine&) { return QuestionOf(one); }).get();
+        SWARM_ASSIGN_OR_RETURN(const auto listed, ListIn(said.front()));
         if (listed.empty()) continue;
-        limits_.push_back({filter, found.engine, listed[0].value("Created", std::int64_t{0})});
+        limits_.push_back({filter, found.engine, NumberIn(listed.front(), "Created")});
       }
     }
     return Status::Ok();
@@ -117,7 +127,7 @@ class Listing {
   }
 
   bool Fits(const Json& container, const Engine& engine) const {
-    const auto created = container.value("Created", std::int64_t{0});
+    const auto created = NumberIn(container, "Created");
     return std::all_of(limits_.begin(), limits_.end(), [&](const Limit& limit) {
       if (limit.engine.get() == &engine) return true;
       return limit.filter == "before" ? created < limit.created : created > limit.created;
@@ -144,6 +154,7 @@ class Listing {
   Engines& engines_;
   const Request& request_;
   std::vector<EnginePtr> asked_;
+  bool by_node_ = false;  // the client has chosen among the engines
   Json filters_;
   std::vector<Limit> limits_;
   std::map<std::string, EnginePtr> engines_of_;  // by container
@@ -154,36 +165,43 @@ Result<Answer> ListContainers(Api& api, const Request& request, const std::strin
   return Whole(base::WriteJson(all));
 }
 
+// Edits the text, because people read it in the engine's order. Engines write it without spaces,
+// and these ports behind those that the container was configured with.
+std::string WithPortsAt(std::string_view about, const std::string& ip) {
+  constexpr std::string_view kAny = R"("HostIp":"0.0.0.0")";
+  std::string out;
+  std::size_t copied = 0;
+  for (std::size_t at = about.find(R"("NetworkSettings":{)");
+       !ip.empty() && (at = about.find(kAny, at)) != about.npos; at = copied) {
+    out.append(about.substr(copied, at - copied)).append(R"("HostIp":")").append(ip) += '"';
+    copied = at + kAny.size();
+  }
+  return out.append(about.substr(copied));
+}
+
 Result<Answer> InspectContainer(Api& api, const Request& request, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(const Found found, FindOne(*api.engines, Thing::kContainer, name));
   std::string body = found.about;
   if (request.Switch("size")) {
     Request with_size = request;
     with_size.path = "/containers/" + found.id + "/json";
-    SWARM_ASSIGN_OR_RETURN(Answer answer, found.engine->Pass(with_size, kLongPatience));
-    if (answer.status != 200) return answer;
-    body = std::move(answer.body);
+    auto said =
+        AskAll({found.engine}, [&with_size](const Engine&) { return QuestionOf(with_size); },
+               {kLongPatience, {}})
+            .get();
+    if (!said.front().reply.ok()) return AnswerOf(std::move(said.front().reply));
+    SWARM_ASSIGN_OR_RETURN(const Json about, ObjectIn(said.front()));
+    if (!about.empty()) body = std::move(said.front().reply.body);
   }
-  if (!base::ParseJson(body).is_object()) return Whole(body);
-  // People read it in the engine's order.
-  auto about = nlohmann::ordered_json::parse(body, nullptr, false);
   const Engine& engine = *found.engine;
   const std::string ip = IpOf(engine);
-  about["Node"] = {{"ID", engine.node_id()},
-                   {"Name", api.engines->NameOf(engine)},
-                   {"Addr", engine.address()},
-                   {"IP", ip}};
-  const auto settings = about.find("NetworkSettings");
-  if (!ip.empty() && settings != about.end() && settings->is_object() &&
-      settings->contains("Ports")) {
-    for (auto& bindings : (*settings)["Ports"]) {
-      if (!bindings.is_array()) continue;
-      for (auto& binding : bindings) {
-        if (binding.value("HostIp", "") == kAnyAddress) binding["HostIp"] = ip;
-      }
-    }
-  }
-  return Whole(about.dump());
+  const Json node = {{"ID", engine.node_id()},
+                     {"Name", api.engines->NameOf(engine)},
+                     {"Addr", engine.address()},
+                     {"IP", ip}};
+  // It is an object with fields, whose end this replaces.
+  body.resize(body.rfind('}'));
+  return Whole(WithPortsAt(body, ip) + R"(,"Node":)" + base::WriteJson(node) + "}");
 }
 
 Result<Answer> RenameContainer(Api& api, const Request& request, const std::string& name) {
@@ -196,18 +214,18 @@ Result<Answer> RenameContainer(Api& api, const Request& request, const std::stri
 }
 
 Result<Answer> Prune(Api& api, const Request& request, const std::string&) {
-  SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(api.engines->Ready(), request));
+  SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(*api.engines, request));
   return Whole(base::WriteJson(removed));
 }
 
 constexpr Route kOfContainers[] = {
-    {"GET", "/containers/json", "", ListContainers},
-    {"POST", "/containers/create", "", CreateContainer, nullptr, true},
-    {"POST", "/containers/prune", "", Prune, nullptr, true},
-    {"POST", "/images/prune", "", Prune, nullptr, true},
-    {"POST", "/build/prune", "", Prune, nullptr, true},
-    {"GET", "/containers/", "/json", InspectContainer},
-    {"POST", "/containers/", "/rename", RenameContainer}};
+    {"GET", "/containers/json", "", ListContainers, nullptr, Waits::kForEngines},
+    {"POST", "/containers/create", "", CreateContainer, nullptr, Waits::kLong},
+    {"POST", "/containers/prune", "", Prune, nullptr, Waits::kLong},
+    {"POST", "/images/prune", "", Prune, nullptr, Waits::kLong},
+    {"POST", "/build/prune", "", Prune, nullptr, Waits::kLong},
+    {"GET", "/containers/", "/json", InspectContainer, nullptr, Waits::kForEngines},
+    {"POST", "/containers/", "/rename", RenameContainer, nullptr, Waits::kForEngines}};
 
 }  // namespace
 

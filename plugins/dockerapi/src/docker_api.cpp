@@ -5,9 +5,6 @@
 namespace swarm::dockerapi {
 namespace {
 
-// Each waits for a manager's answer, which rarely takes a millisecond.
-constexpr std::size_t kMostWorkers = 32;
-
 RegistryOptions RegistriesIn(const Settings& settings) {
   return {{.plain_http = settings.GetStringList("plain_http"), .mirrors = {}},
           settings.GetString("registry_ca")};
@@ -36,16 +33,13 @@ DockerApi::DockerApi(InstanceContext& context, Reception& reception,
     : reception_(reception),
       api_(context.runtime(), std::move(channel), context.node(), std::move(engines),
            std::make_unique<Registries>(context.runtime(), RegistriesIn(context.settings()))),
-      guide_(*api_.engines),
-      workers_(context.runtime(), kMostWorkers) {}
+      guide_(*api_.engines) {}
 
 DockerApi::~DockerApi() = default;
 
 void DockerApi::Start(Function<void(Status)> done) noexcept {
   reception_.SetManager(
-      [this](std::shared_ptr<Exchange> exchange) {
-        workers_.Post([this, exchange = std::move(exchange)] { Serve(api_, exchange); });
-      },
+      [this](const std::shared_ptr<Exchange>& exchange) { Serve(api_, exchange); },
       [this](const Request& request, std::function<void(Destination)> go) {
         guide_.Show(request, std::move(go));
       });
@@ -54,11 +48,7 @@ void DockerApi::Start(Function<void(Status)> done) noexcept {
 
 void DockerApi::Stop(Function<void()> done) noexcept {
   reception_.SetManager(nullptr, nullptr);
-  api_.manager.Close();
-  api_.registries->Close();
-  api_.engines->Close();
-  workers_.Stop();
-  api_.patient_workers.Stop();
+  api_.Close();
   done();
 }
 

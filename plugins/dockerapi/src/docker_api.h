@@ -7,7 +7,6 @@
 #include "guide.h"
 #include "reception.h"
 #include "swarm/provides.h"
-#include "workers.h"
 
 namespace swarm::dockerapi {
 
@@ -28,7 +27,6 @@ class DockerApi final : public Provides<void> {
   Reception& reception_;
   Api api_;
   PoolGuide guide_;
-  Workers workers_;
 };
 
 }  // namespace swarm::dockerapi

@@ -101,6 +101,15 @@ void Engine::Note(const engine::Reply& reply) {
   }
 }
 
+Status Engine::Unreadable(const engine::Reply& reply) {
+  Status why(Code::kUnavailable, reply.context + ": the answer is not that of a Docker Engine");
+  if (!was_unreadable_.exchange(true)) {
+    logger_.Warn("an engine's answer is left out",
+                 {{"engine", address()}, {"reason", why.message()}});
+  }
+  return why;
+}
+
 void Engine::Send(engine::Request request, engine::ReplyDone done) {
   const auto held = std::make_shared<HeldCall>();
   const bool about_itself = request.path == "/info";

@@ -44,6 +44,9 @@ class Engine : public std::enable_shared_from_this<Engine> {
   // Whether it did not answer the last question.
   bool silent() const { return silent_; }
 
+  // The error for a successful answer that makes no sense. The first one is logged.
+  Status Unreadable(const engine::Reply& reply);
+
   // `done` runs on the thread of all engines and must not block.
   void Ask(engine::Request request, engine::ReplyDone done);
   // `call` holds it until its end.
@@ -61,6 +64,7 @@ class Engine : public std::enable_shared_from_this<Engine> {
   engine::Client& client_;
   const Logger logger_;
   std::atomic<bool> silent_ = false;
+  std::atomic<bool> was_unreadable_ = false;
   mutable std::mutex mutex_;
   std::shared_ptr<const Json> info_;  // guarded by mutex_
 };

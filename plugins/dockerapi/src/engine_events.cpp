@@ -1,16 +1,21 @@
 #include "engine_events.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <mutex>
 #include <utility>
 #include <vector>
 
 #include "base/json.h"
+#include "event_lines.h"
 #include "json_message.h"
 
 namespace swarm::dockerapi {
 namespace {
+
+// An engine drops events in silence if its client is slow. So they are read at once and wait here.
+constexpr std::size_t kMostWaitingBytes = 8 << 20;
 
 // "1760000000.000000005"
 std::string SinceText(std::int64_t nanos) {
@@ -53,7 +58,7 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
         if (source.call || source.has_told_all) continue;
         source.call = std::make_shared<HeldCall>();
         opening.push_back({engine, source.call, source.last});
-        source.last = engines_.clock().Now().time_since_epoch().count();
+        if (source.last == 0) source.last = NowInNanos();
       }
     }
     for (const Opening& one : opening) Listen(one.engine, one.call, one.last);
@@ -67,7 +72,10 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
     std::shared_ptr<HeldCall> call;  // null: it does not tell anything now
     std::int64_t last = 0;           // what is known, in nanoseconds since 1970; 0: nothing yet
     bool has_told_all = false;
+    bool interrupted = false;  // the client knows that, and no event has come since
   };
+
+  std::int64_t NowInNanos() const { return engines_.clock().Now().time_since_epoch().count(); }
 
   void Listen(const EnginePtr& engine, const std::shared_ptr<HeldCall>& call, std::int64_t last) {
     engine::Request request = engine::Request::Get("/events");
@@ -76,10 +84,8 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
     }
     if (last != 0) request.query.emplace_back("since", SinceText(last + 1));
     engine::JsonStream stream;
-    stream.object = [self = shared_from_this(), engine, call](nlohmann::json& event) {
-      // No more until the client has this one.
-      call->With([](engine::Call& c) { c.Pause(); });
-      self->Tell(*engine, &event, call);
+    stream.object = [self = shared_from_this(), engine](nlohmann::json& event) {
+      self->Tell(*engine, &event);
     };
     stream.done = [self = shared_from_this(), engine](const engine::Reply& reply) {
       self->OnEnd(*engine, reply);
@@ -87,24 +93,42 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
     engine->Listen(std::move(request), std::move(stream), call);
   }
 
-  void Tell(const Engine& engine, Json* event, const std::shared_ptr<HeldCall>& call) {
-    const Json* time = FindField(*event, "timeNano");
-    if (time != nullptr && time->is_number_integer()) {
+  void Tell(const Engine& engine, Json* event) {
+    {
       const std::lock_guard lock(mutex_);
-      sources_[engine.address()].last = time->get<std::int64_t>();
+      if (over_) return;
+      Source& source = sources_[engine.address()];
+      source.interrupted = false;
+      if (const auto time = NumberIn(*event, "timeNano"); time > 0) source.last = time;
     }
     if (pooled_) NameEngine(engine, event);
-    exchange_->Write(base::WriteJson(*event) + "\n", [call](bool sent) {
-      if (!sent) return call->Cancel();
-      call->With([](engine::Call& c) { c.Resume(); });
+    std::string line = base::WriteJson(*event) + "\n";
+    const std::size_t size = line.size();
+    waiting_bytes_ += size;
+    if (waiting_bytes_ > kMostWaitingBytes) {
+      if (!Stop()) return;
+      TellLoss(engine, "the client reads too slowly: more than 8 MiB of events wait for it");
+      return exchange_->Abort();
+    }
+    exchange_->Write(std::move(line), [weak = weak_from_this(), size](bool) {
+      if (const auto self = weak.lock()) self->waiting_bytes_ -= size;
     });
+  }
+
+  void TellLoss(const Engine& engine, const std::string& why) {
+    exchange_->Write(
+        LossLine(engine.node_id(), engines_.NameOf(engine), why, engines_.clock().Now()),
+        [](bool) {});
   }
 
   // As the classic Docker Swarm does it.
   void NameEngine(const Engine& engine, Json* event) {
     const std::string name = engines_.NameOf(engine);
     const std::string& host = engine.way().address.host;
-    Json& attributes = (*event)["Actor"]["Attributes"];
+    Json& actor = (*event)["Actor"];
+    if (!actor.is_object()) actor = Json::object();
+    Json& attributes = actor["Attributes"];
+    if (!attributes.is_object()) attributes = Json::object();
     attributes["node.name"] = name;
     attributes["node.id"] = engine.node_id();
     attributes["node.addr"] = engine.address();
@@ -115,13 +139,25 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
   }
 
   void OnEnd(const Engine& engine, const engine::Reply& reply) {
-    {
-      const std::lock_guard lock(mutex_);
-      Source& source = sources_[engine.address()];
-      source.call = nullptr;
-      // Otherwise it may come back, and is asked again.
-      source.has_told_all = has_end_ || (reply.http_status >= 400 && reply.http_status < 500);
+    using engine::Failure;
+    // It does not know a filter, so none of its events would fit.
+    const bool refused = reply.http_status >= 400 && reply.http_status < 500;
+    const bool whole = refused || reply.failure == Failure::kCancelled || (has_end_ && reply.ok());
+    std::unique_lock lock(mutex_);
+    Source& source = sources_[engine.address()];
+    if (!whole && !std::exchange(source.interrupted, true)) {
+      lock.unlock();
+      TellLoss(engine, reply.ok() ? "the engine has ended the stream" : reply.status.message());
+      lock.lock();
     }
+    source.call = nullptr;
+    // Otherwise it may come back, and is asked for what has happened since.
+    source.has_told_all = has_end_ || refused;
+    // It would send the same unreadable event again.
+    if (reply.failure == Failure::kGarbage || reply.failure == Failure::kTooLarge) {
+      source.last = NowInNanos();
+    }
+    lock.unlock();
     EndIfAllIsTold();
   }
 
@@ -158,6 +194,7 @@ class Telling final : public EngineWatcher, public std::enable_shared_from_this<
   const std::shared_ptr<Exchange> exchange_;
   const bool pooled_;   // events say which engine tells them
   const bool has_end_;  // the client named a time
+  std::atomic<std::size_t> waiting_bytes_ = 0;
   std::mutex mutex_;
   std::map<std::string, Source> sources_;  // by address. Guarded by mutex_
   bool over_ = false;                      // guarded by mutex_

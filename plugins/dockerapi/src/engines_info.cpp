@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.h"
-#include "survey.h"
+#include "everywhere.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -34,24 +33,19 @@ Json InfoOfAll(Engines& engines) {
   for (const Said& said : all) {
     const Engine& engine = *said.engine;
     const std::string name = engines.NameOf(engine);
-    if (!said.reply.ok()) {
+    const auto info = ObjectIn(said);
+    if (!info.ok()) {
       row(name, "silent, " + engine.address());
       warn("engine " + name +
-           " is left out, because it does not answer: " + said.reply.status.message());
+           " is left out, because it does not answer: " + info.status().message());
       continue;
     }
-    const Json info = base::ParseJson(said.reply.body);
-    std::int64_t containers = 0;
     for (const char* count : {"Containers", "ContainersRunning", "ContainersPaused",
                               "ContainersStopped", "Images", "NCPU", "MemTotal"}) {
-      const Json* number = FindField(info, count);
-      if (number == nullptr || !number->is_number_integer()) continue;
-      const auto value = number->get<std::int64_t>();
-      out[count] = out.value(count, std::int64_t{0}) + value;
-      if (std::string_view(count) == "Containers") containers = value;
+      out[count] = AmountIn(out, count) + AmountIn(*info, count);
     }
-    row(name, "ready, " + engine.address() + ", " + std::to_string(containers) +
-                  " containers, Docker " + TextIn(info, "ServerVersion"));
+    row(name, "ready, " + engine.address() + ", " + std::to_string(AmountIn(*info, "Containers")) +
+                  " containers, Docker " + TextIn(*info, "ServerVersion"));
   }
   for (const PooledEngine& other : engines.Others()) {
     row(other.address, std::string(StateWord(other.state)) + ", " + other.reason);

@@ -9,6 +9,7 @@
 #include "api.h"
 #include "changes/changes.h"
 #include "engine_events.h"
+#include "event_lines.h"
 #include "filters.h"
 #include "joint.h"
 #include "objects.h"
@@ -24,6 +25,9 @@ using changes::Change;
 // The past is read from the log, in pieces, which other clients may hold up.
 constexpr Duration kPastPatience = std::chrono::seconds(30);
 constexpr Duration kLeastListening = std::chrono::seconds(2);
+constexpr Duration kLongestListening = std::chrono::years(10);
+// A client that comes to the end of its time so much later had fallen behind.
+constexpr Duration kLate = std::chrono::seconds(2);
 
 bool FitsFilters(const Filters& filters, const Change& object) {
   if (!filters.Fits("type", object.type) || !filters.Fits("event", object.action)) return false;
@@ -37,25 +41,6 @@ bool FitsFilters(const Filters& filters, const Change& object) {
   // What only engines tell of.
   return !filters.Has("container") && !filters.Has("image") && !filters.Has("volume") &&
          !filters.Has("plugin") && !filters.Has("daemon");
-}
-
-std::string Line(const Change& object, WallTime now) {
-  const auto nanos = static_cast<std::uint64_t>(now.time_since_epoch().count());
-  std::string json;
-  {
-    ObjectWriter out(json);
-    out.Text("Type", object.type);
-    out.Text("Action", object.action);
-    {
-      ObjectWriter actor(out.Key("Actor"));
-      actor.Text("ID", object.id);
-      actor.Texts("Attributes", object.attributes);
-    }
-    out.Text("scope", "swarm");
-    out.Number("time", nanos / 1'000'000'000);
-    out.Number("timeNano", nanos);
-  }
-  return json + "\n";
 }
 
 // What a client hears: first the past, if it asked for that, then what happens.
@@ -72,6 +57,8 @@ class Teller {
         clock_(clock),
         in_past_(span.since.has_value()) {}
 
+  bool in_past() const { return in_past_; }
+
   // Nothing: that was all.
   std::optional<std::string> operator()(const pb::WatchMessage& message) {
     // The log says no more of what happened before now.
@@ -86,7 +73,7 @@ class Teller {
       const auto object = changes::Describe(event);
       const bool told =
           object && (!in_past_ || when >= *span_.since) && (!span_.until || when <= *span_.until);
-      if (told && FitsFilters(filters_, *object)) out += Line(*object, when);
+      if (told && FitsFilters(filters_, *object)) out += EventLine(*object, when);
     }
     return out;
   }
@@ -136,10 +123,13 @@ Status Events(Api& api, const std::shared_ptr<Exchange>& exchange, const std::st
   SWARM_ASSIGN_OR_RETURN(span.until, TimeOf(request, "until"));
   CallOptions options;
   if (span.until) {
-    const Duration left = *span.until - api.clock.Now();
+    const WallTime now = api.clock.Now();
+    const Duration left = std::max(*span.until, now) - now;
     // Up to a time that is over, only the past can be meant.
     if (left <= Duration::zero() && !span.since) span.since = WallTime();
-    options.timeout = left <= Duration::zero() ? kPastPatience : std::max(left, kLeastListening);
+    options.timeout = left <= Duration::zero()
+                          ? kPastPatience
+                          : std::clamp(left, kLeastListening, kLongestListening);
   }
   if (span.since) options.metadata.emplace("swarm-resume", "oldest");
   pb::WatchRequest watch;
@@ -154,10 +144,21 @@ Status Events(Api& api, const std::shared_ptr<Exchange>& exchange, const std::st
   const auto teller = std::make_shared<Teller>(std::move(filters), span, api.clock);
   const bool alone = !api.engines->own() && !api.engines->pooled();
   const std::shared_ptr<Exchange> answer = alone ? exchange : std::make_shared<Joint>(exchange, 2);
+  const SteadyTime late = api.clock.SteadyNow() + options.timeout.value_or(Duration()) + kLate;
+  const auto fail = [teller, late, &clock = api.clock, id = api.node.node_id,
+                     name = api.node.hostname](Exchange& client, const Status& why) {
+    const bool on_time = why.code() == Code::kDeadlineExceeded && clock.SteadyNow() < late;
+    if (on_time && !teller->in_past()) return client.End();
+    // A manager that stops only breaks the connection, as an engine does.
+    if (why.code() != Code::kCancelled && why.code() != Code::kUnavailable) {
+      client.Write(LossLine(id, name, why.message(), clock.Now()), [](bool) {});
+    }
+    client.Abort();
+  };
   const Status begun = Stream<pb::WatchMessage>(
       api.manager, "Watch/Watch", std::move(watch), answer,
       lines ? "application/jsonl" : "application/json",
-      {[teller](const pb::WatchMessage& message) { return (*teller)(message); }, nullptr}, options);
+      {[teller](const pb::WatchMessage& message) { return (*teller)(message); }, fail}, options);
   if (begun.ok() && !alone) TellEvents(*api.engines, answer);
   return begun;
 }

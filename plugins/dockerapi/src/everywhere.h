@@ -33,23 +33,33 @@ class Names {
 // Adds up numbers and joins lists: {"SpaceReclaimed":1,"ContainersDeleted":["a"]}.
 void Join(const Json& part, Json* whole);
 
-// Each object in the answers, with its engine; the field `list` holds them, or the answer is the
-// list. Those whose names several engines have are named with their engine: "db7/data".
+// The object that an engine answers. Errors name the engine.
+Result<Json> ObjectIn(const Said& said);
+// The objects of the list that an engine answers, or that it has in the field `list`. Entries
+// without the text `key` are skipped. Errors name the engine.
+Result<std::vector<Json>> ListIn(const Said& said, const char* key = "Id", const char* list = "");
+// Puts containers or images in order, the newest first.
+void SortByAge(std::vector<Json>* objects);
+
+// Each object in the answers, with its engine; `list` as above. Those whose names several engines
+// have are named with their engine: "db7/data". `failures` gets why engines are left out.
 struct Named {
   EnginePtr engine;
   Json object;
 };
-std::vector<Named> ObjectsOf(Engines& engines, const std::vector<Said>& all, const char* list = "");
+std::vector<Named> ObjectsOf(Engines& engines, const std::vector<Said>& all, const char* list = "",
+                             std::vector<std::string>* failures = nullptr);
 
-// What all engines answer to this, as one object or list. Engines that do not answer are left out.
-// The error is that of an engine that refuses. [blocking]
-Result<Json> AskEverywhere(const std::vector<EnginePtr>& engines, const Request& request,
-                           Duration patience = kLongPatience);
+// What these engines answer to this, as one object or list. Engines that do not answer are left
+// out, unless that is all of them. The error is that of an engine that refuses. [blocking]
+Result<Json> AskEverywhere(const std::vector<EnginePtr>& engines, const Request& request);
+// The same of all engines. Null if there are none, not even one that cannot be asked. [blocking]
+Result<Json> AskEverywhere(Engines& engines, const Request& request);
 
 // What the first engine that refuses says, or OK.
 Status RefusalOf(const std::vector<Said>& all);
-// The list that an engine answers; empty if it is none.
-Json ListIn(const Said& said);
+// `failures`: of the engines that were asked. `others`: those that cannot be.
+Status NoEngineAnswers(std::vector<std::string> failures, const std::vector<PooledEngine>& others);
 
 // What the engine that has it answers to `request`, in whose path the name is replaced: what stands
 // behind `before` becomes the ID. [blocking]

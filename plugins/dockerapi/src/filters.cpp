@@ -22,6 +22,9 @@ Result<Filters> Filters::Read(std::string_view json,
       for (const auto& [text, on] : values.items()) {
         if (!on.is_boolean() || on.get<bool>()) texts.insert(text);
       }
+      if (texts.empty() && !values.empty()) {
+        return Status(Code::kInvalidArgument, "invalid filter '" + key + "': no value is true");
+      }
     } else if (values.is_array()) {
       for (const auto& text : values) {
         if (!text.is_string()) return bad;
@@ -32,6 +35,25 @@ Result<Filters> Filters::Read(std::string_view json,
     }
   }
   return out;
+}
+
+Status Filters::CheckNotBlank(std::string_view json) {
+  if (json.empty()) return Status::Ok();
+  const auto all = base::ParseJson(json);
+  if (!all.is_object()) return Status::Ok();
+  for (const auto& [key, values] : all.items()) {
+    // The empty runtime is one of its own, and the other key's value does not count.
+    if (key == "runtime" || key == "_up-to-date" || !values.is_structured()) continue;
+    for (const auto& [name, value] : values.items()) {
+      const std::string text =
+          values.is_array() && value.is_string() ? value.get<std::string>() : name;
+      if (text.find_first_not_of(" \t\r\n") != text.npos) continue;
+      return {
+          Code::kInvalidArgument,
+          "invalid filter '" + key + "': its value is empty. Give one, or leave the filter out"};
+    }
+  }
+  return Status::Ok();
 }
 
 const std::set<std::string>& Filters::Of(std::string_view key) const {

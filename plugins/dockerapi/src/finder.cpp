@@ -40,7 +40,7 @@ struct Suspect {
 std::optional<Suspect> ReadSuspect(Thing thing, const std::string& wanted, const Said& said) {
   if (!said.reply.ok()) return std::nullopt;
   const Json about = base::ParseJson(said.reply.body);
-  if (!about.is_object()) return std::nullopt;
+  if (TextIn(about, WordsFor(thing).id).empty()) return std::nullopt;
   // A network that all nodes share belongs to the cluster.
   if (thing == Thing::kNetwork && TextIn(about, "Scope") != "local") return std::nullopt;
   Suspect out;
@@ -54,9 +54,13 @@ std::optional<Suspect> ReadSuspect(Thing thing, const std::string& wanted, const
   return out;
 }
 
-// An engine's own refusal, such as for a beginning that several IDs have.
-Status RefusalIn(const std::vector<Said>& all) {
+// An engine's own refusal, such as for a beginning that several IDs have, or an answer that makes
+// no sense.
+Status RefusalIn(Thing thing, const std::vector<Said>& all) {
   for (const Said& said : all) {
+    if (said.reply.ok() && TextIn(base::ParseJson(said.reply.body), WordsFor(thing).id).empty()) {
+      return said.engine->Unreadable(said.reply);
+    }
     const int status = said.reply.http_status;
     if (status >= 400 && status != 404)
       return {said.reply.status.code(), said.reply.engine_message};
@@ -131,7 +135,7 @@ void FindAll(Engines& engines, Thing thing, const std::string& text,
           found.push_back(std::move(suspect->found));
         }
         if (!found.empty()) return done(std::move(found));
-        if (const Status refusal = RefusalIn(all); !refusal.ok()) return done(refusal);
+        if (const Status refusal = RefusalIn(thing, all); !refusal.ok()) return done(refusal);
         done(Status(Code::kNotFound,
                     WordsFor(thing).before + text + WordsFor(thing).after + Silence(engines, all)));
       });

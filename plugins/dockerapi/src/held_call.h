@@ -25,12 +25,6 @@ class HeldCall {
   void Cancel() {
     if (const auto call = End(State::kCancelled)) call->Cancel();
   }
-  // `fn(call)` must not end it.
-  template <class Fn>
-  void With(Fn fn) {
-    const std::lock_guard lock(mutex_);
-    if (call_) fn(*call_);
-  }
 
  private:
   enum class State : unsigned char { kUnderWay, kCancelled, kEnded };

@@ -24,14 +24,17 @@ void AddTexts(const Json& more, const char* field, Json* image) {
 Result<Answer> ListImages(Api& api, const Request& request, const std::string&) {
   const auto all =
       AskAll(api.engines->Ready(), [&request](const Engine&) { return QuestionOf(request); }).get();
-  Json out = Json::array();
+  std::vector<Json> out;
   std::map<std::string, std::size_t> places;  // by ID
-  bool answered = false;
+  std::vector<std::string> failures;
   for (const Said& said : all) {
+    auto images = ListIn(said);
     // An engine may not know the image that a filter names.
-    if (!said.reply.ok()) continue;
-    answered = true;
-    for (Json& image : ListIn(said)) {
+    if (!images.ok()) {
+      failures.push_back(images.status().message());
+      continue;
+    }
+    for (Json& image : *images) {
       const auto [place, is_new] = places.emplace(TextIn(image, "Id"), out.size());
       if (is_new) {
         out.push_back(std::move(image));
@@ -41,11 +44,12 @@ Result<Answer> ListImages(Api& api, const Request& request, const std::string&) 
       AddTexts(image, "RepoDigests", &out[place->second]);
     }
   }
-  if (!answered) SWARM_RETURN_IF_ERROR(RefusalOf(all));
-  std::stable_sort(out.begin(), out.end(), [](const Json& a, const Json& b) {
-    return a.value("Created", std::int64_t{0}) > b.value("Created", std::int64_t{0});
-  });
-  return Whole(base::WriteJson(out));
+  if (failures.size() == all.size()) {
+    SWARM_RETURN_IF_ERROR(RefusalOf(all));
+    return NoEngineAnswers(failures, api.engines->Others());
+  }
+  SortByAge(&out);
+  return Whole(base::WriteJson(Json(std::move(out))));
 }
 
 // Every engine that has it does the same with it.
@@ -64,9 +68,9 @@ Result<Answer> ChangeImage(Api& api, const Request& request, const std::string& 
   return Whole(base::WriteJson(removed));
 }
 
-constexpr Route kOfImages[] = {{"GET", "/images/json", "", ListImages},
-                               {"POST", "/images/", "/tag", ChangeImage, nullptr, true},
-                               {"DELETE", "/images/", "", ChangeImage, nullptr, true}};
+constexpr Route kOfImages[] = {{"GET", "/images/json", "", ListImages, nullptr, Waits::kForEngines},
+                               {"POST", "/images/", "/tag", ChangeImage, nullptr, Waits::kLong},
+                               {"DELETE", "/images/", "", ChangeImage, nullptr, Waits::kLong}};
 
 }  // namespace
 

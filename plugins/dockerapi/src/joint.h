@@ -38,6 +38,7 @@ class Joint final : public Exchange, public std::enable_shared_from_this<Joint> 
     const std::lock_guard lock(mutex_);
     if (--sources_ == 0) whole_->End();
   }
+  void Abort() override { whole_->Abort(); }
   void OnGone(Function<void()> fn) override {
     {
       const std::lock_guard lock(mutex_);

@@ -12,7 +12,9 @@
 #include <limits>
 
 #include "base/json.h"
+#include "mount_options/tmpfs.h"
 #include "pki/pem.h"
+#include "swarm/times.h"
 #include "text/json.h"
 
 namespace swarm::dockerapi {
@@ -39,6 +41,24 @@ void AppendNumber(Number value, std::string& out) {
   char text[32];
   const auto end = std::to_chars(text, text + sizeof text, value);
   out.append(text, end.ptr);
+}
+
+// JSON has no words for these, and one of them would make a whole list unreadable.
+template <class Number>
+Number Finite(Number value) {
+  constexpr Number kMost = std::numeric_limits<Number>::max();
+  return std::isnan(value) ? 0 : std::clamp(value, -kMost, kMost);
+}
+
+// Other clients may have stored any text.
+std::string OptionsAsJson(const std::string& text) {
+  Json out;
+  for (const std::string& option : mount_options::ParseTmpfsOptions(text)) {
+    const std::size_t equal = option.find('=');
+    out.push_back(Json::array({option.substr(0, equal)}));
+    if (equal != option.npos) out.back().push_back(option.substr(equal + 1));
+  }
+  return base::WriteJson(out);
 }
 
 bool IsWrapper(const google::protobuf::Descriptor& type) {
@@ -97,7 +117,7 @@ class ValueWriter {
         const std::string text = in_list ? reflection_.GetRepeatedString(message_, &field_, index)
                                          : reflection_.GetString(message_, &field_);
         if (how_.form == Form::kJson) {
-          out_ += text;
+          out_ += OptionsAsJson(text);
         } else if (field_.type() == FieldDescriptor::TYPE_BYTES && how_.form != Form::kText) {
           out_ += '"' + pki::EncodeBase64(text) + '"';
         } else {
@@ -122,9 +142,9 @@ class ValueWriter {
       case FieldDescriptor::CPPTYPE_UINT64:
         return AppendNumber(reflection_.GetUInt64(message_, &field_), out_);
       case FieldDescriptor::CPPTYPE_FLOAT:
-        return AppendNumber(reflection_.GetFloat(message_, &field_), out_);
+        return AppendNumber(Finite(reflection_.GetFloat(message_, &field_)), out_);
       case FieldDescriptor::CPPTYPE_DOUBLE:
-        return AppendNumber(reflection_.GetDouble(message_, &field_), out_);
+        return AppendNumber(Finite(reflection_.GetDouble(message_, &field_)), out_);
     }
   }
 
@@ -133,7 +153,7 @@ class ValueWriter {
       const bool known = time->seconds() != 0 || time->nanos() != 0;
       if (!known || !text::AppendTime(time->seconds(), time->nanos(), out_)) out_ += kNoTime;
     } else if (const auto* span = dynamic_cast<const google::protobuf::Duration*>(&part)) {
-      AppendNumber(span->seconds() * kNanosPerSecond + span->nanos(), out_);
+      AppendNumber(ToDuration(*span).count(), out_);
     } else if (IsWrapper(*part.GetDescriptor())) {
       ValueWriter(part, FieldOf(part, "value"), how_, out_).All();
     } else {
@@ -215,6 +235,9 @@ class ValueReader {
         return Status::Ok();
       case FieldDescriptor::CPPTYPE_FLOAT:
         if (!json.is_number()) return Wrong(how_.json, "must be a number");
+        if (std::abs(json.get<double>()) > static_cast<double>(std::numeric_limits<float>::max())) {
+          return Wrong(how_.json, "is too large");
+        }
         reflection_.SetFloat(message_, &field_, json.get<float>());
         return Status::Ok();
       case FieldDescriptor::CPPTYPE_DOUBLE:
@@ -329,6 +352,20 @@ class ValueReader {
 std::string TextIn(const Json& object, std::string_view name) {
   const Json* field = FindField(object, name);
   return field != nullptr && field->is_string() ? field->get<std::string>() : "";
+}
+
+std::int64_t NumberIn(const Json& object, std::string_view name) {
+  const Json* field = FindField(object, name);
+  if (field == nullptr || !field->is_number()) return 0;
+  constexpr double kNearlyLargest = 9e18;
+  const double near = std::clamp(field->get<double>(), -kNearlyLargest, kNearlyLargest);
+  // A double has too few digits for times in nanoseconds.
+  const bool exact = field->is_number_integer() && std::abs(near) < kNearlyLargest;
+  return exact ? field->get<std::int64_t>() : static_cast<std::int64_t>(near);
+}
+
+std::int64_t AmountIn(const Json& object, std::string_view name, std::int64_t most) {
+  return std::clamp<std::int64_t>(NumberIn(object, name), 0, most);
 }
 
 const Json* FindField(const Json& object, std::string_view name) {

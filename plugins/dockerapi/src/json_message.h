@@ -3,6 +3,7 @@
 
 #include <google/protobuf/message.h>
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -40,7 +41,7 @@ enum class Presence : unsigned char {
 
 enum class Form : unsigned char {
   kUsual,
-  kJson,  // the string holds JSON
+  kJson,  // the string holds options of a mount as JSON
   kText,  // the bytes are text, not base64
 };
 
@@ -90,6 +91,12 @@ void Append(const Message& message, const Shape& shape, std::string& out);
 const Json* FindField(const Json& object, std::string_view name);
 // Empty if there is no such field, or it is no text.
 std::string TextIn(const Json& object, std::string_view name);
+// Zero if there is no such field, or it is no number. The nearest one if it does not fit.
+std::int64_t NumberIn(const Json& object, std::string_view name);
+// The same between zero and `most`, for sizes and counts that are added up.
+inline constexpr std::int64_t kLargestAmount = std::int64_t{1} << 50;
+std::int64_t AmountIn(const Json& object, std::string_view name,
+                      std::int64_t most = kLargestAmount);
 // InvalidArgument names the field. Unknown fields are ignored, and names may differ in case.
 Status Read(const Json& json, const Shape& shape, Message* out);
 

@@ -82,7 +82,7 @@ Status ReadOptions(const Request& request, pb::LogSubscriptionOptions* out) {
   const auto [end, error] = std::from_chars(tail.data(), tail.data() + tail.size(), lines);
   // Other words mean all, as with Docker's server. A negative tail is one more than the lines.
   if (!tail.empty() && error == std::errc() && end == tail.data() + tail.size() && lines >= 0) {
-    out->set_tail(-(lines + 1));
+    out->set_tail(-lines - 1);
   }
   return Status::Ok();
 }
@@ -97,9 +97,10 @@ Status SendLogs(Api& api, const std::shared_ptr<Exchange>& exchange,
     for (const auto& one : message.messages()) AppendLine(one, look, &out);
     return out;
   };
-  const auto fail = [terminal](const Status& why) {
+  const auto fail = [terminal](Exchange& client, const Status& why) {
     const std::string words = "Error grabbing logs: " + why.message() + "\n";
-    return terminal ? words : FrameOf(kSystemError, words);
+    client.Write(terminal ? words : FrameOf(kSystemError, words), [](bool) {});
+    client.End();
   };
   return Stream<pb::SubscribeLogsMessage>(
       api.manager, "Logs/SubscribeLogs", std::move(subscribe), exchange,

@@ -72,13 +72,11 @@ void WriteMachine(const Json& engine, ObjectWriter* out) {
   const Kernel kernel;
   for (const char* count :
        {"Containers", "ContainersRunning", "ContainersPaused", "ContainersStopped", "Images"}) {
-    const Json* number = FindField(engine, count);
-    out->Key(count) += number != nullptr ? base::WriteJson(*number) : "0";
+    out->Key(count) += std::to_string(AmountIn(engine, count));
   }
-  const Json* driver = FindField(engine, "Driver");
-  out->Key("Driver") += driver != nullptr ? base::WriteJson(*driver) : "\"\"";
+  out->Text("Driver", TextIn(engine, "Driver"));
   const Json* plugins = FindField(engine, "Plugins");
-  out->Key("Plugins") += plugins != nullptr
+  out->Key("Plugins") += plugins != nullptr && plugins->is_object()
                              ? base::WriteJson(*plugins)
                              : R"({"Volume":null,"Network":null,"Authorization":null,"Log":null})";
   out->Text("KernelVersion", kernel.names.release);

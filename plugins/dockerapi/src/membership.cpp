@@ -74,6 +74,7 @@ Status CheckOptions(const Json& body) {
   }
   const Json* spec = FindField(body, "Spec");
   if (spec == nullptr) return Status::Ok();
+  if (!spec->is_object()) return {Code::kInvalidArgument, "Spec: must be an object"};
   Json rest = *spec;
   rest.erase("EncryptionConfig");
   if (!IsSet(rest)) return Status::Ok();

@@ -70,15 +70,6 @@ void WriteNetwork(const pb::Network& network, std::string& json) {
   out.Texts("Labels", spec.annotations().labels());
 }
 
-bool FitsLabels(const pb::Network& network, const std::set<std::string>& wanted) {
-  const auto& labels = network.spec().annotations().labels();
-  return std::ranges::all_of(wanted, [&labels](const std::string& text) {
-    const std::size_t equal = text.find('=');
-    const auto found = labels.find(text.substr(0, equal));
-    return found != labels.end() && (equal == text.npos || found->second == text.substr(equal + 1));
-  });
-}
-
 template <class Fits>
 bool AnyOf(const std::set<std::string>& wanted, Fits fits) {
   return wanted.empty() || std::ranges::any_of(wanted, fits);
@@ -118,7 +109,7 @@ Result<Answer> ListNetworks(Api& api, const Request& request, const std::string&
         const std::string& name = network.spec().annotations().name();
         return !IsPredefined(network) && filters.Fits("driver", DriverOf(network)) &&
                filters.Fits("scope", "swarm") && filters.Fits("type", "custom") &&
-               FitsLabels(network, filters.Of("label")) &&
+               filters.FitsLabels(network.spec().annotations().labels()) &&
                AnyOf(filters.Of("name"),
                      [&name](const auto& part) { return name.find(part) != name.npos; }) &&
                AnyOf(filters.Of("id"),
@@ -240,7 +231,7 @@ Result<Answer> PruneNetworks(Api& api, const Request& request, const std::string
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Networks>(api.manager, {}));
   for (const pb::Network& network : listed->networks()) {
     const bool fits = !IsPredefined(network) && !network.spec().ingress() &&
-                      FitsLabels(network, filters.Of("label"));
+                      filters.FitsLabels(network.spec().annotations().labels());
     if (fits && RemoveById(api, network.id()).ok()) {
       whole["NetworksDeleted"].push_back(network.spec().annotations().name());
     }
@@ -261,13 +252,14 @@ Result<Answer> ChangeMember(Api& api, const Request& request, const std::string&
   return container.engine->Pass(there, kLongPatience);
 }
 
-constexpr Route kOfNetworks[] = {{"GET", "/networks", "", ListNetworks},
-                                 {"POST", "/networks/create", "", CreateNetwork},
-                                 {"POST", "/networks/prune", "", PruneNetworks, nullptr, true},
-                                 {"POST", "/networks/", "/connect", ChangeMember, nullptr, true},
-                                 {"POST", "/networks/", "/disconnect", ChangeMember, nullptr, true},
-                                 {"GET", "/networks/", "", InspectNetwork},
-                                 {"DELETE", "/networks/", "", RemoveNetwork}};
+constexpr Route kOfNetworks[] = {
+    {"GET", "/networks", "", ListNetworks, nullptr, Waits::kForEngines},
+    {"POST", "/networks/create", "", CreateNetwork, nullptr, Waits::kForEngines},
+    {"POST", "/networks/prune", "", PruneNetworks, nullptr, Waits::kLong},
+    {"POST", "/networks/", "/connect", ChangeMember, nullptr, Waits::kLong},
+    {"POST", "/networks/", "/disconnect", ChangeMember, nullptr, Waits::kLong},
+    {"GET", "/networks/", "", InspectNetwork, nullptr, Waits::kForEngines},
+    {"DELETE", "/networks/", "", RemoveNetwork, nullptr, Waits::kForEngines}};
 
 }  // namespace
 

@@ -38,7 +38,11 @@ Result<Answer> ListNodes(Api& api, const Request& request, const std::string&) {
       [wanted](pb::NodeSpec::Membership membership) { wanted->add_memberships(membership); }));
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Nodes>(api.manager, list));
   return All(
-      listed->nodes(), [](const auto&) { return true; },
+      listed->nodes(),
+      [&filters](const pb::Node& node) {
+        return filters.FitsLabels(node.description().engine().labels()) &&
+               filters.FitsLabels(node.spec().annotations().labels(), "node.label");
+      },
       [](const pb::Node& node, std::string& json) { Append(node, kNodeShape, json); });
 }
 

@@ -94,6 +94,10 @@ Result<std::shared_ptr<const typename Kind::ListResponse>> List(
 // NotFound, or InvalidArgument if it could be several.
 template <class Kind>
 Result<ObjectOf<Kind>> Find(Manager& manager, const std::string& text) {
+  std::string word(Kind::kName);
+  word[0] = static_cast<char>(word[0] | 0x20);
+  // Every ID begins with it.
+  if (text.empty()) return Status(Code::kInvalidArgument, "the name of a " + word + " is empty");
   typename Kind::GetRequest get;
   Kind::SetId(get, text);
   const auto got = manager.Call<typename Kind::GetResponse>("Get" + std::string(Kind::kName), get);
@@ -113,8 +117,6 @@ Result<ObjectOf<Kind>> Find(Manager& manager, const std::string& text) {
     found.assign(Kind::Listed(*begun).begin(), Kind::Listed(*begun).end());
   }
   if (found.size() == 1) return std::move(found.front());
-  std::string word(Kind::kName);
-  word[0] = static_cast<char>(word[0] | 0x20);
   if (found.empty()) return Status(Code::kNotFound, word + " " + text + " not found");
   return Status(Code::kInvalidArgument, word + " " + text + " is ambiguous (" +
                                             std::to_string(found.size()) + " matches found)");

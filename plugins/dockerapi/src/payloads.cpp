@@ -60,7 +60,10 @@ struct PayloadMethods {
     std::vector<ObjectOf<Kind>> found(Kind::Listed(*listed).begin(), Kind::Listed(*listed).end());
     if (filters.Has("name") || filters.Has("names")) found = OnlyCurrent(found);
     return All(
-        found, [](const auto&) { return true; },
+        found,
+        [&filters](const auto& object) {
+          return filters.FitsLabels(object.spec().annotations().labels());
+        },
         [](const auto& object, std::string& json) { Append(object, Kind::Shown(), json); });
   }
 

@@ -48,6 +48,9 @@ struct Load {
   std::int64_t total = 0;
   std::int64_t used = 0;
 
+  // The sum stops growing far above any total, so that it cannot overflow.
+  void Add(std::int64_t more) { used = std::min(used + more, std::int64_t{1} << 55); }
+
   // In percent; nothing: there is no room for so much.
   std::optional<std::int64_t> With(std::int64_t more) const {
     if (more <= 0) return 100;
@@ -171,8 +174,8 @@ class Chooser {
     Load memory{has.memory_bytes(), 0};
     for (const Resident& container : site.containers) {
       if (container.ended) continue;
-      cpus.used += container.nano_cpus;
-      memory.used += container.memory;
+      cpus.Add(container.nano_cpus);
+      memory.Add(container.memory);
     }
     const auto cpu_weight = cpus.With(needs_.nano_cpus);
     const auto memory_weight = memory.With(needs_.memory);

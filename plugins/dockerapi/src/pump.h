@@ -20,7 +20,8 @@ class Pump : public std::enable_shared_from_this<Pump<Message>> {
   struct Forms {
     // Empty: nothing to tell. Nothing: that was all.
     std::function<std::optional<std::string>(const Message&)> message;
-    std::function<std::string(const Status&)> error;  // the last words, if the stream fails
+    // Ends the answer if the stream fails.
+    std::function<void(Exchange&, const Status&)> error;
   };
 
   Pump(std::shared_ptr<Exchange> exchange, std::shared_ptr<ClientStream> source, Forms forms)
@@ -54,11 +55,7 @@ class Pump : public std::enable_shared_from_this<Pump<Message>> {
     exchange_->End();
   }
 
-  void Fail(const Status& why) {
-    std::string words = forms_.error ? forms_.error(why) : "";
-    if (!words.empty()) exchange_->Write(std::move(words), [](bool) {});
-    exchange_->End();
-  }
+  void Fail(const Status& why) { forms_.error(*exchange_, why); }
 
   const std::shared_ptr<Exchange> exchange_;
   const std::shared_ptr<ClientStream> source_;

@@ -34,7 +34,8 @@ ReceptionUnit::ReceptionUnit(InstanceContext& context, Gateway& gateway, Members
           [this](const std::shared_ptr<Exchange>& exchange) { Receive(exchange); },
           [this](const Request& request, const std::function<void(Destination)>& go) {
             Show(request, go);
-          }) {}
+          },
+          {}, logger_) {}
 
 void ReceptionUnit::Start(Function<void(Status)> done) noexcept {
   const auto socket = gateway_.ListenBesideControl("docker");

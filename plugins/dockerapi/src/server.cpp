@@ -11,13 +11,16 @@
 #include <boost/beast/http.hpp>
 #include <cctype>
 #include <deque>
+#include <exception>
 #include <limits>
 #include <mutex>
 #include <optional>
 #include <unordered_set>
 #include <utility>
 
+#include "base/connection_limit.h"
 #include "broadcast.h"
+#include "filters.h"
 #include "tls_door.h"
 #include "tunnel.h"
 
@@ -38,6 +41,8 @@ constexpr std::uint64_t kLargestBody = 4 << 20;
 constexpr std::size_t kFirstBytes = 4096;
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr auto kAcceptAgain = std::chrono::milliseconds(100);
+// Connections on which no request is under way.
+constexpr std::size_t kMostIdle = 4096;
 
 std::string InLowerCase(std::string_view text) {
   std::string out;
@@ -52,14 +57,21 @@ std::string_view ToView(beast::string_view text) { return {text.data(), text.siz
 // Lives on the thread that runs `io`; others post to it.
 class Server::Core : public std::enable_shared_from_this<Core> {
  public:
-  Core(Handler handler, Guide guide, Patience patience)
-      : handler_(std::move(handler)), guide_(std::move(guide)), patience_(patience) {}
+  Core(const Clock& time, Handler handler, Guide guide, Patience patience, Logger log)
+      : clock(time),
+        logger(std::move(log)),
+        handler_(std::move(handler)),
+        guide_(std::move(guide)),
+        patience_(patience),
+        idle_("Docker's API", kMostIdle, clock, logger) {}
 
-  void Run() { io.run(); }
+  void Run();
   void Listen(int fd);
   void Listen(const std::shared_ptr<TlsDoor>& door);
   void Close();
 
+  const Clock& clock;
+  const Logger logger;
   asio::io_context io{1};
 
  private:
@@ -67,13 +79,14 @@ class Server::Core : public std::enable_shared_from_this<Core> {
   class ExchangeOf;
 
   void Accept(const std::shared_ptr<Acceptor>& acceptor);
-  void Serve(asio::local::stream_protocol::socket client);
+  void Serve(asio::local::stream_protocol::socket client, const std::string& host);
   // Closes it with the others.
   void Keep(const std::shared_ptr<Closable>& open);
 
   const Handler handler_;
   const Guide guide_;
   const Patience patience_;
+  base::ConnectionLimit idle_;
   asio::executor_work_guard<asio::io_context::executor_type> work_{io.get_executor()};
   std::vector<std::shared_ptr<Acceptor>> acceptors_;
   std::unordered_set<Connection*> connections_;
@@ -85,13 +98,15 @@ class Server::Core : public std::enable_shared_from_this<Core> {
 // One client. Reads a request, has it answered, reads the next.
 class Server::Core::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(std::shared_ptr<Core> core, asio::local::stream_protocol::socket socket)
-      : core_(std::move(core)), stream_(std::move(socket)) {
+  Connection(std::shared_ptr<Core> core, asio::local::stream_protocol::socket socket,
+             std::string host)
+      : core_(std::move(core)), host_(std::move(host)), stream_(std::move(socket)) {
     core_->connections_.insert(this);
   }
   ~Connection() { core_->connections_.erase(this); }
 
   void ReadNext() {
+    idle_ticket_ = core_->idle_.Add(host_, [this] { Close(); });
     parser_.emplace();
     parser_->header_limit(kLargestHeader);
     // What goes to an engine may be of any size.
@@ -154,6 +169,11 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
     if (!writing_) WriteNext();
   }
 
+  void Abort() {
+    aborted_ = true;
+    End();
+  }
+
   void OnGone(Function<void()> fn) {
     if (closed_) return fn();
     on_gone_ = std::move(fn);
@@ -190,7 +210,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   void ReadBody();
   void OnRequest(error_code error);
   void PassOn(const Destination& to);
-  void Refuse(int status, const char* why);
+  void Refuse(int status, const std::string& why);
 
   void OnAnswered(error_code error, bool keep) {
     if (error || !keep || closed_) return Close();
@@ -235,6 +255,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
 
   // A reading operation is under way, so that the connection serves nothing more.
   void Finish() {
+    if (aborted_) return Close();
     writing_ = true;
     on_gone_ = nullptr;
     if (!header_->chunked()) return Close();
@@ -243,6 +264,8 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   }
 
   const std::shared_ptr<Core> core_;
+  const std::string host_;
+  base::ConnectionLimit::Ticket idle_ticket_;  // until the header of a request has come
   LocalStream stream_;
   beast::flat_buffer buffer_;
   std::optional<http::request_parser<http::string_body>> parser_;
@@ -252,6 +275,7 @@ class Server::Core::Connection : public std::enable_shared_from_this<Connection>
   // An answer in pieces
   bool begun_ = false;
   bool ended_ = false;
+  bool aborted_ = false;
   bool writing_ = false;
   bool closed_ = false;
   std::unique_ptr<http::response<http::empty_body>> header_;
@@ -290,6 +314,9 @@ class Server::Core::ExchangeOf final : public Exchange {
   void End() override {
     Post([](Connection& c) { c.End(); });
   }
+  void Abort() override {
+    Post([](Connection& c) { c.Abort(); });
+  }
   void OnGone(Function<void()> fn) override {
     Post([fn = std::move(fn)](Connection& c) mutable { c.OnGone(std::move(fn)); });
   }
@@ -309,7 +336,7 @@ class Server::Core::ExchangeOf final : public Exchange {
   std::atomic<bool> answered_ = false;
 };
 
-void Server::Core::Connection::Refuse(int status, const char* why) {
+void Server::Core::Connection::Refuse(int status, const std::string& why) {
   Answer answer = ErrorAnswer({Code::kInvalidArgument, why});
   answer.status = status;
   parser_->get().keep_alive(false);
@@ -317,6 +344,7 @@ void Server::Core::Connection::Refuse(int status, const char* why) {
 }
 
 void Server::Core::Connection::OnHeader(error_code error) {
+  idle_ticket_.reset();
   if (error == http::error::header_limit) return Refuse(431, "the request's header is too large");
   if (error) return Close();
   const auto& message = parser_->get();
@@ -326,6 +354,9 @@ void Server::Core::Connection::OnHeader(error_code error) {
     request_.headers[InLowerCase(ToView(field.name_string()))] = ToView(field.value());
   }
   if (!ReadTarget(ToView(message.target()), &request_)) return Refuse(400, "the URL is wrong");
+  // Here, because the request may go straight to an engine.
+  const Status filters = Filters::CheckNotBlank(request_.Query("filters"));
+  if (!filters.ok()) return Refuse(400, filters.message());
   core_->guide_ ? AskWhereTo() : Receive();
 }
 
@@ -395,8 +426,19 @@ void Server::Core::Connection::PassOn(const Destination& to) {
   broadcast->Begin(to.engines, to.note);
 }
 
-void Server::Core::Serve(asio::local::stream_protocol::socket client) {
-  std::make_shared<Connection>(shared_from_this(), std::move(client))->ReadNext();
+void Server::Core::Run() {
+  // An exception ends the connection whose callback threw it, and no other.
+  while (!io.stopped()) {
+    try {
+      io.run();
+    } catch (const std::exception& exception) {
+      logger.Error("a request to Docker's API failed", {{"error", exception.what()}});
+    }
+  }
+}
+
+void Server::Core::Serve(asio::local::stream_protocol::socket client, const std::string& host) {
+  std::make_shared<Connection>(shared_from_this(), std::move(client), host)->ReadNext();
 }
 
 void Server::Core::Keep(const std::shared_ptr<Closable>& open) {
@@ -412,7 +454,9 @@ void Server::Core::Listen(const std::shared_ptr<TlsDoor>& door) {
   if (closed_) return door->Close();
   Keep(door);
   // The door ends before this object, which closes it.
-  door->Accept({[this](asio::local::stream_protocol::socket client) { Serve(std::move(client)); },
+  door->Accept({[this](asio::local::stream_protocol::socket client, const std::string& host) {
+                  Serve(std::move(client), host);
+                },
                 [this](const std::shared_ptr<Closable>& open) { Keep(open); }});
 }
 
@@ -428,10 +472,11 @@ void Server::Core::Accept(const std::shared_ptr<Acceptor>& acceptor) {
                              error_code error, asio::local::stream_protocol::socket socket) {
     if (self->closed_ || error == asio::error::operation_aborted) return;
     if (!error) {
-      self->Serve(std::move(socket));
+      self->Serve(std::move(socket), "local");
       return self->Accept(acceptor);
     }
     // Too many open files, for example: it passes.
+    self->idle_.LogAcceptFailure(error.message());
     auto timer = std::make_shared<asio::steady_timer>(self->io, kAcceptAgain);
     timer->async_wait([self, acceptor, timer](error_code) {
       if (!self->closed_) self->Accept(acceptor);
@@ -455,8 +500,9 @@ void Server::Core::Close() {
   work_.reset();
 }
 
-Server::Server(Runtime& runtime, Handler handler, Guide guide, Patience patience)
-    : core_(std::make_shared<Core>(std::move(handler), std::move(guide), patience)),
+Server::Server(Runtime& runtime, Handler handler, Guide guide, Patience patience, Logger logger)
+    : core_(std::make_shared<Core>(runtime.clock(), std::move(handler), std::move(guide), patience,
+                                   std::move(logger))),
       loop_(runtime.NewLoop("dockerapi", LoopKind::kThread)) {
   loop_->Post([core = core_] { core->Run(); });
 }
@@ -468,7 +514,8 @@ void Server::Listen(int fd) {
 }
 
 Status Server::ListenOnTcp(const std::string& address, const TlsFiles& files) {
-  SWARM_ASSIGN_OR_RETURN(auto door, TlsDoor::Open(core_->io, address, files));
+  SWARM_ASSIGN_OR_RETURN(auto door,
+                         TlsDoor::Open(core_->io, address, files, core_->clock, core_->logger));
   asio::post(core_->io, [core = core_, door] { core->Listen(door); });
   return Status::Ok();
 }

@@ -11,6 +11,7 @@
 #include "destination.h"
 #include "request.h"
 #include "swarm/function.h"
+#include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "tls_files.h"
 
@@ -28,6 +29,9 @@ class Exchange {
   virtual void Begin(Answer answer) = 0;
   virtual void Write(std::string piece, Function<void(bool)> done) = 0;
   virtual void End() = 0;
+  // In place of End: closes the connection after the pieces so far, so that the client sees that
+  // the answer is not whole. The function of OnGone runs.
+  virtual void Abort() = 0;
   // Runs `fn` once if the client leaves before the end of an answer in pieces.
   virtual void OnGone(Function<void()> fn) = 0;
 };
@@ -44,7 +48,8 @@ class Server {
   using Handler = std::function<void(std::shared_ptr<Exchange>)>;
 
   // Both run on the server's thread and must not block. Without a guide the handler answers all.
-  Server(Runtime& runtime, Handler handler, Guide guide = nullptr, Patience patience = {});
+  Server(Runtime& runtime, Handler handler, Guide guide = nullptr, Patience patience = {},
+         Logger logger = {});
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

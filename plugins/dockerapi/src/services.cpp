@@ -135,55 +135,76 @@ void SetLogin(const std::string& login, pb::ServiceSpec* spec) {
   spec->mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth(login);
 }
 
-// Newer clients leave it to the server to find out what a tag means.
-void Pin(Api& api, const std::string& before, const std::string& login, pb::ServiceSpec* spec) {
-  if (!spec->task().has_container()) return;
-  std::string* image = spec->mutable_task()->mutable_container()->mutable_image();
-  *image = api.registries->Pin(*image, before, login);
+// Newer clients leave it to the server to find out what a tag means. No worker waits for the
+// registry: afterwards one replies with `write(spec)`.
+void PinAndWrite(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string& before,
+                 const std::string& login, pb::ServiceSpec spec,
+                 Function<Result<Answer>(pb::ServiceSpec)> write) {
+  SetLogin(login, &spec);
+  const std::string image = spec.task().container().image();
+  api.registries->Pin(
+      image, before, login,
+      [&api, exchange, spec = std::move(spec),
+       write = std::move(write)](const std::string& pinned) mutable {
+        if (!pinned.empty()) spec.mutable_task()->mutable_container()->set_image(pinned);
+        api.workers.Post([exchange, spec = std::move(spec), write = std::move(write)]() mutable {
+          Respond(*exchange, [&] { return write(std::move(spec)); });
+        });
+      });
 }
 
-Result<Answer> CreateService(Api& api, const Request& request, const std::string&) {
+Status CreateService(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string&) {
+  const Request& request = exchange->request();
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
-  pb::CreateServiceRequest create;
-  SWARM_ASSIGN_OR_RETURN(*create.mutable_spec(), ReadServiceSpec(api.manager, body));
-  pb::ServiceSpec* spec = create.mutable_spec();
-  if (spec->annotations().name().empty()) {
+  SWARM_ASSIGN_OR_RETURN(pb::ServiceSpec spec, ReadServiceSpec(api.manager, body));
+  if (spec.annotations().name().empty()) {
     const auto now = api.clock.Now().time_since_epoch().count();
-    spec->mutable_annotations()->set_name(AName(std::to_string(now)));
+    spec.mutable_annotations()->set_name(AName(std::to_string(now)));
   }
-  const std::string login(request.Header("x-registry-auth"));
-  SetLogin(login, spec);
-  Pin(api, "", login, spec);
-  SWARM_ASSIGN_OR_RETURN(const auto created,
-                         api.manager.Call<pb::CreateServiceResponse>("CreateService", create));
-  return Created("ID", created->service().id());
+  const auto write = [&api](pb::ServiceSpec pinned) -> Result<Answer> {
+    pb::CreateServiceRequest create;
+    *create.mutable_spec() = std::move(pinned);
+    SWARM_ASSIGN_OR_RETURN(const auto created,
+                           api.manager.Call<pb::CreateServiceResponse>("CreateService", create));
+    return Created("ID", created->service().id());
+  };
+  PinAndWrite(api, exchange, "", std::string(request.Header("x-registry-auth")), std::move(spec),
+              write);
+  return Status::Ok();
 }
 
-Result<Answer> UpdateService(Api& api, const Request& request, const std::string& name) {
+Status UpdateService(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string& name) {
+  const Request& request = exchange->request();
   SWARM_ASSIGN_OR_RETURN(const std::uint64_t version, VersionOf(request));
   SWARM_ASSIGN_OR_RETURN(const pb::Service stored, Find<Services>(api.manager, name));
-  pb::UpdateServiceRequest update;
-  update.set_service_id(stored.id());
-  update.mutable_service_version()->set_index(version);
-  if (request.Query("rollback") == "previous") {
-    // What is sent besides does not count.
-    *update.mutable_spec() = stored.spec();
-    update.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
-  } else {
-    SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
-    SWARM_ASSIGN_OR_RETURN(*update.mutable_spec(), ReadServiceSpec(api.manager, body));
-    const bool previous = request.Query("registryAuthFrom") == "previous-spec";
-    const pb::ServiceSpec& from = previous ? stored.previous_spec() : stored.spec();
-    std::string login(request.Header("x-registry-auth"));
-    if (login.empty()) login = from.task().container().pull_options().registry_auth();
-    SetLogin(login, update.mutable_spec());
-    Pin(api, stored.spec().task().container().image(), login, update.mutable_spec());
+  const bool rollback = request.Query("rollback") == "previous";
+  auto write = [&api, stored, version, rollback](pb::ServiceSpec spec) -> Result<Answer> {
     // A stack that is deployed again sends every service. Managers would run its jobs again.
-    if (Differencer::Equivalent(update.spec(), stored.spec())) return Whole(R"({"Warnings":null})");
+    if (rollback || !Differencer::Equivalent(spec, stored.spec())) {
+      pb::UpdateServiceRequest update;
+      update.set_service_id(stored.id());
+      update.mutable_service_version()->set_index(version);
+      *update.mutable_spec() = std::move(spec);
+      if (rollback) update.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
+      SWARM_RETURN_IF_ERROR(
+          api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update).status());
+    }
+    return Whole(R"({"Warnings":null})");
+  };
+  if (rollback) {
+    // What is sent besides does not count.
+    Respond(*exchange, [&] { return write(stored.spec()); });
+    return Status::Ok();
   }
-  SWARM_RETURN_IF_ERROR(
-      api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update).status());
-  return Whole(R"({"Warnings":null})");
+  SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
+  SWARM_ASSIGN_OR_RETURN(pb::ServiceSpec spec, ReadServiceSpec(api.manager, body));
+  const bool previous = request.Query("registryAuthFrom") == "previous-spec";
+  const pb::ServiceSpec& from = previous ? stored.previous_spec() : stored.spec();
+  std::string login(request.Header("x-registry-auth"));
+  if (login.empty()) login = from.task().container().pull_options().registry_auth();
+  PinAndWrite(api, exchange, stored.spec().task().container().image(), login, std::move(spec),
+              std::move(write));
+  return Status::Ok();
 }
 
 Result<Answer> RemoveService(Api& api, const Request&, const std::string& name) {
@@ -245,7 +266,10 @@ Result<Answer> ListServices(Api& api, const Request& request, const std::string&
   }
   return All(
       listed->services(),
-      [&](const pb::Service& service) { return filters.Fits("mode", ModeOf(service.spec())); },
+      [&](const pb::Service& service) {
+        return filters.Fits("mode", ModeOf(service.spec())) &&
+               filters.FitsLabels(service.spec().annotations().labels());
+      },
       [&](const pb::Service& service, std::string& json) {
         ObjectWriter object(json);
         object.Fields(service, kServiceShape);
@@ -259,8 +283,8 @@ Result<Answer> ListServices(Api& api, const Request& request, const std::string&
 }
 
 constexpr Route kOfServices[] = {{"GET", "/services", "", ListServices},
-                                 {"POST", "/services/create", "", CreateService},
-                                 {"POST", "/services/", "/update", UpdateService},
+                                 {"POST", "/services/create", "", nullptr, CreateService},
+                                 {"POST", "/services/", "/update", nullptr, UpdateService},
                                  {"GET", "/services/", "", InspectService},
                                  {"DELETE", "/services/", "", RemoveService}};
 

@@ -13,10 +13,14 @@ namespace swarm::dockerapi {
 namespace {
 
 constexpr const char* kProject = "com.docker.compose.project";
+constexpr std::int64_t kMostCpus = 1'000'000;
+// In microseconds. A larger one would not fit after its conversion.
+constexpr std::int64_t kLargestQuota = 9'000'000'000;
 
-std::int64_t NumberIn(const Json& object, const char* name) {
-  const Json* number = FindField(object, name);
-  return number != nullptr && number->is_number() ? number->get<std::int64_t>() : 0;
+// An engine that does not say has none.
+std::vector<Json> EntriesOf(const Said& said, const char* key = "Id", const char* list = "") {
+  auto entries = ListIn(said, key, list);
+  return entries.ok() ? *std::move(entries) : std::vector<Json>();
 }
 
 std::string ProjectOf(const Json& object) {
@@ -66,8 +70,8 @@ pb::Node NodeOf(const Engine& engine, const pb::ListNodesResponse* nodes) {
   const auto info = engine.info();
   if (!info) return out;
   about->mutable_platform()->set_os(TextIn(*info, "OSType"));
-  about->mutable_resources()->set_nano_cpus(NumberIn(*info, "NCPU") * 1'000'000'000);
-  about->mutable_resources()->set_memory_bytes(NumberIn(*info, "MemTotal"));
+  about->mutable_resources()->set_nano_cpus(AmountIn(*info, "NCPU", kMostCpus) * 1'000'000'000);
+  about->mutable_resources()->set_memory_bytes(AmountIn(*info, "MemTotal"));
   auto& labels = *about->mutable_engine()->mutable_labels();
   constexpr std::array<std::pair<const char*, const char*>, 3> kBuiltIn = {
       {{"storagedriver", "Driver"},
@@ -106,10 +110,16 @@ class Look {
     const auto listed = containers.get();
     sites_.silence = Silence(engines_, listed);
     for (const Said& said : listed) {
-      if (!said.reply.ok()) continue;
+      const auto residents = ListIn(said);
+      if (!residents.ok()) {
+        if (said.reply.http_status != 0) {
+          sites_.silence += " (" + residents.status().message() + ")";
+        }
+        continue;
+      }
       Site site;
       site.node = NodeOf(*said.engine, nodes);
-      for (const Json& one : ListIn(said)) {
+      for (const Json& one : *residents) {
         site.containers.push_back(ReadResident(one));
         site.projects.insert(ProjectOf(one));
       }
@@ -135,7 +145,7 @@ class Look {
   void AddImages(const Said& said) {
     Site* site = SiteOf(said);
     if (site == nullptr) return;
-    for (const Json& image : ListIn(said)) {
+    for (const Json& image : EntriesOf(said)) {
       site->images.push_back(TextIn(image, "Id"));
       for (const char* field : {"RepoTags", "RepoDigests"}) {
         const Json* names = FindField(image, field);
@@ -150,7 +160,7 @@ class Look {
   void AddNetworks(const Said& said) {
     Site* site = SiteOf(said);
     if (site == nullptr) return;
-    for (const Json& network : ListIn(said)) {
+    for (const Json& network : EntriesOf(said)) {
       if (TextIn(network, "Scope") != "local") continue;
       site->networks.insert({TextIn(network, "Name"), TextIn(network, "Id")});
       site->projects.insert(ProjectOf(network));
@@ -159,11 +169,8 @@ class Look {
 
   void AddVolumes(const Said& said) {
     Site* site = SiteOf(said);
-    if (site == nullptr || !said.reply.ok()) return;
-    const Json all = base::ParseJson(said.reply.body);
-    const Json* volumes = FindField(all, "Volumes");
-    if (volumes == nullptr) return;
-    for (const Json& volume : *volumes) {
+    if (site == nullptr) return;
+    for (const Json& volume : EntriesOf(said, "Name", "Volumes")) {
       site->volumes.insert(TextIn(volume, "Name"));
       site->projects.insert(ProjectOf(volume));
     }
@@ -187,10 +194,10 @@ class Look {
       for (const EnginePtr& engine : sites_.engines) {
         if (open.contains(engine.get())) asked.push_back(engine);
       }
-      const auto said =
-          AskAll(asked, [&open](const Engine& engine) {
-            return engine::Request::Get("/containers/" + open[&engine].back()->id + "/json");
-          }).get();
+      const auto said = AskAll(asked, [&open](const Engine& engine) {
+                          return engine::Request::Get(
+                              "/containers/" + engine::Escape(open[&engine].back()->id) + "/json");
+                        }).get();
       for (const Said& one : said) {
         auto& rest = open[one.engine.get()];
         if (one.reply.ok()) {
@@ -213,12 +220,13 @@ class Look {
 }  // namespace
 
 void ReadHostConfig(const Json& host, Resident* out) {
-  out->nano_cpus = NumberIn(host, "NanoCpus");
+  out->nano_cpus = AmountIn(host, "NanoCpus");
   const auto period = NumberIn(host, "CpuPeriod");
   if (out->nano_cpus == 0 && period > 0) {
-    out->nano_cpus = NumberIn(host, "CpuQuota") * 1'000'000'000 / period;
+    out->nano_cpus = std::min(AmountIn(host, "CpuQuota", kLargestQuota) * 1'000'000'000 / period,
+                              kLargestAmount);
   }
-  out->memory = NumberIn(host, "Memory");
+  out->memory = AmountIn(host, "Memory");
   const Json* bindings = FindField(host, "PortBindings");
   if (bindings == nullptr || !bindings->is_object() || !out->ports.empty()) return;
   for (const auto& [port, places] : bindings->items()) {

@@ -97,28 +97,35 @@ Result<Answer> Info(Api& api, const Request& request, const std::string&) {
 Result<Answer> NoneOfThem(Api&, const Request&, const std::string&) { return Whole("[]"); }
 
 // Clients ask for it before they create a service.
-Result<Answer> Distribution(Api& api, const Request& request, const std::string& image) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string digest,
-      api.registries->DigestOf(image, std::string(request.Header("x-registry-auth"))));
-  std::string json;
-  {
-    ObjectWriter out(json);
-    ObjectWriter(out.Key("Descriptor")).Text("digest", digest);
-    out.Key("Platforms") += "[]";
-  }
-  return Whole(std::move(json));
+Status Distribution(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string& image) {
+  const std::string login(exchange->request().Header("x-registry-auth"));
+  api.registries->DigestOf(image, login, [exchange](const Result<std::string>& digest) {
+    Respond(*exchange, [&digest]() -> Result<Answer> {
+      if (!digest.ok()) return digest.status();
+      std::string json;
+      {
+        ObjectWriter out(json);
+        ObjectWriter(out.Key("Descriptor")).Text("digest", *digest);
+        out.Key("Platforms") += "[]";
+      }
+      return Whole(std::move(json));
+    });
+  });
+  return Status::Ok();
 }
 
-Result<Answer> Login(Api& api, const Request& request, const std::string&) {
-  SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
+Status Login(Api& api, const std::shared_ptr<Exchange>& exchange, const std::string&) {
+  SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(exchange->request()));
   const auto login = registry::ParseServiceLogin(registry::EncodeBase64(base::WriteJson(body)));
-  if (!login.ok()) return Status(Code::kInvalidArgument, "the login cannot be read");
-  const Json* server = FindField(body, "serveraddress");
-  const bool named = server != nullptr && server->is_string();
-  SWARM_RETURN_IF_ERROR(api.registries->CheckLogin(
-      named ? server->get_ref<const std::string&>() : std::string(), *login));
-  return Whole(R"({"Status":"Login Succeeded","IdentityToken":""})");
+  if (!login.ok()) return {Code::kInvalidArgument, "the login cannot be read"};
+  api.registries->CheckLogin(TextIn(body, "serveraddress"), *login,
+                             [exchange](const Status& taken) {
+                               Respond(*exchange, [&taken]() -> Result<Answer> {
+                                 SWARM_RETURN_IF_ERROR(taken);
+                                 return Whole(R"({"Status":"Login Succeeded","IdentityToken":""})");
+                               });
+                             });
+  return Status::Ok();
 }
 
 // Without an engine there is nothing that takes up a disk.
@@ -128,17 +135,17 @@ Result<Answer> DiskUsage(Api& api, const Request& request, const std::string&) {
                 {"Containers", Json::array()},
                 {"Volumes", Json::array()},
                 {"BuildCache", Json::array()}};
-  SWARM_ASSIGN_OR_RETURN(const Json used, AskEverywhere(api.engines->Ready(), request));
+  SWARM_ASSIGN_OR_RETURN(const Json used, AskEverywhere(*api.engines, request));
   Join(used, &whole);
   return Whole(base::WriteJson(whole));
 }
 
-constexpr Route kOfSystem[] = {{"GET", "/_ping", "", Ping},
-                               {"GET", "/version", "", Version},
-                               {"GET", "/info", "", Info},
-                               {"GET", "/distribution/", "/json", Distribution},
-                               {"POST", "/auth", "", Login},
-                               {"GET", "/system/df", "", DiskUsage, nullptr, true},
+constexpr Route kOfSystem[] = {{"GET", "/_ping", "", Ping, nullptr, Waits::kForNothing},
+                               {"GET", "/version", "", Version, nullptr, Waits::kForNothing},
+                               {"GET", "/info", "", Info, nullptr, Waits::kForEngines},
+                               {"GET", "/distribution/", "/json", nullptr, Distribution},
+                               {"POST", "/auth", "", nullptr, Login},
+                               {"GET", "/system/df", "", DiskUsage, nullptr, Waits::kLong},
                                {"GET", "/containers/json", "", NoneOfThem},
                                {"GET", "/images/json", "", NoneOfThem},
                                {"GET", "/plugins", "", NoneOfThem}};

@@ -39,7 +39,10 @@ Result<Answer> ListTasks(Api& api, const Request& request, const std::string&) {
   wanted->set_up_to_date(filters.Has("_up-to-date"));
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Tasks>(api.manager, list));
   return All(
-      listed->tasks(), [](const auto&) { return true; },
+      listed->tasks(),
+      [&filters](const pb::Task& task) {
+        return filters.FitsLabels(task.service_annotations().labels());
+      },
       [](const pb::Task& task, std::string& json) { Append(task, kTaskShape, json); });
 }
 

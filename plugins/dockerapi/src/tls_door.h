@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "base/connection_limit.h"
 #include "relay.h"
 #include "swarm/status.h"
 #include "tls_files.h"
@@ -21,16 +22,17 @@ class TlsDoor final : public Closable, public std::enable_shared_from_this<TlsDo
  public:
   using Plain = boost::asio::local::stream_protocol::socket;
   struct Callbacks {
-    std::function<void(Plain client)> enter;
+    std::function<void(Plain client, const std::string& host)> enter;
     std::function<void(std::shared_ptr<Closable> open)> keep;
   };
 
   // `address`: "0.0.0.0:2376". The error names the setting that is wrong.
   static Result<std::shared_ptr<TlsDoor>> Open(boost::asio::io_context& io,
-                                               const std::string& address, const TlsFiles& files);
+                                               const std::string& address, const TlsFiles& files,
+                                               const Clock& clock, Logger logger);
 
-  TlsDoor(boost::asio::io_context& io, boost::asio::ssl::context context)
-      : io_(io), context_(std::move(context)), acceptor_(io) {}
+  TlsDoor(boost::asio::io_context& io, boost::asio::ssl::context context, const Clock& clock,
+          Logger logger);
 
   void Accept(Callbacks callbacks);
   void Close() override;
@@ -42,6 +44,7 @@ class TlsDoor final : public Closable, public std::enable_shared_from_this<TlsDo
   boost::asio::io_context& io_;
   boost::asio::ssl::context context_;
   boost::asio::ip::tcp::acceptor acceptor_;
+  base::ConnectionLimit handshakes_;
   Callbacks callbacks_;
 };
 

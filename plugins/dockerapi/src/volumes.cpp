@@ -44,13 +44,17 @@ Result<Answer> ListAll(Api& api, const Request& request, const std::string&) {
   SWARM_ASSIGN_OR_RETURN(const auto listed, List<Volumes>(api.manager, list));
   std::string all;
   const auto next = [&all]() -> std::string& { return all += all.empty() ? "" : ","; };
-  for (const pb::Volume& volume : listed->volumes()) WriteVolume(volume, next());
+  for (const pb::Volume& volume : listed->volumes()) {
+    if (filters.FitsLabels(volume.spec().annotations().labels())) WriteVolume(volume, next());
+  }
+  std::vector<std::string> failures;
   const auto local =
       AskAll(api.engines->Ready(), [&request](const Engine&) { return QuestionOf(request); }).get();
-  for (const auto& [engine, volume] : ObjectsOf(*api.engines, local, "Volumes")) {
+  for (const auto& [engine, volume] : ObjectsOf(*api.engines, local, "Volumes", &failures)) {
     next() += base::WriteJson(volume);
   }
-  return Whole(R"({"Volumes":[)" + all + R"(],"Warnings":null})");
+  return Whole(R"({"Volumes":[)" + all + R"(],"Warnings":)" +
+               (failures.empty() ? "null" : base::WriteJson(failures)) + "}");
 }
 
 Result<Answer> Inspect(Api& api, const Request& request, const std::string& name) {
@@ -115,17 +119,18 @@ Result<Answer> Remove(Api& api, const Request& request, const std::string& name)
 // The cluster's volumes are never removed for want of a user.
 Result<Answer> Prune(Api& api, const Request& request, const std::string&) {
   Json whole = {{"VolumesDeleted", Json::array()}, {"SpaceReclaimed", 0}};
-  SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(api.engines->Ready(), request));
+  SWARM_ASSIGN_OR_RETURN(const Json removed, AskEverywhere(*api.engines, request));
   Join(removed, &whole);
   return Whole(base::WriteJson(whole));
 }
 
-constexpr Route kOfVolumes[] = {{"GET", "/volumes", "", ListAll},
-                                {"POST", "/volumes/create", "", Create},
-                                {"POST", "/volumes/prune", "", Prune, nullptr, true},
-                                {"GET", "/volumes/", "", Inspect},
-                                {"PUT", "/volumes/", "", Update},
-                                {"DELETE", "/volumes/", "", Remove}};
+constexpr Route kOfVolumes[] = {
+    {"GET", "/volumes", "", ListAll, nullptr, Waits::kForEngines},
+    {"POST", "/volumes/create", "", Create, nullptr, Waits::kForEngines},
+    {"POST", "/volumes/prune", "", Prune, nullptr, Waits::kLong},
+    {"GET", "/volumes/", "", Inspect, nullptr, Waits::kForEngines},
+    {"PUT", "/volumes/", "", Update},
+    {"DELETE", "/volumes/", "", Remove, nullptr, Waits::kForEngines}};
 
 }  // namespace
 

@@ -1,6 +1,7 @@
 #include "json_message.h"
 
 #include <gtest/gtest.h>
+#include <limits>
 
 #include "manager.h"
 #include "shapes.h"
@@ -96,6 +97,17 @@ TEST(JsonMessageTest, ATimeThatIsNotKnownIsGosZero) {
   std::string json;
   Append(pb::Secret(), kSecretShape, json);
   EXPECT_EQ(Json::parse(json)["CreatedAt"], "0001-01-01T00:00:00Z");
+}
+
+TEST(JsonMessageTest, WhatOtherClientsStoredIsStillJson) {
+  pb::ServiceSpec spec;
+  spec.mutable_update()->set_max_failure_ratio(std::numeric_limits<float>::infinity());
+  auto* mount = spec.mutable_task()->mutable_container()->add_mounts();
+  mount->mutable_tmpfs_options()->set_options("exec,uid=1");
+  std::string json;
+  Append(spec, kServiceSpecShape, json);
+  EXPECT_TRUE(Json::parse(json, nullptr, false).is_object()) << json;
+  EXPECT_NE(json.find(R"([["exec"],["uid","1"]])"), std::string::npos) << json;
 }
 
 TEST(JsonMessageTest, SecretsAreReadAndNeverShown) {

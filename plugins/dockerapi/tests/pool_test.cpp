@@ -71,10 +71,7 @@ class PoolTest : public testing::Test {
     char name[] = "/tmp/dockerapi-pool.XXXXXX";
     folder_ = mkdtemp(name);
     server_ = std::make_unique<Server>(
-        *runtime_,
-        [this](const std::shared_ptr<Exchange>& exchange) {
-          workers_.Post([this, exchange] { Serve(*api_, exchange); });
-        },
+        *runtime_, [this](const std::shared_ptr<Exchange>& exchange) { Serve(*api_, exchange); },
         [this](const Request& request, std::function<void(Destination)> go) {
           guide_->Show(request, std::move(go));
         });
@@ -87,10 +84,7 @@ class PoolTest : public testing::Test {
     server_->Listen(listener);
   }
   ~PoolTest() override {
-    api_->engines->Close();
-    workers_.Stop();
-    api_->patient_workers.Stop();
-    api_->registries->Close();
+    api_->Close();
     server_->Stop();
     std::filesystem::remove_all(folder_);
   }
@@ -129,7 +123,6 @@ class PoolTest : public testing::Test {
   FakePool pool_;
   std::string folder_;
   std::unique_ptr<Runtime> runtime_ = MakeRuntime();
-  Workers workers_{*runtime_, 4};
   std::unique_ptr<Api> api_;
   std::unique_ptr<PoolGuide> guide_;
   std::unique_ptr<Server> server_;
@@ -170,6 +163,15 @@ TEST_F(PoolTest, ALostEngineIsNamedWhereAContainerIsNotFound) {
   pool_.engines.back().state = PooledEngine::State::kLost;
   EXPECT_THAT(Ask("POST", "/containers/web/exec").body,
               HasSubstr("No such container: web (" + db8_.address() + " does not answer)"));
+}
+
+TEST_F(PoolTest, AListIsAnErrorIfAllEnginesAreLost) {
+  for (PooledEngine& engine : pool_.engines) engine.state = PooledEngine::State::kLost;
+  for (const char* list : {"/containers/json", "/images/json", "/system/df"}) {
+    const http::Reply reply = Ask("GET", list);
+    EXPECT_EQ(reply.status, 503) << list;
+    EXPECT_THAT(reply.body, HasSubstr(db8_.address() + ": it does not answer"));
+  }
 }
 
 TEST_F(PoolTest, NamesLeadToTheirEngines) {

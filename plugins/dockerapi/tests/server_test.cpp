@@ -74,6 +74,7 @@ class ServerTest : public testing::Test {
       return;
     }
     if (request.path == "/dropped") return;
+    if (request.path == "/throws") throw std::runtime_error("a fault of the handler");
     if (request.path == "/large") {  // than a socket holds
       return exchange->Reply({200, std::string(16 << 20, 'x'), "text/plain", {}});
     }
@@ -118,6 +119,11 @@ TEST_F(ServerTest, ARequestThatIsTooLargeIsRefused) {
 
 TEST_F(ServerTest, ADroppedRequestClosesTheConnection) {
   EXPECT_EQ(Ask({"GET", "http://x/dropped", {}, "", ""}).status().code(), Code::kUnavailable);
+}
+
+TEST_F(ServerTest, AnExceptionEndsOnlyItsConnection) {
+  EXPECT_EQ(Ask({"GET", "http://x/throws", {}, "", ""}).status().code(), Code::kUnavailable);
+  EXPECT_EQ(Ask({"GET", "http://x/a", {}, "", ""})->status, 200);
 }
 
 // Whoever begins and does not go on, or reads nothing, is let go; others get their answers
