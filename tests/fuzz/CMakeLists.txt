@@ -2,8 +2,8 @@
 # (clang) the same functions are also libFuzzer targets.
 add_library(swarm_fuzz_compose STATIC compose_file.cpp)
 target_link_libraries(swarm_fuzz_compose PRIVATE swarm_ctl swarm_core_internal swarm_warnings)
-add_library(swarm_fuzz_dockerapi STATIC docker_request.cpp)
-target_link_libraries(swarm_fuzz_dockerapi PRIVATE dockerapi_lib swarm_warnings)
+add_library(swarm_fuzz_dockerapi STATIC docker_request.cpp docker_api.cpp)
+target_link_libraries(swarm_fuzz_dockerapi PRIVATE dockerapi_rig swarm_warnings)
 add_library(swarm_fuzz_images STATIC image_document.cpp)
 target_include_directories(swarm_fuzz_images PRIVATE ${CMAKE_SOURCE_DIR}/lib/images/src)
 target_link_libraries(swarm_fuzz_images PRIVATE swarm_image_store swarm_warnings)
@@ -14,13 +14,19 @@ target_link_libraries(swarm_fuzz_parsers PUBLIC swarm_core_internal swarm_pki sw
 swarm_add_test(fuzz_smoke_test LABEL fuzz SOURCES fuzz_smoke_test.cpp LINK swarm_fuzz_parsers)
 if(SWARM_FUZZERS)
   add_custom_target(fuzzer_suites)
-  foreach(parser yaml pem key_file token constraint wishes cron prometheus template generic message engine container_log
+  # These have much code behind them, and each input goes through sockets.
+  set(long_fuzzers docker_route engine_answer)
+  foreach(parser ${long_fuzzers} yaml pem key_file token constraint wishes cron prometheus template generic message engine container_log
       gossip http2 privileges registry compose docker_request image)
     add_executable(fuzz_${parser} fuzzer.cpp)
     target_compile_definitions(fuzz_${parser} PRIVATE SWARM_FUZZ_PARSER="${parser}")
     target_link_libraries(fuzz_${parser} PRIVATE swarm_fuzz_parsers -fsanitize=fuzzer)
     add_dependencies(fuzzer_suites fuzz_${parser})
-    add_test(NAME fuzz_${parser} COMMAND fuzz_${parser} -max_total_time=20)
+    set(seconds 20)
+    if(parser IN_LIST long_fuzzers)
+      set(seconds 120)
+    endif()
+    add_test(NAME fuzz_${parser} COMMAND fuzz_${parser} -max_total_time=${seconds} -timeout=100)
     set_tests_properties(fuzz_${parser} PROPERTIES LABELS fuzzer TIMEOUT 300)
   endforeach()
 endif()

@@ -12,6 +12,12 @@ namespace swarm::fuzz {
 void ComposeFile(std::string_view input);
 // Targets, filters and bodies of Docker's HTTP API.
 void DockerRequest(std::string_view input);
+// "METHOD target", a line break and a body, for the real routes. After "-" there are no engines.
+void DockerRoute(std::string_view input);
+std::vector<std::string> DockerRouteSeeds();
+// A byte that chooses a client's request, and what an engine answers to a call that it leads to.
+void EngineAnswer(std::string_view input);
+std::vector<std::string> EngineAnswerSeeds();
 // Indexes, manifests and configurations of images, and the lists in their archives.
 void ImageDocument(std::string_view input);
 std::vector<std::string> ImageDocumentSeeds();

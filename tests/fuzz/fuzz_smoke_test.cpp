@@ -37,6 +37,19 @@ std::string Mutate(const Parser& parser, std::mt19937_64& random) {
   return text;
 }
 
+// Where the JSON value that begins at `at` ends.
+std::size_t EndOfValue(const std::string& text, std::size_t at) {
+  bool in_string = false;
+  for (int depth = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"') in_string = !in_string;
+    if (in_string) continue;
+    depth += (c == '[' || c == '{') - (c == ']' || c == '}');
+    if (depth < 0 || (depth == 0 && c == ',')) break;
+  }
+  return at;
+}
+
 class FuzzSmokeTest : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(FuzzSmokeTest, ComesBackFromAnything) {
@@ -45,6 +58,20 @@ TEST_P(FuzzSmokeTest, ComesBackFromAnything) {
   std::mt19937_64 random(GetParam() + 1);
   for (const std::string& seed : parser.seeds) parser.run(seed);
   for (int i = 0; i < runs; ++i) parser.run(Mutate(parser, random));
+}
+
+// Changed bytes rarely leave JSON readable, so each value of each seed also gets every other type.
+TEST_P(FuzzSmokeTest, ComesBackFromOddJsonValues) {
+  const Parser& parser = Parsers()[GetParam()];
+  for (const std::string& seed : parser.seeds) {
+    for (std::size_t at = 2; at < seed.size(); ++at) {
+      if (seed[at - 1] != '[' && seed.compare(at - 2, 2, "\":") != 0) continue;
+      for (const char* odd : {"null", "true", "\"\"", "[[]]", "{\"\":{}}", "1e300",
+                              "9223372036854775807", "-9223372036854775808"}) {
+        parser.run(seed.substr(0, at) + odd + seed.substr(EndOfValue(seed, at)));
+      }
+    }
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Parsers, FuzzSmokeTest, ::testing::Range<std::size_t>(0, Parsers().size()),

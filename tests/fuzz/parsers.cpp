@@ -267,6 +267,8 @@ const std::vector<Parser>& Parsers() {
       {"image", ImageDocument, ImageDocumentSeeds()},
       {"http2", Http2, {Http2Bytes()}},
       {"gossip", Gossip, {GossipBytes(), std::string("\x00\x83\x08\x18\x40\x40\x60", 7)}},
+      {"docker_route", DockerRoute, DockerRouteSeeds()},
+      {"engine_answer", EngineAnswer, EngineAnswerSeeds()},
   };
   return parsers;
 }
