@@ -66,4 +66,5 @@ swarm_add_plugin(network-overlay
        network_overlay_switch swarm_base swarm_gossip_cluster swarm_privileges)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
+          tests/saved_tasks_test.cpp
   LINK network_overlay_lib swarm_core_internal)

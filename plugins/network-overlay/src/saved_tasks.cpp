@@ -14,6 +14,17 @@ constexpr const char* kMemberFile = "member";
 constexpr const char* kIngressFile = "ingress";
 constexpr const char* kNodeFile = "node";
 
+// The files are not encrypted, and networks need no registry login. Returns whether it had one.
+bool RemoveLogin(SavedTask* saved) {
+  pb::Task task;
+  if (!task.ParseFromString(saved->task()) || !task.spec().container().has_pull_options()) {
+    return false;
+  }
+  task.mutable_spec()->mutable_container()->clear_pull_options();
+  saved->set_task(task.SerializeAsString());
+  return true;
+}
+
 }  // namespace
 
 std::vector<SavedTask> SavedTasks::Load() {
@@ -24,12 +35,16 @@ std::vector<SavedTask> SavedTasks::Load() {
     if (!name.starts_with(kTaskPrefix) || name.ends_with(".new")) continue;
     const auto content = ReadFile(files_, folder_ + "/" + name);
     SavedTask task;
-    if (content.ok() && task.ParseFromString(*content)) out.push_back(std::move(task));
+    if (!content.ok() || !task.ParseFromString(*content)) continue;
+    // An older release has saved it.
+    if (RemoveLogin(&task)) (void)Write(name, task.SerializeAsString());
+    out.push_back(std::move(task));
   }
   return out;
 }
 
-Status SavedTasks::Save(const std::string& task_id, const SavedTask& task) {
+Status SavedTasks::Save(const std::string& task_id, SavedTask task) {
+  RemoveLogin(&task);
   return Write(std::string(kTaskPrefix) + task_id, task.SerializeAsString());
 }
 

@@ -21,7 +21,8 @@ class SavedTasks {
 
   // Damaged files are left out; their tasks are connected anew or end.
   std::vector<SavedTask> Load();
-  Status Save(const std::string& task_id, const SavedTask& task);
+  // Leaves out the task's registry login.
+  Status Save(const std::string& task_id, SavedTask task);
   void Forget(const std::string& task_id);
 
   // This node's name among the members at `address`; `fresh` if it had none there.
