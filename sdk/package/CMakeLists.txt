@@ -14,4 +14,5 @@ install(EXPORT swarmd FILE swarmdTargets.cmake NAMESPACE swarm:: DESTINATION ${p
   COMPONENT headers)
 install(DIRECTORY ../fakes ../conformance DESTINATION ${SWARMD_SDK_DIR} COMPONENT headers)
 
-swarm_add_test(sdk_test LABEL loader WAITS SOURCES tests/outside_test.cpp LINK swarm_core_internal)
+swarm_add_test(sdk_test LABEL loader WAITS TIMEOUT 1800 SOURCES tests/outside_test.cpp
+  LINK swarm_core_internal)

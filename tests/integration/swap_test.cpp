@@ -28,8 +28,9 @@ const std::string& OutsidePlugins() {
       step = Execute({"cmake", "-G", "Ninja", "-S", prefix + "/share/swarmd/templates/" + name,
                       "-B", build, "-DCMAKE_PREFIX_PATH=" + prefix, "-DCMAKE_BUILD_TYPE=Debug"});
       EXPECT_EQ(step.code, 0) << step.out << step.err;
-      step = Execute({"cmake", "--build", build});
-      EXPECT_EQ(step.code, 0) << step.out << step.err;
+      // Beside other suites, the compiler may need more than the minute that Execute allows.
+      Process compiler({"cmake", "--build", build}, build + ".log");
+      EXPECT_EQ(compiler.Wait(std::chrono::minutes(10)), 0) << ReadText(build + ".log");
       Execute({"mkdir", "-p", folder / "plugins"});
       Execute(
           {"find", build, "-name", "libswarm_*.so", "-exec", "cp", "{}", folder / "plugins", ";"});
