@@ -6,7 +6,8 @@ swarm_add_plugin(store
 if(SWARM_TESTS)
   swarm_add_test(store_tree_test LABEL unit SOURCES tests/tree_test.cpp LINK store_lib)
   swarm_add_test(store_memory_test LABEL unit
-    SOURCES tests/any_text_test.cpp tests/memory_test.cpp LINK store_lib swarm_fakes)
+    SOURCES tests/any_text_test.cpp tests/memory_test.cpp tests/large_steps_test.cpp
+    LINK store_lib swarm_fakes)
   swarm_add_test(store_threads_test LABEL unit TSAN
     SOURCES tests/threads_test.cpp LINK store_lib swarm_fakes swarm_core_internal)
   swarm_add_test(store_conformance_test LABEL conformance

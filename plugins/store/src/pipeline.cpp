@@ -35,6 +35,7 @@ SteadyTime Pipeline::TimeForNumbers() const { return numbers_ ? clock_.SteadyNow
 
 void Pipeline::Done(const JobPtr& job, Result<Index> outcome) {
   if (!job->done) return;
+  if (outcome.ok() && job->skipped) outcome = store_errors::Make(store_errors::kTooLarge);
   UpdateDone done = std::exchange(job->done, nullptr);
   done(std::move(outcome));
 }
@@ -128,9 +129,11 @@ void Pipeline::RunUpdate(const JobPtr& job, Run& run) {
 bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
   StoreTransaction tx = Begin(run);
   std::string changes;
-  std::size_t encoded = 0;
   bool more = true;
-  while (more && encoded < kBatchChanges && changes.size() < kBatchBytes) {
+  std::vector<Event> overflow;  // of a step that did not fit into this part
+  while (more && tx.events().size() < kBatchChanges && changes.size() < kBatchBytes) {
+    const std::size_t events_before = tx.events().size();
+    const std::size_t bytes_before = changes.size();
     Result<bool> step = job->step(tx);
     if (!step.ok()) {
       tx.RollBack();
@@ -138,14 +141,42 @@ bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
       return false;
     }
     more = *step;
-    for (; encoded < tx.events().size(); ++encoded) AppendChange(tx.events()[encoded], changes);
+    for (std::size_t i = events_before; i < tx.events().size(); ++i) {
+      AppendChange(tx.events()[i], changes);
+    }
+    if (changes.size() <= kMaxEntryBytes) continue;
+    // A step cannot run twice, so its changes move to a part of their own.
+    overflow = tx.RollBack(events_before);
+    if (const std::size_t bytes = changes.size() - bytes_before; bytes > kMaxEntryBytes) {
+      SkipStep(*job, overflow.back(), bytes);
+      overflow.clear();
+    }
+    changes.resize(bytes_before);
+    break;
   }
-  if (encoded == 0) {
+  if (!changes.empty()) {
+    Launch(job, tx, run, std::move(changes), !more && overflow.empty());
+  } else if (!more) {
     Answer(job, Status::Ok());
-  } else {
-    Launch(job, tx, run, std::move(changes), !more);
+  }
+  if (!overflow.empty()) {
+    StoreTransaction next = Begin(run);
+    next.Redo(overflow);
+    Launch(job, next, run, EncodeChanges(next.events()), !more);
   }
   return more && !job->failed;
+}
+
+void Pipeline::SkipStep(Job& job, const Event& change, std::size_t bytes) const {
+  // One line for each batch is enough: its tasks are mostly of one service.
+  if (std::exchange(job.skipped, true)) return;
+  const ObjectPtr object = change.task ? ToObject(change.task) : ToObject(change.object);
+  logger_.Warn(
+      "a change is too large for the log and is left out; remove the object or its service",
+      {{"kind", std::string(TableName(change.table))},
+       {"id", std::string(IdOf(change.table, object.get()))},
+       {"bytes", std::to_string(bytes)},
+       {"limit", std::to_string(kMaxEntryBytes)}});
 }
 
 void Pipeline::Launch(const JobPtr& job, StoreTransaction& tx, Run& run, std::string changes,

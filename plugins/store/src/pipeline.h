@@ -28,10 +28,11 @@ namespace swarm::store {
 // An update or a batch, from its call to its answer.
 struct Job {
   LeaderEpoch epoch;
-  TransactionFn fn;     // an update; or
-  BatchStep step;       // a batch
-  UpdateDone done;      // null once answered
-  bool failed = false;  // a batch that lost a part: takes no more steps
+  TransactionFn fn;      // an update; or
+  BatchStep step;        // a batch
+  UpdateDone done;       // null once answered
+  bool failed = false;   // a batch that lost a part: takes no more steps
+  bool skipped = false;  // a batch with a step that was too large: goes on, but ends with an error
 };
 using JobPtr = std::shared_ptr<Job>;
 
@@ -109,6 +110,7 @@ class Pipeline {
   void RunUpdate(const JobPtr& job, Run& run);
   // Whether there are more parts.
   bool RunBatchPart(const JobPtr& job, Run& run);
+  void SkipStep(Job& job, const Event& change, std::size_t bytes) const;
   StoreTransaction Begin(Run& run) const;
   void Launch(const JobPtr& job, StoreTransaction& tx, Run& run, std::string changes,
               bool last_part);

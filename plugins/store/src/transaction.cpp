@@ -128,8 +128,10 @@ ObjectPtr StoreTransaction::Stamped(Table table, std::shared_ptr<void> object) c
   return object;
 }
 
-void StoreTransaction::RollBack() {
-  for (const Event& event : events_ | std::views::reverse) {
+std::vector<Event> StoreTransaction::RollBack(std::size_t kept) {
+  std::vector<Event> undone(events_.begin() + static_cast<std::ptrdiff_t>(kept), events_.end());
+  events_.resize(kept);
+  for (const Event& event : undone | std::views::reverse) {
     ObjectPtr before = event.change == Change::kRemove ? ObjectOf(event) : OldObjectOf(event);
     if (before) {
       draft_.Put(event.table, std::move(before));
@@ -137,7 +139,21 @@ void StoreTransaction::RollBack() {
       draft_.Erase(event.table, IdOf(event.table, ObjectOf(event).get()));
     }
   }
-  events_.clear();
+  return undone;
+}
+
+void StoreTransaction::Redo(const std::vector<Event>& events) {
+  // Own copies the objects, because the events still have them.
+  for (const Event& event : events) {
+    if (event.change == Change::kRemove) {
+      Discard(event.table, IdOf(event.table, ObjectOf(event).get()));
+    } else if (event.table == Table::kTask) {
+      Restore(event.table, Stamped(event.table, Own(std::const_pointer_cast<Task>(event.task))));
+    } else {
+      Restore(event.table,
+              Stamped(event.table, Own(std::const_pointer_cast<Message>(event.object))));
+    }
+  }
 }
 
 void StoreTransaction::Record(Table table, Change change, const ObjectPtr& object,

@@ -40,8 +40,10 @@ class StoreTransaction final : public RootReader<Transaction> {
   std::vector<Event> TakeEvents() { return std::move(events_); }
   // What it gave the objects as their version.
   std::uint64_t version() const { return stamp_ ? stamp_->version : 0; }
-  // Makes everything as it was before the transaction, which may go on.
-  void RollBack();
+  // Undoes all changes but the first `kept`, and returns their events. The transaction may go on.
+  std::vector<Event> RollBack(std::size_t kept = 0);
+  // Makes the changes that another transaction has just rolled back, with the stamp of this one.
+  void Redo(const std::vector<Event>& events);
 
  private:
   Status CheckCreate(Table table, const void* object) const;
