@@ -18,6 +18,8 @@ constexpr Duration kFullPause = milliseconds(250);
 constexpr Duration kSnapshotPause = std::chrono::seconds(1);
 // Memory for the entries of a member that is alone.
 constexpr std::uint64_t kLoneBytes = 4 << 20;
+// Entries of this size in all make a snapshot due, however few they are.
+constexpr std::uint64_t kSnapshotAfterBytes = 128 << 20;
 
 bool NeedsDisk(const Ready& batch) { return batch.must_sync || batch.snapshot != nullptr; }
 
@@ -290,6 +292,7 @@ void MemberDisk::OnLogWritten(std::vector<Ready> batches) {
 
 void MemberDisk::Applied(const Entry& entry, const consensus::Membership& group) {
   applied_ = entry.index;
+  bytes_since_snapshot_ += PayloadBytes(entry);
   if (IsConfChange(entry) || groups_.rbegin()->second.term != entry.term) {
     groups_[entry.index] = {entry.term, group};
   }
@@ -329,7 +332,9 @@ bool MemberDisk::MissesSnapshot() const {
 
 void MemberDisk::SnapshotIfDue() {
   if (snapshotting_ || stopping_ || applied_ < next_snapshot_try_) return;
-  const bool due = rules_.interval > 0 && applied_ - snapshot_index_ >= rules_.interval;
+  // A large store waits for more, so that snapshots do not cost more than the log.
+  const bool large = bytes_since_snapshot_ >= std::max(kSnapshotAfterBytes, 2 * snapshot_bytes_);
+  const bool due = rules_.interval > 0 && (large || applied_ - snapshot_index_ >= rules_.interval);
   if (!due && !MissesSnapshot() && !rotation_.NeedsSnapshot(applied_)) return;
   snapshotting_ = true;
   // The store may answer after this object is gone.
@@ -348,6 +353,8 @@ void MemberDisk::OnCaptured(Result<StoreImage> image) {
   snapshot.mark = {image->index, group.term};
   for (const std::uint64_t id : group.members.voters) snapshot.voters.push_back(RaftId(id));
   snapshot.head = consensus::SnapshotHead(group.members, image->data.size());
+  bytes_since_snapshot_ = 0;
+  snapshot_bytes_ = image->data.size();
   snapshot.keep = rotation_.NeedsSnapshot(image->index) ? 0 : rules_.keep_old;
   RunOn(*disk_, &MemberDisk::MarkSnapshot, std::move(snapshot), std::move(image->data));
 }

@@ -193,6 +193,8 @@ class MemberDisk {
 
   consensus::SnapshotRules rules_;
   Index snapshot_index_;
+  std::uint64_t bytes_since_snapshot_ = 0;  // of the entries that were applied
+  std::uint64_t snapshot_bytes_ = 0;        // of the last one that this member made
   Index next_snapshot_try_;
   bool snapshotting_ = false;
   std::unique_ptr<Timer> snapshot_retry_;

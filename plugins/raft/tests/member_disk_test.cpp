@@ -395,5 +395,25 @@ TEST(MemberDiskTest, ARotationGoesOnAfterAPowerCut) {
   EXPECT_GT(unfinished, 0);
 }
 
+TEST(MemberDiskTest, LargeEntriesMakeASnapshotDueBeforeTheInterval) {
+  TestMember member;
+  member.options.snapshot_interval = 10'000;
+  ASSERT_EQ(member.Start(), Status::Ok());
+  const auto apply_and_write = [&member](int mebibytes) {
+    const Entry large{kTerm, member.written, EntryType::kNormal,
+                      MakePayload(std::string(1 << 20, 'x'))};
+    for (int i = 0; i < mebibytes; ++i) member.disk().Applied(large, member.found.membership);
+    member.Add(10);
+    member.Settle();
+  };
+  apply_and_write(127);
+  EXPECT_EQ(member.disk().entries().FirstIndex(), Index(1));
+  apply_and_write(1);
+  const Index first = member.disk().entries().FirstIndex();
+  EXPECT_GT(first, Index(10));
+  apply_and_write(100);
+  EXPECT_EQ(member.disk().entries().FirstIndex(), first);
+}
+
 }  // namespace
 }  // namespace swarm::raft
