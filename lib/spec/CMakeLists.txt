@@ -3,10 +3,13 @@
 swarm_add_library(swarm_spec
   SOURCES src/defaults.cpp src/payload_version.cpp src/up_to_date.cpp src/version.cpp src/warnings.cpp
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
+          src/limits.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
 target_link_libraries(swarm_spec PRIVATE swarm_component swarm_consensus swarm_registry)
 # Only those who use logins get the registry's code into their programs.
 swarm_compile_alone(swarm_spec src/logins.cpp)
+# The allocator needs only this.
+swarm_compile_alone(swarm_spec src/limits.cpp)
 # Workers need only these.
 swarm_compile_apart(swarm_spec src/generic_resources.cpp src/tmpfs.cpp)
 swarm_add_test(spec_test LABEL unit

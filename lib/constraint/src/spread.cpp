@@ -1,5 +1,6 @@
 #include "constraint/spread.h"
 
+#include <algorithm>
 #include <string_view>
 
 namespace swarm::constraint {
@@ -28,8 +29,8 @@ std::string LabelOf(const Labels& labels, std::string_view key) {
 
 std::vector<std::string> SpreadPathOf(const pb::Placement& placement, const pb::Node& node) {
   std::vector<std::string> path;
-  for (const auto& preference : placement.preferences()) {
-    const std::string_view by = preference.spread().spread_descriptor();
+  for (int i = 0; i < std::min(placement.preferences_size(), kMaxPreferences); ++i) {
+    const std::string_view by = placement.preferences(i).spread().spread_descriptor();
     if (StartsWithNoCase(by, kNodeLabels)) {
       path.push_back(LabelOf(node.spec().annotations().labels(), by.substr(kNodeLabels.size())));
     } else if (StartsWithNoCase(by, kEngineLabels)) {

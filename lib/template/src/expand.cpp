@@ -11,9 +11,11 @@ Status ExpandInPlace(Expander& expander, std::string* text) {
   return {};
 }
 
-// SwarmKit's words: the whole text tells which of many it is.
+// These are SwarmKit's words. The start of the text tells which of many it is.
 std::string Expanding(std::string_view what, std::string_view text) {
-  return "expanding " + std::string(what) + " " + gotext::Quote(text);
+  constexpr std::size_t kQuotedBytes = 200;
+  return "expanding " + std::string(what) + " " + gotext::Quote(text.substr(0, kQuotedBytes)) +
+         (text.size() > kQuotedBytes ? "..." : "");
 }
 
 template <class Map>

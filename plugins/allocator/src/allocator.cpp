@@ -8,6 +8,7 @@
 
 #include "component/nodes.h"
 #include "round.h"
+#include "service/limits.h"
 #include "swarm/times.h"
 
 namespace swarm::allocator {
@@ -43,6 +44,44 @@ bool SameList(const google::protobuf::RepeatedPtrField<pb::NetworkAttachment>& a
               const std::vector<pb::NetworkAttachment>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](const auto& x, const auto& y) { return MessageDifferencer::Equals(x, y); });
+}
+
+bool Fits(const pb::Service& service, const pb::Endpoint& endpoint) {
+  constexpr std::size_t kFramingBytes = 1024;
+  return service.ByteSizeLong() - service.endpoint().ByteSizeLong() + endpoint.ByteSizeLong() <
+         kMaxEntryBytes - kFramingBytes;
+}
+
+Status CheckSize(const Task& task, const std::shared_ptr<const pb::Endpoint>& endpoint,
+                 const std::vector<pb::NetworkAttachment>& networks) {
+  if (!endpoint && networks.empty()) return Status::Ok();
+  Task allocated = task;
+  if (endpoint) allocated.endpoint = endpoint;
+  std::size_t bytes = services::TaskBytes(allocated);
+  for (const pb::NetworkAttachment& network : networks) bytes += network.ByteSizeLong();
+  return services::CheckStoredTaskBytes(bytes);
+}
+
+// A node has a copy of each of its networks, and its state cannot be written once it is too large.
+// Returns the id of a network that was dropped from `ids`, or "".
+std::string DropLargestNetworks(const Reader& reader, std::set<std::string>* ids) {
+  constexpr std::size_t kMaxNetworkBytesOfNode = std::size_t{1} << 20;
+  constexpr std::size_t kAddressBytes = 64;
+  std::vector<std::pair<std::size_t, std::string>> by_size;
+  std::size_t total = 0;
+  for (const std::string& id : *ids) {
+    const auto network = reader.Get<pb::Network>(id);
+    by_size.emplace_back(network ? network->ByteSizeLong() + kAddressBytes : 0, id);
+    total += by_size.back().first;
+  }
+  std::sort(by_size.begin(), by_size.end());
+  std::string dropped;
+  for (; total > kMaxNetworkBytesOfNode; by_size.pop_back()) {
+    total -= by_size.back().first;
+    dropped = by_size.back().second;
+    ids->erase(dropped);
+  }
+  return dropped;
 }
 
 }  // namespace
@@ -192,7 +231,6 @@ void Allocator::OnService(const Event& event) {
   if (event.change == Change::kRemove) {
     services_.erase(service.id());
     waiting_services_.erase(service.id());
-    waiting_tasks_.erase(service.id());
     freed_ = ledger_.FreeService(service.id()) || freed_;
     return;
   }
@@ -220,10 +258,7 @@ void Allocator::OnTask(const Event& event) {
   const bool gone = event.change == Change::kRemove;
   if (gone || IsTerminal(task.status.state)) {
     tasks_.erase(task.id);
-    if (gone) {
-      const auto waiting = waiting_tasks_.find(task.service_id);
-      if (waiting != waiting_tasks_.end()) waiting->second.erase(task.id);
-    }
+    StopWaiting(task);
     freed_ = ledger_.FreeTask(task.id) || freed_;
     nodes_.merge(usage_.Remove(task.id));
     return;
@@ -242,14 +277,21 @@ void Allocator::WakeAll() {
   for (auto& [id, why] : std::exchange(waiting_services_, {})) services_.insert(id);
   nodes_.merge(waiting_nodes_);
   waiting_nodes_.clear();
-  for (auto& [service, tasks] : std::exchange(waiting_tasks_, {})) tasks_.merge(tasks);
+  for (const auto& [group, tasks] : waiting_tasks_) woken_.insert(group);
 }
 
 void Allocator::WakeTasksOf(const std::string& service_id) {
-  const auto found = waiting_tasks_.find(service_id);
+  for (auto found = waiting_tasks_.lower_bound({service_id, 0});
+       found != waiting_tasks_.end() && found->first.first == service_id; ++found) {
+    woken_.insert(found->first);
+  }
+}
+
+void Allocator::StopWaiting(const Task& task) {
+  const auto found = waiting_tasks_.find(GroupOf(task));
   if (found == waiting_tasks_.end()) return;
-  tasks_.merge(found->second);
-  waiting_tasks_.erase(found);
+  found->second.erase(task.id);
+  if (found->second.empty()) waiting_tasks_.erase(found);
 }
 
 // What failed for a reason that no event tells the end of.
@@ -265,7 +307,8 @@ void Allocator::Pump() {
   if (busy_) return;
   freed_ = ledger_.TakeFreed() || freed_;
   if (std::exchange(freed_, false)) WakeAll();
-  if (networks_.empty() && services_.empty() && nodes_.empty() && tasks_.empty()) return;
+  if (networks_.empty() && services_.empty() && nodes_.empty() && tasks_.empty() && woken_.empty())
+    return;
   auto round = std::make_shared<Round>();
   round->now = ToTaskTime(context_.Now());
   const ViewPtr view = context_.Read();
@@ -309,6 +352,13 @@ void Allocator::AllocateServices(const ViewPtr& view, Round* round) {
       waiting_services_.insert_or_assign(id, endpoint.status());
       continue;
     }
+    if (*endpoint && !Fits(*service, **endpoint)) {
+      waiting_services_.insert_or_assign(
+          id, Status(Code::kInvalidArgument,
+                     "the service is too large to be stored with its ports and addresses; create "
+                     "it anew with its large values in configs, or with fewer ports"));
+      continue;
+    }
     waiting_services_.erase(id);
     if (!*endpoint) continue;
     auto shared = std::make_shared<const pb::Endpoint>(**std::move(endpoint));
@@ -328,6 +378,12 @@ void Allocator::AllocateNodes(const ViewPtr& view, Round* round) {
     // Attachments that another maker of manager gave are kept.
     if (ingress && (CanOverlay(*node) || node->attachments_size() > 0))
       needed.insert(ingress->id());
+    if (const std::string left_out = DropLargestNetworks(*view, &needed); !left_out.empty()) {
+      context_.logger().Warn(
+          "a node has no room for another network, so tasks cannot start on it there; use fewer "
+          "networks on the node, or give them fewer labels",
+          {{"node.id", id}, {"network.id", left_out}});
+    }
     const std::size_t had = short_of.size();
     auto attachments = ledger_.Node(*node, needed, *view, &short_of);
     if (short_of.size() > had) waiting_nodes_.insert(id);
@@ -343,18 +399,38 @@ void Allocator::AllocateNodes(const ViewPtr& view, Round* round) {
 
 void Allocator::AllocateTasks(const ViewPtr& view, Round* round) {
   for (const std::string& id : std::exchange(tasks_, {})) {
+    if (const TaskPtr task = view->GetTask(id)) AllocateTask(view, task, round);
+  }
+  for (const TaskGroup& group : std::exchange(woken_, {})) RetryGroup(view, group, round);
+}
+
+// Every address that becomes free wakes all groups, and one may have 100,000 tasks on a full
+// network. If one of them gets no further, the others would not either.
+void Allocator::RetryGroup(const ViewPtr& view, const TaskGroup& group, Round* round) {
+  // Attachments have no service, and each needs something else.
+  const bool alike = !group.first.empty();
+  for (std::string id;;) {
+    const auto waiting = waiting_tasks_.find(group);
+    if (waiting == waiting_tasks_.end()) return;
+    const auto next = waiting->second.upper_bound(id);
+    if (next == waiting->second.end()) return;
+    id = *next;
     const TaskPtr task = view->GetTask(id);
-    if (task && IsWanted(*task)) AllocateTask(view, task, round);
-    if (task && IsGivenUp(*task)) round->tasks.push_back({id, nullptr, {}, ""});
+    if (task && !AllocateTask(view, task, round) && alike) return;
   }
 }
 
-void Allocator::AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round) {
-  Status status = GiveTask(view, task, round);
-  if (status.ok()) return;
-  waiting_tasks_[task->service_id].insert(task->id);
-  if (task->status.err == status.message()) return;
+bool Allocator::AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round) {
+  if (IsGivenUp(*task)) round->tasks.push_back({task->id, nullptr, {}, ""});
+  const Status status = IsWanted(*task) ? GiveTask(view, task, round) : Status::Ok();
+  if (status.ok()) {
+    StopWaiting(*task);
+    return true;
+  }
+  waiting_tasks_[GroupOf(*task)].insert(task->id);
+  if (task->status.err == status.message()) return false;
   round->tasks.push_back({task->id, nullptr, {}, status.message()});
+  return true;
 }
 
 Status Allocator::GiveTask(const ViewPtr& view, const TaskPtr& task, Round* round) {
@@ -388,6 +464,10 @@ Status Allocator::GiveTask(const ViewPtr& view, const TaskPtr& task, Round* roun
     change.endpoint = settled->second.endpoint;
   }
   SWARM_ASSIGN_OR_RETURN(change.networks, ledger_.Task(*task, service, *view));
+  if (const Status size = CheckSize(*task, change.endpoint, change.networks); !size.ok()) {
+    ledger_.FreeTask(task->id);
+    return size;
+  }
   round->tasks.push_back(std::move(change));
   return Status::Ok();
 }
@@ -412,11 +492,16 @@ void Allocator::Undo(const Round& round, const Status& why) {
     ledger_.FreeNetwork(network->id());
     waiting_networks_.insert(network->id());
   }
-  for (const auto& change : round.services) waiting_services_.emplace(change.id, why);
+  for (const auto& change : round.services) {
+    // The failure may have been that of another object.
+    const ServicePtr stored = view->Get<pb::Service>(change.id);
+    if (stored && MessageDifferencer::Equals(stored->endpoint(), *change.endpoint)) continue;
+    waiting_services_.emplace(change.id, why);
+  }
   for (const auto& change : round.nodes) waiting_nodes_.insert(change.id);
   for (const auto& change : round.tasks) {
-    if (const TaskPtr task = view->GetTask(change.id)) {
-      waiting_tasks_[task->service_id].insert(change.id);
+    if (const TaskPtr task = view->GetTask(change.id); task && task->status.state < pb::PENDING) {
+      waiting_tasks_[GroupOf(*task)].insert(change.id);
     }
   }
 }

@@ -6,10 +6,12 @@
 // an earlier one.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "ledger.h"
 #include "node_usage.h"
@@ -29,6 +31,9 @@ class Allocator final : public ComponentLogic {
 
  private:
   struct Round;  // what is to be written at once
+  // A service's id and a version of its specification. The tasks of a group need the same.
+  using TaskGroup = std::pair<std::string, std::uint64_t>;
+  static TaskGroup GroupOf(const Task& task) { return {task.service_id, task.spec_version}; }
 
   void Restore(const Reader& reader);
   void ReadPools(const Reader& reader);
@@ -49,7 +54,10 @@ class Allocator final : public ComponentLogic {
   void AllocateServices(const ViewPtr& view, Round* round);
   void AllocateNodes(const ViewPtr& view, Round* round);
   void AllocateTasks(const ViewPtr& view, Round* round);
-  void AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round);
+  void RetryGroup(const ViewPtr& view, const TaskGroup& group, Round* round);
+  // Returns false if the task goes on waiting for the reason that it shows already.
+  bool AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round);
+  void StopWaiting(const Task& task);
   // What the task waits for; empty when it waits for nothing any more.
   Status GiveTask(const ViewPtr& view, const TaskPtr& task, Round* round);
   void Write(std::shared_ptr<Round> round);
@@ -69,8 +77,9 @@ class Allocator final : public ComponentLogic {
   std::set<std::string> waiting_networks_;
   std::map<std::string, Status> waiting_services_;  // and why
   std::set<std::string> waiting_nodes_;
-  std::map<std::string, std::set<std::string>> waiting_tasks_;  // by service
-  bool freed_ = false;  // something that others may wait for
+  std::map<TaskGroup, std::set<std::string>> waiting_tasks_;
+  std::set<TaskGroup> woken_;  // their waiting tasks are to be looked at
+  bool freed_ = false;         // something that others may wait for
   bool busy_ = false;
   std::unique_ptr<Timer> retry_;
 };

@@ -22,6 +22,8 @@ constexpr std::uint32_t kFirstVxlanId = 4096;
 constexpr std::uint32_t kLastVxlanId = (1 << 24) - 1;
 // Of default subnets looked at in one pool.
 constexpr int kMostDefaultBits = 24;
+// Each subnet is compared with all others. The control API accepts fewer, but a peer accepts any.
+constexpr int kMaxSubnets = 256;
 
 std::string Lower(std::string text) {
   for (char& c : text) {
@@ -63,6 +65,12 @@ Status CheckIpamDriver(const pb::Network& network) {
   const std::string& name = network.spec().ipam().driver().name();
   if (name.empty() || Lower(name) == "default") return Status::Ok();
   return Wrong("its IPAM driver " + name + " is a plugin, which only an engine has");
+}
+
+Status CheckSubnetCount(const pb::IPAMOptions& ipam) {
+  if (ipam.configs_size() <= kMaxSubnets) return Status::Ok();
+  return Wrong("it has " + std::to_string(ipam.configs_size()) + " subnets, and the limit is " +
+               std::to_string(kMaxSubnets) + "; create it anew with fewer");
 }
 
 std::uint64_t CountOf(const Subnet& pool, int prefix) {
@@ -136,7 +144,9 @@ Status Networks::Restore(const pb::Network& network) {
   // A plugin that makes its networks node by node gives no addresses either.
   state.local = IsNodeLocal(network) || network.ipam().configs().empty();
   if (!state.local) {
-    for (pb::IPAMConfig config : network.ipam().configs()) {
+    wrong = CheckSubnetCount(network.ipam());
+    for (int i = 0; i < std::min(network.ipam().configs_size(), kMaxSubnets); ++i) {
+      pb::IPAMConfig config = network.ipam().configs(i);
       const Status pool = TakePool(&config, true, &state);
       if (!pool.ok()) wrong = pool;
     }
@@ -173,6 +183,7 @@ void Networks::FreeGateways(State* state) {
 Status Networks::TakePools(const pb::Network& network, pb::IPAMOptions* ipam, State* state) const {
   SWARM_RETURN_IF_ERROR(CheckIpamDriver(network));
   const pb::IPAMOptions& from = network.has_ipam() ? network.ipam() : network.spec().ipam();
+  SWARM_RETURN_IF_ERROR(CheckSubnetCount(from));
   const pb::Driver& driver = network.spec().ipam().driver();
   pb::IPAMOptions out;
   out.mutable_driver()->set_name(driver.name().empty() ? "default" : driver.name());
@@ -278,6 +289,10 @@ Result<Subnet> Networks::PickSubnet(const std::optional<Subnet>& like, const Sta
       const Pool* taken = FindPool(
           state, [&candidate](const Pool& other) { return other.subnet.Overlaps(candidate); });
       if (!taken) return candidate;
+      // A large subnet may cover millions of the next candidates.
+      const Bits last = taken->subnet.base.value + taken->subnet.last();
+      const Bits covered = (last - candidate.base.value) >> (pool.width() - prefix);
+      tried += static_cast<std::uint64_t>(std::min<Bits>(covered, count - 1 - number));
       break;
     }
   }

@@ -1,6 +1,9 @@
 #include "ports.h"
 
 #include <algorithm>
+#include <list>
+#include <map>
+#include <tuple>
 #include <utility>
 
 namespace swarm::allocator {
@@ -26,24 +29,28 @@ class Leftovers {
     const auto& ports = service.endpoint().ports();
     if (ports.size() != service.spec().endpoint().ports().size()) return;
     for (const auto& port : ports) {
-      if (IsIngressPort(port)) ports_.push_back(port);
+      if (IsIngressPort(port)) numbers_[TargetOf(port)].push_back(port.published_port());
     }
   }
   // The number of one that serves the same target, if any; each is given once.
   std::uint32_t Claim(const pb::PortConfig& wanted) {
-    for (auto port = ports_.begin(); port != ports_.end(); ++port) {
-      const bool number_fits =
-          wanted.published_port() == 0 || wanted.published_port() == port->published_port();
-      if (!SameTarget(*port, wanted) || !number_fits) continue;
-      const std::uint32_t number = port->published_port();
-      ports_.erase(port);
-      return number;
-    }
-    return 0;
+    auto& numbers = numbers_[TargetOf(wanted)];
+    const auto found = wanted.published_port() == 0
+                           ? numbers.begin()
+                           : std::find(numbers.begin(), numbers.end(), wanted.published_port());
+    if (found == numbers.end()) return 0;
+    const std::uint32_t number = *found;
+    numbers.erase(found);
+    return number;
   }
 
  private:
-  std::vector<pb::PortConfig> ports_;
+  using Target = std::tuple<std::string, int, std::uint32_t>;
+  static Target TargetOf(const pb::PortConfig& port) {
+    return {port.name(), port.protocol(), port.target_port()};
+  }
+
+  std::map<Target, std::list<std::uint32_t>> numbers_;
 };
 
 // Host and named ports in the spec's order, then those whose number is the cluster's choice.

@@ -406,5 +406,32 @@ TEST(NodeUsageTest, AReportThatChangesNoNetworkMarksNoNode) {
   EXPECT_TRUE(usage.NetworksOf("n2").empty());
 }
 
+TEST_F(AllocatorTest, ATaskThatWouldBeTooLargeWithItsNetworkSaysSo) {
+  AddNetwork("large", [](pb::Network& network) {
+    (*network.mutable_spec()->mutable_annotations()->mutable_labels())["a"].assign(1'550'000, 'x');
+  });
+  AddNetwork("small");
+  AddOn("a", "large");
+  AddOn("b", "small");
+  AddTaskOn("a1", "a", "large");
+  AddTaskOn("b1", "b", "small");
+  Start();
+  EXPECT_EQ(world_.GetTask("a1")->status.state, pb::NEW);
+  EXPECT_NE(world_.GetTask("a1")->status.err.find("the limit is 1540096"), std::string::npos);
+  EXPECT_EQ(world_.GetTask("b1")->status.state, pb::PENDING);
+}
+
+TEST_F(AllocatorTest, TheSearchForASubnetStepsOverALargeOne) {
+  const auto with = [](const std::string& subnet) {
+    return [subnet](pb::Network& n) {
+      n.mutable_spec()->mutable_ipam()->add_configs()->set_subnet(subnet);
+    };
+  };
+  Start();
+  AddNetwork("half", with("10.0.0.0/9"));
+  AddNetwork("tiny", with("0.0.0.0/29"));
+  EXPECT_EQ(Network("tiny")->ipam().configs(0).subnet(), "10.128.0.0/29");
+}
+
 }  // namespace
 }  // namespace swarm::allocator

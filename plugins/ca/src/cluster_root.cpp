@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "swarm/times.h"
+
 namespace swarm::ca {
 
 Result<pki::RootCa> RootOf(const pb::RootCA& root, WallTime now) {
@@ -18,8 +20,7 @@ Result<pki::RootCa> RootOf(const pb::RootCA& root, WallTime now) {
 }
 
 Duration ExpiryOf(const pb::Cluster& cluster) {
-  const auto& expiry = cluster.spec().ca_config().node_cert_expiry();
-  return std::chrono::seconds(expiry.seconds()) + std::chrono::nanoseconds(expiry.nanos());
+  return ToDuration(cluster.spec().ca_config().node_cert_expiry());
 }
 
 Result<std::string> SignManager(const pb::Cluster& cluster, const std::string& node_id,

@@ -1,5 +1,6 @@
 #include "enforcer.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -110,8 +111,8 @@ class Leftover {
     if (wanted.memory_bytes() > memory_ || wanted.nano_cpus() > cpu_ || !HasAssigned(task)) {
       return false;
     }
-    memory_ -= wanted.memory_bytes();
-    cpu_ -= wanted.nano_cpus();
+    memory_ -= std::max<std::int64_t>(wanted.memory_bytes(), 0);
+    cpu_ -= std::max<std::int64_t>(wanted.nano_cpus(), 0);
     if (task.extras) {
       for (const auto& resource : task.extras->assigned_generic_resources) TakeOne(resource);
     }

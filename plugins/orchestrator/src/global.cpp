@@ -68,6 +68,7 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
   });
   // Left are those on nodes that are down, drained or gone.
   for (const auto& [node_id, tasks] : by_node) ShutDown(tasks, ops);
+  tools_.LimitCreations(*service, slots.size(), ops);
 
   if (!slots.empty()) tools_.updates.Update(service, tools_.cluster, slots);
   const bool settled = ops.empty();
@@ -100,6 +101,8 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
       }
     }
     if (!clean) ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{0, node_id}});
+    // Counting the tasks on other nodes would make each join as dear as the cluster is large.
+    tools_.LimitCreations(*service, 0, ops);
   }
   tools_.Run(service, std::move(ops), [done = std::move(done)](bool) mutable { done(); });
 }

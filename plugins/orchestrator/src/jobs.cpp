@@ -53,8 +53,9 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
       plan.restart.push_back(slot.wanted->id);
     }
   }
-  std::uint64_t missing =
-      std::min(Less(job.max_concurrent(), running), Less(job.total_completions(), taken.size()));
+  std::uint64_t missing = tools_.Creatable(
+      service, taken.size(),
+      std::min(Less(job.max_concurrent(), running), Less(job.total_completions(), taken.size())));
   for (std::uint64_t number = 0; missing > 0; ++number) {
     if (taken.contains(number)) continue;
     plan.ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{number, ""}});
@@ -74,6 +75,7 @@ void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) 
     }
     return true;
   });
+  const std::size_t existing = by_node.size();
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     const JobSlot slot = JudgeJobSlot(service, by_node[node.id()]);
@@ -83,6 +85,7 @@ void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) 
     PlanNode(node, eligible, slot, plan);
     return true;
   });
+  tools_.LimitCreations(service, existing, plan.ops);
 }
 
 void Jobs::PlanNode(const pb::Node& node, bool eligible, const JobSlot& slot, Plan& plan) const {

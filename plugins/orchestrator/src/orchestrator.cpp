@@ -100,6 +100,7 @@ void Orchestrator::OnService(const Event& event) {
     RemoveTasks(service.id());
     restarts_.Forget(service.id());
     parts_.Forget(service.id());
+    tools_.over_limit.erase(service.id());
     again_.erase(service.id());
     return;
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "job_rules.h"
+#include "service/limits.h"
 #include "swarm/batch.h"
 
 namespace swarm::orchestrator {
@@ -95,7 +96,8 @@ bool Reaper::Trim(const View& view, const DirtySlot& dirty, std::set<std::string
   if (mode == Mode::kOther) return true;
   std::int64_t limit = limit_;
   const std::uint64_t attempts = service->spec().task().restart().max_attempts();
-  if (attempts > 0) limit = static_cast<std::int64_t>(attempts) + 1;
+  if (attempts > 0)
+    limit = static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
   if (limit < 0) return true;
   Slot tasks;
   // Slot 0 of a replicated job is noted with the nodes of its tasks, as if it was a global one's.

@@ -105,7 +105,8 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
     }
     slots.resize(wanted);
   } else if (slots.size() < wanted) {
-    PlanCreations(tools_, wanted - slots.size(), groups, ops);
+    PlanCreations(tools_, tools_.Creatable(*service, slots.size(), wanted - slots.size()), groups,
+                  ops);
   }
   PlanDeletions(groups, ops);
 

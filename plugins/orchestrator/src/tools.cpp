@@ -1,8 +1,42 @@
 #include "tools.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "service/limits.h"
+
 namespace swarm::orchestrator {
+
+std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existing,
+                               std::uint64_t missing) {
+  // The next portion follows after a pause, in which the allocator and the scheduler serve others.
+  constexpr std::uint64_t kPortionTasks = 10'000;
+  constexpr std::uint64_t kPortionBytes = std::uint64_t{32} << 20;
+  if (missing == 0) return 0;
+  const std::size_t bytes = services::TaskBytes(service.spec(), *context.Read());
+  const std::uint64_t allowed = services::AllowedTasks(bytes);
+  const std::uint64_t room = allowed - std::min(allowed, existing);
+  if (missing <= room) {
+    over_limit.erase(service.id());
+  } else if (over_limit.insert(service.id()).second) {
+    context.logger().Warn(
+        "service gets fewer tasks than it asks for; scale it down, or make it smaller",
+        {{"service.id", service.id()},
+         {"service", service.spec().annotations().name().substr(0, 64)},
+         {"task.bytes", std::to_string(bytes)},
+         {"limit", std::to_string(allowed)}});
+  }
+  return std::min({missing, room, kPortionTasks, kPortionBytes / bytes});
+}
+
+void Tools::LimitCreations(const pb::Service& service, std::uint64_t existing,
+                           std::vector<Op>& ops) {
+  const auto creations = std::stable_partition(
+      ops.begin(), ops.end(), [](const Op& op) { return op.kind != Op::Kind::kCreate; });
+  const std::uint64_t kept =
+      Creatable(service, existing, static_cast<std::uint64_t>(ops.end() - creations));
+  ops.erase(creations + static_cast<std::ptrdiff_t>(kept), ops.end());
+}
 
 void Tools::Run(const ServicePtr& service, std::vector<Op> ops, Function<void(bool ok)> done) {
   if (ops.empty()) return done(true);

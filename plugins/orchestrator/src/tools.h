@@ -1,6 +1,8 @@
 // What the orchestrators of all modes work with.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +25,15 @@ struct Tools {
   UpdateSupervisor& updates;
   TaskWrites& writes;
   ClusterPtr cluster;
+  // The services that have been reported as beyond the limits.
+  std::set<std::string> over_limit{};
 
+  // How many of the `missing` tasks to create now, for a service that has `existing` ones. It is
+  // one portion at most, and stays within the limits of a service.
+  std::uint64_t Creatable(const pb::Service& service, std::uint64_t existing,
+                          std::uint64_t missing);
+  // Drops the creations among `ops` that Creatable does not allow.
+  void LimitCreations(const pb::Service& service, std::uint64_t existing, std::vector<Op>& ops);
   // See TaskWrites::Add.
   void Run(const ServicePtr& service, std::vector<Op> ops, Function<void(bool ok)> done);
   // The tasks of a slot that an update is about: those wanted, or else the newest if the restart

@@ -406,5 +406,13 @@ TEST_F(GlobalJobsTest, AFailedTaskIsStartedAgainOnItsNodeWithinTheLimit) {
   EXPECT_THAT(Nodes(), UnorderedElementsAre("b"));
 }
 
+TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsItsTasksInPortions) {
+  AddJob(UINT64_MAX, UINT64_MAX, [](pb::Service& service) {
+    service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(300'000, 'x'));
+  });
+  StartOrchestrator(world_);
+  EXPECT_THAT(world_.Tasks("job"), SizeIs(111)) << "32 MiB";
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

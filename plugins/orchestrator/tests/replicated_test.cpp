@@ -231,5 +231,17 @@ TEST(ReplicatedTest, ANewLeaderChangesNothingThatIsRight) {
   EXPECT_EQ(world.Tasks("web"), before);
 }
 
+TEST(ReplicatedTest, AStoredServiceWhoseTasksWouldNotFitIntoTheLogGetsNone) {
+  World world;
+  world.AddService("large", 2, [](pb::Service& service) {
+    service.mutable_spec()->mutable_task()->mutable_container()->add_env(
+        std::string(1'550'000, 'x'));
+  });
+  world.AddService("small", 2);
+  StartOrchestrator(world);
+  EXPECT_EQ(world.Tasks("large").size(), 0u);
+  EXPECT_EQ(world.Tasks("small").size(), 2u);
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

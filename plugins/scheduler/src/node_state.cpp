@@ -1,6 +1,8 @@
 #include "node_state.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 
 #include "service_numbers.h"
 
@@ -53,17 +55,16 @@ std::vector<HostPort> HostPortsOf(const Task& task) {
 }
 
 std::vector<GenericNeed> GenericNeedsOf(const pb::Resources& wanted) {
+  // Another manager may have stored any counts. No node offers this many.
+  constexpr std::int64_t kMost = std::int64_t{1} << 60;
   std::vector<GenericNeed> out;
+  std::map<std::string_view, std::size_t> positions;
   for (const auto& resource : wanted.generic()) {
     const auto& need = resource.discrete_resource_spec();
-    const auto known = std::find_if(out.begin(), out.end(), [&need](const GenericNeed& other) {
-      return other.kind == need.kind();
-    });
-    if (known == out.end()) {
-      out.push_back({need.kind(), need.value()});
-    } else {
-      known->count += need.value();
-    }
+    const auto [position, fresh] = positions.try_emplace(need.kind(), out.size());
+    if (fresh) out.push_back({need.kind(), 0});
+    std::int64_t& count = out[position->second].count;
+    count = std::min(count + std::clamp<std::int64_t>(need.value(), 0, kMost), kMost);
   }
   return out;
 }
@@ -75,8 +76,8 @@ bool NodeState::open() const {
 
 void NodeState::Count(const Task& task, ServiceNumber service, int sign) {
   const pb::Resources& wanted = task.spec->resources().reservations();
-  cpu_taken_ += sign * wanted.nano_cpus();
-  memory_taken_ += sign * wanted.memory_bytes();
+  cpu_taken_ += sign * std::max<std::int64_t>(wanted.nano_cpus(), 0);
+  memory_taken_ += sign * std::max<std::int64_t>(wanted.memory_bytes(), 0);
   if (task.extras) {
     for (const auto& resource : task.extras->assigned_generic_resources) {
       if (resource.has_discrete_resource_spec()) {

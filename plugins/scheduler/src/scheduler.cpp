@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "service/limits.h"
+
 namespace swarm::scheduler {
 namespace {
 
@@ -149,6 +151,13 @@ void Scheduler::Wait(const TaskPtr& task) {
   if (task->desired_state > pb::COMPLETE) {
     StopWaiting(*task);
     if (task->desired_state < pb::REMOVE) shut_down_.insert(task->id);
+    work_ = true;
+  } else if (const std::size_t bytes = services::TaskBytes(*task);
+             bytes > services::kMaxStoredTaskBytes) {
+    // Its assignment could not be written, and perhaps not even the reason.
+    constexpr std::size_t kReasonBytes = 1024;
+    if (bytes + kReasonBytes > kMaxEntryBytes) return;
+    ExplainTask(task, services::CheckStoredTaskBytes(bytes).message());
     work_ = true;
   } else if (!task->node_id.empty()) {
     preassigned_.Add(task);

@@ -673,5 +673,21 @@ TEST_F(MixedClusterTest, WhatIsMissingIsNamedAfterSwarmKitsText) {
                                   "driver overlay (set \"network: {use: overlay}\""));
 }
 
+TEST_F(SchedulerTest, ATaskThatIsTooLargeSaysSoAndHoldsUpNoOther) {
+  world_.AddNode("node");
+  world_.AddService("small", 1);
+  world_.AddService("large", 1, [](pb::Service& service) {
+    service.mutable_spec()->mutable_task()->mutable_container()->add_env(
+        std::string(1'550'000, 'x'));
+  });
+  AddTasks("large", 1, "large");
+  AddTasks("small", 1, "small");
+  Start();
+  world_.sim().Settle();
+  EXPECT_EQ(world_.GetTask("small0")->status.state, pb::ASSIGNED);
+  EXPECT_EQ(world_.GetTask("large0")->status.state, pb::PENDING);
+  EXPECT_NE(Error("large0").find("bytes, and the limit is 1540096"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace swarm::scheduler

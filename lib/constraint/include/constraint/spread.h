@@ -10,6 +10,9 @@ namespace swarm::constraint {
 
 namespace pb = ::docker::swarmkit::v1;
 
+// Later preferences are ignored, because each one adds a level of recursion to placement.
+inline constexpr int kMaxPreferences = 64;
+
 // The node's value of each label that counts, the most important one first; "" if it has none.
 std::vector<std::string> SpreadPathOf(const pb::Placement& placement, const pb::Node& node);
 
