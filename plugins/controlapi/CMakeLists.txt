@@ -7,13 +7,14 @@ swarm_add_plugin(controlapi
     src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_answer.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/task_counts.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
+    src/request_limits.cpp
   LINK swarm_cfssl swarm_component swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/currency_test.cpp tests/external_ca_test.cpp
           tests/networks_test.cpp tests/nodes_test.cpp tests/payloads_test.cpp
           tests/requests_test.cpp tests/resources_test.cpp tests/service_spec_test.cpp
           tests/service_statuses_test.cpp tests/services_test.cpp
-          tests/task_answer_test.cpp tests/volumes_test.cpp
+          tests/task_answer_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
   LINK controlapi_lib swarm_fakes)
 swarm_add_test(watch_test LABEL unit
   SOURCES tests/watch_selector_test.cpp tests/watch_test.cpp

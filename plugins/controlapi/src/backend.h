@@ -11,6 +11,7 @@
 #include "errors.h"
 #include "gate.h"
 #include "outside.h"
+#include "request_limits.h"
 #include "swarm/consensus.h"
 #include "swarm/ids.h"
 #include "swarm/rpc.h"
@@ -94,12 +95,14 @@ void TransactInSteps(Call call, BatchStep step, Function<Payload()> respond);
 template <class Object>
 Result<std::shared_ptr<const Object>> Create(Transaction& tx, std::shared_ptr<Object> object) {
   const std::string id = object->id();
+  SWARM_RETURN_IF_ERROR(CheckObjectSize(*object));
   SWARM_RETURN_IF_ERROR(tx.Create(std::move(object)));
   return tx.Get<Object>(id);
 }
 template <class Object>
 Result<std::shared_ptr<const Object>> Update(Transaction& tx, std::shared_ptr<Object> object) {
   const std::string id = object->id();
+  SWARM_RETURN_IF_ERROR(CheckObjectSize(*object));
   SWARM_RETURN_IF_ERROR(tx.Update(std::move(object)));
   return tx.Get<Object>(id);
 }

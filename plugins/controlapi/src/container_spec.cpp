@@ -101,14 +101,14 @@ Status CheckExpanded(const pb::ContainerSpec& spec) {
 // What the container's templates are made of, as far as `stored` does not have the same.
 pb::ContainerSpec WithoutStored(const pb::ContainerSpec& spec, const pb::ContainerSpec& stored) {
   pb::ContainerSpec out;
+  const std::set<std::string_view> stored_env(stored.env().begin(), stored.env().end());
   for (const std::string& env : spec.env()) {
-    if (std::find(stored.env().begin(), stored.env().end(), env) == stored.env().end()) {
-      out.add_env(env);
-    }
+    if (!stored_env.contains(env)) out.add_env(env);
   }
   for (const pb::Mount& mount : spec.mounts()) {
-    const bool old = std::any_of(stored.mounts().begin(), stored.mounts().end(),
-                                 [&mount](const pb::Mount& m) { return Same(m, mount); });
+    const bool old = std::any_of(
+        stored.mounts().begin(), stored.mounts().end(),
+        [&mount](const pb::Mount& m) { return m.target() == mount.target() && Same(m, mount); });
     if (!old) *out.add_mounts() = mount;
   }
   if (spec.hostname() != stored.hostname()) out.set_hostname(spec.hostname());

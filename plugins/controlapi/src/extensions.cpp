@@ -38,7 +38,7 @@ Result<ExtensionPtr> CreateNew(const pb::CreateExtensionRequest& request, const 
   *extension->mutable_annotations() = request.annotations();
   extension->set_description(request.description());
   auto created = Create(tx, std::move(extension));
-  if (created.ok()) return created;
+  if (created.ok() || created.status().code() == Code::kInvalidArgument) return created;
   if (store_errors::Is(created.status(), store_errors::kNameConflict)) {
     return Taken(request.annotations().name());
   }

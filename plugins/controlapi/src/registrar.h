@@ -9,6 +9,7 @@
 
 #include "backend.h"
 #include "gate.h"
+#include "request_limits.h"
 #include "swarm/rpc.h"
 #include "swarm/rpc_typed.h"
 #include "text/utf8.h"
@@ -58,6 +59,9 @@ class Registrar {
               if (!pass) return reply(Stopping());
               // Not every manager can read other text.
               if (Status text = text::CheckUtf8(*request); !text.ok()) return reply(text);
+              if (Status limits = CheckFieldLimits(*request, NameIn(*request)); !limits.ok()) {
+                return reply(limits);
+              }
               fn(Call{backend, std::move(pass), Checked(backend, gate, std::move(reply)),
                       std::move(context)},
                  std::move(request));
@@ -71,6 +75,11 @@ class Registrar {
   static Status Stopping() {
     return {Code::kUnavailable, "the control API of this manager is stopping"};
   }
+  template <class Request>
+  static std::string_view NameIn(const Request& request) {
+    if constexpr (requires { request.spec(); }) return request.spec().annotations().name();
+    return {};
+  }
   // What was written is agreed on; why something was not may be old knowledge, so that a refusal is
   // only passed on once it is sure that nobody else leads.
   static UnaryReply Checked(const std::shared_ptr<Backend>& backend,
@@ -83,6 +92,9 @@ class Registrar {
                                       UnaryReply reply) {
           Gate::Pass pass = Gate::Enter(gate);
           if (!pass) return reply(Stopping());
+          if constexpr (requires { request->filters(); }) {
+            if (Status bad = CheckFiltersNotBlank(request->filters()); !bad.ok()) return reply(bad);
+          }
           backend->WhenCurrent([fn, backend, pass = std::move(pass), request = std::move(request),
                                 reply = std::move(reply)](Status current) mutable {
             if (!current.ok()) return reply(std::move(current));

@@ -1,7 +1,10 @@
 #include "service_checks.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "errors.h"
@@ -11,11 +14,6 @@ namespace swarm::controlapi {
 namespace {
 
 constexpr const char* kInternalLabel = "com.docker.swarm.internal";
-
-bool Publishes(const pb::EndpointSpec& endpoint) {
-  return std::any_of(endpoint.ports().begin(), endpoint.ports().end(),
-                     [](const pb::PortConfig& p) { return p.published_port() != 0; });
-}
 
 bool PublishesIngress(const pb::ServiceSpec& spec) {
   const auto& ports = spec.endpoint().ports();
@@ -30,25 +28,26 @@ Status Conflict(const pb::PortConfig& port, const pb::Service& other, std::strin
                  other.id() + ") as " + std::string(as) + " port");
 }
 
-Status CheckAgainst(const pb::PortConfig& ours, const pb::PortConfig& theirs,
-                    const pb::Service& other) {
-  if (theirs.published_port() == 0 || ours.published_port() != theirs.published_port() ||
-      ours.protocol() != theirs.protocol()) {
-    return Status::Ok();
+// The ports that have a number, by number and protocol. A service may publish thousands.
+using PortIndex = std::map<std::pair<std::uint32_t, int>, const pb::PortConfig*>;
+
+PortIndex IndexOfPorts(const pb::EndpointSpec& endpoint) {
+  PortIndex index;
+  for (const pb::PortConfig& port : endpoint.ports()) {
+    if (port.published_port() != 0) index[{port.published_port(), port.protocol()}] = &port;
   }
-  if (theirs.publish_mode() == pb::PortConfig::INGRESS) return Conflict(ours, other, "an ingress");
-  if (ours.publish_mode() == pb::PortConfig::INGRESS) {
-    return Conflict(ours, other, "a host-published");
-  }
-  return Status::Ok();
+  return index;
 }
 
 template <class Ports>
-Status CheckAgainstAll(const pb::EndpointSpec& ours, const Ports& theirs,
-                       const pb::Service& other) {
-  for (const pb::PortConfig& our : ours.ports()) {
-    for (const pb::PortConfig& their : theirs) {
-      SWARM_RETURN_IF_ERROR(CheckAgainst(our, their, other));
+Status CheckAgainstAll(const PortIndex& ours, const Ports& theirs, const pb::Service& other) {
+  for (const pb::PortConfig& their : theirs) {
+    const auto found = ours.find({their.published_port(), their.protocol()});
+    if (found == ours.end()) continue;
+    const pb::PortConfig& our = *found->second;
+    if (their.publish_mode() == pb::PortConfig::INGRESS) return Conflict(our, other, "an ingress");
+    if (our.publish_mode() == pb::PortConfig::INGRESS) {
+      return Conflict(our, other, "a host-published");
     }
   }
   return Status::Ok();
@@ -88,8 +87,8 @@ Status CheckNotOnIngress(const pb::ServiceSpec& spec, const Reader& view) {
 
 Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
                           const Reader& view) {
-  const pb::EndpointSpec& ours = spec.endpoint();
-  if (!Publishes(ours)) return Status::Ok();
+  const PortIndex ours = IndexOfPorts(spec.endpoint());
+  if (ours.empty()) return Status::Ok();
   Status conflict;
   const Status found =
       view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {

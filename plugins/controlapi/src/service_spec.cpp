@@ -1,5 +1,6 @@
 #include "service_spec.h"
 
+#include <cmath>
 #include <set>
 #include <utility>
 
@@ -44,7 +45,7 @@ Status CheckUpdateConfig(const pb::UpdateConfig& config) {
   if (delay < Duration::zero()) return Invalid("TaskSpec: update-delay cannot be negative");
   SWARM_ASSIGN_OR_RETURN(const Duration monitor, ToDuration(config.monitor()));
   if (monitor < Duration::zero()) return Invalid("TaskSpec: update-monitor cannot be negative");
-  if (config.max_failure_ratio() < 0 || config.max_failure_ratio() > 1) {
+  if (const float ratio = config.max_failure_ratio(); std::isnan(ratio) || ratio < 0 || ratio > 1) {
     return Invalid("TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1");
   }
   return Status::Ok();

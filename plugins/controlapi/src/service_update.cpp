@@ -24,6 +24,10 @@ Status CheckRequest(const Backend& backend, const Request& request) {
   SWARM_RETURN_IF_ERROR(CheckServiceSpec(request.spec(), stored ? &stored->spec() : nullptr));
   SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), *view));
   if (!stored) return NotFound("service", request.service_id());
+  // A rollback does not store the specification that it carries.
+  if (request.rollback() != Request::PREVIOUS) {
+    SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), stored.get(), *view));
+  }
   const bool same_endpoint =
       stored->spec().has_endpoint() && Same(request.spec().endpoint(), stored->spec().endpoint());
   if (!request.spec().has_endpoint() || same_endpoint) return Status::Ok();

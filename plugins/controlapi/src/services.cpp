@@ -25,6 +25,7 @@ Status CheckNew(const Backend& backend, const pb::CreateServiceRequest& request,
   if (!request.has_spec()) return InvalidRequest();
   SWARM_RETURN_IF_ERROR(CheckServiceSpec(request.spec()));
   const ViewPtr view = backend.store().Read();
+  SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), nullptr, *view));
   SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), *view));
   SWARM_RETURN_IF_ERROR(CheckPortConflicts(request.spec(), "", *view));
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(request.spec(), *view));

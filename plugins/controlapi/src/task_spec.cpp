@@ -26,6 +26,13 @@ Status CheckResources(const pb::Resources& resources) {
     return Invalid("invalid memory value " + std::to_string(resources.memory_bytes()) +
                    ": Must be at least 4MiB");
   }
+  for (const pb::GenericResource& resource : resources.generic()) {
+    const auto& need = resource.discrete_resource_spec();
+    if (need.value() < 0) {
+      return Invalid("invalid value " + std::to_string(need.value()) + " for the resource " +
+                     gotext::Quote(need.kind()) + ": Must not be negative");
+    }
+  }
   return Status::Ok();
 }
 

@@ -1,0 +1,298 @@
+#include "request_limits.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/duration.pb.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "constraint/spread.h"
+#include "errors.h"
+#include "gotext/gotext.h"
+#include "service/limits.h"
+#include "swarm/check.h"
+#include "swarm/times.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::controlapi {
+namespace {
+
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+
+constexpr std::uint64_t kKiB = 1024;
+constexpr std::uint64_t kMaxEntries = 16'384;
+constexpr std::uint64_t kMaxPort = 65'535;
+constexpr std::uint64_t kMaxCount = 0xffff'ffff;
+// The largest log entry that a Docker Engine writes. Ours may be a little larger.
+constexpr std::uint64_t kMaxObjectBytes = 1'500'000;
+// Snapshots of more tasks would come near the 2 GiB that one protobuf message can have.
+constexpr std::uint64_t kMaxClusterTasks = 2'000'000;
+constexpr std::uint64_t kMaxClusterTaskBytes = kKiB * kKiB * kKiB;
+
+struct FieldLimit {
+  const char* field;
+  // The entries of a list, the seconds of a duration, the bytes of another message, or a number.
+  std::uint64_t most;
+};
+
+// Other lists have the limit kMaxEntries, and other durations kMaxStoredDuration.
+constexpr FieldLimit kFieldLimits[] = {
+    {"Annotations.indices", 256},
+    {"CAConfig.external_cas", 64},
+    {"ClusterSpec.task_defaults", 16 * kKiB},
+    {"ContainerSpec.configs", 4096},
+    {"ContainerSpec.mounts", 4096},
+    {"ContainerSpec.secrets", 4096},
+    {"CreateNetworkRequest.spec", 32 * kKiB},
+    {"CreateVolumeRequest.spec", 256 * kKiB},
+    {"DiscreteGenericResource.value", std::uint64_t{1} << 50},
+    {"DispatcherConfig.heartbeat_period", 86'400},
+    {"EndpointSpec.ports", 15'000},
+    {"IPAMOptions.configs", 64},
+    {"OrchestrationConfig.task_history_retention_limit", services::kMaxHistory},
+    {"Placement.constraints", 1024},
+    {"Placement.max_replicas", kMaxCount},
+    {"Placement.platforms", 256},
+    {"Placement.preferences", constraint::kMaxPreferences},
+    {"PortConfig.published_port", kMaxPort},
+    {"PortConfig.target_port", kMaxPort},
+    {"RaftConfig.election_tick", 10'000},
+    {"RaftConfig.heartbeat_tick", 10'000},
+    {"RaftConfig.keep_old_snapshots", 1000},
+    {"RaftConfig.log_entries_for_slow_followers", 1'000'000},
+    {"RaftConfig.snapshot_interval", 1'000'000'000},
+    {"Resources.generic", 256},
+    {"Resources.memory_bytes", std::uint64_t{1} << 60},
+    {"Resources.nano_cpus", 1'000'000'000'000'000},
+    {"RestartPolicy.max_attempts", kMaxCount},
+    {"ServiceSpec.networks", 256},
+    {"TaskSpec.networks", 256},
+    {"UpdateClusterRequest.spec", 256 * kKiB},
+    {"UpdateConfig.parallelism", kMaxCount},
+    {"UpdateNodeRequest.spec", 256 * kKiB},
+    {"UpdateVolumeRequest.spec", 256 * kKiB},
+};
+
+std::uint64_t LimitOf(const FieldDescriptor& field, std::uint64_t otherwise) {
+  static const auto kByField = [] {
+    std::unordered_map<const FieldDescriptor*, std::uint64_t> limits;
+    const auto& file = *pb::CreateServiceRequest::descriptor()->file();
+    for (const FieldLimit& limit : kFieldLimits) {
+      const auto* found = file.pool()->FindFieldByName(file.package() + "." + limit.field);
+      SWARM_CHECK(found != nullptr, "every limit belongs to a field of the protocol");
+      limits.emplace(found, limit.most);
+    }
+    return limits;
+  }();
+  const auto found = kByField.find(&field);
+  return found == kByField.end() ? otherwise : found->second;
+}
+
+// The functions below return what follows the field's name in an error, or "" if all is well.
+std::string Beyond(const std::string& what, std::uint64_t limit, std::string_view advice) {
+  return " " + what + ", and the limit is " + std::to_string(limit) + "; " + std::string(advice);
+}
+
+bool IsBlankText(std::string_view text) {
+  return std::ranges::all_of(text, [](unsigned char c) { return std::isspace(c) != 0; });
+}
+
+std::string CheckNumber(const FieldDescriptor& field, std::uint64_t value) {
+  const std::uint64_t limit = LimitOf(field, UINT64_MAX);
+  return value <= limit ? "" : Beyond("is " + std::to_string(value), limit, "use a smaller number");
+}
+
+std::string CheckDuration(const FieldDescriptor& field, std::int64_t seconds) {
+  const auto limit = static_cast<std::int64_t>(LimitOf(field, kMaxStoredDuration.count()));
+  if (seconds >= -limit && seconds <= limit) return "";
+  return Beyond("is " + std::to_string(seconds) + " seconds", static_cast<std::uint64_t>(limit),
+                "use a shorter time");
+}
+
+// A newer peer may know more values of other enums, but these decide what a manager does.
+std::string CheckEnum(const FieldDescriptor& field, int value) {
+  const auto* owner = field.containing_type();
+  const bool closed = owner == pb::NodeSpec::descriptor() || owner == pb::PortConfig::descriptor();
+  if (!closed || field.enum_type()->FindValueByNumber(value) != nullptr) return "";
+  std::string text = " is " + std::to_string(value) + "; use one of";
+  for (int i = 0; i < field.enum_type()->value_count(); ++i) {
+    text += (i == 0 ? " " : ", ") + field.enum_type()->value(i)->name();
+  }
+  return text;
+}
+
+std::string CheckFields(const Message& message);
+
+std::string CheckList(const Message& message, const FieldDescriptor& field) {
+  const int count = message.GetReflection()->FieldSize(message, &field);
+  const std::uint64_t limit = LimitOf(field, kMaxEntries);
+  if (static_cast<std::uint64_t>(count) > limit) {
+    return Beyond("has " + std::to_string(count) + " entries", limit, "use fewer");
+  }
+  if (field.is_map() || field.message_type() == nullptr) return "";
+  for (int i = 0; i < count; ++i) {
+    const std::string wrong =
+        CheckFields(message.GetReflection()->GetRepeatedMessage(message, &field, i));
+    if (!wrong.empty()) return "[" + std::to_string(i) + "]" + wrong;
+  }
+  return "";
+}
+
+std::string CheckPart(const FieldDescriptor& field, const Message& part) {
+  if (part.GetDescriptor() == google::protobuf::Duration::descriptor()) {
+    return CheckDuration(field, static_cast<const google::protobuf::Duration&>(part).seconds());
+  }
+  if (part.GetDescriptor() == pb::Annotations::descriptor()) {
+    // Each method has SwarmKit's answer to a name that is missing.
+    const std::string& name = static_cast<const pb::Annotations&>(part).name();
+    if (!name.empty() && IsBlankText(name)) return ".name is blank; choose a name";
+  }
+  if (std::string wrong = CheckFields(part); !wrong.empty()) return wrong;
+  const std::uint64_t limit = LimitOf(field, 0);
+  if (limit == 0 || part.ByteSizeLong() <= limit) return "";
+  return Beyond("has " + std::to_string(part.ByteSizeLong()) + " bytes", limit,
+                "use fewer or shorter labels and options");
+}
+
+std::string CheckField(const Message& message, const FieldDescriptor& field) {
+  if (field.is_repeated()) return CheckList(message, field);
+  const auto& of = *message.GetReflection();
+  switch (field.cpp_type()) {
+    case FieldDescriptor::CPPTYPE_MESSAGE:
+      return CheckPart(field, of.GetMessage(message, &field));
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return CheckEnum(field, of.GetEnumValue(message, &field));
+    case FieldDescriptor::CPPTYPE_UINT32:
+      return CheckNumber(field, of.GetUInt32(message, &field));
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return CheckNumber(field, of.GetUInt64(message, &field));
+    case FieldDescriptor::CPPTYPE_INT64:
+      // A negative number means "unlimited", or the method refuses it.
+      return CheckNumber(field, std::max<std::int64_t>(of.GetInt64(message, &field), 0));
+    default:
+      return "";
+  }
+}
+
+// No message of the protocol contains itself, so the depth does not depend on the request.
+std::string CheckFields(const Message& message) {
+  std::vector<const FieldDescriptor*> fields;
+  message.GetReflection()->ListFields(message, &fields);
+  for (const FieldDescriptor* field : fields) {
+    const std::string wrong = CheckField(message, *field);
+    if (!wrong.empty()) return "." + field->name() + wrong;
+  }
+  return "";
+}
+
+Status Refusal(std::string_view name, const std::string& text) {
+  constexpr std::size_t kLongestName = 64;
+  return Invalid(name.empty() ? text : gotext::Quote(name.substr(0, kLongestName)) + ": " + text);
+}
+
+struct Demand {
+  std::uint64_t tasks = 0;
+  std::uint64_t bytes = 0;
+};
+
+// What the orchestrator will create, which is less than a stored service may ask for.
+Demand DemandOf(const pb::ServiceSpec& spec, const Reader& view) {
+  const std::size_t bytes = services::TaskBytes(spec, view);
+  const std::uint64_t tasks = std::min(services::WantedTasks(spec), services::AllowedTasks(bytes));
+  return {tasks, tasks * bytes};
+}
+
+// The sum takes a look at every service, so small services and those that shrink are not checked.
+// They can then also be changed in a cluster that is full.
+std::string CheckClusterDemand(const Demand& own, const pb::Service* stored, const Reader& view) {
+  if (own.tasks < 1000 && own.bytes < 4 * kKiB * kKiB) return "";
+  const Demand before = stored != nullptr ? DemandOf(stored->spec(), view) : Demand();
+  if (own.tasks <= before.tasks && own.bytes <= before.bytes) return "";
+  Demand all{own.tasks - before.tasks, own.bytes - before.bytes};
+  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const Demand other = DemandOf(static_cast<const pb::Service&>(*message).spec(), view);
+    all.tasks += other.tasks;
+    all.bytes += other.bytes;
+    return true;
+  });
+  constexpr std::string_view kAdvice = "scale this service or others down";
+  if (all.tasks > kMaxClusterTasks) {
+    return "all services" +
+           Beyond("would have " + std::to_string(all.tasks) + " tasks", kMaxClusterTasks, kAdvice);
+  }
+  if (all.bytes <= kMaxClusterTaskBytes) return "";
+  return "the tasks of all services" + Beyond("would need " + std::to_string(all.bytes) + " bytes",
+                                              kMaxClusterTaskBytes, kAdvice);
+}
+
+std::string CheckTasks(const pb::ServiceSpec& spec, const pb::Service* stored, const Reader& view) {
+  const std::size_t bytes = services::TaskBytes(spec, view);
+  if (bytes > services::kMaxTaskBytes) {
+    return "each task" + Beyond("would need " + std::to_string(bytes) + " bytes",
+                                services::kMaxTaskBytes,
+                                "move large values into configs, or use fewer ports or networks");
+  }
+  const std::uint64_t wanted = services::WantedTasks(spec);
+  const std::uint64_t asked = std::max(wanted, spec.replicated_job().max_concurrent());
+  if (asked > services::kMaxTasks) {
+    return "the service" + Beyond("asks for " + std::to_string(asked) + " tasks",
+                                  services::kMaxTasks, "ask for fewer replicas");
+  }
+  if (wanted > services::AllowedTasks(bytes)) {
+    return "the service" + Beyond("asks for " + std::to_string(wanted) + " tasks of " +
+                                      std::to_string(bytes) + " bytes",
+                                  services::AllowedTasks(bytes),
+                                  "ask for fewer replicas, or move large values into configs");
+  }
+  return CheckClusterDemand({wanted, wanted * bytes}, stored, view);
+}
+
+}  // namespace
+
+Status CheckFieldLimits(const Message& request, std::string_view name) {
+  const std::string wrong = CheckFields(request);
+  return wrong.empty() ? Status::Ok() : Refusal(name, wrong.substr(1));
+}
+
+Status CheckTaskLimits(const pb::ServiceSpec& spec, const pb::Service* stored, const Reader& view) {
+  const std::string wrong = CheckTasks(spec, stored, view);
+  return wrong.empty() ? Status::Ok() : Refusal(spec.annotations().name(), wrong);
+}
+
+Status CheckObjectSize(const Message& object) {
+  const std::size_t bytes = object.ByteSizeLong();
+  if (bytes <= kMaxObjectBytes) return Status::Ok();
+  const bool service = object.GetDescriptor() == pb::Service::descriptor();
+  return Invalid("the object" +
+                 Beyond("would have " + std::to_string(bytes) + " bytes", kMaxObjectBytes,
+                        service ? "it keeps its previous version, so remove it and create it anew"
+                                : "make its labels or its data smaller"));
+}
+
+Status CheckFiltersNotBlank(const Message& filters) {
+  const auto& of = *filters.GetReflection();
+  for (const char* name : {"names", "name_prefixes", "id_prefixes", "labels", "node_labels"}) {
+    const FieldDescriptor* field = filters.GetDescriptor()->FindFieldByName(name);
+    for (int i = 0; field != nullptr && i < of.FieldSize(filters, field); ++i) {
+      std::string text;
+      if (field->is_map()) {
+        const Message& entry = of.GetRepeatedMessage(filters, field, i);
+        text = entry.GetReflection()->GetString(entry, field->message_type()->map_key());
+      } else {
+        text = of.GetRepeatedString(filters, field, i);
+      }
+      if (IsBlankText(text)) {
+        return Invalid(std::string("the filter ") + name +
+                       " has a blank entry; give it a value, or leave it out");
+      }
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::controlapi
