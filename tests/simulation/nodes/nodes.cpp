@@ -77,6 +77,17 @@ void Nodes::PowerOff(int at) {
   EndProcess(at);
 }
 
+void Nodes::StopAll() {
+  for (int at = 0; at < size(); ++at) {
+    const auto process = machine(at).process;
+    if (!process) continue;
+    machine(at).on = false;
+    EXPECT_TRUE(process->node->Stop().ok());
+    EXPECT_TRUE(simulation_.RunUntil([&] { return process->closed; }, 4 * kAnswerTime));
+    EndProcess(at);
+  }
+}
+
 void Nodes::StartProcess(int at) {
   Virtual& here = machine(at);
   auto loaded = config::Load(kPlugins, NameOf(at) + ".yaml", {},

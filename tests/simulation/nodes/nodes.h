@@ -30,6 +30,8 @@ class Nodes {
   void PowerOn(int at);
   // Power is lost: what was not synced may be gone.
   void PowerOff(int at);
+  // Stops every swarmd in order, which frees its memory. A killed one keeps it until the test ends.
+  void StopAll();
   bool on(int at) const { return machine(at).on; }
   bool ready(int at) const { return machine(at).ready; }
   // What the last swarmd there ended with; "" when none has.
