@@ -59,6 +59,7 @@ void Core::Stop() {
   if (events_) events_->End();
   clean_up_.End();
   compare_.End();
+  late_sweep_.End();
   compare_timer_.reset();
   describing_.clear();
   for (auto& [id, handle] : std::exchange(handles_, {})) {

@@ -159,6 +159,7 @@ class Core : public std::enable_shared_from_this<Core> {
   bool NeedsNetwork(const std::string& cluster_id) const;
   Flow<bool> RemoveNetworks(Handle& handle);
   Flow<bool> SweepNetworks();
+  Flow<bool> SweepLateNetworks();
   Flow<bool> RemoveUnneeded(const NetworkRow& network);
 
   // Removes what is left behind, if there is anything and the engine is there.
@@ -191,6 +192,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::optional<std::set<std::string>> retained_;  // since the last sweep that worked: nothing
   FlowSlot clean_up_;
   FlowSlot compare_;
+  FlowSlot late_sweep_;
   std::unique_ptr<Timer> compare_timer_;
   std::map<std::uint64_t, std::unique_ptr<Describing>> describing_;
   std::uint64_t next_description_ = 0;

@@ -52,6 +52,8 @@ struct Handle {
   bool told = false;
   // The task is over, so its container must not run.
   bool ended = false;
+  // The creation of its networks has not succeeded, but the engine may still be at it.
+  bool networks_pending = false;
   Removal removal = Removal::kNone;
 
   // For the agent, as last seen.

@@ -38,8 +38,10 @@ Flow<StepResult> Core::EnsureNetworks(Handle& handle) {
   const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (const TaskNetwork& network : networks) {
     if (network.predefined) continue;
+    handle.networks_pending = true;
     StepResult ensured = co_await EnsureNetwork(network);
     if (!ensured.status.ok()) co_return ensured;
+    handle.networks_pending = false;
   }
   co_return StepResult::Ok();
 }
@@ -134,6 +136,17 @@ Flow<bool> Core::RemoveNetworks(Handle& handle) {
     for (const NetworkRow& row : look.rows) {
       if (row.cluster_id == network.id) co_await RemoveUnneeded(row);
     }
+  }
+  if (handle.networks_pending) late_sweep_.Run<bool>(SweepLateNetworks(), [](bool) {});
+  co_return true;
+}
+
+// The engine finishes a creation that was cancelled, so the network may appear after its task is
+// gone.
+Flow<bool> Core::SweepLateNetworks() {
+  for (Duration pause = std::chrono::seconds(1); pause < std::chrono::minutes(1); pause *= 2) {
+    co_await link_->Sleep(pause);
+    (void)co_await SweepNetworks();
   }
   co_return true;
 }

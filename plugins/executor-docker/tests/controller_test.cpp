@@ -187,6 +187,22 @@ TEST_F(ControllerTest, NetworksAreMadeUsedAndRemovedWithTheLastTask) {
   EXPECT_EQ(engine().networks.size(), 2u - 2u);
 }
 
+TEST_F(ControllerTest, ANetworkGoesAlsoIfTheEngineMakesItAfterItsTaskIsGone) {
+  Controller& task = Control(TaskOf("t1", "forever", [](pb::Task& t) { AddNetwork(t, "late"); }));
+  const Pending prepare = Begin(task, &Controller::Prepare);
+  ASSERT_TRUE(rig.Until([&] { return Calls("GET /networks") == 1; }));
+  engine().Hang(true);
+  ASSERT_TRUE(rig.Until([&] { return Calls("POST /networks/create") == 1; }));
+  task.Cancel();
+  EXPECT_EQ(Await(prepare).status.code(), Code::kCancelled);
+  engine().Hang(false);
+  EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
+  Close(task);
+  engine().networks["late"] = {
+      {"Labels", {{std::string(kLabelNetworkId), "n"}, {std::string(kLabelNodeId), "nid"}}}};
+  EXPECT_TRUE(rig.Until([&] { return engine().networks.empty(); }));
+}
+
 TEST_F(ControllerTest, ANetworkThatWasThereStays) {
   engine().networks["front"] = {{"Name", "front"}, {"Labels", nlohmann::json::object()}};
   Controller& task = Control(TaskOf("t1", "forever", [](pb::Task& t) { AddNetwork(t, "front"); }));
