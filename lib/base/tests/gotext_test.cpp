@@ -60,6 +60,7 @@ TEST(GotextTest, ReadsDurations) {
   EXPECT_EQ(*ParseDuration("0"), 0ns);
   EXPECT_EQ(*ParseDuration("9223372036854775807ns"), Duration::max());
   EXPECT_EQ(*ParseDuration("-9223372036854775808ns"), Duration::min());
+  EXPECT_FALSE(ParseDuration("9223372036854775808ns9223372036854775808ns").ok());
 }
 
 TEST(GotextTest, RefusesBadDurations) {

@@ -124,8 +124,8 @@ Result<Duration> ParseDuration(std::string_view text) {
   std::uint64_t total = 0;
   while (!rest.empty()) {
     SWARM_ASSIGN_OR_RETURN(const std::uint64_t term, TakeTerm(rest, text));
+    if (term > kLimit - total) return Invalid("invalid duration", text);
     total += term;
-    if (term > kLimit || total > kLimit) return Invalid("invalid duration", text);
   }
   if (negative) return Duration(static_cast<std::int64_t>(~total + 1));
   if (total >= kLimit) return Invalid("invalid duration", text);
