@@ -5,6 +5,7 @@
 
 #include "component/nodes.h"
 #include "constraint/needs.h"
+#include "service/limits.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -122,7 +123,9 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
   if (!IsWanted(task)) return;
   if (event.change == Change::kRemove) {
     const auto service = view.Get<pb::Service>(task.service_id);
-    if (service && ModeOf(*service) == Mode::kReplicated) QueueReconcile(task.service_id);
+    if (service && ModeOf(*service) == Mode::kReplicated) {
+      QueueReconcileAfterEvents(task.service_id);
+    }
     return;
   }
   if (IsTerminal(task.status.state) || IsLost(task, view)) QueueRestart(task.service_id, task.id);
@@ -134,7 +137,7 @@ void Orchestrator::OnJobTask(const Event& event, const View& view) {
   const bool removed = event.change == Change::kRemove;
   const bool ended = IsTerminal(task.status.state);
   if (removed ? IsWanted(task) : ended || (IsWanted(task) && IsLost(task, view))) {
-    QueueReconcile(task.service_id);
+    QueueReconcileAfterEvents(task.service_id);
   }
 }
 
@@ -158,7 +161,7 @@ void Orchestrator::NodeLost(const std::string& node_id, bool removed, const View
     const auto service = view.Get<pb::Service>(task->service_id);
     if (!service) return true;
     if (IsJob(ModeOf(*service))) {
-      QueueReconcile(task->service_id);
+      QueueReconcileAfterEvents(task->service_id);
     } else if (ModeOf(*service) == Mode::kGlobal) {
       if (removed) {
         gone.push_back(task->id);
@@ -262,6 +265,22 @@ void Orchestrator::QueueReconcile(const std::string& service_id) {
   if (!reconcile_wanted_.insert(service_id).second) return;
   queue_.Add(service_id, [this, service_id](Function<void()> release) {
     Reconcile(service_id, std::move(release));
+  });
+}
+
+// A reconcile reads all tasks of the service, so the events of many tasks must share one. A large
+// service waits in proportion to its size, which leaves most of the loop's time to others.
+void Orchestrator::QueueReconcileAfterEvents(const std::string& service_id) {
+  constexpr std::uint64_t kFewTasks = 1000;
+  constexpr Duration kPausePerTask = std::chrono::microseconds(10);
+  if (reconcile_after_events_.contains(service_id)) return;
+  const auto service = context_.Read()->Get<pb::Service>(service_id);
+  if (!service) return;
+  const std::uint64_t tasks = std::min(services::WantedTasks(service->spec()), services::kMaxTasks);
+  const Duration pause = kPausePerTask * static_cast<std::int64_t>(tasks > kFewTasks ? tasks : 0);
+  reconcile_after_events_[service_id] = context_.loop().After(pause, [this, service_id] {
+    const auto ended = reconcile_after_events_.extract(service_id);
+    QueueReconcile(service_id);
   });
 }
 

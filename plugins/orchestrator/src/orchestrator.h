@@ -48,6 +48,7 @@ class Orchestrator final : public ComponentLogic {
   // Collect work; each kind is done once for a service however often it was asked for.
   void QueueRestart(const std::string& service_id, const std::string& task_id);
   void QueueReconcile(const std::string& service_id);
+  void QueueReconcileAfterEvents(const std::string& service_id);
   void QueueNode(const std::string& service_id, const std::string& node_id);
   void Restart(const std::string& service_id, Function<void()> release);
   void Reconcile(const std::string& service_id, Function<void()> release);
@@ -75,6 +76,7 @@ class Orchestrator final : public ComponentLogic {
   // Asked for and not begun, by service.
   std::map<std::string, std::set<std::string>> restart_wanted_;
   std::set<std::string> reconcile_wanted_;
+  std::unordered_map<std::string, std::unique_ptr<Timer>> reconcile_after_events_;
   std::map<std::string, std::set<std::string>> nodes_wanted_;
   // Services whose last write failed, and when to look again.
   std::unordered_map<std::string, std::unique_ptr<Timer>> again_;
