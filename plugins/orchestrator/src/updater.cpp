@@ -1,7 +1,7 @@
 #include "updater.h"
 
-#include <google/protobuf/util/field_comparator.h>
-#include <google/protobuf/util/message_differencer.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +13,6 @@
 namespace swarm::orchestrator {
 namespace {
 
-using google::protobuf::util::MessageDifferencer;
 using UpdateState = pb::UpdateStatus;
 
 constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
@@ -47,14 +46,22 @@ TaskPtr StillStopping(const View& view, const std::string& service_id, const Slo
   return found;
 }
 
+std::string CanonicalBytes(const google::protobuf::Message& message) {
+  std::string bytes;
+  {
+    google::protobuf::io::StringOutputStream stream(&bytes);
+    google::protobuf::io::CodedOutputStream coded(&stream);
+    coded.SetSerializationDeterministic(true);
+    message.SerializeToCodedStream(&coded);
+  }
+  return bytes;
+}
+
 }  // namespace
 
+// A MessageDifferencer that treats NaN as equal compares each entry of a map with all others.
 bool SameContent(const google::protobuf::Message& a, const google::protobuf::Message& b) {
-  google::protobuf::util::DefaultFieldComparator fields;
-  fields.set_treat_nan_as_equal(true);
-  MessageDifferencer differencer;
-  differencer.set_field_comparator(&fields);
-  return differencer.Compare(a, b);
+  return CanonicalBytes(a) == CanonicalBytes(b);
 }
 
 Updater::Updater(UpdateTools tools, ServicePtr service, ClusterPtr cluster,
