@@ -167,7 +167,7 @@ Status Unlock(Invocation& run) {
   }
   swarmd::v1::UnlockManagerRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
-  if (request.key().empty()) return Bad("standard input has no unlock key");
+  if (request.key().empty()) return Bad("give the unlock key, SWMKEY-1-..., on standard input");
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {
