@@ -184,10 +184,12 @@ void Broker::OnCommit(const Commit& commit) {
   }
 }
 
-// The connection to a node that was cut off stays open for a long time.
+// The connection to a node that was cut off stays open for a long time. That of a removed node is
+// closed by the core, a little later: a Docker Engine drops its session if one stream ends, and
+// would not hear that its tasks are to stop.
 void Broker::OnNode(const std::string& node_id) {
   const auto node = parts_.store.Read()->Get<pb::Node>(node_id);
-  if (node && node->status().state() != pb::NodeStatus::DOWN) return;
+  if (!node || node->status().state() != pb::NodeStatus::DOWN) return;
   Disconnect(node_id, {Code::kAborted, "node " + node_id + " is down"});
   NodeGone(node_id);
 }
