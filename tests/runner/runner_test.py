@@ -88,8 +88,10 @@ class RunnerTest(unittest.TestCase):
 
     def test_a_failure_keeps_the_logs_and_says_how_to_repeat_it(self):
         self.suite("bad", "Passes Fails", "integration")
-        self.expect((4, 1, 0), "FAILED programs: bad: Planted.Fails", "bytes that are no text",
-                    "are in build/results/programs/bad. To repeat it: ./test --stage programs bad\n")
+        output = self.expect(
+            (4, 1, 0), "FAILED programs: bad: Planted.Fails",
+            "are in build/results/programs/bad. To repeat it: ./test --stage programs bad\n")
+        self.assertIn("bytes that are no text", output.partition("To repeat it")[2])
         self.assertEqual((self.root / "build/results/programs/bad/logs/node.log").read_text(), "last words\n")
         self.expect((1, 1, 0), arguments="--stage programs bad")
 

@@ -20,6 +20,7 @@ from suites import Suite, read_suites
 RESULTS = Path("build/results")
 PROGRESS_SECONDS = 30
 SHOWN_LINES = 60
+CAUSE_LINES = 8
 
 
 @dataclass(frozen=True)
@@ -43,6 +44,13 @@ def minutes(seconds: float) -> str:
 def show_end(output: str) -> None:
     for line in output.splitlines()[-SHOWN_LINES:]:
         say("    " + line[:400])
+
+
+def cause(output: str) -> list[str]:
+    """The first failed assertion, or else the last lines."""
+    lines = output.splitlines()
+    first = next((i for i, line in enumerate(lines) if line.endswith(": Failure")), -CAUSE_LINES)
+    return ["    " + line[:200] for line in lines[first:][:CAUSE_LINES]]
 
 
 @contextlib.contextmanager
@@ -208,7 +216,10 @@ class Run:
         if not result.failed:
             shutil.rmtree(job.logs, ignore_errors=True)
             return
-        show_end(job.output.read_text(errors="replace"))
+        output = job.output.read_text(errors="replace")
+        show_end(output)
         command = ["./test", "--stage", job.stage, job.suite.name]
         command += ["--load"] * self._options.load + ["--soak"] * ("SWARM_SOAK" in os.environ)
         self._advice.append(f"Output and logs are in {job.folder}. To repeat it: {' '.join(command)}")
+        # A CI service may keep nothing but the end of the run's output.
+        self._advice += cause(output)
