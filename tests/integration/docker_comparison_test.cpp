@@ -110,11 +110,14 @@ class DockerComparisonTest : public testing::Test {
   }
   // Until both say what contains this.
   void Await(const Words& command, const std::string& text) {
-    const auto says = [&](const Finished& done) { return done.out.find(text) != done.out.npos; };
-    ASSERT_TRUE(Eventually([&] {
-      return says(engine_.Docker(command)) && says(engine_.DockerAt(ours_, command));
-    })) << testing::PrintToString(command)
-        << engine_.Docker(command).out << engine_.DockerAt(ours_, command).out;
+    const auto both_say = [&] {
+      return engine_.Docker(command).out.find(text) != std::string::npos &&
+             engine_.DockerAt(ours_, command).out.find(text) != std::string::npos;
+    };
+    // The engine's update of three tasks takes 20 seconds even on an idle machine.
+    ASSERT_TRUE(Eventually(both_say, 180s))
+        << testing::PrintToString(command) << engine_.Docker(command).out
+        << engine_.DockerAt(ours_, command).out;
   }
 
   DockerEngine engine_;

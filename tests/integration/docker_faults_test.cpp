@@ -1,6 +1,8 @@
 // The engine stops, dies, hangs; the manager keeps what runs and mends the rest.
 #include <gmock/gmock.h>
 
+#include <nlohmann/json.hpp>
+
 #include "docker_rig.h"
 #include "small_disk.h"
 
@@ -18,17 +20,6 @@ class DockerFaultsTest : public ::testing::Test {
     const Finished created = rig_->manager.Ctl(CreateService("web", 3));
     ASSERT_EQ(created.code, 0) << created.err;
     ASSERT_TRUE(Runs(3)) << rig_->manager.log();
-  }
-  // The id of a task in this state, once there is one.
-  std::string TaskIn(const std::string& state) {
-    std::string id;
-    Eventually([&] {
-      for (const TaskRow& row : Tasks(rig_->manager, "web")) {
-        if (row.state == state) id = row.id;
-      }
-      return !id.empty();
-    });
-    return id;
   }
   bool Runs(std::size_t replicas) {
     return Eventually(
@@ -132,12 +123,18 @@ TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
   const auto containers = rig_->Running("web");
   disk_->Fill();
   ASSERT_EQ(rig_->manager.Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
-  // Tasks are replaced so quickly that one may leave the history before it is inspected.
+  // One listing has both state and error: a task may leave the history between two calls.
   std::string error;
-  ASSERT_TRUE(Eventually([&] {
-    error = TaskField(rig_->manager, TaskIn("REJECTED"), "Error");
+  const auto rejected = [&] {
+    // The engine frees what a failed creation has left.
+    disk_->Fill();
+    const Finished listed = rig_->manager.Ctl({"task", "ls", "--all", "--format", "json"});
+    for (const nlohmann::json& task : nlohmann::json::parse(listed.out)) {
+      if (task["status"].value("state", "") == "REJECTED") error = task["status"].value("err", "");
+    }
     return !error.empty();
-  })) << rig_->manager.log();
+  };
+  ASSERT_TRUE(Eventually(rejected, 120s)) << rig_->manager.log();
   EXPECT_THAT(error, testing::HasSubstr("no space left on device"));
   EXPECT_EQ(rig_->Running("web"), containers) << "what runs is left alone";
   disk_->Free();

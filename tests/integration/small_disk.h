@@ -26,7 +26,7 @@ class SmallDisk {
   }
   bool mounted() const { return mounted_; }
   void Fill() {
-    const int fd = open(file().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    const int fd = open(file().c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     const std::string block(4096, 'x');
     while (write(fd, block.data(), block.size()) > 0) {
     }
