@@ -386,6 +386,25 @@ TEST_F(AllocatorTest, TheAddressOfANodeIsGivenOn) {
   EXPECT_EQ(world_.GetTask("t6")->status.state, pb::PENDING);
 }
 
+// The node's own record would else grow until its state could not be written.
+TEST_F(AllocatorTest, ANodeIsLeftWithoutItsLargestNetworkWhenTheyExceedTheLimit) {
+  Start();
+  AddEngine("e1");
+  for (std::size_t i = 0; i < 12; ++i) {
+    const std::string id = "n" + std::to_string(i);
+    AddNetwork(id, [&](pb::Network& n) {
+      const std::size_t bytes = i == 3 ? 95'000 : 90'000;
+      (*n.mutable_spec()->mutable_annotations()->mutable_labels())["a"] = std::string(bytes, 'x');
+    });
+    AddTaskOn("on-" + id, "", id);
+    world_.EditTask("on-" + id, [](Task& task) { task.node_id = "e1"; });
+  }
+  EXPECT_EQ(NodeAddresses("e1").size(), 11u);
+  EXPECT_FALSE(NodeAddresses("e1").contains("n3"));
+  world_.SetState("on-n0", pb::COMPLETE);
+  EXPECT_TRUE(NodeAddresses("e1").contains("n3"));
+}
+
 // Attachments of a node are built anew, each with a whole network in it, when this says so.
 TEST(NodeUsageTest, AReportThatChangesNoNetworkMarksNoNode) {
   Task task;
