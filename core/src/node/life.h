@@ -54,7 +54,6 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void OnRootCa(const std::string& roots_pem) noexcept override;
 
  private:
-  static constexpr std::string_view kLogFolder = "/raft";
   using Step = Function<void(Function<void()> next)>;
 
   // Stops and then drops an instance that MakeInstance made.

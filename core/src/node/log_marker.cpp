@@ -9,7 +9,7 @@ LogMarker::LogMarker(FileSystem& files, const std::string& state_dir, std::strin
       state_dir_(state_dir),
       node_id_(std::move(node_id)),
       path_(state_dir + "/certificates/has-raft-log"),
-      log_folder_(state_dir + "/raft"),
+      log_folder_(state_dir + std::string(kLogFolder)),
       removed_folder_(log_folder_ + ".removed") {}
 
 Status LogMarker::CheckLog() const {

@@ -3,11 +3,15 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "swarm/files.h"
 #include "swarm/status.h"
 
 namespace swarm::node {
+
+// Appended to the state folder.
+inline constexpr std::string_view kLogFolder = "/raft";
 
 // Threading: [blocking].
 class LogMarker {
