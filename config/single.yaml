@@ -146,8 +146,8 @@ plugins:
     heartbeat_epsilon: 500ms
     # Number of periods without a heartbeat after which a node is marked DOWN. Allowed: 1 to 1000.
     grace_multiplier: 3
-    # The same number for nodes that have not reconnected since a change of leader. Allowed: 1 to
-    # 1000.
+    # The same number for nodes that have not reconnected since a change of leader, or are being
+    # demoted. Allowed: 1 to 1000.
     unknown_grace_multiplier: 6
     # Period over which the registrations of one node are counted. Allowed: 1ms to 24h.
     rate_limit_window: 8s

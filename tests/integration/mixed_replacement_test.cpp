@@ -55,6 +55,10 @@ class MixedReplacementTest : public ::testing::Test {
       engines_.push_back(&group_.AddEngine(release));
     for (int i = 0; i < 3; ++i) ours_.push_back(&group_.AddOurs());
     ASSERT_TRUE(engines_[0]->Found()) << engines_[0]->log();
+    // An engine that leads would replace the tasks of a demoted one after 15 seconds.
+    const Finished updated =
+        engines_[0]->engine().Docker({"swarm", "update", "--dispatcher-heartbeat", "20s"});
+    ASSERT_EQ(updated.code, 0) << updated.err;
     const std::string token = ManagerToken(*engines_[0]);
     for (int i : {1, 2}) {
       ASSERT_TRUE(engines_[At(i)]->Join(engines_[0]->address(), token)) << engines_[At(i)]->log();

@@ -192,7 +192,9 @@ void Hub::OnNodeEvent(const Event& event) {
   bool newer =
       !record->node || record->node->meta().version().index() < node->meta().version().index();
   if (!newer) return;
+  const bool was_being_demoted = record->IsBeingDemoted();
   record->node = std::move(node);
+  if (record->IsBeingDemoted() && !was_being_demoted) Arm(record, Grace(*record, period_));
   for (auto& feed : record->sessions) feed->Wake();
 }
 

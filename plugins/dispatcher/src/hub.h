@@ -81,6 +81,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void OpenSession(NodeRecord* record, ServerStreamPtr stream);
   Payload SessionMessage(const NodeRecord& record) const;
   void MarkUnknown(const std::shared_ptr<const pb::Node>& node);
+  // How long the node may be silent.
+  Duration Grace(const NodeRecord& record, Duration period) const;
   void Arm(NodeRecord* record, Duration grace);
   void OnDeadline(const std::string& node_id);
   void ReportDown(const std::string& node_id, std::string_view message);

@@ -44,6 +44,10 @@ struct NodeRecord {
   std::int64_t attempts = 0;
   std::optional<SteadyTime> window_start;
 
+  bool IsBeingDemoted() const {
+    return node && node->spec().desired_role() == pb::WORKER &&
+           node->certificate().role() == pb::MANAGER;
+  }
   void EndStreams(const Status& why);
 };
 

@@ -23,7 +23,9 @@ constexpr SettingDescriptor kSettings[] = {
     {"grace_multiplier", SettingType::kInteger, "3",
      "Number of periods without a heartbeat after which a node is marked DOWN", 1, 1000},
     {"unknown_grace_multiplier", SettingType::kInteger, "6",
-     "The same number for nodes that have not reconnected since a change of leader", 1, 1000},
+     "The same number for nodes that have not reconnected since a change of leader, or are being "
+     "demoted",
+     1, 1000},
     {"rate_limit_window", SettingType::kDuration, "8s",
      "Period over which the registrations of one node are counted", kMillisecond, 24 * kHour},
     {"rate_limit_attempts", SettingType::kInteger, "3",

@@ -126,7 +126,7 @@ void Hub::Register(const std::string& node_id, ServerStreamPtr stream) {
     report.state = pb::NodeStatus::READY;
     writes_->ReportNode(node_id, std::move(report));
   }
-  Arm(record.get(), Times(period_, parts_.options.grace_multiplier));
+  Arm(record.get(), Grace(*record, period_));
   OpenSession(record.get(), std::move(stream));
 }
 
@@ -160,7 +160,7 @@ void Hub::Heartbeat(const CallContext& context, const pb::HeartbeatRequest& requ
   auto record = Check(context, request.session_id());
   if (!record.ok()) return reply(record.status());
   Duration period = DrawPeriod();
-  Arm(*record, Times(period, parts_.options.grace_multiplier));
+  Arm(*record, Grace(**record, period));
   pb::HeartbeatResponse response;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period);
   response.mutable_period()->set_seconds(seconds.count());
@@ -179,6 +179,15 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   report.message = kLeaderChange;
   writes_->ReportNode(node->id(), std::move(report));
   Arm(record.get(), Times(period_, parts_.options.unknown_grace_multiplier));
+}
+
+// A demoted Docker Engine calls its own stopped manager until it has a worker's certificate, with
+// growing pauses. That can take more than three periods, and its tasks run all the while.
+Duration Hub::Grace(const NodeRecord& record, Duration period) const {
+  const auto& options = parts_.options;
+  return Times(period, record.IsBeingDemoted()
+                           ? std::max(options.grace_multiplier, options.unknown_grace_multiplier)
+                           : options.grace_multiplier);
 }
 
 void Hub::Arm(NodeRecord* record, Duration grace) {

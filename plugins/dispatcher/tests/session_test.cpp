@@ -182,6 +182,32 @@ TEST(SessionTest, HeartbeatsKeepANodeUp) {
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
 }
 
+TEST(SessionTest, ANodeMayBeSilentForLongerWhileItIsBeingDemoted) {
+  Rig rig;
+  rig.Start();
+  for (const char* id : {"silent", "back", "done"}) {
+    rig.Connect(id);
+    rig.Edit<pb::Node>(id, [](auto& node) {
+      node.mutable_spec()->set_desired_role(pb::MANAGER);
+      node.mutable_certificate()->set_role(pb::MANAGER);
+    });
+  }
+  rig.sim.RunFor(10s);
+  for (const char* id : {"silent", "back", "done"}) {
+    rig.Edit<pb::Node>(id, [](auto& node) { node.mutable_spec()->set_desired_role(pb::WORKER); });
+  }
+  rig.Edit<pb::Node>("done", [](auto& node) { node.mutable_certificate()->set_role(pb::WORKER); });
+  const auto back = rig.Session("back");
+  const auto done = rig.Session("done");
+  rig.sim.RunFor(29s);
+  EXPECT_EQ(rig.NodeStatus("silent").state(), pb::NodeStatus::READY);
+  EXPECT_EQ(rig.NodeStatus("back").state(), pb::NodeStatus::READY);
+  EXPECT_EQ(rig.NodeStatus("done").state(), pb::NodeStatus::DOWN);
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(rig.NodeStatus("silent").state(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(rig.NodeStatus("back").state(), pb::NodeStatus::DOWN);
+}
+
 TEST(SessionTest, ClusterSettingRulesThePeriodAndShortOnesAreRaised) {
   Rig rig;
   auto cluster = DefaultCluster();
