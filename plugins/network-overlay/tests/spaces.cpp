@@ -184,6 +184,9 @@ void Servers::Reply(int socket) {
   socklen_t length = sizeof from;
   auto* address = reinterpret_cast<sockaddr*>(&from);
   if (recvfrom(socket, &question, 1, 0, address, &length) <= 0) {
+    // A child that another thread has just forked keeps the socket open, and so registered. Its
+    // events would then be taken for those of the next descriptor with this number.
+    epoll_ctl(poll_, EPOLL_CTL_DEL, socket, nullptr);
     close(socket);
     sockets_.erase(socket);
     return;
