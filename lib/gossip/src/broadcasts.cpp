@@ -61,4 +61,13 @@ std::vector<std::string> Broadcasts::Take(std::size_t bytes, std::size_t overhea
   return out;
 }
 
+bool Broadcasts::UnsentExceed(Rank rank, std::size_t bytes, std::size_t overhead) const {
+  std::size_t sum = 0;
+  for (auto i = queue_.lower_bound({rank, 0, 0});
+       i != queue_.end() && i->first.rank == rank && i->first.sent == 0 && sum <= bytes; ++i) {
+    sum += i->second.message.size() + overhead;
+  }
+  return sum > bytes;
+}
+
 }  // namespace swarm::gossip

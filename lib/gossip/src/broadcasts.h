@@ -27,6 +27,8 @@ class Broadcasts {
   void Queue(Rank rank, const std::string& key, std::string message);
   // As many as fit into `bytes`, if each takes `overhead` more. Those sent `sends` times are gone.
   std::vector<std::string> Take(std::size_t bytes, std::size_t overhead, int sends);
+  // Whether those of a rank that were never sent take more than `bytes`.
+  bool UnsentExceed(Rank rank, std::size_t bytes, std::size_t overhead) const;
   bool Holds(const std::string& key) const { return places_.contains(key); }
   bool empty() const { return queue_.empty(); }
 

@@ -72,14 +72,16 @@ void Inbox::OnQuestion(const Endpoint& from, std::string_view message,
     parts_.states.Merge(*theirs);
   } else if (type == MessageType::kUser) {
     std::string_view gossip;
-    if (DecodeStream(body, &gossip)) OnGossip(from, gossip, Way::kRounds, 0);
+    if (DecodeStream(body, &gossip) && OnGossip(from, gossip, Way::kRounds, 0) == Way::kToAll) {
+      parts_.on_spread(std::move(answer));
+    }
   }
 }
 
-void Inbox::OnGossip(const Endpoint& from, std::string_view bytes, Way way, int depth) {
+Inbox::Way Inbox::OnGossip(const Endpoint& from, std::string_view bytes, Way way, int depth) {
   wire::Gossip gossip;
   if (depth > kMostNested || !gossip.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return;
+    return way;
   }
   if (gossip.to_all() && way == Way::kRounds) way = Way::kToAll;
   if (gossip.type() == wire::TABLE_EVENT) {
@@ -90,15 +92,16 @@ void Inbox::OnGossip(const Endpoint& from, std::string_view bytes, Way way, int 
     if (wire::NodeEvent event; Parse(gossip.data(), &event)) OnNodeEvent(event, bytes);
   } else if (gossip.type() == wire::COMPOUND) {
     wire::Compound compound;
-    if (!Parse(gossip.data(), &compound)) return;
+    if (!Parse(gossip.data(), &compound)) return way;
     for (const auto& part : compound.messages()) OnGossip(from, part.payload(), way, depth + 1);
   } else if (gossip.type() == wire::BULK_SYNC) {
     wire::BulkSync message;
-    if (!Parse(gossip.data(), &message)) return;
+    if (!Parse(gossip.data(), &message)) return way;
     parts_.tables.SeeTime(message.l_time());
     OnGossip(from, message.payload(), Way::kSync, depth + 1);
     parts_.sync.OnBulkSync(message, from);
   }
+  return way;
 }
 
 void Inbox::OnNodeEvent(const wire::NodeEvent& event, std::string_view bytes) {

@@ -26,8 +26,10 @@ class Inbox {
     States& states;
     Sync& sync;
     Broadcasts& news;
+    // Gets the stream of another member's Spread, which waits until this is destroyed.
+    Function<void(Function<void(std::string)>)> on_spread;
   };
-  explicit Inbox(Parts parts) : parts_(parts) {}
+  explicit Inbox(Parts parts) : parts_(std::move(parts)) {}
 
   void OnMessage(const Endpoint& from, std::string_view message);
   void OnQuestion(const Endpoint& from, std::string_view message,
@@ -43,12 +45,13 @@ class Inbox {
   };
 
   void OnPing(const Endpoint& from, const Ping& ping);
-  void OnGossip(const Endpoint& from, std::string_view bytes, Way way, int depth);
+  // Returns the way that the message has come by its own word.
+  Way OnGossip(const Endpoint& from, std::string_view bytes, Way way, int depth);
   void OnNodeEvent(const wire::NodeEvent& event, std::string_view bytes);
   void OnNetworkEvent(const wire::NetworkEvent& event, std::string_view bytes, Way way);
   void OnTableEvent(const wire::TableEvent& event, std::string_view bytes, Way way);
 
-  const Parts parts_;
+  Parts parts_;
 };
 
 }  // namespace swarm::gossip

@@ -114,6 +114,26 @@ void Tables::Remove(const std::string& network, std::string_view table, const st
   AnnounceRecord(network, found->first, key, entry->second, wire::DELETE);
 }
 
+SteadyTime Tables::ClaimsEnd(SteadyTime since) const {
+  return restored_ ? since : since + kClaimLimit;
+}
+
+void Tables::EndRestore() {
+  restored_ = true;
+  for (auto& [id, network] : networks_) {
+    const auto own = network.members.find(self_);
+    if (own == network.members.end()) continue;
+    if (!network.attached && own->second.state == Attached::State::kJoined) {
+      AnnounceAttachment(id, own->second, false);
+    }
+    for (auto& [name, table] : own->second.tables) {
+      for (auto& [key, entry] : table) {
+        if (entry.unclaimed) AnnounceRecord(id, name, key, entry, wire::DELETE);
+      }
+    }
+  }
+}
+
 void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
   ++changes_;
   const bool joined = event.type() == wire::BEGIN;
@@ -130,7 +150,7 @@ void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
   if (!joined || event.l_time() <= own.time) return;
   own.time = event.l_time();
   own.state = Attached::State::kJoined;
-  own.until = begun_ + kClaimLimit;
+  own.until = ClaimsEnd(begun_);
   if (own.until <= clock_.SteadyNow()) AnnounceAttachment(event.network_id(), own, false);
 }
 
@@ -146,7 +166,7 @@ void Tables::CorrectRecord(Network& network, const wire::TableEvent& event) {
     SetValue(entry, event.value());
     entry.time = event.l_time();
     entry.unclaimed = true;
-    entry.until = network.since + kClaimLimit;
+    entry.until = ClaimsEnd(network.since);
     if (entry.until <= clock_.SteadyNow()) {
       AnnounceRecord(event.network_id(), event.table_name(), event.key(), entry, wire::DELETE);
     }

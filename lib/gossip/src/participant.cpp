@@ -35,7 +35,7 @@ constexpr Duration kRetry = 5s;
 constexpr Duration kClean = 5s;
 constexpr Duration kExchange = 30s;
 constexpr Duration kCompare = 10s;
-constexpr Duration kOversizeLimit = 10s;
+constexpr Duration kByStreamLimit = 10s;
 // Of the two steps of a farewell.
 constexpr Duration kLeaveLimit = 2s;
 constexpr Duration kDeadLimit = 1s;
@@ -111,7 +111,8 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
                   Later([this, address, by_packet] { events_.OnAnswer(address, by_packet); });
                 }),
         finder_(clock_, *random_, roster_, states_),
-        inbox_({roster_, prober_, tables_, rounds_, states_, sync_, news_}) {
+        inbox_({roster_, prober_, tables_, rounds_, states_, sync_, news_,
+                [this](Function<void(std::string)> stream) { OnSpread(std::move(stream)); }}) {
     Every(kLook, [this] { OnSecond(); });
     Every(kRetry, [this] { sync_.Retry(); });
     Every(kClean, [this] { tables_.Clean(); });
@@ -159,6 +160,8 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   void Spread(const std::string& network, Duration at_most, Function<void()> done) override {
     sync_.Spread(network, at_most, std::move(done));
   }
+  void ConfirmSpread(std::uint64_t id) override { unconfirmed_.erase(id); }
+  void EndRestore() override { tables_.EndRestore(); }
 
   std::vector<KnownMember> members() const override {
     std::vector<KnownMember> out;
@@ -215,6 +218,14 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
         for (auto& next : std::exchange(later_, {})) next();
       });
     }
+  }
+
+  void OnSpread(Function<void(std::string)> stream) {
+    const std::uint64_t id = ++last_spread_;
+    unconfirmed_.emplace(id, std::move(stream));
+    Later([this, id] {
+      if (!events_.OnSpread(id)) ConfirmSpread(id);
+    });
   }
 
   void WhenSent(const std::string& key, SteadyTime limit, Function<void()> next) {
@@ -305,7 +316,9 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     const bool fits =
         rounds_.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
                             Broadcasts::Rank::kOwn, Wrap(wire::TABLE_EVENT, event));
-    if (!fits) sync_.Spread(event.network_id(), kOversizeLimit, nullptr);
+    if (!fits || rounds_.IsBehind(event.network_id())) {
+      sync_.Spread(event.network_id(), kByStreamLimit, nullptr);
+    }
   }
 
   Loop& loop_;
@@ -326,6 +339,8 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   Inbox inbox_;
   std::map<std::string, SteadyTime> dead_;  // and until when their records are still shown
   bool left_ = false;
+  std::map<std::uint64_t, Function<void(std::string)>> unconfirmed_;  // streams of others' Spread
+  std::uint64_t last_spread_ = 0;
   std::vector<Function<void()>> later_;
   std::unique_ptr<Timer> later_timer_;
   std::unique_ptr<Timer> farewell_;

@@ -40,6 +40,12 @@ bool Rounds::TellNetwork(const std::string& network, const std::string& key, Bro
   return true;
 }
 
+bool Rounds::IsBehind(const std::string& network) const {
+  const auto found = records_.find(network);
+  return found != records_.end() &&
+         found->second.UnsentExceed(Broadcasts::Rank::kOwn, kRecordsBytes, kRecordOverhead);
+}
+
 void Rounds::Round() {
   timer_.reset();
   last_ = clock_.SteadyNow();

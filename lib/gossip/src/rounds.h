@@ -32,6 +32,8 @@ class Rounds {
   // A record's event, for the members of its network. False when it is too large for a packet.
   bool TellNetwork(const std::string& network, const std::string& key, Broadcasts::Rank rank,
                    std::string event);
+  // Whether more events wait for their first round than one packet takes.
+  bool IsBehind(const std::string& network) const;
   void Forget(const std::string& network) { records_.erase(network); }
 
  private:

@@ -75,6 +75,7 @@ class Tables {
   void Detach(const std::string& network);
   void Put(const Record& record);
   void Remove(const std::string& network, std::string_view table, const std::string& key);
+  void EndRestore();
 
   // --- what others say. Whether it is news ---
   bool Apply(const wire::NetworkEvent& event);
@@ -108,6 +109,8 @@ class Tables {
 
  private:
   Attached& Own(Network& network) { return network.members[self_]; }
+  // Until when what others know of this member may still be written again.
+  SteadyTime ClaimsEnd(SteadyTime since) const;
   void CorrectAttachment(const wire::NetworkEvent& event);
   void CorrectRecord(Network& network, const wire::TableEvent& event);
   void AnnounceAttachment(const std::string& network, Attached& own, bool joined);
@@ -135,6 +138,7 @@ class Tables {
   std::size_t bytes_ = 0;  // of others' records
   std::size_t attachments_ = 0;
   std::uint64_t changes_ = 0;
+  bool restored_ = false;
   bool full_reported_ = false;
 };
 

@@ -117,6 +117,54 @@ TEST(ParticipantTest, WhatIsNotWrittenAgainAfterARestartIsDeleted) {
   EXPECT_TRUE(cluster[3]->MembersOf("net2").empty());
 }
 
+TEST(ParticipantTest, AfterARestoreTheRestIsDeletedAtOnce) {
+  // Before or after others have told the member what they know of it.
+  for (const Duration restore : {0s, 3s}) {
+    SimulatedCluster cluster(5, 4);
+    Populate(cluster);
+    cluster[2].Put(kNet, kPeers, "forgotten", "x");
+    for (const int i : {2, 3}) cluster[i].Attach("net2");
+    ASSERT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
+    cluster[2].Remove(kNet, kPeers, "forgotten");
+    cluster[2].Detach("net2");
+    cluster[2].Stop();
+    cluster.Start(2);
+    cluster.sim().RunFor(restore);
+    cluster[2]->EndRestore();
+    cluster.sim().RunFor(3s);
+    EXPECT_TRUE(cluster.AllAgree()) << Why(cluster);
+    EXPECT_TRUE(cluster[3]->MembersOf("net2").empty());
+    EXPECT_EQ(cluster[0].records_gone, 1);
+  }
+}
+
+TEST(ParticipantTest, ManyRecordsAtOnceDoNotWaitForPackets) {
+  SimulatedCluster cluster(6, 10);
+  Populate(cluster);
+  ASSERT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
+  for (int i = 0; i < 1000; ++i) cluster[1].Put(kNet, kEndpoints, std::to_string(i), "task");
+  EXPECT_TRUE(cluster.UntilAllAgree(1s)) << Why(cluster);
+  for (int i = 0; i < 1000; ++i) cluster[1].Remove(kNet, kEndpoints, std::to_string(i));
+  EXPECT_TRUE(cluster.UntilAllAgree(1s)) << Why(cluster);
+}
+
+TEST(ParticipantTest, ASpreadEndsWhenAllHaveConfirmedIt) {
+  SimulatedCluster cluster(7, 3);
+  Populate(cluster);
+  ASSERT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
+  cluster[2].unconfirmed.emplace();
+  cluster[0].Put(kNet, kPeers, "e0", "withdrawn");
+  bool done = false;
+  cluster[0]->Spread(kNet, 10s, [&done] { done = true; });
+  cluster.sim().RunFor(5s);
+  EXPECT_TRUE(cluster.AllAgree()) << Why(cluster);
+  EXPECT_FALSE(done);
+  ASSERT_EQ(cluster[2].unconfirmed->size(), 1U);
+  cluster[2]->ConfirmSpread(cluster[2].unconfirmed->front());
+  cluster.sim().RunFor(100ms);
+  EXPECT_TRUE(done);
+}
+
 TEST(ParticipantTest, RecordsOfTheDeadStayForAWhileAndComeBackWithThem) {
   SimulatedCluster cluster(6, 4);
   Populate(cluster);

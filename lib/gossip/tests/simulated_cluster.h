@@ -52,12 +52,17 @@ class SimulatedMember final : public ParticipantEvents {
   void OnRecord(const Record& record) override;
   void OnRecordGone(const Record& record) override;
   void OnMember(const KnownMember& member) override;
+  bool OnSpread(std::uint64_t id) override {
+    if (unconfirmed) unconfirmed->push_back(id);
+    return unconfirmed.has_value();
+  }
 
   const std::string name;
   const std::string address;
   std::map<std::string, bool> alive;  // members, as events have said
   int deaths = 0;
   int records_gone = 0;
+  std::optional<std::vector<std::uint64_t>> unconfirmed;  // if set, spreads wait in it
 
  private:
   SimulatedNetwork& network_;

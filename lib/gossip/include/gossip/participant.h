@@ -51,6 +51,9 @@ class ParticipantEvents {
   // The member at this address lives. `by_packet`: false if it has answered over a stream only, so
   // packets between the two are lost.
   virtual void OnAnswer(const std::string& /*address*/, bool /*by_packet*/) {}
+  // Another member's Spread has brought the records of the events before this one. With true, that
+  // member waits until Participant::ConfirmSpread is called with `id`.
+  virtual bool OnSpread(std::uint64_t /*id*/) { return false; }
 };
 
 struct ParticipantOptions {
@@ -93,8 +96,12 @@ class Participant {
   virtual void Remove(const std::string& network, std::string_view table,
                       const std::string& key) = 0;
   // Sends the latest changes of a network to all its members directly. `done` runs when all have
-  // taken them, or after `at_most`.
+  // taken them (see OnSpread), or after `at_most`.
   virtual void Spread(const std::string& network, Duration at_most, Function<void()> done) = 0;
+  virtual void ConfirmSpread(std::uint64_t id) = 0;
+  // Says that all networks and records that outlive a restart were attached and written again. What
+  // else others know of this member is then deleted at once, and not only after 15 seconds.
+  virtual void EndRestore() = 0;
 
   // Without this one.
   virtual std::vector<KnownMember> members() const = 0;
