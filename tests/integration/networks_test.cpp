@@ -54,7 +54,7 @@ class NetworksTest : public ::testing::Test {
   }
 
   // The network "back", and on each node a task of "web".
-  void StartCluster(const Words& of_network, const Words& of_service = kPorts) {
+  void StartCluster(const Words& of_network, const Words& of_service = kPorts, int tasks = 2) {
     const auto address = [this](int i) {
       return (over_ipv6_ ? "[" + Ip6(i) + "]" : Ip(i)) + ":4242";
     };
@@ -71,7 +71,7 @@ class NetworksTest : public ::testing::Test {
                                      "components: [{use: defaults}, {use: keymanager, rotation: " +
                                      rotation_ + "}]\n"));
       // Managers leave the tasks where they are, so tests see what the nodes do by themselves.
-      if (i == 0) Good({"cluster", "update", "--heartbeatperiod", "60s"});
+      if (i == 0) Good({"cluster", "update", "--heartbeatperiod", heartbeat_});
     }
     ASSERT_TRUE(NodeIs(*nodes_[0], "two", "READY"));
     Good(Words{"network", "create", "--name", "back"} + of_network);
@@ -79,7 +79,7 @@ class NetworksTest : public ::testing::Test {
                "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
                probe_ + ",serve"} +
          of_service);
-    ASSERT_TRUE(Eventually([this] { return nodes_[0]->TasksIn("RUNNING") == 2; }, 90s));
+    ASSERT_TRUE(Eventually([&] { return nodes_[0]->TasksIn("RUNNING") == tasks; }, 90s));
   }
 
   std::string Ip(int host) const { return hosts_->Ip(host); }
@@ -155,6 +155,7 @@ class NetworksTest : public ::testing::Test {
   const std::string probe_ = SourceDirectory() + "/tests/support/network-probe";
   bool over_ipv6_ = false;  // the nodes know each other by such addresses
   std::string rotation_ = "12h";
+  std::string heartbeat_ = "60s";
   TemporaryFolder folder_;
   std::unique_ptr<CutNetwork> hosts_;
   std::unique_ptr<Manager> nodes_[2];
@@ -250,6 +251,34 @@ TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   EXPECT_TRUE(by_port.HearsAgain("one") && by_name.HearsAgain("two"));
   EXPECT_THAT(by_port.heard() + by_name.heard() + newcomers.heard(), Not(HasSubstr("error")));
   EXPECT_THAT(nodes_[1]->log(), Not(HasSubstr("does not answer")));
+}
+
+TEST_F(NetworksTest, TheOnlyTaskIsReachedWhileItsSwarmdIsDown) {
+  ASSERT_NO_FATAL_FAILURE(
+      StartCluster({}, kPorts + Words{"--constraint", "node.hostname==two"}, 1));
+  const std::string answer = "two " + Ip(kOutside) + "\n";
+  ASSERT_TRUE(Hears(On(kOutside), {"tcp4", Ip(0), "8080"}, answer));
+  nodes_[1]->process().Signal(SIGKILL);
+  nodes_[1]->process().Wait();
+  ASSERT_TRUE(Eventually(
+      [&] { return nodes_[0]->log().find("does not answer any more") != std::string::npos; }, 60s));
+  EXPECT_EQ(Ask(On(kOutside), {"tcp4", Ip(0), "8080"}), answer);
+  ASSERT_TRUE(nodes_[1]->Start({"--config", nodes_[1]->folder() / "swarmd.yaml"}));
+}
+
+TEST_F(NetworksTest, RunningTasksFollowANewAddressOfTheirNode) {
+  // The agent notices at its next heartbeat that its connection is lost.
+  heartbeat_ = "5s";
+  ASSERT_NO_FATAL_FAILURE(StartCluster({}));
+  ExpectClientsAreSeen("tcp", "4");
+  const std::string task = AddressOfTask(1, "4");
+  Shell(On(1),
+        "ip address del " + Ip(1) + "/24 dev eth0; ip address add 192.168.77.22/24 dev eth0");
+  for (const std::string& node : {Ip(0), std::string("192.168.77.22")}) {
+    EXPECT_TRUE(Hears(On(kOutside), {"tcp4", node, "8080"}, BothSee(Ip(kOutside))));
+  }
+  EXPECT_TRUE(Hears(InTask(1), {"tcp4", "web", "80"}, BothSee(task)));
+  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
 }
 
 TEST_F(NetworksTest, PortsComeBackAfterAFirewallHasRemovedAllRules) {

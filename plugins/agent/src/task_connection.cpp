@@ -6,8 +6,9 @@
 namespace swarm::agent {
 namespace {
 
-// Implementations themselves give up after two seconds.
-constexpr Duration kLongest = std::chrono::seconds(4);
+// Implementations wait for other nodes for ten seconds at most, and may be busy before that.
+constexpr Duration kLongestWithdrawal = std::chrono::seconds(20);
+constexpr Duration kLongestDisconnection = std::chrono::seconds(4);
 
 }  // namespace
 
@@ -48,7 +49,8 @@ bool TaskConnection::Disconnect(Function<void()> then) {
 }
 
 Function<void()> TaskConnection::Reaching(Stage next) {
-  limit_ = loop_.After(kLongest, [this, next] {
+  const Duration longest = next == Stage::kWithdrawn ? kLongestWithdrawal : kLongestDisconnection;
+  limit_ = loop_.After(longest, [this, next] {
     auto fired = std::move(limit_);
     Reach(next);
   });

@@ -98,7 +98,9 @@ TEST_F(AgentNetworksTest, ButNotForLong) {
   StartWithTask();
   networks_.Hold();
   rig_.Change(TaskOnNetwork("t", pb::SHUTDOWN));
-  rig_.sim.RunFor(5s);
+  rig_.sim.RunFor(19s);
+  EXPECT_EQ(CallsOf("t").back(), "cancel");
+  rig_.sim.RunFor(2s);
   EXPECT_EQ(CallsOf("t").back(), "shutdown");
   networks_.Release();
   rig_.sim.Settle();

@@ -8,6 +8,11 @@ std::optional<std::uint32_t> ParseAddress(std::string_view text) {
   return address->number();
 }
 
+bool IsLoopback(std::string_view address) {
+  const auto parsed = links::IpAddress::Parse(address);
+  return !parsed || parsed->loopback();
+}
+
 std::string WithoutPrefix(std::string_view address) {
   return std::string(address.substr(0, address.find('/')));
 }

@@ -18,6 +18,8 @@ std::optional<std::uint32_t> ParseAddress(std::string_view text);
 // Which family the text is meant to be of. It is not checked.
 inline bool IsIpv6(std::string_view address) { return address.find(':') != address.npos; }
 
+// Also true for what is no address.
+bool IsLoopback(std::string_view address);
 // "10.0.1.7" of "10.0.1.7/24".
 std::string WithoutPrefix(std::string_view address);
 // "fd00::1" of "[fd00::1]:4242". An address without a port stays as it is.

@@ -26,22 +26,28 @@
 #include <vector>
 
 #include "endpoint.h"
+#include "links/nft_elements.h"
 
 namespace swarm::network_overlay {
 
 struct VirtualIp {
   std::string address = {};
-  // Addresses of those that are ready. Empty: connections are refused.
+  // Addresses of those that are ready, by slot. Empty: connections are refused.
   std::vector<std::string> tasks = {};
 
   friend bool operator==(const VirtualIp&, const VirtualIp&) = default;
 };
 
-// A task's whole rules. `name_server`: what answers for 127.0.0.11.
-std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server);
+// A task's whole rules. `name_server`: what answers for 127.0.0.11. `starting`: its program has yet
+// to listen, so for some seconds connections to closed ports are dropped instead of refused.
+std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
+                      bool starting = false);
 // Replaces `before` by `after` in the rules of a task; one without an address is none. If the rules
-// do not have `before`, the script fails and changes nothing: the task then needs all rules anew.
-std::string ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after);
+// do not have `before`, the changes fail as a whole: the task then needs all rules anew.
+void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,
+                      links::ElementChanges& changes);
+// Whether the task with this socket has sent anything to a virtual IP.
+bool HasCalledVirtualIps(const links::NftSocket& task);
 
 struct PublishedTask {
   std::string ingress_address = {};

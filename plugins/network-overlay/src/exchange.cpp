@@ -48,15 +48,13 @@ std::string PortText(const char* protocol, std::uint16_t port) {
 // [loop]
 struct Exchange::Inside : gossip::ParticipantEvents {
   Inside(Runtime& runtime, Loop& loop, Logger log, Options options, std::atomic<bool>& listening,
-         Function<void(RecordNews)> news, Function<void(gossip::KnownMember)> member, PortSeen seen)
+         Events events)
       : runtime_(runtime),
         loop_(loop),
         log_(std::move(log)),
         options_(std::move(options)),
         listening_(listening),
-        news_(std::move(news)),
-        member_(std::move(member)),
-        seen_(std::move(seen)) {}
+        events_(std::move(events)) {}
 
   void Begin() {
     gossip::Participant::Parts parts{
@@ -64,7 +62,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
         std::make_unique<WatchedTransport>(
             gossip::MakeSocketTransport(runtime_, loop_, {options_.address, options_.port}, log_),
             [this](const gossip::Endpoint& to, bool works) {
-              seen_(to.address, PortText("tcp", to.port), works);
+              events_.seen(to.address, PortText("tcp", to.port), works);
             }),
         log_};
     auto made = gossip::Participant::Make(
@@ -82,14 +80,19 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     participant->Meet(others);
     for (const std::string& network : networks) participant->Attach(network);
     for (const auto& [key, record] : records) participant->Put(record);
+    if (restored) participant->EndRestore();
     listening_ = true;
   }
 
-  void OnRecord(const gossip::Record& record) override { news_({record, false}); }
-  void OnRecordGone(const gossip::Record& record) override { news_({record, true}); }
-  void OnMember(const gossip::KnownMember& member) override { member_(member); }
+  void OnRecord(const gossip::Record& record) override { events_.news({record, false}); }
+  void OnRecordGone(const gossip::Record& record) override { events_.news({record, true}); }
+  void OnMember(const gossip::KnownMember& member) override { events_.member(member); }
   void OnAnswer(const std::string& address, bool by_packet) override {
-    seen_(address, PortText("udp", options_.port), by_packet);
+    events_.seen(address, PortText("udp", options_.port), by_packet);
+  }
+  bool OnSpread(std::uint64_t id) override {
+    events_.spread(id);
+    return true;
   }
 
   static std::string KeyOf(const std::string& network, const std::string& table,
@@ -102,9 +105,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   const Logger log_;
   const Options options_;
   std::atomic<bool>& listening_;
-  Function<void(RecordNews)> news_;
-  Function<void(gossip::KnownMember)> member_;
-  PortSeen seen_;
+  Events events_;
   bool reported_ = false;
   std::unique_ptr<Timer> retry_;
 
@@ -113,15 +114,14 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   std::vector<std::string> others;
   std::set<std::string> networks;
   std::map<std::string, gossip::Record> records;
+  bool restored = false;
   std::unique_ptr<gossip::Participant> participant;  // null: it does not listen yet
 };
 
-Exchange::Exchange(Runtime& runtime, Logger log, Options options, Function<void(RecordNews)> news,
-                   Function<void(gossip::KnownMember)> member, PortSeen seen)
+Exchange::Exchange(Runtime& runtime, Logger log, Options options, Events events)
     : loop_(runtime.NewLoop("overlay-gossip", LoopKind::kShared)),
       inside_(std::make_shared<Inside>(runtime, *loop_, std::move(log), std::move(options),
-                                       listening_, std::move(news), std::move(member),
-                                       std::move(seen))) {
+                                       listening_, std::move(events))) {
   Post([](Inside& inside) { inside.Begin(); });
 }
 
@@ -188,6 +188,19 @@ void Exchange::Spread(std::vector<std::string> networks, Duration at_most, Funct
     for (const std::string& network : networks) {
       inside.participant->Spread(network, at_most, [all] {});
     }
+  });
+}
+
+void Exchange::ConfirmSpread(std::uint64_t id) {
+  Post([id](Inside& inside) {
+    if (inside.participant) inside.participant->ConfirmSpread(id);
+  });
+}
+
+void Exchange::EndRestore() {
+  Post([](Inside& inside) {
+    inside.restored = true;
+    if (inside.participant) inside.participant->EndRestore();
   });
 }
 

@@ -29,9 +29,15 @@ class Exchange {
   };
   // What was seen of another node's port: "tcp/7946".
   using PortSeen = Function<void(const std::string& address, const std::string& port, bool works)>;
-  // `news`, `member` and `seen` run on a thread of the exchange.
-  Exchange(Runtime& runtime, Logger log, Options options, Function<void(RecordNews)> news,
-           Function<void(gossip::KnownMember)> member, PortSeen seen);
+  // They run on a thread of the exchange.
+  struct Events {
+    Function<void(RecordNews)> news;
+    Function<void(gossip::KnownMember)> member;
+    PortSeen seen;
+    // Another node waits until the news before this are in effect: see ConfirmSpread.
+    Function<void(std::uint64_t id)> spread;
+  };
+  Exchange(Runtime& runtime, Logger log, Options options, Events events);
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
   // Ends without a goodbye.
@@ -48,6 +54,9 @@ class Exchange {
   void Remove(std::string network, std::string table, std::string key);
   // `done` runs once: when all members of these networks know the latest, or after `at_most`.
   void Spread(std::vector<std::string> networks, Duration at_most, Function<void()> done);
+  void ConfirmSpread(std::uint64_t id);
+  // All records that outlive a restart have been written again.
+  void EndRestore();
   void Leave(Function<void()> done);
 
  private:

@@ -33,6 +33,7 @@ class KernelSwitch final : public Switch {
   void Remove() override;
   Status UseIpv6() override;
   bool uses_ipv6() const override { return uses_ipv6_; }
+  void SetTunnelAddress(const std::string& address) override;
 
   Status SetNetwork(const OverlayNetwork& network) override;
   void RemoveNetwork(std::string_view id) override;
@@ -60,6 +61,7 @@ class KernelSwitch final : public Switch {
   Status RulesInSwitch(const std::string& script) override;
   Status RulesOnHost(const std::string& script) override;
   Status RulesInTask(std::string_view task_id, const std::string& script) override;
+  Status ChangeInTask(std::string_view task_id, const links::ElementChanges& changes) override;
   Status InSwitch(Function<void()> fn) override;
   void ForgetConnections(const std::vector<std::string>& addresses,
                          links::Connections which) override;
@@ -75,9 +77,10 @@ class KernelSwitch final : public Switch {
   void Forget(const std::vector<PluggedTask>& tasks);
   void Report(const Status& status, std::string_view message, std::string_view object) const;
   Status NotOpen() const;
+  Result<const PluggedTask*> FindConnected(std::string_view task_id) const;
   Status Unknown(std::string_view network) const;
 
-  const SwitchOptions options_;
+  SwitchOptions options_;
   const Logger log_;
   std::optional<SwitchHolder> holder_;
   std::optional<SwitchKernel> kernel_;

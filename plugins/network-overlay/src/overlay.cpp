@@ -19,11 +19,6 @@ constexpr std::string_view kTunnelKeys = "networking:ipsec";
 // From when a manager is reached, who has the keys for gossip, until others have told all.
 constexpr Duration kCatchingUp = std::chrono::seconds(3);
 
-bool IsLoopback(std::string_view address) {
-  const auto parsed = links::IpAddress::Parse(address);
-  return !parsed || parsed->loopback();
-}
-
 }  // namespace
 
 Overlay::Overlay(Parts parts)
@@ -59,54 +54,15 @@ void Overlay::Configure(const pb::Node& node) {
   Begin(configured.empty() ? HostOf(known.status().addr()) : configured);
   if (!switch_) return;
   if (no_overlays_.ok()) UseIngress(known);
-  if (!std::exchange(restored_, true)) Restore();
+  if (!std::exchange(restored_, true)) {
+    Restore();
+    ApplyChanges();
+    // Tasks that have ended meanwhile, as in a reboot, leave the names and ports of all nodes.
+    if (exchange_) exchange_->EndRestore();
+  }
   if (!node.has_status()) return;
   saved_.SaveNode(node);
-  if (catching_up_ && !caught_up_) {
-    caught_up_ = parts_.loop->After(kCatchingUp, [this] { EndCatchingUp(); });
-  }
-}
-
-void Overlay::Begin(const std::string& address) {
-  if (address.empty() || address == address_) return;
-  if (switch_) {
-    parts_.log.Warn("This node's address has changed; restart its tasks to connect them anew",
-                    {{"old", address_}, {"new", address}});
-    return;
-  }
-  address_ = address;
-  if (parts_.options.optional) DecideOffer(address);
-  parts_.describe(kMembersLabel, members_.Roll(address_));
-  // Nodes that have only a loopback address are alone on their machine, or are tried out there.
-  const bool reachable = !IsLoopback(address);
-  switch_ = Switch::Make({.state_dir = parts_.options.state_dir,
-                          .helper = parts_.options.helper,
-                          .tunnel_address = reachable ? address : "",
-                          .tunnel_port = tunnel_port_,
-                          .gateway_subnet = parts_.options.gateway_subnet},
-                         parts_.log);
-  UseTunnelKeys();
-  if (reachable && no_overlays_.ok()) {
-    const auto name = saved_.NameFor(address, NewRecordId().substr(0, 12));
-    if (!name.ok()) {
-      parts_.log.Error("Overlay networks do not reach other nodes",
-                       {{"error", name.status().message()}});
-      return;
-    }
-    exchange_ = std::make_unique<Exchange>(
-        parts_.runtime, parts_.log, Exchange::Options{*name, address},
-        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
-             [this](const RecordNews& news) { OnNews(news); }),
-        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
-             [this](const gossip::KnownMember& member) { OnMember(member); }),
-        Bind(std::weak_ptr(parts_.loop), weak_from_this(),
-             [this](const std::string& node, const std::string& port, bool works) {
-               if (reach_) reach_->Tell(node, port, works);
-             }));
-    exchange_->SetKeys(keys_);
-    exchange_->Meet(managers_);
-  }
-  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+  LimitCatchingUp();
 }
 
 // Every node is on the ingress network, so that published ports answer on all of them.
@@ -126,20 +82,24 @@ void Overlay::UseIngress(const pb::Node& node) {
     ingress.network = *network;
     ingress.installed = false;
     Changed(ingress);
-    if (!exchange_) return;
-    for (const char* table : {kPeerTable, kNodeTable}) {
-      if (!ingress_record_.empty()) exchange_->Remove(ingress_, table, ingress_record_);
-    }
-    const std::string& address = network->node_address;
-    ingress_record_ = NewRecordId();
-    const auto kept =
-        saved_.IngressRecordFor(ingress_ + " " + address + " " + address_, ingress_record_);
-    if (kept.ok()) ingress_record_ = *kept;
-    exchange_->Put({ingress_, kPeerTable, ingress_record_,
-                    EncodePeer({address, MacOf(address), address_}), ""});
-    exchange_->Put({ingress_, kNodeTable, ingress_record_, WithoutPrefix(address), ""});
-    return;
+    return PutIngressRecords();
   }
+}
+
+void Overlay::PutIngressRecords() {
+  const auto ingress = networks_.find(ingress_);
+  if (!exchange_ || ingress == networks_.end()) return;
+  for (const char* table : {kPeerTable, kNodeTable}) {
+    if (!ingress_record_.empty()) exchange_->Remove(ingress_, table, ingress_record_);
+  }
+  const std::string& address = ingress->second.network.node_address;
+  ingress_record_ = NewRecordId();
+  const auto kept =
+      saved_.IngressRecordFor(ingress_ + " " + address + " " + address_, ingress_record_);
+  if (kept.ok()) ingress_record_ = *kept;
+  exchange_->Put(
+      {ingress_, kPeerTable, ingress_record_, EncodePeer({address, MacOf(address), address_}), ""});
+  exchange_->Put({ingress_, kNodeTable, ingress_record_, WithoutPrefix(address), ""});
 }
 
 void Overlay::SetManagers(const std::vector<std::string>& addresses) {
@@ -223,6 +183,8 @@ void Overlay::Restore() {
     Task& task = tasks_[id];
     task.plan = *std::move(plan);
     task.saved = std::move(saved);
+    // Others would take the deletion of the former member's records for that of the new ones.
+    if (!former_name_.empty()) task.saved.clear_record_ids();
     Status joined = Join(task);
     if (joined.ok()) joined = Plug(task).status();
     if (!joined.ok()) {
@@ -242,6 +204,11 @@ void Overlay::Restore() {
   }
 }
 
+void Overlay::LimitCatchingUp() {
+  if (!catching_up_ || caught_up_) return;
+  caught_up_ = parts_.loop->After(kCatchingUp, [this] { EndCatchingUp(); });
+}
+
 void Overlay::EndCatchingUp() {
   if (!std::exchange(catching_up_, false)) return;
   for (auto& [id, network] : networks_) network.virtual_ips = VirtualIpsOf(network.endpoints, {});
@@ -249,9 +216,11 @@ void Overlay::EndCatchingUp() {
     if (!task.gateway_address.empty()) RenewTaskRules(task);
   }
   ApplyPublished();
+  RunAfterChanges();
 }
 
 void Overlay::Repair() {
+  FollowAddress();
   if (switch_->open()) {
     if (const Status kept = switch_->Maintain(); !kept.ok()) {
       parts_.log.Warn("Overlay networks are not what they should be on this node",

@@ -3,6 +3,7 @@
 // Threading: [loop], which may block.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -79,6 +80,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::set<std::string> disputed;                 // addresses that the log has named
     std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
+    std::vector<PublishedService> ports;  // of the ingress network
   };
   struct Task {
     TaskPlan plan;
@@ -89,7 +91,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // What has come up since the kernel was last changed. Tasks that come or go together share the
   // steps that take as long for one as for many: removing cables, and changing the rules of ports.
   struct Batch {
-    std::vector<std::pair<std::string, Function<void(Result<ConnectedTask>)>>> connects;
+    std::deque<std::pair<std::string, Function<void(Result<ConnectedTask>)>>> connects;
     std::vector<std::string> unplugged;          // ids of tasks
     std::vector<std::string> ingress_addresses;  // that those had
     bool ports_changed = false;
@@ -98,15 +100,23 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   };
 
   // overlay.cpp: the node
-  void Begin(const std::string& address);
   void UseIngress(const pb::Node& node);
+  void PutIngressRecords();
   Status OpenSwitch();
   void Restore();
+  void LimitCatchingUp();
   void EndCatchingUp();
   void Repair();
   void ReportDisputes(Network& network);
   void UseTunnelKeys();
   void Measure(const Network& ingress);
+
+  // overlay_address.cpp: where other nodes reach this one
+  void Begin(const std::string& address);
+  void UseAddress();
+  void StartExchange();
+  void FollowAddress();
+  void Rejoin(Network& network);
 
   // overlay_tasks.cpp: this node's tasks
   void PostBatch();
@@ -116,7 +126,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   Status Join(Task& task);
   void PutPeers(Task& task);
   Result<ConnectedTask> Plug(Task& task);
-  Status SetTaskRules(const Task& task);
+  Status SetTaskRules(const Task& task, bool starting);
   void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
   void SetReady(Task& task, bool ready);
@@ -131,6 +141,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void LetGo(const std::string& id);
   void OnNews(const RecordNews& news);
   void OnMember(const gossip::KnownMember& member);
+  void OnSpread(std::uint64_t id);
   void SetEndpoint(Network& network, Endpoint endpoint);
   void RemoveEndpoint(Network& network, const std::string& id);
   void OnPeer(Network& network, const RecordNews& news);
@@ -139,6 +150,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // `urgent`: the rules follow at once, however busy the node is.
   void Changed(const Network& network, bool urgent = false);
   void ApplyChanges();
+  // Runs `done` when the rules have followed all that is known now.
+  void AfterChanges(Function<void()> done);
+  void RunAfterChanges();
   void ApplyVirtualIps(Network& network);
   void ApplyPublished();
   std::vector<ReachPeer> OtherNodes(const Network& ingress) const;
@@ -151,6 +165,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   Status no_overlays_;                  // why this node offers none
   std::string address_;
+  std::string wanted_address_;  // as the managers or the configuration say it now
+  std::string former_name_;     // of this node's member at an earlier address
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
@@ -166,14 +182,15 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // Both wait until the rules have followed `changed_`. The records are by task.
   std::map<std::string, std::vector<gossip::Record>> unsent_;
   std::vector<Function<void()>> after_changes_;
-  SteadyTime next_apply_;  // not earlier, unless it is urgent
+  bool withdrawn_ = false;  // a task is no longer ready, and the rules have yet to follow
+  SteadyTime next_apply_;   // not earlier, unless it is urgent
   bool apply_is_urgent_ = false;
   std::unique_ptr<Reach> reach_;  // null: there are no other nodes to measure
   std::set<std::string> gone_;    // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;
-  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // that wait for the rules of others
+  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // that wait for their last connections
   int last_withdrawal_ = 0;
   bool serves_names_ = false;
   bool restored_ = false;

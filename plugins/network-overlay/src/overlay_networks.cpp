@@ -12,12 +12,16 @@ namespace {
 
 // News comes in bursts, as when a service is updated. One change of the rules serves them all.
 constexpr Duration kSettle = std::chrono::milliseconds(5);
-// A change costs a run of nftables for each task of the node. So after one, the node waits some
-// times as long as it took, and the next one serves all tasks that have come or gone meanwhile.
+// A change costs a transaction of nftables for each task of the node. So after one, the node waits
+// some times as long as it took, and the next one serves all tasks that have come or gone
+// meanwhile.
 constexpr int kPauseFactor = 4;
 constexpr Duration kLongestPause = std::chrono::milliseconds(250);
 // It takes long, however many addresses are gone.
 constexpr Duration kForgetTogether = std::chrono::seconds(1);
+
+// By default the kernel remembers 1,024 neighbours, for all namespaces together.
+constexpr std::size_t kManyEndpoints = 100;
 
 constexpr int kLongerIpv6Header = 20;
 
@@ -67,7 +71,7 @@ void Overlay::LetGo(const std::string& id) {
 
 void Overlay::OnNews(const RecordNews& news) {
   const auto found = networks_.find(news.record.network);
-  if (stopped_ || found == networks_.end()) return;
+  if (stopped_ || found == networks_.end() || news.record.owner == former_name_) return;
   Network& network = found->second;
   if (news.record.table == kPeerTable) return OnPeer(network, news);
   if (news.record.table == kNodeTable) {
@@ -88,8 +92,8 @@ void Overlay::OnNews(const RecordNews& news) {
   SetEndpoint(network, *std::move(endpoint));
 }
 
-// Its records stay for a while, because perhaps it only restarts. But nobody is sent there
-// meanwhile.
+// Its records stay for a while, because perhaps it only restarts. Meanwhile other tasks are
+// preferred.
 void Overlay::OnMember(const gossip::KnownMember& member) {
   const bool changed = members_.Note(member);
   parts_.describe(kMembersLabel, members_.Roll(address_));
@@ -109,6 +113,14 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   // Senders of UDP choose anew. Connections of TCP stay, because its tasks may run on.
   ApplyChanges();
   switch_->ForgetConnections(addresses, links::Connections::kUdp);
+}
+
+// The other node tells a withdrawn task to stop once all nodes have confirmed.
+void Overlay::OnSpread(std::uint64_t id) {
+  auto confirm = [this, id] {
+    if (exchange_) exchange_->ConfirmSpread(id);
+  };
+  withdrawn_ ? AfterChanges(confirm) : confirm();
 }
 
 void Overlay::OnPeer(Network& network, const RecordNews& news) {
@@ -145,7 +157,7 @@ void Overlay::Route(const Network& network, const RemotePeer& changed) {
 void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.lost = members_.IsLost(endpoint.member);
   endpoint.doubtful = members_.IsDoubtful(endpoint.member);
-  gone_.erase(endpoint.address);
+  withdrawn_ |= !endpoint.ready;
   if (!network.network.ingress) {
     parts_.name_server->Change([endpoint](Names& names) { names.Set(endpoint); });
   }
@@ -171,7 +183,11 @@ void Overlay::Forget(const std::string& address) {
   if (forget_) return;
   forget_ = parts_.loop->After(kForgetTogether, [this] {
     forget_.reset();
-    const auto gone = std::exchange(gone_, {});
+    auto gone = std::exchange(gone_, {});
+    // The task may have a new record, or the address a new task.
+    for (const auto& [id, network] : networks_) {
+      for (const auto& [key, endpoint] : network.endpoints) gone.erase(endpoint.address);
+    }
     if (switch_->open())
       switch_->ForgetConnections({gone.begin(), gone.end()}, links::Connections::kAll);
   });
@@ -199,11 +215,24 @@ void Overlay::ApplyChanges() {
       ApplyVirtualIps(network->second);
     }
   }
+  std::size_t endpoints = 0;
+  for (const auto& [id, network] : networks_) endpoints += network.endpoints.size();
+  if (endpoints > kManyEndpoints) Switch::AllowManyNeighbours(parts_.log);
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   next_apply_ = now + std::min<Duration>(kPauseFactor * (now - began), kLongestPause);
   for (auto& [task_id, records] : std::exchange(unsent_, {})) {
     for (gossip::Record& record : records) exchange_->Put(std::move(record));
   }
+  if (!catching_up_) RunAfterChanges();
+}
+
+void Overlay::AfterChanges(Function<void()> done) {
+  if (changed_.empty() && !catching_up_) return done();
+  after_changes_.push_back(std::move(done));
+}
+
+void Overlay::RunAfterChanges() {
+  withdrawn_ = false;
   for (auto& waiting : std::exchange(after_changes_, {})) waiting();
 }
 
@@ -211,21 +240,21 @@ void Overlay::ApplyVirtualIps(Network& network) {
   if (catching_up_) return;
   const auto before = std::move(network.virtual_ips);
   network.virtual_ips = VirtualIpsOf(network.endpoints, before);
-  std::string script;
+  links::ElementChanges changes;
   for (const auto& [address, virtual_ip] : before) {
-    if (!network.virtual_ips.contains(address)) script += ReplaceVirtualIp(virtual_ip, {});
+    if (!network.virtual_ips.contains(address)) ReplaceVirtualIp(virtual_ip, {}, changes);
   }
   for (const auto& [address, virtual_ip] : network.virtual_ips) {
     const auto old = before.find(address);
     const VirtualIp known = old == before.end() ? VirtualIp() : old->second;
-    if (known != virtual_ip) script += ReplaceVirtualIp(known, virtual_ip);
+    if (known != virtual_ip) ReplaceVirtualIp(known, virtual_ip, changes);
   }
-  if (script.empty()) return;
+  if (changes.empty()) return;
   for (const std::string& id : network.tasks) {
     const auto task = tasks_.find(id);
     if (task == tasks_.end() || task->second.gateway_address.empty()) continue;
     // The task itself may have changed its rules, if it has the rights.
-    if (!switch_->RulesInTask(id, script).ok()) RenewTaskRules(task->second);
+    if (!switch_->ChangeInTask(id, changes).ok()) RenewTaskRules(task->second);
   }
 }
 
@@ -257,14 +286,17 @@ void Overlay::ApplyPublished() {
       if (task.plan.ingress) here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
     }
     std::set<std::string> swarmds;
+    std::set<std::string> nodes;  // one that has moved has two records for a while
     for (const auto& [id, record] : ingress->second.swarmds) {
       swarmds.insert(record.owner);
-      uplink.ingress_nodes.push_back(record.value);
+      nodes.insert(record.value);
     }
+    uplink.ingress_nodes.assign(nodes.begin(), nodes.end());
     for (auto& [id, endpoint] : ingress->second.endpoints) {
       if (!endpoint.member.empty()) endpoint.on_swarmd = swarmds.contains(endpoint.member);
     }
-    services = PublishedBy(ingress->second.endpoints, here);
+    services = PublishedBy(ingress->second.endpoints, here, ingress->second.ports);
+    ingress->second.ports = services;
     uplink.ingress_subnet = ingress->second.network.subnets.front().prefix;
     uplink.ingress_address = WithoutPrefix(ingress->second.network.node_address);
   }

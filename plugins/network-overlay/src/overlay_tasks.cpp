@@ -14,9 +14,14 @@ namespace {
 
 // A task does not wait longer for others to know where it lives; they hear of it anyway.
 constexpr Duration kSpreadAtStart = std::chrono::milliseconds(500);
-constexpr Duration kSpreadAtEnd = std::chrono::seconds(1);
-// A busy node may be removing the cables or the connections of other tasks first.
-constexpr Duration kRulesFollow = std::chrono::seconds(1);
+// Nodes confirm a withdrawal when their rules have followed. This limit is for those that are down.
+constexpr Duration kSpreadAtEnd = std::chrono::seconds(10);
+// For clients that have just resolved the task's address or connected to it, and for Docker
+// Engines, which confirm before they change their rules.
+constexpr Duration kDrain = std::chrono::seconds(1);
+// A task on overlay networks takes some milliseconds to connect, and names and ports must follow
+// while hundreds do.
+constexpr Duration kConnectSlice = std::chrono::milliseconds(50);
 
 // Docker's keys: 64 hexadecimal digits.
 constexpr std::size_t kRecordIdBytes = 32;
@@ -92,7 +97,16 @@ void Overlay::PostBatch() {
 void Overlay::RunBatch() {
   // First, because a new task may have the address of one that has gone.
   UnplugRemoved();
-  for (auto& [id, done] : std::exchange(batch_.connects, {})) Complete(id, std::move(done));
+  const SteadyTime end = parts_.runtime.clock().SteadyNow() + kConnectSlice;
+  while (!batch_.connects.empty()) {
+    auto [id, done] = std::move(batch_.connects.front());
+    batch_.connects.pop_front();
+    Complete(id, std::move(done));
+    const auto task = tasks_.find(id);
+    const bool on_overlay = task != tasks_.end() && task->second.plan.OnOverlay();
+    if (on_overlay && !stopped_ && parts_.runtime.clock().SteadyNow() > end) break;
+  }
+  if (!batch_.connects.empty()) PostBatch();
   UnplugRemoved();
   if (std::exchange(batch_.ports_changed, false)) ApplyPublished();
   for (auto& answer : std::exchange(batch_.answers, {})) answer();
@@ -176,13 +190,14 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
     out.addresses.push_back(planned.address);
   }
+  const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   gone_.erase(task.gateway_address);
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
   parts_.name_server->SetAsker(task.gateway_address, std::move(asker));
-  if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task));
+  if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
     pb::PortConfig& shown = *out.ports.add_ports();
@@ -201,20 +216,25 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   return out;
 }
 
-Status Overlay::SetTaskRules(const Task& task) {
+Status Overlay::SetTaskRules(const Task& task, bool starting) {
   if (!task.plan.OnOverlay()) return Status::Ok();
   std::vector<VirtualIp> virtual_ips;
+  // A script is slow with many tasks, but only a running program needs all rules in one step.
+  links::ElementChanges rest;
   for (const PlannedNetwork& planned : task.plan.networks) {
     for (const auto& [address, virtual_ip] : networks_.at(planned.network.id).virtual_ips) {
-      virtual_ips.push_back(virtual_ip);
+      virtual_ips.push_back(starting ? VirtualIp{address} : virtual_ip);
+      if (starting) ReplaceVirtualIp(virtual_ips.back(), virtual_ip, rest);
     }
   }
-  return switch_->RulesInTask(task.plan.task_id,
-                              TaskRules(virtual_ips, switch_->gateway_address()));
+  const std::string& id = task.plan.task_id;
+  SWARM_RETURN_IF_ERROR(
+      switch_->RulesInTask(id, TaskRules(virtual_ips, switch_->gateway_address(), starting)));
+  return rest.empty() ? Status::Ok() : switch_->ChangeInTask(id, rest);
 }
 
 void Overlay::RenewTaskRules(const Task& task) {
-  if (const Status set = SetTaskRules(task); !set.ok()) {
+  if (const Status set = SetTaskRules(task, false); !set.ok()) {
     parts_.log.Warn("A task does not hear of a change of services",
                     {{"task.id", task.plan.task_id}, {"error", set.message()}});
   }
@@ -304,22 +324,19 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   if (found == tasks_.end() || !found->second.saved.announced()) return done();
   EndCatchingUp();
   SetReady(found->second, false);
-  if (!exchange_) {
-    if (changed_.empty()) return done();
-    after_changes_.push_back(std::move(done));
-    return;
-  }
-  // Those who have heard of it still have to change their rules.
-  auto later = [this, done = std::move(done)]() mutable {
+  if (!exchange_) return AfterChanges(std::move(done));
+  auto drain = [this, done = std::move(done)]() mutable {
     const auto number = ++last_withdrawal_;
     withdrawals_[number] =
-        parts_.loop->After(kRulesFollow, [this, number, done = std::move(done)]() mutable {
+        parts_.loop->After(kDrain, [this, number, done = std::move(done)]() mutable {
           const auto timer = withdrawals_.extract(number);
           done();
         });
   };
-  exchange_->Spread(NetworksOfTask(found->second), kSpreadAtEnd,
-                    Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(later)));
+  exchange_->Spread(
+      NetworksOfTask(found->second), kSpreadAtEnd,
+      Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+           [this, drain = std::move(drain)]() mutable { AfterChanges(std::move(drain)); }));
 }
 
 void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {

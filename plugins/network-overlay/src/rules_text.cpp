@@ -1,9 +1,14 @@
 #include "rules_text.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace swarm::network_overlay {
 namespace {
+
+constexpr std::size_t kMostSlots = 32768;
+// More than half of the slots have a task, so at most one connection in 4,096 is left for slot 0.
+constexpr int kDraws = 12;
 
 // One command for all elements of a set, because each command takes its time.
 class ElementCommands {
@@ -118,22 +123,7 @@ void Elements::Add(const std::string& set, std::string key, std::string value) {
   values_.emplace(std::pair(set, std::move(key)), std::move(value));
 }
 
-void Elements::AddChoice(const std::string& set, std::string key, std::size_t count) {
-  if (count == 0) return;
-  counts_.insert(count);
-  Add(set, std::move(key), "jump " + ChoosingChain(count));
-}
-
 std::string Elements::ChangesFrom(const Elements& before, const Table& table) const {
-  std::string script;
-  for (const std::size_t count : counts_) {
-    if (before.counts_.contains(count)) continue;
-    // It may be there for another service.
-    const std::string chain = " " + table.ToString() + " " + ChoosingChain(count);
-    script.append("add chain").append(chain).append("\nflush chain").append(chain);
-    script.append("\nadd rule").append(chain).append(" meta mark set numgen random mod ");
-    script.append(std::to_string(count)).append(" goto translate\n");
-  }
   ElementCommands gone("delete", table);
   for (const auto& [key, value] : before.values_) {
     const auto now = values_.find(key);
@@ -145,10 +135,24 @@ std::string Elements::ChangesFrom(const Elements& before, const Table& table) co
     if (old == before.values_.end() || old->second != value)
       added.Add(key.first, key.second, value);
   }
-  return script + gone.Take() + added.Take();
+  return gone.Take() + added.Take();
 }
 
-std::string ChoosingChain(std::size_t count) { return "choose_" + std::to_string(count); }
+std::string ChoosingChains(std::string_view match, std::string_view key) {
+  std::string chains;
+  for (std::size_t slots = 1; slots <= kMostSlots; slots *= 2) {
+    chains += "  chain " + DrawingChain(slots) + " {\n    meta mark set numgen random mod " +
+              std::to_string(slots) + " goto translate\n  }\n";
+  }
+  chains += "  chain draw {\n";
+  for (int i = 0; i < kDraws; ++i) chains.append("    ").append(key).append(" vmap @choices\n");
+  chains += "    meta mark set 0 goto translate\n  }\n  chain choose {\n    ";
+  return chains.append(match).append(" goto draw\n  }\n");
+}
+
+std::string DrawingChain(std::size_t tasks) {
+  return "draw_" + std::to_string(std::min(std::bit_ceil(tasks), kMostSlots));
+}
 
 std::string NewTable(const Table& table, std::string_view contents, const Elements& elements) {
   return RemoveTable(table) + "table " + table.ToString() + " {" +

@@ -66,20 +66,23 @@ class Elements {
  public:
   // `value` is empty in sets. The first value of a key counts.
   void Add(const std::string& set, std::string key, std::string value = "");
-  // Sends the connections of `key` to one of `count` places, as the map `set` has it: to the chain
-  // that chooses among so many.
-  void AddChoice(const std::string& set, std::string key, std::size_t count);
 
   // Commands that turn `before` into this.
   std::string ChangesFrom(const Elements& before, const Table& table) const;
 
  private:
   std::map<std::pair<std::string, std::string>, std::string> values_;  // by set and key
-  std::set<std::size_t> counts_;
 };
 
-// Marks a packet with a random number below `count`, for the chain "translate".
-std::string ChoosingChain(std::size_t count);
+// The tasks of a service have the slots from 0 on. The chain "choose" gives a new connection the
+// number of a slot as its mark, and the table's chain "translate" sends it to that slot's task.
+//
+// Numbers are drawn below the next power of two, so that the chains are the same for any number of
+// tasks, and a task that comes or goes changes only elements. A connection that draws an empty slot
+// draws again, and takes slot 0 in the end. `match`: the connections that choose; `key`: of the map
+// "choices", which leads to a DrawingChain.
+std::string ChoosingChains(std::string_view match, std::string_view key);
+std::string DrawingChain(std::size_t tasks);
 
 // A new table in place of an older one. `contents`: its sets and chains, written for IPv4.
 std::string NewTable(const Table& table, std::string_view contents, const Elements& elements);

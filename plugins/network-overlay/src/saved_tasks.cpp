@@ -52,6 +52,11 @@ void SavedTasks::Forget(const std::string& task_id) {
   (void)files_.Remove(folder_ + "/" + std::string(kTaskPrefix) + task_id);
 }
 
+std::string SavedTasks::LastName() {
+  const auto known = ReadFile(files_, folder_ + "/" + kMemberFile);
+  return known.ok() ? known->substr(0, known->find(' ')) : "";
+}
+
 Result<std::string> SavedTasks::NameFor(const std::string& address, const std::string& fresh) {
   // Others refuse a known name at another address.
   return KeptFor(kMemberFile, address, fresh);

@@ -25,6 +25,8 @@ class SavedTasks {
   Status Save(const std::string& task_id, SavedTask task);
   void Forget(const std::string& task_id);
 
+  // What NameFor has returned last, also in an earlier run; empty: nothing.
+  std::string LastName();
   // This node's name among the members at `address`; `fresh` if it had none there.
   Result<std::string> NameFor(const std::string& address, const std::string& fresh);
 

@@ -1,13 +1,53 @@
 #include "services.h"
 
 #include <algorithm>
-#include <set>
-#include <tuple>
+#include <functional>
+#include <span>
+#include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "addresses.h"
 
 namespace swarm::network_overlay {
+namespace {
+
+// Connections go only to the tasks of a service that have the best of these.
+enum class Standing : std::uint8_t { kSure, kDoubtful, kLost, kNotReady };
+
+Standing StandingOf(const Endpoint& endpoint) {
+  if (!endpoint.ready) return Standing::kNotReady;
+  if (endpoint.lost) return Standing::kLost;
+  return endpoint.doubtful ? Standing::kDoubtful : Standing::kSure;
+}
+
+// The best first, and each address once: a task has two records for a while after it got a new one.
+std::vector<const Endpoint*> ByStanding(const Endpoints& endpoints) {
+  std::vector<const Endpoint*> out;
+  out.reserve(endpoints.size());
+  for (const auto& [id, endpoint] : endpoints) out.push_back(&endpoint);
+  std::ranges::stable_sort(out, {}, [](const Endpoint* one) { return StandingOf(*one); });
+  std::unordered_set<std::string_view> seen;
+  std::erase_if(out, [&](const Endpoint* one) { return !seen.insert(one->address).second; });
+  return out;
+}
+
+// Moves each of `tasks` to the slot that it has in `known`, if that slot is still there.
+template <class Task, class Address>
+void KeepSlots(const std::vector<Task>& known, std::span<Task> tasks, Address address) {
+  std::unordered_map<std::string_view, std::size_t> slots;
+  for (std::size_t i = 0; i < std::min(known.size(), tasks.size()); ++i) {
+    slots.emplace(std::invoke(address, known[i]), i);
+  }
+  for (std::size_t i = 0; i < tasks.size(); ++i) {
+    // Each swap puts one task into its slot for good.
+    while (const auto slot = slots.extract(std::invoke(address, tasks[i]))) {
+      if (slot.mapped() != i) std::swap(tasks[i], tasks[slot.mapped()]);
+    }
+  }
+}
+
+}  // namespace
 
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
                                               const std::map<std::string, VirtualIp>& known) {
@@ -17,66 +57,62 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
     out.erase(endpoint.address);
     out.erase(endpoint.address6);
   }
-  std::map<std::string, std::vector<std::string>> doubtful;
-  const auto add = [&](const Endpoint& endpoint, const std::string& virtual_ip,
-                       const std::string& task) {
+  std::map<std::string, Standing> best;
+  const auto add = [&](Standing standing, const std::string& virtual_ip, const std::string& task) {
     if (virtual_ip.empty()) return;
     out[virtual_ip].address = virtual_ip;
-    if (!endpoint.Serves()) return;
-    (endpoint.doubtful ? doubtful[virtual_ip] : out[virtual_ip].tasks).push_back(task);
+    if (standing == Standing::kNotReady) return;
+    if (best.emplace(virtual_ip, standing).first->second == standing) {
+      out[virtual_ip].tasks.push_back(task);
+    }
   };
-  for (const auto& [id, endpoint] : endpoints) {
-    add(endpoint, endpoint.virtual_ip, endpoint.address);
-    add(endpoint, endpoint.virtual_ip6, endpoint.address6);
+  for (const Endpoint* endpoint : ByStanding(endpoints)) {
+    add(StandingOf(*endpoint), endpoint->virtual_ip, endpoint->address);
+    add(StandingOf(*endpoint), endpoint->virtual_ip6, endpoint->address6);
   }
-  for (auto& [virtual_ip, tasks] : doubtful) {
-    if (out[virtual_ip].tasks.empty()) out[virtual_ip].tasks = std::move(tasks);
-  }
-  // Two records of one task are one task, as after a change of its record.
   for (auto& [address, virtual_ip] : out) {
-    std::vector<std::string>& tasks = virtual_ip.tasks;
-    std::sort(tasks.begin(), tasks.end());
-    tasks.erase(std::unique(tasks.begin(), tasks.end()), tasks.end());
+    const auto old = known.find(address);
+    if (old == known.end()) continue;
+    KeepSlots(old->second.tasks, std::span(virtual_ip.tasks), std::identity());
   }
   return out;
 }
 
 std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
-                                          const GatewayAddresses& gateway_addresses) {
-  std::map<std::pair<Protocol, std::uint16_t>, PublishedService> services;
-  std::set<std::tuple<std::string, Protocol, std::uint16_t>> seen;
-  std::set<std::string> doubtful;
-  const auto add = [&](const Endpoint& endpoint) {
-    if (endpoint.doubtful) doubtful.insert(endpoint.address);
-    for (const PublishedPort& port : endpoint.ports) {
-      if (port.published == 0) continue;
-      PublishedService& service = services[{port.protocol, port.published}];
-      service.protocol = port.protocol;
-      service.published = port.published;
-      if (!seen.emplace(endpoint.address, port.protocol, port.published).second) continue;
-      const auto here = gateway_addresses.find(endpoint.address);
-      service.tasks.push_back({endpoint.address,
-                               here == gateway_addresses.end() ? "" : here->second, port.target,
-                               endpoint.on_swarmd, endpoint.Serves(), !endpoint.address6.empty()});
-    }
+                                          const GatewayAddresses& gateway_addresses,
+                                          const std::vector<PublishedService>& known) {
+  struct Port {
+    Standing best;
+    std::vector<PublishedTask> tasks = {};  // those that are ready first
+    std::size_t ready = 0;
   };
-  // The newer of two records of one task says that it is ready.
-  for (const bool ready : {true, false}) {
-    for (const auto& [id, endpoint] : endpoints) {
-      if (endpoint.Serves() == ready) add(endpoint);
+  std::map<std::pair<Protocol, std::uint16_t>, Port> ports;
+  for (const Endpoint* endpoint : ByStanding(endpoints)) {
+    const Standing standing = StandingOf(*endpoint);
+    const auto here = gateway_addresses.find(endpoint->address);
+    for (const PublishedPort& published : endpoint->ports) {
+      if (published.published == 0) continue;
+      Port& port = ports.try_emplace({published.protocol, published.published}, Port{standing})
+                       .first->second;
+      if (!port.tasks.empty() && port.tasks.back().ingress_address == endpoint->address) continue;
+      const bool ready = standing == port.best && standing != Standing::kNotReady;
+      port.tasks.push_back({endpoint->address, here == gateway_addresses.end() ? "" : here->second,
+                            published.target, endpoint->on_swarmd, ready,
+                            !endpoint->address6.empty()});
+      if (ready) ++port.ready;
     }
   }
-  for (auto& [key, service] : services) {
-    const bool sure = std::any_of(
-        service.tasks.begin(), service.tasks.end(),
-        [&](const auto& task) { return task.ready && !doubtful.contains(task.ingress_address); });
-    for (PublishedTask& task : service.tasks) {
-      if (sure && doubtful.contains(task.ingress_address)) task.ready = false;
-    }
+  for (const PublishedService& old : known) {
+    const auto port = ports.find({old.protocol, old.published});
+    if (port == ports.end()) continue;
+    KeepSlots(old.tasks, std::span(port->second.tasks).first(port->second.ready),
+              &PublishedTask::ingress_address);
   }
   std::vector<PublishedService> out;
-  out.reserve(services.size());
-  for (auto& [key, service] : services) out.push_back(std::move(service));
+  out.reserve(ports.size());
+  for (auto& [key, port] : ports) {
+    out.push_back({.protocol = key.first, .published = key.second, .tasks = std::move(port.tasks)});
+  }
   return out;
 }
 

@@ -14,6 +14,10 @@ using Endpoints = std::map<std::string, Endpoint>;  // by id
 
 // Of one network. Those in `known` that no endpoint names any more stay, without tasks, so that
 // clients are refused instead of waiting; unless the address has a new owner.
+//
+// Here and for ports, tasks keep the slots that they have in `known` as far as they can, so that
+// one task changes two slots at most. Tasks of nodes that do not answer are used only if there is
+// no other, because they run on if only swarmd is down.
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
                                               const std::map<std::string, VirtualIp>& known);
 
@@ -22,7 +26,8 @@ using GatewayAddresses = std::map<std::string, std::string>;
 
 // Of the ingress network.
 std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
-                                          const GatewayAddresses& gateway_addresses);
+                                          const GatewayAddresses& gateway_addresses,
+                                          const std::vector<PublishedService>& known = {});
 
 // The same for clients with IPv6, with the twins of all addresses. Only tasks with IPv6 serve them,
 // so services without such tasks are left out.

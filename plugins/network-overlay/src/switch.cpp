@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <utility>
 
 #include "kernel_switch.h"
@@ -17,6 +18,13 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr std::chrono::seconds kNamespaceEnds{3};
+
+bool HasAddress(const links::Links& host, std::string_view address) {
+  const auto wanted = links::IpAddress::Parse(address);
+  const auto own = host.AllAddresses();
+  return own.ok() &&
+         std::ranges::any_of(*own, [&](const auto& one) { return one.address == wanted; });
+}
 
 }  // namespace
 
@@ -37,6 +45,30 @@ Status Switch::MissingRights() {
 }
 
 bool Switch::KernelHasIpv6() { return !links::ReadSetting(kIpv6Forwarding).empty(); }
+
+bool Switch::HostHasAddress(std::string_view address) {
+  const auto host = links::NetworkNamespace::Current();
+  if (!host.ok()) return false;
+  const auto links = links::Links::Of(*host);
+  return links.ok() && HasAddress(*links, address);
+}
+
+void Switch::AllowManyNeighbours(const Logger& log) {
+  // Docker Engines set the same.
+  for (const auto& [name, least] :
+       {std::pair("gc_thresh2", 49152), std::pair("gc_thresh3", 65536)}) {
+    for (const std::string family : {"ipv4", "ipv6"}) {
+      const std::string setting = "net/" + family + "/neigh/default/" + name;
+      // Only the machine's own namespace has them.
+      const std::string now = links::ReadSetting(setting);
+      if (now.empty() || std::atoi(now.c_str()) >= least) continue;
+      if (links::WriteSetting(setting, std::to_string(least)).ok()) {
+        log.Info("Raised a limit of the kernel for the many tasks on this node's networks",
+                 {{"setting", setting}, {"value", std::to_string(least)}});
+      }
+    }
+  }
+}
 
 Status KernelSwitch::UseIpv6() {
   if (!open()) return NotOpen();
@@ -145,9 +177,7 @@ Status KernelSwitch::ReadTunnelAddress() {
     return {Code::kInvalidArgument,
             "the address for tunnels " + options_.tunnel_address + " is no IP address"};
   }
-  SWARM_ASSIGN_OR_RETURN(const auto own, kernel_->host_links.AllAddresses());
-  if (std::any_of(own.begin(), own.end(),
-                  [&](const auto& one) { return one.address == *wanted; })) {
+  if (HasAddress(kernel_->host_links, options_.tunnel_address)) {
     tunnel_address_ = *wanted;
   } else {
     tunnel_address_ = links::IpAddress::Unspecified(wanted->ipv6());
@@ -157,6 +187,14 @@ Status KernelSwitch::ReadTunnelAddress() {
         {{"address", options_.tunnel_address}});
   }
   return Status::Ok();
+}
+
+void KernelSwitch::SetTunnelAddress(const std::string& address) {
+  options_.tunnel_address = address;
+  if (!open()) return;
+  // Its rules stay, so nothing leaves in the clear. Repair removes the old states and policies.
+  encryption_.reset();
+  Report(ReadTunnelAddress(), "Cannot use an address for tunnels", address);
 }
 
 Status KernelSwitch::Maintain() {

@@ -92,6 +92,10 @@ class Switch {
   // Why this process cannot have one; OK if it can.
   static Status MissingRights();
   static bool KernelHasIpv6();
+  // Whether an interface in the calling thread's namespace has it.
+  static bool HostHasAddress(std::string_view address);
+  // Raises the host's limits of ARP and NDP entries, which count those of all namespaces.
+  static void AllowManyNeighbours(const Logger& log);
   virtual ~Switch() = default;
 
   // Takes over the namespace that an earlier run has left, or makes one.
@@ -106,6 +110,9 @@ class Switch {
   // From now on the gateway, the uplink and the host forward IPv6, too.
   virtual Status UseIpv6() = 0;
   virtual bool uses_ipv6() const = 0;
+
+  // Replaces SwitchOptions::tunnel_address. Each network and its peers must then be set again.
+  virtual void SetTunnelAddress(const std::string& address) = 0;
 
   virtual Status SetNetwork(const OverlayNetwork& network) = 0;
   virtual void RemoveNetwork(std::string_view id) = 0;
@@ -148,10 +155,12 @@ class Switch {
   virtual Status RulesInSwitch(const std::string& script) = 0;
   virtual Status RulesOnHost(const std::string& script) = 0;
   virtual Status RulesInTask(std::string_view task_id, const std::string& script) = 0;
+  virtual Status ChangeInTask(std::string_view task_id, const links::ElementChanges& changes) = 0;
   // Runs `fn` on this thread inside the switch's namespace, for example to open a socket there.
   virtual Status InSwitch(Function<void()> fn) = 0;
   // Ends what the kernel remembers of connections to IPv4 addresses and their twins, in the switch
-  // and in the namespaces of its tasks. Takes some milliseconds for each task.
+  // and in the namespaces of its tasks. Takes some milliseconds for each task that uses virtual
+  // IPs.
   virtual void ForgetConnections(const std::vector<std::string>& addresses,
                                  links::Connections which) = 0;
 };

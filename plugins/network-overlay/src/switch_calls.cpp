@@ -189,13 +189,23 @@ Status KernelSwitch::RulesOnHost(const std::string& script) {
   return open() ? ApplyRules(kernel_->host, script) : NotOpen();
 }
 
-Status KernelSwitch::RulesInTask(std::string_view task_id, const std::string& script) {
+Result<const PluggedTask*> KernelSwitch::FindConnected(std::string_view task_id) const {
   const auto found = tasks_.find(task_id);
-  if (found == tasks_.end() || !found->second.space) {
-    return {Code::kFailedPrecondition,
-            "task " + std::string(task_id) + " is not connected, or was so by an earlier run only"};
-  }
-  return ApplyRules(*found->second.space, script);
+  if (found != tasks_.end() && found->second.space) return &found->second;
+  return Status(
+      Code::kFailedPrecondition,
+      "task " + std::string(task_id) + " is not connected, or was so by an earlier run only");
+}
+
+Status KernelSwitch::RulesInTask(std::string_view task_id, const std::string& script) {
+  SWARM_ASSIGN_OR_RETURN(const PluggedTask* task, FindConnected(task_id));
+  return ApplyRules(*task->space, script);
+}
+
+Status KernelSwitch::ChangeInTask(std::string_view task_id, const links::ElementChanges& changes) {
+  SWARM_ASSIGN_OR_RETURN(const PluggedTask* task, FindConnected(task_id));
+  if (task->nftables) return task->nftables->Apply(changes);
+  return {Code::kFailedPrecondition, "task " + std::string(task_id) + " is on no overlay network"};
 }
 
 Status KernelSwitch::InSwitch(Function<void()> fn) {
@@ -217,6 +227,9 @@ void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses,
   for (const std::string& address : addresses) with_twins.push_back(Twin(OwnIpv6Subnet(), address));
   forget(kernel_->inside, with_twins);
   for (const auto& [id, task] : tasks_) {
+    // The kernel looks through the connections of all namespaces for each, and only those through
+    // virtual IPs can go to another task.
+    if (!task.nftables || !HasCalledVirtualIps(*task.nftables)) continue;
     // It has never reached the others.
     std::vector<std::string> reached;
     for (const std::string& address : addresses) {
@@ -231,7 +244,7 @@ void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses,
         }
       }
     }
-    if (!reached.empty() && task.space) forget(*task.space, reached);
+    if (!reached.empty()) forget(*task.space, reached);
   }
 }
 

@@ -126,6 +126,12 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   }
   Status status = LayCables(*kernel_, space, cables);
   if (status.ok() && plug.sctp) status = space.Inside(&AllowSctp);
+  if (status.ok() && !task.networks.empty()) {
+    status = space.Inside([&] {
+      SWARM_ASSIGN_OR_RETURN(task.nftables, links::NftSocket::Open());
+      return Status::Ok();
+    });
+  }
   if (status.ok()) {
     status = kernel_->links.SetNeighbour(cables.back().bridge, {task.address, cables.back().mac});
   }
@@ -165,6 +171,9 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
       Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
     }
     if (!task.outside) script += InsideScript(task.address, false);
+    // While a namespace has connections, the kernel looks through those of all namespaces for each
+    // interface, address and timeout policy that goes with it.
+    if (task.nftables) Report(task.nftables->FlushConnections(), kFailure, task.id);
     addresses_.erase(task.address);
     tasks_.erase(task.id);
   }

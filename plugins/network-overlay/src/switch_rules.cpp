@@ -15,9 +15,6 @@ constexpr std::uint32_t kByUplink = 0xffffffff;
 // other nodes. Networks do not reach each other through the switch, but the subnets of one network
 // do. Untracked packets are those by which IPv6 finds neighbours.
 //
-// `choose`: while rules change, a packet may get a number that no task has any more. So it chooses
-// again.
-//
 // `errors`: that an answer is too large for the tunnel has to reach the task, not to follow the
 // answer's mark.
 constexpr std::string_view kSwitchTable = R"(
@@ -57,12 +54,11 @@ constexpr std::string_view kSwitchTable = R"(
     meta l4proto . th dport . meta mark @on_engines ct mark set $by_uplink
     meta l4proto { tcp, udp, sctp } dnat ip to meta l4proto . th dport . meta mark map @tasks
   }
-  chain choose {
+  chain new_connections {
     type nat hook prerouting priority dstnat
     iifname "gateway" return
     meta l4proto { tcp, udp, sctp } dnat ip to ip daddr . meta l4proto . th dport map @arrivals
-    ip daddr $switch_end meta l4proto . th dport vmap @choices
-    ip daddr $switch_end meta l4proto . th dport vmap @choices
+    jump choose
   }
   chain refuse {
     meta mark set ct mark
@@ -121,7 +117,7 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
     }
     ++count;
   }
-  elements.AddChoice("choices", port, count);
+  if (count > 0) elements.Add("choices", port, "jump " + DrawingChain(count));
 }
 
 void AddNodes(const Uplink& uplink, Elements& elements) {
@@ -142,8 +138,10 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
     if (seen.emplace(service.protocol, service.published).second)
       AddTasks(uplink, service, elements);
   }
+  const std::string choosing = ChoosingChains("ip daddr $switch_end", "meta l4proto . th dport");
   return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
-         NewTable(TableOf(uplink), std::string(kTimeouts).append(kSwitchTable), elements);
+         NewTable(TableOf(uplink), std::string(kTimeouts).append(kSwitchTable).append(choosing),
+                  elements);
 }
 
 std::string ReplaceInSwitch(const Uplink& uplink, const PublishedService& before,

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "links/nft_elements.h"
 #include "links/prefix.h"
 #include "swarm/status.h"
 #include "switch_kernel.h"
@@ -22,6 +23,7 @@ struct PluggedTask {
   // Unknown until this run has plugged it.
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
+  std::optional<links::NftSocket> nftables = {};  // in `space`, if it has networks
 
   // Names of its cables in the switch.
   std::vector<std::string> Ports() const;

@@ -1,3 +1,5 @@
+#include <netinet/in.h>
+
 #include "balancing.h"
 #include "rules_text.h"
 
@@ -21,8 +23,22 @@ constexpr std::string_view kConnections = R"(
   }
 )";
 
-// While rules change, a packet may get a number that no task has any more. So it chooses again.
-//
+// Without a health check, a task gets connections before its program listens. Their clients repeat
+// the first packet after a second, and then find the program or another task.
+constexpr std::string_view kStarting = R"(
+  set starting {
+    type inet_proto
+    timeout 10s
+  }
+  chain not_listening {
+    type filter hook input priority filter
+    meta l4proto != @starting accept
+    iifname "lo" accept
+    socket transparent { 0, 1 } accept
+    tcp flags & (syn | ack) == syn drop
+  }
+)";
+
 // A packet that still has a virtual IP as its destination found no task. Programs that have a
 // network of their own within the task come through `for_others` and `refuse_others`. What comes
 // from the virtual IP's own network was balanced by an engine, with the network's option `dsr`.
@@ -36,22 +52,26 @@ constexpr std::string_view kVirtualIps = R"(
   map tasks {
     type ipv4_addr . mark : ipv4_addr
   }
+  set called {
+    type inet_proto
+    flags dynamic
+  }
   chain timeouts {
+    ip daddr @virtual_ips add @called { meta l4proto }
     meta l4proto tcp ip daddr @virtual_ips ct timeout set "chosen" return
     meta l4proto tcp ct timeout set "closed"
   }
   chain translate {
     dnat to ip daddr . meta mark map @tasks
   }
-  chain choose {
+  chain balance {
     icmp type echo-request ip daddr @virtual_ips redirect
-    meta l4proto { tcp, udp, sctp } ip daddr vmap @choices
-    meta l4proto { tcp, udp, sctp } ip daddr vmap @choices
+    jump choose
   }
   chain for_others {
     type nat hook prerouting priority dstnat
     ip daddr @virtual_ips fib daddr . iif oif exists redirect
-    fib daddr type != local jump choose
+    fib daddr type != local jump balance
   }
   chain refuse {
     meta l4proto tcp reject with tcp reset
@@ -80,18 +100,40 @@ void AddVirtualIp(const VirtualIp& virtual_ip, Elements& elements) {
     const auto valid = ValidAddress(task, ipv6);
     if (valid) elements.Add("tasks", *address + " . " + std::to_string(count++), *valid);
   }
-  elements.AddChoice("choices", *address, count);
+  if (count > 0) elements.Add("choices", *address, "jump " + DrawingChain(count));
   elements.Add("virtual_ips", *address);
 }
 
+std::string KeyOf(const links::IpAddress& address) {
+  return {address.data(), address.data() + address.size()};
+}
+
+// The same as AddVirtualIp, in the kernel's encoding.
+links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
+  const auto address = links::IpAddress::Parse(virtual_ip.address);
+  if (!address) return {};
+  const std::string key = KeyOf(*address);
+  links::SetElements elements = {{"virtual_ips", key}};
+  std::uint32_t count = 0;
+  for (const std::string& text : virtual_ip.tasks) {
+    const auto task = links::IpAddress::Parse(text);
+    if (!task || task->ipv6() != address->ipv6()) continue;
+    const std::string slot(reinterpret_cast<const char*>(&count), sizeof count);
+    elements.insert({"tasks", key + slot, KeyOf(*task)});
+    ++count;
+  }
+  if (count > 0) elements.insert({"choices", key, "", DrawingChain(count)});
+  return elements;
+}
+
 std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
-                      bool ipv6) {
+                      bool starting, bool ipv6) {
   std::string own = "  chain for_own {\n    type nat hook output priority -100\n";
   if (const auto server = ValidAddress(name_server, ipv6)) {
     own +=
         "    ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + "\n";
   }
-  own += "    jump choose\n  }\n";
+  own += "    jump balance\n  }\n";
   Elements elements;
   std::set<std::string> seen;
   for (const VirtualIp& virtual_ip : virtual_ips) {
@@ -100,23 +142,34 @@ std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_vie
   }
   // A kernel may lack IPv6.
   if (ipv6 && seen.empty()) return "";
-  return NewTable({kTaskTable, ipv6},
-                  std::string(kTimeouts).append(kConnections).append(kVirtualIps).append(own),
-                  elements);
+  if (starting) elements.Add("starting", "tcp");
+  std::string contents(kTimeouts);
+  contents.append(kConnections).append(kStarting).append(kVirtualIps).append(own);
+  contents += ChoosingChains("meta l4proto { tcp, udp, sctp } ip daddr @virtual_ips", "ip daddr");
+  return NewTable({kTaskTable, ipv6}, contents, elements);
 }
 
 }  // namespace
 
-std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server) {
-  return TaskTable(virtual_ips, name_server, false) + TaskTable(virtual_ips, name_server, true);
+std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
+                      bool starting) {
+  return TaskTable(virtual_ips, name_server, starting, false) +
+         TaskTable(virtual_ips, name_server, starting, true);
 }
 
-std::string ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after) {
-  Elements old;
-  Elements now;
-  AddVirtualIp(before, old);
-  AddVirtualIp(after, now);
-  return now.ChangesFrom(old, {kTaskTable, IsIpv6(before.address) || IsIpv6(after.address)});
+void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,
+                      links::ElementChanges& changes) {
+  changes.Replace({kTaskTable, IsIpv6(before.address) || IsIpv6(after.address)}, ElementsOf(before),
+                  ElementsOf(after));
+}
+
+bool HasCalledVirtualIps(const links::NftSocket& task) {
+  for (const bool ipv6 : {false, true}) {
+    for (const int protocol : {IPPROTO_TCP, IPPROTO_UDP, IPPROTO_SCTP}) {
+      if (task.Contains({kTaskTable, ipv6}, {"called", {static_cast<char>(protocol)}})) return true;
+    }
+  }
+  return false;
 }
 
 std::vector<KernelSetting> TaskSettings(std::string_view gateway_interface) {

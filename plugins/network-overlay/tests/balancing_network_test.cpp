@@ -264,6 +264,35 @@ TEST_F(BalancingNetworkTest, AVirtualIpLeadsToAllTasks) {
   EXPECT_TRUE(Pings(nodes_->Space("a"), kVirtualIp));
 }
 
+TEST_F(BalancingNetworkTest, TheRulesOfATaskTellWhetherItHasCalledAVirtualIp) {
+  const auto has_called = [] {
+    bool called = false;
+    In(nodes_->Space("b"), [&] { called = HasCalledVirtualIps(*links::NftSocket::Open()); });
+    return called;
+  };
+  nodes_->Balance("b", {"c"});
+  EXPECT_EQ(AskFrom(nodes_->Space("b"), "10.0.1.13", Nodes::kTarget).server, "c");
+  EXPECT_FALSE(has_called());
+  EXPECT_EQ(AskFrom(nodes_->Space("b"), kVirtualIp, Nodes::kTarget, Protocol::kUdp).server, "c");
+  EXPECT_TRUE(has_called());
+}
+
+TEST_F(BalancingNetworkTest, ATaskThatDoesNotListenYetRefusesNobody) {
+  constexpr std::uint16_t kLate = 81;
+  const auto ask = [](const std::string& from, const std::string& address, std::uint16_t port) {
+    return AskFrom(nodes_->Space(from), address, port);
+  };
+  // The period of the rules could end during the test.
+  nodes_->Apply("c", TaskRules({}, "169.254.64.1", true) +
+                         "flush set ip swarm starting\n"
+                         "add element ip swarm starting { tcp timeout 1h }\n");
+  EXPECT_EQ(ask("a", "10.0.1.13", kLate).error, ETIMEDOUT);
+  EXPECT_EQ(ask("a", "10.0.1.13", Nodes::kTarget).server, "c");
+  EXPECT_EQ(ask("c", "127.0.0.1", kLate), kRefused) << "its own health check";
+  nodes_->Apply("c", "flush set ip swarm starting\n");
+  EXPECT_EQ(ask("a", "10.0.1.13", kLate), kRefused);
+}
+
 TEST_F(BalancingNetworkTest, TheNameServerAnswersAtALoopbackAddress) {
   servers_->Listen(nodes_->Space("switch1"), "names", 53);
   for (const Protocol protocol : {Protocol::kTcp, Protocol::kUdp}) {

@@ -1,9 +1,13 @@
 // Scripts are read by nft itself, in a network namespace of their own.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 
 #include "balancing.h"
+#include "links/ip_address.h"
+#include "links/network_namespace.h"
+#include "links/nft.h"
 #include "support/cut_network.h"
 #include "support/process.h"
 
@@ -41,6 +45,33 @@ std::string Applied(const std::vector<std::string>& scripts) {
   return result.code == 0 ? result.out : "error: " + result.err;
 }
 
+// The rules of a task that begins with the first of `steps`, and gets the others as changes.
+std::string Changed(const std::vector<VirtualIp>& steps) {
+  std::string rules;
+  const Status status = links::NetworkNamespace::Make()->Inside([&] {
+    EXPECT_TRUE(links::RunNft(TaskRules({steps.front()}, "169.254.64.1")).ok);
+    SWARM_ASSIGN_OR_RETURN(const links::NftSocket socket, links::NftSocket::Open());
+    for (std::size_t i = 1; i < steps.size(); ++i) {
+      links::ElementChanges changes;
+      ReplaceVirtualIp(steps[i - 1], steps[i], changes);
+      SWARM_RETURN_IF_ERROR(socket.Apply(changes));
+    }
+    rules = links::RunNft("list ruleset").output;
+    return Status::Ok();
+  });
+  EXPECT_EQ(status, Status::Ok());
+  return rules;
+}
+
+VirtualIp WithTasks(std::uint32_t count, const std::string& address) {
+  VirtualIp out{.address = address, .tasks = {}};
+  const links::IpAddress first = *links::IpAddress::Parse(address);
+  for (std::uint32_t i = 1; i <= count; ++i) {
+    out.tasks.push_back(first.WithNumber(first.number() + i).ToString());
+  }
+  return out;
+}
+
 class BalancingRulesTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -59,7 +90,6 @@ TEST_F(BalancingRulesTest, ChangesLeadToTheSameRulesAsWritingAllAnew) {
   EXPECT_EQ(Applied({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), {})}),
             Applied({HostRules(kUplink, {})}));
 
-  // Chains for numbers of tasks stay, so both sides have the same ones.
   EXPECT_EQ(
       Applied({SwitchRules(kUplink, {Web(80), Web(8080)}),
                ReplaceInSwitch(kUplink, Web(8080), fewer), ReplaceInSwitch(kUplink, {}, dns)}),
@@ -71,14 +101,37 @@ TEST_F(BalancingRulesTest, ChangesLeadToTheSameRulesAsWritingAllAnew) {
   EXPECT_EQ(Applied({SwitchRules(alone, {}), ReplaceNodes(alone, kUplink)}),
             Applied({SwitchRules(kUplink, {})}));
 
-  const VirtualIp two{.address = "10.0.1.5", .tasks = {"10.0.1.7", "10.0.1.8"}};
-  const VirtualIp none{.address = "10.0.1.5", .tasks = {}};
-  EXPECT_EQ(Applied({TaskRules({none}, "169.254.64.1"), ReplaceVirtualIp(none, two)}),
-            Applied({TaskRules({two}, "169.254.64.1")}));
-  EXPECT_EQ(Applied({TaskRules({none}, ""), ReplaceVirtualIp(none, {})}),
-            Applied({TaskRules({}, "")}));
   EXPECT_EQ(Applied({HostRules(kUplink, {}), RemoveHostRules(kUplink), RemoveHostRules(kUplink)}),
             "");
+}
+
+TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew) {
+  for (const std::string address : {"10.0.1.5", "fd00:1::a00:105"}) {
+    const auto with = [&](std::uint32_t count) { return WithTasks(count, address); };
+    VirtualIp reversed = with(3);
+    std::ranges::reverse(reversed.tasks);
+    EXPECT_EQ(Changed({with(0), with(2)}), Changed({with(2)}));
+    EXPECT_EQ(Changed({with(2), with(5000), with(3), reversed}), Changed({reversed}));
+    EXPECT_EQ(Changed({with(2), {}, with(0)}), Changed({with(0)}));
+  }
+  EXPECT_EQ(Changed({WithTasks(2, "10.0.1.5"), {}}), Changed({{}}));
+}
+
+TEST_F(BalancingRulesTest, AChangeThatDoesNotFitFailsAsAWhole) {
+  const Status status = links::NetworkNamespace::Make()->Inside([] {
+    EXPECT_TRUE(links::RunNft(TaskRules({WithTasks(1, "10.0.1.5")}, "")).ok);
+    const std::string before = links::RunNft("list ruleset").output;
+    SWARM_ASSIGN_OR_RETURN(const links::NftSocket socket, links::NftSocket::Open());
+    links::ElementChanges fits;
+    ReplaceVirtualIp({}, WithTasks(1, "10.0.2.5"), fits);
+    links::ElementChanges both = fits;
+    ReplaceVirtualIp(WithTasks(20000, "10.0.1.5"), {}, both);
+    EXPECT_FALSE(socket.Apply(both).ok());
+    EXPECT_EQ(links::RunNft("list ruleset").output, before);
+    // No error of that change is taken for one of the next.
+    return socket.Apply(fits);
+  });
+  EXPECT_EQ(status, Status::Ok());
 }
 
 TEST(BalancingChangesTest, AreSmallAndEmptyWhereNothingChanges) {
@@ -103,7 +156,7 @@ TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillTakeWhatArrives) {
   web.tasks[0].ready = false;
   const std::string rules = Applied({SwitchRules(kUplink, {web})});
   EXPECT_NE(rules.find("10.0.0.5 . tcp . 8080 : 169.254.64.2 . 80"), std::string::npos) << rules;
-  EXPECT_EQ(rules.find("choose_"), std::string::npos) << rules;
+  EXPECT_EQ(rules.find("jump draw_"), std::string::npos) << rules;
 }
 
 TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {

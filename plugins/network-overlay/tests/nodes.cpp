@@ -207,7 +207,9 @@ void Nodes::Unpublish() { Publish({}, {}); }
 void Nodes::Balance(const std::string& caller, const std::vector<std::string>& tasks) {
   VirtualIp now{.address = "10.0.1.5", .tasks = {}};
   for (const std::string& name : tasks) now.tasks.push_back(tasks_.at(name).overlay);
-  Apply(caller, ReplaceVirtualIp(balanced_[caller], now));
+  links::ElementChanges changes;
+  ReplaceVirtualIp(balanced_[caller], now, changes);
+  In(Space(caller), [&] { EXPECT_EQ(links::NftSocket::Open()->Apply(changes), Status::Ok()); });
   balanced_[caller] = now;
 }
 

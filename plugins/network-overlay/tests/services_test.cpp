@@ -2,6 +2,10 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <random>
+#include <utility>
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -13,6 +17,16 @@ Endpoint Task(const std::string& id, const std::string& address, const std::stri
   out.id = id;
   out.address = address;
   out.virtual_ip = virtual_ip;
+  return out;
+}
+
+// The tasks that get connections at the first port, by slot.
+std::vector<std::string> ReadyAt(const std::vector<PublishedService>& ports) {
+  std::vector<std::string> out;
+  if (ports.empty()) return out;
+  for (const PublishedTask& task : ports.front().tasks) {
+    if (task.ready) out.push_back(task.ingress_address);
+  }
   return out;
 }
 
@@ -42,13 +56,53 @@ TEST(ServicesTest, ADoubtfulTaskIsAskedOnlyIfThereIsNoOther) {
   for (auto& [id, endpoint] : endpoints) endpoint.ports = {{"", Protocol::kTcp, 80, 8080}};
   endpoints["a"].doubtful = true;
   EXPECT_THAT(VirtualIpsOf(endpoints, {})["10.0.0.5"].tasks, ElementsAre("10.0.0.8"));
-  auto tasks = PublishedBy(endpoints, {}).front().tasks;
-  EXPECT_FALSE(tasks[0].ready);
-  EXPECT_TRUE(tasks[1].ready);
+  EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.8"));
   endpoints["b"].doubtful = true;
   EXPECT_EQ(VirtualIpsOf(endpoints, {})["10.0.0.5"].tasks.size(), 2u);
-  tasks = PublishedBy(endpoints, {}).front().tasks;
-  EXPECT_TRUE(tasks[0].ready && tasks[1].ready);
+  EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.7", "10.0.0.8"));
+}
+
+// Its swarmd may be down while the task runs on.
+TEST(ServicesTest, ALostTaskIsAskedOnlyIfThereIsNoOther) {
+  Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
+                         {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
+  for (auto& [id, endpoint] : endpoints) endpoint.ports = {{"", Protocol::kTcp, 80, 8080}};
+  endpoints["a"].lost = true;
+  endpoints["b"].doubtful = true;
+  EXPECT_THAT(VirtualIpsOf(endpoints, {})["10.0.0.5"].tasks, ElementsAre("10.0.0.8"));
+  EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.8"));
+  endpoints["b"].ready = false;
+  EXPECT_THAT(VirtualIpsOf(endpoints, {})["10.0.0.5"].tasks, ElementsAre("10.0.0.7"));
+  EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.7"));
+}
+
+TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoSlotsAtMost) {
+  std::mt19937 random(1);
+  Endpoints endpoints;
+  std::map<std::string, VirtualIp> virtual_ips;
+  std::vector<PublishedService> ports;
+  for (int step = 0; step < 2000; ++step) {
+    const std::string id = std::to_string(random() % 100);
+    const auto [entry, fresh] = endpoints.try_emplace(id, Task(id, "10.0.1." + id, "10.0.0.5"));
+    entry->second.ports = {{"", Protocol::kTcp, 80, 8080}};
+    if (!fresh && !std::exchange(entry->second.ready, false)) endpoints.erase(entry);
+    std::vector<std::string> ready;
+    for (const auto& [key, endpoint] : endpoints) {
+      if (endpoint.ready) ready.push_back(endpoint.address);
+    }
+    const auto check = [&](const auto& before, const auto& after) {
+      ASSERT_TRUE(std::ranges::is_permutation(after, ready)) << step;
+      int changed = 0;
+      for (std::size_t i = 0; i < std::max(before.size(), after.size()); ++i) {
+        if (i >= std::min(before.size(), after.size()) || before[i] != after[i]) ++changed;
+      }
+      EXPECT_LE(changed, 2) << step;
+    };
+    auto old = std::exchange(virtual_ips, VirtualIpsOf(endpoints, virtual_ips));
+    check(old["10.0.0.5"].tasks, virtual_ips["10.0.0.5"].tasks);
+    const auto old_ports = std::exchange(ports, PublishedBy(endpoints, {}, ports));
+    check(ReadyAt(old_ports), ReadyAt(ports));
+  }
 }
 
 // A task whose record was replaced has two for a moment.

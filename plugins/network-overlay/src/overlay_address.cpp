@@ -1,0 +1,105 @@
+// The address at which other nodes reach this one: its tunnels and its member of the gossip
+// cluster.
+#include <utility>
+
+#include "addresses.h"
+#include "overlay.h"
+#include "swarm/bind.h"
+
+namespace swarm::network_overlay {
+
+void Overlay::Begin(const std::string& address) {
+  if (address.empty()) return;
+  wanted_address_ = address;
+  if (switch_) return FollowAddress();
+  switch_ = Switch::Make({.state_dir = parts_.options.state_dir,
+                          .helper = parts_.options.helper,
+                          .tunnel_address = "",
+                          .tunnel_port = tunnel_port_,
+                          .gateway_subnet = parts_.options.gateway_subnet},
+                         parts_.log);
+  UseTunnelKeys();
+  UseAddress();
+  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+}
+
+void Overlay::UseAddress() {
+  address_ = wanted_address_;
+  if (parts_.options.optional) DecideOffer(address_);
+  parts_.describe(kMembersLabel, members_.Roll(address_));
+  // Nodes that have only a loopback address are alone on their machine, or are tried out there.
+  const bool reachable = !IsLoopback(address_);
+  switch_->SetTunnelAddress(reachable ? address_ : "");
+  if (reachable && no_overlays_.ok()) StartExchange();
+}
+
+void Overlay::StartExchange() {
+  const std::string last_name = saved_.LastName();
+  const auto name = saved_.NameFor(address_, NewRecordId().substr(0, 12));
+  if (!name.ok()) {
+    parts_.log.Error("Overlay networks do not reach other nodes",
+                     {{"error", name.status().message()}});
+    return;
+  }
+  if (*name != last_name) former_name_ = last_name;
+  // Events of an exchange at an earlier address may still wait on the loop.
+  const auto on_loop = [this](auto handler) {
+    return Bind(std::weak_ptr(parts_.loop), weak_from_this(),
+                [this, address = address_, handler](const auto&... arguments) {
+                  if (address == address_) handler(arguments...);
+                });
+  };
+  exchange_ = std::make_unique<Exchange>(
+      parts_.runtime, parts_.log, Exchange::Options{*name, address_},
+      Exchange::Events{
+          .news = on_loop([this](const RecordNews& news) { OnNews(news); }),
+          .member = on_loop([this](const gossip::KnownMember& member) { OnMember(member); }),
+          .seen = on_loop([this](const std::string& node, const std::string& port, bool works) {
+            if (reach_) reach_->Tell(node, port, works);
+          }),
+          .spread = on_loop([this](std::uint64_t id) { OnSpread(id); })});
+  exchange_->SetKeys(keys_);
+  exchange_->Meet(managers_);
+}
+
+// Managers may see a node with several interfaces at any of them, so it keeps an address that it
+// still has. At a new address it is a new member, and all its records are new.
+void Overlay::FollowAddress() {
+  if (wanted_address_ == address_ || IsLoopback(wanted_address_)) return;
+  if (!IsLoopback(address_) && Switch::HostHasAddress(address_)) return;
+  parts_.log.Info("This node's address has changed, and its networks follow",
+                  {{"old", address_}, {"new", wanted_address_}});
+  exchange_.reset();
+  members_ = {};
+  unsent_.clear();
+  UseAddress();
+  for (auto& [id, network] : networks_) Rejoin(network);
+  gone_.clear();
+  ingress_record_.clear();
+  PutIngressRecords();
+  for (auto& [id, task] : tasks_) {
+    task.saved.clear_record_ids();
+    PutPeers(task);
+    if (task.saved.announced()) SetReady(task, true);
+  }
+  catching_up_ = exchange_ != nullptr;
+  caught_up_.reset();
+  LimitCatchingUp();
+}
+
+// The new member learns all records again.
+void Overlay::Rejoin(Network& network) {
+  while (!network.endpoints.empty()) {
+    RemoveEndpoint(network, std::string(network.endpoints.begin()->first));
+  }
+  network.peers = {};
+  network.swarmds.clear();
+  if (exchange_) exchange_->Attach(network.network.id);
+  if (!std::exchange(network.installed, false)) return;
+  if (const Status installed = Install(network); !installed.ok()) {
+    parts_.log.Error("A network does not reach other nodes from the new address; restart swarmd",
+                     {{"network", network.network.name}, {"error", installed.message()}});
+  }
+}
+
+}  // namespace swarm::network_overlay
