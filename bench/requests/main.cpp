@@ -2,7 +2,7 @@
 // answered, and which client addresses the tasks saw.
 //
 //   requests_bench serve PORT [NAME]
-//   requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]
+//   requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N] [--at-once N]
 #include <netdb.h>
 #include <unistd.h>
 
@@ -20,7 +20,8 @@ namespace {
 
 constexpr const char* kUsage =
     "usage: requests_bench serve PORT [NAME]\n"
-    "       requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n";
+    "       requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n"
+    "                           [--at-once N]\n";
 
 bool Resolve(const std::string& target, sockaddr_in& result) {
   const std::size_t colon = target.rfind(':');
@@ -59,7 +60,7 @@ int Print(LoadResult result, std::chrono::seconds duration) {
       const auto last = static_cast<double>(result.microseconds.size() - 1);
       return result.microseconds[static_cast<std::size_t>(part * last)] / 1000.0;
     };
-    std::printf("milliseconds: median %.2f, 99%% %.2f, longest %.2f\n", at(0.5), at(0.99), at(1));
+    std::printf("milliseconds: median %.3f, 99%% %.3f, longest %.2f\n", at(0.5), at(0.99), at(1));
   }
   if (failed != 0) PrintCounts("failures", result.failures);
   PrintCounts("servers", result.servers);
@@ -80,6 +81,8 @@ int Send(const std::vector<std::string>& arguments) {
         options.duration = std::chrono::seconds(value);
       } else if (argument == "--per-connection") {
         options.per_connection = value;
+      } else if (argument == "--at-once") {
+        options.most_at_once = static_cast<std::size_t>(value);
       } else {
         return std::fputs(kUsage, stderr), 2;
       }
