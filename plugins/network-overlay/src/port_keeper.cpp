@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -62,10 +63,28 @@ Status WhyNot(Protocol protocol, std::uint16_t port, const std::string& address)
   return {Code::kUnavailable, what + " cannot be kept: " + std::strerror(errno)};
 }
 
+// A port has a socket for each family, and the rest of the node needs descriptors too.
+constexpr std::size_t kFilesPerPort = 4;
+
+std::size_t MostReservedPorts() {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  return files.rlim_cur / kFilesPerPort;
+}
+
+std::string FileLimitAdvice(std::size_t most) {
+  return "the limit on open files lets swarmd reserve only " + std::to_string(most) +
+         " published ports; restart it with a limit (LimitNOFILE, ulimit -n) of at least " +
+         std::to_string(kFilesPerPort) + " times the number of ports";
+}
+
 }  // namespace
 
 PortKeeper::PortKeeper(Runtime& runtime, std::string uplink, Logger log)
-    : uplink_(std::move(uplink)), relay_(runtime, std::move(log)) {}
+    : uplink_(std::move(uplink)),
+      log_(log),
+      most_reserved_(MostReservedPorts()),
+      relay_(runtime, std::move(log)) {}
 
 Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                                        const std::string& address) {
@@ -74,14 +93,28 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                   "cannot publish a port at \"" + address + "\", which is no IP address");
   const auto known = kept_.find({protocol, port});
   if (known != kept_.end()) {
-    if (known->second.address == address) return port;
+    const bool can_be_reserved_now = !known->second.reserved && reserved_ < most_reserved_;
+    if (known->second.address == address && !can_be_reserved_now) return port;
     Release(protocol, port);
+  }
+  const bool reserve = reserved_ < most_reserved_;
+  if (!reserve && port == 0) {
+    // The kernel would choose a port without a socket again.
+    return Status(Code::kResourceExhausted,
+                  "cannot choose a port of this host: " + FileLimitAdvice(most_reserved_));
+  }
+  if (!reserve && !std::exchange(limit_logged_, true)) {
+    log_.Warn(
+        "Further published ports are not kept from other programs, and clients with IPv6 reach "
+        "them only if their tasks have IPv6",
+        {{"error", FileLimitAdvice(most_reserved_)}});
   }
   // A free port for IPv4 may be in use for IPv6.
   for (int attempts = port == 0 ? 20 : 1;; --attempts) {
-    Kept kept{.address = address, .sockets = {}};
+    Kept kept{.address = address, .reserved = reserve, .sockets = {}};
     Result<std::uint16_t> taken = Bind(protocol, port, kept);
     if (taken.ok()) {
+      if (reserve) ++reserved_;
       kept_[{protocol, *taken}] = std::move(kept);
       return taken;
     }
@@ -113,6 +146,7 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Ke
     setsockopt(ipv6.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), "", taken))
       return WhyNot(protocol, taken, kept.address);
+    if (!kept.reserved) return taken;
     if (protocol == Protocol::kTcp) {
       if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, kept.address);
       relay_.Add(taken, ipv6.Release());
@@ -120,14 +154,17 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Ke
       kept.sockets.push_back(std::move(ipv6));
     }
   }
-  kept.sockets.push_back(std::move(first));
+  if (kept.reserved) kept.sockets.push_back(std::move(first));
   return taken;
 }
 
 void PortKeeper::Release(Protocol protocol, std::uint16_t port) {
   const auto known = kept_.find({protocol, port});
   if (known == kept_.end()) return;
-  if (protocol == Protocol::kTcp) relay_.Remove(port);
+  if (known->second.reserved) {
+    --reserved_;
+    if (protocol == Protocol::kTcp) relay_.Remove(port);
+  }
   kept_.erase(known);
 }
 

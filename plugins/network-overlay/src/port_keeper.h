@@ -2,8 +2,12 @@
 // because the rules translate them first. What gets past the rules is refused instead of waiting:
 // connections to other addresses if the port is published at one only, and UDP over IPv6 to tasks
 // without it.
+//
+// The sockets take at most half of the process's limit on open files. Further ports are only tested
+// for being free: the rules serve them all the same, but Ipv6Relay does not.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -29,6 +33,7 @@ class PortKeeper {
 
   // Takes a port, or any free one if `port` is 0, and returns it. `address`: as in
   // PublishedService. Taking a port again changes nothing. AlreadyExists: another program has it.
+  // ResourceExhausted: `port` is 0, and no further port can be kept.
   Result<std::uint16_t> Take(Protocol protocol, std::uint16_t port,
                              const std::string& address = {});
   // Unknown ports are ignored. Connections continue.
@@ -37,12 +42,17 @@ class PortKeeper {
  private:
   struct Kept {
     std::string address;
+    bool reserved = false;  // otherwise it has no sockets
     std::vector<links::Descriptor> sockets;
   };
 
   Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, Kept& kept);
 
   const std::string uplink_;
+  const Logger log_;
+  const std::size_t most_reserved_;
+  std::size_t reserved_ = 0;
+  bool limit_logged_ = false;
   Ipv6Relay relay_;
   std::map<std::pair<Protocol, std::uint16_t>, Kept> kept_;
 };

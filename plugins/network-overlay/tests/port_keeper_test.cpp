@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -109,6 +110,35 @@ TEST_F(PortKeeperTest, FreePortsAreChosen) {
     EXPECT_NE(first, second);
     EXPECT_FALSE(Free(SOCK_STREAM, first));
   });
+}
+
+TEST_F(PortKeeperTest, PortsLeaveHalfOfTheDescriptorsToOthers) {
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit scarce{200, before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &scarce), 0);
+  Alone([&] {
+    int holder = -1;
+    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder));
+    PortKeeper keeper(*runtime_, "swarm-up");
+    for (std::uint16_t port = 1001; port <= 1300; ++port) {
+      EXPECT_TRUE(keeper.Take(Protocol::kTcp, port).ok()) << port;
+    }
+    EXPECT_FALSE(Free(SOCK_STREAM, 1050));
+    EXPECT_TRUE(Free(SOCK_STREAM, 1051));
+    EXPECT_EQ(keeper.Take(Protocol::kTcp, 8080).status().code(), Code::kAlreadyExists);
+    EXPECT_EQ(keeper.Take(Protocol::kTcp, 0).status().code(), Code::kResourceExhausted);
+
+    keeper.Release(Protocol::kTcp, 1300);
+    keeper.Release(Protocol::kTcp, 1001);
+    for (const std::uint16_t port : {std::uint16_t{1051}, std::uint16_t{1052}}) {
+      EXPECT_TRUE(keeper.Take(Protocol::kTcp, port).ok());
+    }
+    EXPECT_FALSE(Free(SOCK_STREAM, 1051)) << "it takes the place of 1001";
+    EXPECT_TRUE(Free(SOCK_STREAM, 1052));
+    close(holder);
+  });
+  EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
 // Listens at a port of IPv6 only, as PortKeeper does.
