@@ -1,5 +1,9 @@
 #include "ipv6_relay.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
@@ -26,6 +30,9 @@ using boost::system::error_code;
 
 // A task on a node that is gone may not answer.
 constexpr std::chrono::seconds kConnectLimit(10);
+// The kernels on the way may forget a half-closed connection after two silent minutes, and the
+// client's own keepalive probes end here.
+constexpr int kHalfClosedKeepaliveSeconds = 50;
 
 // A client's connection and its continuation.
 class Relayed : public std::enable_shared_from_this<Relayed> {
@@ -91,7 +98,11 @@ class Relayed : public std::enable_shared_from_this<Relayed> {
     error_code error;
     to.shutdown(tcp::socket::shutdown_send, error);
     if (error) return End();
-    if (!std::exchange(half_closed_, true)) return;
+    if (!std::exchange(half_closed_, true)) {
+      setsockopt(task_.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &kHalfClosedKeepaliveSeconds,
+                 sizeof kHalfClosedKeepaliveSeconds);
+      return;
+    }
     client_.close(error);
     task_.close(error);
     if (ended_) std::exchange(ended_, nullptr)(this);
