@@ -14,7 +14,8 @@ constexpr Duration kAttachmentRemembered = kRemembered + 25s;
 // Until somebody must have said that the owner of records is on the network.
 constexpr Duration kUnheardKept = 2min;
 constexpr std::size_t kLongestId = 256;
-constexpr std::size_t kLargestValue = 64u << 10;
+// A task's record lists its published ports, which may be a third of a task of 640 KiB.
+constexpr std::size_t kLargestValue = 256u << 10;
 constexpr std::size_t kMostBytes = 64u << 20;
 constexpr std::size_t kMostAttachments = 200'000;
 constexpr std::size_t kEntryBytes = 160;  // besides key and value

@@ -12,6 +12,7 @@ namespace {
 
 // More than any task has, so that a broken record cannot take much memory.
 constexpr int kMostNames = 1024;
+constexpr int kMostPorts = 15'000;  // as many as managers let a service publish
 
 bool IsMac(std::string_view text) {
   if (text.size() != 17) return false;
@@ -84,10 +85,10 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
     return Status(Code::kInvalidArgument, "the record is damaged");
   }
   if (!ParseAddress(record.endpoint_ip())) return Bad("the address", record.endpoint_ip());
-  if (std::max({record.aliases_size(), record.task_aliases_size(), record.ingress_ports_size()}) >
-      kMostNames) {
-    return Status(Code::kInvalidArgument,
-                  "it has more than " + std::to_string(kMostNames) + " names or ports");
+  if (std::max(record.aliases_size(), record.task_aliases_size()) > kMostNames ||
+      record.ingress_ports_size() > kMostPorts) {
+    return Status(Code::kInvalidArgument, "it has more than " + std::to_string(kMostNames) +
+                                              " names or " + std::to_string(kMostPorts) + " ports");
   }
   Endpoint out;
   out.id = from.key;

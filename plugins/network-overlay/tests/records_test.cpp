@@ -75,6 +75,16 @@ TEST(RecordsTest, WhatCannotBeIsRefused) {
   EXPECT_EQ(DecodeEndpoint({"n", kEndpointTable, "e", EncodeEndpoint(plain), "m"})->virtual_ip, "");
 }
 
+TEST(RecordsTest, ATaskMayHaveAllPortsThatAServiceMayPublish) {
+  Endpoint task = Web();
+  task.ports.assign(15'000, {"", Protocol::kUdp, 80, 8080});
+  const auto read = DecodeEndpoint({"n", kEndpointTable, "e", EncodeEndpoint(task), "m"});
+  ASSERT_TRUE(read.ok());
+  EXPECT_EQ(read->ports.size(), task.ports.size());
+  task.ports.push_back(task.ports.back());
+  EXPECT_FALSE(DecodeEndpoint({"n", kEndpointTable, "e", EncodeEndpoint(task), "m"}).ok());
+}
+
 TEST(RecordsTest, SubnetsContainTheirAddresses) {
   EXPECT_TRUE(Contains("10.0.1.0/24", "10.0.1.255/24"));
   EXPECT_FALSE(Contains("10.0.1.0/24", "10.0.2.1"));
