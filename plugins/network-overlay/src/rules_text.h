@@ -35,7 +35,8 @@ Table TableOf(const Uplink& uplink);
 
 // For tables that choose tasks. Connections that were reset are forgotten soon, because the kernel
 // can remember only so many. TIME_WAIT keeps its usual time: a connection that only the client has
-// closed is in that state once the client has repeated its FIN.
+// closed is in that state once the client has repeated its FIN. Otherwise it is in CLOSE_WAIT,
+// which gets an hour instead of a minute. More would keep too many clients that never close.
 //
 // A `chosen` task that does not answer is forgotten before the client asks again, which it does
 // after a second. So the client gets another task if a node has just died. Set only one of them for
@@ -43,11 +44,11 @@ Table TableOf(const Uplink& uplink);
 inline constexpr std::string_view kTimeouts = R"(
   ct timeout closed {
     protocol tcp
-    policy = { close : 2 }
+    policy = { close_wait : 3600, close : 2 }
   }
   ct timeout chosen {
     protocol tcp
-    policy = { syn_sent : 1, close : 2 }
+    policy = { syn_sent : 1, close_wait : 3600, close : 2 }
   }
 )";
 
