@@ -60,7 +60,7 @@ class NetworksTest : public ::testing::Test {
     };
     for (int i = 0; i < 2; ++i) {
       nodes_[i] = std::make_unique<Manager>();
-      nodes_[i]->RunThrough(On(i));
+      nodes_[i]->RunThrough(On(i) + before_swarmd_);
       nodes_[i]->ListenOn(address(i));
       const std::string node = i == 0 ? "node: {hostname: one}"
                                       : "node: {hostname: two}\njoin: {address: \"" + address(0) +
@@ -156,6 +156,7 @@ class NetworksTest : public ::testing::Test {
   bool over_ipv6_ = false;  // the nodes know each other by such addresses
   std::string rotation_ = "12h";
   std::string heartbeat_ = "60s";
+  Words before_swarmd_;
   TemporaryFolder folder_;
   std::unique_ptr<CutNetwork> hosts_;
   std::unique_ptr<Manager> nodes_[2];
@@ -279,6 +280,48 @@ TEST_F(NetworksTest, RunningTasksFollowANewAddressOfTheirNode) {
   }
   EXPECT_TRUE(Hears(InTask(1), {"tcp4", "web", "80"}, BothSee(task)));
   EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+}
+
+TEST_F(NetworksTest, HalfClosedConnectionsMayBeSilentForAnHour) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster({}, {"--publish", "8081:81"}));
+  const Words never_closes = {
+      "python3", "-c",
+      "import signal, socket; s = socket.create_server(('', 81), backlog=4096); signal.pause()"};
+  const Process one(InTask(0) + never_closes, folder_ / "one");
+  const Process two(InTask(1) + never_closes, folder_ / "two");
+  const auto remembered = [](const Words& client, const Words& to, const Words& on_the_way) {
+    return Eventually(
+        [&] {
+          Execute(client + Words{"busybox", "nc", "-w", "2"} + to + Words{"-e", "true"});
+          return std::regex_search(Shell(on_the_way, "conntrack -L"),
+                                   std::regex(" 3\\d{3} CLOSE_WAIT"));
+        },
+        60s);
+  };
+  EXPECT_TRUE(remembered(InTask(0), {"web", "81"}, InTask(0)));
+  EXPECT_TRUE(remembered(On(kOutside), {Ip(0), "8081"}, On(0)));
+}
+
+// The task's record is larger than 64 KiB, and the ports are more than the node can keep sockets
+// for.
+TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
+  Words service = {"--constraint", "node.hostname==two", "--env", "NODE=many"};
+  for (int port = 20'000; port < 24'000; ++port) {
+    for (const char* protocol : {"/tcp", "/udp"}) {
+      service.push_back("--publish=" + std::to_string(port) + ":80" + protocol);
+    }
+  }
+  before_swarmd_ = {"prlimit", "--nofile=4096"};
+  ASSERT_NO_FATAL_FAILURE(StartCluster({}));
+  Good(
+      Words{"service", "create", "--name", "many", "--image", "none", "--args", probe_ + ",serve"} +
+      service);
+  for (const char* way : {"tcp4", "udp4"}) {
+    for (const char* port : {"20000", "23999"}) {
+      EXPECT_TRUE(Hears(On(kOutside), {way, Ip(0), port}, "many " + Ip(kOutside) + "\n"));
+    }
+  }
+  EXPECT_THAT(nodes_[0]->log(), HasSubstr("reserve only 1024 published ports"));
 }
 
 TEST_F(NetworksTest, PortsComeBackAfterAFirewallHasRemovedAllRules) {
