@@ -29,7 +29,7 @@ clean() {
   wait 2> /dev/null
   findmnt -rno TARGET | grep -F "$folder/" | sort -r | xargs -r umount -l
   for space in hub 1 2 3 4; do ip netns del "$name-$space"; done
-  for group in "$name-" $groups; do find /sys/fs/cgroup -depth -type d -path "*/$group*" -exec rmdir {} +; done
+  find /sys/fs/cgroup -depth -type d 2> /dev/null | grep -Ff <(printf '/%s\n' "$name-" $groups) | xargs -r rmdir 2> /dev/null
   rm -rf "$folder"
 }
 trap clean EXIT
@@ -77,3 +77,10 @@ for node in 2 3; do "start_$make" "$node" "$(at 1 swarm join-token -q worker)" >
 
 at 1 network create --driver overlay back > /dev/null
 create() { at 1 service create --quiet --no-resolve-image --network back "$@" > /dev/null; }
+
+# Replaces the networks by some with room for 4,000 tasks.
+widen_networks() {
+  echo y | at 1 network rm back ingress
+  await at 1 network create --driver overlay --ingress --subnet 10.1.0.0/20 ingress
+  await at 1 network create --driver overlay --subnet 10.2.0.0/20 back
+} > /dev/null

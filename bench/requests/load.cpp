@@ -1,5 +1,6 @@
 #include "load.h"
 
+#include <netdb.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -9,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <unordered_map>
@@ -19,6 +21,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kAsk = "GET / HTTP/1.1\r\nHost: bench\r\n\r\n";
 constexpr const char* kAskLast = "GET / HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n";
+
+volatile std::sig_atomic_t terminated = 0;
 
 struct Connection {
   int requests_left = 0;
@@ -67,10 +71,11 @@ class Load {
   Load& operator=(const Load&) = delete;
 
   LoadResult Run() {
-    const auto end = begin_ + options_.duration;
+    auto end = begin_ + options_.duration;
     auto next_check = begin_;
     while (Clock::now() < end || waiting_ > 0) {
       const auto now = Clock::now();
+      if (terminated != 0) end = std::min(end, now);
       if (now < end) SendDue(now);
       if (now >= next_check) {
         EndLate(now);
@@ -83,6 +88,7 @@ class Load {
         if (connections_.contains(socket)) Receive(socket);
       }
     }
+    result_.duration = end - begin_;
     return std::move(result_);
   }
 
@@ -116,8 +122,13 @@ class Load {
   }
 
   int Connect() {
+    const auto targets = options_.lookup.empty() ? options_.targets : Resolve(options_.lookup);
+    if (targets.empty()) {
+      Count("the name has no address");
+      return -1;
+    }
     const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    const sockaddr_in& to = options_.targets[sent_ % options_.targets.size()];
+    const sockaddr_in& to = targets[connected_++ % targets.size()];
     if (socket < 0 || (connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0 &&
                        errno != EINPROGRESS)) {
       Count(std::strerror(errno));
@@ -185,7 +196,8 @@ class Load {
     const auto found = connections_.find(socket);
     if (found->second.waits) {
       --waiting_;
-      Count(reason);
+      const bool connected = found->second.requests_left < options_.per_connection;
+      Count(reason + (connected ? ", on an open connection" : ", while connecting"));
     } else if (!found->second.answered) {
       std::erase(idle_, socket);
     }
@@ -214,9 +226,32 @@ class Load {
   std::vector<int> idle_;
   std::size_t waiting_ = 0;
   std::uint64_t sent_ = 0;
+  std::uint64_t connected_ = 0;
   LoadResult result_;
 };
 
 }  // namespace
 
-LoadResult SendLoad(const LoadOptions& options) { return Load(options).Run(); }
+std::vector<sockaddr_in> Resolve(const std::string& target) {
+  const std::size_t colon = target.rfind(':');
+  addrinfo hints{};
+  hints.ai_family = AF_INET;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (colon == std::string::npos ||
+      getaddrinfo(target.substr(0, colon).c_str(), target.substr(colon + 1).c_str(), &hints,
+                  &found) != 0) {
+    return {};
+  }
+  std::vector<sockaddr_in> addresses;
+  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
+    std::memcpy(&addresses.emplace_back(), one->ai_addr, sizeof(sockaddr_in));
+  }
+  freeaddrinfo(found);
+  return addresses;
+}
+
+LoadResult SendLoad(const LoadOptions& options) {
+  std::signal(SIGTERM, [](int) { terminated = 1; });
+  return Load(options).Run();
+}

@@ -9,16 +9,21 @@
 #include <string>
 #include <vector>
 
+// The addresses of "HOST:PORT"; none if it has none.
+std::vector<sockaddr_in> Resolve(const std::string& target);
+
 struct LoadOptions {
-  std::vector<sockaddr_in> targets;  // in turn
-  int rate = 1000;                   // requests a second
-  std::chrono::seconds duration{10};
-  int per_connection = 1;            // requests
-  std::size_t most_at_once = 2000;   // requests without an answer; further ones are late
-  std::chrono::seconds patience{5};  // an answer that takes longer is a failure
+  std::vector<sockaddr_in> targets;   // in turn
+  std::string lookup;                 // if not empty, each connection resolves this in their place
+  int rate = 1000;                    // requests a second
+  std::chrono::seconds duration{10};  // or until SIGTERM
+  int per_connection = 1;             // requests
+  std::size_t most_at_once = 2000;    // requests without an answer; further ones are late
+  std::chrono::seconds patience{5};   // an answer that takes longer is a failure
 };
 
 struct LoadResult {
+  std::chrono::duration<double> duration{};
   std::uint64_t answered = 0;
   std::uint64_t late = 0;                         // were sent later than the rate says
   std::map<std::string, std::uint64_t> failures;  // by reason

@@ -3,14 +3,13 @@
 //
 //   requests_bench serve PORT [NAME]
 //   requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N] [--at-once N]
-#include <netdb.h>
+//                       [--lookup]
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <string_view>
 
 #include "load.h"
@@ -21,22 +20,7 @@ namespace {
 constexpr const char* kUsage =
     "usage: requests_bench serve PORT [NAME]\n"
     "       requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n"
-    "                           [--at-once N]\n";
-
-bool Resolve(const std::string& target, sockaddr_in& result) {
-  const std::size_t colon = target.rfind(':');
-  if (colon == std::string::npos) return false;
-  addrinfo hints{};
-  hints.ai_family = AF_INET;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(target.substr(0, colon).c_str(), target.substr(colon + 1).c_str(), &hints,
-                  &found) != 0)
-    return false;
-  std::memcpy(&result, found->ai_addr, sizeof result);
-  freeaddrinfo(found);
-  return true;
-}
+    "                           [--at-once N] [--lookup]\n";
 
 void PrintCounts(const char* title, const std::map<std::string, std::uint64_t>& counts) {
   std::printf("%s\n", title);
@@ -45,13 +29,13 @@ void PrintCounts(const char* title, const std::map<std::string, std::uint64_t>& 
   }
 }
 
-int Print(LoadResult result, std::chrono::seconds duration) {
+int Print(LoadResult result) {
   std::uint64_t failed = 0;
   for (const auto& [reason, count] : result.failures) failed += count;
   std::printf("answered %llu (%llu a second), failed %llu, late %llu\n",
               static_cast<unsigned long long>(result.answered),
-              static_cast<unsigned long long>(result.answered /
-                                              static_cast<std::uint64_t>(duration.count())),
+              static_cast<unsigned long long>(static_cast<double>(result.answered) /
+                                              result.duration.count()),
               static_cast<unsigned long long>(failed),
               static_cast<unsigned long long>(result.late));
   std::ranges::sort(result.microseconds);
@@ -70,8 +54,13 @@ int Print(LoadResult result, std::chrono::seconds duration) {
 
 int Send(const std::vector<std::string>& arguments) {
   LoadOptions options;
+  bool lookup = false;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string& argument = arguments[i];
+    if (argument == "--lookup") {
+      lookup = true;
+      continue;
+    }
     if (argument.starts_with("--")) {
       const int value = i + 1 < arguments.size() ? std::atoi(arguments[++i].c_str()) : 0;
       if (value <= 0) return std::fputs(kUsage, stderr), 2;
@@ -88,16 +77,20 @@ int Send(const std::vector<std::string>& arguments) {
       }
       continue;
     }
-    sockaddr_in target{};
-    if (!Resolve(argument, target)) {
+    const auto addresses = Resolve(argument);
+    if (addresses.empty()) {
       std::fprintf(stderr, "cannot resolve %s; name a host and a port, as in 127.0.0.1:8080\n",
                    argument.c_str());
       return 2;
     }
-    options.targets.push_back(target);
+    options.targets.push_back(addresses.front());
+    options.lookup = argument;
   }
-  if (options.targets.empty()) return std::fputs(kUsage, stderr), 2;
-  return Print(SendLoad(options), options.duration);
+  if (options.targets.empty() || (lookup && options.targets.size() > 1)) {
+    return std::fputs(kUsage, stderr), 2;
+  }
+  if (!lookup) options.lookup.clear();
+  return Print(SendLoad(options));
 }
 
 }  // namespace
