@@ -14,22 +14,14 @@
 #include <cstring>
 #include <utility>
 
+#include "raw_packets.h"
+
 namespace swarm::network_overlay {
 namespace {
 
 constexpr std::size_t kIpHeader = 20;
 // At a time, so that nobody can keep the loop busy.
 constexpr int kMostAnswers = 256;
-
-// Of the internet protocols (RFC 1071).
-std::uint16_t Checksum(const std::string& bytes) {
-  std::uint32_t sum = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    sum += static_cast<std::uint32_t>(static_cast<unsigned char>(bytes[i])) << (i % 2 == 0 ? 8 : 0);
-  }
-  while (sum >> 16 != 0) sum = (sum & 0xFFFF) + (sum >> 16);
-  return static_cast<std::uint16_t>(~sum);
-}
 
 class IcmpEchoes final : public Echoes {
  public:
@@ -50,7 +42,7 @@ class IcmpEchoes final : public Echoes {
     head.un.echo.sequence = htons(number);
     std::string packet(std::max(size, kIpHeader + sizeof head) - kIpHeader, '\0');
     std::memcpy(packet.data(), &head, sizeof head);
-    head.checksum = htons(Checksum(packet));
+    head.checksum = htons(InternetChecksum(packet));
     std::memcpy(packet.data(), &head, sizeof head);
     // What cannot be sent is not answered either.
     static_cast<void>(sendto(fd_, packet.data(), packet.size(), MSG_DONTWAIT,

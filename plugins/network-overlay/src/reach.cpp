@@ -5,63 +5,49 @@
 #include <set>
 #include <utility>
 
+#include "mtu_search.h"
+#include "packet_sizes.h"
+#include "verdict.h"
+
 namespace swarm::network_overlay {
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// One node is asked at a time, with two packets. So however many there are, four packets a second
-// leave this node.
+// One node is asked at a time, with two or three echoes, and ten during a search for its size. So
+// the rate does not depend on how many nodes there are.
 constexpr Duration kBetweenNodes = milliseconds(500);
 constexpr Duration kPatience = seconds(2);
 constexpr Duration kAgainIfGood = seconds(10);
 constexpr Duration kAgainIfNot = seconds(5);
+constexpr Duration kAgainIfTurning = seconds(1);
 // Half a minute: by then others have noticed a node that is down.
 constexpr int kLostEchoes = 6;
 // Of what others have told. One node after the other is tried, so this takes longer if there are
 // many.
 constexpr int kFailuresTold = 5;
-constexpr int kGoodAgain = 2;
 // Labels go to all managers.
 constexpr std::size_t kMostEntries = 40;
-constexpr std::size_t kSmallEcho = 64;
+constexpr int kSmallEcho = 64;
 
 }  // namespace
 
-// Believes a change only when it was seen several times in a row.
-class Reach::Verdict {
- public:
-  void Add(bool works, int failures) {
-    in_a_row_ = works == worked_ ? in_a_row_ + 1 : 1;
-    worked_ = works;
-    if (in_a_row_ >= (works ? kGoodAgain : failures)) fault_ = !works;
-  }
-  bool fault() const { return fault_; }
-  // Neither a fault nor on the way to one.
-  bool good() const { return !fault_ && worked_; }
-
- private:
-  bool worked_ = true;
-  int in_a_row_ = 0;
-  bool fault_ = false;
-};
-
 struct Reach::Peer {
-  // Of one pair of packets.
+  // One round of echoes.
   struct Question {
-    std::uint16_t small = 0;
-    std::uint16_t full = 0;
-    bool small_answered = false;
-    bool full_answered = false;
+    std::map<std::uint16_t, int> sizes;  // by number
+    int largest_answered = 0;
+    bool last_answered = false;
     SteadyTime asked;
   };
 
-  std::string ingress_address;
+  ReachPeer known;
   SteadyTime due;
   std::optional<Question> question;
   Verdict tunnel;
-  Verdict size;
+  MtuSearch search;
+  int route_mtu = 0;
   std::map<std::string, Verdict> ports;  // that others have told of
 };
 
@@ -72,7 +58,8 @@ Reach::Reach(Loop& loop, const Clock& clock, ReachOptions options, Function<void
 
 Reach::~Reach() = default;
 
-void Reach::Use(std::unique_ptr<Echoes> echoes) {
+void Reach::Use(std::unique_ptr<Echoes> echoes, std::unique_ptr<HostRoutes> routes) {
+  routes_ = std::move(routes);
   echoes_ = std::move(echoes);
   for (const auto& [node, peer] : peers_) peer->question.reset();
 }
@@ -83,8 +70,8 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
     known.insert(peer.node);
     auto& own = peers_[peer.node];
     if (!own) own = std::make_unique<Peer>();
-    if (own->ingress_address == peer.ingress_address) continue;
-    own->ingress_address = peer.ingress_address;
+    if (std::exchange(own->known, peer).ingress_address == peer.ingress_address) continue;
+    ReadRoute(*own);
     own->due = clock_.SteadyNow();
     own->question.reset();
   }
@@ -97,6 +84,40 @@ void Reach::Tell(const std::string& node, const std::string& port, bool works) {
   if (found == peers_.end()) return;
   found->second->ports[port].Add(works, kFailuresTold);
   Update();
+}
+
+void Reach::SetOtherFaults(std::vector<std::string> entries) {
+  if (entries == other_faults_) return;
+  other_faults_ = std::move(entries);
+  Update();
+}
+
+Reach::Sizes Reach::Measured() const {
+  Sizes sizes;
+  sizes.complete = !peers_.empty();
+  const auto lower = [](int& least, int bytes) {
+    if (bytes != 0 && (least == 0 || bytes < least)) least = bytes;
+  };
+  for (const auto& [node, peer] : peers_) {
+    lower(sizes.limit, peer->route_mtu);
+    const int size = peer->search.size();
+    if (size == 0) {
+      sizes.complete = sizes.complete && peer->tunnel.fault();
+      continue;
+    }
+    const int outer = size + options_.overhead;
+    lower(sizes.answered, outer);
+    // No echo is larger than the ingress network's MTU. Beyond the usual one, the route decides.
+    if (size < options_.mtu || outer < kEthernetMtu) lower(sizes.limit, outer);
+  }
+  return sizes;
+}
+
+bool Reach::IsSilent(const std::string& node) const {
+  const auto found = peers_.find(node);
+  if (found == peers_.end()) return false;
+  const Verdict& tunnel = found->second->tunnel;
+  return tunnel.fault() || (!tunnel.good() && !tunnel.turning());
 }
 
 void Reach::Tick() {
@@ -115,47 +136,68 @@ void Reach::ReadAnswers() {
   const std::set<std::uint16_t> numbers(answered.begin(), answered.end());
   for (const auto& [node, peer] : peers_) {
     if (!peer->question) continue;
-    peer->question->small_answered |= numbers.contains(peer->question->small);
-    peer->question->full_answered |= numbers.contains(peer->question->full);
+    Peer::Question& question = *peer->question;
+    for (const auto& [number, size] : question.sizes) {
+      if (!numbers.contains(number)) continue;
+      question.largest_answered = std::max(question.largest_answered, size);
+      question.last_answered = question.last_answered || size == kSmallEcho;
+    }
   }
 }
 
 void Reach::Judge(Peer& peer) {
-  const Peer::Question& question = *peer.question;
   const SteadyTime now = clock_.SteadyNow();
-  const bool complete = question.small_answered && question.full_answered;
-  if (!complete && now - question.asked < kPatience) return;
-  const bool any = question.small_answered || question.full_answered;
-  peer.tunnel.Add(any, kLostEchoes);
-  // If nothing arrives, it is not because of the size.
-  if (any) peer.size.Add(question.full_answered, kLostEchoes);
+  if (!peer.question->last_answered && now - peer.question->asked < kPatience) return;
+  const int largest = peer.question->largest_answered;
   peer.question.reset();
-  peer.due = now + (peer.tunnel.good() && peer.size.good() ? kAgainIfGood : kAgainIfNot);
+  peer.tunnel.Add(largest != 0, kLostEchoes);
+  // If nothing arrives, it is not because of the size.
+  if (largest != 0) peer.search.Add(largest);
+  // Routers have answered the probe by now.
+  ReadRoute(peer);
+  if (largest != 0 && peer.search.busy()) {
+    // Before all others, because large packets are lost meanwhile.
+    peer.due = SteadyTime::min();
+  } else if (peer.tunnel.turning()) {
+    peer.due = now + kAgainIfTurning;
+  } else {
+    peer.due = now + (peer.tunnel.good() ? kAgainIfGood : kAgainIfNot);
+  }
+}
+
+void Reach::ReadRoute(Peer& peer) {
+  peer.route_mtu = routes_ ? routes_->Mtu(peer.known.node) : 0;
+  const int fits = peer.route_mtu == 0 ? options_.mtu : peer.route_mtu - options_.overhead;
+  peer.search.SetCeiling(std::max(std::min(fits, options_.mtu), kSmallEcho));
 }
 
 void Reach::AskNext() {
   Peer* next = nullptr;
   for (const auto& [node, peer] : peers_) {
-    if (peer->question || peer->ingress_address.empty()) continue;
+    if (peer->question || peer->known.ingress_address.empty()) continue;
     if (next == nullptr || peer->due < next->due) next = peer.get();
   }
   const SteadyTime now = clock_.SteadyNow();
   if (next == nullptr || next->due > now) return;
-  Peer::Question question;
-  question.small = ++last_number_;
-  question.full = ++last_number_;
-  question.asked = now;
-  next->question = question;
-  echoes_->Ask(next->ingress_address, question.small, kSmallEcho);
-  echoes_->Ask(next->ingress_address, question.full, options_.mtu);
+  if (routes_) routes_->Probe(next->known.node);
+  std::vector<int> sizes = next->search.Probes();
+  // Its answer says that no other one is still to come.
+  sizes.push_back(kSmallEcho);
+  next->question = Peer::Question();
+  next->question->asked = now;
+  for (const int size : sizes) {
+    next->question->sizes[++last_number_] = size;
+    echoes_->Ask(next->known.ingress_address, last_number_, static_cast<std::size_t>(size));
+  }
 }
 
 void Reach::Update() {
   std::vector<std::string> faults;
   for (const auto& [node, peer] : peers_) {
+    const int size = peer->search.size();
     if (peer->tunnel.fault()) {
       faults.push_back(node + " udp/" + std::to_string(options_.tunnel_port));
-    } else if (peer->size.fault()) {
+    } else if (size != 0 && size < (peer->known.swarmd ? kSmallestMtu : options_.mtu)) {
       faults.push_back(node + " mtu/" + std::to_string(options_.mtu));
     }
     for (const auto& [port, verdict] : peer->ports) {
@@ -166,6 +208,7 @@ void Reach::Update() {
       faults.push_back(std::move(fault));
     }
   }
+  faults.insert(faults.end(), other_faults_.begin(), other_faults_.end());
   std::string text;
   for (std::size_t i = 0; i < std::min(faults.size(), kMostEntries); ++i) {
     text += (i == 0 ? "" : "; ") + faults[i];

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "packet_sizes.h"
 #include "switch_names.h"
 
 namespace swarm::network_overlay {
@@ -15,7 +16,6 @@ using links::ParsePrefix;
 using links::Prefix;
 
 constexpr std::uint32_t kLastTunnelId = (1U << 24) - 1;
-constexpr int kSmallestMtu = 576;
 constexpr int kSmallestIpv6Mtu = 1280;
 constexpr int kLargestMtu = 65485;
 

@@ -30,6 +30,7 @@ struct FakeNetwork {
   std::vector<std::uint16_t> answered;
   std::map<std::string, int> asked;
   int packets = 0;
+  int route_mtu = 1500;
 };
 
 class FakeEchoes final : public Echoes {
@@ -46,13 +47,23 @@ class FakeEchoes final : public Echoes {
   FakeNetwork& network_;
 };
 
+class FakeRoutes final : public HostRoutes {
+ public:
+  explicit FakeRoutes(FakeNetwork& network) : network_(network) {}
+  int Mtu(const std::string& /*node*/) override { return network_.route_mtu; }
+  void Probe(const std::string& /*node*/) override {}
+
+ private:
+  FakeNetwork& network_;
+};
+
 class ReachTest : public testing::Test {
  protected:
   ReachTest() {
     Do([this] {
       reach_ = std::make_unique<Reach>(*loop_, runtime().clock(), ReachOptions(),
                                        [this] { ++changes_; });
-      reach_->Use(std::make_unique<FakeEchoes>(network_));
+      reach_->Use(std::make_unique<FakeEchoes>(network_), std::make_unique<FakeRoutes>(network_));
       reach_->SetPeers({{"10.0.0.3", "172.16.0.3"}, {"10.0.0.4", "172.16.0.4"}});
     });
   }
@@ -87,7 +98,56 @@ TEST_F(ReachTest, AClosedPortIsAFaultUntilItIsOpened) {
   EXPECT_EQ(changes_, 2);
 }
 
-TEST_F(ReachTest, ASmallerMtuIsAFaultOfItsOwn) {
+TEST_F(ReachTest, FindsThePathMtuToTheByteAndFollowsIt) {
+  EXPECT_EQ(reach_->Measured().limit, 1500);
+  EXPECT_FALSE(reach_->Measured().complete);
+  for (const int path : {1400, 1499, 626, 627, 1280, 1500, 1279}) {
+    network_.passes = [path](const std::string& to, std::size_t size) {
+      return to != "172.16.0.3" || static_cast<int>(size) + 50 <= path;
+    };
+    simulation_.RunFor(seconds(20));
+    EXPECT_EQ(reach_->Measured().limit, path);
+    EXPECT_EQ(reach_->Measured().answered, path);
+    EXPECT_TRUE(reach_->Measured().complete);
+  }
+  EXPECT_EQ(changes_, 0);
+}
+
+TEST_F(ReachTest, TheHostsRouteCountsBeforeAnyEchoAndBeyondTheirSize) {
+  network_.route_mtu = 1400;
+  Do([this] { reach_->SetPeers({{"10.0.0.5", "172.16.0.5"}}); });
+  EXPECT_EQ(reach_->Measured().limit, 1400);
+  simulation_.RunFor(seconds(5));
+  EXPECT_EQ(reach_->Measured().answered, 1400);
+  network_.route_mtu = 9000;
+  simulation_.RunFor(minutes(1));
+  EXPECT_EQ(reach_->Measured().limit, 9000);
+  EXPECT_EQ(reach_->Measured().answered, 1500);
+}
+
+TEST_F(ReachTest, LostPacketsDoNotChangeThePathMtu) {
+  network_.passes = [](const std::string&, std::size_t size) { return size <= 1350; };
+  simulation_.RunFor(minutes(1));
+  network_.passes = [this](const std::string&, std::size_t size) {
+    return size <= 1350 && simulation_.random().Below(10) != 0;
+  };
+  for (int i = 0; i < 3600; ++i) {
+    simulation_.RunFor(seconds(1));
+    ASSERT_EQ(reach_->Measured().limit, 1400);
+  }
+}
+
+TEST_F(ReachTest, TooSmallPacketsAreAFault) {
+  network_.passes = [](const std::string& to, std::size_t size) {
+    return to != "172.16.0.3" || size <= 450;
+  };
+  simulation_.RunFor(minutes(1));
+  EXPECT_EQ(reach_->Text(), "10.0.0.3 mtu/1450");
+  EXPECT_EQ(reach_->Measured().answered, 500);
+}
+
+TEST_F(ReachTest, ASmallerMtuToAnEngineIsAFaultOfItsOwn) {
+  Do([this] { reach_->SetPeers({{"10.0.0.3", "172.16.0.3", false}, {"10.0.0.4", "172.16.0.4"}}); });
   network_.passes = [](const std::string& to, std::size_t size) {
     return to != "172.16.0.3" || size < 1450;
   };
@@ -111,6 +171,8 @@ TEST_F(ReachTest, ANodeThatIsDownIsNoFault) {
   network_.passes = [](const std::string& to, std::size_t) { return to != "172.16.0.4"; };
   simulation_.RunFor(seconds(20));
   EXPECT_EQ(reach_->Text(), "");
+  EXPECT_TRUE(reach_->IsSilent("10.0.0.4"));
+  EXPECT_FALSE(reach_->IsSilent("10.0.0.3"));
   Do([this] { reach_->SetPeers({{"10.0.0.3", "172.16.0.3"}}); });
   simulation_.RunFor(minutes(5));
   EXPECT_EQ(changes_, 0);

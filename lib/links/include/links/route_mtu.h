@@ -1,0 +1,14 @@
+// The MTU of routes. Unlike that of an interface, it limits what is sent and not what is received.
+#pragma once
+
+#include <string>
+
+#include "swarm/status.h"
+
+namespace swarm::links {
+
+// Sets it for the routes through an interface of the calling thread's namespace, in all tables. 0
+// removes it. Routes of IPv6 get at least 1280. Routes with other metrics stay as they are.
+Status SetRouteMtu(const std::string& interface, int mtu);
+
+}  // namespace swarm::links

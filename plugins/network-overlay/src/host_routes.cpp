@@ -1,0 +1,69 @@
+#include "host_routes.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <string>
+
+#include "links/descriptor.h"
+#include "raw_packets.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr int kLargestJumboFrame = 9216;
+
+class KernelHostRoutes final : public HostRoutes {
+ public:
+  explicit KernelHostRoutes(std::uint16_t tunnel_port) : tunnel_port_(tunnel_port) {}
+
+  int Mtu(const std::string& node) override {
+    const auto address = links::IpAddress::Parse(node);
+    return address ? MtuOf(Connect(*address), address->ipv6()) : 0;
+  }
+
+  void Probe(const std::string& node) override {
+    const auto address = links::IpAddress::Parse(node);
+    if (!address) return;
+    const bool ipv6 = address->ipv6();
+    // It stays open, because the kernel heeds a router's answer only if it finds the socket.
+    last_probe_ = Connect(*address);
+    const int whole = ipv6 ? IPV6_PMTUDISC_DO : IP_PMTUDISC_DO;
+    setsockopt(last_probe_.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
+               ipv6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &whole, sizeof whole);
+    const int size = std::min(MtuOf(last_probe_, ipv6), kLargestJumboFrame) - (ipv6 ? 48 : 28);
+    if (size <= 0) return;
+    // VXLAN with the id 0, which no network has. The node drops it.
+    std::string packet(size, '\0');
+    packet[0] = 0x08;
+    static_cast<void>(send(last_probe_.get(), packet.data(), packet.size(), MSG_DONTWAIT));
+  }
+
+ private:
+  links::Descriptor Connect(const links::IpAddress& node) const {
+    links::Descriptor out(socket(node.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const SocketAddress to(node, tunnel_port_);
+    if (out && connect(out.get(), to.get(), to.size()) != 0) out.Reset();
+    return out;
+  }
+
+  static int MtuOf(const links::Descriptor& connected, bool ipv6) {
+    int mtu = 0;
+    socklen_t length = sizeof mtu;
+    const int failed = getsockopt(connected.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
+                                  ipv6 ? IPV6_MTU : IP_MTU, &mtu, &length);
+    return failed == 0 ? mtu : 0;
+  }
+
+  const std::uint16_t tunnel_port_;
+  links::Descriptor last_probe_;
+};
+
+}  // namespace
+
+std::unique_ptr<HostRoutes> MakeHostRoutes(std::uint16_t tunnel_port) {
+  return std::make_unique<KernelHostRoutes>(tunnel_port);
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,74 @@
+// Tries the paths between this node and the others for as long as it exists. It gives the switch
+// the path MTU, and sets the labels that `swarmctl network check` reads.
+//
+// A node registers anew whenever a label changes. So labels tell only what lasts: no counts of
+// nodes, no lists of good ports, and no probe that is still under way.
+// Threading: [loop], which may block.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "balancing.h"
+#include "port_checks.h"
+#include "reach.h"
+#include "swarm/function.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "switch.h"
+
+namespace swarm::network_overlay {
+
+// What has been tried: "tunnels mtu/1500 forwarding ports". Empty until the first round has ended.
+inline constexpr const char* kTriedLabel = "swarm.network.tried";
+inline constexpr const char* kForwardingLabel = "swarm.network.problem.forwarding";
+
+class PathMonitor {
+ public:
+  struct Parts {
+    Loop& loop;
+    const Clock& clock;
+    Logger log;
+    Switch& node_switch;  // open
+    Function<void(const char* label, std::optional<std::string>)> describe;
+    std::string address;  // of this node
+    std::uint16_t tunnel_port = 0;
+    std::uint16_t gossip_port = 0;
+    int ingress_mtu = 0;
+    bool ingress_encrypted = false;
+    bool probe_ports = true;  // false: no PortChecks
+  };
+  PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes);
+  PathMonitor(const PathMonitor&) = delete;
+  PathMonitor& operator=(const PathMonitor&) = delete;
+
+  // See Reach.
+  void SetPeers(std::vector<ReachPeer> peers);
+  void Tell(const std::string& node, const std::string& port, bool works) {
+    reach_.Tell(node, port, works);
+  }
+  void SetServices(const std::vector<PublishedService>& services);
+
+ private:
+  std::unique_ptr<SynProbe> Send(bool from_switch, const std::string& address, std::uint16_t port);
+  void Tick();
+  void FollowPathMtu();
+  void DescribeForwarding();
+  void DescribeTried();
+
+  Parts parts_;
+  Reach reach_;
+  PortChecks ports_;
+  std::vector<ReachPeer> peers_;
+  std::set<std::uint16_t> published_;
+  int path_mtu_;  // that the switch has
+  bool forwarding_fails_ = false;
+  std::string tried_;
+  std::unique_ptr<Timer> tick_;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,91 @@
+// Tries the ways that connections take through the firewalls of the machines.
+//
+//   forwarding       from the switch through this host to the gossip port of another node
+//   published ports  from this host to another node's address, as a client does
+//
+// Each probe has a control, which takes another way to the same listener: from the host itself, or
+// through this node's own switch. Only a probe that fails beside a good control counts, so a task
+// that does not listen is no fault of a node.
+//
+// The nodes form a ring in the order of their addresses. Each tries the ports of those behind it,
+// up to the next swarmd. So a node is tried by one other, however large the cluster is.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "reach.h"
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+#include "verdict.h"
+
+namespace swarm::network_overlay {
+
+class SynProbe {
+ public:
+  virtual ~SynProbe() = default;
+  // Whether a listener has answered by now.
+  virtual bool Accepted() = 0;
+};
+
+struct PortCheckOptions {
+  std::string own_address;
+  std::string switch_end;  // where the own switch answers for published ports
+  std::uint16_t gossip_port = 7946;
+};
+
+class PortChecks {
+ public:
+  // Returns null if the probe cannot be sent.
+  using Send = Function<std::unique_ptr<SynProbe>(bool from_switch, const std::string& address,
+                                                  std::uint16_t port)>;
+
+  PortChecks(const Clock& clock, PortCheckOptions options, Send send)
+      : clock_(clock), options_(std::move(options)), send_(std::move(send)) {}
+
+  // The other nodes, and the TCP ports of the routing mesh. The 16 lowest are tried.
+  void Set(const std::vector<ReachPeer>& peers, const std::set<std::uint16_t>& ports);
+  // Reads answers, and sends at most one probe with its control.
+  void Tick();
+
+  // "10.0.0.3 ports/80,443", for each node with such ports.
+  std::vector<std::string> DeadPorts() const;
+  bool ForwardingFails() const;
+  // Whether every check has come to an end once.
+  bool Complete() const;
+  // Whether such a check has ever had a result.
+  bool tried_forwarding() const { return tried_forwarding_; }
+  bool tried_ports() const { return tried_ports_; }
+
+ private:
+  // A node and a published port. Without both, it is the check of forwarding.
+  using Key = std::pair<std::string, std::uint16_t>;
+  struct Check {
+    SteadyTime due;
+    std::optional<SteadyTime> sent;
+    std::unique_ptr<SynProbe> probe;
+    std::unique_ptr<SynProbe> control;
+    Verdict verdict;
+    bool ended = false;
+  };
+
+  void Begin(const Key& key, Check& check);
+  void Judge(const Key& key, Check& check);
+
+  const Clock& clock_;
+  const PortCheckOptions options_;
+  Send send_;
+  std::map<Key, Check> checks_;
+  std::vector<std::string> ipv4_nodes_;  // forwarding is tried with one after the other
+  std::size_t turn_ = 0;
+  bool tried_forwarding_ = false;
+  bool tried_ports_ = false;
+};
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,84 @@
+// Keeps what tasks and the switch send small enough for the way between the nodes.
+//
+// The kernel tells a sender that a packet is too large for a tunnel, but the packet is lost, and
+// the message does not always get through the translations of a published port. So routes have the
+// MTU. Interfaces keep that of their network, because other nodes may send larger packets.
+#include <algorithm>
+#include <charconv>
+#include <string>
+
+#include "kernel_switch.h"
+#include "links/route_mtu.h"
+#include "packet_sizes.h"
+#include "switch_names.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// The alias of this interface is the path MTU, so that the next run of swarmd knows it at once.
+constexpr const char* kHasPathMtu = "lo";
+
+// The largest packet on the network that reaches all nodes.
+int FittingMtu(const OverlayNetwork& network, int path_mtu, bool over_ipv6) {
+  const int fits = std::max(MtuInTunnel(path_mtu, network.encrypted, over_ipv6), kSmallestMtu);
+  return std::min(fits, network.mtu);
+}
+
+// A route needs no MTU if that of its interface fits.
+int RouteMtu(int fitting, int of_interface) { return fitting < of_interface ? fitting : 0; }
+
+}  // namespace
+
+int KernelSwitch::PathMtu() const {
+  if (!open()) return 0;
+  const auto link = kernel_->links.Find(kHasPathMtu);
+  int bytes = 0;
+  if (link.ok()) {
+    std::from_chars(link->alias.data(), link->alias.data() + link->alias.size(), bytes);
+  }
+  return bytes;
+}
+
+Status KernelSwitch::SetPathMtu(int bytes) {
+  if (!open()) return NotOpen();
+  SWARM_ASSIGN_OR_RETURN(const links::Link link, kernel_->links.Find(kHasPathMtu));
+  SWARM_RETURN_IF_ERROR(kernel_->links.Change(link.index, {.alias = std::to_string(bytes)}));
+  for (const auto& [id, task] : tasks_) LimitTask(task, true);
+  return LimitIngress();
+}
+
+Status KernelSwitch::LimitIngress() {
+  const int path_mtu = PathMtu();
+  for (const auto& [id, known] : networks_) {
+    const OverlayNetwork& network = known.network();
+    if (path_mtu == 0 || !network.ingress) continue;
+    const int mtu = RouteMtu(FittingMtu(network, path_mtu, tunnel_address_.ipv6()), network.mtu);
+    SWARM_RETURN_IF_ERROR(
+        kernel_->inside.Inside([&] { return links::SetRouteMtu(BridgeName(network.id), mtu); }));
+  }
+  return Status::Ok();
+}
+
+void KernelSwitch::LimitTask(const PluggedTask& task, bool also_lift) {
+  const int path_mtu = PathMtu();
+  if (path_mtu == 0 || !task.space) return;
+  const auto limit = [&](std::size_t interface, int mtu) {
+    if (mtu == 0 && !also_lift) return;
+    const std::string name = "eth" + std::to_string(interface);
+    Report(task.space->Inside([&] { return links::SetRouteMtu(name, mtu); }),
+           "A task may send packets that are too large for the way between the nodes", task.id);
+  };
+  int at_gateway = std::max(path_mtu, kSmallestMtu);
+  for (const auto& [id, known] : networks_) {
+    const OverlayNetwork& network = known.network();
+    const int fitting = FittingMtu(network, path_mtu, tunnel_address_.ipv6());
+    // Answers at published ports leave through the gateway, and may then take a tunnel.
+    if (network.ingress && task.ingress) at_gateway = fitting;
+    const auto own = std::ranges::find(task.networks, id);
+    if (own != task.networks.end())
+      limit(own - task.networks.begin(), RouteMtu(fitting, network.mtu));
+  }
+  limit(task.networks.size(), RouteMtu(at_gateway, kEthernetMtu));
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,105 @@
+#include "syn_probe.h"
+
+#include <linux/filter.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <utility>
+
+#include "links/descriptor.h"
+#include "raw_packets.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+bool TakePacket(int socket) {
+  char byte = 0;
+  return recv(socket, &byte, 1, MSG_DONTWAIT) >= 0;
+}
+
+class RawSynProbe final : public SynProbe {
+ public:
+  RawSynProbe(links::Descriptor raw, links::Descriptor port)
+      : raw_(std::move(raw)), port_(std::move(port)) {}
+
+  bool Accepted() override { return accepted_ = accepted_ || TakePacket(raw_.get()); }
+
+ private:
+  const links::Descriptor raw_;
+  const links::Descriptor port_;  // keeps other connections from the source port
+  bool accepted_ = false;
+};
+
+// Lets the socket receive only the SYN-ACK that answers `sequence` at `port`. Raw sockets of IPv6
+// see no IP header.
+bool ReceiveOnlyAnswer(int socket, bool ipv6, std::uint16_t port, std::uint32_t sequence) {
+  std::array<sock_filter, 10> code = {{
+      {static_cast<std::uint16_t>(BPF_LDX | (ipv6 ? BPF_IMM : BPF_B | BPF_MSH)), 0, 0, 0},
+      {BPF_LD | BPF_H | BPF_IND, 0, 0, 2},
+      {BPF_JMP | BPF_JEQ, 0, 6, port},
+      {BPF_LD | BPF_IND, 0, 0, 8},
+      {BPF_JMP | BPF_JEQ, 0, 4, sequence + 1},
+      {BPF_LD | BPF_B | BPF_IND, 0, 0, 13},
+      {BPF_ALU | BPF_AND, 0, 0, TH_SYN | TH_ACK | TH_RST},
+      {BPF_JMP | BPF_JEQ, 0, 1, TH_SYN | TH_ACK},
+      {BPF_RET, 0, 0, 1},
+      {BPF_RET, 0, 0, 0},
+  }};
+  const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
+  if (setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0) return false;
+  // These came before the filter.
+  while (TakePacket(socket)) {
+  }
+  return true;
+}
+
+tcphdr SynHeader(const SocketAddress& from, const SocketAddress& to, std::uint32_t sequence) {
+  tcphdr head{};
+  head.source = htons(from.port());
+  head.dest = htons(to.port());
+  head.seq = htonl(sequence);
+  head.doff = sizeof head / 4;
+  head.syn = 1;
+  head.window = htons(0xffff);
+  // The pseudo headers of both families have this sum.
+  std::string summed = {0, IPPROTO_TCP, 0, sizeof head};
+  for (const links::IpAddress& address : {from.address(), to.address()}) {
+    summed.append(address.data(), address.data() + address.size());
+  }
+  summed.append(reinterpret_cast<const char*>(&head), sizeof head);
+  head.check = htons(InternetChecksum(summed));
+  return head;
+}
+
+}  // namespace
+
+std::unique_ptr<SynProbe> SendSyn(const std::string& address, std::uint16_t port,
+                                  const std::string& interface) {
+  const auto peer = links::IpAddress::Parse(address);
+  if (!peer) return nullptr;
+  links::Descriptor raw(socket(peer->family(), SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP));
+  links::Descriptor own(socket(peer->family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const SocketAddress host(*peer, 0);
+  SocketAddress from = host;
+  if (!raw || !own ||
+      (!interface.empty() && setsockopt(raw.get(), SOL_SOCKET, SO_BINDTODEVICE, interface.data(),
+                                        interface.size()) != 0) ||
+      connect(raw.get(), host.get(), host.size()) != 0 || !from.ReadFrom(raw.get())) {
+    return nullptr;
+  }
+  from = SocketAddress(from.address(), 0);
+  std::uint32_t sequence = 0;
+  if (bind(own.get(), from.get(), from.size()) != 0 || !from.ReadFrom(own.get()) ||
+      getrandom(&sequence, sizeof sequence, 0) < 0 ||
+      !ReceiveOnlyAnswer(raw.get(), peer->ipv6(), from.port(), sequence)) {
+    return nullptr;
+  }
+  const tcphdr head = SynHeader(from, {*peer, port}, sequence);
+  if (send(raw.get(), &head, sizeof head, MSG_DONTWAIT) < 0) return nullptr;
+  return std::make_unique<RawSynProbe>(std::move(raw), std::move(own));
+}
+
+}  // namespace swarm::network_overlay
