@@ -10,7 +10,7 @@ target_link_libraries(swarm_links_small PUBLIC PkgConfig::nl PRIVATE swarm_warni
 
 swarm_add_library(swarm_links
   SOURCES src/connections.cpp src/errors.cpp src/links.cpp src/neighbours.cpp
-          src/network_namespace.cpp src/prefix.cpp src/routes.cpp src/nft_elements.cpp
+          src/network_namespace.cpp src/prefix.cpp src/routes.cpp src/route_mtu.cpp src/nft_elements.cpp
   LINK swarm_links_small PkgConfig::conntrack)
 # The headers of libnetfilter_conntrack hide the kernel's.
 swarm_compile_alone(swarm_links src/nft_elements.cpp)

@@ -10,9 +10,13 @@ swarm_add_test(network_overlay_names_test LABEL unit TSAN
   SOURCES tests/name_forwarding_test.cpp tests/name_server_test.cpp tests/names_test.cpp
   LINK network_overlay_names swarm_core_internal resolv)
 # Which nodes this one reaches.
-swarm_add_library(network_overlay_reach SOURCES src/icmp_echoes.cpp src/reach.cpp)
+swarm_add_library(network_overlay_reach
+  SOURCES src/icmp_echoes.cpp src/reach.cpp src/host_routes.cpp src/mtu_search.cpp src/port_checks.cpp
+          src/syn_probe.cpp
+  LINK swarm_links)
 target_include_directories(network_overlay_reach PUBLIC src)
-swarm_add_test(network_overlay_reach_test LABEL unit SOURCES tests/reach_test.cpp
+swarm_add_test(network_overlay_reach_test LABEL unit
+  SOURCES tests/reach_test.cpp tests/port_checks_test.cpp
   LINK network_overlay_reach swarm_core_internal)
 
 
@@ -39,6 +43,7 @@ swarm_add_library(network_overlay_switch
           src/switch_forwarding.cpp src/switch_holder.cpp
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
           src/switch_traces.cpp src/switch_uplink.cpp src/ip_forwarding.cpp src/requirements.cpp
+          src/switch_mtu.cpp
   LINK swarm_links network_overlay_balancing)
 target_include_directories(network_overlay_switch PUBLIC src)
 
@@ -61,7 +66,7 @@ swarm_add_plugin(network-overlay
   SOURCES src/exchange.cpp src/members.cpp src/overlay.cpp
           src/overlay_networks.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
-          src/task_plan.cpp src/overlay_address.cpp
+          src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_base swarm_gossip_cluster swarm_privileges)
 swarm_add_test(network_overlay_parts_test LABEL unit

@@ -42,6 +42,9 @@ class KernelSwitch final : public Switch {
   void RemovePeer(std::string_view network, const RemotePeer& peer) override;
   Result<int> Repair(std::string_view network, const std::vector<RemotePeer>& peers) override;
 
+  Status SetPathMtu(int bytes) override;
+  int PathMtu() const override;
+
   Status SetKeys(const std::vector<TunnelKey>& keys) override;
 
   Result<std::string> Plug(const TaskPlug& plug) override;
@@ -73,6 +76,9 @@ class KernelSwitch final : public Switch {
   Status ReadTunnelAddress();
   Result<std::uint32_t> FreeAddress();
   Result<std::vector<Cable>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
+  // Give routes the path MTU. `also_lift`: they may have one that is not needed any more.
+  Status LimitIngress();
+  void LimitTask(const PluggedTask& task, bool also_lift);
   Status Encrypt(const SwitchNetwork& network);
   void Forget(const std::vector<PluggedTask>& tasks);
   void Report(const Status& status, std::string_view message, std::string_view object) const;

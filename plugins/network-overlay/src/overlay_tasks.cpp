@@ -184,6 +184,7 @@ void Overlay::PutPeers(Task& task) {
 Result<ConnectedTask> Overlay::Plug(Task& task) {
   const TaskPlan& plan = task.plan;
   TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside, plan.sctp};
+  plug.ingress = plan.ingress.has_value();
   ConnectedTask out;
   Asker asker{plan.SearchOrder(), plan.name_servers, plan.outside};
   for (const PlannedNetwork& planned : plan.networks) {

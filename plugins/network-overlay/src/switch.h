@@ -65,8 +65,9 @@ struct TaskPlug {
   std::string task_id;
   std::string network_namespace;  // path
   std::vector<Interface> interfaces;
-  bool outside = true;  // it reaches the outside: it is not only on internal networks
-  bool sctp = false;    // it has such a published port
+  bool outside = true;   // it reaches the outside: it is not only on internal networks
+  bool sctp = false;     // it has such a published port
+  bool ingress = false;  // it has ports of the routing mesh
 };
 
 // Of encrypted networks: the cluster's keys for "networking:ipsec".
@@ -122,6 +123,12 @@ class Switch {
   virtual void RemovePeer(std::string_view network, const RemotePeer& peer) = 0;
   // Makes the kernel's entries what they should be. Returns how many were wrong.
   virtual Result<int> Repair(std::string_view network, const std::vector<RemotePeer>& peers) = 0;
+
+  // The largest packet, with the tunnel's headers, that reaches all other nodes. Tasks and
+  // published ports send no larger ones from now on. It is kept over a restart; 0: it was never
+  // set.
+  virtual Status SetPathMtu(int bytes) = 0;
+  virtual int PathMtu() const = 0;
 
   // For encrypted networks, whose packets are dropped until then. Replaces earlier ones.
   virtual Status SetKeys(const std::vector<TunnelKey>& keys) = 0;

@@ -173,7 +173,7 @@ Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, boo
   for (const links::MarkRule& rule : left) {
     SWARM_RETURN_IF_ERROR(kernel_->links.RemoveMarkRule(rule));
   }
-  return Status::Ok();
+  return LimitIngress();
 }
 
 Status KernelSwitch::Unknown(std::string_view network) const {

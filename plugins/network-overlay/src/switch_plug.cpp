@@ -142,6 +142,8 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     Forget(failed);
     return status.WithContext("task " + plug.task_id);
   }
+  task.ingress = plug.ingress;
+  LimitTask(task, false);
   // A bridge gets its carrier with its first port.
   NoticeCarrier(kernel_->links, kGateway);
   for (const std::string& id : task.networks) NoticeCarrier(kernel_->links, BridgeName(id));

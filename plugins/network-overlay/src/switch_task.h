@@ -21,6 +21,7 @@ struct PluggedTask {
   std::size_t interfaces = 0;  // without the one to the gateway
   bool outside = true;
   // Unknown until this run has plugged it.
+  bool ingress = false;
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
   std::optional<links::NftSocket> nftables = {};  // in `space`, if it has networks
