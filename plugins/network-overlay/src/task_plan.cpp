@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "packet_sizes.h"
 #include "privileges/labels.h"
 #include "swarm/task.h"
 #include "switch_names.h"
@@ -16,9 +17,6 @@ namespace {
 
 constexpr const char* kTunnelIds = "com.docker.network.driver.overlay.vxlanid_list";
 constexpr const char* kMtu = "com.docker.network.driver.mtu";
-constexpr int kUsualMtu = 1500;
-constexpr int kTunnelBytes = 50;
-constexpr int kEncryptionBytes = 26;
 
 std::string Option(const pb::Driver& driver, const char* key) {
   const auto found = driver.options().find(key);
@@ -43,9 +41,8 @@ std::vector<std::uint32_t> TunnelIds(const std::string& list) {
 }
 
 int InnerMtu(const pb::Driver& driver, bool encrypted) {
-  const int outer = ReadNumber<int>(Option(driver, kMtu)).value_or(kUsualMtu);
-  const int inner = (outer > 0 ? outer : kUsualMtu) - kTunnelBytes;
-  return encrypted ? (inner - kEncryptionBytes) / 4 * 4 : inner;
+  const int outer = ReadNumber<int>(Option(driver, kMtu)).value_or(0);
+  return MtuInTunnel(outer > 0 ? outer : kEthernetMtu, encrypted, false);
 }
 
 bool IsIngress(const pb::Network& network) {
