@@ -46,6 +46,7 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
     wanted.insert(port);
     const auto taken = Take(uplink, service.protocol, service.published, service.address);
     if (taken.ok()) return false;
+    if (refused.empty()) first_refusal_ = taken.status();
     refused.insert(port);
     if (!refused_.contains(port)) {
       log_.Error("A published port does not answer on this node",
@@ -59,6 +60,16 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
     keeper_->Release(port.first, port.second);
     return true;
   });
+}
+
+std::optional<std::string> PublishedPorts::Problem() const {
+  if (refused_.empty()) return std::nullopt;
+  std::string text = refused_.size() == 1
+                         ? "A published port does not answer: "
+                         : "Several published ports do not answer; the log names all. The first: ";
+  text += first_refusal_.message();
+  const bool in_use = first_refusal_.code() == Code::kAlreadyExists;
+  return text + (in_use ? ", or end that program, which `ss -anp` names." : ".");
 }
 
 Status PublishedPorts::Set(Switch& to, const Uplink& uplink,

@@ -18,6 +18,9 @@
 
 namespace swarm::network_overlay {
 
+// The engine label with PublishedPorts::Problem.
+inline constexpr const char* kRefusedPortsLabel = "swarm.network.problem.ports";
+
 // Threading: one user at a time.
 class PublishedPorts {
  public:
@@ -33,6 +36,8 @@ class PublishedPorts {
   // Whether Set is needed again: it has failed, another program had a port, or the host has lost
   // its rules.
   bool NeedsRepair(Switch& in);
+  // Why ports do not answer on this node, and the cure.
+  std::optional<std::string> Problem() const;
 
  private:
   struct Known {
@@ -50,6 +55,7 @@ class PublishedPorts {
   std::unique_ptr<PortKeeper> keeper_;                  // null until a port is published
   std::set<std::pair<Protocol, std::uint16_t>> taken_;  // by this node
   std::set<std::pair<Protocol, std::uint16_t>> refused_;
+  Status first_refusal_;
   std::optional<Known> known_;
   std::optional<Known> known_ipv6_;
 };
