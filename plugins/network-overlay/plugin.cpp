@@ -29,6 +29,11 @@ constexpr SettingDescriptor kSettings[] = {
      .help = "How often the kernel's entries are compared with what the nodes tell each other.",
      .minimum = kSecond,
      .maximum = 3'600 * kSecond},
+    {.key = "probe_ports",
+     .type = SettingType::kBool,
+     .default_value = "true",
+     .help =
+         "Try forwarding and the published ports of other nodes, for `swarmctl network check`."},
     {.key = "optional",
      .type = SettingType::kBool,
      .default_value = "false",

@@ -81,6 +81,8 @@ void Overlay::UseIngress(const pb::Node& node) {
     Network& ingress = Know(*network);
     ingress.network = *network;
     ingress.installed = false;
+    // The new network may have another MTU.
+    reach_.reset();
     Changed(ingress);
     return PutIngressRecords();
   }
@@ -155,13 +157,14 @@ void Overlay::Measure(const Network& ingress) {
                     {{"error", echoes.status().message()}});
     return;
   }
-  ReachOptions options;
-  options.tunnel_port = tunnel_port_;
-  options.mtu = static_cast<std::size_t>(MtuOf(ingress));
-  reach_ = std::make_unique<Reach>(*parts_.loop, parts_.runtime.clock(), options,
-                                   [this] { parts_.describe(kFaultsLabel, reach_->Text()); });
-  reach_->Use(*std::move(echoes));
-  parts_.describe(kFaultsLabel, "");
+  reach_ = std::make_unique<PathMonitor>(
+      PathMonitor::Parts{*parts_.loop, parts_.runtime.clock(), parts_.log, *switch_,
+                         [this](const char* label, std::optional<std::string> text) {
+                           parts_.describe(label, std::move(text));
+                         },
+                         address_, tunnel_port_, Exchange::Options().port, MtuOf(ingress),
+                         ingress.network.encrypted, parts_.options.probe_ports},
+      *std::move(echoes));
 }
 
 // Tasks that have run on while swarmd was away, and ports that have answered on.

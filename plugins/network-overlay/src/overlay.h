@@ -15,9 +15,9 @@
 #include "exchange.h"
 #include "members.h"
 #include "name_server.h"
+#include "path_monitor.h"
 #include "peers.h"
 #include "published_ports.h"
-#include "reach.h"
 #include "saved_tasks.h"
 #include "services.h"
 #include "swarm/log.h"
@@ -36,6 +36,7 @@ struct OverlayOptions {
   Duration repair_interval{};
   bool optional = false;       // offer overlay networks only if this machine can carry them
   std::string left_file = {};  // the node writes it when it leaves its cluster
+  bool probe_ports = true;
 };
 
 inline constexpr const char* kNoOverlays = "This node offers no overlay networks";
@@ -185,8 +186,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   bool withdrawn_ = false;  // a task is no longer ready, and the rules have yet to follow
   SteadyTime next_apply_;   // not earlier, unless it is urgent
   bool apply_is_urgent_ = false;
-  std::unique_ptr<Reach> reach_;  // null: there are no other nodes to measure
-  std::set<std::string> gone_;    // addresses whose connections are to end
+  std::unique_ptr<PathMonitor> reach_;  // null: there are no other nodes to measure
+  std::set<std::string> gone_;          // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;

@@ -264,14 +264,18 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
   for (const auto& [id, endpoint] : ingress.endpoints) {
     if (!endpoint.service_id.empty()) tasks.insert(endpoint.address);
   }
+  std::set<std::string> swarmds;
+  for (const auto& [id, record] : ingress.swarmds) swarmds.insert(record.value);
   std::map<std::string, std::string> nodes;
   for (const RemotePeer& peer : ingress.peers.Owners(members_)) {
     const std::string address = WithoutPrefix(peer.address);
     if (!tasks.contains(address)) nodes.emplace(peer.node, address);
+    if (swarmds.contains(address)) nodes[peer.node] = address;
   }
   std::vector<ReachPeer> out;
   out.reserve(nodes.size());
-  for (const auto& [node, address] : nodes) out.push_back({node, address});
+  for (const auto& [node, address] : nodes)
+    out.push_back({node, address, swarmds.contains(address)});
   return out;
 }
 
@@ -314,10 +318,12 @@ void Overlay::ApplyPublished() {
     uplink.host_end = switch_->host_end();
     uplink.switch_end = switch_->switch_end();
     uplink.gateway_subnet = parts_.options.gateway_subnet;
-    set = published_.Set(*switch_, uplink, std::move(services));
+    set = published_.Set(*switch_, uplink, services);
+    parts_.describe(kRefusedPortsLabel, published_.Problem());
   }
   if (set.ok() && exchange_ && ingress != networks_.end()) {
     if (!reach_) Measure(ingress->second);
+    if (reach_) reach_->SetServices(services);
     if (reach_) reach_->SetPeers(OtherNodes(ingress->second));
   }
   if (!set.ok()) {

@@ -23,7 +23,8 @@ OverlayOptions OptionsOf(InstanceContext& context) {
           .gateway_subnet = settings.GetString("gateway_subnet"),
           .repair_interval = settings.GetDuration("repair_interval"),
           .optional = settings.GetBool("optional"),
-          .left_file = context.node().state_dir + "/left"};
+          .left_file = context.node().state_dir + "/left",
+          .probe_ports = settings.GetBool("probe_ports")};
 }
 
 }  // namespace
