@@ -16,9 +16,10 @@ class NetworkCheckTest : public CommandTest {
     std::string labels;
     if (label != nullptr) {
       labels = R"(labels { key: "swarm.network.faults" value: ")" + std::string(label) + "\" }";
+      labels += R"(labels { key: "swarm.network.tried" value: "tunnels" })";
     }
     return "nodes { id: \"" + name + "\" status { state: " + state + " addr: \"" + address +
-           "\" } description { hostname: \"" + name +
+           "\" } attachments {} description { hostname: \"" + name +
            R"(" engine { plugins { type: "Network" name: "overlay" } )" + labels + " } } } ";
   }
   static void SetLabel(pb::Node* node, const std::string& label, const std::string& value) {
@@ -30,6 +31,21 @@ class NetworkCheckTest : public CommandTest {
                                              Node("c", "10.0.0.3", nullptr));
     SetLabel(nodes.mutable_nodes(0), "swarm.network.members", members);
     return nodes;
+  }
+  static constexpr const char* kTriedAll = "tunnels mtu/1500 forwarding ports";
+  static pb::ListNodesResponse TwoNodes(const std::string& a_tried, const std::string& b_tried,
+                                        const char* a_faults = "") {
+    auto nodes =
+        Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", a_faults) + Node("b", "10.0.0.2", ""));
+    SetLabel(nodes.mutable_nodes(0), "swarm.network.tried", a_tried);
+    SetLabel(nodes.mutable_nodes(1), "swarm.network.tried", b_tried);
+    return nodes;
+  }
+  std::string CheckOf(const pb::ListNodesResponse& nodes, int exit_code) {
+    Answer("ListNodes", nodes);
+    const Outcome outcome = Run({"network", "check"});
+    EXPECT_EQ(outcome.exit_code, exit_code) << outcome.out;
+    return outcome.out;
   }
   void Nodes(const std::string& text) { Answer("ListNodes", Make<pb::ListNodesResponse>(text)); }
 };
@@ -85,7 +101,9 @@ TEST_F(NetworkCheckTest, ANodeMayBeAlone) {
   auto nodes = Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", nullptr));
   SetLabel(nodes.mutable_nodes(0), "swarm.network.members", "10.0.0.1");
   Answer("ListNodes", nodes);
-  EXPECT_EQ(Run({"network", "check"}).out, "No faults: 1 node reaches all others\n");
+  EXPECT_EQ(Run({"network", "check"}).out,
+            "No faults: 1 node reaches all others\nNot tried: any path, because that takes a "
+            "second node\n");
   SetLabel(nodes.mutable_nodes(0), "swarm.network.members", "127.0.0.1");
   Answer("ListNodes", nodes);
   EXPECT_EQ(Run({"network", "check"}).out,
@@ -93,10 +111,67 @@ TEST_F(NetworkCheckTest, ANodeMayBeAlone) {
 }
 
 TEST_F(NetworkCheckTest, SaysThatAllIsWell) {
-  Nodes(Node("a", "10.0.0.1", "") + Node("b", "10.0.0.2", ""));
-  EXPECT_EQ(Run({"network", "check"}).out, "No faults: 2 nodes reach all others\n");
+  Answer("ListNodes", TwoNodes(kTriedAll, "tunnels mtu/1400 forwarding ports"));
+  EXPECT_EQ(Run({"network", "check"}).out,
+            "No faults: 2 nodes reach all others\n"
+            "Tried: gossip, tunnels, packets of 1400 bytes, forwarding, published TCP ports\n"
+            "Not tried: TCP ports beyond the lowest 16 or without a listener, ports of UDP, SCTP "
+            "or mode host, encryption, changes of the last minute\n");
   EXPECT_EQ(Run({"network", "check"}).exit_code, 0);
   EXPECT_EQ(Run({"network", "check", "--format", "json"}).out, "[]\n");
+}
+
+TEST_F(NetworkCheckTest, DoesNotSayThatAllIsWellBeforeAllHaveMeasured) {
+  auto nodes = TwoNodes(kTriedAll, "");
+  EXPECT_EQ(CheckOf(nodes, 0), "b has not measured yet; ask again in half a minute\n");
+  for (pb::Node& node : *nodes.mutable_nodes()) node.clear_attachments();
+  EXPECT_THAT(CheckOf(nodes, 0),
+              testing::StartsWith("a cannot measure without an ingress network"));
+}
+
+TEST_F(NetworkCheckTest, SaysWhatOlderNodesAndEnginesLeaveUntried) {
+  auto nodes = ThreeNodes("10.0.0.1 10.0.0.2 10.0.0.3");
+  SetLabel(nodes.mutable_nodes(0), "swarm.network.tried", "tunnels mtu/1280 forwarding");
+  nodes.mutable_nodes(1)->mutable_description()->mutable_engine()->mutable_labels()->erase(
+      "swarm.network.tried");
+  EXPECT_EQ(CheckOf(nodes, 0),
+            "b tries only gossip and tunnels; upgrade its swarmd\n"
+            "c does not check whom it reaches: only swarmd does, not Docker\n"
+            "No faults: 2 nodes reach all others\n"
+            "Tried: gossip, tunnels, packets of 1280 bytes, forwarding on 1 of 2 nodes\n"
+            "Not tried: published TCP ports, other published ports, encryption, the fragments that "
+            "IPv6 needs at this size, paths from Docker Engines, changes of the last minute\n");
+}
+
+TEST_F(NetworkCheckTest, GivesTheMeasuredSize) {
+  const std::string begin =
+      "a cannot send large packets to b: let packets of 1500 bytes pass from 10.0.0.1 to 10.0.0.2; "
+      "only ";
+  EXPECT_EQ(
+      CheckOf(TwoNodes("tunnels mtu/1400", kTriedAll, "10.0.0.2 mtu/1450"), 1),
+      begin +
+          "1400 bytes reach all nodes, and Docker Engines do not adapt. Or create all networks "
+          "anew with --opts com.docker.network.driver.mtu=1400, also the one with --ingress\n");
+  EXPECT_EQ(CheckOf(TwoNodes("tunnels mtu/500", kTriedAll, "10.0.0.2 mtu/1450"), 1),
+            begin + "500 bytes reach all nodes\n");
+}
+
+TEST_F(NetworkCheckTest, NamesTheNodeWhosePortsDoNotAnswer) {
+  EXPECT_THAT(CheckOf(TwoNodes(kTriedAll, kTriedAll, "10.0.0.2 ports/80,443"), 1),
+              testing::StartsWith("b does not answer a at published TCP ports 80,443: let such "
+                                  "connections pass from 10.0.0.1 to 10.0.0.2"));
+}
+
+TEST_F(NetworkCheckTest, PrintsEveryProblemInTheNodesOwnWords) {
+  auto nodes = TwoNodes(kTriedAll, kTriedAll);
+  SetLabel(nodes.mutable_nodes(1), "swarm.network.problem.subnets", "Two overlap; change one.");
+  SetLabel(nodes.mutable_nodes(1), "swarm.network.problem.new", "Do\x1b this.");
+  const std::string out = CheckOf(nodes, 1);
+  EXPECT_THAT(out, testing::MatchesRegex("b: Do[ -~]+this.\nb: Two overlap; change one.\n"));
+  EXPECT_EQ(Run({"network", "check", "--format", "{{.Node}} {{.Fault}}"}).out,
+            "b problem/new\nb problem/subnets\n");
+  nodes.mutable_nodes(1)->mutable_status()->set_state(pb::NodeStatus::DOWN);
+  EXPECT_THAT(CheckOf(nodes, 0), testing::StartsWith("b is not ready"));
 }
 
 TEST_F(NetworkCheckTest, SaysWhoIsNotChecked) {

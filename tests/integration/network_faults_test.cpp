@@ -80,17 +80,18 @@ class NetworkFaultsTest : public ::testing::Test {
 TEST_F(NetworkFaultsTest, EachClosedPortIsNamedUntilItIsOpened) {
   const std::string gossip = "meta l4proto { tcp, udp } th dport 7946";
   Drop(1, "udp dport 4789");
-  Drop(2, "udp dport 4789 meta length gt 1400");
+  Drop(2, "udp dport 4789 meta length gt 500");
   Drop(3, gossip);
   Drop(kEngine, gossip);
   ASSERT_NO_FATAL_FAILURE(StartCluster());
-  ExpectCheck(1, testing::AllOf(
-                     HasSubstr("n0 cannot reach n1: UDP port 4789 is closed; open it from " +
-                               Ip(0) + " to " + Ip(1) + "\n"),
-                     HasSubstr("n0 cannot send large packets to n2: let packets of 1500 bytes"),
-                     HasSubstr("n3 has no contact with n"),
-                     HasSubstr("open TCP and UDP port 7946 between " + Ip(3) + " and all"),
-                     HasSubstr("open TCP and UDP port 7946 between " + Ip(kEngine) + " and all")));
+  ExpectCheck(
+      1, testing::AllOf(
+             HasSubstr("n0 cannot reach n1: UDP port 4789 is closed; open it from " + Ip(0) +
+                       " to " + Ip(1) + "\n"),
+             HasSubstr("n0 cannot send large packets to n2: let packets of 1500 bytes"),
+             HasSubstr("only 500 bytes reach all nodes"), HasSubstr("n3 has no contact with n"),
+             HasSubstr("open TCP and UDP port 7946 between " + Ip(3) + " and all"),
+             HasSubstr("open TCP and UDP port 7946 between " + Ip(kEngine) + " and all")));
 
   for (int i = 1; i <= kEngine; ++i) Nft(i, "delete table inet firewall");
   ExpectCheck(0, HasSubstr("No faults: 4 nodes reach all others"));
