@@ -29,7 +29,8 @@ class KernelHostRoutes final : public HostRoutes {
     const bool ipv6 = address->ipv6();
     // It stays open, because the kernel heeds a router's answer only if it finds the socket.
     last_probe_ = Connect(*address);
-    const int whole = ipv6 ? IPV6_PMTUDISC_DO : IP_PMTUDISC_DO;
+    // IPV6_PMTUDISC_DO has the same value.
+    const int whole = IP_PMTUDISC_DO;
     setsockopt(last_probe_.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
                ipv6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &whole, sizeof whole);
     const int size = std::min(MtuOf(last_probe_, ipv6), kLargestJumboFrame) - (ipv6 ? 48 : 28);
