@@ -70,6 +70,7 @@ void Overlay::FollowAddress() {
   parts_.log.Info("This node's address has changed, and its networks follow",
                   {{"old", address_}, {"new", wanted_address_}});
   exchange_.reset();
+  reach_.reset();
   members_ = {};
   unsent_.clear();
   UseAddress();
