@@ -6,6 +6,7 @@ usage: lag.py DOCKER_SOCKET PID_IN_THE_SWITCH TASKS ...
 """
 
 import json
+import os
 import re
 import socket
 import statistics
@@ -51,8 +52,9 @@ class Measurement:
         self._ways: dict[str, Sightings] = {"name": {}, "virtual IP": {}, "port": {}}
         self._monitors = []
         threading.Thread(target=watch_names, args=[self._ways["name"]], daemon=True).start()
-        for way, place in (("virtual IP", []), ("port", ["nsenter", "-t", switch, "-n"])):
-            monitor = subprocess.Popen([*place, "nft", "monitor", "elements"], stdout=subprocess.PIPE, text=True)
+        for way, process in (("virtual IP", str(os.getpid())), ("port", switch)):
+            monitor = subprocess.Popen(["nsenter", "-t", process, "-n", "nft", "monitor", "elements"],
+                                       stdout=subprocess.PIPE, text=True)
             self._monitors.append(monitor)
             threading.Thread(target=watch_rules, args=[monitor, self._ways[way]], daemon=True).start()
 
@@ -69,7 +71,7 @@ class Measurement:
         """Returns the seconds for each new task, by way."""
         new = count - len(self._known)
         goals = {way: len(seen) + new for way, seen in self._ways.items()}
-        subprocess.run(["docker", "-H", f"unix://{self._socket}", "service", "scale", "--detach", f"web={count}"],
+        subprocess.run(["docker", "-H", f"unix://{self._socket}", "service", "scale", "-d", f"web={count}"],
                        check=True, stdout=subprocess.DEVNULL)
         begin = time.time()
         while any(len(self._ways[way]) < goal for way, goal in goals.items()) or len(self._running()) < count:
@@ -90,7 +92,8 @@ class Measurement:
 
 
 def report(title: str, lags: dict[str, list[float]]) -> None:
-    cells = [f"{way} {statistics.median(all) * 1000:.0f} ({max(all) * 1000:.0f})" for way, all in lags.items()]
+    cells = [f"{way} {statistics.median(seconds) * 1000:.0f} ({max(seconds) * 1000:.0f})"
+             for way, seconds in lags.items()]
     print(f"{title:32}", *cells, sep="  ", flush=True)
 
 
