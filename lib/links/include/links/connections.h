@@ -1,9 +1,13 @@
 // What the kernel remembers of connections.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
+#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "links/ip_address.h"
 #include "swarm/status.h"
 
 namespace swarm::links {
@@ -14,5 +18,15 @@ enum class Connections { kAll, kUdp };
 // the calling thread. Returns how many there were.
 Result<int> ForgetConnections(const std::vector<std::string>& addresses,
                               Connections which = Connections::kAll);
+
+struct UdpFlow {
+  IpAddress destination;  // with `port`: of the first packet, before translation
+  std::uint16_t port = 0;
+  IpAddress reply_source;  // both as answers arrive
+  IpAddress reply_destination;
+};
+
+// Forgets the flows of that family for which `stale` is true, in the same namespace.
+Status ForgetUdpFlows(bool ipv6, absl::FunctionRef<bool(const UdpFlow&)> stale);
 
 }  // namespace swarm::links

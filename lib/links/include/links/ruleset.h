@@ -1,0 +1,69 @@
+// Reads nftables over netlink. Unlike `nft list`, this fetches no elements of sets, and does not
+// depend on how rules of iptables are printed. Free of the core, so that small programs can use it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace swarm::links {
+
+class NetlinkSocket;
+
+// kDrop stands for rejecting too.
+enum class Verdict { kNone, kAccept, kDrop, kJump, kGoto, kReturn };
+
+struct FilterRule {
+  std::uint64_t handle = 0;
+  Verdict verdict = Verdict::kNone;
+  std::string target = {};  // the chain of kJump and kGoto
+  // The names that the interfaces must have; a prefix ends with "*".
+  std::string iifname = {};
+  std::string oifname = {};
+  bool other_matches = false;  // besides those and a rate limit
+  bool limited = false;
+  bool counts = false;
+  std::string comment = {};
+};
+
+struct FilterChain {
+  std::string name;
+  bool forward_hook = false;
+  bool policy_drop = false;
+  std::vector<FilterRule> rules = {};
+};
+
+struct FilterTable {
+  std::string family;  // "ip", "ip6" or "inet"
+  std::string name;
+  std::vector<FilterChain> chains = {};
+};
+
+// Of the namespace in which it is first used. Threading: one user at a time.
+class Ruleset {
+ public:
+  Ruleset();
+  ~Ruleset();
+
+  // Changes with every transaction; 0: it cannot be read.
+  std::uint32_t Generation();
+  // A table that is made anew gets another one; 0: there is no such table.
+  std::uint64_t TableHandle(const std::string& name, bool ipv6);
+  // Those of IP, without their chains. Nothing: errno says why.
+  std::optional<std::vector<FilterTable>> Tables();
+  // The tables that have a chain at the hook `forward`. Nothing: errno says why.
+  std::optional<std::vector<FilterTable>> ForwardingTables();
+
+ private:
+  // Returns the kernel's errno.
+  using Reader = int (*)(NetlinkSocket&, std::vector<FilterTable>&);
+  // Reads again if a transaction has come between.
+  std::optional<std::vector<FilterTable>> Read(Reader reader);
+  NetlinkSocket* Socket();
+
+  std::unique_ptr<NetlinkSocket> socket_;
+};
+
+}  // namespace swarm::links
