@@ -7,6 +7,7 @@
 
 #include "rules_text.h"
 #include "services.h"
+#include "stale_flows.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -17,6 +18,15 @@ std::map<Key, const PublishedService*> ByPort(const std::vector<PublishedService
   std::map<Key, const PublishedService*> out;
   for (const PublishedService& service : services) {
     out.emplace(Key{service.protocol, service.published, service.address}, &service);
+  }
+  return out;
+}
+
+std::set<std::pair<std::uint16_t, std::string>> UdpPortsOf(
+    const std::vector<PublishedService>& services) {
+  std::set<std::pair<std::uint16_t, std::string>> out;
+  for (const PublishedService& service : services) {
+    if (service.protocol == Protocol::kUdp) out.emplace(service.published, service.address);
   }
   return out;
 }
@@ -84,7 +94,8 @@ Status PublishedPorts::Set(Switch& to, const Uplink& uplink,
 
 bool PublishedPorts::NeedsRepair(Switch& in) {
   for (std::optional<Known>* known : {&known_, &known_ipv6_}) {
-    if (*known && !in.RulesOnHost("list table " + TableOf((*known)->uplink).ToString()).ok()) {
+    // A firewall may also have replaced the table by a copy that was saved long ago.
+    if (*known && ((*known)->table == 0 || TableOnHost((*known)->uplink) != (*known)->table)) {
       known->reset();
     }
   }
@@ -95,11 +106,21 @@ Status PublishedPorts::Apply(Switch& to, std::optional<Known>& known, Known want
   const auto before = std::exchange(known, std::nullopt);
   const bool changeable = before && SameBut(before->uplink, wanted.uplink);
   // A change does not fit if somebody else has touched the rules.
-  if (!changeable || !Change(to, *before, wanted).ok()) {
-    SWARM_RETURN_IF_ERROR(SetAll(to, wanted));
+  const bool changed = changeable && Change(to, *before, wanted).ok();
+  if (!changed) SWARM_RETURN_IF_ERROR(SetAll(to, wanted));
+  wanted.table = changed ? before->table : TableOnHost(wanted.uplink);
+  if (!changed || UdpPortsOf(before->services) != UdpPortsOf(wanted.services)) {
+    if (const Status status = ForgetStaleFlows(wanted.uplink, wanted.services); !status.ok()) {
+      log_.Warn("Senders of UDP that began before their port was published may get no answer",
+                {{"error", status.message()}});
+    }
   }
   known = std::move(wanted);
   return Status::Ok();
+}
+
+std::uint64_t PublishedPorts::TableOnHost(const Uplink& uplink) {
+  return ruleset_.TableHandle(TableOf(uplink).name, uplink.ipv6);
 }
 
 Status PublishedPorts::SetAll(Switch& to, const Known& wanted) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "balancing.h"
+#include "links/ruleset.h"
 #include "port_keeper.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -21,7 +22,7 @@ namespace swarm::network_overlay {
 // The engine label with PublishedPorts::Problem.
 inline constexpr const char* kRefusedPortsLabel = "swarm.network.problem.ports";
 
-// Threading: one user at a time.
+// Threading: one user at a time, in the host's namespace.
 class PublishedPorts {
  public:
   PublishedPorts(Runtime& runtime, Logger log) : runtime_(runtime), log_(std::move(log)) {}
@@ -43,12 +44,14 @@ class PublishedPorts {
   struct Known {
     Uplink uplink;
     std::vector<PublishedService> services;
+    std::uint64_t table = 0;  // handle of the one on the host
   };
   // Leaves out what another program uses.
   void TakeAll(const std::string& uplink, std::vector<PublishedService>& services);
-  static Status Apply(Switch& to, std::optional<Known>& known, Known wanted);
+  Status Apply(Switch& to, std::optional<Known>& known, Known wanted);
   static Status SetAll(Switch& to, const Known& wanted);
   static Status Change(Switch& to, const Known& before, const Known& wanted);
+  std::uint64_t TableOnHost(const Uplink& uplink);
 
   Runtime& runtime_;
   const Logger log_;
@@ -56,6 +59,7 @@ class PublishedPorts {
   std::set<std::pair<Protocol, std::uint16_t>> taken_;  // by this node
   std::set<std::pair<Protocol, std::uint16_t>> refused_;
   Status first_refusal_;
+  links::Ruleset ruleset_;
   std::optional<Known> known_;
   std::optional<Known> known_ipv6_;
 };

@@ -1,10 +1,12 @@
 // What a switch has on the host besides its uplink: nftables tables that begin with its name, rules
-// among Docker's, states of IPsec, and forwarding. Free of the core, for the helper program too.
+// in the firewall, states of IPsec, and forwarding. Free of the core, for the helper program too.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "links/ruleset.h"
 
 namespace swarm::network_overlay {
 
@@ -13,14 +15,11 @@ bool IsSwitchName(const std::string& name);
 // Those digits as a number, by which its states of IPsec are known.
 std::uint32_t SecurityGroup(const std::string& name);
 
-// Pure, from what `nft list tables` and `nft -a list table` print.
-std::vector<std::string> SwitchesWithTables(const std::string& tables);
-std::string RemovalOfTables(const std::string& tables, const std::string& name);
-// Of those among Docker's, which has a chain DOCKER-USER for others.
-std::string RemovalOfRules(const std::string& table, const std::string& name);
-
-// Prints what RemovalOfRules reads.
-inline constexpr const char* kFilterTable = "list table ip filter";
+// Those of the calling thread's namespace; none if they cannot be read.
+std::vector<links::FilterTable> TablesOnHost();
+// Both are pure.
+std::vector<std::string> SwitchesWithTables(const std::vector<links::FilterTable>& tables);
+std::string RemovalOfTables(const std::vector<links::FilterTable>& tables, const std::string& name);
 
 // Removes all of it from the namespace of the calling thread.
 void RemoveTraces(const std::string& name);

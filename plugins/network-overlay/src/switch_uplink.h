@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "ip_forwarding.h"
 #include "links/prefix.h"
@@ -32,12 +31,5 @@ Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEn
 // the rules for that which the last call has installed.
 Status TurnOnForwarding(const SwitchKernel& kernel, const std::string& name, bool ipv6,
                         std::string& guard, const Logger& log);
-// Lets the switch's packets past Docker's rules. Returns what an operator has to do about other
-// firewalls; empty: nothing.
-Result<std::string> PassFirewall(const SwitchKernel& kernel, const std::string& name, bool ipv6);
-
-// Pure: the base chains, such as "ip filter FORWARD", that drop what no rule accepts when it is
-// forwarded; from what `nft list chains` prints.
-std::vector<std::string> ChainsThatDrop(const std::string& chains, bool also_ipv6 = false);
 
 }  // namespace swarm::network_overlay

@@ -168,6 +168,31 @@ TEST_F(SwitchForwardingTest, PassesDockersRulesButNotTheOperators) {
               testing::AllOf(HasSubstr("ct state new drop"), Not(HasSubstr("swarm"))));
 }
 
+TEST_F(SwitchForwardingTest, PassesEachChainThatDropsByDefaultAndLeavesTheOperatorsRules) {
+  if (!Switch::KernelHasIpv6()) GTEST_SKIP() << "this kernel has no IPv6";
+  hosts_->Shell(0, R"(iptables-nft -A FORWARD -j REJECT
+      ip6tables-nft -P FORWARD DROP
+      nft 'table inet own { chain a { type filter hook forward priority filter; }
+                            chain b { type filter hook forward priority 5; policy drop; }; }')");
+  ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
+  EXPECT_TRUE(TaskReaches(hosts_->Ip(1)));
+  EXPECT_TRUE(NeighbourIsKeptOut());
+  EXPECT_THAT(hosts_->Shell(0, "nft list chain inet own a; ip6tables-nft -S"),
+              Not(HasSubstr("swarm")));
+  ASSERT_EQ(node_->UseIpv6(), Status::Ok());
+  EXPECT_THAT(hosts_->Shell(0, "ip6tables-nft -S"), HasSubstr("-i " + node_->name()));
+
+  // A rule that the operator appends later comes first too.
+  hosts_->Shell(0, "nft add rule inet own b iifname " + node_->name() + " tcp dport 8000 reject");
+  hosts_->Shell(0, "nft add rule inet own a iifname " + node_->name() + " accept");
+  EXPECT_EQ(node_->Maintain(), Status::Ok());
+  EXPECT_FALSE(TaskReaches(hosts_->Ip(1)));
+  EXPECT_EQ(node_->firewall_problem(), "");
+  node_->Remove();
+  EXPECT_THAT(hosts_->Rules(0), Not(HasSubstr("swarmd")));
+  EXPECT_EQ(hosts_->Shell(0, "nft list ruleset | grep -c swarm; nft flush ruleset"), "2\n");
+}
+
 TEST_F(SwitchForwardingTest, OtherNetworksHideNoAddressOfTheLan) {
   ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
   // The switch itself has the neighbour's address, and a route to the private machine's.

@@ -4,62 +4,23 @@
 #include "switch_encryption.h"
 #include "switch_task.h"
 #include "switch_traces.h"
-#include "switch_uplink.h"
 
 namespace swarm::network_overlay {
 namespace {
 
 using testing::ElementsAre;
-using testing::IsEmpty;
 
-constexpr const char* kTables =
-    "table ip filter # handle 1\n"
-    "table ip swarm1a2b3c4d # handle 2\n"
-    "table inet swarm1a2b3c4d_uplink # handle 3\n"
-    "table ip swarm1a2b3c4e # handle 4\n"
-    "table ip swarmish # handle 5\n";
+const std::vector<links::FilterTable> kTables{{"ip", "filter"},
+                                              {"ip", "swarm1a2b3c4d"},
+                                              {"inet", "swarm1a2b3c4d_uplink"},
+                                              {"ip", "swarm1a2b3c4e"},
+                                              {"ip", "swarmish"}};
 
 TEST(SwitchTextsTest, FindsTheTablesOfOneSwitch) {
   EXPECT_THAT(SwitchesWithTables(kTables), ElementsAre("swarm1a2b3c4d", "swarm1a2b3c4e"));
   EXPECT_EQ(RemovalOfTables(kTables, "swarm1a2b3c4d"),
             "delete table ip swarm1a2b3c4d\ndelete table inet swarm1a2b3c4d_uplink\n");
-  EXPECT_EQ(RemovalOfTables("Error: no\n", "swarm1a2b3c4d"), "");
-}
-
-TEST(SwitchTextsTest, FindsItsRulesAmongDockers) {
-  const std::string forward =
-      "table ip filter {\n"
-      "\tchain FORWARD { # handle 1\n"
-      "\t\ttype filter hook forward priority filter; policy drop;\n"
-      "\t\tiifname \"swarm1a2b3c4d\" accept # handle 8\n"
-      "\t\tiifname \"swarm1a2b3c4e\" accept # handle 9\n\t}\n";
-  EXPECT_EQ(RemovalOfRules(forward + "\tchain DOCKER-USER { # handle 2\n"
-                                     "\t\toifname \"swarm1a2b3c4d\" accept # handle 10\n"
-                                     "\t\tcounter packets 0 bytes 0 return # handle 3\n\t}\n}\n",
-                           "swarm1a2b3c4d"),
-            "delete rule ip filter FORWARD handle 8\n"
-            "delete rule ip filter DOCKER-USER handle 10\n");
-  // An operator's own rules stay.
-  EXPECT_EQ(RemovalOfRules(forward + "}\n", "swarm1a2b3c4d"), "");
-}
-
-TEST(SwitchTextsTest, FindsWhatDropsForwardedPackets) {
-  EXPECT_THAT(ChainsThatDrop("table ip filter {\n"
-                             "\tchain FORWARD {\n"
-                             "\t\ttype filter hook forward priority filter; policy drop;\n\t}\n"
-                             "\tchain DOCKER-USER {\n\t}\n"
-                             "\tchain INPUT {\n"
-                             "\t\ttype filter hook input priority filter; policy drop;\n\t}\n}\n"
-                             "table ip6 filter {\n"
-                             "\tchain FORWARD {\n"
-                             "\t\ttype filter hook forward priority filter; policy drop;\n\t}\n}\n"
-                             "table inet own {\n"
-                             "\tchain a {\n"
-                             "\t\ttype filter hook forward priority filter; policy accept;\n\t}\n"
-                             "\tchain b {\n"
-                             "\t\ttype filter hook forward priority 5; policy drop;\n\t}\n}\n"),
-              ElementsAre("ip filter FORWARD", "inet own b"));
-  EXPECT_THAT(ChainsThatDrop(""), IsEmpty());
+  EXPECT_EQ(RemovalOfTables({}, "swarm1a2b3c4d"), "");
 }
 
 TEST(SwitchTextsTest, BothEndsOfATunnelFindTheSameKeys) {

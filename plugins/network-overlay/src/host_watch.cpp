@@ -1,0 +1,25 @@
+#include "host_watch.h"
+
+#include <chrono>
+#include <utility>
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr Duration kBetweenHostChecks = std::chrono::milliseconds(250);
+
+}  // namespace
+
+HostWatch::HostWatch(Loop& loop, Function<void()> changed)
+    : loop_(loop),
+      changed_(std::move(changed)),
+      timer_(loop_.After(kBetweenHostChecks, [this] { Check(); })) {}
+
+void HostWatch::Check() {
+  // Read before the call, so that a change during it leads to another one.
+  const std::tuple now(ruleset_.Generation(), ReadForwarding(false), ReadForwarding(true));
+  if (std::exchange(seen_, now) != now) changed_();
+  timer_ = loop_.After(kBetweenHostChecks, [this] { Check(); });
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,40 @@
+#include "stale_flows.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "links/connections.h"
+#include "links/links.h"
+
+namespace swarm::network_overlay {
+
+Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService>& services) {
+  const auto switch_end = links::IpAddress::Parse(uplink.switch_end);
+  if (!switch_end) return Status::Ok();
+  // With the only address at which each is published.
+  std::map<std::uint16_t, std::optional<links::IpAddress>> ports;
+  for (const PublishedService& service : services) {
+    if (service.protocol != Protocol::kUdp) continue;
+    ports.emplace(service.published, links::IpAddress::Parse(service.address));
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto host, links::NetworkNamespace::Current());
+  SWARM_ASSIGN_OR_RETURN(const links::Links interfaces, links::Links::Of(host));
+  SWARM_ASSIGN_OR_RETURN(const auto prefixes, interfaces.AllAddresses());
+  std::set<links::IpAddress> own;
+  for (const links::IpPrefix& prefix : prefixes) own.insert(prefix.address);
+
+  return links::ForgetUdpFlows(uplink.ipv6, [&](const links::UdpFlow& flow) {
+    if (!flow.destination.loopback() && !own.contains(flow.destination)) {
+      // A task has sent it while the rule that masquerades was missing.
+      return flow.reply_destination == *switch_end;
+    }
+    const auto port = ports.find(flow.port);
+    const bool published =
+        port != ports.end() && port->second.value_or(flow.destination) == flow.destination;
+    return published != (flow.reply_source == *switch_end);
+  });
+}
+
+}  // namespace swarm::network_overlay
