@@ -4,7 +4,8 @@ pkg_check_modules(nftables REQUIRED IMPORTED_TARGET GLOBAL libnftables)
 pkg_check_modules(conntrack REQUIRED IMPORTED_TARGET GLOBAL libnetfilter_conntrack)
 
 # For small programs, which must not load the core.
-add_library(swarm_links_small STATIC src/ip_address.cpp src/netlink.cpp src/nft.cpp src/security.cpp)
+add_library(swarm_links_small STATIC src/ip_address.cpp src/netlink.cpp src/nft.cpp src/security.cpp
+  src/ruleset.cpp)
 target_include_directories(swarm_links_small PUBLIC include)
 target_link_libraries(swarm_links_small PUBLIC PkgConfig::nl PRIVATE swarm_warnings PkgConfig::nftables)
 

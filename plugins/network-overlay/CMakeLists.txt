@@ -37,20 +37,29 @@ swarm_add_test(port_keeper_test LABEL unit TSAN
   LINK network_overlay_balancing swarm_test_support swarm_core_internal)
 
 
+# What a switch has on its host, and the host's firewall. The helper program needs both, so they do
+# not link the core.
+add_library(network_overlay_host STATIC src/firewall_command.cpp src/firewall_plan.cpp
+  src/host_firewall.cpp src/ip_forwarding.cpp src/iptables_text.cpp src/switch_traces.cpp)
+target_include_directories(network_overlay_host PUBLIC src)
+target_link_libraries(network_overlay_host PUBLIC swarm_links_small PRIVATE swarm_warnings)
+swarm_add_test(firewall_plan_test LABEL unit SOURCES tests/firewall_plan_test.cpp
+  LINK network_overlay_host)
+
 # Switch: the part of the kernel that carries tasks.
 swarm_add_library(network_overlay_switch
   SOURCES src/switch.cpp src/switch_calls.cpp src/switch_encryption.cpp
           src/switch_forwarding.cpp src/switch_holder.cpp
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
-          src/switch_traces.cpp src/switch_uplink.cpp src/ip_forwarding.cpp src/requirements.cpp
+          src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
           src/switch_mtu.cpp
-  LINK swarm_links network_overlay_balancing)
+  LINK swarm_links network_overlay_balancing network_overlay_host)
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.
-add_executable(swarm-switch helper/swarm_switch.cpp src/ip_forwarding.cpp src/switch_traces.cpp)
+add_executable(swarm-switch helper/swarm_switch.cpp)
 target_include_directories(swarm-switch PRIVATE src)
-target_link_libraries(swarm-switch PRIVATE swarm_links_small swarm_warnings)
+target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_warnings)
 install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(network_overlay_switch swarm-switch)
 swarm_add_test(network_overlay_switch_test LABEL integration WAITS

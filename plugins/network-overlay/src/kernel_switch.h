@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "host_firewall.h"
 #include "switch.h"
 #include "switch_encryption.h"
 #include "switch_holder.h"
@@ -30,6 +31,7 @@ class KernelSwitch final : public Switch {
   Status Open() override;
   bool open() const override { return kernel_.has_value(); }
   Status Maintain() override;
+  std::string firewall_problem() const override { return advice_; }
   void Remove() override;
   Status UseIpv6() override;
   bool uses_ipv6() const override { return uses_ipv6_; }
@@ -98,6 +100,7 @@ class KernelSwitch final : public Switch {
   std::map<std::string, PluggedTask, std::less<>> tasks_;
   std::map<std::uint32_t, std::string> addresses_;  // at the gateway, with their tasks
   std::uint32_t last_address_ = 0;
+  HostFirewall firewall_;
   std::vector<TunnelKey> keys_;
   std::optional<SwitchEncryption> encryption_;  // once there is an encrypted network
   std::string advice_;                          // that the log has already

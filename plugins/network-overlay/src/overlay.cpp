@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "host_firewall.h"
 #include "icmp_echoes.h"
 #include "records.h"
 #include "requirements.h"
@@ -145,6 +146,8 @@ Status Overlay::OpenSwitch() {
   if (!sockets.ok()) return sockets.status().WithContext("the name server for tasks");
   parts_.name_server->Listen(*sockets);
   serves_names_ = true;
+  if (stopped_) return Status::Ok();
+  host_watch_ = std::make_unique<HostWatch>(*parts_.loop, [this] { RepairHost(); });
   return Status::Ok();
 }
 
@@ -222,15 +225,21 @@ void Overlay::EndCatchingUp() {
   RunAfterChanges();
 }
 
-void Overlay::Repair() {
-  FollowAddress();
+void Overlay::RepairHost() {
   if (switch_->open()) {
     if (const Status kept = switch_->Maintain(); !kept.ok()) {
       parts_.log.Warn("Overlay networks are not what they should be on this node",
                       {{"error", kept.message()}});
     }
     if (published_.NeedsRepair(*switch_)) ApplyPublished();
+    const std::string problem = switch_->firewall_problem();
+    parts_.describe(kFirewallLabel, problem.empty() ? std::nullopt : std::optional(problem));
   }
+}
+
+void Overlay::Repair() {
+  FollowAddress();
+  RepairHost();
   for (auto& [id, network] : networks_) {
     if (!network.installed || catching_up_) continue;
     ReportDisputes(network);
@@ -281,6 +290,7 @@ void Overlay::Stop(Function<void()> done) {
   apply_.reset();
   forget_.reset();
   repair_.reset();
+  host_watch_.reset();
   caught_up_.reset();
   reach_.reset();
   withdrawals_.clear();

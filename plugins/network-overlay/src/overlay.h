@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "exchange.h"
+#include "host_watch.h"
 #include "members.h"
 #include "name_server.h"
 #include "path_monitor.h"
@@ -107,6 +108,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Restore();
   void LimitCatchingUp();
   void EndCatchingUp();
+  void RepairHost();
   void Repair();
   void ReportDisputes(Network& network);
   void UseTunnelKeys();
@@ -191,6 +193,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;
+  std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // that wait for their last connections
   int last_withdrawal_ = 0;
   bool serves_names_ = false;

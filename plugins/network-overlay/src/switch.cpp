@@ -162,7 +162,7 @@ Status KernelSwitch::Adopt() {
 // What others have left on this host who were killed together with their helpers.
 Status KernelSwitch::RemoveOrphans() {
   return kernel_->host.Inside([&] {
-    for (const std::string& other : SwitchesWithTables(links::RunNft("list tables").output)) {
+    for (const std::string& other : SwitchesWithTables(TablesOnHost())) {
       if (!kernel_->host_links.Find(other).ok()) RemoveTraces(other);
     }
     return Status::Ok();
@@ -208,7 +208,11 @@ Status KernelSwitch::Maintain() {
     SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
   }
   SWARM_RETURN_IF_ERROR(TurnOnForwarding(*kernel_, name(), uses_ipv6_, guard_, log_));
-  SWARM_ASSIGN_OR_RETURN(std::string advice, PassFirewall(*kernel_, name(), uses_ipv6_));
+  std::string advice;
+  SWARM_RETURN_IF_ERROR(kernel_->host.Inside([&] {
+    advice = firewall_.Open(name(), uses_ipv6_);
+    return Status::Ok();
+  }));
   if (advice != advice_ && !advice.empty()) log_.Warn(advice);
   advice_ = std::move(advice);
   // The kernel may have removed another switch's uplink only after this one was opened.

@@ -107,6 +107,8 @@ class Switch {
   // Makes right what others have changed since: a firewall was started on the host, the helper was
   // killed. To be called every few seconds.
   virtual Status Maintain() = 0;
+  // What the operator has to do about the host's firewall, as Maintain has found; empty: nothing.
+  virtual std::string firewall_problem() const = 0;
 
   // From now on the gateway, the uplink and the host forward IPv6, too.
   virtual Status UseIpv6() = 0;
