@@ -18,6 +18,7 @@ class Members {
  public:
   // Returns whether IsLost or IsDoubtful has changed for it.
   bool Note(const gossip::KnownMember& member);
+  bool empty() const { return known_.empty(); }
   bool IsLost(const std::string& name) const;
   bool IsDoubtful(const std::string& name) const;
 

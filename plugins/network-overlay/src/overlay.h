@@ -40,6 +40,9 @@ struct OverlayOptions {
   bool probe_ports = true;
 };
 
+// A new task does not wait longer for other nodes to take its records; they hear of them anyway.
+inline constexpr Duration kSpreadLimit = std::chrono::milliseconds(500);
+
 inline constexpr const char* kNoOverlays = "This node offers no overlay networks";
 
 class Overlay final : public std::enable_shared_from_this<Overlay> {
@@ -133,6 +136,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
   void SetReady(Task& task, bool ready);
+  void TakeOut(const std::string& task_id, Function<void()> done);
+  void Delay(Duration delay, Function<void()> fn);
   void RemoveTask(const std::string& task_id);
   std::vector<std::string> NetworksOfTask(const Task& task) const;
   std::string NewRecordId();
@@ -194,7 +199,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;
   std::unique_ptr<HostWatch> host_watch_;
-  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // that wait for their last connections
+  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
   int last_withdrawal_ = 0;
   bool serves_names_ = false;
   bool restored_ = false;

@@ -220,9 +220,14 @@ void Overlay::ApplyChanges() {
   if (endpoints > kManyEndpoints) Switch::AllowManyNeighbours(parts_.log);
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   next_apply_ = now + std::min<Duration>(kPauseFactor * (now - began), kLongestPause);
+  std::set<std::string> announced;
   for (auto& [task_id, records] : std::exchange(unsent_, {})) {
-    for (gossip::Record& record : records) exchange_->Put(std::move(record));
+    for (gossip::Record& record : records) {
+      announced.insert(record.network);
+      exchange_->Put(std::move(record));
+    }
   }
+  if (!announced.empty()) exchange_->Spread({announced.begin(), announced.end()}, kSpreadLimit, [] {});
   if (!catching_up_) RunAfterChanges();
 }
 

@@ -12,8 +12,9 @@
 namespace swarm::network_overlay {
 namespace {
 
-// A task does not wait longer for others to know where it lives; they hear of it anyway.
-constexpr Duration kSpreadAtStart = std::chrono::milliseconds(500);
+// An update stops the next old task as soon as a new one runs, and all nodes must have the new one
+// first.
+constexpr Duration kSuccessorSpreads = std::chrono::milliseconds(500);
 // Nodes confirm a withdrawal when their rules have followed. This limit is for those that are down.
 constexpr Duration kSpreadAtEnd = std::chrono::seconds(10);
 // For clients that have just resolved the task's address or connected to it, and for Docker
@@ -81,7 +82,7 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
   };
   if (!exchange_ || !on_overlay) return enqueue();
   // The kernels of other nodes learn a wrong place for the task if its packets come first.
-  exchange_->Spread(NetworksOfTask(task), kSpreadAtStart,
+  exchange_->Spread(NetworksOfTask(task), kSpreadLimit,
                     Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(enqueue)));
 }
 
@@ -323,21 +324,30 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   announced_early_.erase(task_id);
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end() || !found->second.saved.announced()) return done();
+  if (members_.empty()) return TakeOut(task_id, std::move(done));
+  Delay(kSuccessorSpreads,
+        [this, task_id, done = std::move(done)]() mutable { TakeOut(task_id, std::move(done)); });
+}
+
+void Overlay::TakeOut(const std::string& task_id, Function<void()> done) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end()) return done();
   EndCatchingUp();
   SetReady(found->second, false);
   if (!exchange_) return AfterChanges(std::move(done));
-  auto drain = [this, done = std::move(done)]() mutable {
-    const auto number = ++last_withdrawal_;
-    withdrawals_[number] =
-        parts_.loop->After(kDrain, [this, number, done = std::move(done)]() mutable {
-          const auto timer = withdrawals_.extract(number);
-          done();
-        });
-  };
+  auto drain = [this, done = std::move(done)]() mutable { Delay(kDrain, std::move(done)); };
   exchange_->Spread(
       NetworksOfTask(found->second), kSpreadAtEnd,
       Bind(std::weak_ptr(parts_.loop), weak_from_this(),
            [this, drain = std::move(drain)]() mutable { AfterChanges(std::move(drain)); }));
+}
+
+void Overlay::Delay(Duration delay, Function<void()> fn) {
+  const auto number = ++last_withdrawal_;
+  withdrawals_[number] = parts_.loop->After(delay, [this, number, fn = std::move(fn)]() mutable {
+    const auto timer = withdrawals_.extract(number);
+    fn();
+  });
 }
 
 void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
@@ -377,6 +387,10 @@ void Overlay::RemoveTask(const std::string& task_id) {
     remove(*task.plan.ingress);
   }
   for (const PlannedNetwork& planned : task.plan.networks) remove(planned);
+  // It has ended without a withdrawal, so other nodes still send connections to it.
+  if (exchange_ && task.saved.announced()) {
+    exchange_->Spread(NetworksOfTask(task), kSpreadLimit, [] {});
+  }
   batch_.unplugged.push_back(task_id);
   batch_.ports_changed |= !task.host_ports.empty();
   PostBatch();
