@@ -76,4 +76,13 @@ std::optional<IpPrefix> IpPrefix::Parse(std::string_view text) {
 
 std::string IpPrefix::ToString() const { return address.ToString() + "/" + std::to_string(bits); }
 
+bool IpPrefix::Overlaps(const IpPrefix& other) const {
+  if (address.ipv6() != other.address.ipv6()) return false;
+  for (int bit = 0; bit < bits && bit < other.bits; ++bit) {
+    const int different = address.data()[bit / 8] ^ other.address.data()[bit / 8];
+    if ((different & (0x80 >> (bit % 8))) != 0) return false;
+  }
+  return true;
+}
+
 }  // namespace swarm::links

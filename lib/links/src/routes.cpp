@@ -105,6 +105,45 @@ Status Links::RemoveAddress(int link, const IpPrefix& address) {
              : Refusal(error, "remove the address " + address.ToString());
 }
 
+Result<std::vector<Route>> Links::Routes() const {
+  return Dump<Route>(
+      *socket_, "list routes", [] { return NetlinkMessage(RTM_GETROUTE, NLM_F_DUMP, rtmsg{}); },
+      [](nlmsghdr* answer, std::vector<Route>& out) {
+        std::array<nlattr*, RTA_MAX + 1> fields{};
+        if (nlmsg_parse(answer, sizeof(rtmsg), fields.data(), RTA_MAX, nullptr) < 0) return;
+        const auto* header = static_cast<const rtmsg*>(nlmsg_data(answer));
+        const bool ipv6 = header->rtm_family == AF_INET6;
+        if (!ipv6 && header->rtm_family != AF_INET) return;
+        if (header->rtm_type != RTN_UNICAST && header->rtm_type != RTN_LOCAL) return;
+        if ((header->rtm_flags & RTNH_F_LINKDOWN) != 0) return;
+        const auto number = [&](int field) {
+          return fields[field] ? nla_get_u32(fields[field]) : 0;
+        };
+        const IpAddress to =
+            fields[RTA_DST] ? AddressIn(fields[RTA_DST]) : IpAddress::Unspecified(ipv6);
+        out.push_back({{to, header->rtm_dst_len},
+                       AddressIn(fields[RTA_GATEWAY]),
+                       static_cast<int>(number(RTA_OIF)),
+                       number(RTA_TABLE) == RT_TABLE_MAIN ? 0 : number(RTA_TABLE)});
+      });
+}
+
+Status Links::RemoveBroadcastRoute(int link, const Prefix& subnet) {
+  rtmsg header{};
+  header.rtm_family = AF_INET;
+  header.rtm_dst_len = 32;
+  header.rtm_table = RT_TABLE_LOCAL;
+  header.rtm_scope = RT_SCOPE_NOWHERE;  // matches any
+  header.rtm_type = RTN_BROADCAST;
+  NetlinkMessage message(RTM_DELROUTE, 0, header);
+  message.PutAddress(RTA_DST, subnet.address | ~subnet.mask());
+  message.Put(RTA_OIF, static_cast<std::uint32_t>(link));
+  const int error = socket_->Ask(message);
+  return error == 0 || error == ESRCH
+             ? Status::Ok()
+             : Refusal(error, "remove the broadcast route of " + subnet.ToString());
+}
+
 Status Links::SetRoute(const Route& route) {
   const int error = Write(*socket_, route, NLM_F_REPLACE);
   return error == 0 ? Status::Ok() : Refusal(error, Describe(route));
@@ -148,15 +187,18 @@ Status Links::RemoveMarkRule(const MarkRule& rule) {
 }
 
 Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface) {
-  // Nothing can come before the priority 0, which the local table has at first. So that moves.
+  // Nothing can come before the priority 0, which the local table has at first. So that moves. An
+  // earlier release has moved it to 2.
   const MarkRule local{0, RT_TABLE_LOCAL};
   NetlinkMessage own = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, rule, 1);
   own.PutText(FRA_IIFNAME, interface);
-  NetlinkMessage later = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, local, 2);
+  NetlinkMessage later =
+      RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, local, kMarkPriority + 1);
   NetlinkMessage first = RuleMessage(RTM_DELRULE, 0, local, 0);
-  for (NetlinkMessage* message : {&own, &later, &first}) {
+  NetlinkMessage second = RuleMessage(RTM_DELRULE, 0, local, 2);
+  for (NetlinkMessage* message : {&own, &later, &first, &second}) {
     const int error = socket_->Ask(*message);
-    if (error != 0 && error != (message == &first ? ENOENT : EEXIST)) {
+    if (error != 0 && error != (message == &first || message == &second ? ENOENT : EEXIST)) {
       return Refusal(error, "add a rule for packets with mark " + std::to_string(rule.mark));
     }
   }

@@ -50,6 +50,8 @@ struct IpPrefix {
   // Without "/", the prefix is the whole address.
   static std::optional<IpPrefix> Parse(std::string_view text);
   std::string ToString() const;  // with "/64"
+  // Whether the two subnets have an address in common.
+  bool Overlaps(const IpPrefix& other) const;
 
   friend bool operator==(const IpPrefix&, const IpPrefix&) = default;
 

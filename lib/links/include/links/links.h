@@ -110,6 +110,11 @@ class Links {
   Result<std::vector<IpPrefix>> AllAddresses(int link = 0) const;
   Status AddAddress(int link, const IpPrefix& address);
   Status RemoveAddress(int link, const IpPrefix& address);
+  // Those of all tables that lead somewhere, with one to each address of this namespace. Routes of
+  // a link without a carrier are left out.
+  Result<std::vector<Route>> Routes() const;
+  // Makes the last address of the link's subnet an ordinary one, until the link is set up again.
+  Status RemoveBroadcastRoute(int link, const Prefix& subnet);
   // Replaces the one to the same destination.
   Status SetRoute(const Route& route);
   // kAlreadyExists: there is one to the same destination.
@@ -119,7 +124,7 @@ class Links {
   Status AddMarkRule(const MarkRule& rule);
   Status RemoveMarkRule(const MarkRule& rule);
   // For IPv4 packets that arrive at `interface`. They take the table's routes even if their
-  // destination is an address of this namespace.
+  // destination is an address of this namespace. From then on, that holds for AddMarkRule too.
   Status AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface);
 
   // Permanent entries.
