@@ -173,6 +173,11 @@ plugins:
   ca:
     # Issues certificates to nodes that may join.
     use: ca
+    # Subnets from which the networks of a new cluster get theirs. Empty: 10.0.0.0/8, or other
+    # private addresses if this machine has routes into that.
+    default_address_pools: []
+    # Prefix length of the subnets that the networks of a new cluster get. Allowed: 16 to 29.
+    subnet_size: 24
 
   # The part that runs this node's tasks through executors.
   agent:

@@ -2,6 +2,7 @@
 
 #include <iterator>
 
+#include "address_pools.h"
 #include "identity.h"
 #include "keeper.h"
 #include "server.h"
@@ -9,8 +10,22 @@
 
 namespace {
 
+constexpr swarm::SettingDescriptor kSettings[] = {
+    {"default_address_pools", swarm::SettingType::kStringList, "[]",
+     "Subnets from which the networks of a new cluster get theirs. Empty: 10.0.0.0/8, or other "
+     "private addresses if this machine has routes into that."},
+    {"subnet_size", swarm::SettingType::kInteger, "24",
+     "Prefix length of the subnets that the networks of a new cluster get.", 16, 29},
+};
+
+// A wrong pool ends the node's start, before it has founded a cluster.
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateIdentities(swarm::InstanceContext& context) {
+  SWARM_RETURN_IF_ERROR(swarm::ca::ConfiguredPools(context.settings()).status());
+  return swarm::ca::Identities::Create(context);
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
-    {swarm::kIdentityRole.data(), swarm::Scope::kNode, "", "", swarm::ca::Identities::Create},
+    {swarm::kIdentityRole.data(), swarm::Scope::kNode, "", "", CreateIdentities},
     {swarm::kComponentRole.data(), swarm::Scope::kLeader, "store/1,identity/1,consensus/1", "",
      swarm::ca::Server::Create},
     {swarm::kComponentRole.data(), swarm::Scope::kManager, "store/1,identity/1,consensus/1", "",
@@ -19,12 +34,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(ca) = {SWARM_PLUGIN_HEADER,
-                    "ca",
-                    swarm::kSdkVersion,
-                    "Issues certificates to nodes that may join",
-                    swarm::Maturity::kStable,
-                    nullptr,
-                    0,
-                    kUnits,
+SWARM_PLUGIN(ca) = {SWARM_PLUGIN_HEADER,      "ca",
+                    swarm::kSdkVersion,       "Issues certificates to nodes that may join",
+                    swarm::Maturity::kStable, kSettings,
+                    std::size(kSettings),     kUnits,
                     std::size(kUnits)};

@@ -36,9 +36,14 @@ void FillSpec(pb::ClusterSpec& spec, const NodeInfo& node) {
 }
 
 pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& external,
-                       int config_version, Random& random) {
+                       int config_version, const AddressPools& pools, Random& random) {
   pb::Cluster cluster;
   cluster.set_id(node.cluster_id);
+  if (!pools.pools.empty() || pools.subnet_size != kUsualSubnetSize) {
+    cluster.mutable_defaultaddresspool()->Assign(pools.pools.begin(), pools.pools.end());
+    if (pools.pools.empty()) cluster.add_defaultaddresspool(std::string(kUsualPool));
+    cluster.set_subnetsize(pools.subnet_size);
+  }
   FillSpec(*cluster.mutable_spec(), node);
   if (config_version > 1) {
     auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
@@ -102,9 +107,10 @@ std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader) {
 }
 
 TransactionFn FoundingTransaction(const NodeInfo& info, Random& random,
-                                  const std::vector<pb::ExternalCA>& external, int config_version) {
+                                  const std::vector<pb::ExternalCA>& external, int config_version,
+                                  const AddressPools& pools) {
   // Made once, outside: a transaction may run again and must then write the same.
-  return [cluster = NewCluster(info, external, config_version, random), node = NewNode(info),
+  return [cluster = NewCluster(info, external, config_version, pools, random), node = NewNode(info),
           ingress = IngressNetwork(random)](Transaction& tx) -> Status {
     if (!FindCluster(tx)) {
       SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "address_pools.h"
 #include "swarm/runtime.h"
 #include "swarm/settings.h"
 #include "swarm/store.h"
@@ -21,6 +22,6 @@ std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader);
 // swarm/config_version.h.
 TransactionFn FoundingTransaction(const NodeInfo& node, Random& random,
                                   const std::vector<pb::ExternalCA>& external = {},
-                                  int config_version = 1);
+                                  int config_version = 1, const AddressPools& pools = {});
 
 }  // namespace swarm::ca

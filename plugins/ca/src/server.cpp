@@ -1,5 +1,6 @@
 #include "server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cfssl/spec.h"
@@ -37,12 +38,15 @@ std::shared_ptr<UnaryHandler> Carry(const std::shared_ptr<Loop>& loop,
 
 Result<std::unique_ptr<Instance>> Server::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN([[maybe_unused]] Store * store, context.Require<Store>(kStoreRole));
-  return std::unique_ptr<Instance>(std::make_unique<Server>(context));
+  SWARM_ASSIGN_OR_RETURN(AddressPools pools, ConfiguredPools(context.settings()));
+  return std::unique_ptr<Instance>(std::make_unique<Server>(context, nullptr, std::move(pools)));
 }
 
-Server::Server(InstanceContext& context, std::unique_ptr<cfssl::Transport> transport)
+Server::Server(InstanceContext& context, std::unique_ptr<cfssl::Transport> transport,
+               AddressPools pools)
     : context_(context),
-      transport_(transport ? std::move(transport) : cfssl::MakeHttps(context.runtime().clock())) {}
+      transport_(transport ? std::move(transport) : cfssl::MakeHttps(context.runtime().clock())),
+      pools_(std::move(pools)) {}
 
 Server::~Server() {
   if (loop_) loop_->Stop();
@@ -69,6 +73,20 @@ Result<std::vector<pb::ExternalCA>> Server::ConfiguredAuthorities() const {
   return out;
 }
 
+AddressPools Server::PoolsToFoundWith(const pb::Cluster* existing, const Logger& logger) const {
+  if (existing == nullptr) return ChoosePools(pools_, context_.runtime().files(), logger);
+  const bool other_pools =
+      !pools_.pools.empty() && !std::ranges::equal(pools_.pools, existing->defaultaddresspool());
+  const bool other_size =
+      pools_.subnet_size != kUsualSubnetSize && pools_.subnet_size != existing->subnetsize();
+  if (other_pools || other_size) {
+    logger.Warn(
+        "default_address_pools and subnet_size are ignored, because the cluster was founded with "
+        "others: create networks with --subnet");
+  }
+  return {};
+}
+
 void Server::Start(Function<void(Status)> done) noexcept {
   auto external = ConfiguredAuthorities();
   if (!external.ok()) return done(external.status());
@@ -84,7 +102,8 @@ void Server::Start(Function<void(Status)> done) noexcept {
       Authority::Parts{loop_, context_.runtime(), **store, std::move(*writer), context_.node(),
                        logger, MakeExternal(), consensus == nullptr || consensus->CanGrow()});
   const NodeInfo& node = context_.node();
-  if (node.root_key_pem.empty() && external->empty() && !FindCluster(*(*store)->Read())) {
+  const auto cluster = FindCluster(*(*store)->Read());
+  if (node.root_key_pem.empty() && external->empty() && !cluster) {
     logger.Warn(
         "the cluster is set up without its root key, which was lost before it could be saved: no "
         "node can join; to begin anew remove the state directory",
@@ -92,7 +111,7 @@ void Server::Start(Function<void(Status)> done) noexcept {
   }
   held->Update(
       FoundingTransaction(node, *context_.runtime().NewRandom(), *external,
-                          ConfigVersionOf(context_)),
+                          ConfigVersionOf(context_), PoolsToFoundWith(cluster.get(), logger)),
       [this, weak = std::weak_ptr(authority_), loop = std::weak_ptr(loop_),
        done = std::move(done)](Result<Index> founded) mutable {
         const auto held = loop.lock();

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "address_pools.h"
 #include "authority.h"
 #include "cfssl/transport.h"
 #include "swarm/plugin.h"
@@ -14,7 +15,8 @@ class Server final : public Instance {
  public:
   static Result<std::unique_ptr<Instance>> Create(InstanceContext& context);
   // `transport`: how external authorities are reached; null: over HTTPS.
-  explicit Server(InstanceContext& context, std::unique_ptr<cfssl::Transport> transport = nullptr);
+  explicit Server(InstanceContext& context, std::unique_ptr<cfssl::Transport> transport = nullptr,
+                  AddressPools pools = {});
   ~Server() override;
 
   void* role() noexcept override { return nullptr; }
@@ -28,9 +30,11 @@ class Server final : public Instance {
   std::shared_ptr<ExternalSigning> MakeExternal();
   // For a cluster that is yet to be made.
   Result<std::vector<pb::ExternalCA>> ConfiguredAuthorities() const;
+  AddressPools PoolsToFoundWith(const pb::Cluster* existing, const Logger& logger) const;
 
   InstanceContext& context_;
   std::unique_ptr<cfssl::Transport> transport_;  // until Start
+  const AddressPools pools_;                     // as configured
   std::shared_ptr<Loop> loop_;
   std::shared_ptr<Authority> authority_;  // made by Start; used on the loop
   std::vector<std::unique_ptr<Registration>> registrations_;

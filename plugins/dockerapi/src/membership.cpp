@@ -65,7 +65,13 @@ Status CheckOptions(const Json& body) {
             "--availability " +
                 availability + "` afterwards"};
   }
-  for (const char* name : {"DataPathAddr", "DataPathPort", "DefaultAddrPool", "ForceNewCluster"}) {
+  if (const Json* pools = FindField(body, "DefaultAddrPool"); pools != nullptr && IsSet(*pools)) {
+    return {Code::kInvalidArgument,
+            "DefaultAddrPool is a setting of swarmd here: write `plugins: {ca: {use: ca, "
+            "default_address_pools: [SUBNET]}}` in its configuration, restart it, and leave "
+            "--default-addr-pool out"};
+  }
+  for (const char* name : {"DataPathAddr", "DataPathPort", "ForceNewCluster"}) {
     const Json* field = FindField(body, name);
     if (field == nullptr || !IsSet(*field)) continue;
     return {Code::kInvalidArgument, std::string(name) +

@@ -1,0 +1,34 @@
+// The default address pools of a new cluster, from which networks get their subnets.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "swarm/files.h"
+#include "swarm/log.h"
+#include "swarm/settings.h"
+
+namespace swarm::ca {
+
+inline constexpr std::string_view kUsualPool = "10.0.0.0/8";
+inline constexpr std::uint32_t kUsualSubnetSize = 24;
+
+struct AddressPools {
+  std::vector<std::string> pools = {};  // empty: kUsualPool
+  std::uint32_t subnet_size = kUsualSubnetSize;
+};
+
+// The plugin's settings. An error names the pool that no network could use.
+Result<AddressPools> ConfiguredPools(const Settings& settings);
+
+// The first large block of private addresses that overlaps none of the routes and addresses in
+// `fib_trie`, which has the format of /proc/net/fib_trie. Nothing if there is no such block.
+std::optional<std::string> FreePool(std::string_view fib_trie);
+
+// The configured pools, or else one that this machine does not use.
+AddressPools ChoosePools(AddressPools configured, FileSystem& files, const Logger& logger);
+
+}  // namespace swarm::ca
