@@ -5,7 +5,7 @@ swarm_add_plugin(network-cni
 
 swarm_add_test(network_cni_test LABEL unit
   SOURCES tests/attachment_test.cpp tests/cabling_test.cpp tests/configuration_test.cpp
-  LINK network_cni_lib swarm_core_internal)
+  LINK network_cni_lib swarm_core_internal swarm_test_support)
 swarm_add_test(network_cni_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK network_cni_lib)
 # With Debian's containernetworking-plugins.
 swarm_add_test(network_cni_conformance_test LABEL conformance

@@ -52,7 +52,7 @@ std::optional<Cabling::Record> Cabling::Load(const std::string& task_id) const {
   const auto text = ReadFile(files_, FileOf(task_id));
   if (!text.ok()) return std::nullopt;
   const Json json = base::ParseJson(*text);
-  Record out{TextOf(json, "path"), TextOf(json, "space"), {}};
+  Record out{TextOf(json, "path"), TextOf(json, "space"), {}, json.contains("detaching")};
   const auto attachments = json.find("attachments");
   if (attachments == json.end() || !attachments->is_array()) return out;
   for (const Json& one : *attachments) {
@@ -67,8 +67,9 @@ Status Cabling::Save(const std::string& task_id, const Record& record) const {
   for (const Attachment& attachment : record.attachments) {
     attachments.push_back(ToJson(attachment));
   }
-  const Json json = {
+  Json json = {
       {"path", record.path}, {"space", record.space}, {"attachments", std::move(attachments)}};
+  if (record.detaching) json["detaching"] = true;
   return WriteFileAtomically(files_, FileOf(task_id), base::WriteJson(json), 0600);
 }
 
@@ -111,7 +112,7 @@ Result<ConnectedTask> Cabling::Connect(const ConnectRequest& request) {
   if (!IsTaskId(id)) return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   std::optional<Record> record = Load(id);
   if (record && !IsConnected(*record)) {
-    Detach(id, *record);
+    SWARM_RETURN_IF_ERROR(Detach(id, *record));
     record.reset();
   }
   if (record) {
@@ -123,7 +124,8 @@ Result<ConnectedTask> Cabling::Connect(const ConnectRequest& request) {
     Status attached = Attach(id, &*record);
     if (attached.ok()) attached = Save(id, *record);
     if (!attached.ok()) {
-      Detach(id, *record);
+      // The task's Disconnect repeats what fails here.
+      (void)Detach(id, *record);
       return attached;
     }
   }
@@ -138,7 +140,7 @@ Result<ConnectedTask> Cabling::Connect(const ConnectRequest& request) {
 
 bool Cabling::IsConnected(const Record& record) const {
   const auto& all = record.attachments;
-  return !all.empty() && SpaceAt(files_, record.path) == record.space &&
+  return !record.detaching && !all.empty() && SpaceAt(files_, record.path) == record.space &&
          std::none_of(all.begin(), all.end(),
                       [](const Attachment& one) { return one.result.is_null(); });
 }
@@ -169,26 +171,37 @@ Status Cabling::Attach(const std::string& task_id, Record* record) {
   return Status::Ok();
 }
 
-void Cabling::Detach(const std::string& task_id, const Record& record) const {
+// Rules and leases of addresses do not go with the namespace, so a failed DEL has to be repeated.
+Status Cabling::Detach(const std::string& task_id, Record record) const {
   // Plugins free addresses also without the namespace. Its path may mean another one by now.
   const bool there = SpaceAt(files_, record.path) == record.space;
   const Attacher attacher(programs_, task_id, there ? record.path : "");
   Status first;
-  for (const Attachment& attachment : record.attachments) {
+  for (Attachment& attachment : std::exchange(record.attachments, {})) {
     const Status deleted = attacher.Delete(attachment);
-    if (first.ok()) first = deleted;
-  }
-  if (!first.ok()) {
+    if (deleted.ok()) continue;
+    // What made ADD fail, such as a missing plugin, would make every further DEL fail too.
+    const bool repeat = !attachment.result.is_null() || deleted.code() == Code::kUnavailable;
     logger_.Warn("A task could not be disconnected completely",
-                 {{"task.id", task_id}, {"error", first.message()}});
+                 {{"task.id", task_id}, {"error", deleted.message()}});
+    if (!repeat) continue;
+    if (first.ok()) first = deleted;
+    record.attachments.push_back(std::move(attachment));
   }
-  // Trying again and again would not help: what is left goes with the namespace.
-  (void)files_.Remove(FileOf(task_id));
+  if (first.ok()) return files_.Remove(FileOf(task_id));
+  record.detaching = true;
+  SWARM_RETURN_IF_ERROR(Save(task_id, record));
+  return first;
 }
 
-void Cabling::Disconnect(const std::string& task_id) {
-  if (!IsTaskId(task_id)) return;
-  if (const auto record = Load(task_id)) Detach(task_id, *record);
+Status Cabling::Disconnect(const std::string& task_id) {
+  auto record = IsTaskId(task_id) ? Load(task_id) : std::nullopt;
+  return record ? Detach(task_id, *std::move(record)) : Status::Ok();
+}
+
+Status Cabling::RepeatDisconnect(const std::string& task_id) {
+  auto record = IsTaskId(task_id) ? Load(task_id) : std::nullopt;
+  return record && record->detaching ? Detach(task_id, *std::move(record)) : Status::Ok();
 }
 
 std::vector<std::string> Cabling::Tasks() const {

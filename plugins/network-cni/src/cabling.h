@@ -38,7 +38,10 @@ class Cabling {
   }
 
   Result<ConnectedTask> Connect(const ConnectRequest& request);
-  void Disconnect(const std::string& task_id);
+  // After an error, the task's record stays for RepeatDisconnect.
+  Status Disconnect(const std::string& task_id);
+  // Does nothing unless an earlier attempt to disconnect the task has failed.
+  Status RepeatDisconnect(const std::string& task_id);
   // Ids of tasks that may be connected.
   std::vector<std::string> Tasks() const;
 
@@ -48,6 +51,7 @@ class Cabling {
     std::string path;   // of its network namespace
     std::string space;  // which one that was
     std::vector<Attachment> attachments;
+    bool detaching = false;  // the attachments are those whose DEL has failed
   };
 
   std::string FileOf(const std::string& task_id) const {
@@ -60,7 +64,7 @@ class Cabling {
   // Says in the log what is no longer as it was made.
   void Check(const std::string& task_id, const Record& record) const;
   Status Attach(const std::string& task_id, Record* record);
-  void Detach(const std::string& task_id, const Record& record) const;
+  Status Detach(const std::string& task_id, Record record) const;
 
   FileSystem& files_;
   const Logger logger_;

@@ -31,7 +31,10 @@ void CniNetworks::Start(Function<void(Status)> done) noexcept {
     const Status opened = cabling_.Open();
     if (opened.ok()) Refresh();
     // Of earlier runs.
-    for (std::string& id : cabling_.Tasks()) Note(std::move(id));
+    for (std::string& id : cabling_.Tasks()) {
+      RepeatLater(id, 0);
+      Note(std::move(id));
+    }
     done(opened);
   });
 }
@@ -71,6 +74,26 @@ void CniNetworks::Refresh() {
   }
 }
 
+void CniNetworks::RepeatLater(const std::string& task_id, int failures) {
+  constexpr Duration kFirstPause = std::chrono::milliseconds(250);
+  constexpr int kMostFailures = 16;  // the pauses then add up to four and a half hours
+  if (failures == kMostFailures) {
+    logger_.Error(
+        "A task's addresses or rules may be left on this node; mend the CNI plugin and restart "
+        "swarmd, which tries again",
+        {{"task.id", task_id}});
+    return;
+  }
+  const std::lock_guard lock(mutex_);
+  repeats_[task_id] =
+      LoopOf(task_id).After(kFirstPause * (1 << failures), [this, task_id, failures] {
+        std::unique_lock taking(mutex_);
+        const auto own_timer = repeats_.extract(task_id);
+        taking.unlock();
+        if (!cabling_.RepeatDisconnect(task_id).ok()) RepeatLater(task_id, failures + 1);
+      });
+}
+
 void CniNetworks::Describe(pb::NodeDescription* description) noexcept {
   {
     const std::lock_guard lock(mutex_);
@@ -105,7 +128,7 @@ void CniNetworks::Disconnect(std::string_view task_id, Function<void()> done) no
     tasks_.erase(std::string(task_id));
   }
   LoopOf(task_id).Post([this, id = std::string(task_id), done = std::move(done)]() mutable {
-    cabling_.Disconnect(id);
+    if (!cabling_.Disconnect(id).ok()) RepeatLater(id, 1);
     done();
   });
 }

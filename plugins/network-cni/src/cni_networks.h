@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -45,6 +46,8 @@ class CniNetworks final : public Provides<TaskNetworks> {
   void Note(std::string task_id);
   // [blocking]
   void Refresh();
+  // Repeats a failed DEL after a pause that grows with the number of `failures`.
+  void RepeatLater(const std::string& task_id, int failures);
 
   const Logger logger_;
   Cabling cabling_;
@@ -53,6 +56,7 @@ class CniNetworks final : public Provides<TaskNetworks> {
   std::vector<std::string> faults_;  // that were logged; guarded by mutex_
   std::set<std::string> tasks_;      // that may be connected; guarded by mutex_
   std::array<std::unique_ptr<Loop>, 4> loops_;
+  std::map<std::string, std::unique_ptr<Timer>> repeats_;  // by task; guarded by mutex_
 };
 
 }  // namespace swarm::network_cni

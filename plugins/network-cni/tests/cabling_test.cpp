@@ -2,8 +2,12 @@
 
 #include <gmock/gmock.h>
 
+#include <future>
+
+#include "cni_networks.h"
 #include "fake_programs.h"
 #include "runtime/production.h"
+#include "support/process.h"
 
 namespace swarm::network_cni {
 namespace {
@@ -88,10 +92,45 @@ TEST_F(CablingTest, DisconnectingNeedsNoConfigurationAndNoNamespace) {
   FakePrograms::Write(record, text);
   std::filesystem::remove(place_.folder() + "/net.conf");
   place_.Forget();
-  cabling_->Disconnect("t1");
-  cabling_->Disconnect("t1");
+  EXPECT_TRUE(cabling_->Disconnect("t1").ok());
+  EXPECT_TRUE(cabling_->Disconnect("t1").ok());
   EXPECT_THAT(place_.Calls(), ElementsAre("DEL bridge t1 eth0 "));
   EXPECT_THAT(cabling_->Tasks(), IsEmpty());
+}
+
+TEST_F(CablingTest, AFailedDelKeepsTheRecordAndItsResult) {
+  ASSERT_TRUE(cabling_->Connect(request_).ok());
+  EXPECT_TRUE(cabling_->RepeatDisconnect("t1").ok());
+  EXPECT_THAT(place_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net"));
+  place_.Add("bridge", R"(echo '{"msg": "locked"}'; exit 1)");
+  EXPECT_THAT(cabling_->Disconnect("t1").message(), HasSubstr("locked"));
+  EXPECT_THAT(Refusal(), HasSubstr("DEL: locked"));
+  EXPECT_THAT(cabling_->Tasks(), ElementsAre("t1"));
+  Restart();
+  place_.Add("bridge", "true");
+  EXPECT_TRUE(cabling_->RepeatDisconnect("t1").ok());
+  EXPECT_TRUE(place_.Inputs().back().contains("prevResult"));
+  EXPECT_THAT(cabling_->Tasks(), IsEmpty());
+}
+
+TEST_F(CablingTest, ThePluginRepeatsFailedDelsOfThisRunAndOfEarlierOnes) {
+  for (const char* id : {"earlier", "later", "running"}) {
+    request_.task.set_id(id);
+    ASSERT_TRUE(cabling_->Connect(request_).ok());
+  }
+  // The first two calls for each task fail.
+  place_.Add("bridge", "[ $(grep -c \"DEL bridge $CNI_CONTAINERID\" " + place_.folder() +
+                           R"(/calls) -gt 2 ] || { echo '{"code": 11, "msg": "busy"}'; exit 1; })");
+  EXPECT_FALSE(cabling_->Disconnect("earlier").ok());
+  std::promise<void> started;
+  CniNetworks networks(*runtime_, Logger(),
+                       {place_.folder(), {place_.folder()}, place_.folder() + "/state"});
+  networks.Start([&started](const Status&) { started.set_value(); });
+  started.get_future().wait();
+  networks.Disconnect("later", [] {});
+  EXPECT_TRUE(swarm::test::Eventually([&] { return cabling_->Tasks().size() == 1; },
+                                      std::chrono::minutes(1)));
+  EXPECT_THAT(cabling_->Tasks(), ElementsAre("running"));
 }
 
 TEST_F(CablingTest, AFailureLeavesNothing) {
