@@ -62,8 +62,8 @@ json CommandOf(const pb::ContainerSpec& spec, const StartGate& gate) {
   return out;
 }
 
-// The container gets a network namespace with nothing in it, and a program that waits until there
-// is something.
+// The container gets a network namespace of its own, and a program that waits until the node has
+// connected it.
 void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
   json& host = (*body)["HostConfig"];
   host["NetworkMode"] = "none";
@@ -150,12 +150,10 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.open_stdin()) body["OpenStdin"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
-  if (context.gate) {
-    AddGate(spec, *context.gate, &body);
-  } else {
-    AddFirstNetwork(task, &body);
-    MoveInterfaceSysctls(context, &body);
-  }
+  if (context.gate) AddGate(spec, *context.gate, &body);
+  const auto networks = context.gate ? context.gate->engine_networks : NetworksOf(task);
+  AddFirstNetwork(networks, &body);
+  if (!context.gate || !networks.empty()) MoveInterfaceSysctls(context, &body);
   SWARM_RETURN_IF_ERROR(AddMounts(spec, context, &body["HostConfig"]));
   return body;
 }

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "engine_client/client.h"
+#include "networking.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -30,6 +31,7 @@ struct StartGate {
   // The image's own.
   std::vector<std::string> entrypoint;
   std::vector<std::string> command;
+  std::vector<TaskNetwork> engine_networks = {};  // that the container has besides
 };
 
 // What the body depends on besides the task.

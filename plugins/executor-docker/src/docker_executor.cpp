@@ -118,15 +118,11 @@ Status DockerExecutor::CheckNetworks(const pb::Task& task) const {
     return {Code::kFailedPrecondition,
             "the node cannot connect the task's container to its networks: " + no_networks_};
   }
-  for (const pb::NetworkAttachment& attachment : task.networks()) {
-    if (IsIngress(attachment.network())) continue;
-    pb::Task alone;
-    *alone.add_networks() = attachment;
-    if (networks_->Carries(alone)) continue;
-    return {Code::kUnimplemented,
-            "network " + attachment.network().spec().annotations().name() +
-                " belongs to the engine; a container cannot have it together with networks or "
-                "published ports of the cluster"};
+  for (const TaskNetwork& network : NetworksBeside(*networks_, task)) {
+    if (network.name != "host") continue;
+    return {Code::kInvalidArgument,
+            "a container on the network host cannot have networks or published ports of the "
+            "cluster; remove the one or the others from its service"};
   }
   return {};
 }

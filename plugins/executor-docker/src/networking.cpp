@@ -135,14 +135,24 @@ std::vector<TaskNetwork> NetworksOf(const pb::Task& task) {
   return out;
 }
 
-void AddFirstNetwork(const pb::Task& task, json* body) {
-  auto networks = NetworksOf(task);
+std::vector<TaskNetwork> NetworksBeside(const TaskNetworks& node, const pb::Task& task) {
+  pb::Task rest = task;
+  rest.clear_networks();
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    pb::Task alone;
+    *alone.add_networks() = attachment;
+    if (!node.Carries(alone)) *rest.add_networks() = attachment;
+  }
+  return NetworksOf(rest);
+}
+
+void AddFirstNetwork(const std::vector<TaskNetwork>& networks, json* body) {
   if (networks.empty()) return;
-  TaskNetwork& first = networks.front();
+  const TaskNetwork& first = networks.front();
   (*body)["HostConfig"]["NetworkMode"] = first.name;
   // Podman knows the predefined ones as a mode only.
   if (first.predefined && first.endpoint.empty()) return;
-  (*body)["NetworkingConfig"]["EndpointsConfig"][first.name] = std::move(first.endpoint);
+  (*body)["NetworkingConfig"]["EndpointsConfig"][first.name] = first.endpoint;
 }
 
 }  // namespace swarm::executor_docker

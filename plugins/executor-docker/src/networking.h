@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "swarm/task_networks.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::executor_docker {
@@ -30,8 +31,11 @@ bool IsIngress(const pb::Network& network);
 // Without the cluster's ingress network.
 std::vector<TaskNetwork> NetworksOf(const pb::Task& task);
 
+// Those that are left to the engine if `node` connects the others.
+std::vector<TaskNetwork> NetworksBeside(const TaskNetworks& node, const pb::Task& task);
+
 // Adds NetworkingConfig and HostConfig.NetworkMode for the first network. Engines before API 1.44
 // take one at creation; all of them let further ones be connected afterwards.
-void AddFirstNetwork(const pb::Task& task, nlohmann::json* body);
+void AddFirstNetwork(const std::vector<TaskNetwork>& networks, nlohmann::json* body);
 
 }  // namespace swarm::executor_docker

@@ -9,7 +9,7 @@
 namespace swarm::executor_docker {
 
 std::vector<TaskNetwork> Core::EngineNetworksOf(const pb::Task& task) const {
-  return Connects(task) ? std::vector<TaskNetwork>() : NetworksOf(task);
+  return Connects(task) ? NetworksBeside(*parts_.machine.networks, task) : NetworksOf(task);
 }
 
 Flow<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value) {

@@ -176,8 +176,8 @@ Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pull
     const auto described = found.Json();
     if (!described.ok()) co_return StepResult::Failed(described.status());
     const nlohmann::json& config = At(*described, "Config");
-    context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),
-                     Texts(At(config, "Cmd"))};
+    context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")), Texts(At(config, "Cmd")),
+                     EngineNetworksOf(*handle.task)};
   }
   auto body = CreateBody(*handle.task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());

@@ -90,6 +90,20 @@ TEST_F(ConnectTest, AProgramBeginsOnceItsNetworksAreThere) {
   EXPECT_FALSE(std::filesystem::exists(folder + "/nid")) << "its pipe is left behind";
 }
 
+TEST_F(ConnectTest, TheEngineConnectsItsOwnNetworksBesideTheNodes) {
+  pb::Task spec = Connected("t1");
+  AddNetwork(spec, "lan", "macvlan");
+  AddNetwork(spec, "local", "bridge");
+  Controller& task = Control(spec);
+  Launch(task);
+  EXPECT_EQ(networks.requests.size(), 1u);
+  EXPECT_THAT(engine().OfTask("t1")->networks, ElementsAre("lan", "local"));
+  EXPECT_FALSE(engine().networks.contains("front"));
+  EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
+  Settle();
+  EXPECT_TRUE(engine().networks.empty());
+}
+
 TEST_F(ConnectTest, OtherTasksAreTheEngines) {
   Controller& task =
       Control(TaskOf("t1", "forever", [](pb::Task& t) { AddNetwork(t, "lan", "bridge"); }));
@@ -282,11 +296,11 @@ TEST_F(ConnectTest, AProcessThatCannotBeSeenFailsTheTask) {
   EXPECT_EQ(engine().OfTask("t1")->state, "exited");
 }
 
-TEST_F(ConnectTest, NetworksOfTwoKindsAreRefused) {
+TEST_F(ConnectTest, TheHostsNetworkIsRefusedBesideOthers) {
   pb::Task task = Connected("t1");
-  AddNetwork(task, "lan", "macvlan");
+  AddNetwork(task, "host", "host");
   EXPECT_THAT(rig.executor().NewController(task, nullptr).status().message(),
-              HasSubstr("network lan belongs to the engine"));
+              HasSubstr("on the network host cannot have"));
 }
 
 TEST_F(ConnectTest, EnginesOfOtherMachinesAreRefused) {
