@@ -1,0 +1,26 @@
+// Finds subnets of this node's tasks that hide a part of what the machine reaches.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "links/links.h"
+#include "task_plan.h"
+
+namespace swarm::network_overlay {
+
+inline constexpr const char* kSubnetsLabel = "swarm.network.problem.subnets";
+
+// The routes of the calling thread's network namespace.
+Result<std::vector<links::Route>> MachineRoutes();
+
+// Names the overlaps and their cure. Nothing if there is none.
+//
+// Only the subnets in which a task has an interface hide addresses, and only from a task that
+// reaches the outside at all. So the ingress network never does.
+std::optional<std::string> DescribeOverlaps(const std::vector<const TaskPlan*>& tasks,
+                                            const std::string& gateway_subnet,
+                                            std::vector<links::Route> routes);
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,21 @@
+// Tasks whose namespace also has networks of a container engine, such as macvlan.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "switch_task.h"
+
+namespace swarm::network_overlay {
+
+// Gives the cables the names that follow the engine's interfaces, and leaves the engine's default
+// route in place, as Docker does. Returns the IPv4 destinations of the engine's routes.
+Result<std::vector<links::Prefix>> FitBesideOtherNetworks(SwitchKernel& kernel,
+                                                          const links::NetworkNamespace& task,
+                                                          std::vector<Cable>& cables);
+
+// A table for the switch that replaces the earlier one. A task would answer some clients of its
+// published ports through the engine's networks, so those get the gateway's address.
+std::string OtherNetworksRules(const std::vector<const PluggedTask*>& tasks);
+
+}  // namespace swarm::network_overlay
