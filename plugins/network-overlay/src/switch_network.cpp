@@ -74,6 +74,10 @@ Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNet
   }
   SWARM_RETURN_IF_ERROR(out.MakeBridge(kernel));
   SWARM_RETURN_IF_ERROR(out.SetAddresses(kernel.links));
+  // The kernel drops what comes from a broadcast address, and a client on a larger LAN may have it.
+  for (const Segment& segment : out.segments_) {
+    SWARM_RETURN_IF_ERROR(kernel.links.RemoveBroadcastRoute(out.bridge_, segment.subnet));
+  }
   SWARM_RETURN_IF_ERROR(out.SetIpv6Address(kernel));
   for (std::size_t i = 0; tunnels && i < network.subnets.size(); ++i) {
     SWARM_RETURN_IF_ERROR(

@@ -9,6 +9,9 @@ namespace {
 // kByUplink, through the uplink. That also means that the task must see this node as the client.
 // Packets carry a random number as their mark for a while, so no small number is free.
 constexpr std::uint32_t kByUplink = 0xffffffff;
+// Of the first packet of a client that another node has passed on, and whose address is also one of
+// a network here. The other node cannot know that, so this one translates the address.
+constexpr std::uint32_t kHiddenClient = 0xfffffffd;
 
 // `arriving`: if the way back to a client does not lead through the uplink, its address is also one
 // of a network here, so tasks could not answer it. The host's end of the uplink means nothing to
@@ -46,6 +49,7 @@ constexpr std::string_view kSwitchTable = R"(
     ip daddr $switch_end ip saddr $host_end ct mark set $by_uplink
     ip daddr $switch_end fib saddr . iif oif missing ct mark set $by_uplink
     ip daddr $ingress_subnet ip saddr != $ingress_subnet ct mark set ether saddr map @nodes
+    ip daddr $ingress_subnet ct mark != 0 fib saddr oifname != "uplink" meta mark set $hidden_client
     fib daddr type local accept
     fib daddr . iif oif exists accept
     drop
@@ -88,6 +92,7 @@ constexpr std::string_view kSwitchTable = R"(
     type nat hook postrouting priority srcnat
     ct mark $by_uplink ip daddr $ingress_subnet snat to $ingress_address
     ct mark $by_uplink masquerade
+    meta mark $hidden_client masquerade
     rt nexthop $host_end snat to $switch_end
   }
 )";
@@ -140,6 +145,7 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
   }
   const std::string choosing = ChoosingChains("ip daddr $switch_end", "meta l4proto . th dport");
   return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
+         "define hidden_client = " + std::to_string(kHiddenClient) + "\n" +
          NewTable(TableOf(uplink), std::string(kTimeouts).append(kSwitchTable).append(choosing),
                   elements);
 }
@@ -178,6 +184,7 @@ std::vector<KernelSetting> SwitchSettings() {
       // Refusals go where the refused packet's mark says.
       {"net/ipv4/fwmark_reflect", "1"},
       // Clients that came through another node have addresses from anywhere.
+      {"net/ipv4/conf/all/accept_local", "1"},
       {"net/ipv4/conf/all/rp_filter", "0"},
       {"net/ipv4/conf/default/rp_filter", "0"},
       {"net/ipv4/conf/all/send_redirects", "0"},
