@@ -8,6 +8,7 @@
 #include "icmp_echoes.h"
 #include "records.h"
 #include "requirements.h"
+#include "subnet_overlaps.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -239,6 +240,7 @@ void Overlay::RepairHost() {
 
 void Overlay::Repair() {
   FollowAddress();
+  ReportOverlaps();
   RepairHost();
   for (auto& [id, network] : networks_) {
     if (!network.installed || catching_up_) continue;
@@ -253,6 +255,18 @@ void Overlay::Repair() {
     }
   }
   repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+}
+
+void Overlay::ReportOverlaps() {
+  std::vector<const TaskPlan*> plans;
+  plans.reserve(tasks_.size());
+  for (const auto& [id, task] : tasks_) plans.push_back(&task.plan);
+  auto routes = plans.empty() ? std::vector<links::Route>() : MachineRoutes();
+  if (!routes.ok()) return;
+  const auto now = DescribeOverlaps(plans, parts_.options.gateway_subnet, *std::move(routes));
+  if (now == std::exchange(overlaps_, now)) return;
+  parts_.describe(kSubnetsLabel, now);
+  if (now) parts_.log.Warn("Subnets overlap", {{"problem", *now}});
 }
 
 void Overlay::ReportDisputes(Network& network) {

@@ -114,6 +114,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RepairHost();
   void Repair();
   void ReportDisputes(Network& network);
+  void ReportOverlaps();
   void UseTunnelKeys();
   void Measure(const Network& ingress);
 
@@ -182,6 +183,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string ingress_;         // id of the ingress network
   std::string ingress_record_;  // of this node's own address on it
   Members members_;
+  std::optional<std::string> overlaps_;  // as they were last reported
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
