@@ -52,7 +52,7 @@ swarm_add_library(network_overlay_switch
           src/switch_forwarding.cpp src/switch_holder.cpp
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
           src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
-          src/switch_mtu.cpp
+          src/switch_mtu.cpp src/switch_other_networks.cpp
   LINK swarm_links network_overlay_balancing network_overlay_host)
 target_include_directories(network_overlay_switch PUBLIC src)
 

@@ -75,6 +75,7 @@ class KernelSwitch final : public Switch {
   Status OpenKernel();
   Status Adopt();
   Status RemoveOrphans();
+  Status SetOtherNetworksRules();
   Status ReadTunnelAddress();
   Result<std::uint32_t> FreeAddress();
   Result<std::vector<Cable>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;

@@ -186,6 +186,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const TaskPlan& plan = task.plan;
   TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside, plan.sctp};
   plug.ingress = plan.ingress.has_value();
+  plug.other_networks = plan.other_networks;
   ConnectedTask out;
   Asker asker{plan.SearchOrder(), plan.name_servers, plan.outside};
   for (const PlannedNetwork& planned : plan.networks) {

@@ -68,6 +68,8 @@ struct TaskPlug {
   bool outside = true;   // it reaches the outside: it is not only on internal networks
   bool sctp = false;     // it has such a published port
   bool ingress = false;  // it has ports of the routing mesh
+  // Its namespace may have interfaces of a container engine.
+  bool other_networks = false;
 };
 
 // Of encrypted networks: the cluster's keys for "networking:ipsec".

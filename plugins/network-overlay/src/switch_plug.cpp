@@ -4,6 +4,7 @@
 #include "addresses.h"
 #include "kernel_switch.h"
 #include "switch_names.h"
+#include "switch_other_networks.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -115,7 +116,10 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   } else {
     SWARM_ASSIGN_OR_RETURN(task.address, FreeAddress());
   }
-  SWARM_ASSIGN_OR_RETURN(const std::vector<Cable> cables, CablesOf(plug, task));
+  SWARM_ASSIGN_OR_RETURN(std::vector<Cable> cables, CablesOf(plug, task));
+  if (plug.other_networks) {
+    SWARM_ASSIGN_OR_RETURN(task.other_routes, FitBesideOtherNetworks(*kernel_, space, cables));
+  }
   if (cables.back().twin) SWARM_RETURN_IF_ERROR(UseIpv6());
   const bool was_inside = known != tasks_.end() && !known->second.outside;
   if (was_inside != !task.outside) {
@@ -150,7 +154,15 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   const std::string address = links::AddressText(task.address);
   addresses_[task.address] = plug.task_id;
   tasks_.insert_or_assign(plug.task_id, std::move(task));
+  if (plug.other_networks) SWARM_RETURN_IF_ERROR(SetOtherNetworksRules());
   return address;
+}
+
+Status KernelSwitch::SetOtherNetworksRules() {
+  std::vector<const PluggedTask*> tasks;
+  tasks.reserve(tasks_.size());
+  for (const auto& [id, task] : tasks_) tasks.push_back(&task);
+  return RulesInSwitch(OtherNetworksRules(tasks));
 }
 
 void KernelSwitch::Unplug(const std::vector<std::string>& task_ids) {
@@ -167,7 +179,10 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
   const auto gateway = kernel_->links.Find(kGateway);
   std::vector<std::string> ports;
   std::string script;
+  bool other_networks = false;
   for (const PluggedTask& task : tasks) {
+    // It is not known which networks a task of an earlier run had.
+    other_networks |= !task.space || !task.other_routes.empty();
     for (std::string& port : task.Ports()) ports.push_back(std::move(port));
     if (gateway.ok()) {
       Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
@@ -180,6 +195,7 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
     tasks_.erase(task.id);
   }
   Report(kernel_->links.RemoveAll(ports), kFailure, tasks.front().id);
+  if (other_networks) Report(SetOtherNetworksRules(), kFailure, tasks.front().id);
   if (!script.empty()) Report(RulesInSwitch(script), kFailure, tasks.front().id);
 }
 

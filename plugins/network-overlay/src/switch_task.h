@@ -22,6 +22,7 @@ struct PluggedTask {
   bool outside = true;
   // Unknown until this run has plugged it.
   bool ingress = false;
+  std::vector<links::Prefix> other_routes = {};  // see FitBesideOtherNetworks
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
   std::optional<links::NftSocket> nftables = {};  // in `space`, if it has networks

@@ -282,6 +282,11 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   out.outside = out.networks.empty() || out.ingress ||
                 std::any_of(out.networks.begin(), out.networks.end(),
                             [](const PlannedNetwork& one) { return !one.network.internal; });
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    if (IsOverlay(attachment.network()) || !out.OnOverlay()) continue;
+    out.other_networks = true;
+    out.outside |= !attachment.network().spec().internal();
+  }
   return out;
 }
 

@@ -32,6 +32,8 @@ struct TaskPlan {
   bool outside = true;
   bool ipv6 = false;  // one of its networks has it
   bool sctp = false;  // one of its ports has it
+  // Beside overlay networks it has some that its executor connects, such as macvlan.
+  bool other_networks = false;
 
   // If not, the task has only the gateway: the way out of the node, and its ports in mode `host`.
   bool OnOverlay() const { return !networks.empty() || ingress; }

@@ -128,7 +128,8 @@ links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
 
 std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
                       bool starting, bool ipv6) {
-  std::string own = "  chain for_own {\n    type nat hook output priority -100\n";
+  // It comes before the rules with which an engine leads to its own name server.
+  std::string own = "  chain for_own {\n    type nat hook output priority -101\n";
   if (const auto server = ValidAddress(name_server, ipv6)) {
     own +=
         "    ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + "\n";
