@@ -266,7 +266,8 @@ void Overlay::ReportOverlaps() {
   const auto now = DescribeOverlaps(plans, parts_.options.gateway_subnet, *std::move(routes));
   if (now == std::exchange(overlaps_, now)) return;
   parts_.describe(kSubnetsLabel, now);
-  if (now) parts_.log.Warn("Subnets overlap", {{"problem", *now}});
+  if (!now) return parts_.log.Info("Subnets no longer overlap");
+  parts_.log.Warn("Subnets overlap", {{"problem", *now}});
 }
 
 void Overlay::ReportDisputes(Network& network) {
