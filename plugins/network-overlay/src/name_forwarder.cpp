@@ -1,5 +1,7 @@
 #include "name_forwarder.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
@@ -10,6 +12,7 @@
 #include <sstream>
 #include <utility>
 
+#include "links/network_namespace.h"
 #include "name_listener.h"
 
 namespace swarm::network_overlay {
@@ -21,6 +24,23 @@ using asio::ip::udp;
 using boost::system::error_code;
 
 constexpr std::size_t kMostServers = 3;
+
+// The namespace is opened anew each time, because to keep it open would keep the task's interfaces
+// after its end.
+template <class Socket>
+bool OpenSocketIn(const NamespacePath& from, Socket& socket,
+                  const typename Socket::endpoint_type& to) {
+  const auto open = [&] {
+    error_code error;
+    socket.open(to.protocol(), error);
+    return Status::Ok();
+  };
+  if (from.path.empty()) return open().ok() && socket.is_open();
+  const auto space = links::NetworkNamespace::At(from.path);
+  struct stat info {};
+  return space.ok() && fstat(space->fd(), &info) == 0 && info.st_ino == from.inode &&
+         space->Inside(open).ok() && socket.is_open();
+}
 
 }  // namespace
 
@@ -66,9 +86,11 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
 
   void AskByUdp(const asio::ip::address& server, std::uint16_t id) {
     udp::socket& socket = sockets_.emplace_back(forwarder_.io_);
+    const udp::endpoint to(server, forwarder_.options_.port);
+    if (!OpenSocketIn(question_.from, socket, to)) return Fail();
     error_code error;
     // The kernel chooses a random port, and takes packets of this server only.
-    socket.connect({server, forwarder_.options_.port}, error);
+    socket.connect(to, error);
     if (!error) socket.non_blocking(true, error);
     if (!error) socket.send(asio::buffer(question_.message), 0, error);
     if (error) return Fail();
@@ -90,6 +112,8 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
 
   void AskByTcp(const asio::ip::address& server, std::uint16_t id) {
     Stream& stream = streams_.emplace_back(Stream{tcp::socket(forwarder_.io_), {}});
+    const tcp::endpoint to(server, forwarder_.options_.port);
+    if (!OpenSocketIn(question_.from, stream.socket, to)) return Fail();
     const auto next = [this](auto step) {
       return [self = shared_from_this(), step = std::move(step)](bool ok) {
         if (!self->done_) return;
@@ -105,7 +129,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
     const auto write = [&stream, next, read, message = question_.message] {
       WriteMessage(stream.socket, message, next(read));
     };
-    stream.socket.async_connect({server, forwarder_.options_.port},
+    stream.socket.async_connect(to,
                                 [connected = next(write)](error_code error) { connected(!error); });
   }
 

@@ -20,6 +20,7 @@ struct ForwardedQuestion {
   dns::Question question;  // the one in `message`
   std::vector<std::string> servers;
   bool by_tcp = false;
+  NamespacePath from = {};
 };
 
 // Threading: the thread that runs `io`. What is under way ends with `io`.

@@ -37,26 +37,27 @@ class UdpListener final : public NameListener, public std::enable_shared_from_th
   }
 
   void Receive() {
+    if (closed_) return;
     socket_.async_receive_from(asio::buffer(bytes_), from_,
                                [self = shared_from_this()](error_code error, std::size_t size) {
                                  self->Take(error, size);
                                });
   }
 
+  // The socket stays open for the answers that are under way.
   void Close() override {
+    closed_ = true;
     error_code ignored;
-    socket_.close(ignored);
+    socket_.cancel(ignored);
     again_.cancel();
   }
 
  private:
   void Take(error_code error, std::size_t size) {
-    if (!socket_.is_open()) return;
     if (error) {
+      if (closed_) return;
       again_.expires_after(kAgainAfter);
-      again_.async_wait([self = shared_from_this()](error_code) {
-        if (self->socket_.is_open()) self->Receive();
-      });
+      again_.async_wait([self = shared_from_this()](error_code) { self->Receive(); });
       return;
     }
     handler_({std::string(bytes_.data(), size), from_.address().to_string(), false,
@@ -71,6 +72,7 @@ class UdpListener final : public NameListener, public std::enable_shared_from_th
   udp::socket socket_;
   asio::steady_timer again_;
   const NameHandler& handler_;
+  bool closed_ = false;
   udp::endpoint from_;
   std::array<char, kLongestQuestion> bytes_;
 };
@@ -140,11 +142,9 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
 
   void Accept() {
     acceptor_.async_accept([self = shared_from_this()](error_code error, tcp::socket socket) {
+      if (!error) self->Serve(std::move(socket));
       if (!self->acceptor_.is_open()) return;
-      if (!error) {
-        self->Serve(std::move(socket));
-        return self->Accept();
-      }
+      if (!error) return self->Accept();
       self->limit_.LogAcceptFailure(error.message());
       self->again_.expires_after(kAgainAfter);
       self->again_.async_wait([self](error_code) {

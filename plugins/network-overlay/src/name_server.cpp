@@ -84,6 +84,9 @@ class Server final : public NameServer {
   void RemoveAsker(const std::string& gateway_address) override {
     asio::post(io_, [this, gateway_address] { askers_.erase(gateway_address); });
   }
+  void SetIncomplete(bool incomplete) override {
+    asio::post(io_, [this, incomplete] { incomplete_ = incomplete; });
+  }
 
  private:
   template <class Socket, class Protocol>
@@ -116,6 +119,7 @@ class Server final : public NameServer {
   std::vector<std::shared_ptr<NameListener>> listeners_;
   Names names_;
   std::unordered_map<std::string, Asker> askers_;  // by address at the gateway
+  bool incomplete_ = false;
   std::optional<SteadyTime> warned_;
   const std::unique_ptr<Loop> loop_;
 };
@@ -133,7 +137,9 @@ void Server::Answer(NameQuery query) {
   if (head->operation != 0) return reply({dns::Outcome::kNotImplemented, {}});
   if (!head->question) return reply({dns::Outcome::kMalformed, {}});
   if (const auto found = Find(asker->second, *head->question)) return reply(*found);
-  if (!asker->second.outside) return reply({dns::Outcome::kNoSuchName, {}});
+  if (!asker->second.outside && asker->second.servers.empty()) {
+    return reply({incomplete_ ? dns::Outcome::kFailed : dns::Outcome::kNoSuchName, {}});
+  }
   Forward(asker->second, *head, std::move(query), limit);
 }
 
@@ -152,7 +158,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
     }
     return reply;
   }
-  NameAnswer found = names_.Find(asker.networks, question.name);
+  NameAnswer found = names_.Find(asker.networks, question.name, asker.stack);
   if (!found.known) return std::nullopt;
   // Many clients take the first address, and each task should get its part of them.
   for (std::size_t i = found.addresses.size(); i > 1; --i) {
@@ -173,18 +179,23 @@ void Server::Forward(const Asker& asker, const dns::Head& head, NameQuery query,
     WarnOfTooMany(query.asker);
     return query.answer(dns::Write(head, {dns::Outcome::kFailed, {}}, limit));
   }
+  const bool own = !asker.servers.empty();
   ForwardedQuestion question{std::move(query.message), *head.question,
-                             asker.servers.empty() ? HostServers() : asker.servers, query.by_tcp};
+                             own ? asker.servers : HostServers(), query.by_tcp,
+                             own ? asker.space : NamespacePath()};
+  const bool may_be_ours = incomplete_ && !asker.networks.empty();
   // The client may take longer answers by UDP than we give it ourselves.
   const std::size_t longest = std::max(limit, head.udp_limit.value_or(0));
-  forwarder_.Ask(std::move(question),
-                 [head, longest, place = std::move(place),
-                  reply = std::move(query.answer)](std::string answer) mutable {
-                   if (answer.empty()) return reply(dns::Write(head, {dns::Outcome::kFailed, {}}));
-                   if (answer.size() > longest)
-                     return reply(dns::Write(head, {dns::Outcome::kOk, {}, true}));
-                   reply(std::move(answer));
-                 });
+  forwarder_.Ask(
+      std::move(question), [head, longest, may_be_ours, place = std::move(place),
+                            reply = std::move(query.answer)](std::string answer) mutable {
+        if (answer.empty() ||
+            (may_be_ours && dns::ReadHead(answer)->outcome == dns::Outcome::kNoSuchName)) {
+          return reply(dns::Write(head, {dns::Outcome::kFailed, {}}));
+        }
+        if (answer.size() > longest) return reply(dns::Write(head, {dns::Outcome::kOk, {}, true}));
+        reply(std::move(answer));
+      });
 }
 
 std::vector<std::string> Server::HostServers() {

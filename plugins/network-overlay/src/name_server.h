@@ -16,12 +16,20 @@
 
 namespace swarm::network_overlay {
 
+// The inode tells a namespace from a later one at the same path.
+struct NamespacePath {
+  std::string path;  // empty: the name server's own namespace
+  std::uint64_t inode = 0;
+};
+
 struct Asker {
   std::vector<std::string> networks;  // ids, in order
   std::vector<std::string> servers;   // for other names; empty: the host's
-  // False: it is on internal networks only, so other names do not exist for it. Otherwise it could
-  // send data out in questions.
+  // False: it is on internal networks only, so the host's servers are not asked for it. Otherwise
+  // it could send data out in questions.
   bool outside = true;
+  std::string stack = {};    // whose services it finds first
+  NamespacePath space = {};  // the task's, from which `servers` are asked
 };
 
 struct NameServerOptions {
@@ -41,18 +49,22 @@ class NameServer {
     int udp = -1;
     int tcp = -1;
   };
-  // Call it in the host's network namespace: its thread stays there and asks other servers from it.
+  // Call it in the host's network namespace: its thread stays there and asks the host's servers.
   static std::unique_ptr<NameServer> Make(Runtime& runtime, Logger log,
                                           NameServerOptions options = {});
   virtual ~NameServer() = default;
 
-  // Takes over sockets that are bound in the switch. Replaces earlier ones.
+  // Takes over sockets that are bound in the switch. Replaces earlier ones; the questions that
+  // came through those are still answered.
   virtual void Listen(Sockets sockets) = 0;
   // Changes the names, on the thread that answers.
   virtual void Change(Function<void(Names&)> change) = 0;
   // Others than those set here are refused.
   virtual void SetAsker(const std::string& gateway_address, Asker asker) = 0;
   virtual void RemoveAsker(const std::string& gateway_address) = 0;
+  // While names of tasks may be missing, "no such name" is answered as a failure of the server,
+  // which clients do not remember.
+  virtual void SetIncomplete(bool incomplete) = 0;
 };
 
 // Binds both sockets to port 53 of `address`, in the namespace of the calling thread.

@@ -21,11 +21,15 @@ std::string Lower(std::string_view text) {
 struct Names::Network {
   // What a name leads to.
   struct Target {
+    int doubt = 0;  // first, so that the surest come first
     std::string address;
     bool is_virtual_ip = false;
+    std::string service;
 
     friend auto operator<=>(const Target&, const Target&) = default;
   };
+  // Whether the task is lost, and its name. Another task may have the address of a lost one.
+  using Pointer = std::pair<bool, std::string>;
   // Several endpoints may give the same name the same meaning; it lasts until the last of them
   // goes.
   template <class Meaning>
@@ -45,16 +49,17 @@ struct Names::Network {
     if (!text.empty() && !target.address.empty()) Count(targets, Lower(text), target, change);
   }
   void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
-    if (!endpoint.Serves()) return;
-    CountName(text, {endpoint.address}, change);
-    CountName(text, {endpoint.address6}, change);
+    if (!endpoint.ready) return;
+    const int doubt = endpoint.lost ? 2 : static_cast<int>(endpoint.doubtful);
+    CountName(text, {doubt, endpoint.address, false, endpoint.service}, change);
+    CountName(text, {doubt, endpoint.address6, false, endpoint.service}, change);
   }
   void CountService(const Endpoint& endpoint, const std::string& service, int change) {
     if (service.empty()) return;
     CountTask(endpoint, "tasks." + service, change);
     if (endpoint.virtual_ip.empty()) return CountTask(endpoint, service, change);
-    CountName(service, {endpoint.virtual_ip, true}, change);
-    CountName(service, {endpoint.virtual_ip6, true}, change);
+    CountName(service, {0, endpoint.virtual_ip, true, endpoint.service}, change);
+    CountName(service, {0, endpoint.virtual_ip6, true, endpoint.service}, change);
   }
   // All names that the endpoint gives.
   void CountNames(const Endpoint& endpoint, int change) {
@@ -62,15 +67,34 @@ struct Names::Network {
     for (const std::string& alias : endpoint.aliases) CountService(endpoint, alias, change);
     CountTask(endpoint, endpoint.name, change);
     for (const std::string& other : endpoint.task_names) CountTask(endpoint, other, change);
-    if (!endpoint.Serves() || endpoint.name.empty()) return;
-    Count(pointers, endpoint.address, endpoint.name, change);
-    if (!endpoint.address6.empty()) Count(pointers, endpoint.address6, endpoint.name, change);
+    if (!endpoint.ready || endpoint.name.empty()) return;
+    const Pointer pointer{endpoint.lost, endpoint.name};
+    Count(pointers, endpoint.address, pointer, change);
+    if (!endpoint.address6.empty()) Count(pointers, endpoint.address6, pointer, change);
+  }
+  // The surest targets of the name, among those of services that begin with `prefix`.
+  NameAnswer Find(const std::string& text, const std::string& prefix) const {
+    NameAnswer answer{.known = false, .addresses = {}, .pointer = {}, .changes_soon = false};
+    const auto found = targets.find(text);
+    if (found == targets.end()) return answer;
+    const Target* last = nullptr;
+    for (const auto& [target, count] : found->second) {
+      if (!target.service.starts_with(prefix)) continue;
+      if (last != nullptr && last->doubt != target.doubt) break;
+      if (last == nullptr || last->address != target.address) {
+        answer.addresses.push_back(target.address);
+      }
+      if (!target.is_virtual_ip) answer.changes_soon = true;
+      last = &target;
+    }
+    answer.known = last != nullptr;
+    return answer;
   }
 
   std::string name;  // empty: not set
   std::unordered_map<std::string, Endpoint> endpoints;
-  Counted<Target> targets;        // by name in lower case
-  Counted<std::string> pointers;  // by address
+  Counted<Target> targets;    // by name in lower case
+  Counted<Pointer> pointers;  // by address
 };
 
 void Names::SetNetwork(const std::string& id, const std::string& name) {
@@ -103,27 +127,26 @@ void Names::Remove(const std::string& network, const std::string& endpoint_id) {
   endpoints.erase(endpoint);
 }
 
-NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_view name) const {
+NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_view name,
+                       const std::string& stack) const {
   std::string wanted = Lower(name);
   if (wanted.ends_with('.')) wanted.pop_back();
+  // The services of a stack are named "STACK_SERVICE".
+  std::vector<std::string> prefixes = {""};
+  if (!stack.empty()) prefixes.insert(prefixes.begin(), stack + "_");
   // Names of tasks and of networks may have dots. So "a.b.c" is "a.b.c" on any network, then "a.b"
   // on the network "c", then "a" on the network "b.c".
   for (std::size_t end = wanted.size(); end != 0 && end != wanted.npos;
        end = wanted.rfind('.', end - 1)) {
     const std::string part = wanted.substr(0, end);
     const std::string on = end == wanted.size() ? "" : wanted.substr(end + 1);
-    for (const std::string& id : networks) {
-      const auto network = networks_.find(id);
-      if (network == networks_.end() || network->second->name.empty()) continue;
-      if (!on.empty() && Lower(network->second->name) != on) continue;
-      const auto targets = network->second->targets.find(part);
-      if (targets == network->second->targets.end()) continue;
-      NameAnswer answer{.known = true, .addresses = {}, .pointer = {}, .changes_soon = false};
-      for (const auto& [target, count] : targets->second) {
-        answer.addresses.push_back(target.address);
-        if (!target.is_virtual_ip) answer.changes_soon = true;
+    for (const std::string& prefix : prefixes) {
+      for (const std::string& id : networks) {
+        const auto network = networks_.find(id);
+        if (network == networks_.end() || network->second->name.empty()) continue;
+        if (!on.empty() && Lower(network->second->name) != on) continue;
+        if (NameAnswer answer = network->second->Find(part, prefix); answer.known) return answer;
       }
-      return answer;
     }
   }
   return {};
@@ -138,7 +161,7 @@ NameAnswer Names::FindAddress(const std::vector<std::string>& networks,
     if (names == network->second->pointers.end()) continue;
     return {.known = true,
             .addresses = {},
-            .pointer = names->second.begin()->first + "." + network->second->name,
+            .pointer = names->second.begin()->first.second + "." + network->second->name,
             .changes_soon = true};
   }
   return {};

@@ -26,13 +26,15 @@ class Names {
   // Removes its endpoints, too.
   void RemoveNetwork(const std::string& id);
   // An endpoint that is not ready has no names. Its service keeps its virtual IP, which refuses
-  // connections while no task is ready.
+  // connections while no task is ready. A name leads to doubtful tasks only if it has no others,
+  // and to lost ones only after those: they may run on while their swarmd is down.
   void Set(const Endpoint& endpoint);
   void Remove(const std::string& network, const std::string& endpoint_id);
 
   // `networks`: ids of those that the asking task is on, in order. The first that knows the name
-  // answers. Case does not matter.
-  NameAnswer Find(const std::vector<std::string>& networks, std::string_view name) const;
+  // answers, but services of `stack` come before all others. Case does not matter.
+  NameAnswer Find(const std::vector<std::string>& networks, std::string_view name,
+                  const std::string& stack = "") const;
   NameAnswer FindAddress(const std::vector<std::string>& networks, std::string_view address) const;
 
  private:

@@ -24,7 +24,7 @@ class SwitchHolder {
   Result<links::NetworkNamespace> Find() const;
   // Starts the helper program, which holds the namespace from then on.
   Status Start(const std::string& program, const links::NetworkNamespace& space) const;
-  // Ends it at once; it removes nothing.
+  // Ends it at once, and the name server too; it removes nothing.
   void End() const;
 
  private:

@@ -1,4 +1,4 @@
-// How swarmd and the helper program of its switch find each other: by locks on the file "lock" in
+// How swarmd and the helper programs of its switch find each other: by locks on the file "lock" in
 // the state folder, which end with their processes. The file holds the switch's name. Plain POSIX,
 // for both.
 #pragma once
@@ -13,8 +13,8 @@ namespace swarm::network_overlay {
 // While the folder has this file, the switch leads published ports to tasks of other nodes.
 inline constexpr const char* kIngressPortsFile = "ports";
 
-// Each has a byte of the file.
-enum class LockPart : unsigned char { kOwner = 0, kHolder = 1 };  // swarmd, the helper
+// Each has a byte of the file: swarmd, swarm-switch, and all processes of swarm-names together.
+enum class LockPart : unsigned char { kOwner = 0, kHolder = 1, kNames = 2 };
 
 inline struct flock LockRange(LockPart part, short type) {
   struct flock range {};
@@ -25,7 +25,7 @@ inline struct flock LockRange(LockPart part, short type) {
   return range;
 }
 
-// By the process that has it, if it is the helper; 0: nobody has it.
+// By the process that has it, if it is a helper; 0: nobody has it.
 inline pid_t LockedBy(int file, LockPart part) {
   struct flock range = LockRange(part, F_WRLCK);
   if (fcntl(file, F_GETLK, &range) != 0 || range.l_type == F_UNLCK) return 0;

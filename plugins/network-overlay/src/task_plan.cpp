@@ -17,6 +17,7 @@ namespace {
 
 constexpr const char* kTunnelIds = "com.docker.network.driver.overlay.vxlanid_list";
 constexpr const char* kMtu = "com.docker.network.driver.mtu";
+constexpr const char* kStack = "com.docker.stack.namespace";
 
 std::string Option(const pb::Driver& driver, const char* key) {
   const auto found = driver.options().find(key);
@@ -118,7 +119,6 @@ std::vector<PublishedPort> IngressPorts(const pb::Task& task) {
 }
 
 bool OfSameStack(const pb::Task& task, const pb::Network& network) {
-  constexpr const char* kStack = "com.docker.stack.namespace";
   const auto& own = task.service_annotations().labels();
   const auto& its = network.spec().annotations().labels();
   return own.contains(kStack) && its.contains(kStack) && own.at(kStack) == its.at(kStack);
@@ -159,7 +159,7 @@ std::string Words(const Strings& strings) {
   return out;
 }
 
-// A task without overlay networks asks other servers itself, also while swarmd is restarted.
+// A task without overlay networks asks other servers itself.
 std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay) {
   std::string out;
   std::string options = Words(dns.options());
@@ -275,6 +275,10 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   SWARM_ASSIGN_OR_RETURN(out.publish_address, PublishAddress(task, out.ipv6));
   const pb::ContainerSpec::DNSConfig& dns = task.spec().container().dns_config();
   out.name_servers.assign(dns.nameservers().begin(), dns.nameservers().end());
+  // The name server would ask itself.
+  std::erase(out.name_servers, "127.0.0.11");
+  const auto& labels = task.service_annotations().labels();
+  if (labels.contains(kStack)) out.stack = labels.at(kStack);
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);
   out.resolv_conf = ResolvConf(complete, out.OnOverlay());
   out.needs_name_server = !out.OnOverlay() && complete.nameservers().empty();

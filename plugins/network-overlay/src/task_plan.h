@@ -25,6 +25,7 @@ struct TaskPlan {
   std::optional<PlannedNetwork> ingress;  // set if ports are published for the whole cluster
   std::vector<pb::PortConfig> host_ports;
   std::string publish_address;  // of the node, for host_ports; empty: all
+  std::string stack;            // empty: of none
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   // The name server at the gateway has to be added to `resolv_conf`, which names no other.

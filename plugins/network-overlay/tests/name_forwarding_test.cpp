@@ -321,6 +321,44 @@ TEST_F(NameForwardingTest, TasksMayHaveServersOfTheirOwnOrNone) {
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.4"));
 }
 
+TEST_F(NameForwardingTest, OwnServersAreAskedOnlyFromTheTasksNamespace) {
+  Start();
+  other(3).Behave(Says("192.0.2.4"));
+  server_->SetAsker("127.0.0.5", {{"n1"}, {"127.0.0.104"}, false});
+  // Another process has got the number of a task that has ended.
+  server_->SetAsker("127.0.0.6", {{"n1"}, {"127.0.0.104"}, true, "", {"/proc/self/ns/net", 1}});
+  Change([](Names&) {});
+  EXPECT_THAT(Client("127.0.0.5").Ask("example.com").data, ElementsAre("192.0.2.4"));
+  EXPECT_EQ(Client("127.0.0.6").Ask("example.com").outcome, Outcome::kFailed);
+  EXPECT_EQ(Client("127.0.0.6").AskByTcp("example.com").outcome, Outcome::kFailed);
+}
+
+TEST_F(NameForwardingTest, NoNameIsDeniedWhileNamesOfTasksMayBeMissing) {
+  Start();
+  server_->SetIncomplete(true);
+  Change([](Names&) {});
+  other(0).Behave(Fails(Outcome::kNoSuchName));
+  EXPECT_EQ(Client("127.0.0.2").Ask("db").outcome, Outcome::kFailed);
+  other(0).Behave(Says("192.0.2.1"));
+  EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
+}
+
+TEST_F(NameForwardingTest, AQuestionUnderWayIsAnsweredAfterTheSocketsAreGivenUp) {
+  Start();
+  std::string query;
+  other(0).Behave([&query](const std::string& got) -> std::vector<std::string> {
+    query = got;
+    return {};
+  });
+  const NameClient client = Client("127.0.0.2");
+  client.Send(MakeQuery("example.com"));
+  other(0).AwaitQuestion(1);
+  server_->Listen({});
+  Change([](Names&) {});
+  other(0).Say(AnswerTo(query, "192.0.2.1"));
+  EXPECT_THAT(client.Receive().data, ElementsAre("192.0.2.1"));
+}
+
 TEST_F(NameForwardingTest, LongAnswersAreGivenByTcp) {
   Start();
   other(0).Behave([](const std::string& query) {

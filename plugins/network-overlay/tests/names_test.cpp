@@ -115,6 +115,38 @@ TEST_F(NamesTest, OnlyReadyTasksAreNamed) {
   EXPECT_THAT(Find("web"), ElementsAre());
 }
 
+TEST_F(NamesTest, DoubtfulAndLostTasksAreNamedOnlyWithoutBetterOnes) {
+  Endpoint sure = MakeTask("n1", "db", 1, "10.0.1.3");
+  Endpoint doubtful = MakeTask("n1", "db", 2, "10.0.1.2");
+  Endpoint lost = MakeTask("n1", "db", 3, "10.0.1.1");
+  doubtful.doubtful = lost.lost = true;
+  for (const Endpoint& task : {sure, doubtful, lost}) names_.Set(task);
+  EXPECT_THAT(Find("db.3.n7f0x"), ElementsAre("10.0.1.1"));
+  for (Endpoint* best : {&sure, &doubtful, &lost}) {
+    for (const char* name : {"db", "tasks.db"}) EXPECT_THAT(Find(name), ElementsAre(best->address));
+    best->ready = false;
+    names_.Set(*best);
+  }
+  EXPECT_THAT(Find("db"), ElementsAre());
+}
+
+TEST_F(NamesTest, AStacksOwnServiceWinsAlsoOnASharedNetwork) {
+  const auto set = [this](const char* network, const char* service, const char* address) {
+    Endpoint task = MakeTask(network, service, 1, address);
+    task.aliases = {"db"};
+    names_.Set(task);
+  };
+  set("n1", "alpha_db", "10.0.1.1");
+  set("n1", "beta_db", "10.0.1.2");
+  set("n2", "zeta_db", "10.0.2.1");
+  for (const char* name : {"db", "tasks.db"}) {
+    EXPECT_THAT(names_.Find({"n1", "n2"}, name, "beta").addresses, ElementsAre("10.0.1.2"));
+    EXPECT_THAT(names_.Find({"n1", "n2"}, name, "zeta").addresses, ElementsAre("10.0.2.1"));
+    EXPECT_THAT(names_.Find({"n1", "n2"}, name, "other").addresses,
+                ElementsAre("10.0.1.1", "10.0.1.2"));
+  }
+}
+
 TEST_F(NamesTest, NetworksComeAndGoWithTheirTasks) {
   names_.Set(MakeTask("n3", "web", 1, "10.0.3.1"));
   names_.SetNetwork("n3", "late");

@@ -56,12 +56,21 @@ TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
 TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
   ConnectRequest request = Request();
   auto* dns = request.task.mutable_spec()->mutable_container()->mutable_dns_config();
+  dns->add_nameservers("127.0.0.11");
   dns->add_nameservers("192.0.2.9");
   dns->add_search(".");
   dns->add_options("ndots:2");
   const auto plan = PlanTask(request, "search example.org\n");
   EXPECT_THAT(plan->name_servers, ElementsAre("192.0.2.9"));
   EXPECT_EQ(plan->resolv_conf, "nameserver 127.0.0.11\noptions ndots:2\n");
+}
+
+TEST(TaskPlanTest, KnowsTheStackOfTheTask) {
+  ConnectRequest request = Request();
+  EXPECT_EQ(PlanTask(request, "")->stack, "");
+  (*request.task.mutable_service_annotations()->mutable_labels())["com.docker.stack.namespace"] =
+      "shop";
+  EXPECT_EQ(PlanTask(request, "")->stack, "shop");
 }
 
 TEST(TaskPlanTest, TheMachinesDomainAndOptionsAreTheDefaults) {

@@ -1,0 +1,28 @@
+// The names of a node as messages, so that they can be passed between processes. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "name_server.h"
+#include "records.pb.h"
+
+namespace swarm::network_overlay {
+
+// `id` is that of the endpoint or the asker.
+NameMessage NameMessageOf(NameMessage::Kind kind, const std::string& network = "",
+                          const std::string& id = "");
+NameMessage NameMessageOf(const Endpoint& endpoint);
+NameMessage NameMessageOf(const std::string& gateway_address, const Asker& asker);
+
+// Other kinds than those that change names are ignored.
+void ApplyNameMessage(const NameMessage& message, NameServer& server);
+
+// The messages that bring a new name server up to date, by NameKey.
+using NameTable = std::map<std::string, NameMessage>;
+
+std::string NameKey(const NameMessage& message);
+// A network that is removed takes its endpoints with it.
+void UpdateNameTable(NameTable& table, const NameMessage& message);
+
+}  // namespace swarm::network_overlay
