@@ -5,10 +5,20 @@ swarm_add_library(network_overlay_names
   SOURCES src/name_forwarder.cpp src/name_listener.cpp src/name_server.cpp src/names.cpp src/shares.cpp
   LINK swarm_dns Boost::boost Boost::system)
 target_include_directories(network_overlay_names PUBLIC src)
-target_link_libraries(network_overlay_names PRIVATE swarm_base)
+target_link_libraries(network_overlay_names PRIVATE swarm_base swarm_links)
 swarm_add_test(network_overlay_names_test LABEL unit TSAN
   SOURCES tests/name_forwarding_test.cpp tests/name_server_test.cpp tests/names_test.cpp
   LINK network_overlay_names swarm_core_internal resolv)
+# The process that answers the tasks, and swarmd's side of it.
+swarm_add_library(network_overlay_name_process
+  SOURCES src/name_channel.cpp src/name_messages.cpp src/name_publisher.cpp src/helper_process.cpp
+  LINK network_overlay_names network_overlay_records swarm_base swarm_links)
+add_executable(swarm-names helper/swarm_names.cpp)
+target_link_libraries(swarm-names PRIVATE network_overlay_name_process swarm_core_internal spdlog::spdlog swarm_warnings)
+set_target_properties(swarm-names PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
+install(TARGETS swarm-names RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+swarm_add_test(name_publisher_test LABEL integration WAITS SOURCES tests/name_publisher_test.cpp
+  LINK network_overlay_switch swarm_core_internal swarm_test_support resolv)
 # Which nodes this one reaches.
 swarm_add_library(network_overlay_reach
   SOURCES src/icmp_echoes.cpp src/reach.cpp src/host_routes.cpp src/mtu_search.cpp src/port_checks.cpp
@@ -53,7 +63,7 @@ swarm_add_library(network_overlay_switch
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
           src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
           src/switch_mtu.cpp src/switch_other_networks.cpp
-  LINK swarm_links network_overlay_balancing network_overlay_host)
+  LINK swarm_links network_overlay_balancing network_overlay_host network_overlay_name_process)
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.
@@ -61,7 +71,7 @@ add_executable(swarm-switch helper/swarm_switch.cpp)
 target_include_directories(swarm-switch PRIVATE src)
 target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_warnings)
 install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-add_dependencies(network_overlay_switch swarm-switch)
+add_dependencies(network_overlay_switch swarm-switch swarm-names)
 swarm_add_test(network_overlay_switch_test LABEL integration WAITS
   SOURCES tests/switch_faults_test.cpp tests/switch_hosts.cpp tests/switch_test.cpp
           tests/switch_texts_test.cpp tests/switch_forwarding_test.cpp tests/overlay_unit_test.cpp

@@ -27,7 +27,13 @@ Overlay::Overlay(Parts parts)
     : parts_(std::move(parts)),
       random_(parts_.runtime.NewRandom()),
       saved_(parts_.runtime.files(), parts_.options.state_dir),
-      published_(parts_.runtime, parts_.log) {}
+      published_(parts_.runtime, parts_.log),
+      names_(*parts_.loop, parts_.runtime.clock(), parts_.log,
+             {parts_.options.state_dir,
+              FindNameProgram(parts_.runtime.files(), parts_.options.helper)},
+             [this](std::optional<std::string> text) {
+               parts_.describe(kNamesProblemLabel, std::move(text));
+             }) {}
 
 Overlay::~Overlay() = default;
 
@@ -58,11 +64,13 @@ void Overlay::Configure(const pb::Node& node) {
   if (no_overlays_.ok()) UseIngress(known);
   if (!std::exchange(restored_, true)) {
     Restore();
+    names_.Restored(catching_up_);
     ApplyChanges();
     // Tasks that have ended meanwhile, as in a reboot, leave the names and ports of all nodes.
     if (exchange_) exchange_->EndRestore();
   }
   if (!node.has_status()) return;
+  names_.ExpireStale(kStaleAfterManager);
   saved_.SaveNode(node);
   LimitCatchingUp();
 }
@@ -141,11 +149,10 @@ Status Overlay::OpenSwitch() {
   }
   if (switch_->open() && serves_names_) return Status::Ok();
   if (!switch_->open()) SWARM_RETURN_IF_ERROR(switch_->Open());
-  Result<NameServer::Sockets> sockets = Status(Code::kInternal, "not tried");
+  Status opened;
   SWARM_RETURN_IF_ERROR(
-      switch_->InSwitch([&] { sockets = BindNameServer(switch_->gateway_address()); }));
-  if (!sockets.ok()) return sockets.status().WithContext("the name server for tasks");
-  parts_.name_server->Listen(*sockets);
+      switch_->InSwitch([&] { opened = names_.Open(switch_->gateway_address()); }));
+  if (!opened.ok()) return opened.WithContext("the name server for tasks");
   serves_names_ = true;
   if (stopped_) return Status::Ok();
   host_watch_ = std::make_unique<HostWatch>(*parts_.loop, [this] { RepairHost(); });
@@ -309,6 +316,7 @@ void Overlay::Stop(Function<void()> done) {
   caught_up_.reset();
   reach_.reset();
   withdrawals_.clear();
+  names_.Close();
   // With tasks that run on or ports that answer on, others must not notice.
   if (!tasks_.empty() || (exchange_ && saved_.HasIngressPorts())) return done();
   saved_.SetIngressPorts(false);

@@ -15,7 +15,7 @@
 #include "exchange.h"
 #include "host_watch.h"
 #include "members.h"
-#include "name_server.h"
+#include "name_publisher.h"
 #include "path_monitor.h"
 #include "peers.h"
 #include "published_ports.h"
@@ -52,7 +52,6 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     Runtime& runtime;
     Logger log;
     OverlayOptions options;
-    std::unique_ptr<NameServer> name_server;
     // Sets a label of the node, for `swarmctl network check`, or removes it.
     Function<void(const char* label, std::optional<std::string>)> describe;
     // Says whether managers may place tasks with overlay networks here. At first they may.
@@ -170,6 +169,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   const std::unique_ptr<Random> random_;
   SavedTasks saved_;
   PublishedPorts published_;
+  NamePublisher names_;
   std::unique_ptr<Switch> switch_;      // null until the node's address is known
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   Status no_overlays_;                  // why this node offers none

@@ -37,10 +37,7 @@ Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
   const auto [entry, fresh] = networks_.try_emplace(network.id);
   if (!fresh) return entry->second;
   entry->second.network = network;
-  if (!network.ingress) {
-    parts_.name_server->Change(
-        [id = network.id, name = network.name](Names& names) { names.SetNetwork(id, name); });
-  }
+  if (!network.ingress) names_.SetNetwork(network.id, network.name);
   if (exchange_) exchange_->Attach(network.id);
   return entry->second;
 }
@@ -65,7 +62,7 @@ void Overlay::LetGo(const std::string& id) {
   const auto network = networks_.extract(id);
   if (network.empty()) return;
   if (exchange_) exchange_->Detach(id);
-  parts_.name_server->Change([id](Names& names) { names.RemoveNetwork(id); });
+  names_.RemoveNetwork(id);
   if (network.mapped().installed) switch_->RemoveNetwork(id);
 }
 
@@ -73,6 +70,7 @@ void Overlay::OnNews(const RecordNews& news) {
   const auto found = networks_.find(news.record.network);
   if (stopped_ || found == networks_.end() || news.record.owner == former_name_) return;
   Network& network = found->second;
+  if (!network.network.ingress) names_.ExpireStale(kStaleAfterNews);
   if (news.record.table == kPeerTable) return OnPeer(network, news);
   if (news.record.table == kNodeTable) {
     network.swarmds.erase(news.record.key);
@@ -158,9 +156,7 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.lost = members_.IsLost(endpoint.member);
   endpoint.doubtful = members_.IsDoubtful(endpoint.member);
   withdrawn_ |= !endpoint.ready;
-  if (!network.network.ingress) {
-    parts_.name_server->Change([endpoint](Names& names) { names.Set(endpoint); });
-  }
+  if (!network.network.ingress) names_.Set(endpoint);
   // The name leads there from now on, and without rules a connection would hang.
   const bool new_virtual_ip = !network.network.ingress && !endpoint.virtual_ip.empty() &&
                               !network.virtual_ips.contains(endpoint.virtual_ip);
@@ -171,8 +167,7 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
 void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
   const auto endpoint = network.endpoints.extract(id);
   if (endpoint.empty()) return;
-  parts_.name_server->Change(
-      [network_id = network.network.id, id](Names& names) { names.Remove(network_id, id); });
+  names_.Remove(network.network.id, id);
   Forget(endpoint.mapped().address);
   Changed(network);
 }

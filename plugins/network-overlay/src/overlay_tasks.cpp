@@ -188,7 +188,11 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   plug.ingress = plan.ingress.has_value();
   plug.other_networks = plan.other_networks;
   ConnectedTask out;
-  Asker asker{plan.SearchOrder(), plan.name_servers, plan.outside};
+  const Asker asker{plan.SearchOrder(),
+                    plan.name_servers,
+                    plan.outside,
+                    plan.stack,
+                    {task.saved.network_namespace(), task.saved.namespace_inode()}};
   for (const PlannedNetwork& planned : plan.networks) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
     out.addresses.push_back(planned.address);
@@ -199,7 +203,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
-  parts_.name_server->SetAsker(task.gateway_address, std::move(asker));
+  if (plan.OnOverlay() || plan.needs_name_server) names_.SetAsker(task.gateway_address, asker);
   if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
@@ -380,7 +384,7 @@ void Overlay::RemoveTask(const std::string& task_id) {
     if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
   };
   if (!task.gateway_address.empty()) {
-    parts_.name_server->RemoveAsker(task.gateway_address);
+    names_.RemoveAsker(task.gateway_address);
     Forget(task.gateway_address);
   }
   if (task.plan.ingress) {

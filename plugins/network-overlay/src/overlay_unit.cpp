@@ -62,7 +62,7 @@ Status OverlayUnit::Begin() {
     return Status::Ok();
   }
   overlay_ = std::make_shared<Overlay>(
-      Overlay::Parts{loop_, runtime_, log_, options_, NameServer::Make(runtime_, log_),
+      Overlay::Parts{loop_, runtime_, log_, options_,
                      [this](const char* label, std::optional<std::string> text) {
                        const std::lock_guard lock(mutex_);
                        labels_.erase(label);
