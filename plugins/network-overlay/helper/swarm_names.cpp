@@ -14,14 +14,20 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <array>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <cerrno>
+#include <chrono>
 #include <cstdio>
+#include <ctime>
+#include <initializer_list>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <string>
 
 #include "name_channel.h"
-#include "runtime/production.h"
 #include "switch_lock.h"
 
 namespace swarm::network_overlay {
@@ -30,7 +36,8 @@ namespace {
 using links::Descriptor;
 
 // Longer than other servers may take for a question that was passed on.
-constexpr int kDrainMilliseconds = 10'000;
+constexpr Duration kDrain = std::chrono::seconds(10);
+constexpr Duration kForever = std::chrono::years(100);
 // For the predecessor to stop taking questions. swarmd waits longer for this process.
 constexpr int kStopMilliseconds = 5'000;
 
@@ -50,6 +57,36 @@ class ChannelSink final : public spdlog::sinks::base_sink<std::mutex> {
   const Descriptor& channel_;
 };
 
+// A helper program has no runtime.
+class HelperClock final : public Clock {
+ public:
+  WallTime Now() const noexcept override { return WallTime(Read(CLOCK_REALTIME)); }
+  SteadyTime SteadyNow() const noexcept override { return SteadyTime(Read(CLOCK_MONOTONIC)); }
+
+ private:
+  static Duration Read(clockid_t clock) {
+    timespec now{};
+    clock_gettime(clock, &now);
+    return std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec);
+  }
+};
+
+// Answers questions until one of `fds` can be read, and returns that one. -1: the time is over.
+int ServeUntil(NameServer& server, std::initializer_list<int> fds, Duration limit = kForever) {
+  const auto ready = std::make_shared<int>(-1);
+  std::list<boost::asio::posix::stream_descriptor> watched;
+  for (const int fd : fds) {
+    watched.emplace_back(server.io(), fd)
+        .async_wait(boost::asio::posix::descriptor_base::wait_read,
+                    [ready, fd](auto) { *ready = fd; });
+  }
+  const auto end = boost::asio::steady_timer(server.io(), limit).expiry();
+  while (*ready < 0 && server.io().run_one_until(end) > 0) {
+  }
+  for (auto& one : watched) one.release();
+  return *ready;
+}
+
 // Returns when swarmd is gone.
 void Follow(const Descriptor& channel, NameServer& server, NameTable& table) {
   const auto confirm = [&] {
@@ -58,8 +95,12 @@ void Follow(const Descriptor& channel, NameServer& server, NameTable& table) {
     });
   };
   confirm();
-  while (const auto message = ReceiveNameMessage(channel)) {
-    if (message->kind() == NameMessage::SYNC) {
+  for (;;) {
+    const auto message = ReceiveNameMessage(channel, MSG_DONTWAIT);
+    if (!message) {
+      if (errno != EAGAIN) return;
+      ServeUntil(server, {channel.get()});
+    } else if (message->kind() == NameMessage::SYNC) {
       confirm();
     } else {
       ApplyNameMessage(*message, server);
@@ -68,28 +109,23 @@ void Follow(const Descriptor& channel, NameServer& server, NameTable& table) {
   }
 }
 
-// False: `process` has ended first.
-bool AwaitInput(const Descriptor& input, const Descriptor& process) {
-  std::array<pollfd, 2> ready{{{input.get(), POLLIN, 0}, {process.get(), POLLIN, 0}}};
-  return TEMP_FAILURE_RETRY(poll(ready.data(), ready.size(), -1)) > 0 && ready[1].revents == 0;
-}
-
 // Returns when another process answers, or the switch has ended. The sockets would keep its
 // namespace.
 void AwaitSuccessor(const Descriptor& lock, NameServer& server, NameHandover& state) {
   const Descriptor holder(
       static_cast<int>(syscall(SYS_pidfd_open, LockedBy(lock.get(), LockPart::kHolder), 0)));
-  while (holder && AwaitInput(state.listener, holder)) {
-    Descriptor next(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (!SendHandover(next, state) || !AwaitInput(next, holder) || !ReceiveNameMessage(next)) {
-      continue;
-    }
+  const auto has_input = [&](const Descriptor& input) {
+    return ServeUntil(server, {input.get(), holder.get()}) != holder.get();
+  };
+  while (holder && has_input(state.listener)) {
+    Descriptor next =
+        LimitNameChannel(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    if (!SendHandover(next, state) || !has_input(next) || !ReceiveNameMessage(next)) continue;
     server.Listen({});
     // The successor takes the end of the connection as the sign that it answers alone.
     server.Change([next = std::move(next)](Names&) {});
     for (Descriptor* socket : {&state.udp, &state.tcp, &state.listener}) socket->Reset();
-    pollfd ended{holder.get(), POLLIN, 0};
-    poll(&ended, 1, kDrainMilliseconds);
+    ServeUntil(server, {holder.get()}, kDrain);
     return;
   }
 }
@@ -105,10 +141,10 @@ int Run(const std::string& folder) {
   }
   auto state = ReceiveHandover(channel);
   if (!state) return 1;
-  const auto runtime = MakeRuntime({.threads = 1, .blocking_together = true});
   const Logger log(
       std::make_shared<spdlog::logger>("text", std::make_shared<ChannelSink>(channel)));
-  const auto server = NameServer::Make(*runtime, log);
+  const HelperClock clock{};
+  const auto server = NameServer::Make(clock, log);
   for (const auto& [key, message] : state->table) ApplyNameMessage(message, *server);
   server->Listen({dup(state->udp.get()), dup(state->tcp.get())});
   if (SendNameMessage(state->predecessor, NameMessageOf(NameMessage::SYNC))) {

@@ -10,6 +10,11 @@
 namespace swarm::network_overlay {
 namespace {
 
+// The other end counts as hanging if it does not react for so long.
+constexpr timeval kChannelTimeout{10, 0};
+// Holds the changes of thousands of tasks, so that the sender need not wait.
+constexpr int kChannelBytes = 4 << 20;
+
 using HandoverFds = std::array<int, 4>;
 
 // The first packet of a handover: one byte, with the descriptors.
@@ -28,6 +33,13 @@ struct FdPacket {
 };
 
 }  // namespace
+
+links::Descriptor LimitNameChannel(int fd) {
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
+  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
+  setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &kChannelBytes, sizeof kChannelBytes);
+  return links::Descriptor(fd);
+}
 
 bool SendNameMessage(const links::Descriptor& channel, const NameMessage& message, int flags) {
   const std::string bytes = message.SerializeAsString();

@@ -19,6 +19,9 @@ struct NameHandover {
   NameTable table;
 };
 
+// Takes over the socket, and gives it timeouts and a large buffer.
+links::Descriptor LimitNameChannel(int fd);
+
 // Threading: [blocking]. Calls wait as long as the socket's timeouts say, or with MSG_DONTWAIT in
 // `flags` not at all. After a failure, errno is EAGAIN if the other end may still be there.
 bool SendNameMessage(const links::Descriptor& channel, const NameMessage& message, int flags = 0);

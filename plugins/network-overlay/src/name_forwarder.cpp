@@ -1,5 +1,6 @@
 #include "name_forwarder.h"
 
+#include <sys/random.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -8,7 +9,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <list>
-#include <span>
+#include <memory>
 #include <sstream>
 #include <utility>
 
@@ -67,7 +68,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
     if (error) return Fail();
     // Who can see neither id nor port cannot send a false answer.
     std::uint16_t id = 0;
-    forwarder_.random_->Fill(std::as_writable_bytes(std::span(&id, 1)));
+    if (getrandom(&id, sizeof id, 0) != sizeof id) return Fail();
     dns::SetId(&question_.message, id);
     question_.by_tcp ? AskByTcp(server, id) : AskByUdp(server, id);
   }
@@ -183,9 +184,8 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
   std::list<Stream> streams_;
 };
 
-NameForwarder::NameForwarder(asio::io_context& io, std::unique_ptr<Random> random,
-                             NameServerOptions options)
-    : io_(io), random_(std::move(random)), options_(std::move(options)) {}
+NameForwarder::NameForwarder(asio::io_context& io, NameServerOptions options)
+    : io_(io), options_(std::move(options)) {}
 
 void NameForwarder::Ask(ForwardedQuestion question, Function<void(std::string)> done) {
   question.servers.resize(std::min(question.servers.size(), kMostServers));

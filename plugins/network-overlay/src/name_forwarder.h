@@ -3,7 +3,6 @@
 
 #include <array>
 #include <boost/asio/io_context.hpp>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,7 +10,6 @@
 #include "dns/message.h"
 #include "name_server.h"
 #include "swarm/function.h"
-#include "swarm/runtime.h"
 
 namespace swarm::network_overlay {
 
@@ -26,8 +24,7 @@ struct ForwardedQuestion {
 // Threading: the thread that runs `io`. What is under way ends with `io`.
 class NameForwarder {
  public:
-  NameForwarder(boost::asio::io_context& io, std::unique_ptr<Random> random,
-                NameServerOptions options);
+  NameForwarder(boost::asio::io_context& io, NameServerOptions options);
 
   // `done` gets the answer, or nothing if no server gave one.
   void Ask(ForwardedQuestion question, Function<void(std::string)> done);
@@ -36,7 +33,6 @@ class NameForwarder {
   class Inquiry;
 
   boost::asio::io_context& io_;
-  const std::unique_ptr<Random> random_;
   const NameServerOptions options_;
   std::array<char, dns::kLargestMessage> room_;  // for one datagram
 };

@@ -21,17 +21,6 @@ namespace {
 constexpr const char* kNameProgram = "swarm-names";
 // Shorter than the timeouts of resolvers, so that they do not notice a killed helper.
 constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
-// A helper that does not react for so long is replaced.
-constexpr timeval kHelperTimeout{10, 0};
-// Holds the changes of thousands of tasks, so that swarmd does not wait for the helper.
-constexpr int kChannelBytes = 4 << 20;
-
-links::Descriptor WithLimits(int fd) {
-  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kHelperTimeout, sizeof kHelperTimeout);
-  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kHelperTimeout, sizeof kHelperTimeout);
-  setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &kChannelBytes, sizeof kChannelBytes);
-  return links::Descriptor(fd);
-}
 
 // `call` is bind or connect. An abstract address belongs to its network namespace, so only who can
 // enter the switch reaches it, and it leaves no file.
@@ -61,7 +50,7 @@ NamePublisher::NamePublisher(Loop& loop, const Clock& clock, Logger log, Options
 
 Status NamePublisher::Open(const std::string& address) {
   Close();
-  links::Descriptor predecessor = WithLimits(HandoverSocket(address, &connect).Release());
+  links::Descriptor predecessor = LimitNameChannel(HandoverSocket(address, &connect).Release());
   if (auto earlier = ReceiveHandover(predecessor)) {
     state_.udp = std::move(earlier->udp);
     state_.tcp = std::move(earlier->tcp);
@@ -204,7 +193,7 @@ Status NamePublisher::Start() {
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return {Code::kUnavailable, std::string("cannot open a socket: ") + std::strerror(errno)};
   }
-  channel_ = WithLimits(ends[0]);
+  channel_ = LimitNameChannel(ends[0]);
   links::Descriptor its_end(ends[1]);
   const std::string folder = std::filesystem::absolute(options_.state_dir).string();
   SWARM_ASSIGN_OR_RETURN(const std::string said,

@@ -10,7 +10,9 @@
 #include <boost/asio/post.hpp>
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 #include <optional>
+#include <random>
 #include <unordered_map>
 #include <utility>
 
@@ -18,7 +20,6 @@
 #include "name_forwarder.h"
 #include "name_listener.h"
 #include "shares.h"
-#include "swarm/files.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -42,21 +43,14 @@ constexpr auto kBetweenWarnings = std::chrono::minutes(1);
 
 class Server final : public NameServer {
  public:
-  Server(Runtime& runtime, Logger log, NameServerOptions options)
+  Server(const Clock& clock, Logger log, NameServerOptions options)
       : log_(std::move(log)),
-        files_(runtime.files()),
-        clock_(runtime.clock()),
-        random_(runtime.NewRandom()),
+        clock_(clock),
         resolv_conf_(options.resolv_conf),
-        forwarder_(io_, runtime.NewRandom(), std::move(options)),
-        handler_([this](NameQuery query) { Answer(std::move(query)); }),
-        loop_(runtime.NewLoop("names", LoopKind::kThread)) {
-    loop_->Post([this] { io_.run(); });
-  }
-  ~Server() override {
-    io_.stop();
-    loop_->Stop();
-  }
+        forwarder_(io_, std::move(options)),
+        handler_([this](NameQuery query) { Answer(std::move(query)); }) {}
+
+  asio::io_context& io() override { return io_; }
 
   void Listen(Sockets sockets) override {
     udp::socket by_udp(io_);
@@ -98,7 +92,7 @@ class Server final : public NameServer {
     log_.Error("The name server cannot use its socket", {{"error", error.message()}});
   }
 
-  // Everything below runs on the server's thread.
+  // Everything below runs on the thread that runs `io_`.
   void Answer(NameQuery query);
   // Nothing: others may know the name.
   std::optional<dns::Reply> Find(const Asker& asker, const dns::Question& question);
@@ -107,9 +101,8 @@ class Server final : public NameServer {
   void WarnOfTooMany(const std::string& asker);
 
   const Logger log_;
-  FileSystem& files_;
   const Clock& clock_;
-  const std::unique_ptr<Random> random_;
+  std::minstd_rand random_;  // only for the order of addresses
   const std::string resolv_conf_;
   asio::io_context io_{1};
   const asio::executor_work_guard<asio::io_context::executor_type> work_{io_.get_executor()};
@@ -121,7 +114,6 @@ class Server final : public NameServer {
   std::unordered_map<std::string, Asker> askers_;  // by address at the gateway
   bool incomplete_ = false;
   std::optional<SteadyTime> warned_;
-  const std::unique_ptr<Loop> loop_;
 };
 
 void Server::Answer(NameQuery query) {
@@ -161,9 +153,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
   NameAnswer found = names_.Find(asker.networks, question.name, asker.stack);
   if (!found.known) return std::nullopt;
   // Many clients take the first address, and each task should get its part of them.
-  for (std::size_t i = found.addresses.size(); i > 1; --i) {
-    std::swap(found.addresses[i - 1], found.addresses[random_->Below(i)]);
-  }
+  std::shuffle(found.addresses.begin(), found.addresses.end(), random_);
   for (const std::string& address : found.addresses) {
     auto record =
         dns::AddressRecord(address, found.changes_soon ? kSecondsOfTasks : kSecondsOfVirtualIps);
@@ -199,10 +189,11 @@ void Server::Forward(const Asker& asker, const dns::Head& head, NameQuery query,
 }
 
 std::vector<std::string> Server::HostServers() {
-  const auto file = files_.Open(resolv_conf_, {});
-  if (!file.ok()) return {};
-  const auto text = (*file)->Read(0, kLongestResolvConf);
-  return text.ok() ? ReadNameServers(*text) : std::vector<std::string>();
+  std::ifstream file(resolv_conf_);
+  std::string text(kLongestResolvConf, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  return ReadNameServers(text);
 }
 
 void Server::WarnOfTooMany(const std::string& asker) {
@@ -233,9 +224,9 @@ int BindSocket(int type, const sockaddr_in& to) {
 
 }  // namespace
 
-std::unique_ptr<NameServer> NameServer::Make(Runtime& runtime, Logger log,
+std::unique_ptr<NameServer> NameServer::Make(const Clock& clock, Logger log,
                                              NameServerOptions options) {
-  return std::make_unique<Server>(runtime, std::move(log), std::move(options));
+  return std::make_unique<Server>(clock, std::move(log), std::move(options));
 }
 
 Result<NameServer::Sockets> BindNameServer(const std::string& address) {

@@ -14,6 +14,10 @@
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
+namespace boost::asio {
+class io_context;
+}
+
 namespace swarm::network_overlay {
 
 // The inode tells a namespace from a later one at the same path.
@@ -49,10 +53,13 @@ class NameServer {
     int udp = -1;
     int tcp = -1;
   };
-  // Call it in the host's network namespace: its thread stays there and asks the host's servers.
-  static std::unique_ptr<NameServer> Make(Runtime& runtime, Logger log,
+  static std::unique_ptr<NameServer> Make(const Clock& clock, Logger log,
                                           NameServerOptions options = {});
   virtual ~NameServer() = default;
+
+  // The server works while one thread runs this. That thread is in the host's network namespace,
+  // and asks the host's servers from there.
+  virtual boost::asio::io_context& io() = 0;
 
   // Takes over sockets that are bound in the switch. Replaces earlier ones; the questions that
   // came through those are still answered.

@@ -155,7 +155,7 @@ class NameForwardingTest : public NameServerFixture {
     HostUses({0, 1, 2});
   }
   ~NameForwardingTest() override {
-    server_.reset();
+    Stop();
     EXPECT_EQ(unlink(options_.resolv_conf.c_str()), 0);
   }
 

@@ -3,9 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/asio/io_context.hpp>
 #include <future>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "name_client.h"
 #include "name_server.h"
@@ -26,9 +28,18 @@ inline Endpoint MakeTask(const std::string& network, const std::string& service,
 
 class NameServerFixture : public testing::Test {
  protected:
+  ~NameServerFixture() override { Stop(); }
+
+  void Stop() {
+    if (!server_) return;
+    server_->io().stop();
+    thread_.join();
+    server_.reset();
+  }
   // Its tasks ask from 127.0.0.2 and so on.
   void Start(NameServerOptions options) {
-    server_ = NameServer::Make(*runtime_, Logger(), std::move(options));
+    server_ = NameServer::Make(runtime_->clock(), Logger(), std::move(options));
+    thread_ = std::thread([this] { server_->io().run(); });
     const int udp = BindTo(SOCK_DGRAM, "127.0.0.1");
     const int tcp = BindTo(SOCK_STREAM, "127.0.0.1");
     ASSERT_EQ(listen(tcp, SOMAXCONN), 0);
@@ -57,6 +68,7 @@ class NameServerFixture : public testing::Test {
 
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime({.threads = 1});
   std::unique_ptr<NameServer> server_;
+  std::thread thread_;
   sockaddr_in by_udp_{};
   sockaddr_in by_tcp_{};
 };
