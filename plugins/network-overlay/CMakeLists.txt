@@ -14,7 +14,7 @@ swarm_add_library(network_overlay_name_process
   SOURCES src/name_channel.cpp src/name_messages.cpp src/name_publisher.cpp src/helper_process.cpp
   LINK network_overlay_names network_overlay_records swarm_base swarm_links)
 add_executable(swarm-names helper/swarm_names.cpp)
-target_link_libraries(swarm-names PRIVATE network_overlay_name_process swarm_core_internal spdlog::spdlog swarm_warnings)
+target_link_libraries(swarm-names PRIVATE network_overlay_name_process spdlog::spdlog swarm_warnings)
 set_target_properties(swarm-names PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
 install(TARGETS swarm-names RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 swarm_add_test(name_publisher_test LABEL integration WAITS SOURCES tests/name_publisher_test.cpp
