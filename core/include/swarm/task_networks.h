@@ -69,8 +69,8 @@ class SWARM_EXPORT TaskNetworks {
                        Function<void(Result<ConnectedTask>)> done) noexcept = 0;
   // Lets others find the task by its service's names, virtual IPs and published ports.
   virtual void Announce(std::string_view task_id) noexcept = 0;
-  // The reverse: `done` runs when others have heard of it, or after two seconds. Existing
-  // connections continue.
+  // The reverse: `done` runs when no node sends new connections to the task. The agent waits for
+  // 20 seconds at most. Existing connections continue.
   virtual void Withdraw(std::string_view task_id, Function<void()> done) noexcept = 0;
   // Removes everything that Connect has made. The namespace may be gone already.
   virtual void Disconnect(std::string_view task_id, Function<void()> done) noexcept = 0;

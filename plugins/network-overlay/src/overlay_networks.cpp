@@ -222,7 +222,8 @@ void Overlay::ApplyChanges() {
       exchange_->Put(std::move(record));
     }
   }
-  if (!announced.empty()) exchange_->Spread({announced.begin(), announced.end()}, kSpreadLimit, [] {});
+  if (!announced.empty())
+    exchange_->Spread({announced.begin(), announced.end()}, kSpreadLimit, [] {});
   if (!catching_up_) RunAfterChanges();
 }
 

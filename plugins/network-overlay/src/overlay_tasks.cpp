@@ -321,7 +321,8 @@ void Overlay::Announce(const std::string& task_id) {
     return;
   }
   if (found->second.saved.announced()) return;
-  EndCatchingUp();
+  // Without a manager, new rules would lack the tasks of all other nodes.
+  if (caught_up_) EndCatchingUp();
   SetReady(found->second, true);
 }
 
@@ -337,7 +338,6 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
 void Overlay::TakeOut(const std::string& task_id, Function<void()> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return done();
-  EndCatchingUp();
   SetReady(found->second, false);
   if (!exchange_) return AfterChanges(std::move(done));
   auto drain = [this, done = std::move(done)]() mutable { Delay(kDrain, std::move(done)); };
