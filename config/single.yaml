@@ -431,6 +431,8 @@ plugins:
     # How often the kernel's entries are compared with what the nodes tell each other. Allowed: 1s
     # to 1h.
     repair_interval: 10s
+    # Try forwarding and the published ports of other nodes, for `swarmctl network check`.
+    probe_ports: true
     # Try at the start whether this machine can carry overlay networks. If it cannot, say why in the
     # log and offer none.
     optional: true

@@ -16,7 +16,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-constexpr std::chrono::seconds kAfterFailedFirewallCmd{30};
+// Half a minute with the default repair_interval.
+constexpr int kSkippedAfterFailure = 3;
 
 // The start of what a program has said, for a label.
 std::string ReasonIn(const std::string& output) {
@@ -167,10 +168,13 @@ std::string HostFirewall::OpenLegacy(const std::string& name, bool ipv6) {
 std::string HostFirewall::OpenFirewalld2(const links::FilterTable& table, const std::string& name) {
   // The operator may have chosen another zone.
   if (NamesSwitch(table, name)) return {};
-  if (std::chrono::steady_clock::now() < next_firewall_cmd_) return firewalld_problem_;
+  if (calls_to_skip_ > 0) {
+    --calls_to_skip_;
+    return firewalld_problem_;
+  }
   const CommandResult added = ChangeTrustedZone("add", name);
   if (added.ok) return {};
-  next_firewall_cmd_ = std::chrono::steady_clock::now() + kAfterFailedFirewallCmd;
+  calls_to_skip_ = kSkippedAfterFailure;
   firewalld_problem_ =
       "firewalld rejects the packets of tasks, and swarmd cannot change that (" +
       ReasonIn(added.output) +

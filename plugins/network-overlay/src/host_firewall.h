@@ -2,7 +2,6 @@
 // and what is built on them. Free of the core, for the helper program too.
 #pragma once
 
-#include <chrono>
 #include <string>
 
 #include "links/ruleset.h"
@@ -29,7 +28,7 @@ class HostFirewall {
   std::string nftables_problem_;
   // firewall-cmd takes long, so it is not repeated soon after it has failed.
   std::string firewalld_problem_;
-  std::chrono::steady_clock::time_point next_firewall_cmd_;
+  int calls_to_skip_ = 0;
 };
 
 }  // namespace swarm::network_overlay
