@@ -10,9 +10,10 @@ using testing::HasSubstr;
 using CuresTest = TwoNodesTest;
 
 TEST_F(CuresTest, NamesDroppedForwardingAndAPortInUseUntilTheyAreCured) {
+  // The node would put its own rules before one without a condition.
   Shell(On(1),
-        "nft 'table inet operator { chain through { type filter hook forward priority 0; drop; }; "
-        "}'");
+        "nft 'table inet operator { chain through { type filter hook forward priority 0; "
+        "meta l4proto { tcp, udp } drop; }; }'");
   auto other = std::make_unique<Process>(
       On(0) + Words{"python3", "-c",
                     "import signal, socket; s = socket.socket(type=socket.SOCK_DGRAM); "
