@@ -144,6 +144,12 @@ class NetworksTest : public ::testing::Test {
     Process process_;
   };
 
+  bool ManagerLosesAMember() {
+    return Eventually(
+        [&] { return nodes_[0]->log().find("does not answer any more") != std::string::npos; },
+        60s);
+  }
+
   std::string Logs() {
     std::string out = "\n" + nodes_[0]->Ctl({"task", "ls", "--all"}).out;
     for (const auto& node : nodes_) {
@@ -261,8 +267,7 @@ TEST_F(NetworksTest, TheOnlyTaskIsReachedWhileItsSwarmdIsDown) {
   ASSERT_TRUE(Hears(On(kOutside), {"tcp4", Ip(0), "8080"}, answer));
   nodes_[1]->process().Signal(SIGKILL);
   nodes_[1]->process().Wait();
-  ASSERT_TRUE(Eventually(
-      [&] { return nodes_[0]->log().find("does not answer any more") != std::string::npos; }, 60s));
+  ASSERT_TRUE(ManagerLosesAMember());
   EXPECT_EQ(Ask(On(kOutside), {"tcp4", Ip(0), "8080"}), answer);
   ASSERT_TRUE(nodes_[1]->Start({"--config", nodes_[1]->folder() / "swarmd.yaml"}));
 }
@@ -275,6 +280,7 @@ TEST_F(NetworksTest, RunningTasksFollowANewAddressOfTheirNode) {
   const std::string task = AddressOfTask(1, "4");
   Shell(On(1),
         "ip address del " + Ip(1) + "/24 dev eth0; ip address add 192.168.77.22/24 dev eth0");
+  ASSERT_TRUE(ManagerLosesAMember());
   for (const std::string& node : {Ip(0), std::string("192.168.77.22")}) {
     EXPECT_TRUE(Hears(On(kOutside), {"tcp4", node, "8080"}, BothSee(Ip(kOutside))));
   }

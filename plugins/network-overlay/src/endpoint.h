@@ -44,9 +44,16 @@ struct Endpoint {
   // Its node is one of ours, which needs no source translation for published ports.
   bool on_swarmd = false;
 
-  bool Serves() const { return ready && !lost; }
-
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
+
+// Names and connections lead only to the tasks of a service that have the best of these.
+enum class Standing : std::uint8_t { kSure, kDoubtful, kLost, kNotReady };
+
+inline Standing StandingOf(const Endpoint& endpoint) {
+  if (!endpoint.ready) return Standing::kNotReady;
+  if (endpoint.lost) return Standing::kLost;
+  return endpoint.doubtful ? Standing::kDoubtful : Standing::kSure;
+}
 
 }  // namespace swarm::network_overlay

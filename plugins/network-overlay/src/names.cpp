@@ -50,7 +50,7 @@ struct Names::Network {
   }
   void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
     if (!endpoint.ready) return;
-    const int doubt = endpoint.lost ? 2 : static_cast<int>(endpoint.doubtful);
+    const int doubt = static_cast<int>(StandingOf(endpoint));
     CountName(text, {doubt, endpoint.address, false, endpoint.service}, change);
     CountName(text, {doubt, endpoint.address6, false, endpoint.service}, change);
   }

@@ -204,6 +204,9 @@ void Overlay::ApplyChanges() {
   for (const std::string& id : std::exchange(changed_, {})) {
     const auto network = networks_.find(id);
     if (network == networks_.end()) continue;
+    for (const std::string& old : Superseded(network->second.endpoints)) {
+      RemoveEndpoint(network->second, old);
+    }
     if (id == ingress_) {
       ApplyPublished();
     } else {

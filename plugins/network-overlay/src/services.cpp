@@ -12,15 +12,6 @@
 namespace swarm::network_overlay {
 namespace {
 
-// Connections go only to the tasks of a service that have the best of these.
-enum class Standing : std::uint8_t { kSure, kDoubtful, kLost, kNotReady };
-
-Standing StandingOf(const Endpoint& endpoint) {
-  if (!endpoint.ready) return Standing::kNotReady;
-  if (endpoint.lost) return Standing::kLost;
-  return endpoint.doubtful ? Standing::kDoubtful : Standing::kSure;
-}
-
 // The best first, and each address once: a task has two records for a while after it got a new one.
 std::vector<const Endpoint*> ByStanding(const Endpoints& endpoints) {
   std::vector<const Endpoint*> out;
@@ -76,6 +67,18 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
     KeepSlots(old->second.tasks, std::span(virtual_ip.tasks), std::identity());
   }
   return out;
+}
+
+std::vector<std::string> Superseded(const Endpoints& endpoints) {
+  std::unordered_set<std::string_view> living;
+  for (const auto& [id, endpoint] : endpoints) {
+    if (!endpoint.lost) living.insert(endpoint.address);
+  }
+  std::vector<std::string> ids;
+  for (const auto& [id, endpoint] : endpoints) {
+    if (endpoint.lost && living.contains(endpoint.address)) ids.push_back(id);
+  }
+  return ids;
 }
 
 std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,

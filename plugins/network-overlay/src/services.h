@@ -21,6 +21,10 @@ using Endpoints = std::map<std::string, Endpoint>;  // by id
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
                                               const std::map<std::string, VirtualIp>& known);
 
+// Ids of lost endpoints whose address a living node has, as after their node's address has changed.
+// They would be the last resort when their task has ended.
+std::vector<std::string> Superseded(const Endpoints& endpoints);
+
 // What the tasks of this node have at the gateway, by their address on the ingress network.
 using GatewayAddresses = std::map<std::string, std::string>;
 

@@ -76,6 +76,15 @@ TEST(ServicesTest, ALostTaskIsAskedOnlyIfThereIsNoOther) {
   EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.7"));
 }
 
+TEST(ServicesTest, ALostRecordIsSupersededByALivingOneOfItsAddress) {
+  Endpoints endpoints = {{"old", Task("old", "10.0.0.7", "")},
+                         {"new", Task("new", "10.0.0.7", "")},
+                         {"other", Task("other", "10.0.0.8", "")}};
+  EXPECT_THAT(Superseded(endpoints), IsEmpty());
+  endpoints["old"].lost = endpoints["other"].lost = true;
+  EXPECT_THAT(Superseded(endpoints), ElementsAre("old"));
+}
+
 TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoSlotsAtMost) {
   std::mt19937 random(1);
   Endpoints endpoints;
