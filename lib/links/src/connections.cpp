@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
+#include <libnetfilter_conntrack/libnetfilter_conntrack_tcp.h>
 
 #include <algorithm>
 #include <array>
@@ -55,6 +56,13 @@ bool IsUdp(const nf_conntrack* connection) {
   return nfct_get_attr_u8(connection, ATTR_L4PROTO) == IPPROTO_UDP;
 }
 
+// A new connection may take its place at any time, and would be removed in its stead, because the
+// kernel finds the one to remove by its addresses and ports.
+bool IsClosedTcp(const nf_conntrack* connection) {
+  const int state = nfct_get_attr_u8(connection, ATTR_TCP_STATE);
+  return state == TCP_CONNTRACK_TIME_WAIT || state == TCP_CONNTRACK_CLOSE;
+}
+
 // Source and destination of the first packet, then those of answers.
 std::array<IpAddress, 4> AddressesOf(const nf_conntrack* connection) {
   constexpr std::array kOfIpv4{ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV4_DST, ATTR_REPL_IPV4_SRC,
@@ -80,7 +88,7 @@ Result<int> ForgetConnections(const std::vector<std::string>& addresses, Connect
     sought.insert(*parsed);
   }
   return ForgetMatching(AF_UNSPEC, [&](const nf_conntrack* connection) {
-    return (which == Connections::kAll || IsUdp(connection)) &&
+    return (which == Connections::kAll || IsUdp(connection)) && !IsClosedTcp(connection) &&
            std::ranges::any_of(AddressesOf(connection),
                                [&](const IpAddress& address) { return sought.contains(address); });
   });

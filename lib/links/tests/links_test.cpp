@@ -280,6 +280,33 @@ TEST_F(LinksTest, RemovesManyInterfacesAndNoOthers) {
   }
 }
 
+// A new connection could take the place of a closed one between listing and removing.
+TEST_F(LinksTest, ForgetsOpenConnectionsOfTcpOnly) {
+  ASSERT_EQ(links_->Change(links_->Find("lo")->index, {.up = true}), Status::Ok());
+  ASSERT_EQ(here_->Inside([] {
+    EXPECT_TRUE(RunNft("table ip t {\n chain c { type filter hook output priority 0; "
+                       "ct state new accept; }\n}\n")
+                    .ok);
+    const sockaddr_in address{AF_INET, htons(80), {inet_addr("127.0.0.7")}, {}};
+    const auto* to = reinterpret_cast<const sockaddr*>(&address);
+    const auto open = [] { return Descriptor(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)); };
+    const Descriptor listener = open();
+    EXPECT_EQ(bind(listener.get(), to, sizeof address), 0);
+    EXPECT_EQ(listen(listener.get(), 2), 0);
+    Descriptor closed = open();
+    EXPECT_EQ(connect(closed.get(), to, sizeof address), 0);
+    close(accept(listener.get(), nullptr, nullptr));
+    char byte = 0;
+    EXPECT_EQ(recv(closed.get(), &byte, 1, 0), 0);
+    closed.Reset();
+    const Descriptor established = open();
+    EXPECT_EQ(connect(established.get(), to, sizeof address), 0);
+    EXPECT_EQ(*ForgetConnections({"127.0.0.7"}), 1);
+    return Status::Ok();
+  }),
+            Status::Ok());
+}
+
 TEST_F(LinksTest, ForgetsTheConnectionsOfAnAddress) {
   ASSERT_EQ(links_->Change(links_->Find("lo")->index, {.up = true}), Status::Ok());
   ASSERT_EQ(here_->Inside([] {

@@ -15,7 +15,7 @@ namespace swarm::links {
 enum class Connections { kAll, kUdp };
 
 // Forgets connections from or to the addresses, before or after translation, in the namespace of
-// the calling thread. Returns how many there were.
+// the calling thread. Returns how many there were. Closed connections of TCP stay.
 Result<int> ForgetConnections(const std::vector<std::string>& addresses,
                               Connections which = Connections::kAll);
 
