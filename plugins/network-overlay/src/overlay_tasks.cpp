@@ -219,7 +219,8 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   }
   if (plan.needs_name_server) out.resolv_conf = "nameserver " + switch_->gateway_address() + "\n";
   out.resolv_conf += plan.resolv_conf;
-  SWARM_RETURN_IF_ERROR(saved_.Save(plan.task_id, task.saved));
+  // A task that runs has its file already, and must keep its networks if the disk is full.
+  if (Status saved = saved_.Save(plan.task_id, task.saved); !saved.ok() && starting) return saved;
   return out;
 }
 

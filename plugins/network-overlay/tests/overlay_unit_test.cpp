@@ -14,6 +14,7 @@
 
 #include <array>
 #include <deque>
+#include <filesystem>
 #include <future>
 #include <latch>
 
@@ -228,6 +229,20 @@ TEST_F(OverlayUnitTest, ATaskWithoutNetworksHasAWayOutAndItsPortsAlsoOverARestar
   Disconnect("t2");
   Stop();
   ExpectHostAsItWas();
+}
+
+TEST_F(OverlayUnitTest, ARunningTaskKeepsItsNetworksIfItsFileCannotBeWritten) {
+  ASSERT_EQ(Start(), Status::Ok());
+  const ConnectRequest request = NewTask(8080);
+  ASSERT_TRUE(ConnectTask(request).ok());
+  Stop();
+  for (const char* task : {"t1", "t2"}) {
+    std::filesystem::create_directories(options_.state_dir + "/task-" + task + ".new/in-the-way");
+  }
+  ASSERT_EQ(Start(), Status::Ok());
+  EXPECT_EQ(ConnectTask(request).status(), Status::Ok());
+  EXPECT_TRUE(AnswersAt(tasks_[0], 8080));
+  EXPECT_THAT(ConnectTask(NewTask()).status().message(), HasSubstr("task-t2.new"));
 }
 
 TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
