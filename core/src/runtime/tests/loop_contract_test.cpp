@@ -360,6 +360,7 @@ TEST(LoadOfLoopsTest, ShowsWhatLoopsDo) {
   begun.get_future().wait();
   const std::vector<LoopLoad> loads = LoadOfLoops(*runtime);
   go_on.set_value();
+  busy->Stop();  // its callback uses the promises, which end before the loop does
   ASSERT_EQ(loads.size(), 2U);
   const LoopLoad& first = loads[loads[0].name == "busy" ? 0 : 1];
   const LoopLoad& second = loads[loads[0].name == "busy" ? 1 : 0];
