@@ -5,14 +5,20 @@ swarm_add_library(swarm_spec
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
           src/limits.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
-target_link_libraries(swarm_spec PRIVATE swarm_component swarm_consensus swarm_registry)
+target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_registry)
 # Only those who use logins get the registry's code into their programs.
 swarm_compile_alone(swarm_spec src/logins.cpp)
 # The allocator needs only this.
 swarm_compile_alone(swarm_spec src/limits.cpp)
 # Workers need only these.
 swarm_compile_apart(swarm_spec src/generic_resources.cpp src/tmpfs.cpp)
+if(SWARM_TESTS)
+  add_library(swarm_spec_fields STATIC tests/support/spec_fields.cpp)
+  target_include_directories(swarm_spec_fields PUBLIC tests/support)
+  target_link_libraries(swarm_spec_fields PUBLIC swarm::api GTest::gtest PRIVATE swarm_warnings)
+endif()
 swarm_add_test(spec_test LABEL unit
   SOURCES tests/up_to_date_test.cpp tests/warnings_test.cpp tests/placement_test.cpp
           tests/volumes_test.cpp tests/generic_resources_test.cpp tests/tmpfs_test.cpp
-  LINK swarm_spec swarm_consensus swarm_fakes)
+          tests/payload_version_test.cpp tests/spec_fields_test.cpp
+  LINK swarm_spec swarm_spec_fields swarm_consensus swarm_fakes)

@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "generic/parse.h"
 
 #include <charconv>
@@ -14,11 +15,7 @@ Status Error(const std::string& text) {
   return {Code::kInvalidArgument, "could not parse GenericResource: " + text};
 }
 
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
+using base::Trim;
 
 std::optional<std::int64_t> Integer(std::string_view text) {
   std::int64_t value = 0;

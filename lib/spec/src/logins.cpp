@@ -1,7 +1,6 @@
 #include "service/logins.h"
 
-#include <algorithm>
-
+#include "base/encoding.h"
 #include "base/json.h"
 #include "registry/login.h"
 #include "registry/reference.h"
@@ -28,10 +27,7 @@ std::string EncodeLogin(const registry::Login& login, const std::string& address
   add("password", login.password);
   add("identitytoken", login.identity_token);
   add("registrytoken", login.registry_token);
-  std::string out = registry::EncodeBase64(base::WriteJson(body));
-  std::ranges::replace(out, '+', '-');
-  std::ranges::replace(out, '/', '_');
-  return out;
+  return base::EncodeBase64Url(base::WriteJson(body));
 }
 
 }  // namespace
@@ -53,7 +49,7 @@ Result<std::string> LoginFromDockerConfig(std::string_view config, const std::st
     for (const auto& [name, value] : entry.items()) {
       if (value.is_string()) texts[name] = value.get<std::string>();
     }
-    const auto login = registry::ParseServiceLogin(registry::EncodeBase64(base::WriteJson(texts)));
+    const auto login = registry::ParseServiceLogin(base::EncodeBase64(base::WriteJson(texts)));
     if (!login.ok()) {
       return Status(Code::kInvalidArgument, "its login for " + registry + " cannot be read");
     }

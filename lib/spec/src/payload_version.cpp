@@ -2,18 +2,113 @@
 
 #include <openssl/sha.h>
 
+#include <algorithm>
+#include <map>
+
+#include "base/encoding.h"
+
 namespace swarm::services {
+namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+
+constexpr const char* kVersionOfLabel = "swarm.version-of";
+constexpr const char* kDeployedLabel = "swarm.version-deployed";
+constexpr std::size_t kDigestBytes = 5;
+
+// The time of the last deployment. Objects without the label are older than all others.
+template <class Object>
+std::string DeployedAt(const Object& object) {
+  const auto& labels = object.spec().annotations().labels();
+  const auto found = labels.find(kDeployedLabel);
+  return found == labels.end() ? std::string() : found->second;
+}
+
+}  // namespace
 
 std::string NameOfVersion(std::string_view name, std::string_view content) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(content.data()), content.size(), digest);
-  std::string out = std::string(name) + "-";
-  for (int i = 0; i < 5; ++i) {
-    out += kDigits[digest[i] >> 4];
-    out += kDigits[digest[i] & 15];
+  return std::string(name) + "-" +
+         base::EncodeHex({reinterpret_cast<const char*>(digest), kDigestBytes});
+}
+
+template <class Object>
+const std::string& NameInStack(const Object& object) {
+  const pb::Annotations& annotations = object.spec().annotations();
+  const auto found = annotations.labels().find(kVersionOfLabel);
+  const bool named = found != annotations.labels().end() && !found->second.empty();
+  return named ? found->second : annotations.name();
+}
+
+template <class Object>
+std::vector<Object> CurrentVersions(const std::vector<Object>& all) {
+  std::map<std::string, const Object*> newest;
+  for (const Object& object : all) {
+    const Object*& best = newest[NameInStack(object)];
+    if (best == nullptr || DeployedAt(*best) < DeployedAt(object)) best = &object;
+  }
+  std::vector<Object> out;
+  for (const Object& object : all) {
+    if (newest.at(NameInStack(object)) != &object) continue;
+    out.emplace_back(object).mutable_spec()->mutable_annotations()->set_name(NameInStack(object));
   }
   return out;
 }
+
+template <class Object>
+std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
+                                                 const SpecOf<Object>& wanted, WallTime now) {
+  const std::string& name = wanted.annotations().name();
+  const std::string version_name = NameOfVersion(name, wanted.data());
+  const Object* first = nullptr;
+  const Object* version = nullptr;
+  std::string latest;
+  for (const Object& object : all) {
+    if (object.spec().annotations().name() == name) first = &object;
+    if (object.spec().annotations().name() == version_name) version = &object;
+    if (NameInStack(object) == name) latest = std::max(latest, DeployedAt(object));
+  }
+  // The clocks of clients differ, but the last deployment must be the newest.
+  std::string stamp = std::to_string(now.time_since_epoch().count());
+  if (stamp <= latest) stamp = std::to_string(std::strtoull(latest.c_str(), nullptr, 10) + 1);
+  const auto write = [&](const Object* existing, bool as_version) {
+    VersionWrite<Object> out{existing, wanted};
+    pb::Annotations& annotations = *out.spec.mutable_annotations();
+    // A name with one version needs no labels.
+    if (!as_version && latest.empty()) return out;
+    const bool current = existing != nullptr && !latest.empty() && DeployedAt(*existing) == latest;
+    (*annotations.mutable_labels())[kDeployedLabel] = current ? latest : stamp;
+    if (as_version) {
+      (*annotations.mutable_labels())[kVersionOfLabel] = name;
+      annotations.set_name(version_name);
+    }
+    return out;
+  };
+  if (version != nullptr) return {write(version, true)};
+  if (first != nullptr) return {write(first, false), write(nullptr, true)};
+  return {write(nullptr, !latest.empty())};
+}
+
+std::set<std::string> PayloadsInUse(
+    const google::protobuf::RepeatedPtrField<pb::Service>& services) {
+  std::set<std::string> out;
+  for (const pb::Service& service : services) {
+    for (const pb::ServiceSpec* spec : {&service.spec(), &service.previous_spec()}) {
+      for (const auto& use : spec->task().container().secrets()) out.insert(use.secret_id());
+      for (const auto& use : spec->task().container().configs()) out.insert(use.config_id());
+    }
+  }
+  return out;
+}
+
+template const std::string& NameInStack(const pb::Secret&);
+template const std::string& NameInStack(const pb::Config&);
+template std::vector<pb::Secret> CurrentVersions(const std::vector<pb::Secret>&);
+template std::vector<pb::Config> CurrentVersions(const std::vector<pb::Config>&);
+template std::vector<VersionWrite<pb::Secret>> WritesToDeploy(const std::vector<pb::Secret>&,
+                                                              const pb::SecretSpec&, WallTime);
+template std::vector<VersionWrite<pb::Config>> WritesToDeploy(const std::vector<pb::Config>&,
+                                                              const pb::ConfigSpec&, WallTime);
 
 }  // namespace swarm::services

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "component/nodes.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
+#include "constraint/nodes.h"
 #include "swarm/placement.h"
 
 namespace swarm::services {
@@ -41,7 +41,7 @@ NodeList WithExecutor(NodeList nodes, const ExecutorNeed& need) {
 
 NodeList WithDriver(NodeList nodes, const std::string& driver) {
   std::erase_if(nodes, [&driver](const pb::Node* node) {
-    return node->description().has_engine() && !component::HasPlugin(*node, "Network", driver);
+    return node->description().has_engine() && !constraint::HasPlugin(*node, "Network", driver);
   });
   return nodes;
 }

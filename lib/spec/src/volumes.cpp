@@ -3,6 +3,7 @@
 #include <charconv>
 #include <string>
 
+#include "base/cluster_name.h"
 #include "consensus/timing_label.h"
 
 namespace swarm::generation {
@@ -12,7 +13,7 @@ constexpr int kFirstEngineWithVolumes = 23;
 
 // Whether every manager is a swarmd, as they have found out among themselves.
 bool OnlySwarmdManages(const Reader& reader) {
-  const auto clusters = reader.Find<pb::Cluster>(By::Name("default"));
+  const auto clusters = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!clusters.ok() || clusters->empty()) return false;
   const auto& labels = clusters->front()->spec().annotations().labels();
   const auto label = labels.find(std::string(consensus::kTimingLabel));

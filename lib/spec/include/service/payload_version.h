@@ -1,14 +1,51 @@
 // Secrets and configs never change their content. A stack whose files have other content gets new
-// ones beside the old.
+// objects beside the old ones. These are versions of one name, and the one that was deployed last
+// is current. swarmctl and Docker's API follow the same rule, so either can follow the other.
+// `Object` is pb::Secret or pb::Config.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "swarm/runtime.h"
+#include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::services {
+
+template <class Object>
+using SpecOf = std::decay_t<decltype(std::declval<Object>().spec())>;
 
 // The name of the object with this content, where `name` is taken by one with other content. The
 // same content leads to the same name.
 std::string NameOfVersion(std::string_view name, std::string_view content);
+
+// The name that the stack gives the object.
+template <class Object>
+const std::string& NameInStack(const Object& object);
+
+// The current version of each name, renamed to that name.
+template <class Object>
+std::vector<Object> CurrentVersions(const std::vector<Object>& all);
+
+template <class Object>
+struct VersionWrite {
+  const Object* existing = nullptr;  // the object to update; null if one is to be created
+  SpecOf<Object> spec;
+};
+
+// The writes that make `wanted` the current version of its name. Try them in order until one ends
+// with another result than InvalidArgument: managers hide the content of secrets, so only a refused
+// update shows that it differs. `all` may have objects of other names; the result points into it.
+template <class Object>
+std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
+                                                 const SpecOf<Object>& wanted, WallTime now);
+
+// The IDs of the secrets and configs that the services use, or would use after a rollback.
+std::set<std::string> PayloadsInUse(
+    const google::protobuf::RepeatedPtrField<docker::swarmkit::v1::Service>& services);
 
 }  // namespace swarm::services

@@ -1,0 +1,77 @@
+#include "service/payload_version.h"
+
+#include <gmock/gmock.h>
+
+namespace swarm::services {
+namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+
+class PayloadVersionTest : public testing::Test {
+ protected:
+  // Tries the writes as a manager would, which refuses an update that changes the content.
+  void Deploy(const std::string& content, int year) {
+    pb::SecretSpec wanted;
+    wanted.mutable_annotations()->set_name("key");
+    wanted.set_data(content);
+    const WallTime now(std::chrono::years(year - 1970));
+    for (const auto& [existing, spec] : WritesToDeploy(all_, wanted, now)) {
+      if (existing != nullptr && existing->spec().data() != content) continue;
+      pb::Secret& target = existing ? all_[existing - all_.data()] : all_.emplace_back();
+      *target.mutable_spec() = spec;
+      return;
+    }
+    FAIL() << "every write was refused";
+  }
+  std::string Current() const {
+    std::string out;
+    for (const pb::Secret& secret : CurrentVersions(all_)) {
+      out += secret.spec().annotations().name() + "=" + secret.spec().data();
+    }
+    return out;
+  }
+
+  std::vector<pb::Secret> all_;
+};
+
+TEST_F(PayloadVersionTest, NamesStayAsReleased) {
+  EXPECT_EQ(NameOfVersion("k", "abc"), "k-ba7816bf8f");
+}
+
+TEST_F(PayloadVersionTest, OneVersionHasNoLabels) {
+  Deploy("a", 2020);
+  Deploy("a", 2021);
+  ASSERT_EQ(all_.size(), 1U);
+  EXPECT_EQ(all_[0].spec().annotations().name(), "key");
+  EXPECT_TRUE(all_[0].spec().annotations().labels().empty());
+}
+
+TEST_F(PayloadVersionTest, TheLastDeploymentIsCurrentWhateverTheClocksSay) {
+  int year = 2030;
+  for (const char* content : {"a", "b", "c", "a", "b", "b", "a", "a"}) {
+    Deploy(content, --year);
+    EXPECT_EQ(Current(), std::string("key=") + content);
+  }
+  EXPECT_EQ(all_.size(), 3U);
+}
+
+TEST_F(PayloadVersionTest, TheSameDeploymentChangesNothing) {
+  Deploy("a", 2020);
+  Deploy("b", 2021);
+  const std::string before = all_[1].DebugString();
+  Deploy("b", 2022);
+  EXPECT_EQ(all_[1].DebugString(), before);
+}
+
+// An earlier swarmctl gave its versions no labels.
+TEST_F(PayloadVersionTest, AVersionWithoutLabelsIsTakenOver) {
+  Deploy("a", 2020);
+  Deploy("b", 2021);
+  all_[1].mutable_spec()->mutable_annotations()->clear_labels();
+  Deploy("b", 2022);
+  EXPECT_EQ(all_.size(), 2U);
+  EXPECT_EQ(Current(), "key=b");
+}
+
+}  // namespace
+}  // namespace swarm::services
