@@ -1,6 +1,6 @@
 # What tests of real processes share.
 add_library(swarm_test_support STATIC
-  src/certificates.cpp src/cluster.cpp src/cut_network.cpp src/guardian.cpp src/process.cpp)
+  src/certificates.cpp src/cut_network.cpp src/guardian.cpp src/ports.cpp src/process.cpp)
 target_include_directories(swarm_test_support PUBLIC include)
 target_link_libraries(swarm_test_support PUBLIC swarm::core PRIVATE GTest::gtest swarm_warnings)
 swarm_add_test(support_test LABEL unit SOURCES tests/support_test.cpp LINK swarm_test_support)
@@ -9,6 +9,16 @@ swarm_add_test(support_test LABEL unit SOURCES tests/support_test.cpp LINK swarm
 add_library(swarm_test_engine STATIC src/docker_engine.cpp)
 target_link_libraries(swarm_test_engine
   PUBLIC swarm_test_support swarm_engine_client PRIVATE swarm_core_internal swarm_warnings)
+
+# Real nodes and engines as the members of one cluster.
+add_library(swarm_test_cluster STATIC
+  src/member.cpp src/queries.cpp src/task_containers.cpp src/test_cluster.cpp)
+target_link_libraries(swarm_test_cluster PUBLIC swarm_test_engine PRIVATE GTest::gtest swarm_warnings)
+
+# A real manager for whose cluster a test makes certificates.
+add_library(swarm_test_minted STATIC src/minted.cpp)
+target_link_libraries(swarm_test_minted
+  PUBLIC swarm_test_cluster swarm_pki swarm_core_internal swarm::api PRIVATE swarm_warnings)
 
 # A unit of a manager in memory.
 add_library(swarm_test_manager INTERFACE)

@@ -9,7 +9,8 @@
 #include <filesystem>
 #include <set>
 
-#include "support/cluster.h"
+#include "support/ports.h"
+#include "support/process.h"
 
 namespace swarm::test {
 namespace {

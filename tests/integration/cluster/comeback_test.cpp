@@ -1,0 +1,201 @@
+// A cluster comes back: after a power cut, for good without its first manager, on other addresses,
+// after longer than certificates live, and with settings left in place that were for one start.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <sstream>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+
+class ComebackTest : public testing::Test {
+ protected:
+  // m1 ..., all reachable, and a service that is to be there afterwards.
+  bool Managers(int count) {
+    for (int i = 1; i <= count; ++i) {
+      if (!group_.StartNode("m" + std::to_string(i))) return false;
+    }
+    for (int i = 2; i <= count; ++i) {
+      if (!ManagerIs(group_["m1"], "m" + std::to_string(i), "REACHABLE")) return false;
+    }
+    return Create("m1", "kept");
+  }
+  bool Create(const std::string& through, const std::string& name) {
+    return Eventually(
+        [&] {
+          return group_[through]
+                     .Ctl(
+                         {"service", "create", "--name", name, "--image", "any", "--replicas", "0"})
+                     .code == 0;
+        },
+        60s);
+  }
+  bool Has(const std::string& through, const std::string& service) {
+    return Eventually([&] {
+      return group_[through].Ctl({"service", "ls"}).out.find(service) != std::string::npos;
+    });
+  }
+  // Whether a node of this name is ready; there may be an old one besides.
+  bool IsReady(const std::string& through, const std::string& name) {
+    return Eventually(
+        [&] {
+          std::istringstream lines(group_[through].Ctl({"node", "ls"}).out);
+          for (std::string line; std::getline(lines, line);) {
+            if (line.find(" " + name + " ") != std::string::npos &&
+                line.find(" READY") != std::string::npos) {
+              return true;
+            }
+          }
+          return false;
+        },
+        60s);
+  }
+  // Files of a node's state folder.
+  void Remove(const std::string& name, const std::vector<std::string>& files) {
+    for (const std::string& file : files) {
+      std::filesystem::remove_all(group_[name].state() + "/" + file);
+    }
+  }
+  // From now on it lives so many days later.
+  void Shift(const std::string& name, int days) {
+    group_[name].RunThrough({"env", "LD_PRELOAD=" + BuildDirectory() + "/tests/libshifted_clock.so",
+                             "SWARM_TEST_CLOCK_SHIFT=" + std::to_string(days * 86400)});
+  }
+
+  TestCluster group_{{.executor = "{use: sim, default: true}", .ctl_timeout = "20s"}, AtEnd::kKill};
+};
+
+TEST_F(ComebackTest, APowerCutAndTheManagerThatAllJoinedThroughIsGone) {
+  ASSERT_TRUE(Managers(3)) << group_.Logs();
+  ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
+  ASSERT_TRUE(IsReady("m1", "w1"));
+  for (const char* name : {"m1", "m2", "m3", "w1"}) group_[name].Kill();
+  ASSERT_TRUE(group_.StartAsEntered({"m2", "m3", "w1"})) << group_.Logs();
+  EXPECT_TRUE(Has("m2", "kept"));
+  EXPECT_TRUE(IsReady("m3", "w1")) << group_.Logs();
+}
+
+TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
+  ASSERT_TRUE(Managers(2)) << group_.Logs();
+  group_["m2"].Kill();
+  group_["m1"].Kill();
+  const std::vector<std::string> force = {"--force-new-cluster"};
+  ASSERT_TRUE(group_["m1"].Start(force)) << group_["m1"].log();
+  ASSERT_TRUE(Has("m1", "kept"));
+  EXPECT_EQ(NodeColumn(group_["m1"], "m2", "ManagerStatus"), "UNKNOWN")
+      << "wanted as one, and no member";
+  for (const char* name : {"m3", "m4"}) {
+    ASSERT_TRUE(group_.StartNode(name)) << group_.Logs();
+    ASSERT_TRUE(ManagerIs(group_["m1"], name, "REACHABLE")) << group_.Logs();
+  }
+  ASSERT_TRUE(group_["m1"].Stop());
+  ASSERT_TRUE(Create("m3", "precious")) << group_.Logs();
+  ASSERT_TRUE(group_["m1"].Start(force)) << group_["m1"].log();
+  EXPECT_THAT(group_["m1"].log(), HasSubstr("carried out by an earlier start and is ignored"));
+  EXPECT_TRUE(Has("m1", "precious"));
+  EXPECT_TRUE(ManagerIs(group_["m4"], "m1", "REACHABLE")) << group_.Logs();
+}
+
+TEST_F(ComebackTest, AManagerOnAnotherPortIsFoundThere) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  // Alone, and before others join.
+  ASSERT_TRUE(group_["m1"].Stop());
+  group_["m1"].ListenOn(FreeAddress());
+  ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
+  ASSERT_TRUE(group_.StartNode("m2")) << group_.Logs();
+  ASSERT_TRUE(group_.StartNode("m3")) << group_.Logs();
+  ASSERT_TRUE(ManagerIs(group_["m1"], "m3", "REACHABLE")) << group_.Logs();
+  ASSERT_TRUE(group_["m2"].Stop());
+  group_["m2"].ListenOn(FreeAddress());
+  ASSERT_TRUE(group_["m2"].Start()) << group_.Logs();
+  EXPECT_TRUE(ManagerIs(group_["m1"], "m2", "REACHABLE")) << group_.Logs();
+  EXPECT_TRUE(Has("m2", "kept"));
+  // It counts: the group does without the one that has never moved.
+  group_["m3"].Kill();
+  EXPECT_TRUE(Create("m2", "later")) << group_.Logs();
+}
+
+TEST_F(ComebackTest, AfterAnOutageLongerThanCertificatesLive) {
+  ASSERT_TRUE(Managers(3)) << group_.Logs();
+  ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
+  for (const char* name : {"m1", "m2", "m3", "w1"}) {
+    group_[name].Kill();
+    Shift(name, 100);
+  }
+  ASSERT_TRUE(group_.StartAsEntered({"m1", "m2", "m3"})) << group_.Logs();
+  EXPECT_TRUE(Has("m1", "kept"));
+  for (const char* name : {"m1", "m2", "m3"}) EXPECT_TRUE(IsReady("m1", name)) << group_.Logs();
+  // The worker has a token in its configuration still.
+  ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
+  EXPECT_TRUE(IsReady("m1", "w1")) << group_.Logs();
+}
+
+// What the errors say, done to the letter.
+TEST_F(ComebackTest, AStateFolderOfAnotherSwarmJoinsAsItIsToldTo) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  TestCluster other({.executor = "{use: sim, default: true}", .ctl_timeout = "20s"}, AtEnd::kKill);
+  ASSERT_TRUE(other.StartNode("stray")) << other.Logs();
+  const std::vector<std::string> join = {"--join-addr", group_["m1"].address(), "--join-token",
+                                         JoinToken(group_["m1"], "manager")};
+  // With all of its own it goes on as it was, and says so.
+  ASSERT_TRUE(other["stray"].Stop());
+  ASSERT_TRUE(other["stray"].Start(join)) << other.Logs();
+  EXPECT_THAT(other["stray"].log(), HasSubstr("the join address is not used to join"));
+  ASSERT_TRUE(other["stray"].Stop());
+  const std::string state = other["stray"].state();
+  std::filesystem::remove_all(state + "/certificates");
+  EXPECT_FALSE(other["stray"].Start(join));
+  other["stray"].process().Wait();
+  EXPECT_THAT(other["stray"].log(),
+              HasSubstr("remove both " + state + "/certificates and " + state + "/raft"));
+  EXPECT_TRUE(Has("m1", "kept")) << "whoever cannot open its log does not get into the group";
+  std::filesystem::remove_all(state + "/raft");
+  ASSERT_TRUE(other["stray"].Start(join)) << other.Logs();
+  EXPECT_TRUE(ManagerIs(group_["m1"], "stray", "REACHABLE")) << other.Logs();
+}
+
+// One file less, at a lone manager: everything is there again.
+TEST_F(ComebackTest, WithoutItsRootOrItsCertificate) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  for (const char* file : {"certificates/swarm-root-ca.crt", "certificates/swarm-node.crt"}) {
+    ASSERT_TRUE(group_["m1"].Stop());
+    Remove("m1", {file});
+    ASSERT_TRUE(group_["m1"].Start()) << file << group_["m1"].log();
+    EXPECT_TRUE(Has("m1", "kept")) << file;
+  }
+}
+
+// The list of managers that is left names nobody but itself, whom it must not ask to join.
+TEST_F(ComebackTest, WithoutCertificatesAndLogItBeginsANewCluster) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  ASSERT_TRUE(group_["m1"].Stop());
+  Remove("m1", {"certificates", "raft"});
+  ASSERT_TRUE(std::filesystem::exists(group_["m1"].state() + "/state.json"));
+  ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
+  EXPECT_TRUE(IsReady("m1", "m1")) << group_["m1"].log();
+  EXPECT_THAT(group_["m1"].Ctl({"service", "ls"}).out, testing::Not(HasSubstr("kept")));
+}
+
+TEST_F(ComebackTest, ARemovedWorkerIsToldHowToJoinAgain) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
+  ASSERT_TRUE(IsReady("m1", "w1"));
+  EXPECT_THAT(group_["w1"].Ctl({"node", "ls"}).err, HasSubstr("this node is not a manager"));
+  ASSERT_EQ(group_["m1"].Ctl({"node", "remove", "--force", "w1"}).code, 0);
+  EXPECT_TRUE(Eventually([&] {
+    return group_["w1"].log().find("this node was removed from its cluster") != std::string::npos;
+  })) << group_["w1"].log();
+  EXPECT_THAT(group_["w1"].Ctl({"node", "ls"}).err, HasSubstr("was removed from its cluster"));
+  ASSERT_TRUE(group_["w1"].Stop());
+  Remove("w1", {"certificates", "raft", "state.json"});
+  ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
+  EXPECT_TRUE(IsReady("m1", "w1"));
+}
+
+}  // namespace
+}  // namespace swarm::test

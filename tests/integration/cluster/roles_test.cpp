@@ -1,0 +1,148 @@
+// Managers become workers and workers managers while they run, and nothing they run notices.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <set>
+#include <sstream>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+
+class RolesTest : public testing::Test {
+ protected:
+  void TearDown() override {
+    if (!ender_.empty()) RemoveServices(group_[ender_]);
+  }
+
+  bool ThreeManagers() {
+    for (const char* name : {"m1", "m2", "m3"}) {
+      if (!group_.StartNode(name)) return false;
+    }
+    ender_ = "m1";
+    return ManagerIs(group_["m1"], "m2", "REACHABLE") && ManagerIs(group_["m1"], "m3", "REACHABLE");
+  }
+  // One task on each node that matches; whether so many run.
+  bool Everywhere(const std::string& through, std::size_t count) {
+    const Finished created =
+        group_[through].Ctl({"service", "create", "--name", "job", "--image", "none", "--mode",
+                             "global", "--args", "sleep,100000"});
+    EXPECT_EQ(created.code, 0) << created.err;
+    return Run(through, count);
+  }
+  bool Run(const std::string& through, std::size_t count) {
+    return Eventually([&] { return group_[through].TasksIn("RUNNING") == static_cast<int>(count); },
+                      60s);
+  }
+  // Also those that have ended: a task that was replaced would show.
+  std::set<std::string> Tasks(const std::string& through) {
+    std::istringstream ids(group_[through].Ctl({"task", "ls", "--all", "-q"}).out);
+    std::set<std::string> all;
+    for (std::string id; ids >> id;) all.insert(id);
+    return all;
+  }
+  std::string KeyFile(const std::string& name) {
+    return ReadText(group_[name].state() + "/certificates/swarm-node.key");
+  }
+  bool HasLog(const std::string& name) {
+    return std::filesystem::exists(group_[name].state() + "/raft");
+  }
+  // It works on as a worker, and has forgotten that it was a manager.
+  void ExpectWorker(const std::string& through, const std::string& name) {
+    EXPECT_TRUE(ManagerIs(group_[through], name, "")) << group_.Logs();
+    EXPECT_TRUE(Eventually([&] { return !HasLog(name); }, 60s)) << group_[name].log();
+    EXPECT_TRUE(Eventually([&] { return KeyFile(name).find("raft-dek") == std::string::npos; }));
+    EXPECT_TRUE(
+        Eventually([&] { return NodeColumn(group_[through], name, "Status") == "READY"; }, 60s))
+        << group_[name].log();
+    EXPECT_NE(group_[name].Ctl({"node", "ls"}).code, 0) << "no control API on a worker";
+  }
+  void ExpectManager(const std::string& through, const std::string& name) {
+    EXPECT_TRUE(ManagerIs(group_[through], name, "REACHABLE")) << group_.Logs();
+    EXPECT_TRUE(
+        Eventually([&] { return NodeColumn(group_[through], name, "Status") == "READY"; }, 60s));
+    EXPECT_TRUE(Eventually(
+        [&] {
+          return group_[name].Ctl({"node", "ls"}).code == 0;
+        },
+        60s))
+        << group_[name].log();
+  }
+
+  TestCluster group_{{.ctl_timeout = "20s"}, AtEnd::kKill};
+  std::string ender_;  // who removes the services at the end
+};
+
+// Pinned by SwarmKit: any manager can be demoted and promoted again, the leader too.
+TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
+  ASSERT_TRUE(ThreeManagers()) << group_.Logs();
+  ASSERT_TRUE(Everywhere("m1", 3)) << group_.Logs();
+  const auto tasks = Tasks("m1");
+
+  ASSERT_EQ(LeaderSeen(group_["m1"]).host, "m1");
+  ASSERT_EQ(group_["m1"].Ctl({"node", "demote", "m2"}).code, 0);
+  ExpectWorker("m1", "m2");
+  ASSERT_EQ(group_["m1"].Ctl({"node", "promote", "m2"}).code, 0);
+  ExpectManager("m1", "m2");
+  // It may not have had a worker's certificate yet. It does not wait for one that never comes.
+  EXPECT_THAT(group_["m2"].log(), testing::Not(HasSubstr("no worker's certificate has come")));
+
+  // The leader hands over, and the one that leads then finishes it.
+  const Finished demoted = group_["m1"].Ctl({"node", "demote", "m1"});
+  ASSERT_EQ(demoted.code, 0) << demoted.err;
+  ender_ = "m2";
+  ExpectWorker("m2", "m1");
+  EXPECT_THAT(LeaderSeen(group_["m2"]).host, testing::AnyOf("m2", "m3"));
+  EXPECT_THAT(group_[LeaderSeen(group_["m2"]).host].log(),
+              HasSubstr("taking a manager out of the group"));
+  ASSERT_EQ(group_["m3"].Ctl({"node", "promote", "m1"}).code, 0);
+  ExpectManager("m2", "m1");
+
+  EXPECT_EQ(Tasks("m2"), tasks) << "no task was replaced";
+  EXPECT_TRUE(Run("m2", 3));
+
+  // It is a member like any other: it takes part after a restart, and when another one is gone.
+  ASSERT_TRUE(group_["m1"].Stop()) << group_["m1"].log();
+  ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
+  ExpectManager("m2", "m1");
+  group_["m3"].Kill();
+  const Finished created = group_["m1"].Ctl(
+      {"service", "create", "--name", "late", "--image", "none", "--replicas", "0"});
+  EXPECT_EQ(created.code, 0) << created.err << group_.Logs();
+  ASSERT_TRUE(group_["m3"].Start()) << group_["m3"].log();
+  ExpectManager("m2", "m3");
+}
+
+TEST_F(RolesTest, AWorkerBecomesAManagerWhileItsTasksRunOn) {
+  // Agents are not told of the new manager: m1 has to know by itself to whom it goes over.
+  group_.defaults().plugins.emplace_back("dispatcher: {use: dispatcher, manager_poll: 1h}");
+  ASSERT_TRUE(group_.StartNode("m1")) << group_.Logs();
+  ender_ = "m1";
+  ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
+  ASSERT_TRUE(Eventually([&] { return NodeColumn(group_["m1"], "w1", "Status") == "READY"; }, 60s));
+  ASSERT_TRUE(Everywhere("m1", 2)) << group_.Logs();
+  const auto tasks = Tasks("m1");
+  EXPECT_FALSE(HasLog("w1"));
+  ASSERT_EQ(group_["m1"].Ctl({"node", "promote", "w1"}).code, 0);
+  ExpectManager("m1", "w1");
+  EXPECT_TRUE(HasLog("w1"));
+  EXPECT_EQ(group_["w1"].Ctl({"service", "ls"}).out, group_["m1"].Ctl({"service", "ls"}).out);
+  EXPECT_EQ(Tasks("w1"), tasks);
+  EXPECT_TRUE(Run("w1", 2));
+  // It can be left alone with the cluster.
+  ASSERT_EQ(group_["w1"].Ctl({"node", "demote", "m1"}).code, 0);
+  ender_ = "w1";
+  ExpectWorker("w1", "m1");
+  EXPECT_TRUE(ManagerIs(group_["w1"], "w1", "REACHABLE *"));
+  EXPECT_EQ(Tasks("w1"), tasks);
+  const Finished last = group_["w1"].Ctl({"node", "demote", "w1"});
+  EXPECT_NE(last.code, 0);
+  EXPECT_THAT(last.err, HasSubstr("attempting to demote the last manager of the swarm"));
+}
+
+}  // namespace
+}  // namespace swarm::test

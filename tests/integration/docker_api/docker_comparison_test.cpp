@@ -1,0 +1,298 @@
+// The same commands of the stock docker client against our manager and against a Docker Engine's
+// swarm: people and scripts must see the same.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <regex>
+
+#include "support/docker_engine.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using Json = nlohmann::json;
+
+const Words kReplicas = {"service", "ls", "--format", "{{.Name}} {{.Replicas}}"};
+
+// What differs between any two clusters.
+std::string Alike(std::string text) {
+  static const std::vector<std::pair<std::regex, std::string>> kOwn = {
+      {std::regex("SWMTKN-1-[a-z0-9]+-[a-z0-9]+"), "TOKEN"},
+      {std::regex("SWMKEY-1-[A-Za-z0-9+/]+"), "KEY"},
+      {std::regex("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"), "CERTIFICATE"},
+      // An id may have no digit. So a short one is known by its place, the first column.
+      {std::regex("\\b[a-z0-9]{25}\\b"), "ID"},
+      {std::regex("\n[a-z0-9]{12}(?=[ \n])"), "\nID"},
+      {std::regex(
+           "\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:\\d\\d:\\d\\d[.0-9]*( ?Z| \\+0000 UTC| \\+0000 utc)?"),
+       "TIME"},
+      {std::regex("([Ll]ess than a second|About a minute|\\d+ seconds?|\\d+ minutes?) ago"), "AGO"},
+      {std::regex("\\d+\\.\\d+\\.\\d+\\.\\d+:\\d+"), "ADDRESS"},
+      {std::regex("\\b10\\.0\\.0\\.\\d+/24"), "VIRTUAL IP"},
+      // Docker's managers show how they talk to each other, and one release writes it large.
+      {std::regex("rpc error: code = [A-Za-z]+ desc = "), ""},
+      {std::regex("Invalid filter"), "invalid filter"},
+      {std::regex(" {2,}"), "  "},
+      {std::regex(" +\n"), "\n"},
+  };
+  for (const auto& [from, to] : kOwn) text = std::regex_replace(text, from, to);
+  return text;
+}
+
+Json Alike(const Json& json) {
+  if (json.is_string()) return Alike(json.get<std::string>());
+  if (!json.is_structured()) return json;
+  Json out = json;
+  if (out.is_object()) out.erase("EnableIPv4");  // newer engines only
+  for (auto& [key, value] : out.items()) {
+    value = key == "Index" ? Json(0) : Alike(value);
+    // The client changes it in any order.
+    if (key == "Env") std::sort(value.begin(), value.end());
+  }
+  return out;
+}
+
+TEST(AlikeTest, IdsWithoutDigitsAreIdsToo) {
+  EXPECT_EQ(Alike(std::string("network wrbynpfttjlrxzkowhlgzzdng is in use")),
+            "network ID is in use");
+  EXPECT_EQ(Alike(std::string("exit 0\nwrbynpfttjlr\n123456789012\nwrbynpfttjl7   architecture\n")),
+            "exit 0\nID\nID\nID  architecture\n");
+}
+
+class DockerComparisonTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
+    ASSERT_TRUE(engine_.Start()) << engine_.log();
+    const Finished begun = engine_.Docker({"swarm", "init", "--advertise-addr", engine_.ip()});
+    ASSERT_EQ(begun.code, 0) << begun.err;
+    ASSERT_TRUE(manager_.StartWithConfig(
+        "plugins:\n  path: [" + BuildDirectory() +
+        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
+        << manager_.log();
+    ours_ = "unix://" + manager_.docker_socket();
+    their_name_ = Line(engine_.Docker({"info", "--format", "{{.Name}}"}));
+    our_name_ = Line(engine_.DockerAt(ours_, {"info", "--format", "{{.Name}}"}));
+  }
+  static std::string Line(const Finished& done) { return done.out.substr(0, done.out.find('\n')); }
+
+  static std::string Seen(const Finished& done, const std::string& node) {
+    const std::string text =
+        "exit " + std::to_string(done.code) + "\n" + done.out + "---\n" + done.err;
+    return Alike(std::regex_replace(text, std::regex("\\b" + node + "\\b"), "NODE"));
+  }
+
+  // Both say the same, and end the same way.
+  void Same(const Words& command) {
+    const Finished theirs = engine_.Docker(command);
+    const Finished ours = engine_.DockerAt(ours_, command);
+    const std::string right = Seen(theirs, their_name_);
+    const std::string left = Seen(ours, our_name_);
+    // Errors may say more.
+    if (theirs.code != 0 && left.starts_with(right.substr(0, right.find_last_not_of('\n') + 1)))
+      return;
+    EXPECT_EQ(left, right) << testing::PrintToString(command);
+  }
+  // Both print the same JSON, whatever the order of its fields.
+  void SameJson(const Words& command) {
+    const Finished theirs = engine_.Docker(command);
+    const Finished ours = engine_.DockerAt(ours_, command);
+    const Json left = Alike(Json::parse(ours.out, nullptr, false));
+    const Json right = Alike(Json::parse(theirs.out, nullptr, false));
+    EXPECT_EQ(Json::diff(left, right), Json::array())
+        << testing::PrintToString(command) << "\nours:   " << left << "\ntheirs: " << right
+        << ours.err << theirs.err;
+  }
+  // Until both say what contains this.
+  void Await(const Words& command, const std::string& text) {
+    const auto both_say = [&] {
+      return engine_.Docker(command).out.find(text) != std::string::npos &&
+             engine_.DockerAt(ours_, command).out.find(text) != std::string::npos;
+    };
+    // The engine's update of three tasks takes 20 seconds even on an idle machine.
+    ASSERT_TRUE(Eventually(both_say, 180s))
+        << testing::PrintToString(command) << engine_.Docker(command).out
+        << engine_.DockerAt(ours_, command).out;
+  }
+
+  DockerEngine engine_;
+  TestNode manager_;
+  std::string ours_;
+  std::string our_name_;
+  std::string their_name_;
+};
+
+TEST_F(DockerComparisonTest, Services) {
+  const Words create = {"service", "create", "--quiet", "--detach", "--no-resolve-image"};
+  const auto with = [&create](Words more) {
+    more.insert(more.begin(), create.begin(), create.end());
+    return more;
+  };
+  Same(with({"--name",         "web",
+             "--replicas",     "2",
+             "--env",          "A=1",
+             "--label",        "x=y",
+             "--limit-memory", "64M",
+             "--reserve-cpu",  "0.1",
+             "--constraint",   "node.role==manager",
+             "--mount",        "type=volume,source=data,target=/data",
+             "--publish",      "8080:80",
+             "busybox:latest", "serve"}));
+  Same(with({"--name", "web", "busybox:latest", "serve"}));
+  Same(with({"--name", "all", "--mode", "global", "busybox:latest", "serve"}));
+  Same(with({"--name", "once", "--container-label", "sim.run=50ms", "--mode", "replicated-job",
+             "--replicas", "2", "busybox:latest", "true"}));
+  Same(with({"--name", "b@d", "busybox:latest"}));
+  Same(with({"--name", "none", "--network", "nowhere", "busybox:latest"}));
+  Same(with({"--name", "none", "--secret", "nothing", "busybox:latest"}));
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 2/2\n"));
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "(2/2 completed)"));
+  Same({"service", "ls"});
+  Same({"service", "ls", "--filter", "name=w", "--format", "{{.Name}} {{.Mode}} {{.Replicas}}"});
+  Same({"service", "ls", "--filter", "mode=global", "-q"});
+  Same({"service", "ls", "--filter", "color=red"});
+  Same({"service", "ps", "web"});
+  Same({"service", "ps", "nothing"});
+  for (const char* name : {"web", "all", "once"}) {
+    SameJson({"service", "inspect", name});
+    Same({"service", "inspect", "--pretty", name});
+  }
+  Same({"service", "inspect", "nothing"});
+  Same({"service", "scale", "--detach", "web=3"});
+  Same({"service", "scale", "--detach", "all=3"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 3/3\n"));
+  Same({"service", "update", "--quiet", "--detach", "--env-add", "B=2", "--label-rm", "x", "web"});
+  ASSERT_NO_FATAL_FAILURE(
+      Await({"service", "inspect", "--format", "{{.UpdateStatus.State}}", "web"}, "completed"));
+  SameJson({"service", "inspect", "web"});
+  Same({"service", "rollback", "--quiet", "--detach", "web"});
+  Same({"service", "update", "--quiet", "--detach", "nothing"});
+  Same({"service", "logs", "nothing"});
+  Same({"service", "rm", "web", "all", "once", "nothing"});
+  Same({"service", "ls"});
+}
+
+TEST_F(DockerComparisonTest, SecretsConfigsAndNetworks) {
+  const std::string file = manager_.folder() / "data";
+  WriteText(file, "hunter2");
+  for (const char* kind : {"secret", "config"}) {
+    Same({kind, "create", "--label", "a=b", "one", file});
+    Same({kind, "create", "one", file});
+    Same({kind, "create", "b@d/", file});
+    Same({kind, "ls"});
+    Same({kind, "ls", "--filter", "label=a=b", "--format", "{{.Name}} {{.Labels}}"});
+    SameJson({kind, "inspect", "one"});
+    Same({kind, "inspect", "--pretty", "one"});
+    Same({kind, "inspect", "two"});
+  }
+  Same({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
+        "--secret", "one", "--config", "source=one,target=/etc/one,mode=0400", "busybox:latest",
+        "serve"});
+  SameJson({"service", "inspect", "web"});
+  for (const char* kind : {"secret", "config"}) Same({kind, "rm", "one"});
+  Same({"service", "rm", "web"});
+  for (const char* kind : {"secret", "config"}) Same({kind, "rm", "one", "two"});
+
+  Same({"network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "--label", "a=b",
+        "back"});
+  Same({"network", "create", "--driver", "overlay", "back"});
+  SameJson({"network", "inspect", "back"});
+  Same({"network", "ls", "--filter", "driver=overlay", "--filter", "name=back"});
+  Same({"network", "inspect", "nothing"});
+  Same({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
+        "--network", "back", "busybox:latest", "serve"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 1/1\n"));
+  SameJson({"service", "inspect", "web"});
+  Same({"network", "rm", "back"});
+  Same({"service", "rm", "web"});
+}
+
+TEST_F(DockerComparisonTest, NodesAndTheCluster) {
+  Same({"node", "ls", "--format",
+        "{{.Hostname}} {{.Status}} {{.Availability}} {{.ManagerStatus}} {{.TLSStatus}}"});
+  Same({"node", "update", "--label-add", "a=b", "--availability", "pause", "self"});
+  const auto node = [this](const Words& before, const Words& after) {
+    const auto line = [&](const std::string& name) {
+      Words out = before;
+      out.push_back(name);
+      out.insert(out.end(), after.begin(), after.end());
+      return out;
+    };
+    EXPECT_EQ(Seen(engine_.DockerAt(ours_, line(our_name_)), our_name_),
+              Seen(engine_.Docker(line(their_name_)), their_name_))
+        << testing::PrintToString(before);
+  };
+  node({"node", "update", "--label-add", "a=b", "--availability", "pause"}, {});
+  node({"node", "inspect", "--format", "{{.Spec}} {{.Status.State}} {{.ManagerStatus.Leader}}"},
+       {});
+  node({"node", "promote"}, {});
+  node({"node", "demote"}, {});
+  node({"node", "rm"}, {});
+  Same({"node", "ps", "self"});
+  Same({"node", "inspect", "nothing"});
+  Same({"swarm", "join-token", "worker"});
+  Same({"swarm", "join-token", "-q", "manager"});
+  Same({"swarm", "join-token", "--rotate", "-q", "worker"});
+  Same({"swarm", "unlock-key"});
+  Same({"swarm", "update", "--task-history-limit", "3"});
+  Same({"swarm", "update", "--autolock"});
+  Same({"swarm", "unlock-key", "-q"});
+  Same({"swarm", "ca"});
+  Same({"swarm", "init"});
+  Same({"swarm", "unlock"});
+  Same(
+      {"info", "--format",
+       "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.Nodes}} {{.Swarm.Managers}} "
+       "{{json .Swarm.Cluster.Spec.Orchestration}} {{json .Swarm.Cluster.Spec.EncryptionConfig}}"});
+}
+
+TEST_F(DockerComparisonTest, StacksAndEvents) {
+  const auto at = [](std::chrono::system_clock::time_point time) {
+    return std::to_string(std::chrono::system_clock::to_time_t(time));
+  };
+  const std::string begin = at(std::chrono::system_clock::now());
+  const std::string file = manager_.folder() / "compose.yaml";
+  // One of each kind: the client takes several in any order.
+  WriteText(file,
+            "version: '3.8'\n"
+            "services:\n"
+            "  web:\n"
+            "    image: busybox:latest\n"
+            "    command: serve\n"
+            "    deploy: {replicas: 2}\n"
+            "    configs: [settings]\n"
+            "configs: {settings: {file: " +
+                file + "}}\n");
+  Same({"stack", "deploy", "--resolve-image", "never", "-c", file, "shop"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 2/2\n"));
+  Same({"stack", "ls", "--format", "{{.Name}} {{.Services}}"});
+  Same({"stack", "services", "--format", "{{.Name}} {{.Mode}} {{.Replicas}} {{.Image}}", "shop"});
+  Same({"stack", "services", "nothing"});
+  Same({"stack", "ps", "--format", "{{.Name}} {{.Image}} {{.DesiredState}} {{.Error}}", "shop"});
+  Same({"stack", "ps", "nothing"});
+  SameJson({"service", "inspect", "shop_web"});
+  Same({"service", "scale", "--detach", "shop_web=3"});
+  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 3/3\n"));
+  Same({"stack", "rm", "shop"});
+  Same({"stack", "rm", "nothing"});
+  Same({"stack", "ls"});
+  // Of the past, and to its end. Without tasks, of which Docker's managers do not tell.
+  const std::string end = at(std::chrono::system_clock::now() + std::chrono::seconds(1));
+  const Words events = {"events", "--since", begin, "--until", end, "--filter", "scope=swarm"};
+  for (const char* type : {"service", "secret", "config"}) {
+    Words command = events;
+    for (const char* word :
+         {"--filter", type, "--format", "{{.Type}} {{.Action}} {{json .Actor}}"}) {
+      command.push_back(word == type ? "type=" + std::string(type) : word);
+    }
+    Same(command);
+  }
+  Same({"events", "--since", "yesterday"});
+}
+
+}  // namespace
+}  // namespace swarm::test

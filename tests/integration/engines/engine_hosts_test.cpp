@@ -1,0 +1,165 @@
+// Engines that workers host: they go from one host to another, and their tasks notice nothing.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+
+#include <array>
+#include <filesystem>
+#include <set>
+
+#include "support/certificates.h"
+#include "support/docker_engine.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+class EngineHostsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
+    ASSERT_TRUE(MakeCertificates(files_.path(), engine_.ip()));
+    ASSERT_TRUE(engine_.Start({"--host", "tcp://0.0.0.0:2376", "--tlsverify", "--tlscacert",
+                               files_ / "ca.pem", "--tlscert", files_ / "server.pem", "--tlskey",
+                               files_ / "server-key.pem"}))
+        << engine_.log();
+    manager_.ListenOn(address_);
+    // Only the manager has what engines want to see.
+    ASSERT_TRUE(Start(manager_, "m1", "",
+                      "tls_ca: " + files_ / "ca.pem" + ", tls_cert: " + files_ / "client.pem" +
+                          ", tls_key: " + files_ / "client-key.pem" + ", docker: {pull: missing}"))
+        << manager_.log();
+    join_ = "join: {address: '" + address_ + "', token: " + JoinToken(manager_, "worker") + "}\n";
+  }
+  void TearDown() override {
+    for (TestNode* node : {&workers_[0], &workers_[1], &manager_}) {
+      if (node->started()) node->process().Signal(SIGKILL);
+    }
+  }
+
+  static bool Start(TestNode& node, const std::string& name, const std::string& join,
+                    const std::string& settings) {
+    return node.StartWithConfig("node: {hostname: " + name + "}\n" + join + "plugins:\n  path: [" +
+                                BuildDirectory() +
+                                "/plugins]\n  executor: [{use: sim}]\n  components:\n"
+                                "  - use: defaults\n  - {use: engine-pool" +
+                                (settings.empty() ? "" : ", " + settings) + "}\n");
+  }
+  bool StartWorker(std::size_t at, const std::string& settings = "") {
+    return Start(workers_[at], Name(at), join_, settings);
+  }
+  static std::string Name(std::size_t at) { return "w" + std::to_string(at + 1); }
+  bool Allow(std::size_t at) {
+    return manager_.Ctl({"node", "update", Name(at), "--label-add", "swarm.engine-host=true"})
+               .code == 0;
+  }
+  std::string tcp() const { return "tcp://" + engine_.ip() + ":2376"; }
+  // The value of a line such as "State : ready".
+  std::string Of(const std::string& title, const std::string& address) {
+    const std::string text = manager_.Ctl({"engine", "inspect", address}).out;
+    const std::size_t row = text.find(title);
+    if (row == text.npos) return "";
+    const std::size_t begin = text.find_first_not_of(" \t:", row + title.size());
+    return text.substr(begin, text.find('\n', begin) - begin);
+  }
+  // Whether it becomes the host, without the engine's node going down meanwhile.
+  bool Hosts(const std::string& name, std::chrono::milliseconds limit = 30s) {
+    const std::string id = NodeField(manager_, name, "ID");
+    const std::string node = Of("Node", tcp());
+    bool down = false;
+    const bool hosts = Eventually(
+        [&] {
+          down = down || NodeField(manager_, node, "State") == "DOWN";
+          return Of("Host", tcp()) == id && Of("State", tcp()) == "ready";
+        },
+        limit);
+    EXPECT_FALSE(down) << "the engine's node was down for a time";
+    return hosts;
+  }
+  std::set<std::string> Containers() {
+    std::set<std::string> out;
+    for (const auto& one : engine_.Containers()) {
+      if (one["State"] == "running") out.insert(one["Id"].get<std::string>());
+    }
+    return out;
+  }
+  std::string Logs() { return manager_.log() + workers_[0].log() + workers_[1].log(); }
+
+  const TemporaryFolder files_;
+  DockerEngine engine_;
+  const std::string address_ = FreeAddress();
+  std::string join_;
+  TestNode manager_;
+  std::array<TestNode, 2> workers_;
+};
+
+TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
+  for (const std::size_t at : {0, 1}) ASSERT_TRUE(StartWorker(at)) << workers_[at].log();
+  ASSERT_EQ(manager_.Ctl({"engine", "add", "--host", "w1", "--host", "w2", tcp()}).code, 0);
+  // Nobody has let them yet.
+  EXPECT_TRUE(Eventually(
+      [this] { return Of("Reason", tcp()).find("swarm.engine-host=true") != std::string::npos; },
+      20s))
+      << manager_.Ctl({"engine", "ls"}).out;
+  ASSERT_TRUE(Allow(0));
+  ASSERT_TRUE(Hosts("w1")) << manager_.Ctl({"engine", "ls"}).out << Logs();
+  ASSERT_TRUE(Allow(1));
+  ASSERT_EQ(
+      manager_
+          .Ctl({"service", "create", "--name", "web", "--image", "busybox:latest", "--replicas",
+                "3", "--constraint", "node.id==" + Of("Node", tcp()), "--args", "serve"})
+          .code,
+      0);
+  ASSERT_TRUE(Eventually([this] { return manager_.TasksIn("RUNNING") == 3; }, 60s)) << Logs();
+  const std::set<std::string> containers = Containers();
+  const std::string tasks = manager_.Ctl({"task", "ls", "-q"}).out;
+  EXPECT_EQ(containers.size(), 3U);
+
+  // One that only seems to be gone lets go when it returns.
+  workers_[0].process().Signal(SIGSTOP);
+  EXPECT_TRUE(Hosts("w2")) << Logs();
+  workers_[0].process().Signal(SIGCONT);
+  EXPECT_TRUE(Eventually([this] {
+    return workers_[0].log().find("another node hosts an engine now") != std::string::npos;
+  })) << workers_[0].log();
+  EXPECT_TRUE(Eventually([this] {
+    return std::filesystem::is_empty(workers_[0].state() + "/engines");
+  })) << "it has kept what it was lent";
+  EXPECT_EQ(Containers(), containers);
+
+  workers_[1].process().Signal(SIGKILL);
+  EXPECT_TRUE(Hosts("w1")) << Logs();
+  // In good order it takes no time.
+  ASSERT_EQ(manager_.Ctl({"engine", "update", "--host", "m1", "--host", "w1", tcp()}).code, 0);
+  workers_[0].process().Signal(SIGTERM);
+  EXPECT_TRUE(Hosts("m1")) << Logs();
+
+  EXPECT_EQ(Containers(), containers);
+  EXPECT_EQ(manager_.Ctl({"task", "ls", "-q"}).out, tasks);
+  ASSERT_EQ(manager_.Ctl({"service", "update", "web", "--replicas", "2"}).code, 0);
+  EXPECT_TRUE(Eventually([this] { return Containers().size() == 2; }, 60s)) << Logs();
+}
+
+TEST_F(EngineHostsTest, AWorkerHostsWhatItsOwnListNames) {
+  const std::string local = engine_.address();
+  ASSERT_TRUE(StartWorker(0, "engines: ['" + local + "']")) << workers_[0].log();
+  ASSERT_TRUE(Allow(0));
+  ASSERT_TRUE(Eventually([&] { return Of("State", local) == "ready"; }, 30s)) << Logs();
+  EXPECT_EQ(Of("Host", local), NodeField(manager_, "w1", "ID"));
+  const std::string node = Of("Node", local);
+  ASSERT_EQ(manager_
+                .Ctl({"service", "create", "--name", "web", "--image", "busybox:latest",
+                      "--constraint", "node.id==" + node, "--args", "serve"})
+                .code,
+            0);
+  ASSERT_TRUE(Eventually([this] { return Containers().size() == 1; }, 60s)) << Logs();
+
+  ASSERT_EQ(manager_.Ctl({"engine", "rm", local}).code, 0);
+  EXPECT_TRUE(Eventually([&] { return NodeField(manager_, node, "State").empty(); })) << Logs();
+  EXPECT_TRUE(Eventually([this] { return engine_.Containers().empty(); })) << Logs();
+}
+
+}  // namespace
+}  // namespace swarm::test

@@ -1,0 +1,292 @@
+// Containers of the executor oci on a real node, and the same services on a Docker Engine.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "image_builder.h"
+#include "storage_server.h"
+#include "support/docker_engine.h"
+#include "support/small_disk.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using images::test::TarEntry;
+using testing::HasSubstr;
+
+// Prints what a process can find out about its surroundings, but for what differs between any two
+// containers and what the executor's README names.
+constexpr const char* kLook = R"sh(#!/bin/sh
+look() {
+  echo "arguments: $*"; echo "pid: $$"; id; pwd; umask; hostname; cat /etc/hostname
+  env | sort
+  grep -E '^(Cap|Seccomp:|NoNewPrivs|Groups)' /proc/self/status
+  cat /proc/self/oom_score_adj; ulimit -n; ulimit -Hn
+  for fd in 0 2; do readlink /proc/$$/fd/$fd | tr -d '0-9'; done
+  ls /dev | grep -vx core | xargs
+  grep -v ' /sys/fs/cgroup' /proc/mounts | sort -u -k2,2 |
+    awk '{ split($4, o, ","); print $2, ($2 ~ "^/proc/" && $3 != "proc" ? "masked" : o[1]) }' |
+    grep -vE '^/(proc/interrupts|sys/devices/virtual/powercap|.swarm/gate|.swarm/pipe) '
+  grep -E ' /(scratch|dev/shm) ' /proc/mounts | cut -d' ' -f2-
+  stat -c '%n %u:%g %a' / /data /data/* /anonymous /scratch /run/secrets/* /settings 2> /dev/null
+  cat /data/file /run/secrets/* /settings 2> /dev/null
+  grep -E 'localhost|db' /etc/hosts | tr '\t' ' '; grep -E '^search' /etc/resolv.conf
+  cd /proc/sys/net; cat core/somaxconn ipv4/ip_unprivileged_port_start ipv4/ping_group_range
+  cd /sys/fs/cgroup
+  cat memory.max pids.max cpu.max memory/memory.limit_in_bytes pids/pids.max cpu/cpu.cfs_quota_us 2> /dev/null
+  for call in 'unshare -U true' 'mount -t tmpfs none /tmp' 'touch /file' 'chown 1 /tmp' 'ping -c1 127.0.0.1'; do
+    $call > /dev/null 2>&1 && echo "may: $call"
+  done
+  echo "default routes: $(ip route | grep -c ^default)"
+  echo END
+}
+look "$@" > /dev/shm/seen; cat /dev/shm/seen
+trap 'exit 0' USR1; sleep 999 & wait
+)sh";
+
+std::string ImageArchive() {
+  const std::vector<TarEntry> base = {
+      {"bin", "", TarEntry::kFolder},
+      {"bin/busybox", ReadText("/bin/busybox")},
+      {"bin/sh", "busybox", TarEntry::kSymbolicLink},
+      {"bin/sleep", "busybox", TarEntry::kSymbolicLink},
+      {"etc", "", TarEntry::kFolder},
+      {"etc/passwd", "root:x:0:0::/root:/bin/sh\nweb:x:33:44::/srv:/bin/sh\n"},
+      {"etc/group", "root:x:0:\nweb:x:44:\nlogs:x:55:web\n"},
+      {"tmp", "", TarEntry::kFolder, 01777}};
+  const std::vector<TarEntry> application = {
+      {"look", kLook},
+      {"data", "", TarEntry::kFolder, 0750, 33, 44},
+      {"data/file", "of the image\n", TarEntry::kFile, 0640, 33, 44}};
+  return images::test::DockerArchive({images::test::BuildImage(
+      {.name = "look:1",
+       .layers = {images::test::Tar(base), images::test::Tar(application)},
+       .config = R"({"Entrypoint": ["/look"], "Cmd": ["image"], "Env": ["PATH=/bin", "A=image"],
+                     "WorkingDir": "/srv/app", "Volumes": {"/anonymous": {}}, "StopSignal": "SIGUSR1"})"})});
+}
+
+class ContainersTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (geteuid() != 0) GTEST_SKIP() << "containers need root";
+  }
+  // `more`: further executors.
+  void Start(const std::string& more = "") {
+    ASSERT_TRUE(node_.StartWithConfig(
+        "plugins:\n  network: {use: overlay}\n" + other_plugins_ +
+        "  executor: [{use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: \"" +
+        node_.folder() / "run" + "\"}" + more + "]\n"))
+        << node_.log();
+  }
+  void Do(const Words& arguments) {
+    const Finished done = node_.Ctl(arguments);
+    ASSERT_EQ(done.code, 0) << done.out << done.err << node_.log();
+  }
+  void LoadImage() {
+    WriteText(node_.folder() / "image.tar", ImageArchive());
+    Do({"image", "load", node_.folder() / "image.tar"});
+  }
+  void Deploy(const std::string& stack, const std::string& compose) {
+    WriteText(node_.folder() / "compose.yaml", compose);
+    Do({"stack", "deploy", "-c", node_.folder() / "compose.yaml", stack, "--wait"});
+  }
+  std::string OutputOf(const std::string& service) {
+    std::string out;
+    EXPECT_TRUE(Eventually([&] {
+      out = node_.Ctl({"service", "logs", "--raw", service}).out;
+      return out.find("END") != std::string::npos;
+    })) << out;
+    return out;
+  }
+  void RemoveServices(const Words& names) {
+    for (const std::string& name : names) Do({"service", "remove", "--wait", name});
+  }
+
+  // A service of one task that runs the script, and then waits for its stop signal.
+  void CreateService(const std::string& name, const std::string& script, Words more = {}) {
+    more.insert(more.begin(),
+                {"service", "create", "--name", name, "--image", "look:1", "--wait", "--command",
+                 "sh,-c,trap exit USR1; " + script + "; sleep 999 & wait"});
+    Do(more);
+  }
+
+  std::string other_plugins_ = "  components: [{use: defaults}, {use: images}]\n";
+  DockerEngine engine_;  // outlives the node, which ends its tasks
+  TestNode node_;
+};
+
+TEST_F(ContainersTest, AProcessSeesTheSameUnderOciAndDocker) {
+  if (const auto why = DockerEngine::Unavailable()) GTEST_SKIP() << *why;
+  ASSERT_TRUE(engine_.Start()) << engine_.log();
+  ASSERT_NO_FATAL_FAILURE(Start(", {use: docker, pull: missing, engine: \"" + engine_.address() +
+                                "\", payload_dir: \"" + node_.folder() / "payloads" + "\"}"));
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  const std::string services = R"(
+x-common: &common
+  image: look:1
+  hostname: box
+  ulimits: {nofile: {soft: 500, hard: 600}}
+  labels: {swarm.executor: $EXECUTOR}
+services:
+  plain: *common
+  fields:
+    <<: *common
+    command: [own, "two words"]
+    environment: {A: service, B: "$$x"}
+    user: web
+    group_add: ["777"]
+    working_dir: /data
+    read_only: true
+    cap_add: [NET_ADMIN]
+    cap_drop: [MKNOD]
+    oom_score_adj: 300
+    sysctls: {net.core.somaxconn: 77}
+    extra_hosts: ["db:10.1.1.1"]
+    dns_search: [example.test]
+    volumes: ["data:/data", {type: tmpfs, target: /scratch, tmpfs: {size: 1048576}}]
+    secrets: [{source: key, uid: "33", mode: 0400}]
+    configs: [settings]
+    healthcheck: {test: [CMD, sh, -c, "test -s /dev/shm/seen"], interval: 200ms, start_period: 60s, start_interval: 200ms}
+    deploy: {resources: {limits: {memory: 64M, cpus: "0.5", pids: 60}}}
+  terminal:
+    <<: *common
+    tty: true
+    stdin_open: true
+volumes: {data: {}}
+secrets: {key: {content: "password\n"}}
+configs: {settings: {content: "a=b\n"}}
+)";
+  for (const std::string executor : {"oci", "docker"}) {
+    std::string compose = services;
+    compose.replace(compose.find("$EXECUTOR"), 9, executor);
+    ASSERT_NO_FATAL_FAILURE(Deploy(executor, compose));
+  }
+  for (const std::string service : {"plain", "fields", "terminal"}) {
+    EXPECT_EQ(OutputOf("oci_" + service), OutputOf("docker_" + service)) << service;
+  }
+  EXPECT_THAT(OutputOf("oci_fields"), HasSubstr("arguments: own two words\npid: 1\nuid=33(web)"));
+  RemoveServices({"oci_plain", "oci_fields", "oci_terminal", "docker_plain", "docker_fields",
+                  "docker_terminal"});
+}
+
+TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNode) {
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  const std::string port = std::to_string(FreePort() % 1000 + 8000);
+  ASSERT_NO_FATAL_FAILURE(
+      Do({"service", "create", "--name", "web", "--image", "look:1", "--wait", "--command",
+          "sh,-c,echo $RANDOM$RANDOM > /tmp/id; httpd -f -h /tmp & trap exit USR1; wait",
+          "--publish", "mode=host,target=80,published=" + port}));
+  const auto fetch = [&] {
+    return Execute({"curl", "-sf", "--noproxy", "*", "-m", "2", "http://127.0.0.1:" + port + "/id"})
+        .out;
+  };
+  std::string first;
+  ASSERT_TRUE(Eventually([&] { return !(first = fetch()).empty(); })) << node_.log();
+  const std::string tasks = node_.Ctl({"task", "ls", "-q"}).out;
+
+  node_.Kill();
+  EXPECT_EQ(fetch(), first);
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_TRUE(Eventually([&] { return fetch() == first; }));
+  EXPECT_EQ(node_.Ctl({"task", "ls", "-q"}).out, tasks);
+
+  // The old task frees the port for the new one.
+  ASSERT_NO_FATAL_FAILURE(Do({"service", "update", "web", "--force", "--wait"}));
+  EXPECT_TRUE(Eventually([&] {
+    const std::string next = fetch();
+    return !next.empty() && next != first;
+  }));
+  RemoveServices({"web"});
+  EXPECT_TRUE(
+      Eventually([&] { return std::filesystem::is_empty(node_.state() + "/executor-oci/tasks"); }));
+  EXPECT_EQ(fetch(), "");
+}
+
+TEST_F(ContainersTest, AContainerHasAClusterVolume) {
+  csi::FakeStorage storage;
+  storage.folder = node_.folder() / "storage";
+  const csi::StorageServer plugin(storage, "n1", node_.folder() / "csi.sock");
+  const std::string plugins = "csi_plugins: {folders: " + node_.folder() / "csi.sock" + "}";
+  other_plugins_ = "  agent: {use: agent, " + plugins +
+                   "}\n  components: [{use: defaults}, {use: images}, {use: volumes, " + plugins +
+                   "}]\n";
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  ASSERT_NO_FATAL_FAILURE(Do({"volume", "create", "data", "--driver", "folders"}));
+  ASSERT_NO_FATAL_FAILURE(CreateService("app", "echo here > /mnt/visitors",
+                                        {"--mount", "type=cluster,source=data,target=/mnt"}));
+  EXPECT_TRUE(
+      Eventually([&] { return ReadText(storage.folder + "/storage-data/visitors") == "here\n"; }));
+  RemoveServices({"app"});
+  EXPECT_TRUE(Eventually([&] { return storage.NodesWith("data").empty(); })) << node_.log();
+  EXPECT_THAT(storage.damage(), testing::IsEmpty());
+}
+
+TEST_F(ContainersTest, AfterAPowerCutTheTaskIsReplacedAndOnlyItsVolumeIsLeft) {
+  // All processes of this namespace end with its first one.
+  node_.RunThrough({"unshare", "--pid", "--kill-child", "--mount-proc", "catatonit", "--"});
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  ASSERT_NO_FATAL_FAILURE(
+      CreateService("app", "touch /written; echo start >> /mnt/starts",
+                    {"--mount", "type=volume,source=kept,target=/mnt", "--restart-delay", "10ms"}));
+  const std::string executor = node_.state() + "/executor-oci";
+  const auto starts = [&] { return ReadText(executor + "/volumes/kept/starts"); };
+  const auto written = [&] { return Execute({"find", executor, "-name", "written"}).out; };
+  ASSERT_TRUE(Eventually([&] { return starts() == "start\n"; }));
+  const std::string first = written();
+  ASSERT_NE(first, "");
+
+  node_.Kill();
+  // The node ends after the process that was killed, and holds its state folder until then.
+  ASSERT_TRUE(Eventually([&] { return Execute({"pgrep", "-f", node_.state()}).code == 1; }));
+  std::filesystem::remove_all(node_.folder() / "run");
+  node_.RunThrough({});
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_TRUE(Eventually([&] { return starts() == "start\nstart\n"; })) << node_.log();
+  EXPECT_THAT(node_.Ctl({"service", "ps", "app", "--all", "--no-trunc"}).out,
+              HasSubstr("its supervisor or the machine was stopped"));
+  EXPECT_TRUE(Eventually([&] { return written().find(first) == std::string::npos; })) << first;
+  RemoveServices({"app"});
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(executor + "/tasks"); }));
+}
+
+TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) {
+  SmallDisk disk(node_.state() + "/executor-oci", "8m");
+  ASSERT_TRUE(disk.mounted());
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_NO_FATAL_FAILURE(LoadImage());
+  const TemporaryFolder shared;
+  ASSERT_NO_FATAL_FAILURE(CreateService(
+      "writer",
+      "until [ -e /mnt/full ]; do sleep 0.02; done; "
+      "while sleep 0.1; do cp /bin/busybox /tmp && echo END || touch /mnt/refused; done",
+      {"--mount", "type=bind,source=" + shared / "" + ",target=/mnt"}));
+  const std::string writer = node_.Ctl({"task", "ls", "-q"}).out;
+  disk.Fill();
+  WriteText(shared / "full", "");
+  ASSERT_TRUE(Eventually([&] { return std::filesystem::exists(shared / "refused"); }));
+  ASSERT_NO_FATAL_FAILURE(
+      Do({"service", "create", "--name", "late", "--image", "look:1", "--restart-delay", "200ms"}));
+  std::string tasks;
+  EXPECT_TRUE(Eventually([&] {
+    tasks = node_.Ctl({"service", "ps", "late", "--all", "--no-trunc"}).out;
+    return tasks.find("No space left on device") != std::string::npos;
+  })) << tasks;
+
+  disk.Free();
+  OutputOf("late");
+  OutputOf("writer");
+  EXPECT_EQ(node_.Ctl({"service", "ps", "writer", "--all", "-q"}).out, writer);
+  RemoveServices({"late", "writer"});
+}
+
+}  // namespace
+}  // namespace swarm::test

@@ -1,0 +1,264 @@
+// A node beside the real firewalls of its machine.
+#include <gmock/gmock.h>
+
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr const char* kNode = "192.168.77.1";
+constexpr const char* kNeighbour = "192.168.77.2";
+constexpr const char* kLabel = "swarm.network.problem.firewall";
+
+// The node, and a neighbour that is both a client and a server.
+class FirewallsTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    if (const auto reason = CutNetwork::Unavailable()) GTEST_SKIP() << *reason;
+    const Finished where = Execute({SourceDirectory() + "/tools/firewalls", "--where"});
+    ASSERT_EQ(where.code, 0) << where.err;
+    hosts_.emplace(2, folder_.path(), "192.168.77.");
+    machine_.emplace(
+        hosts_->On(0) + Words{SourceDirectory() + "/tests/integration/networks/firewalled-machine",
+                              where.out.substr(0, where.out.find('\n'))},
+        folder_ / "machine");
+    ASSERT_TRUE(Says("machine", "unix:path=")) << ReadText(folder_ / "machine");
+    // The server would end if it had no route for an answer. No such router exists.
+    ASSERT_EQ(
+        Execute(hosts_->On(1) + Words{"ip", "route", "add", "default", "via", "192.168.77.99"})
+            .code,
+        0);
+    server_.emplace(hosts_->On(1) + Words{"env", "NODE=neighbour", probe_, "serve"},
+                    folder_ / "server");
+    Shell("sysctl -q net.ipv4.ip_forward=0");
+  }
+  void TearDown() override {
+    if (!node_.started()) return;
+    if (HasFailure()) {
+      ADD_FAILURE() << node_.log() << Shell("nft list ruleset") << ReadText(folder_ / "firewalld");
+    }
+    if (node_.running()) RemoveServices(node_);
+  }
+
+  Words OnNode() const {
+    return {"nsenter", "--mount", "--net", "--target", std::to_string(machine_->pid())};
+  }
+  Finished Try(const std::string& script) const {
+    return Execute(OnNode() + Words{"sh", "-ec", "PATH=/usr/sbin:/usr/bin\n" + script});
+  }
+  std::string Shell(const std::string& script) const {
+    const Finished done = Try(script);
+    EXPECT_EQ(done.code, 0) << script << ": " << done.out << done.err;
+    return done.out + done.err;
+  }
+  // Whether the log of that name gets the text from now on, or has it if `again` is false.
+  bool Says(const std::string& log, const std::string& text, bool again = false) const {
+    const std::size_t from = again ? ReadText(folder_ / log).size() : 0;
+    return Eventually([&] { return ReadText(folder_ / log).find(text, from) != text.npos; }, 60s);
+  }
+
+  // It repairs nothing periodically, so it has to notice each change.
+  void StartNode() {
+    node_.RunThrough(OnNode());
+    node_.ListenOn(std::string(kNode) + ":4242");
+    ASSERT_TRUE(node_.StartWithConfig("node: {hostname: one}\nplugins:\n  path: [" +
+                                      BuildDirectory() +
+                                      "/plugins]\n  network: {use: overlay, repair_interval: 1h}\n"
+                                      "  agent: {use: agent, describe_interval: 500ms}\n"));
+    const Finished created = node_.Ctl({"service", "create", "--name", "web", "--image", "none",
+                                        "--env", "NODE=task", "--args", probe_ + ",serve",
+                                        "--publish", "8080:80", "--publish", "8080:80/udp"});
+    ASSERT_EQ(created.code, 0) << created.err;
+    ASSERT_TRUE(Eventually([this] { return node_.TasksIn("RUNNING") == 1; }, 60s));
+  }
+  void StartFirewalld(const std::string& backend) {
+    Shell("sed -i s/^FirewallBackend=.*/FirewallBackend=" + backend +
+          "/ /etc/firewalld/firewalld.conf");
+    firewalld_.emplace(OnNode() + Words{"/usr/sbin/firewalld", "--nofork", "--nopid"},
+                       folder_ / "firewalld");
+    ASSERT_TRUE(Eventually([this] { return Try("firewall-cmd --state").code == 0; }, 60s))
+        << ReadText(folder_ / "firewalld");
+  }
+
+  // Of UDP, which waits for a dropped packet for a shorter time than TCP.
+  testing::AssertionResult Hears(const Words& from, const std::string& host,
+                                 const std::string& port, const std::string& start,
+                                 const std::string& way = "udp4") const {
+    std::string heard;
+    const auto fits = [&] {
+      heard = Execute(from + Words{probe_, "ask", way, host, port, "1"}).out;
+      return heard.starts_with(start);
+    };
+    if (Eventually(fits, HasFailure() ? 0s : 60s)) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << host << ":" << port << " says " << heard;
+  }
+  testing::AssertionResult PortSays(const std::string& start) const {
+    return Hears(hosts_->On(1), kNode, "8080", start);
+  }
+  testing::AssertionResult TaskHears(const std::string& start) const {
+    return Hears(InItsTask(node_), kNeighbour, "80", start);
+  }
+  // The rules for tasks have been added, and have let packets through in both directions.
+  void ExpectOpen(const std::string& when, const std::string& rules = "nft list ruleset") const {
+    SCOPED_TRACE(when);
+    EXPECT_TRUE(Eventually([&] { return Try(rules + " | grep -q swarmd").code == 0; }, 60s));
+    EXPECT_TRUE(PortSays("task"));
+    EXPECT_TRUE(TaskHears("neighbour"));
+    EXPECT_TRUE(Hears(hosts_->On(1), kNode, "8080", "task", "tcp4"));
+  }
+  std::string Description() {
+    return node_.Ctl({"node", "inspect", "one", "--format", "json"}).out;
+  }
+  bool ReportsProblem(bool reports) {
+    return Eventually([&] { return (Description().find(kLabel) != std::string::npos) == reports; },
+                      60s);
+  }
+  // With SIGKILL, the helper program has to clean up.
+  void ExpectNothingStaysAfter(int signal) {
+    RemoveServices(node_);
+    node_.process().Signal(signal);
+    EXPECT_NE(node_.process().Wait(60s), -1);
+    std::string left;
+    const auto clean = [&] {
+      left = Shell("nft list ruleset; iptables-legacy-save; ip link");
+      return left.find("swarm") == std::string::npos;
+    };
+    EXPECT_TRUE(Eventually(clean, 60s)) << left;
+  }
+
+  const std::string probe_ = SourceDirectory() + "/tests/support/network-probe";
+  TemporaryFolder folder_;
+  std::optional<CutNetwork> hosts_;
+  std::optional<Process> machine_;
+  std::optional<Process> server_;
+  std::optional<Process> firewalld_;
+  TestNode node_;
+};
+
+TEST_F(FirewallsTest, Ufw) {
+  Shell("ufw --force enable");
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  ExpectOpen("ufw was first");
+  EXPECT_THAT(Shell("iptables -S FORWARD"),
+              HasSubstr("swarmd -j ACCEPT\n-A FORWARD -j ufw-after-logging-forward\n"));
+  EXPECT_THAT(Shell("iptables-save | iptables-restore; ufw reload; ufw status"),
+              HasSubstr("Status: active"));
+  ExpectOpen("reloaded");
+
+  Shell("ufw route reject to any port 8080; ufw route reject in on swarm+");
+  EXPECT_TRUE(PortSays("error: Connection refused"));
+  EXPECT_TRUE(TaskHears("error: Connection refused"));
+
+  Shell("ufw --force reset; nft flush ruleset; ufw default reject routed; ufw --force enable");
+  ExpectOpen("swarmd was first");
+  ExpectNothingStaysAfter(SIGKILL);
+}
+
+TEST_F(FirewallsTest, Firewalld) {
+  ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  ExpectOpen("firewalld was first");
+  // The host's own ports stay closed to tasks.
+  EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4242", "error: No route to host", "tcp4"));
+
+  Shell(
+      "echo '<policy target=\"CONTINUE\"><ingress-zone name=\"ANY\"/><egress-zone name=\"ANY\"/>"
+      "</policy>' > /etc/firewalld/policies/guard.xml; firewall-cmd --reload");
+  ExpectOpen("reloaded");
+  Shell("firewall-cmd --set-default-zone=work");
+  ExpectOpen("another default zone");
+  Shell(
+      "firewall-cmd --policy=guard --add-rich-rule='rule port port=8080 protocol=udp reject' "
+      "--add-rich-rule='rule port port=80 protocol=udp reject'");
+  EXPECT_TRUE(PortSays("error: Connection refused"));
+  EXPECT_TRUE(TaskHears("error: Connection refused"));
+  ExpectNothingStaysAfter(SIGTERM);
+}
+
+TEST_F(FirewallsTest, FirewalldWithIptables) {
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  ASSERT_NO_FATAL_FAILURE(StartFirewalld("iptables"));
+  ExpectOpen("swarmd was first", "iptables -S FWD_public");
+  Shell("firewall-cmd --reload");
+  ExpectOpen("reloaded", "iptables -S FWD_public");
+  ExpectNothingStaysAfter(SIGTERM);
+}
+
+// Debian 12 has version 1, which gets the chain by which version 2 is known.
+TEST_F(FirewallsTest, Firewalld2IsToldOfTheInterface) {
+  ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
+  Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  EXPECT_TRUE(TaskHears("neighbour"));
+  EXPECT_THAT(Shell("firewall-cmd --zone=trusted --list-interfaces"), HasSubstr("swarm"));
+  ExpectNothingStaysAfter(SIGKILL);
+}
+
+TEST_F(FirewallsTest, IptablesLegacy) {
+  if (Try("iptables-legacy -S").code != 0) GTEST_SKIP() << "this kernel has no iptables-legacy";
+  Shell("iptables-legacy -A FORWARD -p sctp -j DROP; iptables-legacy -A FORWARD -j REJECT");
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  ExpectOpen("at the start", "iptables-legacy -S");
+  EXPECT_THAT(Shell("iptables-legacy -S FORWARD 1"), HasSubstr("sctp"));
+  ExpectNothingStaysAfter(SIGTERM);
+}
+
+TEST_F(FirewallsTest, NftablesAndSteadySendersOfUdp) {
+  const std::string load = R"(nft -f - <<END
+flush ruleset
+table inet filter {
+  chain input { type filter hook input priority filter; ct state established accept; }
+  chain forward { type filter hook forward priority filter; )";
+  Shell(load + "policy drop; counter reject with icmp host-prohibited; }\n}\nEND");
+  const Process inward(hosts_->On(1) + Words{probe_, "keep", "udp4", kNode, "8080", ""},
+                       folder_ / "inward");
+  ASSERT_TRUE(Says("inward", "refused"));
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  EXPECT_TRUE(Says("inward", "task"));
+  ExpectOpen("at the start");
+
+  // Both flows begin anew while the node's rules are missing.
+  const Process outward(InItsTask(node_) + Words{probe_, "keep", "udp4", kNeighbour, "80", ""},
+                        folder_ / "outward");
+  ASSERT_TRUE(Says("outward", "neighbour"));
+  node_.process().Signal(SIGSTOP);
+  Shell(load + "}\n}\nEND\nconntrack -F");
+  EXPECT_TRUE(Says("inward", "error", true));
+  EXPECT_TRUE(Says("outward", "error", true));
+  node_.process().Signal(SIGCONT);
+  EXPECT_TRUE(Says("inward", "task", true));
+  EXPECT_TRUE(Says("outward", "neighbour", true));
+
+  // The flow is no longer translated once the port is free for programs of the host.
+  RemoveServices(node_);
+  EXPECT_TRUE(Eventually(
+      [this] { return Try("conntrack -L -p udp --dport 8080 --dst-nat").out.empty(); }, 60s));
+  ExpectNothingStaysAfter(SIGTERM);
+}
+
+TEST_F(FirewallsTest, WhatStaysClosedIsReportedWithItsCure) {
+  Shell(
+      "nft 'table inet own { chain common { iif lo accept; reject; }; "
+      "chain forward { type filter hook forward priority 5; jump common; }; }'");
+  ASSERT_NO_FATAL_FAILURE(StartNode());
+  EXPECT_TRUE(ReportsProblem(true));
+  EXPECT_THAT(Description(), HasSubstr("The chain common of the nftables table inet own drops"));
+  EXPECT_THAT(Shell("nft list table inet own"), Not(HasSubstr("swarm")));
+  Shell(R"(nft 'insert rule inet own common iifname "swarm*" accept
+                insert rule inet own common oifname "swarm*" accept')");
+  EXPECT_TRUE(ReportsProblem(false));
+  EXPECT_TRUE(PortSays("task"));
+  EXPECT_TRUE(TaskHears("neighbour"));
+}
+
+}  // namespace
+}  // namespace swarm::test

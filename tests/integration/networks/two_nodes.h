@@ -1,0 +1,55 @@
+// The manager "n0", the worker "n1" and a client. On each node runs a task of "web", which is on
+// the network "back" and publishes port 8080 for TCP and UDP.
+#pragma once
+
+#include <gmock/gmock.h>
+
+#include <string>
+#include <vector>
+
+#include "lan_test.h"
+
+namespace swarm::test {
+
+class TwoNodesTest : public LanTest {
+ protected:
+  void StartCluster(const Words& of_network = {}) {
+    cluster_.defaults().plugins = {"network: {use: overlay, repair_interval: 2s}",
+                                   "agent: {use: agent, describe_interval: 1s}"};
+    ASSERT_TRUE(cluster_.StartNode("n0") && cluster_.StartNode("n1", "worker"));
+    ASSERT_TRUE(NodeIs(Node(0), "n1", "READY"));
+    for (const Words& command :
+         {Words{"network", "create", "--name", "back"} + of_network,
+          Words{"service", "create", "--name", "web", "--image", "none", "--mode", "global",
+                "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
+                probe_ + ",serve", "--publish", "8080:80", "--publish", "8080:80/udp"}}) {
+      const Finished done = Node(0).Ctl(command);
+      ASSERT_EQ(done.code, 0) << done.err;
+    }
+    ASSERT_TRUE(Eventually([this] { return Node(0).TasksIn("RUNNING") == 2; }, 90s));
+  }
+
+  // Waits until the command prints this, and returns what it has printed.
+  template <class Run>
+  static std::string ExpectOutput(Run run, const testing::Matcher<std::string>& expected) {
+    std::string out;
+    Eventually([&] { return expected.Matches(out = run()); }, HasFailure() ? 0s : 90s);
+    EXPECT_THAT(out, expected);
+    return out;
+  }
+  std::string ExpectCheck(const testing::Matcher<std::string>& expected) {
+    return ExpectOutput([this] { return Node(0).Ctl({"network", "check"}).out; }, expected);
+  }
+  // Both tasks answer, with 4000 bytes by TCP or 1440 by UDP, and no question is left unanswered.
+  void ExpectAnswers(const Words& from, const std::string& way, const std::string& host,
+                     const std::string& port) {
+    SCOPED_TRACE(way + " " + host);
+    ExpectOutput(
+        [&] {
+          return Execute(from + Words{probe_, "ask", way, host, port, "16"}).out;
+        },
+        testing::MatchesRegex("n0 [0-9a-f.:]+\nn1 [0-9a-f.:]+\n"));
+  }
+};
+
+}  // namespace swarm::test

@@ -1,0 +1,155 @@
+// The page of the plugin webview: what it answers, and what a browser makes of it.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+
+#include <filesystem>
+#include <future>
+#include <nlohmann/json.hpp>
+
+#include "http/transport.h"
+#include "runtime/production.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using Json = nlohmann::json;
+using testing::HasSubstr;
+using testing::Not;
+
+class WebviewTest : public testing::Test {
+ protected:
+  WebviewTest() : address_(FreeAddress()) {
+    EXPECT_TRUE(manager_.StartWithConfig(
+        "node: {hostname: \"<img src=x onerror=alert(1)>\"}\n"
+        "plugins:\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: webview, listen: "
+        "\"" +
+        address_ + "\"}]\n"))
+        << manager_.log();
+    token_ = ReadText(manager_.state() + "/webview-token");
+    token_.resize(token_.find('\n'));
+  }
+
+  Result<http::Reply> Ask(const std::string& method, const std::string& path,
+                          const std::string& body = "",
+                          std::vector<std::pair<std::string, std::string>> headers = {}) {
+    headers.emplace_back("Content-Type", "application/json");
+    std::promise<Result<http::Reply>> promise;
+    client_->Send({method, "http://" + address_ + path, std::move(headers), body},
+                  [&promise](Result<http::Reply> reply) { promise.set_value(std::move(reply)); });
+    return promise.get_future().get();
+  }
+  Json Api(const std::string& method, const std::string& path, const std::string& body = "") {
+    const auto reply = Ask(method, "/api" + path, body, {{"Authorization", "Bearer " + token_}});
+    EXPECT_TRUE(reply.ok()) << reply.status();
+    return reply.ok() ? Json::parse(reply->body, nullptr, false) : Json();
+  }
+  Json ServiceNamed(const std::string& name) {
+    const Json found = Api("GET", "/services?search=" + http::Escape(name));
+    return found["items"].empty() ? Json() : found["items"][0];
+  }
+  void Create(const std::string& name) {
+    EXPECT_EQ(
+        manager_.Ctl({"service", "create", "--name", name, "--image", "a", "--replicas", "2"}).code,
+        0);
+    EXPECT_TRUE(Eventually([&] { return ServiceNamed(name).value("running", 0) == 2; }));
+  }
+
+  const std::unique_ptr<Runtime> runtime_ = MakeRuntime({.threads = 1});
+  const std::unique_ptr<http::Transport> client_ = http::MakeTransport(*runtime_, {});
+  const std::string address_;
+  TestNode manager_;
+  std::string token_;
+};
+
+TEST_F(WebviewTest, OnlyThoseWithTheTokenSeeAndChangeTheCluster) {
+  EXPECT_EQ(std::filesystem::status(manager_.state() + "/webview-token").permissions(),
+            std::filesystem::perms(0600));
+  EXPECT_EQ(Ask("GET", "/api/services")->status, 401);
+  EXPECT_EQ(Ask("GET", "/api/services", "", {{"Authorization", "Bearer " + token_ + "x"}})->status,
+            401);
+  EXPECT_EQ(Ask("POST", "/api/services/x/remove", "{}",
+                {{"Authorization", "Bearer " + token_}, {"Origin", "http://example.org"}})
+                ->status,
+            403);
+  EXPECT_THAT(Ask("GET", "/")->headers.at("content-security-policy"),
+              HasSubstr("default-src 'none'"));
+
+  Create("web");
+  const std::string web = "/services/" + ServiceNamed("web")["id"].get<std::string>();
+  EXPECT_EQ(Api("POST", web + "/scale", "{\"replicas\":4}"), Json::object());
+  EXPECT_TRUE(Eventually([&] { return Api("GET", web).value("running", 0) == 4; }));
+  EXPECT_THAT(Api("POST", web + "/scale", "{\"replicas\":-1}").value("error", ""),
+              HasSubstr("replicas"));
+  EXPECT_EQ(Api("POST", web + "/restart", "{}"), Json::object());
+  const std::string node = "/nodes/" + Api("GET", "/nodes")["items"][0]["id"].get<std::string>();
+  EXPECT_EQ(Api("POST", node + "/availability", "{\"availability\":\"drain\"}"), Json::object());
+  EXPECT_TRUE(Eventually([&] { return Api("GET", node).value("running", 1) == 0; }));
+  EXPECT_EQ(Api("POST", web + "/remove", "{}"), Json::object());
+  EXPECT_TRUE(Eventually([&] { return Api("GET", "/services")["total"] == 0; }));
+}
+
+TEST_F(WebviewTest, ABrowserShowsTheClusterAndTextStaysText) {
+  if (Execute({"sh", "-c", "command -v chromium"}).code != 0)
+    GTEST_SKIP() << "chromium is not installed";
+  Create("web");
+  const std::string id = ServiceNamed("web")["id"];
+  const Finished page = Execute(
+      {"chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run",
+       "--disable-dev-shm-usage", "--disable-background-networking",
+       "--user-data-dir=" + (manager_.folder() / "browser"), "--timeout=15000",
+       "--virtual-time-budget=3000", "--dump-dom", "http://" + address_ + "/#token=" + token_});
+  EXPECT_THAT(page.out, HasSubstr("href=\"#/services/" + id + "\"")) << page.err;
+  EXPECT_THAT(page.out, HasSubstr("&lt;img src=x"));
+  EXPECT_THAT(page.out, Not(HasSubstr("<img")));
+  EXPECT_THAT(page.out, HasSubstr("Nodes ready"));
+}
+
+TEST(WebviewStartTest, ACertificateOpensThePageOverTls) {
+  TestNode manager;
+  const std::string folder = manager.folder().path();
+  // An authority, and a certificate of its own for each side; "other" is signed by nobody.
+  const Finished made = Execute({"sh", "-ec", R"(cd "$0"
+new="openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes"
+$new -x509 -subj /CN=authority -keyout ca.key -out ca.pem
+$new -x509 -subj /CN=other -keyout other.key -out other.pem
+echo subjectAltName=IP:127.0.0.1 > names
+for who in server client; do
+  $new -subj /CN=$who -keyout $who.key -out $who.csr
+  openssl x509 -req -in $who.csr -CA ca.pem -CAkey ca.key -CAcreateserial -extfile names -out $who.pem
+done)",
+                                 folder});
+  ASSERT_EQ(made.code, 0) << made.err;
+  const std::string address = FreeAddress();
+  ASSERT_TRUE(manager.StartWithConfig(
+      "plugins:\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: webview, listen: "
+      "\"" +
+      address + "\", tls_certificate: " + folder + "/server.pem, tls_key: " + folder +
+      "/server.key, tls_ca: " + folder + "/ca.pem}]\n"))
+      << manager.log();
+  const auto ask = [&](const std::string& who) {
+    return Execute({"python3", "-c", R"(import ssl, sys, urllib.error, urllib.request
+folder, who, url = sys.argv[1:]
+context = ssl.create_default_context(cafile=folder + '/ca.pem')
+if who: context.load_cert_chain(folder + '/' + who + '.pem', folder + '/' + who + '.key')
+try: print(urllib.request.urlopen(url, context=context).status)
+except urllib.error.HTTPError as error: print(error.code)
+except OSError: print('refused'))",
+                    folder, who, "https://" + address + "/api/overview"})
+        .out;
+  };
+  EXPECT_EQ(ask("client"), "200\n");
+  EXPECT_EQ(ask(""), "401\n");
+  EXPECT_EQ(ask("other"), "refused\n");
+}
+
+TEST(WebviewStartTest, OthersCannotReadAlong) {
+  TestNode manager;
+  EXPECT_FALSE(manager.StartWithConfig(
+      "plugins: {control: [{use: controlapi}, {use: webview, listen: \"0.0.0.0:0\"}]}\n"));
+  EXPECT_THAT(manager.log(), HasSubstr("set tls_certificate and tls_key"));
+}
+
+}  // namespace
+}  // namespace swarm::test

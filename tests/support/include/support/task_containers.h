@@ -1,0 +1,26 @@
+// Tasks that are containers of a real engine, as that engine reports them.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+
+// A node on the loopback with an engine of its own, whose faults it notices within seconds.
+NodeOptions ContainerNode(const Words& engine_flags = {});
+
+// Returns `service create` for an image that the engine has and restarts without a pause. `more`
+// is added.
+Words CreateService(const std::string& name, int replicas, const Words& more = {});
+
+// Returns the ids of the running containers of a service.
+std::set<std::string> RunningContainers(DockerEngine& engine, const std::string& service);
+// Counts the containers that have a task's label, running or not.
+std::size_t CountTaskContainers(DockerEngine& engine);
+// Returns the tasks that have more than one container.
+std::set<std::string> DoubledTasks(DockerEngine& engine);
+
+}  // namespace swarm::test
