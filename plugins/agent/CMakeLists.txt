@@ -5,7 +5,7 @@ swarm_add_plugin(agent
           src/task_connection.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
           src/volume_reports.cpp src/volumes.cpp src/worker.cpp src/executor_choice.cpp
           src/executor_health.cpp
-  LINK swarm::api swarm_component swarm_constraint swarm_csi swarm_base swarm_template)
+  LINK swarm::api swarm_attachment swarm_constraint swarm_csi swarm_base swarm_template)
 
 swarm_add_test(agent_parts_test LABEL unit
   SOURCES tests/bolt_tasks_test.cpp tests/state_machine_test.cpp tests/task_log_test.cpp tests/dependencies_test.cpp

@@ -1,7 +1,7 @@
 swarm_add_plugin(dispatcher
   SOURCES src/assigning.cpp src/assignment_set.cpp src/dispatcher.cpp src/feed.cpp src/hub.cpp
           src/options.cpp src/reports.cpp src/sessions.cpp src/write_queue.cpp
-  LINK swarm::api swarm_component swarm_constraint swarm_spec swarm_secret_driver swarm_base)
+  LINK swarm::api swarm_constraint swarm_spec swarm_secret_driver swarm_base)
 
 swarm_add_test(dispatcher_test LABEL unit
   SOURCES tests/session_test.cpp tests/assignments_test.cpp tests/driver_secrets_test.cpp

@@ -1,4 +1,6 @@
 # Overlay networks on nodes of ours. Each part is a library with tests of its own.
+add_subdirectory(dns)
+add_subdirectory(links)
 
 # Names: what tasks find each other by, and the server that answers them.
 swarm_add_library(network_overlay_names
@@ -87,7 +89,7 @@ swarm_add_plugin(network-overlay
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp src/subnet_overlaps.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
-       network_overlay_switch swarm_base swarm_gossip_cluster swarm_privileges)
+       network_overlay_switch swarm_attachment swarm_base swarm_gossip_cluster swarm_privileges)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
           tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp

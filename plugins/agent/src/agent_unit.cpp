@@ -26,10 +26,12 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
     : context_(context),
       parameters_(parameters),
       loop_(context.runtime().NewLoop("agent", LoopKind::kShared)) {
-  core_ = std::make_shared<Core>(Core::Parts{*loop_, component::Poster(loop_), context_.runtime(),
+  // Agents without networks speak for other machines, or can connect no container.
+  auto* observer = parameters.networks ? context.Find<attachment::TaskObserver>() : nullptr;
+  core_ = std::make_shared<Core>(Core::Parts{*loop_, loop_, context_.runtime(),
                                              context_.logger().With("node.id", parameters.node_id),
                                              Options::From(context_.settings()), parameters_,
-                                             std::move(plugins), FindMetrics(context)});
+                                             std::move(plugins), FindMetrics(context), observer});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

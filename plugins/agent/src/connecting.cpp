@@ -27,7 +27,7 @@ void Core::OpenSession() {
   auto channel = parts_.parameters.managers->Select();
   if (!channel) return OnSessionEnd({Code::kUnavailable, "no manager is known"});
   session_ = std::make_shared<Session>(Session::Parts{
-      parts_.loop, parts_.post, parts_.log, parts_.options, std::move(channel),
+      parts_.loop, parts_.weak_loop, parts_.log, parts_.options, std::move(channel),
       [this](const pb::SessionMessage& message) { OnMessage(message); }, [this] { OnRegistered(); },
       [this](const pb::AssignmentsMessage& message) { worker_->Apply(message); },
       [this](const Status& why) { OnSessionEnd(why); }});

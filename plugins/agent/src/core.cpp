@@ -28,19 +28,19 @@ Core::Core(Parts parts)
       roots_(parts_.parameters.tls_info.trust_root()) {}
 
 void Core::MakeVolumes() {
-  plugins_ =
-      std::make_shared<CsiPlugins>(parts_.post, parts_.log, std::move(parts_.csi_plugins), [this] {
-        if (!stopped_) Describe(nullptr);
-      });
+  plugins_ = std::make_shared<CsiPlugins>(parts_.weak_loop, parts_.log,
+                                          std::move(parts_.csi_plugins), [this] {
+                                            if (!stopped_) Describe(nullptr);
+                                          });
   volume_reports_ =
-      std::make_shared<VolumeReports>(parts_.loop, parts_.post, parts_.options.retry_initial);
+      std::make_shared<VolumeReports>(parts_.loop, parts_.weak_loop, parts_.options.retry_initial);
   // Absolute, since plugins are other programs with other folders.
   std::error_code failed;
   const std::filesystem::path folder =
       std::filesystem::absolute(parts_.parameters.state_dir, failed) / "volumes";
   volumes_ = std::make_shared<Volumes>(
       Volumes::Parts{parts_.loop, parts_.log, plugins_,
-                     std::make_shared<VolumeMounts>(parts_.post, parts_.runtime, folder),
+                     std::make_shared<VolumeMounts>(parts_.weak_loop, parts_.runtime, folder),
                      dependencies_, [this](const std::string& id) { volume_reports_->Report(id); },
                      [this](const std::string& id) { volume_reports_->Forget(id); },
                      [this](const std::string& task_id) { worker_->Continue(task_id); }});
@@ -52,24 +52,24 @@ void Core::Start(Function<void(Status)> done) {
   if (writer_) return done({Code::kFailedPrecondition, "agent: already started"});
   const AgentParameters& p = parts_.parameters;
   const Clock& clock = parts_.runtime.clock();
-  writer_ = std::make_shared<TaskWriter>(TaskWriter::Parts{parts_.loop, parts_.post, parts_.runtime,
-                                                           parts_.log, p.state_dir,
+  writer_ = std::make_shared<TaskWriter>(TaskWriter::Parts{parts_.loop, parts_.weak_loop,
+                                                           parts_.runtime, parts_.log, p.state_dir,
                                                            parts_.options.writer_idle});
-  reporter_ = std::make_shared<Reporter>(parts_.post, parts_.log);
+  reporter_ = std::make_shared<Reporter>(parts_.weak_loop, parts_.log);
   MakeVolumes();
-  worker_ = std::make_shared<Worker>(
-      Worker::Parts{parts_.loop, parts_.post, clock, parts_.log, parts_.options, p.node_id,
-                    p.executors, p.networks, writer_, dependencies_, volumes_,
-                    [this](const std::string& id, const pb::TaskStatus& s) {
-                      reporter_->Report(id, s);
-                      if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
-                    },
-                    [this](const std::string& id) { reporter_->Forget(id); },
-                    [this](const std::string& id) { logs_->OnTask(id); },
-                    [this](const std::string& id) { logs_->OnTaskGoing(id); },
-                    parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"})});
+  worker_ = std::make_shared<Worker>(Worker::Parts{
+      parts_.loop, parts_.weak_loop, clock, parts_.log, parts_.options, p.node_id, p.executors,
+      p.networks, writer_, dependencies_, volumes_,
+      [this](const std::string& id, const pb::TaskStatus& s) {
+        reporter_->Report(id, s);
+        if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
+      },
+      [this](const std::string& id) { reporter_->Forget(id); },
+      [this](const std::string& id) { logs_->OnTask(id); },
+      [this](const std::string& id) { logs_->OnTaskGoing(id); },
+      parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}), parts_.observer});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
-      parts_.loop, parts_.post, parts_.log, parts_.options, p.node_id, *worker_});
+      parts_.loop, parts_.weak_loop, parts_.log, parts_.options, p.node_id, *worker_});
   // Tasks that were here before need the description for their templates.
   Describe([weak = weak_from_this(), done = std::move(done)]() mutable {
     auto self = weak.lock();
@@ -92,6 +92,8 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   started_ = true;
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
+  if (parts_.observer)
+    parts_.observer->OnAgentStarted(parts_.parameters.managers, *parts_.parameters.networks);
   ScheduleDescribe();
   begun_ = parts_.runtime.clock().SteadyNow();
   Connect(Duration::zero());
@@ -117,12 +119,10 @@ void Core::Describe(Function<void()> then) {
   }
   for (const auto& [name, executor] : parts_.parameters.executors) {
     if (!health_.BeginAsking(name)) continue;
-    executor->Describe([weak = weak_from_this(), post = parts_.post,
-                        name = name](Result<pb::NodeDescription> described) {
-      post([weak, name, described = std::move(described)] {
-        if (auto self = weak.lock()) self->OnDescribed(name, described);
-      });
-    });
+    executor->Describe(Bind(parts_.weak_loop, weak_from_this(),
+                            [this, name = name](const Result<pb::NodeDescription>& described) {
+                              OnDescribed(name, described);
+                            }));
   }
 }
 
@@ -187,7 +187,9 @@ void Core::ScheduleDescribe() {
 }
 
 void Core::SetTlsInfo(pb::NodeTLSInfo info) {
-  if (stopped_) return;
+  // Describing the node again could change its object just after it has entered the cluster.
+  if (stopped_ || info.SerializeAsString() == parts_.parameters.tls_info.SerializeAsString())
+    return;
   roots_ = info.trust_root();
   parts_.parameters.tls_info = std::move(info);
   if (!started_) return;
@@ -220,6 +222,7 @@ void Core::EndLeaving(const Status& status) {
 
 void Core::Stop(Function<void()> done) {
   if (std::exchange(stopped_, true) || !writer_) return done();
+  if (parts_.observer) parts_.observer->OnAgentStopped();
   connect_timer_.reset();
   describe_timer_.reset();
   recheck_timer_.reset();

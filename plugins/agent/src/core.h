@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "component/poster.h"
 #include "csi_plugins.h"
 #include "executor_health.h"
 #include "log_subscriptions.h"
@@ -16,6 +15,7 @@
 #include "reporter.h"
 #include "session.h"
 #include "swarm/agent.h"
+#include "swarm/bind.h"
 #include "swarm/log.h"
 #include "swarm/metrics.h"
 #include "swarm/runtime.h"
@@ -29,13 +29,14 @@ class Core : public std::enable_shared_from_this<Core> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     Runtime& runtime;
     Logger log;
     Options options;
     AgentParameters parameters;
     CsiPlugins::ByName csi_plugins;
     Metrics& metrics = NoMetrics();
+    attachment::TaskObserver* observer = nullptr;
   };
   explicit Core(Parts parts);
 

@@ -35,12 +35,10 @@ Result<CsiPlugins::ByName> CsiPlugins::Dial(InstanceContext& context) {
 
 void CsiPlugins::Refresh() {
   for (const auto& [name, plugin] : plugins_) {
-    plugin.client->Call(csi::wire::NodeGetInfoRequest(),
-                        [weak = weak_from_this(), post = post_, name = name](auto response) {
-                          post([weak, name, response = std::move(response)] {
-                            if (auto self = weak.lock()) self->OnInfo(name, response);
-                          });
-                        });
+    plugin.client->Call(
+        csi::wire::NodeGetInfoRequest(),
+        Bind(weak_loop_, weak_from_this(),
+             [this, name = name](const auto& response) { OnInfo(name, response); }));
   }
 }
 

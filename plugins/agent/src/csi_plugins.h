@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "component/poster.h"
 #include "csi/plugin.h"
+#include "swarm/bind.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/plugin.h"
@@ -35,8 +35,8 @@ class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
   static Result<ByName> Dial(InstanceContext& context);
 
   // `changed`: a plugin has said something new.
-  CsiPlugins(component::Poster post, Logger log, ByName plugins, Function<void()> changed)
-      : post_(std::move(post)),
+  CsiPlugins(std::weak_ptr<Loop> weak_loop, Logger log, ByName plugins, Function<void()> changed)
+      : weak_loop_(std::move(weak_loop)),
         log_(std::move(log)),
         plugins_(std::move(plugins)),
         changed_(std::move(changed)) {}
@@ -51,7 +51,7 @@ class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
  private:
   void OnInfo(const std::string& name, const Result<csi::wire::NodeGetInfoResponse>& response);
 
-  const component::Poster post_;
+  const std::weak_ptr<Loop> weak_loop_;
   const Logger log_;
   const ByName plugins_;
   Function<void()> changed_;

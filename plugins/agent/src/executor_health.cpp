@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "component/status_text.h"
+#include "base/status_text.h"
 #include "constraint/availability.h"
 
 namespace swarm::agent {
@@ -41,7 +41,7 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
   }
   // The first reason stays, because each change of the description renews the session.
   if (reason.empty() == state.reason.empty()) return;
-  state.reason = component::StatusText(reason, kLongestReason);
+  state.reason = base::StatusText(reason, kLongestReason);
   if (reason.empty()) return log_.Info("The executor is available again", {{"executor", executor}});
   log_.Warn("The executor is unavailable and gets no new tasks",
             {{"executor", executor}, {"reason", state.reason}});

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/function.h"
 #include "swarm/rpc.h"
 
@@ -19,11 +19,11 @@ class Inbound : public std::enable_shared_from_this<Inbound<M>> {
   // comes once the object is destroyed or cancelled.
   template <class Request>
   static std::shared_ptr<Inbound> Open(Channel& channel, std::string_view method, Request request,
-                                       component::Poster post,
+                                       std::weak_ptr<Loop> weak_loop,
                                        Function<void(std::shared_ptr<const M>)> on_message,
                                        Function<void(Status)> on_end) {
     auto self =
-        std::make_shared<Inbound>(std::move(post), std::move(on_message), std::move(on_end));
+        std::make_shared<Inbound>(std::move(weak_loop), std::move(on_message), std::move(on_end));
     self->stream_ = channel.Open(method, {});
     self->stream_->Send(Payload::Of(std::move(request)), [](bool) {});
     self->stream_->CloseSend();
@@ -31,9 +31,11 @@ class Inbound : public std::enable_shared_from_this<Inbound<M>> {
     return self;
   }
 
-  Inbound(component::Poster post, Function<void(std::shared_ptr<const M>)> on_message,
+  Inbound(std::weak_ptr<Loop> weak_loop, Function<void(std::shared_ptr<const M>)> on_message,
           Function<void(Status)> on_end)
-      : post_(std::move(post)), on_message_(std::move(on_message)), on_end_(std::move(on_end)) {}
+      : weak_loop_(std::move(weak_loop)),
+        on_message_(std::move(on_message)),
+        on_end_(std::move(on_end)) {}
   ~Inbound() { Cancel(); }
 
   void Cancel() {
@@ -44,16 +46,17 @@ class Inbound : public std::enable_shared_from_this<Inbound<M>> {
   using Read = Result<std::optional<Payload>>;
 
   void Next() {
-    stream_->Read([weak = this->weak_from_this(), post = post_](Read read) {
+    auto parsed =
+        Bind(weak_loop_, this->weak_from_this(),
+             [this](const Result<std::shared_ptr<const M>>& message) { OnRead(message); });
+    stream_->Read([parsed = std::move(parsed)](Read read) mutable {
       // Parsed here, off the loop.
       Result<std::shared_ptr<const M>> message = Status(Code::kUnavailable, "the stream has ended");
       if (!read.ok())
         message = read.status();
       else if (*read)
         message = (*read)->template As<M>();
-      post([weak, message = std::move(message)] {
-        if (auto self = weak.lock()) self->OnRead(message);
-      });
+      parsed(std::move(message));
     });
   }
 
@@ -67,7 +70,7 @@ class Inbound : public std::enable_shared_from_this<Inbound<M>> {
     if (stream_) Next();
   }
 
-  const component::Poster post_;
+  const std::weak_ptr<Loop> weak_loop_;
   Function<void(std::shared_ptr<const M>)> on_message_;
   Function<void(Status)> on_end_;
   std::shared_ptr<ClientStream> stream_;  // null once over

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "component/times.h"
+#include "base/task_times.h"
 #include "swarm/task.h"
 
 namespace swarm::agent {
@@ -13,7 +13,7 @@ LogRequest LogRequest::From(const pb::LogSubscriptionOptions& options) {
   out.follow = options.follow();
   out.tail = options.tail();
   if (options.has_since()) {
-    out.since = component::BoundedTime(options.since()).time_since_epoch().count();
+    out.since = base::BoundedTime(options.since()).time_since_epoch().count();
   }
   if (!options.streams().empty()) {
     const auto has = [&](pb::LogStream stream) {
@@ -49,13 +49,9 @@ void LogReader::Open(const LogTask& task) {
   retry_.reset();
   state_ = State::kOpen;
   final_ = IsTerminal(task.state);
-  intake_ =
-      std::make_shared<LogIntake>(parts_.room, mark_, parts_.request.out, parts_.request.error,
-                                  [weak = weak_from_this(), post = parts_.post] {
-                                    post([weak] {
-                                      if (auto self = weak.lock()) self->parts_.news();
-                                    });
-                                  });
+  intake_ = std::make_shared<LogIntake>(
+      parts_.room, mark_, parts_.request.out, parts_.request.error,
+      Bind(parts_.weak_loop, weak_from_this(), [this] { parts_.news(); }));
   const bool again = mark_.time != 0;
   source_ = task.source->Logs(
       parts_.request.follow, again || early_ ? 0 : parts_.request.tail,
@@ -80,7 +76,7 @@ std::vector<LogLine> LogReader::Take(std::size_t bytes) {
   if (!intake_ || (state_ != State::kOpen && state_ != State::kReleased)) return {};
   LogIntake::Taken taken = intake_->Take(bytes);
   const bool moved = taken.mark.time != mark_.time || taken.mark.lines != mark_.lines;
-  if (moved) retry_wait_ = Duration::zero();
+  if (moved) backoff_.Reset();
   if (taken.done || taken.overflown) {
     mark_ = taken.mark;
     intake_->Close();
@@ -112,9 +108,7 @@ void LogReader::OnEnd(const Status& status) {
 
 void LogReader::Retry() {
   state_ = State::kWaiting;
-  retry_wait_ =
-      std::clamp(2 * retry_wait_, parts_.options.retry_initial, parts_.options.retry_maximum);
-  retry_ = parts_.loop.After(retry_wait_, [this] {
+  retry_ = parts_.loop.After(backoff_.Next(), [this] {
     auto fired = std::move(retry_);
     state_ = State::kIdle;
     Look();
@@ -127,9 +121,7 @@ void LogReader::End() {
   source_.reset();
   if (intake_) intake_->Close();
   intake_.reset();
-  parts_.post([weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->parts_.news();
-  });
+  parts_.loop.Post(Bind(weak_from_this(), [this] { parts_.news(); }));
 }
 
 }  // namespace swarm::agent

@@ -6,10 +6,11 @@
 #include <memory>
 #include <string>
 
-#include "component/poster.h"
+#include "base/backoff.h"
 #include "log_intake.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "swarm/bind.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -31,7 +32,7 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     Logger log;
     Options options;
     const LogTasks& tasks;
@@ -75,7 +76,7 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
   LogMark mark_;
   bool released_ = false;
   bool final_ = false;  // opened after the task had ended
-  Duration retry_wait_{};
+  base::Backoff backoff_{parts_.options.retry_initial, parts_.options.retry_maximum};
   std::unique_ptr<Timer> retry_;
 };
 

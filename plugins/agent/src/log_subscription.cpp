@@ -40,8 +40,8 @@ void LogSubscription::Begin(Channel& channel) {
 
 void LogSubscription::Add(const LogTask& task, bool early) {
   auto reader = std::make_shared<LogReader>(
-      LogReader::Parts{parts_.loop, parts_.post, parts_.log, parts_.options, parts_.tasks, request_,
-                       room_, [this, id = task.id] { OnNews(id); }},
+      LogReader::Parts{parts_.loop, parts_.weak_loop, parts_.log, parts_.options, parts_.tasks,
+                       request_, room_, [this, id = task.id] { OnNews(id); }},
       task.id, task.service_id, early);
   readers_[task.id] = reader;
   reader->Look();
@@ -83,11 +83,7 @@ void LogSubscription::Pump() {
   }
   busy_ = true;
   stream_->Send(Payload::Of(std::move(message)),
-                [weak = weak_from_this(), post = parts_.post](bool sent) {
-                  post([weak, sent] {
-                    if (auto self = weak.lock()) self->OnSent(sent);
-                  });
-                });
+                Bind(parts_.weak_loop, weak_from_this(), [this](bool sent) { OnSent(sent); }));
 }
 
 pb::PublishLogsMessage LogSubscription::NextMessage() {
@@ -158,11 +154,8 @@ void LogSubscription::FinishIfDone() {
 
 void LogSubscription::AwaitReply() {
   stream_->Read(
-      [weak = weak_from_this(), post = parts_.post](const Result<std::optional<Payload>>& read) {
-        post([weak, status = read.status()] {
-          if (auto self = weak.lock()) self->OnReply(status);
-        });
-      });
+      Bind(parts_.weak_loop, weak_from_this(),
+           [this](const Result<std::optional<Payload>>& read) { OnReply(read.status()); }));
 }
 
 void LogSubscription::OnReply(const Status& status) {

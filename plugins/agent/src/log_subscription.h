@@ -18,7 +18,7 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     Logger log;
     Options options;
     const LogTasks& tasks;

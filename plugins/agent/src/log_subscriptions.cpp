@@ -9,19 +9,20 @@ namespace swarm::agent {
 void LogSubscriptions::Begin(std::shared_ptr<Channel> channel) {
   End();
   channel_ = std::move(channel);
-  retry_wait_ = Duration::zero();
+  backoff_.Reset();
   Listen();
 }
 
 void LogSubscriptions::Listen() {
   requests_ = Inbound<pb::SubscriptionMessage>::Open(
       *channel_, "/docker.swarmkit.v1.LogBroker/ListenSubscriptions",
-      pb::ListenSubscriptionsRequest(), parts_.post, [this](auto message) { OnMessage(*message); },
+      pb::ListenSubscriptionsRequest(), parts_.weak_loop,
+      [this](auto message) { OnMessage(*message); },
       [this](Status status) { OnListeningEnd(status); });
 }
 
 void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
-  retry_wait_ = Duration::zero();
+  backoff_.Reset();
   const std::string& id = message.id();
   if (message.close()) {
     auto gone = subscriptions_.extract(id);
@@ -31,8 +32,8 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
   auto& slot = subscriptions_[id];
   if (slot) return;
   slot = std::make_shared<LogSubscription>(
-      LogSubscription::Parts{parts_.loop, parts_.post, parts_.log, parts_.options, parts_.tasks,
-                             parts_.node_id,
+      LogSubscription::Parts{parts_.loop, parts_.weak_loop, parts_.log, parts_.options,
+                             parts_.tasks, parts_.node_id,
                              [this, id](const Status& status) { OnPublishingEnd(id, status); }},
       message);
   slot->Begin(*channel_);
@@ -46,9 +47,7 @@ void LogSubscriptions::OnListeningEnd(const Status& status) {
     return;
   }
   parts_.log.Debug("Listening for log requests has ended", {{"error", status.ToString()}});
-  retry_wait_ =
-      std::clamp(2 * retry_wait_, parts_.options.backoff_initial, parts_.options.backoff_maximum);
-  retry_ = parts_.loop.After(retry_wait_, [this] {
+  retry_ = parts_.loop.After(backoff_.Next(), [this] {
     auto fired = std::move(retry_);
     Listen();
   });

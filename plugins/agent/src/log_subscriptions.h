@@ -7,6 +7,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "base/backoff.h"
 #include "inbound.h"
 #include "log_subscription.h"
 
@@ -16,7 +17,7 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     Logger log;
     Options options;
     std::string node_id;
@@ -43,7 +44,7 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
   std::shared_ptr<Channel> channel_;  // null: no session
   std::shared_ptr<Inbound<pb::SubscriptionMessage>> requests_;
   std::unordered_map<std::string, std::shared_ptr<LogSubscription>> subscriptions_;
-  Duration retry_wait_{};
+  base::Backoff backoff_{parts_.options.backoff_initial, parts_.options.backoff_maximum};
   std::unique_ptr<Timer> retry_;
 };
 

@@ -68,11 +68,9 @@ void Reporter::Send() {
   call_ = CallUnary<pb::UpdateTaskStatusResponse>(
       *channel_, "/docker.swarmkit.v1.Dispatcher/UpdateTaskStatus", std::move(options),
       std::move(request),
-      [weak = weak_from_this(), post = post_, generation = generation_](auto reply) {
-        post([weak, generation, status = reply.status()] {
-          if (auto self = weak.lock()) self->OnReply(generation, status);
-        });
-      });
+      Bind(weak_loop_, weak_from_this(), [this, generation = generation_](const auto& reply) {
+        OnReply(generation, reply.status());
+      }));
 }
 
 void Reporter::OnReply(std::uint64_t generation, const Status& status) {

@@ -28,7 +28,7 @@ void Session::Open(const pb::NodeDescription& description, const std::string& pr
     Fail({Code::kDeadlineExceeded, "session initiation timed out"});
   });
   session_ = Inbound<pb::SessionMessage>::Open(
-      *parts_.channel, kSession, std::move(request), parts_.post,
+      *parts_.channel, kSession, std::move(request), parts_.weak_loop,
       [this](auto message) { OnMessage(*message); }, [this](Status status) { Fail(status); });
 }
 
@@ -54,11 +54,7 @@ void Session::Beat() {
   options.timeout = parts_.options.rpc_timeout;
   beat_ = CallUnary<pb::HeartbeatResponse>(
       *parts_.channel, kHeartbeat, std::move(options), std::move(request),
-      [weak = weak_from_this(), post = parts_.post](auto reply) {
-        post([weak, reply = std::move(reply)] {
-          if (auto self = weak.lock()) self->OnBeat(reply);
-        });
-      });
+      Bind(parts_.weak_loop, weak_from_this(), [this](const auto& reply) { OnBeat(reply); }));
 }
 
 void Session::OnBeat(const Result<std::shared_ptr<const pb::HeartbeatResponse>>& reply) {
@@ -76,7 +72,7 @@ void Session::OpenAssignments() {
   request.set_session_id(id_);
   applied_.clear();
   assignments_ = Inbound<pb::AssignmentsMessage>::Open(
-      *parts_.channel, kAssignments, std::move(request), parts_.post,
+      *parts_.channel, kAssignments, std::move(request), parts_.weak_loop,
       [this](auto message) { OnAssignments(*message); },
       [this](Status status) { OnAssignmentsEnd(status); });
 }
@@ -113,7 +109,7 @@ void Session::OpenTasks() {
   pb::TasksRequest request;
   request.set_session_id(id_);
   tasks_ = Inbound<pb::TasksMessage>::Open(
-      *parts_.channel, kTasks, std::move(request), parts_.post,
+      *parts_.channel, kTasks, std::move(request), parts_.weak_loop,
       [this](auto message) { OnTasks(*message); }, [this](Status status) { Fail(status); });
 }
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "component/status_text.h"
+#include "base/status_text.h"
 
 namespace swarm::agent {
 namespace {
@@ -36,7 +36,7 @@ Outcome ApplyResult(const Step& step, const StepResult& result, pb::TaskStatus* 
     return Outcome::kAdvanced;
   }
   if (cancelled && result.status.code() == Code::kCancelled) return Outcome::kAdvanced;
-  status->set_err(component::StatusText(result.status.message()));
+  status->set_err(base::StatusText(result.status.message()));
   if (result.temporary) return Outcome::kRetry;
   status->set_state(status->state() < pb::STARTING ? pb::REJECTED : pb::FAILED);
   return Outcome::kAdvanced;
@@ -68,7 +68,7 @@ void ApplyUnresolved(const Status& error, pb::TaskStatus* status) {
     status->set_state(pb::FAILED);
   }
   status->set_message("resolving controller failed");
-  status->set_err(component::StatusText(error.message()));
+  status->set_err(base::StatusText(error.message()));
 }
 
 bool StampIfChanged(const pb::TaskStatus& before, WallTime now, pb::TaskStatus* status) {

@@ -12,10 +12,10 @@ constexpr Duration kLongestDisconnection = std::chrono::seconds(4);
 
 }  // namespace
 
-TaskConnection::TaskConnection(Loop& loop, component::Poster post, TaskNetworks& networks,
+TaskConnection::TaskConnection(Loop& loop, std::weak_ptr<Loop> weak_loop, TaskNetworks& networks,
                                std::string task_id, bool known)
     : loop_(loop),
-      post_(std::move(post)),
+      weak_loop_(std::move(weak_loop)),
       networks_(networks),
       task_id_(std::move(task_id)),
       stage_(known ? Stage::kKnown : Stage::kUnknown) {}
@@ -54,11 +54,7 @@ Function<void()> TaskConnection::Reaching(Stage next) {
     auto fired = std::move(limit_);
     Reach(next);
   });
-  return [weak = weak_from_this(), post = post_, next] {
-    post([weak, next] {
-      if (auto self = weak.lock()) self->Reach(next);
-    });
-  };
+  return Bind(weak_loop_, weak_from_this(), [this, next] { Reach(next); });
 }
 
 void TaskConnection::Reach(Stage next) {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
 #include "swarm/task_networks.h"
@@ -17,8 +17,8 @@ namespace swarm::agent {
 class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
  public:
   // `known`: the task has run before, so others may have found it already.
-  TaskConnection(Loop& loop, component::Poster post, TaskNetworks& networks, std::string task_id,
-                 bool known);
+  TaskConnection(Loop& loop, std::weak_ptr<Loop> weak_loop, TaskNetworks& networks,
+                 std::string task_id, bool known);
 
   void Announce();
   // Each returns true if it is done. Otherwise `then` runs once it is, or after a few seconds.
@@ -40,7 +40,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
   void Reach(Stage next);
 
   Loop& loop_;
-  const component::Poster post_;
+  const std::weak_ptr<Loop> weak_loop_;
   TaskNetworks& networks_;
   const std::string task_id_;
   Stage stage_;

@@ -1,8 +1,8 @@
 #include "task_log.h"
 
-#include <array>
 #include <utility>
 
+#include "base/crc32c.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::agent {
@@ -12,24 +12,6 @@ constexpr std::size_t kHeaderBytes = 8;  // length and checksum of the body
 constexpr std::size_t kMinimumBody = 5;  // kind and length of the id
 constexpr std::size_t kMaximumBody = 256u << 20;
 constexpr std::uint64_t kSmallFile = 256u << 10;  // not worth rewriting
-
-constexpr std::array<std::uint32_t, 256> MakeCrcTable() {
-  std::array<std::uint32_t, 256> table{};
-  for (std::uint32_t i = 0; i < 256; ++i) {
-    std::uint32_t value = i;
-    for (int bit = 0; bit < 8; ++bit) value = (value >> 1) ^ (value & 1 ? 0x82f63b78u : 0u);
-    table[i] = value;
-  }
-  return table;
-}
-constexpr auto kCrcTable = MakeCrcTable();
-
-std::uint32_t Crc32c(std::string_view bytes) {
-  std::uint32_t value = ~0u;
-  for (char c : bytes)
-    value = (value >> 8) ^ kCrcTable[(value ^ static_cast<unsigned char>(c)) & 255];
-  return ~value;
-}
 
 void PutNumber(std::string* out, std::uint32_t value) {
   for (int i = 0; i < 4; ++i) out->push_back(static_cast<char>(value >> (8 * i)));
@@ -121,7 +103,7 @@ std::string EncodeRecord(const TaskRecord& record) {
   body += record.bytes;
   std::string out;
   PutNumber(&out, static_cast<std::uint32_t>(body.size()));
-  PutNumber(&out, Crc32c(body));
+  PutNumber(&out, base::Crc32c(body));
   return out + body;
 }
 
@@ -133,7 +115,7 @@ std::vector<TaskRecord> DecodeRecords(std::string_view bytes, std::size_t* good)
     std::uint32_t checksum = GetNumber(bytes.substr(4));
     if (size < kMinimumBody || size > kMaximumBody || size > bytes.size() - kHeaderBytes) break;
     std::string_view body = bytes.substr(kHeaderBytes, size);
-    if (Crc32c(body) != checksum) break;
+    if (base::Crc32c(body) != checksum) break;
     auto kind = static_cast<TaskRecord::Kind>(body[0]);
     std::size_t id_size = GetNumber(body.substr(1));
     if (kind < TaskRecord::Kind::kTask || kind > TaskRecord::Kind::kForgotten ||

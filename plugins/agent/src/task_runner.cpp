@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "component/status_text.h"
+#include "base/status_text.h"
 #include "gotext/runes.h"
 #include "swarm/progress.h"
 
@@ -43,11 +43,8 @@ TaskRunner::~TaskRunner() = default;
 
 void TaskRunner::Begin() {
   if (auto* source = dynamic_cast<ProgressSource*>(controller_.get())) {
-    source->SetProgressHandler([weak = weak_from_this(), post = parts_.post](std::string text) {
-      post([weak, text = std::move(text)]() mutable {
-        if (auto self = weak.lock()) self->OnProgress(std::move(text));
-      });
-    });
+    source->SetProgressHandler(Bind(parts_.weak_loop, weak_from_this(),
+                                    [this](std::string text) { OnProgress(std::move(text)); }));
   }
   Run();
 }
@@ -94,7 +91,7 @@ bool TaskRunner::IsReady(const Step& step) {
   const Status missing = parts_.ready();
   if (missing.ok()) return true;
   const pb::TaskStatus before = status_;
-  status_.set_err(component::StatusText(missing.message()));
+  status_.set_err(base::StatusText(missing.message()));
   Publish(before);
   return false;
 }
@@ -116,11 +113,8 @@ void TaskRunner::Launch(const Step& step) {
     }
   }
   running_ = step.operation;
-  StepDone done = [weak = weak_from_this(), post = parts_.post, step](StepResult result) {
-    post([weak, step, result = std::move(result)]() mutable {
-      if (auto self = weak.lock()) self->OnDone(step, std::move(result));
-    });
-  };
+  StepDone done = Bind(parts_.weak_loop, weak_from_this(),
+                       [this, step](StepResult result) { OnDone(step, std::move(result)); });
   switch (step.operation) {
     case Operation::kPrepare:
       return controller_->Prepare(std::move(done));
@@ -147,14 +141,13 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
   if (std::exchange(progress_shown_, false) && !closing_) parts_.progressed(status_);
   if (status_.state() >= pb::COMPLETE && parts_.connection) parts_.connection->Disconnect(nullptr);
   if (outcome == Outcome::kRetry) return Retry();
-  retry_wait_ = Duration::zero();
+  backoff_.Reset();
   Run();
 }
 
 void TaskRunner::Retry() {
   if (closing_) return Run();
-  retry_wait_ = std::clamp(2 * retry_wait_, parts_.retry_initial, parts_.retry_maximum);
-  retry_ = parts_.loop.After(retry_wait_, [this] {
+  retry_ = parts_.loop.After(backoff_.Next(), [this] {
     auto fired = std::move(retry_);
     Run();
   });
@@ -175,7 +168,7 @@ void TaskRunner::Update(std::unique_ptr<pb::Task> task) {
   desired_ = task->desired_state();
   update_ = std::move(task);
   retry_.reset();
-  retry_wait_ = Duration::zero();
+  backoff_.Reset();
   // Preparing and starting go on to their end unless the task is to stop; waiting begins anew.
   bool interrupt = running_ == Operation::kWait ||
                    (desired_ >= pb::SHUTDOWN && running_ != Operation::kShutdown);
@@ -209,11 +202,9 @@ void TaskRunner::ContinueClosing() {
 void TaskRunner::RemoveTraces(int attempts_left) {
   running_ = Operation::kShutdown;  // not to be interrupted
   controller_->Remove(
-      [weak = weak_from_this(), post = parts_.post, attempts_left](StepResult result) {
-        post([weak, attempts_left, status = std::move(result.status)] {
-          if (auto self = weak.lock()) self->OnRemoved(attempts_left, status);
-        });
-      });
+      Bind(parts_.weak_loop, weak_from_this(), [this, attempts_left](const StepResult& result) {
+        OnRemoved(attempts_left, result.status);
+      }));
 }
 
 void TaskRunner::OnRemoved(int attempts_left, const Status& status) {
@@ -236,14 +227,10 @@ void TaskRunner::Disconnect() {
 
 void TaskRunner::LetGo() {
   running_ = Operation::kShutdown;
-  controller_->Close([weak = weak_from_this(), post = parts_.post] {
-    post([weak] {
-      auto self = weak.lock();
-      if (!self) return;
-      self->controller_.reset();
-      if (self->closed_) std::exchange(self->closed_, nullptr)();
-    });
-  });
+  controller_->Close(Bind(parts_.weak_loop, weak_from_this(), [this] {
+    controller_.reset();
+    if (closed_) std::exchange(closed_, nullptr)();
+  }));
 }
 
 }  // namespace swarm::agent

@@ -6,8 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "component/poster.h"
+#include "base/backoff.h"
 #include "state_machine.h"
+#include "swarm/bind.h"
 #include "swarm/executor.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
@@ -20,7 +21,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     const Clock& clock;
     Logger log;
     Duration retry_initial;
@@ -80,7 +81,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   Operation running_ = Operation::kNone;
   bool cancelled_ = false;  // the operation that runs
   std::unique_ptr<Timer> retry_;
-  Duration retry_wait_{};
+  base::Backoff backoff_{parts_.retry_initial, parts_.retry_maximum};
   std::string progress_;                   // the newest text that is not published yet
   bool progress_shown_ = false;            // the manager has one in place of the status's message
   std::unique_ptr<Timer> progress_pause_;  // after a text was published

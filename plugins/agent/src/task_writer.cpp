@@ -20,17 +20,14 @@ Loop& TaskWriter::Worker() {
 void TaskWriter::Open(Function<void(Result<StoredTasks>)> done) {
   if (!log_) return done(StoredTasks());
   busy_ = true;
-  Worker().Post([weak = weak_from_this(), post = parts_.post, log = log_,
-                 files = &parts_.runtime.files(), directory = parts_.directory, logger = parts_.log,
-                 done = std::move(done)]() mutable {
-    auto tasks =
-        std::make_shared<Result<StoredTasks>>(OpenOrTakeOver(*files, directory, *log, logger));
-    post([weak, tasks, done = std::move(done)]() mutable {
-      auto self = weak.lock();
-      if (!self) return;
-      done(std::move(*tasks));
-      self->OnWritten({});
-    });
+  auto opened = Bind(parts_.weak_loop, weak_from_this(),
+                     [this, done = std::move(done)](Result<StoredTasks> tasks) mutable {
+                       done(std::move(tasks));
+                       OnWritten({});
+                     });
+  Worker().Post([log = log_, files = &parts_.runtime.files(), directory = parts_.directory,
+                 logger = parts_.log, opened = std::move(opened)]() mutable {
+    opened(OpenOrTakeOver(*files, directory, *log, logger));
   });
 }
 
@@ -48,13 +45,10 @@ void TaskWriter::Flush() {
   scheduled_ = false;
   if (busy_ || pending_.empty()) return;
   busy_ = true;
-  Worker().Post([weak = weak_from_this(), post = parts_.post, log = log_,
-                 records = std::exchange(pending_, {})] {
-    Status status = log->Append(records);
-    post([weak, status] {
-      if (auto self = weak.lock()) self->OnWritten(status);
-    });
-  });
+  auto written =
+      Bind(parts_.weak_loop, weak_from_this(), [this](const Status& status) { OnWritten(status); });
+  Worker().Post([log = log_, records = std::exchange(pending_, {}),
+                 written = std::move(written)]() mutable { written(log->Append(records)); });
 }
 
 void TaskWriter::OnWritten(const Status& status) {

@@ -65,12 +65,11 @@ VolumeMounts::JobPtr VolumeMounts::NewJob(const CsiPlugin& plugin,
 void VolumeMounts::OnFiles(const JobPtr& job, Function<Status(FileSystem&)> work,
                            std::function<void()> then) {
   if (!files_) files_ = runtime_.NewLoop("agent-volumes", LoopKind::kBlocking);
-  const auto ended = Then([job, then = std::move(then)](const Status& status) {
+  auto ended = Then([job, then = std::move(then)](const Status& status) {
     status.ok() ? then() : job->done(status);
   });
-  files_->Post([files = &runtime_.files(), work = std::move(work), ended]() mutable {
-    ended(work(*files));
-  });
+  files_->Post([files = &runtime_.files(), work = std::move(work),
+                ended = std::move(ended)]() mutable { ended(work(*files)); });
 }
 
 void VolumeMounts::Mount(const CsiPlugin& plugin, const pb::VolumeAssignment& volume,

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "component/poster.h"
 #include "csi/plugin.h"
 #include "csi_plugins.h"
+#include "swarm/bind.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
 #include "swarmkit/v1/dispatcher.pb.h"
@@ -23,8 +23,8 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   using Secrets = google::protobuf::Map<std::string, std::string>;
 
   // `folder`: absolute, this agent's own.
-  VolumeMounts(component::Poster post, Runtime& runtime, std::string folder)
-      : post_(std::move(post)), runtime_(runtime), folder_(std::move(folder)) {}
+  VolumeMounts(std::weak_ptr<Loop> weak_loop, Runtime& runtime, std::string folder)
+      : weak_loop_(std::move(weak_loop)), runtime_(runtime), folder_(std::move(folder)) {}
 
   // Where tasks find the volume while it is mounted. Tasks need the path before the volume's plugin
   // is known, so it is a symbolic link if the plugin mounts elsewhere.
@@ -51,16 +51,14 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   // A callback for any thread: `fn(result)` then runs on the loop.
   template <class Fn>
   auto Then(Fn fn) {
-    return [weak = weak_from_this(), post = post_, fn = std::move(fn)](auto result) {
-      post([weak, fn, result = std::move(result)] {
-        if (auto self = weak.lock(); self && !self->closed_) fn(result);
-      });
-    };
+    return Bind(weak_loop_, weak_from_this(), [this, fn = std::move(fn)](const auto& result) {
+      if (!closed_) fn(result);
+    });
   }
   template <class Request, class Fn>
   void Call(const JobPtr& job, const Request& request, Fn fn);
 
-  const component::Poster post_;
+  const std::weak_ptr<Loop> weak_loop_;
   Runtime& runtime_;
   const std::string folder_;
   std::unique_ptr<Loop> files_;  // made for the first volume

@@ -54,12 +54,9 @@ void VolumeReports::Send() {
   call_ = CallUnary<docker::swarmkit::v1::UpdateVolumeStatusResponse>(
       *channel_, "/docker.swarmkit.v1.Dispatcher/UpdateVolumeStatus", std::move(options),
       std::move(request),
-      [weak = weak_from_this(), post = post_, generation = generation_](const auto& reply) {
-        post([weak, generation, status = reply.status()] {
-          auto self = weak.lock();
-          if (self && self->generation_ == generation) self->OnReply(status);
-        });
-      });
+      Bind(weak_loop_, weak_from_this(), [this, generation = generation_](const auto& reply) {
+        if (generation_ == generation) OnReply(reply.status());
+      }));
 }
 
 void VolumeReports::OnReply(const Status& status) {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -15,8 +15,8 @@ namespace swarm::agent {
 
 class VolumeReports : public std::enable_shared_from_this<VolumeReports> {
  public:
-  VolumeReports(Loop& loop, component::Poster post, Duration retry)
-      : loop_(loop), post_(std::move(post)), retry_wait_(retry) {}
+  VolumeReports(Loop& loop, std::weak_ptr<Loop> weak_loop, Duration retry)
+      : loop_(loop), weak_loop_(std::move(weak_loop)), retry_wait_(retry) {}
 
   void Report(const std::string& volume_id);
   // The managers want the volume here again: what was not heard is no longer true.
@@ -31,7 +31,7 @@ class VolumeReports : public std::enable_shared_from_this<VolumeReports> {
   void OnReply(const Status& status);
 
   Loop& loop_;
-  const component::Poster post_;
+  const std::weak_ptr<Loop> weak_loop_;
   const Duration retry_wait_;
   std::set<std::string> pending_;
   std::set<std::string> sent_;

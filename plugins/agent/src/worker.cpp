@@ -130,7 +130,8 @@ void Worker::TellNetworks() {
   if (!parts_.networks || std::exchange(networks_told_, true)) return;
   std::vector<std::string> ids;
   for (const auto& [id, entry] : tasks_) {
-    if (!IsTerminal(entry.status.state())) ids.push_back(id);
+    if (IsTerminal(entry.status.state())) continue;
+    ids.push_back(entry.container_id.empty() ? id : entry.container_id);
   }
   for (const auto& [id, runner] : ending_) ids.push_back(id);
   parts_.networks->Retain(std::move(ids));
@@ -169,6 +170,10 @@ void Worker::Assign(const pb::Task& task) {
 
 void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   if (entry->executor == kLostExecutor && IsTerminal(entry->status.state())) return;
+  if (parts_.observer && !IsTerminal(entry->status.state()) && !task.networks().empty()) {
+    parts_.observer->OnTask(task);
+    if (task.spec().has_attachment()) return AcceptAttachment(id, entry, task);
+  }
   *task.mutable_status() = entry->status;
   pb::TaskState desired = task.desired_state();
   const pb::TaskStatus before = entry->status;
@@ -193,7 +198,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   const bool may_run = status.state() >= pb::STARTING && status.state() <= pb::RUNNING;
   if (may_run && !entry->volumes.empty()) parts_.volumes->Keep(id, entry->volumes);
   TaskRunner::Parts parts{parts_.loop,
-                          parts_.post,
+                          parts_.weak_loop,
                           parts_.clock,
                           parts_.log.With("task.id", id),
                           parts_.options.retry_initial,
@@ -206,6 +211,14 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
                                                std::move(status));
   entry->runner->Begin();
   parts_.touched(id);
+}
+
+void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task) {
+  entry->container_id = task.spec().attachment().container_id();
+  pb::TaskStatus status = entry->status;
+  status.set_state(pb::RUNNING);
+  status.set_message("started");
+  if (StampIfChanged(entry->status, parts_.clock.Now(), &status)) SetStatus(id, status);
 }
 
 Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, pb::Task* task) {
@@ -224,8 +237,8 @@ void Worker::Store(const std::string& id, const Entry& entry) {
 std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const {
   if (!parts_.networks || !parts_.networks->Carries(task)) return nullptr;
   const bool known = task.status().state() == pb::RUNNING;
-  return std::make_shared<TaskConnection>(parts_.loop, parts_.post, *parts_.networks, task.id(),
-                                          known);
+  return std::make_shared<TaskConnection>(parts_.loop, parts_.weak_loop, *parts_.networks,
+                                          task.id(), known);
 }
 
 Function<Status()> Worker::ReadyOf(const std::string& id, const Entry& entry) const {
@@ -265,6 +278,7 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   auto found = tasks_.find(id);
   if (found == tasks_.end()) return;
   found->second.status = status;
+  if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
   if (IsTerminal(status.state()) && !found->second.volumes.empty()) parts_.volumes->Release(id);
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, status.SerializeAsString()});
   parts_.report(id, status);
@@ -300,6 +314,7 @@ void Worker::Remove(const std::string& id) {
   if (entry.empty()) return;
   CountTasks();
   parts_.forget(id);
+  if (parts_.observer) parts_.observer->OnTaskEnded(id);
   if (!entry.mapped().runner) {
     parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
     return;

@@ -9,11 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "component/poster.h"
+#include "attachment/roles.h"
 #include "dependencies.h"
 #include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "swarm/bind.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
 #include "swarm/metrics.h"
@@ -28,7 +29,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     const Clock& clock;
     Logger log;
     Options options;
@@ -45,6 +46,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     Function<void(const std::string& id)> touched;
     Function<void(const std::string& id)> going;
     std::shared_ptr<Gauge> task_count;
+    attachment::TaskObserver* observer = nullptr;
   };
   explicit Worker(Parts parts) : parts_(std::move(parts)) {}
 
@@ -77,6 +79,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
     std::vector<std::string> volumes;    // ids
+    std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
   };
 
@@ -84,6 +87,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void TellKeepers();
   void TellNetworks();
   void Resolve(const std::string& id, Entry* entry, pb::Task task);
+  // An attachment only holds an address. It runs until its node gives it back to the managers.
+  void AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task);
   Result<std::unique_ptr<Controller>> MakeController(const Entry& entry, pb::Task* task);
   // Makes the task what the executor is to see, in place: templates are expanded, and cluster
   // volumes are folders of this node.

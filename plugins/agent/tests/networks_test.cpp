@@ -10,6 +10,17 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
+struct RecordingObserver final : attachment::TaskObserver {
+  void OnAgentStarted(std::shared_ptr<ManagerSource>, TaskNetworks&) override {
+    calls.emplace_back("started");
+  }
+  void OnAgentStopped() override { calls.emplace_back("stopped"); }
+  void OnTask(const pb::Task& task) override { calls.push_back("task " + task.id()); }
+  void OnTaskEnded(const std::string& id) override { calls.push_back("ended " + id); }
+
+  std::vector<std::string> calls;
+};
+
 class AgentNetworksTest : public testing::Test {
  protected:
   AgentNetworksTest() { rig_.parameters.networks = &networks_; }
@@ -31,6 +42,7 @@ class AgentNetworksTest : public testing::Test {
   }
 
   fakes::FakeTaskNetworks networks_;
+  RecordingObserver observer_;
   Rig rig_;
 };
 
@@ -50,6 +62,23 @@ TEST_F(AgentNetworksTest, HearOfNodeAndKeysAndAreDescribed) {
   EXPECT_THAT(networks_.managers(), ElementsAre("10.0.0.1:4242"));
   ASSERT_EQ(networks_.keys().size(), 1u);
   EXPECT_EQ(networks_.keys()[0].at(0).lamport_time(), 3u);
+}
+
+TEST_F(AgentNetworksTest, AnAttachmentGoesToTheObserverAndKeepsItsContainerConnected) {
+  rig_.observer = &observer_;
+  rig_.Start();
+  pb::Task attachment = TaskOnNetwork("a");
+  attachment.mutable_spec()->mutable_attachment()->set_container_id("c1");
+  rig_.Assign({attachment});
+  EXPECT_THAT(observer_.calls, ElementsAre("started", "task a"));
+  EXPECT_THAT(networks_.calls(), ElementsAre("retain c1"));
+  EXPECT_THAT(CallsOf("a"), IsEmpty()) << "no executor sees it";
+
+  observer_.calls.clear();
+  rig_.Stop();
+  rig_.Start();
+  rig_.Assign({});
+  EXPECT_THAT(observer_.calls, ElementsAre("stopped", "task a", "started", "ended a"));
 }
 
 TEST_F(AgentNetworksTest, ATaskIsFoundOnlyWhileItRuns) {

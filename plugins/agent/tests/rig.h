@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent_unit.h"
+#include "attachment/roles.h"
 #include "fake_executor.h"
 #include "fakes/instance_context.h"
 #include "options.h"
@@ -192,6 +193,7 @@ class Rig {
     context->values = fakes::SettingReader::Read({kSettings, kSettingCount}, settings);
     context->network_part = network;
     context->instance_parameters = &parameters;
+    if (observer) context->Provide(attachment::TaskObserver::kRole, *observer);
     auto made = AgentUnit::Create(*context);
     ASSERT_TRUE(made.ok()) << made.status();
     unit.reset(static_cast<AgentUnit*>(made->release()));
@@ -244,6 +246,7 @@ class Rig {
   fakes::SettingReader::Texts settings;  // that differ from their defaults
   Network* network = nullptr;
   Logger log;
+  attachment::TaskObserver* observer = nullptr;
   std::unique_ptr<fakes::FakeContext> context;
   std::unique_ptr<AgentUnit> unit;
   int sequence = 0;

@@ -82,14 +82,12 @@ void Hub::AskDrivers(const std::shared_ptr<Assignee>& assignee) {
   for (auto& wish : assignee->set.TakeWishes()) {
     const pb::SecretSpec& spec = wish.secret->spec();
     const Task& task = *wish.task;
-    auto tell = [weak = weak_from_this(), assignee = std::weak_ptr(assignee), post = parts_.post,
-                 wish = std::move(wish)](Result<secret_driver::Value> value) mutable {
-      post([weak, assignee, wish = std::move(wish), value = std::move(value)]() mutable {
-        const auto self = weak.lock();
-        const auto target = assignee.lock();
-        if (self && target) self->OnValue(target, wish, std::move(value));
-      });
-    };
+    auto tell = Bind(parts_.weak_loop, weak_from_this(),
+                     [this, assignee = std::weak_ptr(assignee),
+                      wish = std::move(wish)](Result<secret_driver::Value> value) {
+                       if (const auto target = assignee.lock())
+                         OnValue(target, wish, std::move(value));
+                     });
     parts_.drivers->Ask(spec, task, std::move(tell));
   }
 }
@@ -111,7 +109,7 @@ void Hub::Touch(const std::shared_ptr<Assignee>& assignee) {
 }
 
 Feed::Parts Hub::FeedParts(Duration interval) const {
-  return {parts_.loop, parts_.post, parts_.runtime.clock(), interval};
+  return {parts_.loop, parts_.weak_loop, parts_.runtime.clock(), interval};
 }
 
 NodeRecord* Hub::Find(const std::string& node_id) {

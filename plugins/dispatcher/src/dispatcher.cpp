@@ -10,17 +10,19 @@ namespace {
 
 // Handlers run on any thread: they carry each call to the loop.
 struct Methods {
-  component::Poster post;
+  std::weak_ptr<Loop> weak_loop;
   std::weak_ptr<Hub> hub;
 
   template <class Request>
   std::shared_ptr<UnaryHandler> Unary(void (Hub::*method)(const CallContext&, const Request&,
                                                           UnaryReply)) const {
     return MakeUnaryHandler<Request>(
-        [post = post, hub = hub, method](CallContextPtr context,
-                                         std::shared_ptr<const Request> request, UnaryReply reply) {
-          post([hub, method, context = std::move(context), request = std::move(request),
-                reply = std::move(reply)]() mutable {
+        [weak_loop = weak_loop, hub = hub, method](
+            CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
+          const auto home = weak_loop.lock();
+          if (!home) return;
+          home->Post([hub, method, context = std::move(context), request = std::move(request),
+                      reply = std::move(reply)]() mutable {
             if (auto self = hub.lock()) (*self.*method)(*context, *request, std::move(reply));
           });
         });
@@ -29,13 +31,15 @@ struct Methods {
   template <class Request>
   std::shared_ptr<StreamHandler> Stream(void (Hub::*method)(ServerStreamPtr,
                                                             const Request&)) const {
-    return MakeServerStreamHandler<Request>(
-        [post = post, hub = hub, method](ServerStreamPtr stream,
-                                         std::shared_ptr<const Request> request) {
-          post([hub, method, stream = std::move(stream), request = std::move(request)]() mutable {
-            if (auto self = hub.lock()) (*self.*method)(std::move(stream), *request);
-          });
-        });
+    return MakeServerStreamHandler<Request>([weak_loop = weak_loop, hub = hub, method](
+                                                ServerStreamPtr stream,
+                                                std::shared_ptr<const Request> request) {
+      const auto home = weak_loop.lock();
+      if (!home) return;
+      home->Post([hub, method, stream = std::move(stream), request = std::move(request)]() mutable {
+        if (auto self = hub.lock()) (*self.*method)(std::move(stream), *request);
+      });
+    });
   }
 };
 
@@ -53,7 +57,7 @@ Dispatcher::~Dispatcher() {
 }
 
 Status Dispatcher::RegisterMethods() {
-  const Methods methods{component::Poster(loop_), hub_};
+  const Methods methods{loop_, hub_};
   Status status;
   auto add = [&](std::string_view method, auto handler) {
     auto made = context_.router().Register("/docker.swarmkit.v1.Dispatcher/" + std::string(method),
@@ -81,10 +85,10 @@ void Dispatcher::Start(Function<void(Status)> done) noexcept {
   loop_ = context_.runtime().NewLoop("dispatcher", LoopKind::kShared);
   auto drivers = std::make_shared<secret_driver::Drivers>(
       context_.runtime(), context_.settings().GetString(secret_driver::kFolderSetting.key));
-  hub_ = std::make_shared<Hub>(Hub::Parts{
-      *loop_, component::Poster(loop_), context_.runtime(), context_.logger(), **store,
-      std::move(*writer), static_cast<Consensus*>(context_.Find(kConsensusRole)), context_.node(),
-      Options::From(context_.settings()), std::move(drivers), FindMetrics(context_)});
+  hub_ = std::make_shared<Hub>(
+      Hub::Parts{*loop_, loop_, context_.runtime(), context_.logger(), **store, std::move(*writer),
+                 static_cast<Consensus*>(context_.Find(kConsensusRole)), context_.node(),
+                 Options::From(context_.settings()), std::move(drivers), FindMetrics(context_)});
   // The methods answer only once the nodes are known, or agents would be told that they are not.
   loop_->Post([this, hub = hub_, done = std::move(done)]() mutable {
     hub->Start();

@@ -6,11 +6,7 @@ namespace swarm::dispatcher {
 
 void Feed::Begin(std::function<void(const std::shared_ptr<Feed>&)> gone) {
   gone_ = std::move(gone);
-  stream_->context()->OnCancel([weak = weak_from_this(), post = parts_.post] {
-    post([weak] {
-      if (auto self = weak.lock()) self->OnGone();
-    });
-  });
+  stream_->context()->OnCancel(Bind(parts_.weak_loop, weak_from_this(), [this] { OnGone(); }));
 }
 
 void Feed::Wake() {
@@ -30,11 +26,8 @@ void Feed::Send() {
   awake_ = false;
   busy_ = true;
   last_sent_ = parts_.clock.SteadyNow();
-  stream_->Send(next_(), [weak = weak_from_this(), post = parts_.post](bool sent) {
-    post([weak, sent] {
-      if (auto self = weak.lock()) self->OnSent(sent);
-    });
-  });
+  stream_->Send(next_(),
+                Bind(parts_.weak_loop, weak_from_this(), [this](bool sent) { OnSent(sent); }));
 }
 
 void Feed::OnSent(bool sent) {

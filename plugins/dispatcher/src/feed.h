@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 
@@ -18,7 +18,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     const Clock& clock;
     Duration interval;  // least time between two messages
   };

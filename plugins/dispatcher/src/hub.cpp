@@ -5,14 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "swarm/times.h"
 
 namespace swarm::dispatcher {
 namespace {
 
 using google::protobuf::util::MessageDifferencer;
-
-constexpr std::string_view kDefaultCluster = "default";
 
 bool IsOlder(const Commit& commit, Index since) { return commit.index && *commit.index <= since; }
 
@@ -28,8 +27,8 @@ Hub::Hub(Parts parts)
       random_(parts_.runtime.NewRandom()),
       period_(parts_.options.heartbeat_period) {
   writes_ = std::make_shared<WriteQueue>(
-      WriteQueue::Parts{parts_.loop, parts_.post, parts_.runtime.clock(), parts_.log, parts_.writer,
-                        parts_.node.node_id, parts_.options.flush_interval});
+      WriteQueue::Parts{parts_.loop, parts_.weak_loop, parts_.runtime.clock(), parts_.log,
+                        parts_.writer, parts_.node.node_id, parts_.options.flush_interval});
 }
 
 void Hub::Start() {
@@ -39,7 +38,7 @@ void Hub::Start() {
         if (!stopped_) OnCommit(*commit);
       });
   subscription_ = std::move(subscription);
-  if (auto clusters = view->Find<pb::Cluster>(By::Name(std::string(kDefaultCluster)));
+  if (auto clusters = view->Find<pb::Cluster>(By::Name(std::string(base::kClusterName)));
       clusters.ok() && !clusters->empty()) {
     ReadCluster(*clusters->front());
   }
@@ -151,7 +150,7 @@ void Hub::OnCommit(const Commit& commit) {
       case Table::kCluster:
         if (auto& cluster = static_cast<const pb::Cluster&>(*event.object);
             event.change != Change::kRemove &&
-            cluster.spec().annotations().name() == kDefaultCluster) {
+            cluster.spec().annotations().name() == base::kClusterName) {
           ReadCluster(cluster);
         }
         break;

@@ -10,10 +10,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "component/poster.h"
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
+#include "swarm/bind.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
 #include "swarm/metrics.h"
@@ -28,7 +28,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     Runtime& runtime;
     Logger log;
     Store& store;

@@ -1,8 +1,8 @@
 // What agents report of their tasks and volumes.
 #include <utility>
 
-#include "component/status_text.h"
-#include "component/times.h"
+#include "base/status_text.h"
+#include "base/task_times.h"
 #include "generation/volumes.h"
 #include "hub.h"
 
@@ -22,15 +22,15 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
       return reply(Status(Code::kPermissionDenied, "cannot update a task not assigned this node"));
     }
     pb::TaskStatus status = update.status();
-    status.set_message(component::StatusText(status.message()));
-    status.set_err(component::StatusText(status.err()));
+    status.set_message(base::StatusText(status.message()));
+    status.set_err(base::StatusText(status.err()));
     // After each reconnection agents report everything again: what is known costs no write.
     bool news = writes_->HasTask(task->id) ||
                 (task->status.state <= status.state() && !SameReport(*task, status));
     if (news) accepted.emplace_back(&update.task_id(), std::move(status));
     if (task->status.state < pb::RUNNING && update.status().state() == pb::RUNNING) {
       scheduling_delay_->Observe(parts_.runtime.clock().Now() -
-                                 component::BoundedTime(task->created_at));
+                                 base::BoundedTime(task->created_at));
     }
   }
   for (auto& [task_id, status] : accepted) writes_->ReportTask(*task_id, std::move(status));

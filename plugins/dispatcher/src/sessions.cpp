@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/host_port.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -17,15 +18,10 @@ constexpr Duration kFarewell = std::chrono::seconds(5);
 // Between two tries to give up the tasks of a lost node.
 constexpr Duration kOrphanRetry = std::chrono::minutes(1);
 
-// "host" of "host:port" and of "[host]:port"; empty when it is neither.
+// Empty if the address has no port.
 std::string HostOf(std::string_view address) {
-  std::size_t colon = address.rfind(':');
-  if (colon == address.npos) return {};
-  std::string_view host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']'))
-    return std::string(host.substr(1, host.size() - 2));
-  if (host.find(':') != host.npos) return {};
-  return std::string(host);
+  const auto parsed = base::HostPort::Parse(address);
+  return parsed ? parsed->host : "";
 }
 
 Status NotRegistered() { return {Code::kNotFound, "node not registered"}; }
@@ -263,13 +259,10 @@ void Hub::Orphan(const std::string& node_id) {
     SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(orphan)));
     return true;
   };
-  parts_.writer->Batch(std::move(next),
-                       [weak = weak_from_this(), post = parts_.post, node_id](Result<Index> made) {
-                         post([weak, node_id, status = made.status()] {
-                           auto self = weak.lock();
-                           if (self && !self->stopped_) self->OnOrphaned(node_id, status);
-                         });
-                       });
+  parts_.writer->Batch(std::move(next), Bind(parts_.weak_loop, weak_from_this(),
+                                             [this, node_id](const Result<Index>& made) {
+                                               if (!stopped_) OnOrphaned(node_id, made.status());
+                                             }));
 }
 
 void Hub::OnOrphaned(const std::string& node_id, const Status& status) {

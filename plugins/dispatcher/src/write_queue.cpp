@@ -235,11 +235,8 @@ void WriteQueue::Flush() {
   }
   last_flush_ = parts_.clock.SteadyNow();
   parts_.writer->Batch([flight = flight_](Transaction& tx) { return flight->Step(tx); },
-                       [weak = weak_from_this(), post = parts_.post](Result<Index> result) {
-                         post([weak, status = result.ok() ? Status() : result.status()] {
-                           if (auto self = weak.lock()) self->OnFlushed(status);
-                         });
-                       });
+                       Bind(parts_.weak_loop, weak_from_this(),
+                            [this](const Result<Index>& result) { OnFlushed(result.status()); }));
 }
 
 void WriteQueue::OnFlushed(const Status& status) {

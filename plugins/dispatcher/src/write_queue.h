@@ -14,7 +14,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
@@ -35,7 +35,7 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
  public:
   struct Parts {
     Loop& loop;
-    component::Poster post;
+    std::weak_ptr<Loop> weak_loop;
     const Clock& clock;
     Logger log;
     WriterPtr writer;

@@ -33,7 +33,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-using links::Descriptor;
+using base::Fd;
 
 // Longer than other servers may take for a question that was passed on.
 constexpr Duration kDrain = std::chrono::seconds(10);
@@ -44,7 +44,7 @@ constexpr int kStopMilliseconds = 5'000;
 // Lines that swarmd does not take are dropped.
 class ChannelSink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  explicit ChannelSink(const Descriptor& channel) : channel_(channel) {}
+  explicit ChannelSink(const Fd& channel) : channel_(channel) {}
 
  private:
   void sink_it_(const spdlog::details::log_msg& line) override {
@@ -54,7 +54,7 @@ class ChannelSink final : public spdlog::sinks::base_sink<std::mutex> {
   }
   void flush_() override {}
 
-  const Descriptor& channel_;
+  const Fd& channel_;
 };
 
 // A helper program has no runtime.
@@ -88,7 +88,7 @@ int ServeUntil(NameServer& server, std::initializer_list<int> fds, Duration limi
 }
 
 // Returns when swarmd is gone.
-void Follow(const Descriptor& channel, NameServer& server, NameTable& table) {
+void Follow(const Fd& channel, NameServer& server, NameTable& table) {
   const auto confirm = [&] {
     server.Change([&channel](Names&) {
       SendNameMessage(channel, NameMessageOf(NameMessage::SYNC), MSG_DONTWAIT);
@@ -111,20 +111,19 @@ void Follow(const Descriptor& channel, NameServer& server, NameTable& table) {
 
 // Returns when another process answers, or the switch has ended. The sockets would keep its
 // namespace.
-void AwaitSuccessor(const Descriptor& lock, NameServer& server, NameHandover& state) {
-  const Descriptor holder(
+void AwaitSuccessor(const Fd& lock, NameServer& server, NameHandover& state) {
+  const Fd holder(
       static_cast<int>(syscall(SYS_pidfd_open, LockedBy(lock.get(), LockPart::kHolder), 0)));
-  const auto has_input = [&](const Descriptor& input) {
+  const auto has_input = [&](const Fd& input) {
     return ServeUntil(server, {input.get(), holder.get()}) != holder.get();
   };
   while (holder && has_input(state.listener)) {
-    Descriptor next =
-        LimitNameChannel(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    Fd next = LimitNameChannel(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!SendHandover(next, state) || !has_input(next) || !ReceiveNameMessage(next)) continue;
     server.Listen({});
     // The successor takes the end of the connection as the sign that it answers alone.
     server.Change([next = std::move(next)](Names&) {});
-    for (Descriptor* socket : {&state.udp, &state.tcp, &state.listener}) socket->Reset();
+    for (Fd* socket : {&state.udp, &state.tcp, &state.listener}) socket->Reset();
     ServeUntil(server, {holder.get()}, kDrain);
     return;
   }
@@ -132,8 +131,8 @@ void AwaitSuccessor(const Descriptor& lock, NameServer& server, NameHandover& st
 
 int Run(const std::string& folder) {
   close_range(3, ~0U, 0);
-  const Descriptor channel(dup(STDIN_FILENO));
-  const Descriptor lock(open((folder + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd channel(dup(STDIN_FILENO));
+  const Fd lock(open((folder + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
   struct flock range = LockRange(LockPart::kNames, F_RDLCK);
   if (!channel || !lock || daemon(0, 0) != 0 || fcntl(lock.get(), F_SETLK, &range) != 0) {
     std::perror("swarm-names");

@@ -20,14 +20,14 @@
 
 #include <string>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "switch_lock.h"
 #include "switch_names.h"
 #include "switch_traces.h"
 
 namespace {
 
-using swarm::links::Descriptor;
+using swarm::base::Fd;
 using swarm::network_overlay::kIngressPortsFile;
 using swarm::network_overlay::kTaskPort;
 using swarm::network_overlay::LockPart;
@@ -96,9 +96,9 @@ int main(int argc, char** argv) {
   }
   close_range(3, ~0U, 0);
   const std::string path = std::string(argv[1]) + "/lock";
-  const Descriptor lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
+  const Fd lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!lock) return Fail("swarm-switch: lock");
-  const Descriptor host(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
+  const Fd host(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
   if (!host || setns(0, CLONE_NEWNET) != 0) return Fail("swarm-switch: namespace");
   sigset_t end;
   sigemptyset(&end);
@@ -108,7 +108,7 @@ int main(int argc, char** argv) {
   if (pipe2(ready, O_CLOEXEC) != 0) return Fail("swarm-switch: pipe");
   const pid_t background = fork();
   if (background < 0) return Fail("swarm-switch: fork");
-  Descriptor told(ready[1]);
+  Fd told(ready[1]);
   if (background > 0) {
     told.Reset();
     char byte = 0;
@@ -117,7 +117,7 @@ int main(int argc, char** argv) {
   close(ready[0]);
   setsid();
   if (!Lock(lock.get(), LockPart::kHolder, F_WRLCK)) return Fail("swarm-switch: lock");
-  const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
+  const Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
   if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
   told.Reset();

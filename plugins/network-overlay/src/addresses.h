@@ -22,8 +22,6 @@ inline bool IsIpv6(std::string_view address) { return address.find(':') != addre
 bool IsLoopback(std::string_view address);
 // "10.0.1.7" of "10.0.1.7/24".
 std::string WithoutPrefix(std::string_view address);
-// "fd00::1" of "[fd00::1]:4242". An address without a port stays as it is.
-std::string HostOf(std::string_view address);
 // Whether an address, with or without a prefix length, lies in "10.0.1.0/24".
 bool Contains(std::string_view subnet, std::string_view address);
 
@@ -34,9 +32,9 @@ std::string MacOf(std::string_view address);
 // The longest prefix of a subnet that has room for twins.
 inline constexpr int kTwinPrefix = 96;
 // Has the twins at the gateway, on the uplink and on the ingress network.
-links::IpPrefix OwnIpv6Subnet();
-links::IpPrefix OwnTwin(const links::Prefix& address);
+base::IpPrefix OwnIpv6Subnet();
+base::IpPrefix OwnTwin(const links::Prefix& address);
 // With a prefix length if `address` has one. Empty if it is no IPv4 address.
-std::string Twin(const links::IpPrefix& subnet, std::string_view address);
+std::string Twin(const base::IpPrefix& subnet, std::string_view address);
 
 }  // namespace swarm::network_overlay

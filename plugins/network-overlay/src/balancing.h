@@ -42,6 +42,7 @@ struct VirtualIp {
 // to listen, so for some seconds connections to closed ports are dropped instead of refused.
 std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
                       bool starting = false);
+std::string RemoveTaskRules(bool ipv6);
 // Replaces `before` by `after` in the rules of a task; one without an address is none. If the rules
 // do not have `before`, the changes fail as a whole: the task then needs all rules anew.
 void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,

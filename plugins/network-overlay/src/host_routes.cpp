@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "raw_packets.h"
 
 namespace swarm::network_overlay {
@@ -19,12 +19,12 @@ class KernelHostRoutes final : public HostRoutes {
   explicit KernelHostRoutes(std::uint16_t tunnel_port) : tunnel_port_(tunnel_port) {}
 
   int Mtu(const std::string& node) override {
-    const auto address = links::IpAddress::Parse(node);
+    const auto address = base::IpAddress::Parse(node);
     return address ? MtuOf(Connect(*address), address->ipv6()) : 0;
   }
 
   void Probe(const std::string& node) override {
-    const auto address = links::IpAddress::Parse(node);
+    const auto address = base::IpAddress::Parse(node);
     if (!address) return;
     const bool ipv6 = address->ipv6();
     // It stays open, because the kernel heeds a router's answer only if it finds the socket.
@@ -42,14 +42,14 @@ class KernelHostRoutes final : public HostRoutes {
   }
 
  private:
-  links::Descriptor Connect(const links::IpAddress& node) const {
-    links::Descriptor out(socket(node.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  base::Fd Connect(const base::IpAddress& node) const {
+    base::Fd out(socket(node.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
     const SocketAddress to(node, tunnel_port_);
     if (out && connect(out.get(), to.get(), to.size()) != 0) out.Reset();
     return out;
   }
 
-  static int MtuOf(const links::Descriptor& connected, bool ipv6) {
+  static int MtuOf(const base::Fd& connected, bool ipv6) {
     int mtu = 0;
     socklen_t length = sizeof mtu;
     const int failed = getsockopt(connected.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
@@ -58,7 +58,7 @@ class KernelHostRoutes final : public HostRoutes {
   }
 
   const std::uint16_t tunnel_port_;
-  links::Descriptor last_probe_;
+  base::Fd last_probe_;
 };
 
 }  // namespace

@@ -5,13 +5,13 @@
 
 #include <string>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 
 namespace swarm::network_overlay {
 namespace {
 
-links::Descriptor OpenSetting(const char* setting, int mode) {
-  return links::Descriptor(open((std::string("/proc/sys/") + setting).c_str(), mode | O_CLOEXEC));
+base::Fd OpenSetting(const char* setting, int mode) {
+  return base::Fd(open((std::string("/proc/sys/") + setting).c_str(), mode | O_CLOEXEC));
 }
 
 // A kernel without the setting has it off.
@@ -21,7 +21,7 @@ char ReadDigit(const char* setting) {
 }
 
 bool WriteDigit(const char* setting, char digit) {
-  const links::Descriptor file = OpenSetting(setting, O_WRONLY);
+  const base::Fd file = OpenSetting(setting, O_WRONLY);
   return file && write(file.get(), &digit, 1) == 1;
 }
 

@@ -95,7 +95,7 @@ class KernelSwitch final : public Switch {
   std::optional<SwitchKernel> kernel_;
   links::Prefix gateway_;
   UplinkEnds ends_;
-  links::IpAddress tunnel_address_;
+  base::IpAddress tunnel_address_;
   bool uses_ipv6_ = false;
   std::map<std::string, SwitchNetwork, std::less<>> networks_;
   std::map<std::string, PluggedTask, std::less<>> tasks_;

@@ -34,20 +34,20 @@ struct FdPacket {
 
 }  // namespace
 
-links::Descriptor LimitNameChannel(int fd) {
+base::Fd LimitNameChannel(int fd) {
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &kChannelBytes, sizeof kChannelBytes);
-  return links::Descriptor(fd);
+  return base::Fd(fd);
 }
 
-bool SendNameMessage(const links::Descriptor& channel, const NameMessage& message, int flags) {
+bool SendNameMessage(const base::Fd& channel, const NameMessage& message, int flags) {
   const std::string bytes = message.SerializeAsString();
   return TEMP_FAILURE_RETRY(send(channel.get(), bytes.data(), bytes.size(), flags | MSG_NOSIGNAL)) >
          0;
 }
 
-std::optional<NameMessage> ReceiveNameMessage(const links::Descriptor& channel, int flags) {
+std::optional<NameMessage> ReceiveNameMessage(const base::Fd& channel, int flags) {
   ssize_t size = 0;
   // If the other end has died with unread packets, one ECONNRESET comes before those that it sent.
   do {
@@ -63,7 +63,7 @@ std::optional<NameMessage> ReceiveNameMessage(const links::Descriptor& channel, 
   return std::nullopt;
 }
 
-bool SendHandover(const links::Descriptor& channel, const NameHandover& handover) {
+bool SendHandover(const base::Fd& channel, const NameHandover& handover) {
   const HandoverFds fds{handover.udp.get(), handover.tcp.get(), handover.listener.get(),
                         handover.predecessor.get()};
   const std::size_t size = sizeof(int) * (handover.predecessor ? fds.size() : fds.size() - 1);
@@ -81,7 +81,7 @@ bool SendHandover(const links::Descriptor& channel, const NameHandover& handover
   return SendNameMessage(channel, NameMessageOf(NameMessage::SYNC));
 }
 
-std::optional<NameHandover> ReceiveHandover(const links::Descriptor& channel) {
+std::optional<NameHandover> ReceiveHandover(const base::Fd& channel) {
   FdPacket packet;
   if (TEMP_FAILURE_RETRY(recvmsg(channel.get(), &packet.header, MSG_CMSG_CLOEXEC)) <= 0) {
     return std::nullopt;
@@ -90,8 +90,8 @@ std::optional<NameHandover> ReceiveHandover(const links::Descriptor& channel) {
   if (rights == nullptr || rights->cmsg_type != SCM_RIGHTS) return std::nullopt;
   HandoverFds fds{-1, -1, -1, -1};
   std::memcpy(fds.data(), CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
-  NameHandover out{links::Descriptor(fds[0]), links::Descriptor(fds[1]), links::Descriptor(fds[2]),
-                   links::Descriptor(fds[3]), NameTable()};
+  NameHandover out{base::Fd(fds[0]), base::Fd(fds[1]), base::Fd(fds[2]), base::Fd(fds[3]),
+                   NameTable()};
   if (!out.listener) return std::nullopt;
   while (const auto message = ReceiveNameMessage(channel)) {
     if (message->kind() == NameMessage::SYNC) return out;

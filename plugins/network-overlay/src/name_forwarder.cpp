@@ -13,6 +13,7 @@
 #include <sstream>
 #include <utility>
 
+#include "engine_resolver.h"
 #include "links/network_namespace.h"
 #include "name_listener.h"
 
@@ -39,8 +40,11 @@ bool OpenSocketIn(const NamespacePath& from, Socket& socket,
   if (from.path.empty()) return open().ok() && socket.is_open();
   const auto space = links::NetworkNamespace::At(from.path);
   struct stat info {};
-  return space.ok() && fstat(space->fd(), &info) == 0 && info.st_ino == from.inode &&
-         space->Inside(open).ok() && socket.is_open();
+  const bool opened = space.ok() && fstat(space->fd(), &info) == 0 && info.st_ino == from.inode &&
+                      space->Inside(open).ok() && socket.is_open();
+  if (!opened || to.address().to_string() != kEngineResolver) return opened;
+  return setsockopt(socket.native_handle(), SOL_SOCKET, SO_MARK, &kForwardedQuestionMark,
+                    sizeof kForwardedQuestionMark) == 0;
 }
 
 }  // namespace

@@ -24,17 +24,17 @@ constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
 
 // `call` is bind or connect. An abstract address belongs to its network namespace, so only who can
 // enter the switch reaches it, and it leaves no file.
-links::Descriptor HandoverSocket(const std::string& address, decltype(&connect) call) {
+base::Fd HandoverSocket(const std::string& address, decltype(&connect) call) {
   sockaddr_un at{};
   at.sun_family = AF_UNIX;
   (kNameProgram + ("/" + address)).copy(at.sun_path + 1, sizeof at.sun_path - 1);
-  links::Descriptor out(socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  base::Fd out(socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
   if (call(out.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0) out.Reset();
   return out;
 }
 
 void EndNameHelpers(const std::string& state_dir) {
-  const links::Descriptor lock(open((state_dir + "/lock").c_str(), O_RDWR | O_CLOEXEC));
+  const base::Fd lock(open((state_dir + "/lock").c_str(), O_RDWR | O_CLOEXEC));
   EndHelpers(lock.get(), LockPart::kNames);
 }
 
@@ -50,7 +50,7 @@ NamePublisher::NamePublisher(Loop& loop, const Clock& clock, Logger log, Options
 
 Status NamePublisher::Open(const std::string& address) {
   Close();
-  links::Descriptor predecessor = LimitNameChannel(HandoverSocket(address, &connect).Release());
+  base::Fd predecessor = LimitNameChannel(HandoverSocket(address, &connect).Release());
   if (auto earlier = ReceiveHandover(predecessor)) {
     state_.udp = std::move(earlier->udp);
     state_.tcp = std::move(earlier->tcp);
@@ -72,9 +72,9 @@ Status NamePublisher::Bind(const std::string& address) {
   // One may hang, or have the sockets of another address or switch.
   EndNameHelpers(options_.state_dir);
   SWARM_ASSIGN_OR_RETURN(const NameServer::Sockets sockets, BindNameServer(address));
-  links::Descriptor udp(sockets.udp);
-  links::Descriptor tcp(sockets.tcp);
-  links::Descriptor listener = HandoverSocket(address, &bind);
+  base::Fd udp(sockets.udp);
+  base::Fd tcp(sockets.tcp);
+  base::Fd listener = HandoverSocket(address, &bind);
   if (!listener || listen(listener.get(), SOMAXCONN) != 0) {
     return {Code::kUnavailable,
             std::string("cannot open the control socket in the switch: ") + std::strerror(errno)};
@@ -88,7 +88,7 @@ Status NamePublisher::Bind(const std::string& address) {
 void NamePublisher::Close() {
   supervise_.reset();
   expire_.reset();
-  for (links::Descriptor* fd :
+  for (base::Fd* fd :
        {&channel_, &state_.udp, &state_.tcp, &state_.listener, &state_.predecessor}) {
     fd->Reset();
   }
@@ -194,7 +194,7 @@ Status NamePublisher::Start() {
     return {Code::kUnavailable, std::string("cannot open a socket: ") + std::strerror(errno)};
   }
   channel_ = LimitNameChannel(ends[0]);
-  links::Descriptor its_end(ends[1]);
+  base::Fd its_end(ends[1]);
   const std::string folder = std::filesystem::absolute(options_.state_dir).string();
   SWARM_ASSIGN_OR_RETURN(const std::string said,
                          RunHelper({options_.program, folder}, its_end.get()));

@@ -75,7 +75,7 @@ class NamePublisher {
   std::optional<std::string> problem_;
   // With the sockets open here too, questions wait in them while a killed helper is replaced.
   NameHandover state_;
-  links::Descriptor channel_;    // to the helper that this object has started
+  base::Fd channel_;             // to the helper that this object has started
   std::set<std::string> stale_;  // keys of the table
   bool restored_ = false;
   bool has_askers_ = false;

@@ -5,18 +5,9 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/strings.h"
+
 namespace swarm::network_overlay {
-namespace {
-
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
-
-}  // namespace
 
 struct Names::Network {
   // What a name leads to.
@@ -46,7 +37,8 @@ struct Names::Network {
     if (meanings.empty()) all.erase(name);
   }
   void CountName(const std::string& text, const Target& target, int change) {
-    if (!text.empty() && !target.address.empty()) Count(targets, Lower(text), target, change);
+    if (!text.empty() && !target.address.empty())
+      Count(targets, base::ToLower(text), target, change);
   }
   void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
     if (!endpoint.ready) return;
@@ -129,7 +121,7 @@ void Names::Remove(const std::string& network, const std::string& endpoint_id) {
 
 NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_view name,
                        const std::string& stack) const {
-  std::string wanted = Lower(name);
+  std::string wanted = base::ToLower(name);
   if (wanted.ends_with('.')) wanted.pop_back();
   // The services of a stack are named "STACK_SERVICE".
   std::vector<std::string> prefixes = {""};
@@ -144,7 +136,7 @@ NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_vie
       for (const std::string& id : networks) {
         const auto network = networks_.find(id);
         if (network == networks_.end() || network->second->name.empty()) continue;
-        if (!on.empty() && Lower(network->second->name) != on) continue;
+        if (!on.empty() && base::ToLower(network->second->name) != on) continue;
         if (NameAnswer answer = network->second->Find(part, prefix); answer.known) return answer;
       }
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "base/host_port.h"
 #include "host_firewall.h"
 #include "icmp_echoes.h"
 #include "records.h"
@@ -59,7 +60,7 @@ void Overlay::Configure(const pb::Node& node) {
   if (known.id() != node.id()) return;
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
-  Begin(configured.empty() ? HostOf(known.status().addr()) : configured);
+  Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);
   if (!switch_) return;
   if (no_overlays_.ok()) UseIngress(known);
   if (!std::exchange(restored_, true)) {
@@ -107,17 +108,17 @@ void Overlay::PutIngressRecords() {
   const std::string& address = ingress->second.network.node_address;
   ingress_record_ = NewRecordId();
   const auto kept =
-      saved_.IngressRecordFor(ingress_ + " " + address + " " + address_, ingress_record_);
+      saved_.IngressRecordFor(ingress_ + " " + address + " " + TunnelAddress(), ingress_record_);
   if (kept.ok()) ingress_record_ = *kept;
-  exchange_->Put(
-      {ingress_, kPeerTable, ingress_record_, EncodePeer({address, MacOf(address), address_}), ""});
+  exchange_->Put({ingress_, kPeerTable, ingress_record_,
+                  EncodePeer({address, MacOf(address), TunnelAddress()}), ""});
   exchange_->Put({ingress_, kNodeTable, ingress_record_, WithoutPrefix(address), ""});
 }
 
 void Overlay::SetManagers(const std::vector<std::string>& addresses) {
   managers_.clear();
   for (const std::string& address : addresses) {
-    if (HostOf(address) != address_) managers_.push_back(HostOf(address));
+    if (base::HostOf(address) != address_) managers_.push_back(base::HostOf(address));
   }
   if (exchange_) exchange_->Meet(managers_);
 }
@@ -173,7 +174,7 @@ void Overlay::Measure(const Network& ingress) {
                          [this](const char* label, std::optional<std::string> text) {
                            parts_.describe(label, std::move(text));
                          },
-                         address_, tunnel_port_, Exchange::Options().port, MtuOf(ingress),
+                         TunnelAddress(), tunnel_port_, Exchange::Options().port, MtuOf(ingress),
                          ingress.network.encrypted, parts_.options.probe_ports},
       *std::move(echoes));
 }
@@ -281,7 +282,8 @@ void Overlay::ReportDisputes(Network& network) {
   std::vector<RemotePeer> own;
   for (const auto& [id, task] : tasks_) {
     for (const PlannedNetwork& planned : task.plan.networks) {
-      if (planned.network.id == network.network.id) own.push_back({planned.address, "", address_});
+      if (planned.network.id == network.network.id)
+        own.push_back({planned.address, "", TunnelAddress()});
     }
   }
   const std::set<std::string> reported = std::exchange(network.disputed, {});

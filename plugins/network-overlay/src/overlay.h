@@ -63,6 +63,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // Offers overlay networks if other nodes can reach this one at `address`.
   void DecideOffer(const std::string& address);
   void Configure(const pb::Node& node);
+  void SetDataPathAddress(const std::string& address);
   void SetManagers(const std::vector<std::string>& addresses);
   void SetKeys(std::vector<pb::EncryptionKey> keys);
   void Connect(ConnectRequest request, Function<void(Result<ConnectedTask>)> done);
@@ -70,6 +71,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Withdraw(const std::string& task_id, Function<void()> done);
   void Disconnect(const std::string& task_id, Function<void()> done);
   void Retain(const std::set<std::string>& task_ids);
+  std::vector<std::string> ListPeers(const std::string& network_id) const;
   // Tasks that run keep their networks, and ports answer on, unless the node has left its cluster.
   void Stop(Function<void()> done);
 
@@ -120,6 +122,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // overlay_address.cpp: where other nodes reach this one
   void Begin(const std::string& address);
   void UseAddress();
+  // Gossip stays at `address_`, where the other nodes look for this one.
+  const std::string& TunnelAddress() const { return data_path_.empty() ? address_ : data_path_; }
   void StartExchange();
   void FollowAddress();
   void Rejoin(Network& network);
@@ -138,6 +142,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SetReady(Task& task, bool ready);
   void TakeOut(const std::string& task_id, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
+  void LeaveNetwork(Task& task, const std::string& id);
   void RemoveTask(const std::string& task_id);
   std::vector<std::string> NetworksOfTask(const Task& task) const;
   std::string NewRecordId();
@@ -174,6 +179,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   Status no_overlays_;                  // why this node offers none
   std::string address_;
+  std::string data_path_;       // empty: tunnels use `address_`
   std::string wanted_address_;  // as the managers or the configuration say it now
   std::string former_name_;     // of this node's member at an earlier address
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;

@@ -8,6 +8,16 @@
 
 namespace swarm::network_overlay {
 
+void Overlay::SetDataPathAddress(const std::string& address) {
+  const std::string& configured = parts_.options.address;
+  if (configured.empty()) {
+    data_path_ = IsLoopback(address) ? "" : address;
+  } else if (configured != address) {
+    parts_.log.Warn("The data path address is ignored, because this plugin has the setting address",
+                    {{"ignored", address}, {"address", configured}});
+  }
+}
+
 void Overlay::Begin(const std::string& address) {
   if (address.empty()) return;
   wanted_address_ = address;
@@ -29,7 +39,7 @@ void Overlay::UseAddress() {
   parts_.describe(kMembersLabel, members_.Roll(address_));
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address_);
-  switch_->SetTunnelAddress(reachable ? address_ : "");
+  switch_->SetTunnelAddress(reachable ? TunnelAddress() : "");
   if (reachable && no_overlays_.ok()) StartExchange();
 }
 
@@ -69,6 +79,7 @@ void Overlay::FollowAddress() {
   if (!IsLoopback(address_) && Switch::HostHasAddress(address_)) return;
   parts_.log.Info("This node's address has changed, and its networks follow",
                   {{"old", address_}, {"new", wanted_address_}});
+  if (data_path_ == address_) data_path_.clear();
   exchange_.reset();
   reach_.reset();
   members_ = {};

@@ -43,7 +43,7 @@ Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
 }
 
 int Overlay::MtuOf(const Network& network) const {
-  return network.network.mtu - (IsIpv6(address_) ? kLongerIpv6Header : 0);
+  return network.network.mtu - (IsIpv6(TunnelAddress()) ? kLongerIpv6Header : 0);
 }
 
 Status Overlay::Install(Network& network) {
@@ -64,6 +64,14 @@ void Overlay::LetGo(const std::string& id) {
   if (exchange_) exchange_->Detach(id);
   names_.RemoveNetwork(id);
   if (network.mapped().installed) switch_->RemoveNetwork(id);
+}
+
+std::vector<std::string> Overlay::ListPeers(const std::string& network_id) const {
+  const auto network = networks_.find(network_id);
+  if (network == networks_.end()) return {};
+  std::set<std::string> nodes = {TunnelAddress()};
+  for (const RemotePeer& peer : network->second.peers.Owners(members_)) nodes.insert(peer.node);
+  return {nodes.begin(), nodes.end()};
 }
 
 void Overlay::OnNews(const RecordNews& news) {

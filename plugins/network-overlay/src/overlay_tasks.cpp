@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "base/encoding.h"
 #include "overlay.h"
 #include "records.h"
 #include "swarm/bind.h"
@@ -41,13 +42,7 @@ std::string HostResolvConf(FileSystem& files, bool behind_stub) {
 std::string Overlay::NewRecordId() {
   std::array<std::byte, kRecordIdBytes> bytes{};
   random_->Fill(bytes);
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (const std::byte byte : bytes) {
-    out += kDigits[std::to_integer<unsigned>(byte) >> 4];
-    out += kDigits[std::to_integer<unsigned>(byte) & 15];
-  }
-  return out;
+  return base::EncodeHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask>)> done) {
@@ -67,6 +62,12 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
   }
   Task& task = tasks_[id];
   if (task.saved.namespace_inode() != inode) task.gateway_address.clear();
+  for (const PlannedNetwork& before : task.plan.networks) {
+    const bool stays = std::ranges::any_of(plan->networks, [&before](const PlannedNetwork& now) {
+      return now.network.id == before.network.id && now.address == before.address;
+    });
+    if (!stays) LeaveNetwork(task, before.network.id);
+  }
   task.plan = *std::move(plan);
   task.saved.set_task(request.task.SerializeAsString());
   task.saved.set_network_namespace(request.network_namespace);
@@ -125,6 +126,8 @@ void Overlay::Complete(const std::string& task_id, Function<void(Result<Connecte
   auto connected = Plug(found->second);
   if (!connected.ok()) {
     RemoveTask(task_id);
+  } else if (plan.standalone) {
+    SetReady(found->second, true);
   } else if (announced_early_.erase(task_id) > 0) {
     Announce(task_id);
   }
@@ -175,7 +178,7 @@ void Overlay::PutPeers(Task& task) {
     std::string& id = ids[planned.network.id];
     if (id.empty()) id = NewRecordId();
     if (!exchange_) return;
-    const RemotePeer peer{planned.address, MacOf(planned.address), address_};
+    const RemotePeer peer{planned.address, MacOf(planned.address), TunnelAddress()};
     exchange_->Put({planned.network.id, kPeerTable, id, EncodePeer(peer), ""});
   };
   for (const PlannedNetwork& planned : task.plan.networks) put(planned);
@@ -187,6 +190,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   TaskPlug plug{plan.task_id, task.saved.network_namespace(), {}, plan.outside, plan.sctp};
   plug.ingress = plan.ingress.has_value();
   plug.other_networks = plan.other_networks;
+  plug.standalone = plan.standalone;
   ConnectedTask out;
   const Asker asker{plan.SearchOrder(),
                     plan.name_servers,
@@ -204,7 +208,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
   if (plan.OnOverlay() || plan.needs_name_server) names_.SetAsker(task.gateway_address, asker);
-  if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting));
+  if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting && !plan.standalone));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
     pb::PortConfig& shown = *out.ports.add_ports();
@@ -362,37 +366,40 @@ void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
   PostBatch();
 }
 
+void Overlay::LeaveNetwork(Task& task, const std::string& id) {
+  unsent_.erase(task.plan.task_id);
+  const auto network = networks_.find(id);
+  if (network == networks_.end()) return;
+  auto& ids = *task.saved.mutable_record_ids();
+  if (const auto endpoint = ids.find(id + "/endpoint"); endpoint != ids.end()) {
+    RemoveEndpoint(network->second, endpoint->second);
+    if (exchange_) exchange_->Remove(id, kEndpointTable, endpoint->second);
+    ids.erase(endpoint);
+  }
+  if (const auto peer = ids.find(id); peer != ids.end()) {
+    if (exchange_) exchange_->Remove(id, kPeerTable, peer->second);
+    ids.erase(peer);
+  }
+  network->second.tasks.erase(task.plan.task_id);
+  if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
+}
+
 void Overlay::RemoveTask(const std::string& task_id) {
   announced_early_.erase(task_id);
   unsent_.erase(task_id);
   auto entry = tasks_.extract(task_id);
   saved_.Forget(task_id);
   if (entry.empty()) return;
-  const Task& task = entry.mapped();
-  const auto& ids = task.saved.record_ids();
-  const auto remove = [&](const PlannedNetwork& planned) {
-    const std::string& id = planned.network.id;
-    const auto network = networks_.find(id);
-    if (network == networks_.end()) return;
-    if (const auto endpoint = ids.find(id + "/endpoint"); endpoint != ids.end()) {
-      RemoveEndpoint(network->second, endpoint->second);
-      if (exchange_) exchange_->Remove(id, kEndpointTable, endpoint->second);
-    }
-    if (const auto peer = ids.find(id); peer != ids.end() && exchange_) {
-      exchange_->Remove(id, kPeerTable, peer->second);
-    }
-    network->second.tasks.erase(task_id);
-    if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
-  };
+  Task& task = entry.mapped();
   if (!task.gateway_address.empty()) {
     names_.RemoveAsker(task.gateway_address);
     Forget(task.gateway_address);
   }
   if (task.plan.ingress) {
     batch_.ingress_addresses.push_back(task.plan.ingress->address);
-    remove(*task.plan.ingress);
+    LeaveNetwork(task, task.plan.ingress->network.id);
   }
-  for (const PlannedNetwork& planned : task.plan.networks) remove(planned);
+  for (const PlannedNetwork& planned : task.plan.networks) LeaveNetwork(task, planned.network.id);
   // It has ended without a withdrawal, so other nodes still send connections to it.
   if (exchange_ && task.saved.announced()) {
     exchange_->Spread(NetworksOfTask(task), kSpreadLimit, [] {});

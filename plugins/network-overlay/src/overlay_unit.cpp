@@ -157,4 +157,16 @@ void OverlayUnit::Retain(std::vector<std::string> task_ids) noexcept {
   });
 }
 
+void OverlayUnit::SetDataPathAddress(std::string_view address) noexcept {
+  Post([address = std::string(address)](Overlay& overlay) { overlay.SetDataPathAddress(address); });
+}
+
+void OverlayUnit::ListPeers(std::string network_id,
+                            Function<void(std::vector<std::string>)> done) noexcept {
+  if (!overlay_) return done({});
+  Post([id = std::move(network_id), done = std::move(done)](Overlay& overlay) mutable {
+    done(overlay.ListPeers(id));
+  });
+}
+
 }  // namespace swarm::network_overlay

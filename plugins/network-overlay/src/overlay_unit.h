@@ -9,13 +9,14 @@
 #include <string_view>
 #include <vector>
 
+#include "attachment/roles.h"
 #include "overlay.h"
 #include "swarm/provides.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::network_overlay {
 
-class OverlayUnit final : public Provides<TaskNetworks> {
+class OverlayUnit final : public Provides<TaskNetworks>, public attachment::PeerSource {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
   OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options);
@@ -35,6 +36,9 @@ class OverlayUnit final : public Provides<TaskNetworks> {
   void Withdraw(std::string_view task_id, Function<void()> done) noexcept override;
   void Disconnect(std::string_view task_id, Function<void()> done) noexcept override;
   void Retain(std::vector<std::string> task_ids) noexcept override;
+  void SetDataPathAddress(std::string_view address) noexcept override;
+  void ListPeers(std::string network_id,
+                 Function<void(std::vector<std::string>)> done) noexcept override;
 
  private:
   template <class Fn>

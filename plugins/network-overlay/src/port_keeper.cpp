@@ -88,7 +88,7 @@ PortKeeper::PortKeeper(Runtime& runtime, std::string uplink, Logger log)
 
 Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                                        const std::string& address) {
-  if (!address.empty() && !links::IpAddress::Parse(address))
+  if (!address.empty() && !base::IpAddress::Parse(address))
     return Status(Code::kInvalidArgument,
                   "cannot publish a port at \"" + address + "\", which is no IP address");
   const auto known = kept_.find({protocol, port});
@@ -124,7 +124,7 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
 
 Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Kept& kept) {
   const bool at_ipv6 = IsIpv6(kept.address);
-  links::Descriptor first(MakeSocket(at_ipv6 ? AF_INET6 : AF_INET, protocol));
+  base::Fd first(MakeSocket(at_ipv6 ? AF_INET6 : AF_INET, protocol));
   // Where the kernel does not know the protocol, no program can take the port.
   if (first.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
   // A UDP socket would receive what gets past the rules, and say nothing. Bound to the uplink it
@@ -139,7 +139,7 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Ke
   const std::uint16_t taken = BoundPort(first.get());
 
   // At one address, the port is not published for the other family.
-  links::Descriptor ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
+  base::Fd ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
   if (ipv6.get() >= 0) {
     // Connections that were relayed before a restart would keep the port for a minute.
     const int reuse = protocol == Protocol::kTcp ? 1 : 0;

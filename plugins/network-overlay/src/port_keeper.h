@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/fd.h"
 #include "endpoint.h"
 #include "ipv6_relay.h"
-#include "links/descriptor.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
@@ -43,7 +43,7 @@ class PortKeeper {
   struct Kept {
     std::string address;
     bool reserved = false;  // otherwise it has no sockets
-    std::vector<links::Descriptor> sockets;
+    std::vector<base::Fd> sockets;
   };
 
   Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, Kept& kept);

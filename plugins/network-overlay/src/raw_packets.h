@@ -8,7 +8,7 @@
 #include <cstring>
 #include <string_view>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::network_overlay {
 
@@ -25,7 +25,7 @@ inline std::uint16_t InternetChecksum(std::string_view bytes) {
 // An address of either family with a port, as the calls of sockets take it.
 class SocketAddress {
  public:
-  SocketAddress(const links::IpAddress& address, std::uint16_t port) : ipv6_(address.ipv6()) {
+  SocketAddress(const base::IpAddress& address, std::uint16_t port) : ipv6_(address.ipv6()) {
     both_.sin6_family = static_cast<sa_family_t>(address.family());
     both_.sin6_port = htons(port);
     // Where IPv6 has its flow label, IPv4 has its address.
@@ -41,8 +41,8 @@ class SocketAddress {
   const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&both_); }
   socklen_t size() const { return ipv6_ ? sizeof(sockaddr_in6) : sizeof(sockaddr_in); }
   std::uint16_t port() const { return ntohs(both_.sin6_port); }
-  links::IpAddress address() const {
-    return links::IpAddress::FromBytes(
+  base::IpAddress address() const {
+    return base::IpAddress::FromBytes(
         ipv6_ ? static_cast<const void*>(&both_.sin6_addr) : &both_.sin6_flowinfo, ipv6_);
   }
 

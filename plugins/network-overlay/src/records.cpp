@@ -50,7 +50,7 @@ Result<RemotePeer> DecodePeer(std::string_view value) {
     return Bad("the address", record.endpoint_ip());
   }
   if (!IsMac(record.endpoint_mac())) return Bad("the MAC address", record.endpoint_mac());
-  const auto node = links::IpAddress::Parse(record.tunnel_endpoint_ip());
+  const auto node = base::IpAddress::Parse(record.tunnel_endpoint_ip());
   if (!node || node->unspecified() || node->loopback() || node->multicast()) {
     return Bad("the node's address", record.tunnel_endpoint_ip());
   }

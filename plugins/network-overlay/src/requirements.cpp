@@ -16,7 +16,7 @@ namespace swarm::network_overlay {
 namespace {
 
 bool IsInUse(const addrinfo& address, int type) {
-  const links::Descriptor probe(socket(address.ai_family, type | SOCK_CLOEXEC, 0));
+  const base::Fd probe(socket(address.ai_family, type | SOCK_CLOEXEC, 0));
   // Closed connections of an earlier run do not count.
   const int reuse = type == SOCK_STREAM ? 1 : 0;
   setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);

@@ -61,13 +61,13 @@ std::string InWordsOfIpv6(std::string_view rules) {
 }  // namespace
 
 std::optional<std::string> ValidAddress(std::string_view text, bool ipv6) {
-  const auto address = links::IpAddress::Parse(text);
+  const auto address = base::IpAddress::Parse(text);
   if (!address || address->ipv6() != ipv6) return std::nullopt;
   return address->ToString();
 }
 
 std::optional<std::string> ValidSubnet(std::string_view text, bool ipv6) {
-  const auto subnet = links::IpPrefix::Parse(text);
+  const auto subnet = base::IpPrefix::Parse(text);
   if (!subnet || subnet->address.ipv6() != ipv6) return std::nullopt;
   return subnet->ToString();
 }

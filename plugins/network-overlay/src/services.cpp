@@ -120,7 +120,7 @@ std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
 }
 
 Uplink ForIpv6(Uplink uplink) {
-  const links::IpPrefix subnet = OwnIpv6Subnet();
+  const base::IpPrefix subnet = OwnIpv6Subnet();
   for (std::string* address : {&uplink.host_end, &uplink.switch_end, &uplink.gateway_subnet,
                                &uplink.ingress_subnet, &uplink.ingress_address}) {
     *address = Twin(subnet, *address);
@@ -131,7 +131,7 @@ Uplink ForIpv6(Uplink uplink) {
 }
 
 std::vector<PublishedService> ForIpv6(std::vector<PublishedService> services) {
-  const links::IpPrefix subnet = OwnIpv6Subnet();
+  const base::IpPrefix subnet = OwnIpv6Subnet();
   for (PublishedService& service : services) {
     std::erase_if(service.tasks, [](const PublishedTask& task) { return !task.ipv6; });
     for (PublishedTask& task : service.tasks) {

@@ -11,19 +11,19 @@
 namespace swarm::network_overlay {
 
 Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService>& services) {
-  const auto switch_end = links::IpAddress::Parse(uplink.switch_end);
+  const auto switch_end = base::IpAddress::Parse(uplink.switch_end);
   if (!switch_end) return Status::Ok();
   // With the only address at which each is published.
-  std::map<std::uint16_t, std::optional<links::IpAddress>> ports;
+  std::map<std::uint16_t, std::optional<base::IpAddress>> ports;
   for (const PublishedService& service : services) {
     if (service.protocol != Protocol::kUdp) continue;
-    ports.emplace(service.published, links::IpAddress::Parse(service.address));
+    ports.emplace(service.published, base::IpAddress::Parse(service.address));
   }
   SWARM_ASSIGN_OR_RETURN(const auto host, links::NetworkNamespace::Current());
   SWARM_ASSIGN_OR_RETURN(const links::Links interfaces, links::Links::Of(host));
   SWARM_ASSIGN_OR_RETURN(const auto prefixes, interfaces.AllAddresses());
-  std::set<links::IpAddress> own;
-  for (const links::IpPrefix& prefix : prefixes) own.insert(prefix.address);
+  std::set<base::IpAddress> own;
+  for (const base::IpPrefix& prefix : prefixes) own.insert(prefix.address);
 
   return links::ForgetUdpFlows(uplink.ipv6, [&](const links::UdpFlow& flow) {
     if (!flow.destination.loopback() && !own.contains(flow.destination)) {

@@ -13,13 +13,13 @@ constexpr std::size_t kMostOverlapsNamed = 3;
 // VPNs write their default route as 0.0.0.0/1 and 128.0.0.0/1. Many machines have a route for all
 // link-local addresses, whether or not anybody uses them.
 bool IsCatchAll(const links::Route& route) {
-  return route.to.bits < 8 || route.to == links::IpPrefix(0xa9fe0000, 16);
+  return route.to.bits < 8 || route.to == base::IpPrefix(0xa9fe0000, 16);
 }
 
 // Empty if none of the routes overlaps the subnet.
 std::string OverlapOf(const std::string& subnet, const std::string& owner,
                       const std::vector<links::Route>& routes) {
-  const auto prefix = links::IpPrefix::Parse(subnet);
+  const auto prefix = base::IpPrefix::Parse(subnet);
   const links::Route* widest = nullptr;
   for (const links::Route& route : routes) {
     if (!prefix || !prefix->Overlaps(route.to)) continue;

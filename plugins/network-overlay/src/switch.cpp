@@ -20,7 +20,7 @@ namespace {
 constexpr std::chrono::seconds kNamespaceEnds{3};
 
 bool HasAddress(const links::Links& host, std::string_view address) {
-  const auto wanted = links::IpAddress::Parse(address);
+  const auto wanted = base::IpAddress::Parse(address);
   const auto own = host.AllAddresses();
   return own.ok() &&
          std::ranges::any_of(*own, [&](const auto& one) { return one.address == wanted; });
@@ -172,7 +172,7 @@ Status KernelSwitch::RemoveOrphans() {
 Status KernelSwitch::ReadTunnelAddress() {
   tunnel_address_ = {};
   if (options_.tunnel_address.empty()) return Status::Ok();
-  const auto wanted = links::IpAddress::Parse(options_.tunnel_address);
+  const auto wanted = base::IpAddress::Parse(options_.tunnel_address);
   if (!wanted) {
     return {Code::kInvalidArgument,
             "the address for tunnels " + options_.tunnel_address + " is no IP address"};
@@ -180,7 +180,7 @@ Status KernelSwitch::ReadTunnelAddress() {
   if (HasAddress(kernel_->host_links, options_.tunnel_address)) {
     tunnel_address_ = *wanted;
   } else {
-    tunnel_address_ = links::IpAddress::Unspecified(wanted->ipv6());
+    tunnel_address_ = base::IpAddress::Unspecified(wanted->ipv6());
     log_.Warn(
         "No interface has the address for tunnels; other nodes hear this one only if a router "
         "translates to it",

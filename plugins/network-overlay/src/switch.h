@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "balancing.h"
+#include "base/ip_address.h"
 #include "links/connections.h"
-#include "links/ip_address.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/status.h"
@@ -43,7 +43,7 @@ struct OverlayNetwork {
   bool ingress = false;
   // Of this node on the network, with prefix length. Needed on the ingress network only.
   std::string node_address;
-  std::optional<links::IpPrefix> ipv6_subnet = {};  // of the twins of its addresses
+  std::optional<base::IpPrefix> ipv6_subnet = {};  // of the twins of its addresses
 };
 
 // That an address of a network lives on another node.
@@ -70,6 +70,8 @@ struct TaskPlug {
   bool ingress = false;  // it has ports of the routing mesh
   // Its namespace may have interfaces of a container engine.
   bool other_networks = false;
+  // An engine may add interfaces later, and the namespace lives on after the task is unplugged.
+  bool standalone = false;
 };
 
 // Of encrypted networks: the cluster's keys for "networking:ipsec".

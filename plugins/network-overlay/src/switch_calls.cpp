@@ -81,7 +81,7 @@ Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
-  if (const auto node = links::IpAddress::Parse(peer.node);
+  if (const auto node = base::IpAddress::Parse(peer.node);
       node && encryption_ && found->second.network().encrypted) {
     SWARM_RETURN_IF_ERROR(encryption_->AddNode(found->first, *node));
   }
@@ -99,9 +99,9 @@ Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<Rem
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
   if (encryption_ && found->second.network().encrypted) {
-    std::set<links::IpAddress> nodes;
+    std::set<base::IpAddress> nodes;
     for (const RemotePeer& peer : peers) {
-      if (const auto node = links::IpAddress::Parse(peer.node)) nodes.insert(*node);
+      if (const auto node = base::IpAddress::Parse(peer.node)) nodes.insert(*node);
     }
     SWARM_RETURN_IF_ERROR(encryption_->SetNodes(found->first, std::move(nodes)));
   }
@@ -162,10 +162,10 @@ Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, boo
   SWARM_ASSIGN_OR_RETURN(std::vector<links::MarkRule> left, kernel_->links.MarkRules());
   std::erase_if(left, [ipv6](const links::MarkRule& rule) { return rule.ipv6 != ipv6; });
   for (const ReturnRoute& route : routes) {
-    const auto gateway = links::IpAddress::Parse(route.gateway);
+    const auto gateway = base::IpAddress::Parse(route.gateway);
     if (!gateway) return {Code::kInvalidArgument, route.gateway + " is no IP address"};
     SWARM_RETURN_IF_ERROR(kernel_->links.SetRoute(
-        {{links::IpAddress::Unspecified(ipv6), 0}, *gateway, 0, route.table}));
+        {{base::IpAddress::Unspecified(ipv6), 0}, *gateway, 0, route.table}));
     const links::MarkRule rule{route.mark, route.table, ipv6};
     if (std::erase(left, rule) == 0) SWARM_RETURN_IF_ERROR(kernel_->links.AddMarkRule(rule));
   }

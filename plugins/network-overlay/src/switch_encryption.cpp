@@ -22,12 +22,12 @@ std::string BigEndian(std::uint32_t number) {
 }
 
 // IPv4 counts as ::ffff:192.0.2.1.
-std::string SixteenBytes(const links::IpAddress& address) {
+std::string SixteenBytes(const base::IpAddress& address) {
   const std::string bytes(address.data(), address.data() + address.size());
   return address.ipv6() ? bytes : std::string(10, '\0') + "\xff\xff" + bytes;
 }
 
-links::SecurityState StateFor(const links::IpAddress& from, const links::IpAddress& to,
+links::SecurityState StateFor(const base::IpAddress& from, const base::IpAddress& to,
                               const TunnelKey& key) {
   const std::uint32_t index = SecurityIndex(from, to, key.time);
   return {from, to, index, key.key + BigEndian(index)};
@@ -40,7 +40,7 @@ Status Refused(int error) {
 
 }  // namespace
 
-std::uint32_t SecurityIndex(const links::IpAddress& from, const links::IpAddress& to,
+std::uint32_t SecurityIndex(const base::IpAddress& from, const base::IpAddress& to,
                             std::uint64_t time) {
   std::uint32_t hash = 0x811c9dc5;
   for (const char byte :
@@ -52,7 +52,7 @@ std::uint32_t SecurityIndex(const links::IpAddress& from, const links::IpAddress
 
 Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& host,
                                                 const std::string& name,
-                                                const links::IpAddress& local, std::uint16_t port) {
+                                                const base::IpAddress& local, std::uint16_t port) {
   std::unique_ptr<links::Security> security;
   SWARM_RETURN_IF_ERROR(host.Inside([&] {
     security = links::Security::Open(SecurityGroup(name));
@@ -97,18 +97,18 @@ Status SwitchEncryption::RemoveNetwork(std::string_view network) {
   return Apply(networks_.empty());
 }
 
-Status SwitchEncryption::AddNode(const std::string& network, const links::IpAddress& node) {
+Status SwitchEncryption::AddNode(const std::string& network, const base::IpAddress& node) {
   return networks_[network].nodes.insert(node).second ? Apply(false) : Status::Ok();
 }
 
-Status SwitchEncryption::SetNodes(const std::string& network, std::set<links::IpAddress> nodes) {
+Status SwitchEncryption::SetNodes(const std::string& network, std::set<base::IpAddress> nodes) {
   networks_[network].nodes = std::move(nodes);
   return Apply(true);
 }
 
 // Makes the kernel's states and policies what they should be. It holds those of an earlier run.
 Status SwitchEncryption::Apply(bool remove_others) {
-  std::set<links::IpAddress> nodes;
+  std::set<base::IpAddress> nodes;
   for (const auto& [id, network] : networks_) {
     nodes.insert(network.nodes.begin(), network.nodes.end());
   }
@@ -116,7 +116,7 @@ Status SwitchEncryption::Apply(bool remove_others) {
       nodes, [this](const auto& node) { return node == local_ || node.ipv6() != local_.ipv6(); });
   std::vector<links::SecurityState> states;
   std::vector<links::SecurityPolicy> policies;
-  for (const links::IpAddress& node : nodes) {
+  for (const base::IpAddress& node : nodes) {
     for (const TunnelKey& key : keys_) {
       states.push_back(StateFor(local_, node, key));
       states.push_back(StateFor(node, local_, key));

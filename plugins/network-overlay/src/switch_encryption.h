@@ -19,14 +19,14 @@ namespace swarm::network_overlay {
 
 // Both ends derive it, so that they need not agree on it: FNV-1a of the sender, the time of the key
 // and the receiver.
-std::uint32_t SecurityIndex(const links::IpAddress& from, const links::IpAddress& to,
+std::uint32_t SecurityIndex(const base::IpAddress& from, const base::IpAddress& to,
                             std::uint64_t time);
 
 class SwitchEncryption {
  public:
   // `local`: this node's address for tunnels.
   static Result<SwitchEncryption> Make(const links::NetworkNamespace& host, const std::string& name,
-                                       const links::IpAddress& local, std::uint16_t port);
+                                       const base::IpAddress& local, std::uint16_t port);
 
   // OK if the kernel can encrypt.
   Status Possible(const links::NetworkNamespace& inside) const;
@@ -37,26 +37,26 @@ class SwitchEncryption {
   // The other nodes of a network. AddNode must come before packets can go there. Only SetNodes
   // and RemoveNetwork remove anything, because after a restart the kernel has what this does not
   // know yet.
-  Status AddNode(const std::string& network, const links::IpAddress& node);
-  Status SetNodes(const std::string& network, std::set<links::IpAddress> nodes);
+  Status AddNode(const std::string& network, const base::IpAddress& node);
+  Status SetNodes(const std::string& network, std::set<base::IpAddress> nodes);
 
   // Marks what is to be encrypted, and drops what comes in without; for nftables on the host.
   std::string Rules() const;
 
  private:
   SwitchEncryption(std::unique_ptr<links::Security> security, std::string name,
-                   const links::IpAddress& local, std::uint16_t port)
+                   const base::IpAddress& local, std::uint16_t port)
       : security_(std::move(security)), name_(std::move(name)), local_(local), port_(port) {}
 
   Status Apply(bool remove_others);
 
   struct Network {
     std::set<std::uint32_t> tunnels;
-    std::set<links::IpAddress> nodes;
+    std::set<base::IpAddress> nodes;
   };
   std::unique_ptr<links::Security> security_;
   std::string name_;
-  links::IpAddress local_;
+  base::IpAddress local_;
   std::uint16_t port_;
   std::vector<TunnelKey> keys_;  // by time
   std::map<std::string, Network, std::less<>> networks_;

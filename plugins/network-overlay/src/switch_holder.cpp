@@ -47,7 +47,7 @@ Result<SwitchHolder> SwitchHolder::Own(const std::string& folder) {
   const std::string state_dir = std::filesystem::absolute(folder, error).string();
   std::filesystem::create_directories(state_dir, error);
   const std::string path = state_dir + "/lock";
-  links::Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  base::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return Status(Code::kFailedPrecondition, "cannot open " + path + WhyNot());
   for (auto waited = std::chrono::milliseconds(0); !LockAsOwner(lock.get()); waited += kWait) {
     if (waited > kHelperCleans) {

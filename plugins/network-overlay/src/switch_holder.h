@@ -28,14 +28,14 @@ class SwitchHolder {
   void End() const;
 
  private:
-  SwitchHolder(std::string state_dir, links::Descriptor lock, std::string name, bool used_before)
+  SwitchHolder(std::string state_dir, base::Fd lock, std::string name, bool used_before)
       : state_dir_(std::move(state_dir)),
         lock_(std::move(lock)),
         name_(std::move(name)),
         used_before_(used_before) {}
 
   std::string state_dir_;
-  links::Descriptor lock_;
+  base::Fd lock_;
   std::string name_;
   bool used_before_;
 };

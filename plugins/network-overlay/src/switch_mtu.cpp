@@ -64,7 +64,7 @@ void KernelSwitch::LimitTask(const PluggedTask& task, bool also_lift) {
   if (path_mtu == 0 || !task.space) return;
   const auto limit = [&](std::size_t interface, int mtu) {
     if (mtu == 0 && !also_lift) return;
-    const std::string name = "eth" + std::to_string(interface);
+    const std::string& name = task.interface_names[interface];
     Report(task.space->Inside([&] { return links::SetRouteMtu(name, mtu); }),
            "A task may send packets that are too large for the way between the nodes", task.id);
   };

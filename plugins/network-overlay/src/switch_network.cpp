@@ -52,7 +52,7 @@ std::string BridgeMac(const OverlayNetwork& network, const std::string& switch_m
 }  // namespace
 
 Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNetwork& network,
-                                          bool tunnels, const links::IpAddress& local,
+                                          bool tunnels, const base::IpAddress& local,
                                           std::uint16_t port) {
   if (network.mtu < kSmallestMtu || network.mtu > kLargestMtu) {
     return Bad(network, "the MTU cannot be " + std::to_string(network.mtu));
@@ -144,9 +144,9 @@ Status SwitchNetwork::SetIpv6Address(SwitchKernel& kernel) const {
   const auto own = ParsePrefix(network_.node_address);
   if (!own || !network_.ipv6_subnet) return Status::Ok();
   SWARM_RETURN_IF_ERROR(kernel.inside.Inside([&] { return EnableIpv6(BridgeName(network_.id)); }));
-  const links::IpPrefix wanted = OwnTwin(*own);
+  const base::IpPrefix wanted = OwnTwin(*own);
   SWARM_ASSIGN_OR_RETURN(const auto actual, kernel.links.AllAddresses(bridge_));
-  for (const links::IpPrefix& old : actual) {
+  for (const base::IpPrefix& old : actual) {
     if (old.bits < kTwinPrefix || old == wanted) continue;
     SWARM_RETURN_IF_ERROR(kernel.links.RemoveAddress(bridge_, old));
   }

@@ -18,8 +18,7 @@ class SwitchNetwork {
   // for tunnels if the host has it, else the unspecified one of its family. Without tunnels, tasks
   // reach only each other.
   static Result<SwitchNetwork> Make(SwitchKernel& kernel, const OverlayNetwork& network,
-                                    bool tunnels, const links::IpAddress& local,
-                                    std::uint16_t port);
+                                    bool tunnels, const base::IpAddress& local, std::uint16_t port);
   // Also of a network that an earlier run has left.
   static Status Remove(SwitchKernel& kernel, std::string_view id);
 

@@ -4,13 +4,14 @@
 #include <cctype>
 #include <map>
 
+#include "base/strings.h"
 #include "switch_network.h"
 
 namespace swarm::network_overlay {
 
 Result<SwitchNetwork::Entry> SwitchNetwork::Read(const RemotePeer& peer) const {
   const auto address = links::ParsePrefix(peer.address);
-  const auto node = links::IpAddress::Parse(peer.node);
+  const auto node = base::IpAddress::Parse(peer.node);
   const Segment* segment = address ? SegmentOf(address->address) : nullptr;
   if (!segment) {
     return Status(Code::kInvalidArgument,
@@ -21,10 +22,7 @@ Result<SwitchNetwork::Entry> SwitchNetwork::Read(const RemotePeer& peer) const {
                   peer.node + " is no " + (over_ipv6_ ? "IPv6" : "IPv4") +
                       " address of a node; give all nodes addresses of one family");
   }
-  std::string mac = peer.mac;
-  // As the kernel writes it.
-  std::transform(mac.begin(), mac.end(), mac.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string mac = base::ToLower(peer.mac);  // as the kernel writes it
   Entry entry{segment->tunnel, {{address->address, mac}}, {mac, *node}};
   if (network_.ipv6_subnet) {
     entry.neighbours.push_back({network_.ipv6_subnet->address.WithNumber(address->address), mac});
@@ -67,8 +65,8 @@ Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) co
 
 Result<int> SwitchNetwork::Repair(links::Links& links, const std::vector<RemotePeer>& peers) const {
   struct Wanted {
-    std::map<links::IpAddress, std::string> macs;   // by address
-    std::map<std::string, links::IpAddress> nodes;  // by MAC
+    std::map<base::IpAddress, std::string> macs;   // by address
+    std::map<std::string, base::IpAddress> nodes;  // by MAC
   };
   std::map<int, Wanted> wanted;  // by tunnel
   for (const Segment& segment : segments_) {

@@ -16,8 +16,7 @@ Status About(const TaskPlug& plug, const std::string& what) {
 // SCTP would not answer clients from the task's address at the gateway, which is link-local.
 Status AllowSctp() {
   // The first socket makes the kernel load the protocol, with its settings.
-  if (!links::Descriptor(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_SCTP)))
-    return Status::Ok();
+  if (!base::Fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_SCTP))) return Status::Ok();
   return links::WriteSetting("net/sctp/addr_scope_policy", "0");
 }
 
@@ -50,6 +49,8 @@ Result<std::uint32_t> KernelSwitch::FreeAddress() {
 Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
                                                   const PluggedTask& task) const {
   std::vector<Cable> cables;
+  // An engine numbers its own interfaces from eth0 on, whatever the namespace has.
+  const std::string prefix = plug.standalone ? "swarm" : "eth";
   bool ipv6 = false;
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     const auto found = networks_.find(interface.network);
@@ -65,7 +66,7 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
     }
     Cable cable{.port = NetworkPortName(plug.task_id, cables.size()),
                 .bridge = network.bridge(),
-                .name = "eth" + std::to_string(cables.size()),
+                .name = prefix + std::to_string(cables.size()),
                 .mac = interface.mac.empty() ? links::MacOf(address->address) : interface.mac,
                 .mtu = network.network().mtu,
                 .address = {address->address, own->subnet.bits}};
@@ -81,7 +82,7 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
   SWARM_ASSIGN_OR_RETURN(const links::Link gateway, kernel_->links.Find(kGateway));
   Cable cable{.port = TaskPortName(plug.task_id),
               .bridge = gateway.index,
-              .name = "eth" + std::to_string(cables.size()),
+              .name = prefix + std::to_string(cables.size()),
               .mac = links::MacOf(task.address),
               .mtu = gateway.mtu,
               .address = {task.address, gateway_.bits},
@@ -89,7 +90,7 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
   if (plug.outside) cable.ways.push_back({{0, 0}, gateway_.address});
   if (plug.outside && ipv6) {
     cable.twin = OwnTwin(cable.address);
-    cable.ways.push_back({{links::IpAddress::Unspecified(true), 0}, OwnTwin(gateway_).address});
+    cable.ways.push_back({{base::IpAddress::Unspecified(true), 0}, OwnTwin(gateway_).address});
   }
   cables.push_back(std::move(cable));
   return cables;
@@ -147,6 +148,8 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     return status.WithContext("task " + plug.task_id);
   }
   task.ingress = plug.ingress;
+  task.standalone = plug.standalone;
+  for (const Cable& cable : cables) task.interface_names.push_back(cable.name);
   LimitTask(task, false);
   // A bridge gets its carrier with its first port.
   NoticeCarrier(kernel_->links, kGateway);
@@ -191,6 +194,11 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
     // While a namespace has connections, the kernel looks through those of all namespaces for each
     // interface, address and timeout policy that goes with it.
     if (task.nftables) Report(task.nftables->FlushConnections(), kFailure, task.id);
+    if (task.standalone && task.space) {
+      const std::string rules =
+          RemoveTaskRules(false) + (KernelHasIpv6() ? RemoveTaskRules(true) : "");
+      Report(ApplyRules(*task.space, rules), kFailure, task.id);
+    }
     addresses_.erase(task.address);
     tasks_.erase(task.id);
   }

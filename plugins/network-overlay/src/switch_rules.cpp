@@ -127,7 +127,7 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
 
 void AddNodes(const Uplink& uplink, Elements& elements) {
   for (const std::string& node : uplink.ingress_nodes) {
-    const auto address = links::IpAddress::Parse(node);
+    const auto address = base::IpAddress::Parse(node);
     if (!address) continue;
     elements.Add("nodes", links::MacOf(address->number()), std::to_string(address->number()));
   }
@@ -172,7 +172,7 @@ std::vector<ReturnRoute> ReturnRoutes(const Uplink& uplink) {
   if (ValidAddress(uplink.host_end, uplink.ipv6))
     routes.push_back({.mark = kByUplink, .table = 1, .gateway = uplink.host_end});
   for (const std::string& node : uplink.ingress_nodes) {
-    if (const auto address = links::IpAddress::Parse(node))
+    if (const auto address = base::IpAddress::Parse(node))
       routes.push_back({.mark = address->number(), .table = address->number(), .gateway = node});
   }
   return routes;

@@ -22,7 +22,9 @@ struct PluggedTask {
   bool outside = true;
   // Unknown until this run has plugged it.
   bool ingress = false;
-  std::vector<links::Prefix> other_routes = {};  // see FitBesideOtherNetworks
+  bool standalone = false;
+  std::vector<std::string> interface_names = {};  // in its namespace; the gateway's is the last
+  std::vector<links::Prefix> other_routes = {};   // see FitBesideOtherNetworks
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
   std::optional<links::NftSocket> nftables = {};  // in `space`, if it has networks
@@ -40,10 +42,10 @@ struct Cable {
   std::string mac;
   int mtu = 0;
   links::Prefix address;
-  std::optional<links::IpPrefix> twin = {};
+  std::optional<base::IpPrefix> twin = {};
   struct Way {
-    links::IpPrefix to;
-    links::IpAddress via;
+    base::IpPrefix to;
+    base::IpAddress via;
   };
   std::vector<Way> ways = {};
   // Only of the cable to the gateway. Its tasks do not reach each other there.

@@ -245,7 +245,7 @@ Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEn
     SWARM_RETURN_IF_ERROR(add(kernel.links, kUplink, {ends.inside, 30}));
     SWARM_RETURN_IF_ERROR(add(kernel.links, kGateway, gateway));
     SWARM_RETURN_IF_ERROR(kernel.links.SetRoute(
-        {{links::IpAddress::Unspecified(true), 0}, OwnTwin({ends.host}).address}));
+        {{base::IpAddress::Unspecified(true), 0}, OwnTwin({ends.host}).address}));
     SWARM_RETURN_IF_ERROR(links::WriteSetting("net/ipv6/fwmark_reflect", "1"));
     return links::WriteSetting(kIpv6Forwarding, "1");
   });

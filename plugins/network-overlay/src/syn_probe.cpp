@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "raw_packets.h"
 
 namespace swarm::network_overlay {
@@ -22,14 +22,13 @@ bool TakePacket(int socket) {
 
 class RawSynProbe final : public SynProbe {
  public:
-  RawSynProbe(links::Descriptor raw, links::Descriptor port)
-      : raw_(std::move(raw)), port_(std::move(port)) {}
+  RawSynProbe(base::Fd raw, base::Fd port) : raw_(std::move(raw)), port_(std::move(port)) {}
 
   bool Accepted() override { return accepted_ = accepted_ || TakePacket(raw_.get()); }
 
  private:
-  const links::Descriptor raw_;
-  const links::Descriptor port_;  // keeps other connections from the source port
+  const base::Fd raw_;
+  const base::Fd port_;  // keeps other connections from the source port
   bool accepted_ = false;
 };
 
@@ -66,7 +65,7 @@ tcphdr SynHeader(const SocketAddress& from, const SocketAddress& to, std::uint32
   head.window = htons(0xffff);
   // The pseudo headers of both families have this sum.
   std::string summed = {0, IPPROTO_TCP, 0, sizeof head};
-  for (const links::IpAddress& address : {from.address(), to.address()}) {
+  for (const base::IpAddress& address : {from.address(), to.address()}) {
     summed.append(address.data(), address.data() + address.size());
   }
   summed.append(reinterpret_cast<const char*>(&head), sizeof head);
@@ -78,10 +77,10 @@ tcphdr SynHeader(const SocketAddress& from, const SocketAddress& to, std::uint32
 
 std::unique_ptr<SynProbe> SendSyn(const std::string& address, std::uint16_t port,
                                   const std::string& interface) {
-  const auto peer = links::IpAddress::Parse(address);
+  const auto peer = base::IpAddress::Parse(address);
   if (!peer) return nullptr;
-  links::Descriptor raw(socket(peer->family(), SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP));
-  links::Descriptor own(socket(peer->family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  base::Fd raw(socket(peer->family(), SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP));
+  base::Fd own(socket(peer->family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
   const SocketAddress host(*peer, 0);
   SocketAddress from = host;
   if (!raw || !own ||

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "engine_resolver.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
 #include "swarm/task.h"
@@ -53,9 +54,9 @@ bool IsIngress(const pb::Network& network) {
 }
 
 // The one that the network names, or a unique local one (RFC 4193) that follows from its id.
-Result<links::IpPrefix> Ipv6Subnet(const pb::Network& network) {
+Result<base::IpPrefix> Ipv6Subnet(const pb::Network& network) {
   for (const pb::IPAMConfig& config : network.ipam().configs()) {
-    const auto subnet = links::IpPrefix::Parse(config.subnet());
+    const auto subnet = base::IpPrefix::Parse(config.subnet());
     if (!subnet || !subnet->address.ipv6()) continue;
     if (subnet->bits <= kTwinPrefix) return *subnet;
     return Status(Code::kInvalidArgument,
@@ -66,7 +67,7 @@ Result<links::IpPrefix> Ipv6Subnet(const pb::Network& network) {
   std::array<std::uint8_t, 16> bytes{0xfd};
   const std::uint64_t hash = HashOf(network.id());
   for (std::size_t i = 1; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(hash >> (8 * i));
-  return links::IpPrefix(links::IpAddress::FromBytes(bytes.data(), true), 64);
+  return base::IpPrefix(base::IpAddress::FromBytes(bytes.data(), true), 64);
 }
 
 void AddTwins(PlannedNetwork& planned) {
@@ -78,7 +79,7 @@ void AddTwins(PlannedNetwork& planned) {
 // Empty: all addresses.
 Result<std::string> PublishAddress(const pb::Task& task, bool has_ipv6) {
   SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
-  const auto address = links::IpAddress::Parse(labels.publish_address);
+  const auto address = base::IpAddress::Parse(labels.publish_address);
   if (address && address->unspecified()) return std::string();
   if (!address || !address->ipv6() || (has_ipv6 && !address->loopback()))
     return labels.publish_address;
@@ -101,8 +102,10 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
   for (const auto& virtual_ip : task.endpoint().virtual_ips()) {
     if (virtual_ip.network_id() == out.network) out.virtual_ip = WithoutPrefix(virtual_ip.addr());
   }
-  out.aliases.assign(attachment.aliases().begin(), attachment.aliases().end());
   out.task_names = request.names;
+  // Docker Engines read `aliases` only for the tasks of services.
+  auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
+  aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());
   out.on_swarmd = true;
   return out;
 }
@@ -140,7 +143,7 @@ pb::ContainerSpec::DNSConfig WithDefaults(pb::ContainerSpec::DNSConfig dns,
       if (key == "options") host.add_options(word);
       if (key != "nameserver") continue;
       // A task reaches neither the machine's loopback interface nor, by default, IPv6.
-      const auto server = links::IpAddress::Parse(word);
+      const auto server = base::IpAddress::Parse(word);
       if (server && !server->ipv6() && !server->loopback() && !server->unspecified()) {
         host.add_nameservers(word);
       }
@@ -267,6 +270,12 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
     }
   }
   if (!out.OnOverlay()) SWARM_RETURN_IF_ERROR(CheckOnlyBridge(task));
+  if (task.spec().has_attachment()) {
+    out.standalone = true;
+    out.outside = false;
+    out.name_servers = {kEngineResolver};
+    return out;
+  }
   if (out.ipv6 && out.ingress) AddTwins(*out.ingress);
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() == pb::PortConfig::HOST) out.host_ports.push_back(port);

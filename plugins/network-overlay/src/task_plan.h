@@ -35,6 +35,9 @@ struct TaskPlan {
   bool sctp = false;  // one of its ports has it
   // Beside overlay networks it has some that its executor connects, such as macvlan.
   bool other_networks = false;
+  // It is a container outside of services. Its engine gives it the way out and other names, and its
+  // networks can change while it runs.
+  bool standalone = false;
 
   // If not, the task has only the gateway: the way out of the node, and its ports in mode `host`.
   bool OnOverlay() const { return !networks.empty() || ingress; }

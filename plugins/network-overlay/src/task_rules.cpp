@@ -1,6 +1,7 @@
 #include <netinet/in.h>
 
 #include "balancing.h"
+#include "engine_resolver.h"
 #include "rules_text.h"
 
 namespace swarm::network_overlay {
@@ -104,19 +105,19 @@ void AddVirtualIp(const VirtualIp& virtual_ip, Elements& elements) {
   elements.Add("virtual_ips", *address);
 }
 
-std::string KeyOf(const links::IpAddress& address) {
+std::string KeyOf(const base::IpAddress& address) {
   return {address.data(), address.data() + address.size()};
 }
 
 // The same as AddVirtualIp, in the kernel's encoding.
 links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
-  const auto address = links::IpAddress::Parse(virtual_ip.address);
+  const auto address = base::IpAddress::Parse(virtual_ip.address);
   if (!address) return {};
   const std::string key = KeyOf(*address);
   links::SetElements elements = {{"virtual_ips", key}};
   std::uint32_t count = 0;
   for (const std::string& text : virtual_ip.tasks) {
-    const auto task = links::IpAddress::Parse(text);
+    const auto task = base::IpAddress::Parse(text);
     if (!task || task->ipv6() != address->ipv6()) continue;
     const std::string slot(reinterpret_cast<const char*>(&count), sizeof count);
     elements.insert({"tasks", key + slot, KeyOf(*task)});
@@ -131,8 +132,8 @@ std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_vie
   // It comes before the rules with which an engine leads to its own name server.
   std::string own = "  chain for_own {\n    type nat hook output priority -101\n";
   if (const auto server = ValidAddress(name_server, ipv6)) {
-    own +=
-        "    ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + "\n";
+    own += "    meta mark != " + std::to_string(kForwardedQuestionMark) +
+           " ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + "\n";
   }
   own += "    jump balance\n  }\n";
   Elements elements;
@@ -157,6 +158,8 @@ std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_vie
   return TaskTable(virtual_ips, name_server, starting, false) +
          TaskTable(virtual_ips, name_server, starting, true);
 }
+
+std::string RemoveTaskRules(bool ipv6) { return RemoveTable({kTaskTable, ipv6}); }
 
 void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,
                       links::ElementChanges& changes) {

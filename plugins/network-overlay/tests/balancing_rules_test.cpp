@@ -5,7 +5,7 @@
 #include <random>
 
 #include "balancing.h"
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 #include "links/network_namespace.h"
 #include "links/nft.h"
 #include "support/cut_network.h"
@@ -65,7 +65,7 @@ std::string Changed(const std::vector<VirtualIp>& steps) {
 
 VirtualIp WithTasks(std::uint32_t count, const std::string& address) {
   VirtualIp out{.address = address, .tasks = {}};
-  const links::IpAddress first = *links::IpAddress::Parse(address);
+  const base::IpAddress first = *base::IpAddress::Parse(address);
   for (std::uint32_t i = 1; i <= count; ++i) {
     out.tasks.push_back(first.WithNumber(first.number() + i).ToString());
   }

@@ -80,7 +80,7 @@ class NamePublisherTest : public testing::Test {
   const std::unique_ptr<Loop> loop_ = machine_.NewLoop("names", LoopKind::kBlocking);
   std::optional<links::NetworkNamespace> outside_;
   std::optional<SwitchHolder> holder_;
-  links::Descriptor lock_;
+  base::Fd lock_;
   std::optional<NameClient> client_;
   std::optional<std::string> problem_;
   std::unique_ptr<NamePublisher> names_;

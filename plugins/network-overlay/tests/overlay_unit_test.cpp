@@ -39,7 +39,7 @@ std::uint32_t TransactionsIn(const links::NetworkNamespace& space) {
   message.header = {NLMSG_LENGTH(sizeof(nfgenmsg)), NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN,
                     NLM_F_REQUEST, 0, 0};
   EXPECT_EQ(space.Inside([&] {
-    const links::Descriptor kernel(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+    const base::Fd kernel(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
     EXPECT_GT(send(kernel.get(), &message, message.header.nlmsg_len, 0), 0);
     EXPECT_GT(recv(kernel.get(), &message, sizeof message, 0), 0);
     return Status::Ok();
@@ -176,9 +176,8 @@ class OverlayUnitTest : public HostsTest {
     return ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)) == hosts_->Ip(0);
   }
   static bool AnswersAt(const TestTask& task, std::uint32_t port) {
-    const links::Descriptor listener = ListenIn(task.space, 8000);
-    const links::Descriptor client =
-        Connect(hosts_->At(1), hosts_->Ip(0), static_cast<std::uint16_t>(port));
+    const base::Fd listener = ListenIn(task.space, 8000);
+    const base::Fd client = Connect(hosts_->At(1), hosts_->Ip(0), static_cast<std::uint16_t>(port));
     return client && Accept(listener).client == hosts_->Ip(1);
   }
   static void ExpectHostAsItWas() {
@@ -254,7 +253,7 @@ TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
 }
 
 TEST_F(OverlayUnitTest, APortOfAnotherProgramFailsOnlyItsTask) {
-  const links::Descriptor other = ListenIn(hosts_->At(0), 8080);
+  const base::Fd other = ListenIn(hosts_->At(0), 8080);
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTask(8081)).ok());
   EXPECT_THAT(ConnectTask(NewTask(8080)).status().message(),
@@ -264,7 +263,7 @@ TEST_F(OverlayUnitTest, APortOfAnotherProgramFailsOnlyItsTask) {
 }
 
 TEST_F(OverlayUnitTest, WithoutThePortForGossipThereIsOnlyTheWayOut) {
-  const links::Descriptor other = ListenIn(hosts_->At(0), 7946);
+  const base::Fd other = ListenIn(hosts_->At(0), 7946);
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_FALSE(OffersDriver());
   ASSERT_TRUE(ConnectTask(NewTask()).ok());
@@ -275,7 +274,7 @@ TEST_F(OverlayUnitTest, WithoutThePortForGossipThereIsOnlyTheWayOut) {
 }
 
 TEST_F(OverlayUnitTest, ANodeAtALoopbackAddressNeedsNoPortForGossip) {
-  const links::Descriptor other = ListenIn(hosts_->At(0), 7946);
+  const base::Fd other = ListenIn(hosts_->At(0), 7946);
   node_.mutable_status()->set_addr("127.0.0.1");
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
@@ -283,7 +282,7 @@ TEST_F(OverlayUnitTest, ANodeAtALoopbackAddressNeedsNoPortForGossip) {
 }
 
 TEST_F(OverlayUnitTest, ANodeThatMustHaveOverlaysWaitsForThePortAndFailsWithoutItsHelper) {
-  const links::Descriptor other = ListenIn(hosts_->At(0), 7946);
+  const base::Fd other = ListenIn(hosts_->At(0), 7946);
   options_.optional = false;
   ASSERT_EQ(Start(), Status::Ok());
   Disconnect("nobody");

@@ -98,9 +98,8 @@ TEST_F(PortChecksTest, TriesFewPortsUpToTheNextSwarmdAtABoundedRate) {
 }
 
 void ExpectUnseenProbeAt(const std::string& text) {
-  SocketAddress address(*links::IpAddress::Parse(text), 0);
-  const links::Descriptor listener(
-      socket(address.address().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  SocketAddress address(*base::IpAddress::Parse(text), 0);
+  const base::Fd listener(socket(address.address().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
   ASSERT_EQ(bind(listener.get(), address.get(), address.size()), 0);
   ASSERT_TRUE(address.ReadFrom(listener.get()));
   const auto refused = SendSyn(text, address.port());

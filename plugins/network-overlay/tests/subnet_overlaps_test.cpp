@@ -16,7 +16,7 @@ class SubnetOverlapsTest : public testing::Test {
   std::string With(const std::vector<std::string>& destinations) const {
     std::vector<links::Route> routes;
     routes.reserve(destinations.size());
-    for (const std::string& to : destinations) routes.push_back({*links::IpPrefix::Parse(to)});
+    for (const std::string& to : destinations) routes.push_back({*base::IpPrefix::Parse(to)});
     return DescribeOverlaps({&task_}, "169.254.64.0/18", routes).value_or("none");
   }
 
@@ -29,7 +29,7 @@ TEST_F(SubnetOverlapsTest, NamesTheNetworkTheRouteAndTheCure) {
             "network back overlaps its route to 10.0.0.0/16. Create such a network again with "
             "another --subnet.");
   EXPECT_THAT(With({"169.254.70.0/24"}), testing::HasSubstr("set plugins.network.gateway_subnet"));
-  task_.networks[0].network.ipv6_subnet = links::IpPrefix::Parse("fd00:1::/64");
+  task_.networks[0].network.ipv6_subnet = base::IpPrefix::Parse("fd00:1::/64");
   EXPECT_THAT(With({"fd00::/16"}), testing::HasSubstr("subnet fd00:1::/64 of network back"));
 }
 

@@ -20,8 +20,7 @@ using testing::HasSubstr;
 class SwitchFaultsTest : public HostsTest {
  protected:
   pid_t HelperOf(const std::string& name) const {
-    const links::Descriptor lock(
-        open((hosts_->Folder(name) + "/lock").c_str(), O_RDWR | O_CLOEXEC));
+    const base::Fd lock(open((hosts_->Folder(name) + "/lock").c_str(), O_RDWR | O_CLOEXEC));
     return lock ? LockedBy(lock.get(), LockPart::kHolder) : 0;
   }
   void KillHelper(const std::string& name) const {

@@ -55,7 +55,7 @@ class SwitchForwardingTest : public HostsTest {
     return ReachedFrom(task_->space, hosts_->At(1), address) == hosts_->Ip(0);
   }
   bool NeighbourIsKeptOut() const {
-    const links::Descriptor listener = ListenIn(private_->space, 8001);
+    const base::Fd listener = ListenIn(private_->space, 8001);
     return !Connect(hosts_->At(1), "192.168.88.2", 8001, 200);
   }
   static std::string Forwarding() { return hosts_->Shell(0, "sysctl -n net.ipv4.ip_forward"); }
@@ -160,7 +160,7 @@ TEST_F(SwitchForwardingTest, PassesDockersRulesButNotTheOperators) {
                     " accept\n"
                     "add rule ip filter DOCKER-USER iifname eth0 ct state new drop\nEND");
   EXPECT_EQ(node_->Maintain(), Status::Ok());
-  const links::Descriptor listener = ListenIn(task_->space, 8000);
+  const base::Fd listener = ListenIn(task_->space, 8000);
   EXPECT_FALSE(Connect(hosts_->At(1), hosts_->Ip(0), 8000, 200));
   EXPECT_TRUE(TaskReaches(hosts_->Ip(1)));
   node_->Remove();

@@ -37,17 +37,17 @@ inline bool Ready(int fd, short events, int limit = kPatience) {
 }
 
 // A socket in the namespace.
-inline links::Descriptor SocketIn(const links::NetworkNamespace& space, int type) {
-  links::Descriptor out;
+inline base::Fd SocketIn(const links::NetworkNamespace& space, int type) {
+  base::Fd out;
   const Status status = space.Inside([&] {
     out.Reset(socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     return Status::Ok();
   });
-  return status.ok() ? std::move(out) : links::Descriptor();
+  return status.ok() ? std::move(out) : base::Fd();
 }
 
-inline links::Descriptor ListenIn(const links::NetworkNamespace& space, std::uint16_t port) {
-  links::Descriptor out = SocketIn(space, SOCK_STREAM);
+inline base::Fd ListenIn(const links::NetworkNamespace& space, std::uint16_t port) {
+  base::Fd out = SocketIn(space, SOCK_STREAM);
   const sockaddr_in any = AddressOf("0.0.0.0", port);
   const int yes = 1;
   setsockopt(out.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
@@ -59,15 +59,15 @@ inline links::Descriptor ListenIn(const links::NetworkNamespace& space, std::uin
 }
 
 // A connection that is made, or nothing after `limit` or a refusal.
-inline links::Descriptor Connect(const links::NetworkNamespace& from, const std::string& address,
-                                 std::uint16_t port, int limit = kPatience) {
-  links::Descriptor out = SocketIn(from, SOCK_STREAM);
+inline base::Fd Connect(const links::NetworkNamespace& from, const std::string& address,
+                        std::uint16_t port, int limit = kPatience) {
+  base::Fd out = SocketIn(from, SOCK_STREAM);
   const sockaddr_in to = AddressOf(address, port);
   const int begun = connect(out.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to);
   int error = begun == 0 ? 0 : errno;
   if (error == EINPROGRESS) {
     socklen_t size = sizeof error;
-    if (!Ready(out.get(), POLLOUT, limit)) return links::Descriptor();
+    if (!Ready(out.get(), POLLOUT, limit)) return base::Fd();
     getsockopt(out.get(), SOL_SOCKET, SO_ERROR, &error, &size);
   }
   if (error != 0) out.Reset();
@@ -75,11 +75,11 @@ inline links::Descriptor Connect(const links::NetworkNamespace& from, const std:
 }
 
 struct Accepted {
-  links::Descriptor connection;
+  base::Fd connection;
   std::string client;  // address
 };
 
-inline Accepted Accept(const links::Descriptor& listener) {
+inline Accepted Accept(const base::Fd& listener) {
   Accepted out;
   sockaddr_in client{};
   socklen_t size = sizeof client;
@@ -91,7 +91,7 @@ inline Accepted Accept(const links::Descriptor& listener) {
 }
 
 // Whether what one end writes arrives at the other.
-inline bool Carries(const links::Descriptor& from, const links::Descriptor& to) {
+inline bool Carries(const base::Fd& from, const base::Fd& to) {
   const std::string text = "hello";
   std::string got(text.size(), '\0');
   return from && to && write(from.get(), text.data(), text.size()) == 5 &&
@@ -102,8 +102,8 @@ inline bool Carries(const links::Descriptor& from, const links::Descriptor& to) 
 inline std::string ReachedFrom(const links::NetworkNamespace& from,
                                const links::NetworkNamespace& to, const std::string& address,
                                std::uint16_t port = 8000) {
-  const links::Descriptor listener = ListenIn(to, port);
-  const links::Descriptor client = Connect(from, address, port);
+  const base::Fd listener = ListenIn(to, port);
+  const base::Fd client = Connect(from, address, port);
   if (!client) return {};
   const Accepted accepted = Accept(listener);
   return Carries(client, accepted.connection) && Carries(accepted.connection, client)
@@ -114,8 +114,8 @@ inline std::string ReachedFrom(const links::NetworkNamespace& from,
 // Whether one packet with so many bytes of data arrives whole and unfragmented.
 inline bool CarriesDatagram(const links::NetworkNamespace& from, const links::NetworkNamespace& to,
                             const std::string& address, std::size_t size) {
-  const links::Descriptor receiver = SocketIn(to, SOCK_DGRAM);
-  const links::Descriptor sender = SocketIn(from, SOCK_DGRAM);
+  const base::Fd receiver = SocketIn(to, SOCK_DGRAM);
+  const base::Fd sender = SocketIn(from, SOCK_DGRAM);
   const sockaddr_in any = AddressOf("0.0.0.0", 8001);
   const sockaddr_in target = AddressOf(address, 8001);
   const int whole = IP_PMTUDISC_DO;

@@ -74,7 +74,7 @@ TEST_F(SwitchTest, TasksOfTwoNodesReachEachOther) {
 
   // A peer that is gone is not found any more.
   first.RemovePeer("webid", PeerAt(1, "10.1.1.8/24"));
-  const links::Descriptor listener = ListenIn(b.space, 8002);
+  const base::Fd listener = ListenIn(b.space, 8002);
   EXPECT_FALSE(Connect(a.space, "10.1.1.8", 8002, 200));
 }
 
@@ -95,11 +95,11 @@ TEST_F(SwitchTest, TasksReachTheHostAndBeyondButNotEachOtherAtTheGateway) {
   EXPECT_EQ(ReachedFrom(a.space, hosts_->At(0), hosts_->Ip(0)), node.switch_end());
   EXPECT_EQ(ReachedFrom(a.space, hosts_->At(0), node.host_end()), node.switch_end());
   EXPECT_EQ(ReachedFrom(a.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
-  const links::Descriptor listener = ListenIn(b.space, 8002);
+  const base::Fd listener = ListenIn(b.space, 8002);
   EXPECT_FALSE(Connect(a.space, *address, 8002, 200));
 
   // Where the name server will be.
-  links::Descriptor names;
+  base::Fd names;
   ASSERT_EQ(node.InSwitch([&] {
     names.Reset(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const sockaddr_in own = AddressOf(node.gateway_address(), 53);
@@ -107,11 +107,11 @@ TEST_F(SwitchTest, TasksReachTheHostAndBeyondButNotEachOtherAtTheGateway) {
     EXPECT_EQ(listen(names.get(), 16), 0);
   }),
             Status::Ok());
-  const links::Descriptor question = Connect(inner.space, node.gateway_address(), 53);
+  const base::Fd question = Connect(inner.space, node.gateway_address(), 53);
   const Accepted asked = Accept(names);
   EXPECT_TRUE(Carries(question, asked.connection));
   EXPECT_EQ(asked.client, *inner_address);
-  const links::Descriptor outside = ListenIn(hosts_->At(1), 8003);
+  const base::Fd outside = ListenIn(hosts_->At(1), 8003);
   EXPECT_FALSE(Connect(inner.space, hosts_->Ip(1), 8003, 200));
   // Not even with a route of its own.
   auto links = links::Links::Of(inner.space);
@@ -126,7 +126,7 @@ TEST_F(SwitchTest, ALaterRunTakesOver) {
   const TestTask task;
   std::string address;
   std::string name;
-  links::Descriptor client;
+  base::Fd client;
   Accepted accepted;
   const RemotePeer peer = PeerAt(1, "10.1.1.8/24");
   {
@@ -138,7 +138,7 @@ TEST_F(SwitchTest, ALaterRunTakesOver) {
     const auto plugged = earlier->Plug(PlugFor("task", task, "10.1.1.7/24"));
     ASSERT_TRUE(plugged.ok()) << plugged.status();
     address = *plugged;
-    const links::Descriptor listener = ListenIn(hosts_->At(1), 8000);
+    const base::Fd listener = ListenIn(hosts_->At(1), 8000);
     client = Connect(task.space, hosts_->Ip(1), 8000);
     accepted = Accept(listener);
     ASSERT_TRUE(Carries(client, accepted.connection));
@@ -248,7 +248,7 @@ TEST_F(SwitchTest, EncryptsWhatLeavesTheNode) {
   ASSERT_TRUE(second.Plug(PlugFor("b", b, "10.1.1.8/24")).ok());
   ASSERT_EQ(first.SetPeer("webid", PeerAt(1, "10.1.1.8/24")), Status::Ok());
   ASSERT_EQ(second.SetPeer("webid", PeerAt(0, "10.1.1.7/24")), Status::Ok());
-  const links::Descriptor listener = ListenIn(b.space, 8002);
+  const base::Fd listener = ListenIn(b.space, 8002);
   EXPECT_FALSE(Connect(a.space, "10.1.1.8", 8002, 200));
   const std::vector<TunnelKey> keys = {{1, std::string(16, 'a')}, {2, std::string(16, 'b')}};
   ASSERT_EQ(first.SetKeys(keys), Status::Ok());
@@ -285,7 +285,7 @@ TEST_F(SwitchTest, RoutesBetweenTheSubnetsOfANetwork) {
   ASSERT_EQ(links->SetRoute({*links::ParsePrefix("10.1.1.0/24"),
                              links::ParsePrefix("10.1.3.1")->address, links->Find("eth0")->index}),
             Status::Ok());
-  const links::Descriptor listener = ListenIn(a.space, 8002);
+  const base::Fd listener = ListenIn(a.space, 8002);
   EXPECT_FALSE(Connect(stranger.space, "10.1.1.7", 8002, 200));
 }
 
@@ -311,8 +311,8 @@ TEST_F(SwitchTest, AnswersForTheAddressOfATask) {
                                  *address + ":80\n }\n}\n"),
             Status::Ok());
 
-  const links::Descriptor listener = ListenIn(task.space, 80);
-  links::Descriptor client;
+  const base::Fd listener = ListenIn(task.space, 80);
+  base::Fd client;
   ASSERT_EQ(first.InSwitch(
                 [&] { client = Connect(*links::NetworkNamespace::Current(), "10.2.0.7", 8080); }),
             Status::Ok());

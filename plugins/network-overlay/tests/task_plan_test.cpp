@@ -39,6 +39,23 @@ ConnectRequest Request() {
   return request;
 }
 
+TEST(TaskPlanTest, AStandaloneContainerLeavesTheWayOutAndOtherNamesToItsEngine) {
+  ConnectRequest request;
+  request.task.set_id("c1");
+  request.task.mutable_annotations()->set_name("db");
+  request.task.mutable_spec()->mutable_attachment()->set_container_id("c1");
+  AddNetwork(&request.task, "n1", "10.0.1.0/24", "10.0.1.7/24");
+  const auto plan = PlanTask(request, "nameserver 192.0.2.53\n");
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_TRUE(plan->standalone);
+  EXPECT_FALSE(plan->outside);
+  EXPECT_THAT(plan->name_servers, ElementsAre("127.0.0.11"));
+  const Endpoint& endpoint = plan->networks.at(0).endpoint;
+  EXPECT_EQ(endpoint.name, "db");
+  EXPECT_THAT(endpoint.task_names, ElementsAre("w"));
+  EXPECT_TRUE(endpoint.aliases.empty());
+}
+
 TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
   const auto plan = PlanTask(Request(), "nameserver 192.0.2.53\nsearch example.org\n");
   ASSERT_TRUE(plan.ok()) << plan.status();

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "swarm/status.h"
 
 namespace swarm::links {
@@ -54,12 +54,12 @@ class NftSocket {
   Status FlushConnections() const;
 
  private:
-  explicit NftSocket(Descriptor socket) : socket_(std::move(socket)) {}
+  explicit NftSocket(base::Fd socket) : socket_(std::move(socket)) {}
 
   // Returns the kernel's first errno, 0 for success.
   int Send(const std::string& messages) const;
 
-  Descriptor socket_;
+  base::Fd socket_;
 };
 
 }  // namespace swarm::links

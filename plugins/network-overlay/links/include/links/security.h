@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::links {
 
@@ -15,8 +15,8 @@ class NetlinkSocket;
 
 // How packets of one direction are encrypted.
 struct SecurityState {
-  IpAddress from;
-  IpAddress to;
+  base::IpAddress from;
+  base::IpAddress to;
   std::uint32_t index = 0;  // SPI, by which the receiver finds the key
   std::string key = {};     // of AES-GCM: 16 bytes and 4 of salt; not told by States
 
@@ -25,8 +25,8 @@ struct SecurityState {
 
 // Which packets are encrypted: UDP with this mark. Without a state for `index` they are dropped.
 struct SecurityPolicy {
-  IpAddress from;
-  IpAddress to;
+  base::IpAddress from;
+  base::IpAddress to;
   std::uint16_t port = 0;  // of the receiver
   std::uint32_t mark = 0;
   std::uint32_t index = 0;

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "swarm/status.h"
 
 namespace swarm::links {
@@ -25,9 +25,9 @@ class NetworkNamespace {
   Status Inside(absl::FunctionRef<Status()> work) const;
 
  private:
-  explicit NetworkNamespace(Descriptor file) : file_(std::move(file)) {}
+  explicit NetworkNamespace(base::Fd file) : file_(std::move(file)) {}
 
-  Descriptor file_;
+  base::Fd file_;
 };
 
 // Kernel settings of the calling thread's namespace, by their path below /proc/sys, such as

@@ -3,15 +3,10 @@ pkg_check_modules(nl REQUIRED IMPORTED_TARGET GLOBAL libnl-3.0)
 pkg_check_modules(nftables REQUIRED IMPORTED_TARGET GLOBAL libnftables)
 pkg_check_modules(conntrack REQUIRED IMPORTED_TARGET GLOBAL libnetfilter_conntrack)
 
-# For plugins that only count with addresses, and so need none of the libraries above.
-add_library(swarm_ip_address STATIC src/ip_address.cpp)
-target_include_directories(swarm_ip_address PUBLIC include)
-target_link_libraries(swarm_ip_address PRIVATE swarm_warnings)
-
 # For small programs, which must not load the core.
 add_library(swarm_links_small STATIC src/netlink.cpp src/nft.cpp src/security.cpp src/ruleset.cpp)
 target_include_directories(swarm_links_small PUBLIC include)
-target_link_libraries(swarm_links_small PUBLIC PkgConfig::nl swarm_ip_address
+target_link_libraries(swarm_links_small PUBLIC PkgConfig::nl swarm_basics
   PRIVATE swarm_warnings PkgConfig::nftables)
 
 swarm_add_library(swarm_links

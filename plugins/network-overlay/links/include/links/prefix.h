@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::links {
 
@@ -19,7 +19,7 @@ struct Prefix {
   // "10.0.1.0/24", also if the address is another one of the subnet.
   Prefix Subnet() const { return {address & mask(), bits}; }
   std::string ToString() const;  // with "/24"
-  operator IpPrefix() const { return {address, bits}; }
+  operator base::IpPrefix() const { return {address, bits}; }
 
   friend bool operator==(const Prefix&, const Prefix&) = default;
 };

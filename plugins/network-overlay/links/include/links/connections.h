@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 #include "swarm/status.h"
 
 namespace swarm::links {
@@ -20,10 +20,10 @@ Result<int> ForgetConnections(const std::vector<std::string>& addresses,
                               Connections which = Connections::kAll);
 
 struct UdpFlow {
-  IpAddress destination;  // with `port`: of the first packet, before translation
+  base::IpAddress destination;  // with `port`: of the first packet, before translation
   std::uint16_t port = 0;
-  IpAddress reply_source;  // both as answers arrive
-  IpAddress reply_destination;
+  base::IpAddress reply_source;  // both as answers arrive
+  base::IpAddress reply_destination;
 };
 
 // Forgets the flows of that family for which `stale` is true, in the same namespace.

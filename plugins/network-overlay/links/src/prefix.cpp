@@ -5,15 +5,15 @@
 
 namespace swarm::links {
 
-std::string Prefix::ToString() const { return IpPrefix(address, bits).ToString(); }
+std::string Prefix::ToString() const { return base::IpPrefix(address, bits).ToString(); }
 
 std::optional<Prefix> ParsePrefix(std::string_view text) {
-  const auto parsed = IpPrefix::Parse(text);
+  const auto parsed = base::IpPrefix::Parse(text);
   if (!parsed || parsed->address.ipv6()) return std::nullopt;
   return Prefix{parsed->address.number(), parsed->bits};
 }
 
-std::string AddressText(std::uint32_t address) { return IpAddress(address).ToString(); }
+std::string AddressText(std::uint32_t address) { return base::IpAddress(address).ToString(); }
 
 std::string MacOf(std::uint32_t address) {
   std::array<char, 18> text{};

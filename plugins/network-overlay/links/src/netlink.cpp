@@ -56,10 +56,10 @@ bool NetlinkMessage::PutMac(int attribute, const std::string& mac) {
   return true;
 }
 
-IpAddress AddressIn(const nlattr* attribute) {
+base::IpAddress AddressIn(const nlattr* attribute) {
   const int size = attribute ? nla_len(attribute) : 0;
   if (size != 4 && size != 16) return {};
-  return IpAddress::FromBytes(nla_data(attribute), size == 16);
+  return base::IpAddress::FromBytes(nla_data(attribute), size == 16);
 }
 
 std::string MacText(const nlattr* attribute) {

@@ -20,7 +20,7 @@ constexpr const char* kOwn = "/proc/thread-self/ns/net";
 }  // namespace
 
 Result<NetworkNamespace> NetworkNamespace::At(const std::string& path) {
-  Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  base::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file) return Refusal(errno, "open the network namespace " + path);
   if (ioctl(file.get(), NS_GET_NSTYPE) != CLONE_NEWNET) {
     return Status(Code::kInvalidArgument, path + " is not a network namespace");
@@ -57,7 +57,7 @@ Status NetworkNamespace::Inside(absl::FunctionRef<Status()> work) const {
 }
 
 std::string ReadSetting(const std::string& path) {
-  const Descriptor file(open(("/proc/sys/" + path).c_str(), O_RDONLY | O_CLOEXEC));
+  const base::Fd file(open(("/proc/sys/" + path).c_str(), O_RDONLY | O_CLOEXEC));
   std::string value(64, '\0');
   const ssize_t size = file ? read(file.get(), value.data(), value.size()) : 0;
   value.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
@@ -67,7 +67,7 @@ std::string ReadSetting(const std::string& path) {
 
 Status WriteSetting(const std::string& path, const std::string& value) {
   if (ReadSetting(path) == value) return Status::Ok();
-  const Descriptor file(open(("/proc/sys/" + path).c_str(), O_WRONLY | O_CLOEXEC));
+  const base::Fd file(open(("/proc/sys/" + path).c_str(), O_WRONLY | O_CLOEXEC));
   if (!file || write(file.get(), value.data(), value.size()) < 0) {
     return Refusal(errno, "set /proc/sys/" + path + " to " + value);
   }

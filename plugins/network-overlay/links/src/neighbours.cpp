@@ -27,7 +27,7 @@ ndmsg EntryHeader(int family, int link, int flags = 0) {
 
 struct Entry {
   const ndmsg* header = nullptr;
-  IpAddress destination;
+  base::IpAddress destination;
   std::string mac;
 };
 
@@ -58,7 +58,7 @@ Result<std::vector<Neighbour>> Links::Neighbours(int link) const {
       });
 }
 
-Result<Neighbour> Links::FindNeighbour(int link, const IpAddress& address) const {
+Result<Neighbour> Links::FindNeighbour(int link, const base::IpAddress& address) const {
   ndmsg header{};
   header.ndm_family = static_cast<std::uint8_t>(address.family());
   header.ndm_ifindex = link;
@@ -83,7 +83,7 @@ Status Links::SetNeighbour(int link, const Neighbour& neighbour) {
                     : Refusal(error, "add the neighbour " + neighbour.address.ToString());
 }
 
-Status Links::RemoveNeighbour(int link, const IpAddress& address) {
+Status Links::RemoveNeighbour(int link, const base::IpAddress& address) {
   NetlinkMessage message(RTM_DELNEIGH, 0, EntryHeader(address.family(), link));
   message.PutAddress(NDA_DST, address);
   const int error = socket_->Ask(message);

@@ -15,7 +15,7 @@
 #include <system_error>
 #include <thread>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 
 namespace swarm::links {
 namespace {
@@ -38,7 +38,7 @@ NftResult RunOnThisThread(const std::string& script) {
   const bool unshared = UnshareDescriptors();
   {
     // Without a socket the library would end the process.
-    const Descriptor probe(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+    const base::Fd probe(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
     if (!probe) return {false, std::string("no socket for nftables: ") + std::strerror(errno)};
   }
   const std::unique_ptr<nft_ctx, decltype(&nft_ctx_free)> context(nft_ctx_new(NFT_CTX_DEFAULT),

@@ -11,7 +11,7 @@
 #include <string>
 #include <type_traits>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::links {
 
@@ -37,7 +37,7 @@ class NetlinkMessage {
   void PutText(int attribute, const std::string& text) {
     Put(attribute, text.c_str(), text.size() + 1);
   }
-  void PutAddress(int attribute, const IpAddress& address) {
+  void PutAddress(int attribute, const base::IpAddress& address) {
     Put(attribute, address.data(), address.size());
   }
   // "02:42:0a:00:01:07"; whether it is one.
@@ -77,6 +77,6 @@ class NetlinkSocket {
 
 std::string MacText(const nlattr* attribute);
 // Unspecified if there is none.
-IpAddress AddressIn(const nlattr* attribute);
+base::IpAddress AddressIn(const nlattr* attribute);
 
 }  // namespace swarm::links

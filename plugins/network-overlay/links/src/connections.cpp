@@ -10,8 +10,8 @@
 #include <memory>
 #include <set>
 
+#include "base/ip_address.h"
 #include "errors.h"
-#include "links/ip_address.h"
 #include "links/network_namespace.h"
 
 namespace swarm::links {
@@ -64,16 +64,16 @@ bool IsClosedTcp(const nf_conntrack* connection) {
 }
 
 // Source and destination of the first packet, then those of answers.
-std::array<IpAddress, 4> AddressesOf(const nf_conntrack* connection) {
+std::array<base::IpAddress, 4> AddressesOf(const nf_conntrack* connection) {
   constexpr std::array kOfIpv4{ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV4_DST, ATTR_REPL_IPV4_SRC,
                                ATTR_REPL_IPV4_DST};
   constexpr std::array kOfIpv6{ATTR_ORIG_IPV6_SRC, ATTR_ORIG_IPV6_DST, ATTR_REPL_IPV6_SRC,
                                ATTR_REPL_IPV6_DST};
   const bool ipv6 = nfct_get_attr_u8(connection, ATTR_L3PROTO) == AF_INET6;
-  std::array<IpAddress, 4> out;
+  std::array<base::IpAddress, 4> out;
   for (std::size_t i = 0; i < out.size(); ++i) {
     const void* address = nfct_get_attr(connection, (ipv6 ? kOfIpv6 : kOfIpv4)[i]);
-    if (address) out[i] = IpAddress::FromBytes(address, ipv6);
+    if (address) out[i] = base::IpAddress::FromBytes(address, ipv6);
   }
   return out;
 }
@@ -81,16 +81,17 @@ std::array<IpAddress, 4> AddressesOf(const nf_conntrack* connection) {
 }  // namespace
 
 Result<int> ForgetConnections(const std::vector<std::string>& addresses, Connections which) {
-  std::set<IpAddress> sought;
+  std::set<base::IpAddress> sought;
   for (const std::string& address : addresses) {
-    const auto parsed = IpAddress::Parse(address);
+    const auto parsed = base::IpAddress::Parse(address);
     if (!parsed) return Status(Code::kInvalidArgument, address + " is not an IP address");
     sought.insert(*parsed);
   }
   return ForgetMatching(AF_UNSPEC, [&](const nf_conntrack* connection) {
     return (which == Connections::kAll || IsUdp(connection)) && !IsClosedTcp(connection) &&
-           std::ranges::any_of(AddressesOf(connection),
-                               [&](const IpAddress& address) { return sought.contains(address); });
+           std::ranges::any_of(AddressesOf(connection), [&](const base::IpAddress& address) {
+             return sought.contains(address);
+           });
   });
 }
 

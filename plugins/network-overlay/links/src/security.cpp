@@ -19,17 +19,17 @@ namespace {
 constexpr const char* kAlgorithm = "rfc4106(gcm(aes))";
 constexpr std::uint32_t kCheckBits = 64;
 
-xfrm_address_t Address(const IpAddress& address) {
+xfrm_address_t Address(const base::IpAddress& address) {
   xfrm_address_t out{};
   std::memcpy(&out, address.data(), address.size());
   return out;
 }
 
-IpAddress Address(const xfrm_address_t& address, int family) {
-  return IpAddress::FromBytes(&address, family == AF_INET6);
+base::IpAddress Address(const xfrm_address_t& address, int family) {
+  return base::IpAddress::FromBytes(&address, family == AF_INET6);
 }
 
-xfrm_id Id(const IpAddress& to, std::uint32_t index) {
+xfrm_id Id(const base::IpAddress& to, std::uint32_t index) {
   xfrm_id id{};
   id.daddr = Address(to);
   id.spi = htonl(index);

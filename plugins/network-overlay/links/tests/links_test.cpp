@@ -136,7 +136,7 @@ TEST_F(LinksTest, MarkedPacketsTakeTheirOwnWay) {
   // Only the marked socket has a way out.
   const auto reaches = [&](std::uint32_t mark) {
     return here_->Inside([&] {
-      const Descriptor sender(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+      const base::Fd sender(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
       setsockopt(sender.get(), SOL_SOCKET, SO_MARK, &mark, sizeof mark);
       sockaddr_in address{};
       address.sin_family = AF_INET;
@@ -255,7 +255,7 @@ TEST_F(LinksTest, ScriptsRunInAProcessWithManyDescriptors) {
   if (setrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur < rlim_t{2} * FD_SETSIZE) {
     GTEST_SKIP() << "this process may not have so many descriptors";
   }
-  std::vector<Descriptor> many;
+  std::vector<base::Fd> many;
   while (many.size() < FD_SETSIZE) ASSERT_TRUE(many.emplace_back(dup(here_->fd())));
   ASSERT_EQ(here_->Inside([] {
     EXPECT_TRUE(RunNft("table ip a {\n}\n").ok);
@@ -264,7 +264,7 @@ TEST_F(LinksTest, ScriptsRunInAProcessWithManyDescriptors) {
   }),
             Status::Ok());
   // It has closed none of the caller's.
-  for (Descriptor& one : many) ASSERT_EQ(close(one.Release()), 0);
+  for (base::Fd& one : many) ASSERT_EQ(close(one.Release()), 0);
 }
 
 TEST_F(LinksTest, RemovesManyInterfacesAndNoOthers) {
@@ -289,17 +289,17 @@ TEST_F(LinksTest, ForgetsOpenConnectionsOfTcpOnly) {
                     .ok);
     const sockaddr_in address{AF_INET, htons(80), {inet_addr("127.0.0.7")}, {}};
     const auto* to = reinterpret_cast<const sockaddr*>(&address);
-    const auto open = [] { return Descriptor(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)); };
-    const Descriptor listener = open();
+    const auto open = [] { return base::Fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)); };
+    const base::Fd listener = open();
     EXPECT_EQ(bind(listener.get(), to, sizeof address), 0);
     EXPECT_EQ(listen(listener.get(), 2), 0);
-    Descriptor closed = open();
+    base::Fd closed = open();
     EXPECT_EQ(connect(closed.get(), to, sizeof address), 0);
     close(accept(listener.get(), nullptr, nullptr));
     char byte = 0;
     EXPECT_EQ(recv(closed.get(), &byte, 1, 0), 0);
     closed.Reset();
-    const Descriptor established = open();
+    const base::Fd established = open();
     EXPECT_EQ(connect(established.get(), to, sizeof address), 0);
     EXPECT_EQ(*ForgetConnections({"127.0.0.7"}), 1);
     return Status::Ok();
@@ -314,7 +314,7 @@ TEST_F(LinksTest, ForgetsTheConnectionsOfAnAddress) {
     EXPECT_TRUE(RunNft("table ip t {\n chain c { type filter hook output priority 0; "
                        "ct state new accept; }\n}\n")
                     .ok);
-    const Descriptor sender(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const base::Fd sender(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     for (const char* to : {"127.0.0.7", "127.0.0.8"}) {
       sockaddr_in address{};
       address.sin_family = AF_INET;

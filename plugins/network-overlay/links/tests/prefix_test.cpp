@@ -26,16 +26,17 @@ TEST(PrefixTest, RefusesWhatIsNone) {
 }
 
 TEST(IpAddressTest, KnowsBothFamilies) {
-  EXPECT_EQ(IpPrefix::Parse("FD00:0::1/64")->ToString(), "fd00::1/64");
-  EXPECT_EQ(IpPrefix::Parse("fd00::1")->bits, 128);
-  EXPECT_EQ(IpAddress::Parse("fd00::1")->WithNumber(0x0a000107).ToString(), "fd00::a00:107");
-  EXPECT_EQ(IpAddress::Parse("fd00::a00:107")->number(), 0x0a000107U);
-  EXPECT_NE(IpAddress::Parse("::"), IpAddress::Parse("0.0.0.0"));
-  for (const char* text : {"::1", "127.1.2.3"}) EXPECT_TRUE(IpAddress::Parse(text)->loopback());
+  EXPECT_EQ(base::IpPrefix::Parse("FD00:0::1/64")->ToString(), "fd00::1/64");
+  EXPECT_EQ(base::IpPrefix::Parse("fd00::1")->bits, 128);
+  EXPECT_EQ(base::IpAddress::Parse("fd00::1")->WithNumber(0x0a000107).ToString(), "fd00::a00:107");
+  EXPECT_EQ(base::IpAddress::Parse("fd00::a00:107")->number(), 0x0a000107U);
+  EXPECT_NE(base::IpAddress::Parse("::"), base::IpAddress::Parse("0.0.0.0"));
+  for (const char* text : {"::1", "127.1.2.3"})
+    EXPECT_TRUE(base::IpAddress::Parse(text)->loopback());
   for (const char* text : {"ff02::1", "224.0.0.1"})
-    EXPECT_TRUE(IpAddress::Parse(text)->multicast());
+    EXPECT_TRUE(base::IpAddress::Parse(text)->multicast());
   for (const char* text : {"fd00::1/129", "[::1]", "fe80::1%eth0", ":::", "::1 }"}) {
-    EXPECT_FALSE(IpPrefix::Parse(text)) << text;
+    EXPECT_FALSE(base::IpPrefix::Parse(text)) << text;
   }
 }
 

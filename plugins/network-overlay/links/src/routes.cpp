@@ -19,7 +19,7 @@ namespace {
 // Before the main table's, and a number by which ours are known.
 constexpr std::uint32_t kMarkPriority = 1000;
 
-NetlinkMessage AddressMessage(int type, int flags, int link, const IpPrefix& address) {
+NetlinkMessage AddressMessage(int type, int flags, int link, const base::IpPrefix& address) {
   ifaddrmsg header{};
   header.ifa_family = static_cast<std::uint8_t>(address.address.family());
   // Otherwise it could not be used for a second.
@@ -67,37 +67,38 @@ std::string Describe(const Route& route) {
 
 }  // namespace
 
-Result<std::vector<IpPrefix>> Links::AllAddresses(int link) const {
-  return Dump<IpPrefix>(
+Result<std::vector<base::IpPrefix>> Links::AllAddresses(int link) const {
+  return Dump<base::IpPrefix>(
       *socket_, "list addresses",
       [] { return NetlinkMessage(RTM_GETADDR, NLM_F_DUMP, ifaddrmsg{}); },
-      [link](nlmsghdr* answer, std::vector<IpPrefix>& out) {
+      [link](nlmsghdr* answer, std::vector<base::IpPrefix>& out) {
         std::array<nlattr*, IFA_MAX + 1> fields{};
         if (nlmsg_parse(answer, sizeof(ifaddrmsg), fields.data(), IFA_MAX, nullptr) < 0) return;
         const auto* header = static_cast<const ifaddrmsg*>(nlmsg_data(answer));
         if (link != 0 && header->ifa_index != static_cast<std::uint32_t>(link)) return;
-        const IpAddress address = AddressIn(fields[fields[IFA_LOCAL] ? IFA_LOCAL : IFA_ADDRESS]);
+        const base::IpAddress address =
+            AddressIn(fields[fields[IFA_LOCAL] ? IFA_LOCAL : IFA_ADDRESS]);
         if (!address.unspecified()) out.emplace_back(address, header->ifa_prefixlen);
       });
 }
 
 Result<std::vector<Prefix>> Links::Addresses(int link) const {
-  SWARM_ASSIGN_OR_RETURN(const std::vector<IpPrefix> all, AllAddresses(link));
+  SWARM_ASSIGN_OR_RETURN(const std::vector<base::IpPrefix> all, AllAddresses(link));
   std::vector<Prefix> out;
-  for (const IpPrefix& one : all) {
+  for (const base::IpPrefix& one : all) {
     if (!one.address.ipv6()) out.push_back({one.address.number(), one.bits});
   }
   return out;
 }
 
-Status Links::AddAddress(int link, const IpPrefix& address) {
+Status Links::AddAddress(int link, const base::IpPrefix& address) {
   NetlinkMessage message = AddressMessage(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, link, address);
   const int error = socket_->Ask(message);
   return error == 0 || error == EEXIST ? Status::Ok()
                                        : Refusal(error, "add the address " + address.ToString());
 }
 
-Status Links::RemoveAddress(int link, const IpPrefix& address) {
+Status Links::RemoveAddress(int link, const base::IpPrefix& address) {
   NetlinkMessage message = AddressMessage(RTM_DELADDR, 0, link, address);
   const int error = socket_->Ask(message);
   return error == 0 || error == EADDRNOTAVAIL
@@ -119,8 +120,8 @@ Result<std::vector<Route>> Links::Routes() const {
         const auto number = [&](int field) {
           return fields[field] ? nla_get_u32(fields[field]) : 0;
         };
-        const IpAddress to =
-            fields[RTA_DST] ? AddressIn(fields[RTA_DST]) : IpAddress::Unspecified(ipv6);
+        const base::IpAddress to =
+            fields[RTA_DST] ? AddressIn(fields[RTA_DST]) : base::IpAddress::Unspecified(ipv6);
         out.push_back({{to, header->rtm_dst_len},
                        AddressIn(fields[RTA_GATEWAY]),
                        static_cast<int>(number(RTA_OIF)),

@@ -93,7 +93,7 @@ void ElementChanges::Replace(const NftTable& table, const SetElements& before,
 }
 
 Result<NftSocket> NftSocket::Open() {
-  Descriptor opened(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+  base::Fd opened(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   if (!opened) return Refusal(errno, "open a socket for nftables");
   // A transaction is one datagram, and the buffer is only its limit.
   const int largest = 64 << 20;

@@ -20,7 +20,7 @@ class NetlinkSocket;
 struct Tunnel {
   std::uint32_t id = 0;  // VNI
   std::uint16_t port = 0;
-  IpAddress local = {};  // outer source address; unspecified: the kernel chooses
+  base::IpAddress local = {};  // outer source address; unspecified: the kernel chooses
 
   friend bool operator==(const Tunnel&, const Tunnel&) = default;
 };
@@ -57,10 +57,10 @@ struct LinkChange {
 };
 
 struct Route {
-  IpPrefix to;              // 0.0.0.0/0: everything else
-  IpAddress via = {};       // unspecified: the destination itself is on the link
-  int link = 0;             // 0: the one that leads to `via`
-  std::uint32_t table = 0;  // 0: the main one
+  base::IpPrefix to;         // 0.0.0.0/0: everything else
+  base::IpAddress via = {};  // unspecified: the destination itself is on the link
+  int link = 0;              // 0: the one that leads to `via`
+  std::uint32_t table = 0;   // 0: the main one
 };
 
 // Packets with the mark take the routes of the table.
@@ -73,14 +73,14 @@ struct MarkRule {
 };
 
 struct Neighbour {
-  IpAddress address;
+  base::IpAddress address;
   std::string mac;
 };
 
 // Where a tunnel sends frames for a MAC.
 struct Forwarding {
   std::string mac;
-  IpAddress node;
+  base::IpAddress node;
 };
 
 class Links {
@@ -107,9 +107,9 @@ class Links {
 
   // All of the namespace, or those of one link, in order.
   Result<std::vector<Prefix>> Addresses(int link = 0) const;  // of IPv4
-  Result<std::vector<IpPrefix>> AllAddresses(int link = 0) const;
-  Status AddAddress(int link, const IpPrefix& address);
-  Status RemoveAddress(int link, const IpPrefix& address);
+  Result<std::vector<base::IpPrefix>> AllAddresses(int link = 0) const;
+  Status AddAddress(int link, const base::IpPrefix& address);
+  Status RemoveAddress(int link, const base::IpPrefix& address);
   // Those of all tables that lead somewhere, with one to each address of this namespace. Routes of
   // a link without a carrier are left out.
   Result<std::vector<Route>> Routes() const;
@@ -129,9 +129,9 @@ class Links {
 
   // Permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
-  Result<Neighbour> FindNeighbour(int link, const IpAddress& address) const;  // kNotFound
+  Result<Neighbour> FindNeighbour(int link, const base::IpAddress& address) const;  // kNotFound
   Status SetNeighbour(int link, const Neighbour& neighbour);
-  Status RemoveNeighbour(int link, const IpAddress& address);
+  Status RemoveNeighbour(int link, const base::IpAddress& address);
   Result<std::vector<Forwarding>> Forwardings(int tunnel) const;
   Status SetForwarding(int tunnel, const Forwarding& forwarding);
   Result<Forwarding> FindForwarding(int tunnel, const std::string& mac) const;  // kNotFound

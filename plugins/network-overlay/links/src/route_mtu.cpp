@@ -46,7 +46,7 @@ std::optional<NetlinkMessage> RouteWithMtu(nlmsghdr* listed, std::uint32_t link,
     return std::nullopt;
   }
   // Every interface has a route to fe80::/64, and the kernel would replace that of the first.
-  const IpAddress to = AddressIn(fields[RTA_DST]);
+  const base::IpAddress to = AddressIn(fields[RTA_DST]);
   if (ipv6 && to.data()[0] == 0xfe) return std::nullopt;
   if (ipv6 && mtu != 0) mtu = std::max(mtu, kLeastIpv6RouteMtu);
   if (MtuInMetrics(fields[RTA_METRICS]).value_or(mtu) == mtu) return std::nullopt;
