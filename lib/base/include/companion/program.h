@@ -11,8 +11,8 @@ namespace swarm::companion {
 
 // The path of a program: `configured` if it is set. Otherwise the program is looked for beside the
 // calling plugin, in ../bin and ../../../bin from there, beside the running program, and in ../bin
-// from there. NotFound names all these places.
+// from there. NotFound names all these places, and `setting`, from which `configured` comes.
 Result<std::string> FindProgram(FileSystem& files, std::string_view name,
-                                const std::string& configured);
+                                const std::string& configured, std::string_view setting = "helper");
 
 }  // namespace swarm::companion

@@ -27,10 +27,10 @@ std::string ProgramFolder() {
 }  // namespace
 
 Result<std::string> FindProgram(FileSystem& files, std::string_view name,
-                                const std::string& configured) {
+                                const std::string& configured, std::string_view setting) {
   if (!configured.empty()) {
     if (files.Exists(configured)) return configured;
-    return Status(Code::kNotFound, "setting helper: no file " + configured);
+    return Status(Code::kNotFound, "setting " + std::string(setting) + ": no file " + configured);
   }
   const std::string own = OwnFolder();
   std::string looked;
@@ -41,7 +41,7 @@ Result<std::string> FindProgram(FileSystem& files, std::string_view name,
     looked += (looked.empty() ? "" : ", ") + path;
   }
   return Status(Code::kNotFound, "the helper program " + std::string(name) + " is at none of " +
-                                     looked + "; name it with the setting helper");
+                                     looked + "; name it with the setting " + std::string(setting));
 }
 
 }  // namespace swarm::companion

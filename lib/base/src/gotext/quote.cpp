@@ -2,18 +2,17 @@
 #include <cmath>
 #include <cstdint>
 
+#include "base/encoding.h"
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
 
 namespace swarm::gotext {
 namespace {
 
-constexpr std::string_view kHex = "0123456789abcdef";
-
 void AppendHex(char kind, int digits, std::uint32_t value, std::string& out) {
   out += '\\';
   out += kind;
-  while (digits-- > 0) out += kHex[(value >> (4 * digits)) & 15];
+  out += base::FormatHex(value, digits);
 }
 
 // `quote`: the one that the text stands in.

@@ -1,0 +1,32 @@
+// Rules about the times of tasks that several plugins share.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "swarm/times.h"
+
+namespace swarm::base {
+
+// Between the years 1970 and 2106, so that a stored duration can be added. Clients and other nodes
+// may send any time.
+inline WallTime BoundedTime(const TaskTime& time) {
+  constexpr std::int64_t kLastSecond = std::int64_t{1} << 32;
+  return ToWallTime(TaskTime{std::clamp<std::int64_t>(time.seconds, 0, kLastSecond),
+                             std::max<std::int32_t>(time.nanos, 0), true});
+}
+
+inline WallTime BoundedTime(const google::protobuf::Timestamp& time) {
+  return BoundedTime(TaskTime{time.seconds(), time.nanos(), true});
+}
+
+// How long the successor of a task waits for it to stop while its node is up. The node needs some
+// time beyond the grace period to kill the task and to report that.
+inline Duration StopTimeoutOf(const pb::TaskSpec& spec) {
+  return std::max<Duration>(
+      std::chrono::minutes(1),
+      ToDuration(spec.container().stop_grace_period()) + std::chrono::seconds(30));
+}
+
+}  // namespace swarm::base

@@ -1,0 +1,35 @@
+// Sizes and durations as users write them.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace swarm::base {
+
+// "512MB" has two released meanings. "512M" and "512MiB" are always powers of 1,024.
+enum class SizeSyntax {
+  kDocker,  // "MB" is 1,048,576 bytes, as in flags, Compose files and log options
+  kConfig,  // "MB" is 1,000,000 bytes, as in the node's configuration
+};
+
+// Reads a number that is not negative, with an optional unit from "B" to "PiB" in any case. Returns
+// whole bytes, or nothing if the text is no size or the size is too large.
+std::optional<std::int64_t> ParseSize(std::string_view text, SizeSyntax syntax);
+
+enum class DurationSyntax {
+  kGo,      // Go's time.ParseDuration: "-1.5h", "1h30m"
+  kConfig,  // never negative, but also "2 minutes", "1e3ms" and units in any case
+};
+
+struct DurationError {
+  enum class Kind { kInvalid, kMissingUnit, kUnknownUnit } kind = Kind::kInvalid;
+  std::string_view unit;  // the unknown one; a part of the text
+};
+
+// gotext::ParseDuration is the same for kGo, with Go's error messages.
+std::optional<std::chrono::nanoseconds> ParseDuration(std::string_view text, DurationSyntax syntax,
+                                                      DurationError* error = nullptr);
+
+}  // namespace swarm::base
