@@ -25,8 +25,8 @@ add_subdirectory(core)
 add_subdirectory(lib)
 add_subdirectory(sdk)
 add_subdirectory(plugins)
-swarm_optimise(swarm_core swarm_consensus swarm_constraint swarm_raft_core swarm_base swarm_wal
-  allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib)
+swarm_optimise(swarm_core swarm_simulation swarm_consensus swarm_constraint swarm_raft_core swarm_base
+  swarm_basics swarm_wal allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib)
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)
 add_subdirectory(package)

@@ -1,6 +1,5 @@
 # The core: one shared library, which the programs and every plugin link.
 add_library(swarm_core SHARED)
-add_library(swarm::core ALIAS swarm_core)
 # Whatever changes the public interface changes the number, and asks for plugins to be built again.
 set(interface_folders ${CMAKE_CURRENT_SOURCE_DIR}/include/swarm ${CMAKE_SOURCE_DIR}/api/proto)
 include(AbiNumber)
@@ -17,17 +16,23 @@ target_include_directories(swarm_core
   PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/src)
 target_link_libraries(swarm_core
   PUBLIC swarm::api PkgConfig::absl
-  PRIVATE swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp OpenSSL::SSL OpenSSL::Crypto
-          Boost::boost Boost::filesystem Boost::system Threads::Threads ${CMAKE_DL_LIBS})
+  PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp
+          OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Boost::system Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_features(swarm_core PUBLIC cxx_std_20)
 swarm_without_descriptor(swarm_core)
 swarm_precompile(swarm_core)
-set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core)
+set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
+
+# What plugins and their tests link. The simulation is a static library, so only tests that use it get it.
+add_library(swarm_core_and_simulation INTERFACE)
+add_library(swarm::core ALIAS swarm_core_and_simulation)
+target_link_libraries(swarm_core_and_simulation INTERFACE swarm_simulation swarm_core)
+set_target_properties(swarm_core_and_simulation PROPERTIES EXPORT_NAME core)
 
 # The core's own headers, for the programs and tests that are built with it; plugins never see them.
 add_library(swarm_core_internal INTERFACE)
 target_include_directories(swarm_core_internal INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/src)
-target_link_libraries(swarm_core_internal INTERFACE swarm::core)
+target_link_libraries(swarm_core_internal INTERFACE swarm::core swarm_basics)
 
 # Each folder names its own sources and tests.
 add_subdirectory(src/base)
@@ -42,7 +47,8 @@ add_subdirectory(src/node)
 swarm_compile_apart(swarm_core src/tls/gate.cpp src/host/registry.cpp)
 add_subdirectory(tests)
 
-install(TARGETS swarm_core EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
-  COMPONENT libraries NAMELINK_COMPONENT headers)
+install(TARGETS swarm_core swarm_simulation swarm_core_and_simulation EXPORT swarmd
+  LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT libraries NAMELINK_COMPONENT headers
+  ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT headers)
 install(DIRECTORY include/ ${CMAKE_CURRENT_BINARY_DIR}/include/ DESTINATION include
   COMPONENT headers FILES_MATCHING PATTERN "*.h")

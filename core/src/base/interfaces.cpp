@@ -18,7 +18,6 @@
 #include "swarm/proxy.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
-#include "swarm/simulation.h"
 #include "swarm/store.h"
 #include "swarm/store_errors.h"
 #include "swarm/task_networks.h"
@@ -41,7 +40,6 @@ Loop::~Loop() = default;
 Runtime::~Runtime() = default;
 File::~File() = default;
 FileSystem::~FileSystem() = default;
-Machine::~Machine() = default;
 CallContext::~CallContext() = default;
 UnaryHandler::~UnaryHandler() = default;
 ServerStream::~ServerStream() = default;

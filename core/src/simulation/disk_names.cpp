@@ -7,10 +7,6 @@ namespace swarm::simulation {
 
 namespace {
 
-Status Error(Code code, std::string_view what, std::string_view path, std::string_view reason) {
-  return {code, std::string(what) + " " + std::string(path) + ": " + std::string(reason)};
-}
-
 std::vector<std::string> Split(std::string_view path) {
   std::vector<std::string> parts;
   while (!path.empty()) {

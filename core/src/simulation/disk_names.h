@@ -10,6 +10,11 @@
 
 namespace swarm::simulation {
 
+inline Status Error(Code code, std::string_view what, std::string_view path,
+                    std::string_view reason) {
+  return {code, std::string(what) + " " + std::string(path) + ": " + std::string(reason)};
+}
+
 class DiskNames {
  public:
   // A name in an existing folder; the root itself has an empty name.

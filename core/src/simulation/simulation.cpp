@@ -37,6 +37,8 @@ Simulation::Impl::Impl(std::uint64_t seed)
 
 Simulation::Impl::~Impl() { scheduler->Shutdown(); }
 
+Machine::~Machine() = default;
+
 Simulation::Simulation(std::uint64_t seed) : impl_(std::make_unique<Impl>(seed)) {}
 Simulation::~Simulation() = default;
 

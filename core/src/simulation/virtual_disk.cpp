@@ -13,10 +13,6 @@ namespace swarm::simulation {
 
 namespace {
 
-Status Error(Code code, std::string_view what, std::string_view path, std::string_view reason) {
-  return {code, std::string(what) + " " + std::string(path) + ": " + std::string(reason)};
-}
-
 // What files need of their disk; outlives it.
 struct DiskCore {
   explicit DiskCore(std::uint64_t seed) : random(seed) {}
