@@ -2,7 +2,7 @@
 swarm_add_library(swarm_constraint
   SOURCES src/address.cpp src/constraint.cpp src/spread.cpp src/needs.cpp src/eligibility.cpp
           src/availability.cpp
-  LINK swarm::api)
-target_link_libraries(swarm_constraint PRIVATE swarm_component swarm_privileges)
+  LINK swarm::api swarm_basics)
+target_link_libraries(swarm_constraint PRIVATE swarm_privileges)
 swarm_add_test(constraint_test LABEL unit SOURCES tests/constraint_test.cpp LINK swarm_constraint)
 swarm_compile_alone(swarm_constraint src/spread.cpp)

@@ -8,6 +8,7 @@ swarm_add_plugin(raft
           src/raft_consensus.cpp src/receiver.cpp src/rpc_transport.cpp src/timing_rpc.cpp
           src/timing_unit.cpp src/wire.cpp
   LINK swarm_consensus swarm_raft_core)
+target_link_libraries(raft_lib PRIVATE swarm_basics)
 if(SWARM_TESTS)
   add_subdirectory(tests)
 endif()

@@ -2,6 +2,7 @@
 swarm_add_plugin(store
   SOURCES src/index.cpp src/landing.cpp src/numbers.cpp src/object.cpp src/pipeline.cpp src/store_impl.cpp
           src/table.cpp src/transaction.cpp src/watchers.cpp src/wire.cpp)
+target_link_libraries(store_lib PRIVATE swarm_basics)
 
 if(SWARM_TESTS)
   swarm_add_test(store_tree_test LABEL unit SOURCES tests/tree_test.cpp LINK store_lib)

@@ -1,7 +1,8 @@
 #include "swarm/task.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/strings.h"
 
 namespace swarm {
 namespace {
@@ -157,12 +158,8 @@ std::string RuntimeName(const pb::TaskSpec& spec) {
       return "container";
     case pb::TaskSpec::kAttachment:
       return "attachment";
-    case pb::TaskSpec::kGeneric: {
-      std::string kind = spec.generic().kind();
-      std::transform(kind.begin(), kind.end(), kind.begin(),
-                     [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-      return kind;
-    }
+    case pb::TaskSpec::kGeneric:
+      return base::ToLower(spec.generic().kind());
     case pb::TaskSpec::RUNTIME_NOT_SET:
       break;
   }

@@ -1,11 +1,10 @@
 #include "config/check.h"
 
-#include <absl/strings/match.h>
-
 #include <algorithm>
 #include <limits>
 #include <tuple>
 
+#include "base/strings.h"
 #include "config/explain.h"
 #include "config/values.h"
 #include "host/nearest.h"
@@ -15,15 +14,6 @@ namespace swarm::config {
 namespace {
 
 std::string Quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
-
-std::string Listed(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) {
-    if (!out.empty()) out += ", ";
-    out += name;
-  }
-  return out;
-}
 
 std::string FormatBound(const SettingDescriptor& setting, std::int64_t value) {
   if (setting.type == SettingType::kDuration) return FormatDuration(Duration(value));
@@ -47,7 +37,7 @@ std::string Expected(const SettingDescriptor& setting) {
     case SettingType::kString:
       return "a string";
     case SettingType::kChoice:
-      return "one of " + Listed(host::SplitList(setting.choices));
+      return "one of " + base::Join(host::SplitList(setting.choices), ", ");
     case SettingType::kStringList:
       return "a list of strings";
     case SettingType::kStringMap:
@@ -116,7 +106,7 @@ class ValueChecker {
   std::optional<Settings::Value> CheckChoice(const Node& node) {
     const std::vector<std::string> choices = host::SplitList(setting_.choices);
     for (const std::string& choice : choices) {
-      if (absl::EqualsIgnoreCase(choice, node.scalar)) return choice;
+      if (base::EqualsIgnoreCase(choice, node.scalar)) return choice;
     }
     const std::string near = host::Nearest(node.scalar, choices);
     return Refuse(node, Got(node), near.empty() ? "" : "; did you mean " + Quoted(near) + "?");
@@ -230,8 +220,8 @@ void CheckKeys(const Node& map, const std::vector<std::string>& known, std::stri
       const std::string near = host::Nearest(entry.key, known);
       errors.Add(entry.place, "unknown key " + Quoted(entry.key) + in +
                                   (near.empty() ? "" : "; did you mean " + Quoted(near) + "?") +
-                                  (near.empty() ? "; allowed: " : " (allowed: ") + Listed(known) +
-                                  (near.empty() ? "" : ")"));
+                                  (near.empty() ? "; allowed: " : " (allowed: ") +
+                                  base::Join(known, ", ") + (near.empty() ? "" : ")"));
     }
   }
 }

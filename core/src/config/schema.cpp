@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/host_port.h"
 #include "config/values.h"
 
 namespace swarm::config {
@@ -127,25 +128,10 @@ const Node* At(const Node& root, std::string_view path) {
   return node;
 }
 
-// "host" and "port" of "host:port"; a host with colons stands in brackets.
-struct HostPort {
-  std::string_view host;
-  std::string_view port;  // empty: none is given
-};
-
-HostPort SplitAddress(std::string_view text) {
-  const std::size_t colon = text.rfind(':');
-  const bool bracket_behind =
-      text.find(']', colon == std::string_view::npos ? 0 : colon) != text.npos;
-  if (colon == std::string_view::npos || bracket_behind) return {text, ""};
-  return {text.substr(0, colon), text.substr(colon + 1)};
-}
-
 // Nothing when `text` is a good address; else a hint for the message, which may be empty.
 std::optional<std::string> AddressFault(std::string_view text) {
-  const HostPort address = SplitAddress(text);
-  const bool bracketed = address.host.starts_with('[') && address.host.ends_with(']');
-  if (!bracketed && address.host.find(':') != std::string_view::npos)
+  const auto address = base::HostPort::Split(text);
+  if (!text.starts_with('[') && address.host.find(':') != std::string::npos)
     return "; write an IPv6 address in brackets: \"[::1]:4242\"";
   const auto port = ParseInteger(address.port);
   if (port && *port >= 0 && *port <= 65535) return std::nullopt;
@@ -174,17 +160,17 @@ std::string CheckAdvertised(const Node& root, const NodeConfig::Listen& listen, 
   std::string address = listen.advertise;
   const Node* node = Given(root, "listen.advertise");
   if (address.empty() || node == nullptr) return address;
-  const std::string_view host = SplitAddress(address).host;
-  if (host.empty() || host == "0.0.0.0" || host == "[::]" || address == "::") {
+  const auto advertised = base::HostPort::Split(address);
+  if (advertised.wildcard()) {
     errors.Add(node->place,
                "listen.advertise: " + Describe(*node) +
                    " is no address that others can reach; write one of this machine's, "
                    "or nothing to have it detected");
     return address;
   }
-  const std::string_view port = SplitAddress(listen.remote).port;
-  if (SplitAddress(address).port.empty() && !address.ends_with(':') && ParseInteger(port) > 0)
-    address += ":" + std::string(port);
+  const std::string port = base::HostPort::Split(listen.remote).port;
+  if (advertised.port.empty() && !address.ends_with(':') && ParseInteger(port) > 0)
+    address += ":" + port;
   CheckAddress(root, "listen.advertise", address, errors);
   return address;
 }

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <map>
 
+#include "base/encoding.h"
 #include "swarm/fingerprint.h"
 
 namespace swarm::host {
@@ -11,11 +12,7 @@ namespace {
 
 Status Refused(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
 
-std::string Hex(std::uint32_t value) {
-  char out[11];
-  std::snprintf(out, sizeof out, "0x%08x", value);
-  return out;
-}
+std::string Hex(std::uint32_t value) { return "0x" + base::FormatHex(value, 8); }
 
 // "compiler=gcc12 cxx=202002L" as a map.
 std::map<std::string, std::string> Parts(std::string_view fingerprint) {

@@ -3,21 +3,13 @@
 #include <algorithm>
 #include <atomic>
 
+#include "base/strings.h"
 #include "host/plan.h"
 #include "host/runner.h"
 #include "swarm/check.h"
 
 namespace swarm::host {
 namespace {
-
-std::string Lines(const std::vector<std::string>& errors) {
-  std::string out;
-  for (const std::string& error : errors) {
-    if (!out.empty()) out += '\n';
-    out += error;
-  }
-  return out;
-}
 
 // An instance together with what it borrows.
 class HostedInstance final : public Instance {
@@ -122,7 +114,8 @@ Result<std::unique_ptr<PluginHost>> MakePluginHost(Environment environment,
                                                    std::vector<ConfiguredPlugin> plugins,
                                                    Loop& loop) {
   auto host = std::make_unique<Host>(std::move(environment), std::move(plugins), loop);
-  if (!host->errors().empty()) return Status(Code::kFailedPrecondition, Lines(host->errors()));
+  if (!host->errors().empty())
+    return Status(Code::kFailedPrecondition, base::Join(host->errors(), "\n"));
   return std::unique_ptr<PluginHost>(std::move(host));
 }
 

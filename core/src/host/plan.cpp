@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 
+#include "base/strings.h"
 #include "host/order.h"
 #include "swarm/proxy.h"
 
@@ -15,15 +16,6 @@ constexpr std::array<std::string_view, 7> kSingleRoles = {
     "consensus", "store", "proxy", "identity", "dispatcher", "agent", "network"};
 
 std::string_view RoleName(std::string_view role) { return role.substr(0, role.find('/')); }
-
-std::string Joined(const std::vector<std::string>& names, std::string_view separator) {
-  std::string out;
-  for (const std::string& name : names) {
-    if (!out.empty()) out += separator;
-    out += name;
-  }
-  return out;
-}
 
 class Planner {
  public:
@@ -119,7 +111,7 @@ class Planner {
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     if (names.empty()) return text + ", nor any plugin in the plugin folders";
-    return text + "; available: " + Joined(names, ", ");
+    return text + "; available: " + base::Join(names, ", ");
   }
 
   void OrderScopes() {
@@ -169,14 +161,8 @@ bool Satisfies(std::string_view provided, std::string_view required) {
 std::vector<std::string> SplitList(const char* list) {
   std::vector<std::string> out;
   if (list == nullptr) return out;
-  std::string_view rest(list);
-  while (!rest.empty()) {
-    const std::size_t comma = rest.find(',');
-    std::string_view part = rest.substr(0, comma);
-    rest = comma == std::string_view::npos ? std::string_view() : rest.substr(comma + 1);
-    while (!part.empty() && part.front() == ' ') part.remove_prefix(1);
-    while (!part.empty() && part.back() == ' ') part.remove_suffix(1);
-    if (!part.empty()) out.emplace_back(part);
+  for (const std::string& part : base::Split(list, ',')) {
+    if (const auto name = base::Trim(part); !name.empty()) out.emplace_back(name);
   }
   return out;
 }

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <set>
 
+#include "base/strings.h"
 #include "host/descriptor.h"
 #include "host/elf.h"
 #include "host/nearest.h"
@@ -69,22 +70,13 @@ Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
   return symbols;
 }
 
-std::string Listed(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) {
-    if (!out.empty()) out += ", ";
-    out += name;
-  }
-  return out;
-}
-
 Status CheckExports(const std::string& file, const std::string& wanted) {
   SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> symbols, SymbolsOfFile(file));
   if (symbols == std::vector<std::string>{wanted}) return Status::Ok();
   const bool found = std::find(symbols.begin(), symbols.end(), wanted) != symbols.end();
   if (found) {
-    return Refused("it exports " + std::to_string(symbols.size()) + " symbols (" + Listed(symbols) +
-                   "); a plugin exports " + wanted + " alone");
+    return Refused("it exports " + std::to_string(symbols.size()) + " symbols (" +
+                   base::Join(symbols, ", ") + "); a plugin exports " + wanted + " alone");
   }
   for (const std::string& symbol : symbols) {
     if (!symbol.starts_with(kSymbolPrefix)) continue;
@@ -150,7 +142,7 @@ Status NotFound(std::string_view name, const std::vector<std::string>& path) {
   }
   const std::string near = Nearest(name, names);
   return {Code::kNotFound, "no plugin " + std::string(name) + ": no file libswarm_" +
-                               PluginId(name) + ".so in " + Listed(path) +
+                               PluginId(name) + ".so in " + base::Join(path, ", ") +
                                (near.empty() ? "" : "; did you mean " + near + "?")};
 }
 

@@ -11,6 +11,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/fd.h"
+
 namespace swarm::runtime {
 
 namespace {
@@ -56,25 +58,9 @@ Status Error(int error, std::string_view what, std::string_view path) {
                              std::generic_category().message(error)};
 }
 
-// A descriptor that closes itself.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Descriptor& operator=(Descriptor&&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  int get() const { return fd_; }
-  bool ok() const { return fd_ >= 0; }
-
- private:
-  int fd_;
-};
-
 class LinuxFile final : public File {
  public:
-  LinuxFile(Descriptor fd, std::string path, bool writable)
+  LinuxFile(base::Fd fd, std::string path, bool writable)
       : fd_(std::move(fd)), path_(std::move(path)), writable_(writable) {}
 
   Status Write(std::uint64_t offset, std::string_view data) noexcept override {
@@ -143,19 +129,19 @@ class LinuxFile final : public File {
             std::string(what) + " " + path_ + ": the file is open for reading only"};
   }
 
-  const Descriptor fd_;
+  const base::Fd fd_;
   const std::string path_;
   const bool writable_;
 };
 
-Result<Descriptor> OpenDescriptor(const std::string& path, const OpenOptions& options) {
+Result<base::Fd> OpenDescriptor(const std::string& path, const OpenOptions& options) {
   const int access = options.mode == OpenMode::kRead ? O_RDONLY : O_RDWR;
   const bool may_create =
       options.mode == OpenMode::kCreate || options.mode == OpenMode::kCreateExclusive;
   for (;;) {
     if (may_create) {
-      Descriptor fd(open(path.c_str(), access | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-      if (fd.ok()) {
+      base::Fd fd(open(path.c_str(), access | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+      if (fd) {
         if (fchmod(fd.get(), options.permissions) != 0) return Error(errno, "chmod", path);
         return fd;
       }
@@ -164,8 +150,8 @@ Result<Descriptor> OpenDescriptor(const std::string& path, const OpenOptions& op
         return Error(errno, "open", path);
       }
     }
-    Descriptor fd(open(path.c_str(), access | O_CLOEXEC));
-    if (fd.ok()) return fd;
+    base::Fd fd(open(path.c_str(), access | O_CLOEXEC));
+    if (fd) return fd;
     // Removed in between: make it after all.
     if (errno == EINTR || (errno == ENOENT && may_create)) continue;
     return Error(errno, "open", path);
@@ -180,7 +166,7 @@ class LinuxFileSystem final : public FileSystem {
     if (options.lock && !writable) {
       return Status(Code::kInvalidArgument, "open " + name + ": a lock needs a file to write to");
     }
-    SWARM_ASSIGN_OR_RETURN(Descriptor fd, OpenDescriptor(name, options));
+    SWARM_ASSIGN_OR_RETURN(base::Fd fd, OpenDescriptor(name, options));
     struct stat info {};
     if (fstat(fd.get(), &info) != 0) return Error(errno, "stat", path);
     if (S_ISDIR(info.st_mode)) return Error(EISDIR, "open", path);
@@ -239,8 +225,8 @@ class LinuxFileSystem final : public FileSystem {
     return stat(std::string(path).c_str(), &info) == 0;
   }
   Status SyncDirectory(std::string_view path) noexcept override {
-    const Descriptor fd(open(std::string(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!fd.ok() || fsync(fd.get()) != 0) return Error(errno, "sync", path);
+    const base::Fd fd(open(std::string(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!fd || fsync(fd.get()) != 0) return Error(errno, "sync", path);
     return {};
   }
 

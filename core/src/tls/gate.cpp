@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/repeats.h"
 #include "tls/greeting.h"
 #include "tls/unfinished.h"
@@ -203,7 +204,7 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
     if (why.code() == Code::kCancelled) {
       return options_.logger.Debug(message, {{"peer", address}, {"error", why.message()}});
     }
-    const auto skipped = refusals_.Line(Unfinished::HostOf(address) + " " + why.message(), Now());
+    const auto skipped = refusals_.Line(base::HostOf(address) + " " + why.message(), Now());
     if (!skipped) return;
     options_.logger.Warn(
         message,

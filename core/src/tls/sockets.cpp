@@ -20,6 +20,8 @@
 #include <system_error>
 #include <vector>
 
+#include "base/encoding.h"
+#include "base/ip_address.h"
 #include "swarm/check.h"
 
 namespace swarm::tls {
@@ -97,23 +99,18 @@ Status SetGroup(const UnixSocketOptions& options) {
 }
 
 std::string Printed(const sockaddr_storage& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
+  const auto print = [](const base::IpAddress& host, in_port_t port) {
+    return HostPort{host.ToString(), std::to_string(ntohs(port))}.ToString();
+  };
   if (address.ss_family == AF_INET) {
     const auto& v4 = reinterpret_cast<const sockaddr_in&>(address);
-    inet_ntop(AF_INET, &v4.sin_addr, text.data(), text.size());
-    return std::string(text.data()) + ":" + std::to_string(ntohs(v4.sin_port));
+    return print(base::IpAddress::FromBytes(&v4.sin_addr, false), v4.sin_port);
   }
-  if (address.ss_family == AF_INET6) {
-    const auto& v6 = reinterpret_cast<const sockaddr_in6&>(address);
-    const std::string port = ":" + std::to_string(ntohs(v6.sin6_port));
-    if (IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr)) {
-      inet_ntop(AF_INET, &v6.sin6_addr.s6_addr[12], text.data(), text.size());
-      return text.data() + port;
-    }
-    inet_ntop(AF_INET6, &v6.sin6_addr, text.data(), text.size());
-    return "[" + std::string(text.data()) + "]" + port;
-  }
-  return "@";
+  if (address.ss_family != AF_INET6) return "@";
+  const auto& v6 = reinterpret_cast<const sockaddr_in6&>(address);
+  const auto host = base::IpAddress::FromBytes(&v6.sin6_addr, true);
+  return print(IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr) ? base::IpAddress(host.number()) : host,
+               v6.sin6_port);
 }
 
 Result<Fd> ListenOn(const addrinfo& info, const std::string& name) {
@@ -134,26 +131,12 @@ Result<Fd> ListenOn(const addrinfo& info, const std::string& name) {
 
 }  // namespace
 
-void Fd::Reset(int fd) {
-  if (fd_ >= 0) close(fd_);
-  fd_ = fd;
-}
-
 std::string ErrnoText(int error) { return std::generic_category().message(error); }
 
 Result<HostPort> ParseHostPort(std::string_view address) {
-  const Status bad(Code::kInvalidArgument,
-                   "address \"" + std::string(address) + "\": must be host:port or [v6]:port");
-  const auto colon = address.rfind(':');
-  if (colon == std::string_view::npos || colon + 1 == address.size()) return bad;
-  std::string_view host = address.substr(0, colon);
-  const std::string_view port = address.substr(colon + 1);
-  if (port.size() > 5 || port.find_first_not_of("0123456789") != std::string_view::npos) return bad;
-  if (std::stoi(std::string(port)) > 65535) return bad;
-  const bool bracketed = host.size() >= 2 && host.front() == '[' && host.back() == ']';
-  if (bracketed) host = host.substr(1, host.size() - 2);
-  if (!bracketed && host.find(':') != std::string_view::npos) return bad;
-  return HostPort{std::string(host), std::string(port)};
+  if (auto parts = HostPort::Parse(address)) return std::move(*parts);
+  return Status(Code::kInvalidArgument,
+                "address \"" + std::string(address) + "\": must be host:port or [v6]:port");
 }
 
 Result<Fd> ListenUnix(const UnixSocketOptions& options) {
@@ -231,15 +214,10 @@ Result<Fd> ListenAbstract(std::string_view name) {
 }
 
 std::string RandomName() {
-  std::array<unsigned char, 16> bytes{};
+  std::string bytes(16, '\0');
   const auto got = getrandom(bytes.data(), bytes.size(), 0);
   SWARM_CHECK(got == static_cast<ssize_t>(bytes.size()), "small requests are never cut short");
-  std::string name;
-  for (const unsigned char byte : bytes) {
-    name += "0123456789abcdef"[byte >> 4];
-    name += "0123456789abcdef"[byte & 15];
-  }
-  return name;
+  return base::EncodeHex(bytes);
 }
 
 void TuneTcp(int fd) {

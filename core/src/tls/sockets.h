@@ -8,35 +8,15 @@
 #include <string_view>
 #include <utility>
 
+#include "base/fd.h"
+#include "base/host_port.h"
 #include "swarm/status.h"
 
 namespace swarm::tls {
 
-// Owns a file descriptor.
-class Fd {
- public:
-  Fd() = default;
-  explicit Fd(int fd) : fd_(fd) {}
-  Fd(Fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Fd& operator=(Fd&& other) noexcept {
-    Reset(std::exchange(other.fd_, -1));
-    return *this;
-  }
-  ~Fd() { Reset(-1); }
+using base::Fd;
+using base::HostPort;
 
-  int get() const { return fd_; }
-  int Release() { return std::exchange(fd_, -1); }
-  explicit operator bool() const { return fd_ >= 0; }
-
- private:
-  void Reset(int fd);
-  int fd_ = -1;
-};
-
-struct HostPort {
-  std::string host;  // without brackets; empty: every address
-  std::string port;
-};
 // "host:port", "[v6]:port", ":port"; InvalidArgument naming the address.
 Result<HostPort> ParseHostPort(std::string_view address);
 

@@ -2,17 +2,13 @@
 
 #include <algorithm>
 
+#include "base/host_port.h"
 #include "swarm/check.h"
 
 namespace swarm::tls {
 
-std::string Unfinished::HostOf(const std::string& address) {
-  const auto colon = address.rfind(':');
-  return colon == std::string::npos ? address : address.substr(0, colon);
-}
-
 Unfinished::Id Unfinished::Add(One one) {
-  ++of_host_[HostOf(one.address)];
+  ++of_host_[base::HostOf(one.address)];
   ones_.emplace(++last_, std::move(one));
   return last_;
 }
@@ -25,7 +21,7 @@ Unfinished::One* Unfinished::Find(Id id) {
 Unfinished::One Unfinished::Take(Id id) {
   const auto node = ones_.extract(id);
   if (node.empty()) return {};
-  const auto host = of_host_.find(HostOf(node.mapped().address));
+  const auto host = of_host_.find(base::HostOf(node.mapped().address));
   if (--host->second == 0) of_host_.erase(host);
   return std::move(node.mapped());
 }
@@ -42,7 +38,7 @@ Unfinished::One Unfinished::TakeWorst() {
       std::max_element(of_host_.begin(), of_host_.end(),
                        [](const auto& a, const auto& b) { return a.second < b.second; });
   const auto oldest = std::find_if(ones_.begin(), ones_.end(), [&](const auto& one) {
-    return HostOf(one.second.address) == most->first;
+    return base::HostOf(one.second.address) == most->first;
   });
   return Take(oldest->first);
 }

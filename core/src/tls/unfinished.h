@@ -26,9 +26,6 @@ class Unfinished {
     std::shared_ptr<ServedConnection> connection;
   };
 
-  // The part of an address that its owner cannot choose anew for each connection.
-  static std::string HostOf(const std::string& address);
-
   Id Add(One one);
   // Null when it has been taken.
   One* Find(Id id);

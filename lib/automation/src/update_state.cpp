@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "component/times.h"
+#include "base/task_times.h"
 
 namespace swarm::automation {
 namespace {
@@ -25,7 +25,7 @@ UpdateState UpdateStateOf(const pb::Service& service, WallTime now) {
   }
   // An update clears the status, and the orchestrator writes it when it begins.
   if (service.has_update_status()) return UpdateState::kNone;
-  const Duration age = now - component::BoundedTime(service.meta().updated_at());
+  const Duration age = now - base::BoundedTime(service.meta().updated_at());
   const bool fresh = age >= Duration::zero() && age < kUntilItBegins;
   return fresh ? UpdateState::kUnderWay : UpdateState::kNone;
 }

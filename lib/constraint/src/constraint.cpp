@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/strings.h"
+
 namespace swarm::constraint {
 namespace {
 
@@ -33,21 +35,9 @@ std::string Fold(std::string_view text) {
 
 // Whether `text`, not folded yet, equals `folded`.
 bool EqualsFolded(std::string_view text, std::string_view folded) {
-  if (text.size() == folded.size()) {
-    const bool same = std::equal(text.begin(), text.end(), folded.begin(), [](char a, char b) {
-      return a == b || (a >= 'A' && a <= 'Z' && a - 'A' + 'a' == b);
-    });
-    if (same) return true;
-  }
+  if (base::EqualsIgnoreCase(text, folded)) return true;
   // Only multi-byte letters can make texts of different length equal.
   return text.size() > folded.size() && Fold(text) == folded;
-}
-
-std::string_view Trim(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\n\v\f\r";
-  const auto first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) - first + 1);
 }
 
 bool IsAlnum(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
@@ -116,8 +106,8 @@ Result<Constraint> ParseOne(std::string_view expression) {
   if (at == std::string_view::npos) {
     return Error("constraint expected one operator from ==, !=");
   }
-  const std::string_view key = Trim(expression.substr(0, at));
-  const std::string_view value = Trim(expression.substr(at + 2));
+  const std::string_view key = base::Trim(expression.substr(0, at));
+  const std::string_view value = base::Trim(expression.substr(at + 2));
   if (!ValidKey(Fold(key))) return Error("key '" + std::string(key) + "' is invalid");
   out.value = Fold(value);
   if (!ValidValue(out.value)) return Error("value '" + std::string(value) + "' is invalid");

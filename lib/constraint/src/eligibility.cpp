@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "component/nodes.h"
 #include "constraint/availability.h"
+#include "constraint/nodes.h"
 
 namespace swarm::constraint {
 
@@ -31,7 +31,7 @@ bool Eligibility::CanRun(const pb::Node& node) const {
   if (OutageOf(node.description(), executor_.name())) return false;
   if (!node.description().has_engine()) return true;
   return std::all_of(drivers_.begin(), drivers_.end(), [&node](const std::string& driver) {
-    return component::HasPlugin(node, "Network", driver);
+    return HasPlugin(node, "Network", driver);
   });
 }
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "base/backoff.h"
+
 namespace swarm::csi {
 namespace {
 
@@ -13,10 +15,7 @@ constexpr std::size_t kMostBusy = 16;
 }  // namespace
 
 Duration RetryDelay(unsigned failures) {
-  constexpr Duration kFirst = std::chrono::milliseconds(100);
-  constexpr Duration kLongest = std::chrono::minutes(10);
-  constexpr unsigned kMostDoublings = 13;  // beyond the longest wait
-  return std::min(kFirst * (1 << std::min(failures, kMostDoublings)), kLongest);
+  return base::Backoff(std::chrono::milliseconds(100), std::chrono::minutes(10)).At(failures);
 }
 
 Retrier::Retrier(Loop& loop, Work work)

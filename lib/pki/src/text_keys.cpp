@@ -7,6 +7,8 @@
 #include <span>
 #include <vector>
 
+#include "base/encoding.h"
+#include "base/strings.h"
 #include "base36.h"
 #include "pki/pem.h"
 
@@ -28,25 +30,7 @@ std::string Sha256(std::string_view text) {
   return out;
 }
 
-std::string HexDigest(std::string_view hash) {
-  std::string out = "sha256:";
-  for (const char c : hash) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += "0123456789abcdef"[byte >> 4U];
-    out += "0123456789abcdef"[byte & 15U];
-  }
-  return out;
-}
-
-std::vector<std::string_view> Split(std::string_view text) {
-  std::vector<std::string_view> parts;
-  for (;;) {
-    const std::size_t dash = text.find('-');
-    parts.push_back(text.substr(0, dash));
-    if (dash == std::string_view::npos) return parts;
-    text.remove_prefix(dash + 1);
-  }
-}
+std::string HexDigest(std::string_view hash) { return "sha256:" + base::EncodeHex(hash); }
 
 }  // namespace
 
@@ -65,7 +49,7 @@ std::string MakeJoinToken(std::string_view roots_pem, Random& random, bool fips)
 
 Result<JoinToken> ParseJoinToken(std::string_view text) {
   const Status invalid(Code::kInvalidArgument, "invalid join token");
-  const auto parts = Split(text);
+  const auto parts = base::Split(text, '-');
   if (parts.size() < 4 || parts[0] != "SWMTKN") return invalid;
   JoinToken token;
   std::size_t next = 2;
@@ -85,7 +69,7 @@ Result<JoinToken> ParseJoinToken(std::string_view text) {
 }
 
 std::string FormatUnlockKey(std::string_view key) {
-  std::string text = EncodeBase64(key);
+  std::string text = base::EncodeBase64(key);
   while (text.ends_with('=')) text.pop_back();
   return std::string(kUnlockPrefix) + text;
 }
@@ -97,9 +81,9 @@ Result<std::string> ParseUnlockKey(std::string_view text) {
   std::string body(text.substr(kUnlockPrefix.size()));
   if (body.find_first_of("= \t\r\n") != std::string::npos) return invalid;
   while (body.size() % 4 != 0) body += '=';
-  auto key = DecodeBase64(body);
-  if (!key.ok() || key->size() != kUnlockKeyBytes) return invalid;
-  return key;
+  auto key = base::DecodeBase64(body);
+  if (!key || key->size() != kUnlockKeyBytes) return invalid;
+  return std::move(*key);
 }
 
 bool EqualSecrets(std::string_view a, std::string_view b) {

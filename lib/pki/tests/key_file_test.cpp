@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "base/encoding.h"
 #include "pki/node_files.h"
 #include "pki/pem.h"
 #include "pki/root_ca.h"
@@ -36,11 +37,11 @@ class KeyFileTest : public testing::Test {
 };
 
 TEST_F(KeyFileTest, OpensAKeyEncryptedElsewhereAndWritesTheSameBytes) {
-  const std::string der = DecodeBase64(kForeign).value();
+  const std::string der = base::DecodeBase64(kForeign).value();
   const auto key = DecryptPkcs8(der, kek_);
   ASSERT_TRUE(key.ok()) << key.status();
   EXPECT_NE(key->Pkcs8Der().find(Counting(1, 32)), std::string::npos) << "the private number";
-  EXPECT_EQ(EncodeBase64(EncryptPkcs8(*key, kek_, Counting(0, 8), Counting(0, 16)).value()),
+  EXPECT_EQ(base::EncodeBase64(EncryptPkcs8(*key, kek_, Counting(0, 8), Counting(0, 16)).value()),
             kForeign);
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "base/encoding.h"
 #include "pki/pem.h"
 #include "swarm/simulation.h"
 
@@ -109,10 +110,10 @@ TEST(PemTest, KeepsHeadersAndSkipsWhatSurroundsBlocks) {
 TEST(Base64Test, RoundTripsAndRefusesTheRest) {
   for (std::size_t size = 0; size < 20; ++size) {
     const std::string bytes = Counting(200, size);
-    EXPECT_EQ(DecodeBase64(EncodeBase64(bytes)).value(), bytes);
+    EXPECT_EQ(base::DecodeBase64(base::EncodeBase64(bytes)).value(), bytes);
   }
   for (const char* text : {"A", "AA", "AAE", "AA=A", "AB==", "A===", "A-B_"}) {
-    EXPECT_FALSE(DecodeBase64(text).ok()) << text;
+    EXPECT_FALSE(base::DecodeBase64(text)) << text;
   }
 }
 

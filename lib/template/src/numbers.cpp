@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "base/strings.h"
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
 
@@ -109,12 +110,6 @@ std::string Digits(double value, std::string_view verb, std::optional<std::int64
 
 }  // namespace
 
-void MakeUpper(std::string& ascii) {
-  for (char& c : ascii) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-  }
-}
-
 std::string IntegerText(Integer value, std::string_view verb, const Flags& flags) {
   const int base = verb == "b"                  ? 2
                    : verb == "o" || verb == "O" ? 8
@@ -134,14 +129,14 @@ std::string IntegerText(Integer value, std::string_view verb, const Flags& flags
   if (flags.sharp && base == 8 && text[0] != '0') text.insert(0, "0");
   if (flags.sharp && base == 16) text.insert(0, "0x");
   if (verb == "O") text.insert(0, "0o");
-  if (verb == "X") MakeUpper(text);
+  if (verb == "X") text = base::ToUpper(text);
   if (sign) text.insert(0, value.negative ? "-" : flags.plus ? "+" : " ");
   return text;
 }
 
 std::string CodePointText(std::uint64_t value, std::size_t digits, bool with_character) {
   std::string text = InBase(value, 16);
-  MakeUpper(text);
+  text = base::ToUpper(text);
   FillWithZeros(text, static_cast<std::int64_t>(digits));
   text.insert(0, "U+");
   if (!with_character || value > gotext::kLastRune) return text;
@@ -161,7 +156,7 @@ std::string RealText(double value, std::string_view verb, const Flags& flags) {
     text = WithPoint(std::move(text), hexadecimal ? "p" : "e",
                      counted ? flags.precision.value_or(kDefaultPrecision) : 0);
   }
-  if (verb == "G" || verb == "E" || verb == "X") MakeUpper(text);
+  if (verb == "G" || verb == "E" || verb == "X") text = base::ToUpper(text);
   return sign + text;
 }
 

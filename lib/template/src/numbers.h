@@ -27,8 +27,6 @@ struct Integer {
   bool negative = false;
 };
 
-void MakeUpper(std::string& ascii);
-
 // With sign, prefix and leading zeros, but not filled up with spaces. `verb` is one of b d o O x X.
 std::string IntegerText(Integer value, std::string_view verb, const Flags& flags);
 // U+0061, or U+0061 'a' if the character is wanted and can be shown.

@@ -5,6 +5,7 @@
 
 #include "bad.h"
 #include "base/json.h"
+#include "base/strings.h"
 #include "format.h"
 #include "functions.h"
 #include "gotext/runes.h"
@@ -15,21 +16,16 @@ namespace {
 using Arguments = std::vector<Value>;
 using Json = nlohmann::json;
 
-char Upper(char c) { return static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c); }
-char Lower(char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c); }
-
-template <char (*change)(char)>
+template <std::string (*change)(std::string_view)>
 Result<Value> Changed(const Arguments& arguments) {
-  std::string text = *arguments[0].text();
-  std::transform(text.begin(), text.end(), text.begin(), change);
-  return MakeText(std::move(text));
+  return MakeText(change(*arguments[0].text()));
 }
 
 Result<Value> Title(const Arguments& arguments) {
   std::string text = *arguments[0].text();
   bool begins = true;
   for (char& c : text) {
-    if (begins) c = Upper(c);
+    if (begins) c = base::ToUpper({&c, 1})[0];
     begins = c == ' ' || c == '\t' || c == '\n';
   }
   return MakeText(std::move(text));
@@ -112,12 +108,12 @@ using Texts = Function::Texts;
 constexpr Function kFunctions[] = {
     {"join", 2, false, Texts::kNone, JoinList},
     {"json", 1, false, Texts::kNone, ToJson},
-    {"lower", 1, false, Texts::kAll, Changed<Lower>},
+    {"lower", 1, false, Texts::kAll, Changed<base::ToLower>},
     {"pad", 3, false, Texts::kNone, Pad},
     {"split", 2, false, Texts::kAll, Split},
     {"title", 1, false, Texts::kAll, Title},
     {"truncate", 2, false, Texts::kNone, Truncate},
-    {"upper", 1, false, Texts::kAll, Changed<Upper>},
+    {"upper", 1, false, Texts::kAll, Changed<base::ToUpper>},
 };
 
 }  // namespace

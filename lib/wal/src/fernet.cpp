@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/encoding.h"
 #include "wal/cipher.h"
 
 namespace swarm::wal::fernet {
@@ -17,8 +18,6 @@ constexpr unsigned char kVersion = 0x80;
 constexpr std::size_t kHeaderSize = 1 + 8 + 16;
 constexpr std::size_t kBlock = 16;
 constexpr std::size_t kMacSize = 32;
-constexpr std::string_view kDigits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 struct CipherFree {
   void operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
@@ -27,40 +26,6 @@ using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, CipherFree>;
 
 const unsigned char* Bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-std::string ToBase64(std::string_view bytes) {
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::uint32_t word = 0;
-    for (std::size_t k = 0; k < 3; ++k) {
-      word = word << 8 | (i + k < bytes.size() ? static_cast<unsigned char>(bytes[i + k]) : 0U);
-    }
-    for (std::size_t k = 0; k < 4; ++k) {
-      const bool padding = i + k > bytes.size();
-      out.push_back(padding ? '=' : kDigits[word >> (18 - 6 * k) & 63]);
-    }
-  }
-  return out;
-}
-
-std::optional<std::string> FromBase64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
-  std::string out;
-  std::uint32_t word = 0;
-  int bits = 0;
-  for (const char c : text) {
-    const std::size_t digit = kDigits.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    word = word << 6 | static_cast<std::uint32_t>(digit);
-    bits += 6;
-    if (bits < 8) continue;
-    bits -= 8;
-    out.push_back(static_cast<char>(word >> bits & 0xff));
-  }
-  return out;
 }
 
 // Encrypts or decrypts with the second half of the key.
@@ -112,12 +77,12 @@ Result<std::string> Encode(const Key& key, std::string_view text, std::uint64_t 
   token += *secret;
   const std::optional<std::string> mac = Mac(key, token);
   if (!mac) return Status(Code::kInternal, "OpenSSL cannot compute HMAC-SHA256");
-  return ToBase64(token + *mac);
+  return base::EncodeBase64Url(token + *mac);
 }
 
 Result<std::string> Decode(const Key& key, std::string_view token) {
   const Status wrong(Code::kUnauthenticated, "not a Fernet token of this key");
-  const std::optional<std::string> bytes = FromBase64(token);
+  const std::optional<std::string> bytes = base::DecodeAnyBase64(token);
   if (!bytes || bytes->size() < kHeaderSize + kBlock + kMacSize) return wrong;
   if (static_cast<unsigned char>(bytes->front()) != kVersion) return wrong;
   const std::string_view all = *bytes;

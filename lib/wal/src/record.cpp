@@ -5,7 +5,7 @@
 #include <cstring>
 #include <optional>
 
-#include "wal/crc32c.h"
+#include "base/crc32c.h"
 #include "wal/wire.h"
 
 namespace swarm::wal {
@@ -68,7 +68,7 @@ std::size_t RecordEncoder::Begin(std::string& out, RecordType type, std::size_t 
 }
 
 void RecordEncoder::Finish(std::string& out, std::size_t start, std::size_t data_at) {
-  crc_ = ExtendCrc(crc_, std::string_view(out).substr(data_at));
+  crc_ = base::Crc32c(std::string_view(out).substr(data_at), crc_);
   std::string crc;
   PutNumber(crc, 2, crc_);
   const std::size_t crc_at = start + kWordSize + 2;
@@ -169,7 +169,7 @@ bool CheckCrc(const Record& record, std::uint32_t& crc) {
     crc = record.crc;
     return true;
   }
-  crc = ExtendCrc(crc, record.data);
+  crc = base::Crc32c(record.data, crc);
   return crc == record.crc;
 }
 

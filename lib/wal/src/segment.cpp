@@ -1,8 +1,9 @@
 #include "wal/segment.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "base/encoding.h"
 
 namespace swarm::wal {
 namespace {
@@ -13,26 +14,11 @@ constexpr std::size_t kReadSize = 256 << 10;
 // Larger than any record that is ever written; a length word beyond it is damaged.
 constexpr std::uint64_t kMaxFrame = 64 << 20;
 
-std::string Hex(std::uint64_t number) {
-  std::string digits(kNumberSize, '0');
-  char text[kNumberSize];
-  const auto [end, error] = std::to_chars(text, text + kNumberSize, number, 16);
-  const auto size = static_cast<std::size_t>(end - text);
-  digits.replace(kNumberSize - size, size, text, size);
-  return digits;
-}
-
-std::optional<std::uint64_t> ParseHex(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
 }  // namespace
 
 std::string SegmentName::ToString() const {
-  return Hex(sequence) + "-" + Hex(first.value()) + std::string(kSuffix);
+  return base::FormatHex(sequence, kNumberSize) + "-" +
+         base::FormatHex(first.value(), kNumberSize) + std::string(kSuffix);
 }
 
 std::optional<SegmentName> SegmentName::Parse(std::string_view name) {
@@ -40,8 +26,9 @@ std::optional<SegmentName> SegmentName::Parse(std::string_view name) {
       name[kNumberSize] != '-') {
     return std::nullopt;
   }
-  const std::optional<std::uint64_t> sequence = ParseHex(name.substr(0, kNumberSize));
-  const std::optional<std::uint64_t> first = ParseHex(name.substr(kNumberSize + 1, kNumberSize));
+  const std::optional<std::uint64_t> sequence = base::ParseHex(name.substr(0, kNumberSize));
+  const std::optional<std::uint64_t> first =
+      base::ParseHex(name.substr(kNumberSize + 1, kNumberSize));
   if (!sequence || !first) return std::nullopt;
   return SegmentName{*sequence, Index(*first)};
 }

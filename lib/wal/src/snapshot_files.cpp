@@ -1,10 +1,10 @@
 #include "wal/snapshot_files.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
-#include "wal/crc32c.h"
+#include "base/crc32c.h"
+#include "base/encoding.h"
 #include "wal/wire.h"
 
 namespace swarm::wal {
@@ -16,19 +16,6 @@ constexpr std::size_t kPiece = 4 << 20;
 constexpr std::size_t kReadSize = 16 << 20;
 
 Status Damaged(std::string_view why) { return Status(Code::kDataLoss, std::string(why)); }
-
-std::string Hex(std::uint64_t number) {
-  std::string digits(16, '0');
-  for (std::size_t i = 16; i-- > 0; number >>= 4) digits[i] = "0123456789abcdef"[number & 15];
-  return digits;
-}
-
-std::optional<std::uint64_t> ParseHex(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 bool ParseConfiguration(std::string_view bytes, std::vector<RaftId>& voters) {
   FieldReader reader(bytes);
@@ -64,15 +51,16 @@ Result<std::string> ReadAll(FileSystem& files, const std::string& path) {
 }  // namespace
 
 std::string SnapshotFileName(const SnapshotMark& mark) {
-  return Hex(mark.term.value()) + "-" + Hex(mark.index.value()) + std::string(kSuffix);
+  return base::FormatHex(mark.term.value(), 16) + "-" + base::FormatHex(mark.index.value(), 16) +
+         std::string(kSuffix);
 }
 
 std::optional<SnapshotMark> ParseSnapshotFileName(std::string_view name) {
   if (name.size() != 33 + kSuffix.size() || !name.ends_with(kSuffix) || name[16] != '-') {
     return std::nullopt;
   }
-  const std::optional<std::uint64_t> term = ParseHex(name.substr(0, 16));
-  const std::optional<std::uint64_t> index = ParseHex(name.substr(17, 16));
+  const std::optional<std::uint64_t> term = base::ParseHex(name.substr(0, 16));
+  const std::optional<std::uint64_t> index = base::ParseHex(name.substr(17, 16));
   if (!term || !index) return std::nullopt;
   return SnapshotMark{Index(*index), Term(*term)};
 }
@@ -99,7 +87,7 @@ Result<std::string> EncodeSnapshot(const SnapshotView& snapshot, Sealer& sealer)
   PutBytes(file, 2, position);
   SWARM_CHECK(file.size() - start == size, "the size of a sealed record is known beforehand");
   std::string crc;
-  PutNumber(crc, 1, ExtendCrc(0, std::string_view(file).substr(start)));
+  PutNumber(crc, 1, base::Crc32c(std::string_view(file).substr(start)));
   file.replace(0, kMaxCrcField, crc);
   return file;
 }
@@ -113,7 +101,7 @@ Result<Snapshot> DecodeSnapshot(std::string_view file, Unsealer& unsealer) {
     if (frame.IsBytes(2)) body = frame.bytes();
   }
   if (!frame.ok() || body.empty()) return Damaged("not a snapshot file");
-  if (crc == 0 || crc != ExtendCrc(0, body)) return Damaged("wrong checksum");
+  if (crc == 0 || crc != base::Crc32c(body)) return Damaged("wrong checksum");
   Snapshot snapshot;
   std::string_view sealed;
   FieldReader reader(body);

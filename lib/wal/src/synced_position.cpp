@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "wal/crc32c.h"
+#include "base/crc32c.h"
 
 namespace swarm::wal {
 namespace {
@@ -18,7 +18,7 @@ std::string_view BytesOf(const PositionWords& words) {
 }
 
 std::uint32_t ChecksumOf(const PositionWords& words) {
-  return ExtendCrc(0, BytesOf(words).substr(0, sizeof words - sizeof words.back()));
+  return base::Crc32c(BytesOf(words).substr(0, sizeof words - sizeof words.back()));
 }
 
 }  // namespace

@@ -2,12 +2,12 @@
 #include <swarm/simulation.h>
 #include <set>
 
+#include "base/crc32c.h"
 #include "etcd/raftpb.pb.h"
 #include "etcd/walpb.pb.h"
 #include "swarmkit/v1/raft.pb.h"
 #include "swarmkit/v1/types.pb.h"
 #include "wal/cipher.h"
-#include "wal/crc32c.h"
 #include "wal/record.h"
 #include "wal/snapshot_files.h"
 #include "wal/wire.h"
@@ -59,8 +59,8 @@ class CodecTest : public testing::Test {
 };
 
 TEST_F(CodecTest, ChecksumHasTheKnownValue) {
-  EXPECT_EQ(ExtendCrc(0, "123456789"), 0xe3069283U);
-  EXPECT_EQ(ExtendCrcPortable(0, "123456789"), 0xe3069283U);
+  EXPECT_EQ(base::Crc32c("123456789"), 0xe3069283U);
+  EXPECT_EQ(base::PortableCrc32c("123456789"), 0xe3069283U);
 }
 
 TEST_F(CodecTest, ChecksumInPiecesEqualsTheWholeAndThePortableForm) {
@@ -68,8 +68,8 @@ TEST_F(CodecTest, ChecksumInPiecesEqualsTheWholeAndThePortableForm) {
   for (int i = 0; i < 1000; ++i) data.push_back(static_cast<char>(i * 7));
   for (std::size_t cut : {0U, 1U, 7U, 8U, 9U, 500U, 999U, 1000U}) {
     const std::string_view all = data;
-    EXPECT_EQ(ExtendCrc(ExtendCrc(0, all.substr(0, cut)), all.substr(cut)),
-              ExtendCrcPortable(0, all));
+    EXPECT_EQ(base::Crc32c(all.substr(cut), base::Crc32c(all.substr(0, cut))),
+              base::PortableCrc32c(all));
   }
 }
 
@@ -211,7 +211,7 @@ TEST_F(CodecTest, SnapshotFileIsWhatTheGeneratedCodeReads) {
   ASSERT_TRUE(file.ok());
   walpb::SnapshotFile frame;
   ASSERT_TRUE(frame.ParseFromString(*file));
-  EXPECT_EQ(frame.crc(), ExtendCrc(0, frame.data()));
+  EXPECT_EQ(frame.crc(), base::Crc32c(frame.data()));
   raftpb::Snapshot inner;
   ASSERT_TRUE(inner.ParseFromString(frame.data()));
   EXPECT_EQ(inner.metadata().index(), 70U);

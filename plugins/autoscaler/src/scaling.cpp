@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "automation/labels.h"
+#include "base/units.h"
 #include "numbers.h"
 #include "prometheus.h"
 
@@ -30,15 +31,11 @@ std::optional<double> Share(std::string_view text, double whole) {
   return share > 0 ? std::optional(share) : std::nullopt;
 }
 
+// "400MB" is refused, because it means one size to Docker and another to Prometheus.
 std::optional<double> Bytes(std::string_view text) {
-  constexpr std::pair<std::string_view, double> kUnits[] = {
-      {"KiB", 1024.0}, {"MiB", 1048576.0}, {"GiB", 1073741824.0}};
-  for (const auto& [unit, bytes] : kUnits) {
-    if (!text.ends_with(unit)) continue;
-    const auto count = Positive(text.substr(0, text.size() - unit.size()));
-    return count ? std::optional(*count * bytes) : std::nullopt;
-  }
-  return Positive(text);
+  if (!text.ends_with("iB")) return Positive(text);
+  const std::int64_t bytes = base::ParseSize(text, base::SizeSyntax::kConfig).value_or(0);
+  return bytes > 0 ? std::optional(static_cast<double>(bytes)) : std::nullopt;
 }
 
 std::string Quoted(std::string_view text) {

@@ -3,17 +3,18 @@
 #include <charconv>
 #include <utility>
 
+#include "base/units.h"
+
 namespace swarm::executor_sim {
 namespace {
 
 constexpr std::string_view kPrefix = "sim.";
 
-struct Unit {
-  std::string_view name;
-  double nanoseconds;
-};
-constexpr Unit kUnits[] = {{"ns", 1},  {"us", 1e3}, {"ms", 1e6},
-                           {"s", 1e9}, {"m", 6e10}, {"h", 3.6e12}};
+Result<Duration> ParseDuration(std::string_view text) {
+  if (const auto value = base::ParseDuration(text, base::DurationSyntax::kConfig)) return *value;
+  return Status(Code::kInvalidArgument,
+                "\"" + std::string(text) + "\" is not a duration such as 250ms, 1.5s or 2h");
+}
 
 Status ReadDuration(std::string_view text, std::optional<Duration>& out) {
   SWARM_ASSIGN_OR_RETURN(out, ParseDuration(text));
@@ -66,20 +67,6 @@ Status Apply(std::string_view key, const std::string& value, Overrides& out) {
 }
 
 }  // namespace
-
-Result<Duration> ParseDuration(std::string_view text) {
-  const Status wrong(Code::kInvalidArgument,
-                     "\"" + std::string(text) + "\" is not a duration such as 250ms, 1.5s or 2h");
-  if (text == "0") return Duration::zero();
-  double number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || number < 0 || number > 1e9) return wrong;
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  for (const Unit& known : kUnits) {
-    if (unit == known.name) return Duration(static_cast<std::int64_t>(number * known.nanoseconds));
-  }
-  return wrong;
-}
 
 SimOptions OptionsFromSettings(const Settings& settings) {
   SimOptions out;

@@ -74,7 +74,4 @@ struct Overrides {
 // Null when the task has no such labels. InvalidArgument names the label that is wrong.
 Result<std::shared_ptr<const Overrides>> OverridesFromTask(const pb::Task& task);
 
-// "250ms", "1.5s", "2h", "0".
-Result<Duration> ParseDuration(std::string_view text);
-
 }  // namespace swarm::executor_sim

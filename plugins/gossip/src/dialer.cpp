@@ -14,6 +14,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/fd.h"
 #include "gossip/frame.h"
 
 namespace swarm::gossip {
@@ -21,24 +22,6 @@ namespace {
 
 // So that a large cluster does not use up this process's descriptors.
 constexpr std::size_t kAtOnce = 64;
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd = -1) : fd_(fd) {}
-  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(fd_, other.fd_);
-    return *this;
-  }
-  ~Descriptor() { Close(); }
-  void Close() {
-    if (fd_ >= 0) close(std::exchange(fd_, -1));
-  }
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 Status Failure(const std::string& what, int error) {
   return {Code::kUnavailable, what + ": " + std::strerror(error)};
@@ -96,8 +79,8 @@ class Exchange {
     } else {
       return End({Code::kInvalidArgument, "not an address: " + question_.address});
     }
-    socket_ = Descriptor(
-        socket(target.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP));
+    socket_ =
+        base::Fd(socket(target.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP));
     if (socket_.get() < 0) return End(Failure("no socket", errno));
     if (connect(socket_.get(), reinterpret_cast<sockaddr*>(&target), size) != 0 &&
         errno != EINPROGRESS) {
@@ -140,13 +123,13 @@ class Exchange {
   void End(Status status) {
     over_ = true;
     status_ = std::move(status);
-    socket_.Close();
+    socket_.Reset();
   }
 
   Question question_;
   const DialerOptions& options_;
   const Clock& clock_;
-  Descriptor socket_;
+  base::Fd socket_;
   SteadyTime begun_;
   bool connected_ = false;
   bool over_ = false;
@@ -226,7 +209,7 @@ class SocketDialer final : public Dialer {
 
   const Clock& clock_;
   const DialerOptions options_;
-  const Descriptor stop_;
+  const base::Fd stop_;
   const std::unique_ptr<Loop> loop_;
 };
 

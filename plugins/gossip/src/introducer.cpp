@@ -6,7 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "component/nodes.h"
+#include "base/cluster_name.h"
+#include "base/host_port.h"
+#include "constraint/nodes.h"
 #include "gossip/frame.h"
 
 namespace swarm::gossip {
@@ -14,25 +16,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::string_view kDefaultCluster = "default";
 constexpr std::string_view kSubsystem = "networking:gossip";
 // Engines open their port a moment after they have become ready.
 constexpr Duration kSettle = 200ms;
 // Until news that one member of a group was told have reached the others.
 constexpr Duration kSpread = 1s;
-constexpr Duration kFirstPause = 2s;
-constexpr Duration kLongestPause = 60s;
 
 bool IsEngine(const pb::Node& node) {
   return node.status().state() == pb::NodeStatus::READY &&
-         component::HasPlugin(node, "Network", "overlay");
-}
-
-// "10.0.0.1" of "10.0.0.1", "10.0.0.1:2377" or "[fd00::1]:2377".
-std::string HostOf(const std::string& address) {
-  if (address.starts_with('[')) return address.substr(1, address.find(']') - 1);
-  const bool with_port = std::count(address.begin(), address.end(), ':') == 1;
-  return with_port ? address.substr(0, address.find(':')) : address;
+         constraint::HasPlugin(node, "Network", "overlay");
 }
 
 // One engine of each group, of a few groups.
@@ -56,7 +48,7 @@ void Introducer::Begin(const ViewPtr& view) {
     OnNode(static_cast<const pb::Node&>(*message));
     return true;
   });
-  (void)view->FindMessages(Table::kCluster, By::Name(std::string(kDefaultCluster)),
+  (void)view->FindMessages(Table::kCluster, By::Name(base::kClusterName),
                            [this](const MessagePtr& message) {
                              ReadKeys(static_cast<const pb::Cluster&>(*message));
                              return true;
@@ -73,14 +65,14 @@ void Introducer::OnCommit(const Commit& commit) {
       event.change == Change::kRemove ? ForgetNode(node.id()) : OnNode(node);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
       const auto& cluster = static_cast<const pb::Cluster&>(*event.object);
-      if (cluster.spec().annotations().name() == kDefaultCluster) ReadKeys(cluster);
+      if (cluster.spec().annotations().name() == base::kClusterName) ReadKeys(cluster);
     }
   }
   if (engines != engines_ || keys != keys_) OnNews();
 }
 
 void Introducer::OnNode(const pb::Node& node) {
-  const std::string address = HostOf(node.status().addr());
+  const std::string address = base::HostOf(node.status().addr());
   if (IsEngine(node) && IsUsable(address)) {
     engines_[node.id()] = address;
   } else {
@@ -110,7 +102,7 @@ std::set<std::string> Introducer::Addresses() const {
 }
 
 void Introducer::OnNews() {
-  pause_ = kFirstPause;
+  backoff_.Reset();
   reported_.clear();
   if (busy_) {
     news_ = true;
@@ -175,7 +167,7 @@ void Introducer::OnViews(std::vector<Answer> answers) {
     }
     well = false;
     // A refused connection is an engine that is not up yet, at first.
-    if (pause_ > kFirstPause) Report(answer, view.status());
+    if (backoff_.failures() > 0) Report(answer, view.status());
   }
   const auto groups = GroupsOf(views);
   if (groups.size() < 2) {
@@ -215,11 +207,10 @@ void Introducer::OnIntroduced(std::vector<Answer> answers) {
 void Introducer::LookAgain(bool well) {
   if (std::exchange(news_, false)) return Arm(kSettle);
   if (well) {
-    pause_ = kFirstPause;
+    backoff_.Reset();
     return Arm(options_.interval);
   }
-  Arm(pause_);
-  pause_ = std::min(pause_ * 2, kLongestPause);
+  Arm(backoff_.Next());
 }
 
 }  // namespace swarm::gossip

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/backoff.h"
 #include "dialer.h"
 #include "introduction.h"
 #include "swarm/component.h"
@@ -55,7 +56,7 @@ class Introducer final : public ComponentLogic {
   bool introduced_ = false;  // by the last look
   bool busy_ = false;
   bool news_ = false;  // while busy
-  Duration pause_{};
+  base::Backoff backoff_{std::chrono::seconds(2), std::chrono::minutes(1)};
   std::unique_ptr<Timer> timer_;
 };
 

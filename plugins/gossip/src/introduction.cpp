@@ -1,10 +1,9 @@
 #include "introduction.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <set>
 
+#include "base/ip_address.h"
 #include "gossip/address.h"
 
 namespace swarm::gossip {
@@ -29,15 +28,9 @@ std::set<std::string> AliveNames(const PushPull& view) {
 }  // namespace
 
 bool IsUsable(const std::string& address) {
-  in_addr four{};
-  if (inet_pton(AF_INET, address.c_str(), &four) == 1) {
-    const std::uint32_t value = ntohl(four.s_addr);
-    return value != 0 && value >> 24 != 127 && value >> 28 < 0xe;
-  }
-  in6_addr six{};
-  if (inet_pton(AF_INET6, address.c_str(), &six) != 1) return false;
-  return !IN6_IS_ADDR_UNSPECIFIED(&six) && !IN6_IS_ADDR_LOOPBACK(&six) &&
-         !IN6_IS_ADDR_MULTICAST(&six);
+  const auto ip = base::IpAddress::Parse(address);
+  if (!ip || ip->unspecified() || ip->loopback() || ip->multicast()) return false;
+  return ip->ipv6() || ip->number() >> 28 != 0xf;  // 240.0.0.0/4 is reserved
 }
 
 std::vector<std::vector<std::string>> GroupsOf(const Views& views) {

@@ -4,12 +4,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "keys.h"
 
 namespace swarm::keymanager {
 namespace {
 
-constexpr std::string_view kDefaultCluster = "default";
 constexpr std::uint64_t kFirstClocks = 1 << 16;
 // After keys could not be written, say because the disk is full.
 constexpr std::chrono::seconds kRetry{5};
@@ -32,8 +32,7 @@ Drawn Draw(Random& random) {
 }
 
 Status Change(Transaction& tx, const Drawn& drawn, bool rotate) {
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         tx.Find<pb::Cluster>(By::Name(std::string(kDefaultCluster))));
+  SWARM_ASSIGN_OR_RETURN(const auto found, tx.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (found.empty()) return Status::Ok();
   auto cluster = std::make_shared<pb::Cluster>(*found.front());
   std::size_t used = 0;

@@ -85,7 +85,8 @@ void Broker::Subscribe(ServerStreamPtr stream, const pb::SubscribeLogsRequest& r
   *message.mutable_selector() = request.selector();
   // Agents expect both to be set.
   *message.mutable_options() = request.options();
-  auto outlet = std::make_shared<Outlet>(parts_.post, parts_.options.buffer, std::move(stream));
+  auto outlet =
+      std::make_shared<Outlet>(parts_.weak_loop, parts_.options.buffer, std::move(stream));
   auto subscription = std::make_shared<Subscription>(std::move(message), outlet);
   const std::string id = subscription->id();
   subscriptions_.emplace(id, subscription);
@@ -238,7 +239,7 @@ void Broker::Listen(ServerStreamPtr stream) {
   // The node has begun anew: what is left of its last connection is dead, whether we have heard so
   // or not.
   Disconnect(*caller, {Code::kAborted, "node " + *caller + " listens anew"});
-  auto listener = std::make_shared<Listener>(parts_.post, *caller, std::move(stream));
+  auto listener = std::make_shared<Listener>(parts_.weak_loop, *caller, std::move(stream));
   listeners_[*caller] = listener;
   listener->Begin([this, raw = listener.get()] { OnListenerGone(*raw); });
   for (const auto& [id, subscription] : subscriptions_) {

@@ -47,7 +47,7 @@ class Broker : public std::enable_shared_from_this<Broker> {
  public:
   struct Parts {
     Loop& loop;
-    Poster post;
+    std::weak_ptr<Loop> weak_loop;  // for callbacks that may outlive it
     Runtime& runtime;
     Logger log;
     Store& store;

@@ -7,11 +7,7 @@ namespace swarm::logbroker {
 
 void Listener::Begin(Function<void()> gone) {
   gone_ = std::move(gone);
-  stream_->context()->OnCancel([weak = weak_from_this(), post = post_] {
-    post([weak] {
-      if (auto self = weak.lock()) self->OnGone();
-    });
-  });
+  stream_->context()->OnCancel(Bind(loop_, weak_from_this(), [this] { OnGone(); }));
 }
 
 void Listener::Tell(pb::SubscriptionMessage subscription) {
@@ -38,11 +34,8 @@ void Listener::Send() {
   busy_ = true;
   Payload message = Payload::Of(std::move(queue_.front()));
   queue_.pop_front();
-  stream_->Send(std::move(message), [weak = weak_from_this(), post = post_](bool sent) {
-    post([weak, sent] {
-      if (auto self = weak.lock()) self->OnSent(sent);
-    });
-  });
+  stream_->Send(std::move(message),
+                Bind(loop_, weak_from_this(), [this](bool sent) { OnSent(sent); }));
 }
 
 void Listener::OnSent(bool sent) {

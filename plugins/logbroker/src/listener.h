@@ -8,19 +8,18 @@
 #include <string>
 #include <unordered_set>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc.h"
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::logbroker {
 
 namespace pb = ::docker::swarmkit::v1;
-using component::Poster;
 
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
-  Listener(Poster post, std::string node_id, ServerStreamPtr stream)
-      : post_(std::move(post)), node_id_(std::move(node_id)), stream_(std::move(stream)) {}
+  Listener(std::weak_ptr<Loop> loop, std::string node_id, ServerStreamPtr stream)
+      : loop_(std::move(loop)), node_id_(std::move(node_id)), stream_(std::move(stream)) {}
 
   const std::string& node_id() const { return node_id_; }
   // `gone` runs once when the agent has left; not after Finish.
@@ -37,7 +36,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void OnSent(bool sent);
   void OnGone();
 
-  const Poster post_;
+  const std::weak_ptr<Loop> loop_;
   const std::string node_id_;
   ServerStreamPtr stream_;  // null once ended
   Function<void()> gone_;

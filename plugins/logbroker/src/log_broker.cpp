@@ -1,38 +1,23 @@
 #include "log_broker.h"
 
+#include <functional>
 #include <utility>
 
 #include "broker.h"
+#include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
 
 namespace swarm::logbroker {
 namespace {
 
-// Handlers run on any thread: they carry each call to the loop.
 class PublishHandler final : public StreamHandler {
  public:
-  PublishHandler(Poster post, std::weak_ptr<Broker> broker)
-      : post_(std::move(post)), broker_(std::move(broker)) {}
-  void Open(ServerStreamPtr stream) noexcept override {
-    post_([broker = broker_, stream = std::move(stream)]() mutable {
-      if (auto self = broker.lock()) self->Publish(std::move(stream));
-    });
-  }
+  explicit PublishHandler(std::function<void(ServerStreamPtr)> open) : open_(std::move(open)) {}
+  void Open(ServerStreamPtr stream) noexcept override { open_(std::move(stream)); }
 
  private:
-  const Poster post_;
-  const std::weak_ptr<Broker> broker_;
+  const std::function<void(ServerStreamPtr)> open_;
 };
-
-template <class Request, class Fn>
-std::shared_ptr<StreamHandler> OnLoop(Poster post, std::weak_ptr<Broker> broker, Fn fn) {
-  return MakeServerStreamHandler<Request>(
-      [post, broker, fn](ServerStreamPtr stream, std::shared_ptr<const Request> request) {
-        post([broker, fn, stream = std::move(stream), request = std::move(request)]() mutable {
-          if (auto self = broker.lock()) fn(*self, std::move(stream), *request);
-        });
-      });
-}
 
 }  // namespace
 
@@ -48,7 +33,9 @@ LogBroker::~LogBroker() {
 }
 
 Status LogBroker::RegisterMethods() {
-  const Poster post(loop_);
+  // Handlers run on any thread: they carry each call to the loop.
+  const auto on_loop = [this](auto fn) { return Bind(loop_, std::weak_ptr(broker_), fn); };
+  Broker* const broker = broker_.get();
   Status status;
   auto add = [&](std::string_view method, std::shared_ptr<StreamHandler> handler) {
     auto made = context_.router().Register("/docker.swarmkit.v1." + std::string(method),
@@ -59,14 +46,16 @@ Status LogBroker::RegisterMethods() {
       status = made.status();
     }
   };
-  add("Logs/SubscribeLogs",
-      OnLoop<pb::SubscribeLogsRequest>(post, broker_, [](Broker& b, auto stream, const auto& r) {
-        b.Subscribe(std::move(stream), r);
-      }));
+  add("Logs/SubscribeLogs", MakeServerStreamHandler<pb::SubscribeLogsRequest>(
+                                on_loop([broker](ServerStreamPtr stream, const auto& request) {
+                                  broker->Subscribe(std::move(stream), *request);
+                                })));
   add("LogBroker/ListenSubscriptions",
-      OnLoop<pb::ListenSubscriptionsRequest>(
-          post, broker_, [](Broker& b, auto stream, const auto&) { b.Listen(std::move(stream)); }));
-  add("LogBroker/PublishLogs", std::make_shared<PublishHandler>(post, broker_));
+      MakeServerStreamHandler<pb::ListenSubscriptionsRequest>(on_loop(
+          [broker](ServerStreamPtr stream, const auto&) { broker->Listen(std::move(stream)); })));
+  add("LogBroker/PublishLogs",
+      std::make_shared<PublishHandler>(
+          on_loop([broker](ServerStreamPtr stream) { broker->Publish(std::move(stream)); })));
   return status;
 }
 
@@ -75,7 +64,7 @@ void LogBroker::Start(Function<void(Status)> done) noexcept {
   auto store = context_.Require<Store>(kStoreRole);
   if (!store.ok()) return done(store.status());
   loop_ = context_.runtime().NewLoop("logbroker", LoopKind::kShared);
-  broker_ = std::make_shared<Broker>(Broker::Parts{*loop_, Poster(loop_), context_.runtime(),
+  broker_ = std::make_shared<Broker>(Broker::Parts{*loop_, loop_, context_.runtime(),
                                                    context_.logger().ForModule("logbroker"),
                                                    **store, Options::From(context_.settings())});
   loop_->Post([this, broker = broker_, done = std::move(done)]() mutable {

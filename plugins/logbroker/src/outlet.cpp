@@ -12,11 +12,7 @@ constexpr std::size_t kBatchBytes = 64 << 10;
 
 void Outlet::Begin(Function<void()> ended) {
   ended_ = std::move(ended);
-  stream_->context()->OnCancel([weak = weak_from_this(), post = post_] {
-    post([weak] {
-      if (auto self = weak.lock()) self->End();
-    });
-  });
+  stream_->context()->OnCancel(Bind(loop_, weak_from_this(), [this] { End(); }));
 }
 
 void Outlet::Push(const pb::LogMessage& line) {
@@ -35,11 +31,8 @@ void Outlet::Send() {
   sending_ = queue_.front().bytes;
   Payload message = Payload::Of(std::move(queue_.front().message));
   queue_.pop_front();
-  stream_->Send(std::move(message), [weak = weak_from_this(), post = post_](bool sent) {
-    post([weak, sent] {
-      if (auto self = weak.lock()) self->OnSent(sent);
-    });
-  });
+  stream_->Send(std::move(message),
+                Bind(loop_, weak_from_this(), [this](bool sent) { OnSent(sent); }));
 }
 
 void Outlet::OnSent(bool sent) {

@@ -9,19 +9,18 @@
 #include <optional>
 #include <vector>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc.h"
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::logbroker {
 
 namespace pb = ::docker::swarmkit::v1;
-using component::Poster;
 
 class Outlet : public std::enable_shared_from_this<Outlet> {
  public:
-  Outlet(Poster post, std::size_t limit, ServerStreamPtr stream)
-      : post_(std::move(post)), limit_(limit), stream_(std::move(stream)) {}
+  Outlet(std::weak_ptr<Loop> loop, std::size_t limit, ServerStreamPtr stream)
+      : loop_(std::move(loop)), limit_(limit), stream_(std::move(stream)) {}
 
   // `ended` runs once: the client has left, or has been given everything after Finish.
   void Begin(Function<void()> ended);
@@ -40,7 +39,7 @@ class Outlet : public std::enable_shared_from_this<Outlet> {
   void OnSent(bool sent);
   void End();
 
-  const Poster post_;
+  const std::weak_ptr<Loop> loop_;
   const std::size_t limit_;
   ServerStreamPtr stream_;  // null once ended
   Function<void()> ended_;

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "component/times.h"
+#include "base/task_times.h"
 
 namespace swarm::logbroker {
 
 bool Progress::Accept(const pb::LogMessage& line) {
   // Lines without a time cannot be told from each other.
   if (!line.has_timestamp()) return true;
-  const std::int64_t time = component::BoundedTime(line.timestamp()).time_since_epoch().count();
+  const std::int64_t time = base::BoundedTime(line.timestamp()).time_since_epoch().count();
   Mark& mark = marks_[line.context().task_id()];
   if (mark.repeating) {
     if (time < mark.time) return false;

@@ -7,18 +7,17 @@ namespace swarm::logbroker {
 void Publisher::Begin(Function<void(Result<Message>)> read) {
   read_ = std::move(read);
   // Also while nothing is read because the client is slow.
-  stream_->context()->OnCancel([weak = weak_from_this(), post = post_] {
-    post([weak] {
-      if (auto self = weak.lock()) self->OnRead(Status(Code::kCancelled, "context canceled"));
-    });
-  });
+  stream_->context()->OnCancel(Bind(
+      loop_, weak_from_this(), [this] { OnRead(Status(Code::kCancelled, "context canceled")); }));
   Next();
 }
 
 void Publisher::Next() {
   if (!stream_) return;
-  stream_->Read([weak = weak_from_this(), post = post_,
-                 context = stream_->context()](std::optional<Payload> payload) {
+  auto deliver = Bind(loop_, weak_from_this(),
+                      [this](Result<Message> message) { OnRead(std::move(message)); });
+  stream_->Read([deliver = std::move(deliver),
+                 context = stream_->context()](std::optional<Payload> payload) mutable {
     // Parsed here, off the loop.
     Result<Message> message = Message();
     if (payload) {
@@ -26,9 +25,7 @@ void Publisher::Next() {
     } else if (context->cancelled()) {
       message = Status(Code::kCancelled, "context canceled");
     }
-    post([weak, message = std::move(message)]() mutable {
-      if (auto self = weak.lock()) self->OnRead(std::move(message));
-    });
+    deliver(std::move(message));
   });
 }
 
@@ -41,11 +38,9 @@ void Publisher::OnRead(Result<Message> message) {
 void Publisher::Respond(Function<void(bool)> sent) {
   if (!stream_) return;
   stream_->Send(Payload::Of(pb::PublishLogsResponse()),
-                [weak = weak_from_this(), post = post_, sent = std::move(sent)](bool ok) mutable {
-                  post([weak, sent = std::move(sent), ok]() mutable {
-                    if (auto self = weak.lock(); self && self->stream_) sent(ok);
-                  });
-                });
+                Bind(loop_, weak_from_this(), [this, sent = std::move(sent)](bool ok) mutable {
+                  if (stream_) sent(ok);
+                }));
 }
 
 void Publisher::Finish(const Status& status) {

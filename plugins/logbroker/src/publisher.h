@@ -7,14 +7,13 @@
 #include <string>
 #include <unordered_set>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc.h"
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::logbroker {
 
 namespace pb = ::docker::swarmkit::v1;
-using component::Poster;
 
 struct Subscription;
 
@@ -22,8 +21,8 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
  public:
   using Message = std::shared_ptr<const pb::PublishLogsMessage>;
 
-  Publisher(Poster post, std::string node_id, ServerStreamPtr stream)
-      : post_(std::move(post)), node_id_(std::move(node_id)), stream_(std::move(stream)) {}
+  Publisher(std::weak_ptr<Loop> loop, std::string node_id, ServerStreamPtr stream)
+      : loop_(std::move(loop)), node_id_(std::move(node_id)), stream_(std::move(stream)) {}
 
   // `read` gets each message, null when the agent has closed its side, or an error when it cannot
   // be read or the agent has left; after a message it asks for the Next.
@@ -43,7 +42,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
  private:
   void OnRead(Result<Message> message);
 
-  const Poster post_;
+  const std::weak_ptr<Loop> loop_;
   const std::string node_id_;
   ServerStreamPtr stream_;  // null once ended
   Function<void(Result<Message>)> read_;

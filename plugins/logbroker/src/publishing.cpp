@@ -14,7 +14,7 @@ std::string Disconnected(const Publisher& publisher) {
 void Broker::Publish(ServerStreamPtr stream) {
   auto caller = CallerOf(*stream->context());
   if (!caller.ok()) return stream->Finish(caller.status());
-  auto publisher = std::make_shared<Publisher>(parts_.post, *caller, std::move(stream));
+  auto publisher = std::make_shared<Publisher>(parts_.weak_loop, *caller, std::move(stream));
   publishers_.insert(publisher);
   publisher->Begin([this, raw = publisher.get()](Result<Publisher::Message> read) {
     OnPublished(raw->shared_from_this(), std::move(read));

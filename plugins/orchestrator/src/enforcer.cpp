@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "component/nodes.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
+#include "constraint/nodes.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -199,7 +199,7 @@ void Enforcer::OnNode(const Event& event, const View& view) {
   if (event.change == Change::kRemove) return;
   const auto& node = static_cast<const pb::Node&>(*event.object);
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
-  if (before && component::SamePlace(node, *before)) return;
+  if (before && constraint::SamePlace(node, *before)) return;
   Check(node, view);
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "component/nodes.h"
 #include "constraint/needs.h"
+#include "constraint/nodes.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -148,7 +148,7 @@ void Orchestrator::OnNode(const Event& event, const View& view) {
   if (node.spec().availability() == pb::NodeSpec::PAUSE) return;
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
   if (before && node.status().state() == before->status().state() &&
-      component::SamePlace(node, *before)) {
+      constraint::SamePlace(node, *before)) {
     return;
   }
   for (const std::string& service_id : global_services_) QueueNode(service_id, node.id());

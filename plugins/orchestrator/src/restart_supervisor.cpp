@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "component/times.h"
+#include "base/task_times.h"
 #include "constraint/availability.h"
 #include "job_rules.h"
 #include "swarm/batch.h"
@@ -171,7 +171,7 @@ bool RestartSupervisor::Exhausted(const Task& task, const pb::RestartPolicy& pol
   if (task.has_spec_version && task.spec_version != history.spec_version) return false;
   const Duration window = ToDuration(policy.window());
   if (window <= Duration::zero()) return history.total >= policy.max_attempts();
-  const WallTime until = component::BoundedTime(TaskTimestamp(task));
+  const WallTime until = base::BoundedTime(TaskTimestamp(task));
   const WallTime from = until - window;
   while (!history.times.empty() && history.times.front() <= from) history.times.pop_front();
   if (history.times.size() < policy.max_attempts()) return false;
@@ -201,7 +201,7 @@ void RestartSupervisor::StartLater(const std::string& task_id, Duration delay,
     delayed.old_task_id = old_task->id;
     delayed.old_node_id = old_task->node_id;
     delayed.until =
-        context_.SteadyNow() + stop_timeout_.value_or(component::StopTimeoutOf(*old_task->spec));
+        context_.SteadyNow() + stop_timeout_.value_or(base::StopTimeoutOf(*old_task->spec));
   }
   delayed.timer = context_.loop().After(delay, [this, task_id] { DelayOver(task_id); });
   delayed_[task_id] = std::move(delayed);

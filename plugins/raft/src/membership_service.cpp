@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/host_port.h"
 #include "health_check.h"
 #include "swarm/store_errors.h"
 
@@ -14,33 +15,11 @@ namespace pb = ::docker::swarmkit::v1;
 
 constexpr Duration kDialBack = std::chrono::seconds(5);
 
-struct HostPort {
-  std::string host;
-  std::string port;
-};
-
-// "host:port" or "[v6]:port".
-std::optional<HostPort> SplitAddress(const std::string& address) {
-  const auto colon = address.rfind(':');
-  if (colon == std::string::npos || colon + 1 == address.size()) return std::nullopt;
-  std::string host = address.substr(0, colon);
-  const bool bracketed = host.size() >= 2 && host.front() == '[' && host.back() == ']';
-  if (bracketed) host = host.substr(1, host.size() - 2);
-  if (!bracketed && host.find(':') != std::string::npos) return std::nullopt;
-  return HostPort{host, address.substr(colon + 1)};
-}
-
-std::string JoinAddress(const HostPort& parts) {
-  const bool v6 = parts.host.find(':') != std::string::npos;
-  return (v6 ? "[" + parts.host + "]" : parts.host) + ":" + parts.port;
-}
-
 // A joiner that listens everywhere is reached where it calls from.
-std::string Reachable(HostPort wanted, const std::string& remote_address) {
-  const bool everywhere = wanted.host.empty() || wanted.host == "0.0.0.0" || wanted.host == "::";
-  const std::optional<HostPort> remote = SplitAddress(remote_address);
-  if (everywhere && remote) wanted.host = remote->host;
-  return JoinAddress(wanted);
+std::string Reachable(base::HostPort wanted, const std::string& remote_address) {
+  const auto remote = base::HostPort::Split(remote_address);
+  if (wanted.wildcard() && !remote.port.empty()) wanted.host = remote.host;
+  return wanted.ToString();
 }
 
 Status Unknown(const char* text) { return {Code::kUnknown, text}; }
@@ -109,13 +88,13 @@ RaftId MembershipService::NewRaftId() {
 void MembershipService::Join(std::string node_id, const std::string& remote_address,
                              const std::string& address, Joined done) {
   if (Status leads = CheckLeads(); !leads.ok()) return done(std::move(leads));
-  const std::optional<HostPort> wanted = SplitAddress(address);
-  if (!wanted) {
+  const auto wanted = base::HostPort::Split(address);
+  if (wanted.port.empty()) {
     return done(
         Status(Code::kInvalidArgument, "invalid address " + address + " in raft join request"));
   }
   auto joiner = std::make_shared<Joiner>(
-      Joiner{std::move(node_id), Reachable(*wanted, remote_address), std::move(done)});
+      Joiner{std::move(node_id), Reachable(wanted, remote_address), std::move(done)});
   Queue([self = shared_from_this(), joiner] { self->CheckJoiner(joiner); });
 }
 

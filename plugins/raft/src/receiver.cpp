@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/encoding.h"
 #include "health_check.h"
 #include "swarm/rpc_typed.h"
 #include "swarmkit/v1/snapshot.pb.h"
@@ -18,16 +19,6 @@ constexpr Duration kDialBack = std::chrono::seconds(2);
 // Reading a larger frame takes too long for the thread of all connections.
 constexpr std::size_t kLargeFrame = 64 << 10;
 constexpr std::ptrdiff_t kParsedAtOnce = 4 << 20;
-
-std::string Hex(std::uint64_t id) {
-  constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  do {
-    text.insert(text.begin(), kDigits[id % 16]);
-    id /= 16;
-  } while (id != 0);
-  return text;
-}
 
 // Piece by piece: the whole as messages would take several times the memory.
 bool IsStore(std::string_view store) {
@@ -183,21 +174,22 @@ Status Receiver::Register(Router& router) {
                             std::shared_ptr<StreamHandler>(std::make_shared<StreamOfRaft>(weak))));
   SWARM_RETURN_IF_ERROR(add(
       "/docker.swarmkit.v1.Raft/ResolveAddress",
-      MakeUnaryHandler<pb::ResolveAddressRequest>([weak](const CallContextPtr&, const auto& request,
-                                                         UnaryReply reply) {
-        auto self = weak.lock();
-        if (!self) return;
-        const MemberTable& table = self->driver_->table();
-        if (!table.IsMember(table.self())) {
-          return reply(Status(Code::kUnknown, "raft: node is not yet part of a raft cluster"));
-        }
-        pb::ResolveAddressResponse response;
-        response.set_addr(table.AddressOf(RaftId(request->raft_id())));
-        if (response.addr().empty()) {
-          return reply(Status(Code::kNotFound, "member " + Hex(request->raft_id()) + " not found"));
-        }
-        reply(::swarm::Payload::Of(std::move(response)));
-      })));
+      MakeUnaryHandler<pb::ResolveAddressRequest>(
+          [weak](const CallContextPtr&, const auto& request, UnaryReply reply) {
+            auto self = weak.lock();
+            if (!self) return;
+            const MemberTable& table = self->driver_->table();
+            if (!table.IsMember(table.self())) {
+              return reply(Status(Code::kUnknown, "raft: node is not yet part of a raft cluster"));
+            }
+            pb::ResolveAddressResponse response;
+            response.set_addr(table.AddressOf(RaftId(request->raft_id())));
+            if (response.addr().empty()) {
+              return reply(Status(Code::kNotFound,
+                                  "member " + base::FormatHex(request->raft_id()) + " not found"));
+            }
+            reply(::swarm::Payload::Of(std::move(response)));
+          })));
   SWARM_RETURN_IF_ERROR(add(
       kGetTiming, MakeUnaryHandler<swarmd::v1::GetTimingRequest>(
                       [weak](const CallContextPtr&, const auto&, UnaryReply reply) {

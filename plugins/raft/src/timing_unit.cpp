@@ -3,17 +3,14 @@
 #include <string>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "consensus/timing_label.h"
 
 namespace swarm::raft {
-namespace {
-
-constexpr const char* kClusterName = "default";
-
-}  // namespace
 
 Status WriteProfile(Transaction& transaction, Profile profile) {
-  SWARM_ASSIGN_OR_RETURN(const auto found, transaction.Find<pb::Cluster>(By::Name(kClusterName)));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         transaction.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (found.empty() || ProfileOf(*found.front()) == profile) return Status::Ok();
   auto cluster = std::make_shared<pb::Cluster>(*found.front());
   auto& labels = *cluster->mutable_spec()->mutable_annotations()->mutable_labels();

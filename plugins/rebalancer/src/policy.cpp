@@ -5,7 +5,7 @@
 
 #include "automation/labels.h"
 #include "automation/update_state.h"
-#include "component/times.h"
+#include "base/task_times.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -54,7 +54,7 @@ Pace PaceOf(const pb::ServiceSpec& spec) {
     monitor = std::max(monitor, ToDuration(update.delay()));
   }
   pace.watch = monitor;
-  pace.stop = component::StopTimeoutOf(spec.task());
+  pace.stop = base::StopTimeoutOf(spec.task());
   return pace;
 }
 

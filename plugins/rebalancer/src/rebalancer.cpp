@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "component/times.h"
+#include "base/task_times.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -207,7 +207,7 @@ Rules Rebalancer::RulesFor(const std::string& service_id) const {
     });
     return !moves && task.desired_state == pb::RUNNING && task.status.state == pb::RUNNING &&
            task.slot != 0 && open_since_.contains(task.node_id) &&
-           component::BoundedTime(task.created_at) <= settled;
+           base::BoundedTime(task.created_at) <= settled;
   };
   rules.may_take = [this, now, service_id](const pb::Node& node) {
     const auto since = open_since_.find(node.id());

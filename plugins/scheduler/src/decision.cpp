@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "component/nodes.h"
+#include "constraint/nodes.h"
 #include "volumes.h"
 
 namespace swarm::scheduler {
@@ -12,7 +12,7 @@ namespace {
 // Whether what was decided for one state of a node also holds for the other.
 bool SameForTasks(const pb::Node& a, const pb::Node& b) {
   return a.meta().version().index() == b.meta().version().index() ||
-         (a.status().state() == b.status().state() && component::SamePlace(a, b));
+         (a.status().state() == b.status().state() && constraint::SamePlace(a, b));
 }
 
 const std::vector<pb::VolumeAttachment>& VolumesOf(const Task& task) {

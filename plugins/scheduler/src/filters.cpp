@@ -4,14 +4,14 @@
 #include <string_view>
 #include <utility>
 
-#include "component/nodes.h"
-#include "component/status_text.h"
+#include "base/status_text.h"
 #include "constraint/availability.h"
+#include "constraint/nodes.h"
 
 namespace swarm::scheduler {
 namespace {
 
-using component::HasPlugin;
+using constraint::HasPlugin;
 using Lack = constraint::ExecutorNeed::Lack;
 
 struct Text {
@@ -260,9 +260,9 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
     const auto first = std::ranges::find(by_node_, Filter::kUnavailable, &Verdict::filter);
     const pb::NodeDescription& node = first->unavailable->description();
     const auto outage = constraint::OutageOf(node, pipeline.executor().name());
-    out += component::StatusText("; executor " + std::string(outage->executor) + " on " +
-                                     node.hostname() + ": " + std::string(outage->reason),
-                                 kLongest);
+    out += base::StatusText("; executor " + std::string(outage->executor) + " on " +
+                                node.hostname() + ": " + std::string(outage->reason),
+                            kLongest);
   }
   return out;
 }

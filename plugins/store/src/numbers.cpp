@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/strings.h"
 #include "object.h"
 
 namespace swarm::store {
@@ -12,7 +13,7 @@ namespace {
 // The names are SwarmKit's.
 std::shared_ptr<Gauge> InState(Metrics& metrics, const char* name, const char* help,
                                const std::string& state) {
-  return metrics.GetGauge({name, help, {{"state", LowerCase(state)}}});
+  return metrics.GetGauge({name, help, {{"state", base::ToLower(state)}}});
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/strings.h"
+
 namespace swarm::store {
 namespace {
 
@@ -96,35 +98,19 @@ void SetMeta(Table table, void* object, const Stamp& stamp) {
   });
 }
 
-TaskTime ToTaskTime(WallTime time) {
-  constexpr std::int64_t kSecond = 1'000'000'000;
-  const std::int64_t ns = time.time_since_epoch().count();
-  std::int64_t seconds = ns / kSecond;
-  if (ns % kSecond < 0) --seconds;
-  return {seconds, static_cast<std::int32_t>(ns - seconds * kSecond), true};
-}
-
-std::string LowerCase(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
-
 bool HasUniqueNames(Table table) { return table != Table::kNode && table != Table::kTask; }
 
 bool NameKey(Table table, const void* object, std::string& out) {
   if (table == Table::kTask) {
-    out = LowerCase(TaskName(AsTask(object)));
+    out = base::ToLower(TaskName(AsTask(object)));
     return true;
   }
   if (table == Table::kNode) {
     const auto& node = As<pb::Node>(object);
-    out = LowerCase(node.description().hostname());
+    out = base::ToLower(node.description().hostname());
     return node.has_description();
   }
-  out = LowerCase(AnnotationsOf(table, object).name());
+  out = base::ToLower(AnnotationsOf(table, object).name());
   return true;
 }
 

@@ -48,10 +48,7 @@ std::uint64_t VersionOf(Table table, const void* object);
 const pb::Annotations& AnnotationsOf(Table table, const void* object);
 // Sets the version and the times. An object that has a creation time keeps it.
 void SetMeta(Table table, void* object, const Stamp& stamp);
-TaskTime ToTaskTime(WallTime time);
 
-// Letters A to Z only: the names the protocol admits.
-std::string LowerCase(std::string_view text);
 // Whether the table refuses two objects of one name.
 bool HasUniqueNames(Table table);
 // The lower-cased name; empty and false for a node that has not described itself.

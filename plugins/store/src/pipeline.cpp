@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "swarm/store_errors.h"
+#include "swarm/times.h"
 
 namespace swarm::store {
 namespace {

@@ -5,6 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/strings.h"
 #include "swarm/check.h"
 #include "swarm/store_errors.h"
 
@@ -89,9 +90,9 @@ class TableData::Search {
       case By::Kind::kIdPrefix:
         return ById(by.text);
       case By::Kind::kName:
-        return ByName(LowerCase(by.text), false);
+        return ByName(base::ToLower(by.text), false);
       case By::Kind::kNamePrefix:
-        return ByName(LowerCase(by.text), true);
+        return ByName(base::ToLower(by.text), true);
       case By::Kind::kCustom:
         return ByValue(IndexId::kCustom, by.text + "|" + by.value, false);
       case By::Kind::kCustomPrefix:

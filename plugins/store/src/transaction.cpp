@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/strings.h"
 #include "swarm/store_errors.h"
 
 namespace swarm::store {
@@ -23,7 +24,7 @@ Status NeedsId(Table table, const void* object) {
 }
 
 Status CheckKind(const Root& root, const void* resource) {
-  const auto kind = LowerCase(As<pb::Resource>(resource).kind());
+  const auto kind = base::ToLower(As<pb::Resource>(resource).kind());
   if (!root.table(Table::kExtension).OwnerOfName(kind).empty()) return Status::Ok();
   return Make(store_errors::kNoKind);
 }

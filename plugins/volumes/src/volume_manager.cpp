@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "component/nodes.h"
+#include "constraint/nodes.h"
 #include "generation/volumes.h"
 #include "writes.h"
 
@@ -45,7 +45,7 @@ bool IsNews(const pb::Node& before, const pb::Node& after) {
 bool HasNodePlugin(const Reader& reader, const std::string& node_id, const std::string& driver) {
   const auto node = reader.Get<pb::Node>(node_id);
   if (!node) return false;
-  return component::HasPlugin(*node, "csinode", driver) ||
+  return constraint::HasPlugin(*node, "csinode", driver) ||
          std::ranges::any_of(node->description().csi_info(),
                              [&driver](const auto& info) { return info.plugin_name() == driver; });
 }

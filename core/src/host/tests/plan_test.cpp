@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/strings.h"
 #include "host/nearest.h"
 #include "host/tests/fakes.h"
 
@@ -167,9 +168,9 @@ TEST(NearestTest, SuggestsWhatIsAlikeAndNothingElse) {
 }
 
 TEST(NearestTest, SwapOfNeighboursCountsOnce) {
-  EXPECT_EQ(EditDistance("ab", "ba"), 1u);
-  EXPECT_EQ(EditDistance("kitten", "sitting"), 3u);
-  EXPECT_EQ(EditDistance("", "abc"), 3u);
+  EXPECT_EQ(base::EditDistance("ab", "ba"), 1u);
+  EXPECT_EQ(base::EditDistance("kitten", "sitting"), 3u);
+  EXPECT_EQ(base::EditDistance("", "abc"), 3u);
 }
 
 }  // namespace

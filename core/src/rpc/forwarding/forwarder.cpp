@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "rpc/forwarding/rules.h"
 #include "rpc/forwarding/stream_bridge.h"
 #include "swarm/bind.h"
@@ -47,7 +48,7 @@ struct LeaderCall {
   std::string tried;
   Status outcome;
   SteadyTime next_try;
-  Duration pause = kAskPause;
+  base::Backoff backoff{kAskPause, kLongestPause};
   // The leader that has the call fell silent and is no longer waited for.
   std::atomic<bool> abandoned = false;
 
@@ -115,8 +116,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     if (!safe || clock_.SteadyNow() >= call->give_up || stopped()) return false;
     ForgetChannel();
     call->outcome = outcome;
-    call->next_try = clock_.SteadyNow() + call->pause;
-    call->pause = std::min(2 * call->pause, kLongestPause);
+    call->next_try = clock_.SteadyNow() + call->backoff.Next();
     Wait(call);
     return true;
   }
@@ -249,7 +249,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     if (Status first = CheckNotForwarded(call->context->metadata()); !first.ok()) {
       return call->refuse(std::move(first));
     }
-    if (std::exchange(call->tried, route.node_id) != route.node_id) call->pause = kAskPause;
+    if (std::exchange(call->tried, route.node_id) != route.node_id) call->backoff.Reset();
     Result<std::shared_ptr<Channel>> channel = ChannelTo(route.address);
     if (!channel.ok()) return call->refuse(channel.status());
     CallOptions options;

@@ -9,7 +9,6 @@
 
 #include <google/protobuf/repeated_ptr_field.h>
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -17,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ip_address.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -24,20 +24,10 @@ namespace swarm::constraint {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// An address, or all addresses that begin with `prefix_bits` of it.
-struct Subnet {
-  std::array<std::uint8_t, 16> bytes{};
-  int length = 0;  // 4 or 16
-  int prefix_bits = 0;
-
-  bool Contains(const Subnet& address) const;
-  friend bool operator==(const Subnet&, const Subnet&) = default;
-};
-
 // "10.0.0.1" or "2001:db8::1"; an IPv4 address inside IPv6 is the IPv4 address.
-std::optional<Subnet> ParseAddress(std::string_view text);
+std::optional<base::IpAddress> ParseAddress(std::string_view text);
 // "10.0.0.0/8".
-std::optional<Subnet> ParseSubnet(std::string_view text);
+std::optional<base::IpPrefix> ParseSubnet(std::string_view text);
 
 enum class Subject : std::uint8_t {
   kNodeId,
@@ -54,10 +44,10 @@ enum class Subject : std::uint8_t {
 // One parsed expression.
 struct Constraint {
   Subject subject = Subject::kUnknown;
-  bool equal = true;             // == or !=
-  std::string label;             // of label subjects; its case counts
-  std::string value;             // case folded
-  std::optional<Subnet> subnet;  // the value of kAddress, unless it is none
+  bool equal = true;                     // == or !=
+  std::string label;                     // of label subjects; its case counts
+  std::string value;                     // case folded
+  std::optional<base::IpPrefix> subnet;  // the value of kAddress, unless it is none
 };
 
 using Expressions = google::protobuf::RepeatedPtrField<std::string>;

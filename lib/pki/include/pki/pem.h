@@ -27,8 +27,4 @@ struct PemText {
 };
 PemText DecodePem(std::string_view text);
 
-// Standard alphabet, padded. Decoding skips line ends and refuses all else (InvalidArgument).
-std::string EncodeBase64(std::string_view bytes);
-Result<std::string> DecodeBase64(std::string_view text);
-
 }  // namespace swarm::pki

@@ -9,7 +9,7 @@
 
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::component {
+namespace swarm::constraint {
 
 // Whether both are alike in what decides which tasks a node may have: its specification, what it
 // says of itself, its role and its address.
@@ -29,4 +29,4 @@ inline bool HasPlugin(const docker::swarmkit::v1::Node& node, std::string_view t
   });
 }
 
-}  // namespace swarm::component
+}  // namespace swarm::constraint

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/strings.h"
 #include "fields.h"
 
 namespace swarm::cron {
@@ -41,18 +42,6 @@ Result<std::string_view> Expand(std::string_view text) {
                     "fields");
 }
 
-std::vector<std::string_view> Words(std::string_view text) {
-  constexpr std::string_view kSpace = " \t";
-  std::vector<std::string_view> out;
-  std::size_t begin = text.find_first_not_of(kSpace);
-  while (begin != std::string_view::npos) {
-    const std::size_t end = std::min(text.find_first_of(kSpace, begin), text.size());
-    out.push_back(text.substr(begin, end - begin));
-    begin = text.find_first_not_of(kSpace, end);
-  }
-  return out;
-}
-
 Status InContext(std::string_view text, const Status& status) {
   return status.WithContext("schedule \"" + std::string(text.substr(0, kLongestText)) + "\"");
 }
@@ -68,7 +57,7 @@ Result<Expression> Expression::Parse(std::string_view text) {
   }
   const auto expanded = Expand(text);
   if (!expanded.ok()) return InContext(text, expanded.status());
-  const std::vector<std::string_view> fields = Words(*expanded);
+  const std::vector<std::string> fields = base::SplitNonEmpty(*expanded, " \t");
   if (fields.size() != 5) {
     return wrong("it has " + std::to_string(fields.size()) +
                  " fields instead of five: minute, hour, day of month, month, day of week");

@@ -6,15 +6,10 @@
 #include <string>
 #include <system_error>
 
+#include "base/strings.h"
+
 namespace swarm::cron {
 namespace {
-
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
-}
 
 // Digits only: no sign, no space.
 std::optional<unsigned> Number(std::string_view text) {
@@ -91,7 +86,7 @@ class FieldParser {
   Result<unsigned> Value(std::string_view text) const {
     std::optional<unsigned> value = Number(text);
     if (!value && text.size() == 3) {
-      const std::size_t at = field_.names.find(Lower(text));
+      const std::size_t at = field_.names.find(base::ToLower(text));
       if (at != std::string_view::npos && at % 3 == 0) {
         value = field_.first + static_cast<unsigned>(at / 3);
       }
