@@ -2,7 +2,6 @@
 
 #include <iterator>
 
-#include "address_pools.h"
 #include "identity.h"
 #include "keeper.h"
 #include "server.h"
@@ -18,14 +17,8 @@ constexpr swarm::SettingDescriptor kSettings[] = {
      "Prefix length of the subnets that the networks of a new cluster get.", 16, 29},
 };
 
-// A wrong pool ends the node's start, before it has founded a cluster.
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateIdentities(swarm::InstanceContext& context) {
-  SWARM_RETURN_IF_ERROR(swarm::ca::ConfiguredPools(context.settings()).status());
-  return swarm::ca::Identities::Create(context);
-}
-
 constexpr swarm::UnitDescriptor kUnits[] = {
-    {swarm::kIdentityRole.data(), swarm::Scope::kNode, "", "", CreateIdentities},
+    {swarm::kIdentityRole.data(), swarm::Scope::kNode, "", "", swarm::ca::Identities::Create},
     {swarm::kComponentRole.data(), swarm::Scope::kLeader, "store/1,identity/1,consensus/1", "",
      swarm::ca::Server::Create},
     {swarm::kComponentRole.data(), swarm::Scope::kManager, "store/1,identity/1,consensus/1", "",

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "swarm/export.h"
 #include "swarm/function.h"
@@ -37,6 +38,13 @@ struct IdentityRequest {
   std::string unlock_key;  // SWMKEY-1-... or empty
   // Accept an expired certificate, because its cluster is about to be created again.
   bool force_new_cluster = false;
+  // The node begins with this availability if it joins or creates a cluster.
+  pb::NodeSpec::Availability availability = pb::NodeSpec::ACTIVE;
+  // Settings of a cluster that is created. Those that are empty or 0 are left to the provider.
+  // LoadOrCreate refuses bad ones before it writes anything.
+  std::vector<std::string> address_pools = {};
+  std::uint32_t subnet_size = 0;
+  std::uint32_t data_path_port = 0;
 };
 
 // Keys that encrypt the log. They are kept in the headers of the node's key file.

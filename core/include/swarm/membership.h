@@ -2,6 +2,8 @@
 #pragma once
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "swarm/export.h"
 #include "swarm/function.h"
@@ -32,6 +34,10 @@ class SWARM_EXPORT Membership {
     Standing standing = Standing::kEntering;
     std::string node_id;  // empty while it is none of a cluster
     std::string why;      // what the node said when it began to wait
+    // The IP address at which other nodes reach this one; empty while it is in no cluster.
+    std::string address = {};
+    // The node id and "host:port" of each manager that this node knows. An id may be empty.
+    std::vector<std::pair<std::string, std::string>> managers = {};
   };
 
   virtual ~Membership();

@@ -78,6 +78,10 @@ class SWARM_EXPORT TaskNetworks {
   // Disconnects every task that is not in the list, which is complete for this node. Called once
   // after each start of the agent, for those that ended meanwhile.
   virtual void Retain(std::vector<std::string> task_ids) noexcept = 0;
+
+  // Sets the IP address to which other nodes send the traffic of tasks, if one was named when the
+  // node entered its cluster. Called at most once, before Configure.
+  virtual void SetDataPathAddress(std::string_view /*address*/) noexcept {}
 };
 
 }  // namespace swarm

@@ -1,36 +1,29 @@
 #include "node/addresses.h"
 
-#include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cstdint>
+#include <array>
 #include <memory>
 #include <string_view>
+
+#include "base/fd.h"
+#include "base/ip_address.h"
 
 namespace swarm::node {
 namespace {
 
 bool Global(const OwnAddress& address) {
-  if (address.v6) {
-    in6_addr in{};
-    if (inet_pton(AF_INET6, address.text.c_str(), &in) != 1) return false;
-    return !IN6_IS_ADDR_UNSPECIFIED(&in) && !IN6_IS_ADDR_LOOPBACK(&in) &&
-           !IN6_IS_ADDR_LINKLOCAL(&in) && !IN6_IS_ADDR_MULTICAST(&in);
-  }
-  in_addr in{};
-  if (inet_pton(AF_INET, address.text.c_str(), &in) != 1) return false;
-  const std::uint32_t value = ntohl(in.s_addr);
-  const bool loopback = value >> 24 == 127;
-  const bool link_local = value >> 16 == 0xa9fe;  // 169.254.0.0/16
-  const bool multicast_or_later = value >> 28 >= 0xe;
-  return value != 0 && !loopback && !link_local && !multicast_or_later;
+  const auto ip = base::IpAddress::Parse(address.text);
+  if (!ip || ip->unspecified() || ip->loopback() || ip->multicast()) return false;
+  // The first two are link-local, and the last one is reserved.
+  return std::ranges::none_of(
+      std::array{"169.254.0.0/16", "fe80::/10", "240.0.0.0/4"},
+      [&ip](const char* subnet) { return base::IpPrefix::Parse(subnet)->Contains(*ip); });
 }
 
 const OwnAddress* FirstGlobal(const std::vector<OwnAddress>& own, bool v6) {
@@ -48,44 +41,13 @@ bool IsBridge(std::string_view interface) {
          interface.starts_with("veth");
 }
 
-struct HostPort {
-  std::string host;  // an IPv6 address without its brackets
-  std::string port;  // empty: none
-};
-
-HostPort Split(const std::string& address) {
-  if (address.starts_with('[')) {
-    const auto end = address.find(']');
-    if (end == std::string::npos) return {address, ""};
-    const std::string rest = address.substr(end + 1);
-    return {address.substr(1, end - 1), rest.starts_with(':') ? rest.substr(1) : ""};
+std::string TextOf(const sockaddr* address) {
+  if (address->sa_family == AF_INET) {
+    const auto* v4 = reinterpret_cast<const sockaddr_in*>(address);
+    return base::IpAddress::FromBytes(&v4->sin_addr, false).ToString();
   }
-  const auto colon = address.find(':');
-  // Several colons: an IPv6 address alone.
-  if (colon == std::string::npos || address.rfind(':') != colon) return {address, ""};
-  return {address.substr(0, colon), address.substr(colon + 1)};
-}
-
-std::string Join(const std::string& host, const std::string& port) {
-  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
-}
-
-bool IsWildcard(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
-std::string TextOf(const sockaddr_storage& address) {
-  char host[NI_MAXHOST];
-  const auto* any = reinterpret_cast<const sockaddr*>(&address);
-  const socklen_t size = address.ss_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
-  return getnameinfo(any, size, host, sizeof host, nullptr, 0, NI_NUMERICHOST) == 0 ? host : "";
-}
-
-bool IsUsablePort(const std::string& text) {
-  std::uint16_t port = 0;
-  const char* last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, port);
-  return error == std::errc() && end == last && port != 0;
+  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(address);
+  return base::IpAddress::FromBytes(&v6->sin6_addr, true).ToString();
 }
 
 Result<std::string> AddressOfInterface(const std::string& name,
@@ -116,94 +78,88 @@ std::vector<OwnAddress> OwnAddresses() {
     if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_UP) == 0) continue;
     const bool v6 = entry->ifa_addr->sa_family == AF_INET6;
     if (!v6 && entry->ifa_addr->sa_family != AF_INET) continue;
-    const void* raw = v6 ? static_cast<const void*>(
-                               &reinterpret_cast<const sockaddr_in6*>(entry->ifa_addr)->sin6_addr)
-                         : &reinterpret_cast<const sockaddr_in*>(entry->ifa_addr)->sin_addr;
-    char text[INET6_ADDRSTRLEN];
-    if (inet_ntop(entry->ifa_addr->sa_family, raw, text, sizeof text) == nullptr) continue;
-    out.push_back({text, v6, IsBridge(entry->ifa_name), entry->ifa_name});
+    out.push_back({TextOf(entry->ifa_addr), v6, IsBridge(entry->ifa_name), entry->ifa_name});
   }
   return out;
 }
 
 // Connecting a datagram socket only asks the kernel for the way.
 std::string OwnAddressTowards(const std::string& address) {
-  const HostPort wanted = Split(address);
+  const auto wanted = base::HostPort::Split(address);
   addrinfo how{};
   how.ai_socktype = SOCK_DGRAM;
   addrinfo* first = nullptr;
   if (getaddrinfo(wanted.host.c_str(), wanted.port.c_str(), &how, &first) != 0) return "";
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, freeaddrinfo);
   for (const addrinfo* at = first; at != nullptr; at = at->ai_next) {
-    const int fd = socket(at->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) continue;
-    sockaddr_storage own{};
-    socklen_t size = sizeof own;
-    const bool found = connect(fd, at->ai_addr, at->ai_addrlen) == 0 &&
-                       getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size) == 0;
-    close(fd);
-    if (found) return TextOf(own);
+    const base::Fd fd(socket(at->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    sockaddr_storage storage{};
+    auto* own = reinterpret_cast<sockaddr*>(&storage);
+    socklen_t size = sizeof storage;
+    if (fd && connect(fd.get(), at->ai_addr, at->ai_addrlen) == 0 &&
+        getsockname(fd.get(), own, &size) == 0)
+      return TextOf(own);
   }
   return "";
 }
 
 std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& own) {
-  const auto colon = bound.rfind(':');
-  if (colon == std::string::npos) return bound;
-  const std::string host = bound.substr(0, colon);
-  const std::string port = bound.substr(colon);
-  const bool both = host == "[::]" || host.empty();
-  if (!both && host != "0.0.0.0") return bound;
-  if (const OwnAddress* v4 = FirstGlobal(own, false)) return v4->text + port;
-  if (const OwnAddress* v6 = both ? FirstGlobal(own, true) : nullptr)
-    return "[" + v6->text + "]" + port;
-  return "127.0.0.1" + port;
+  base::HostPort address = base::HostPort::Split(bound);
+  if (address.port.empty() || !address.wildcard()) return bound;
+  const OwnAddress* first = FirstGlobal(own, false);
+  if (first == nullptr && address.host != "0.0.0.0") first = FirstGlobal(own, true);
+  address.host = first != nullptr ? first->text : "127.0.0.1";
+  return address.ToString();
+}
+
+bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip) {
+  return ip.starts_with("127.") || std::ranges::find(own, ip, &OwnAddress::text) != own.end();
+}
+
+Result<base::HostPort> ResolveAddress(const std::string& text, const std::vector<OwnAddress>& own) {
+  base::HostPort address = base::HostPort::Split(text);
+  const bool alone = text == address.host || text == "[" + address.host + "]";
+  if (!alone && address.port_number().value_or(0) == 0)
+    return Status(Code::kInvalidArgument, "the port is no number from 1 to 65535");
+  const auto ip = base::IpAddress::Parse(address.host);
+  if (ip) address.host = ip->ToString();
+  if (ip || (address.host.empty() && !alone)) return address;
+  SWARM_ASSIGN_OR_RETURN(address.host, AddressOfInterface(address.host, own));
+  return address;
 }
 
 Result<std::string> ResolveAdvertised(const std::string& text, const std::vector<OwnAddress>& own) {
-  const auto refuse = [&text](const std::string& why) {
-    return Status(Code::kInvalidArgument, "cannot advertise \"" + text + "\": " + why);
-  };
-  auto [host, port] = Split(text);
-  const bool alone = text == host || text == "[" + host + "]";
-  if (!alone && !IsUsablePort(port)) return refuse("the port is no number from 1 to 65535");
-  in6_addr raw{};
-  const char* name = host.c_str();
-  const bool numeric =
-      host.find('\0') == std::string::npos &&
-      (inet_pton(AF_INET, name, &raw) == 1 || inet_pton(AF_INET6, name, &raw) == 1);
-  if (numeric && IN6_IS_ADDR_UNSPECIFIED(&raw))
-    return refuse("others cannot reach that address; name one of this machine's");
-  if (!numeric) {
-    const auto found = AddressOfInterface(host, own);
-    if (!found.ok()) return refuse(found.status().message());
-    host = *found;
+  const auto address = ResolveAddress(text, own);
+  if (!address.ok() || address->wildcard()) {
+    return Status(Code::kInvalidArgument,
+                  "cannot advertise \"" + text + "\": " +
+                      (address.ok() ? "others cannot reach that address; name one of this machine's"
+                                    : address.status().message()));
   }
-  std::string address = Join(host, port);
-  if (alone) address.pop_back();
-  return address;
+  std::string whole = address->ToString();
+  if (whole.ends_with(':')) whole.pop_back();
+  return whole;
 }
 
 ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,
                             const std::vector<OwnAddress>& own) {
-  const HostPort listening = Split(bound);
-  const HostPort configured = Split(hints.configured);
-  if (!IsWildcard(configured.host)) {
-    return {Join(configured.host, configured.port.empty() ? listening.port : configured.port), {}};
-  }
-  if (bound.empty() || !IsWildcard(listening.host)) return {bound, {}};
+  const auto listening = base::HostPort::Split(bound);
+  base::HostPort configured = base::HostPort::Split(hints.configured);
+  if (configured.port.empty()) configured.port = listening.port;
+  if (!configured.wildcard()) return {configured.ToString(), {}};
+  if (bound.empty() || !listening.wildcard()) return {bound, {}};
   std::vector<std::string> candidates;
   for (const OwnAddress& address : own) {
     const bool heard = !address.v6 || listening.host != "0.0.0.0";
     if (heard && !address.bridge && Global(address)) candidates.push_back(address.text);
   }
   const std::string seen = hints.towards ? hints.towards() : "";
-  for (const std::string& known : {Split(hints.before).host, seen}) {
+  for (const std::string& known : {base::HostOf(hints.before), seen}) {
     const bool ours = std::find(candidates.begin(), candidates.end(), known) != candidates.end();
-    if (ours) return {Join(known, listening.port), {}};
+    if (ours) return {base::HostPort{known, listening.port}.ToString(), {}};
   }
   ChosenAddress chosen{Dialable(bound, own), std::move(candidates)};
-  const std::string host = Split(chosen.address).host;
+  const std::string host = base::HostOf(chosen.address);
   const auto is_v6 = [](const std::string& text) { return text.find(':') != std::string::npos; };
   std::erase_if(chosen.others, [&](const std::string& other) {
     return other == host || is_v6(other) != is_v6(host);
@@ -213,8 +169,8 @@ ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,
 
 bool IsOwn(const std::string& address, const std::string& bound, const std::string& configured,
            const std::vector<OwnAddress>& own) {
-  const HostPort told = Split(ChooseAddress(bound, {configured, address}, own).address);
-  const HostPort asked = Split(address);
+  const auto told = base::HostPort::Split(ChooseAddress(bound, {configured, address}, own).address);
+  const auto asked = base::HostPort::Split(address);
   // Port 0: any that is free, another one at each start.
   return told.host == asked.host && (told.port == asked.port || told.port == "0");
 }

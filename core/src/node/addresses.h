@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/host_port.h"
 #include "swarm/export.h"
 #include "swarm/status.h"
 
@@ -30,9 +31,14 @@ SWARM_EXPORT std::string OwnAddressTowards(const std::string& address);
 // link-local addresses are not global; with no other the answer is loopback.
 SWARM_EXPORT std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& own);
 
-// An IP address or the name of a network interface, with or without a port, as the address to tell
-// others: "192.0.2.7", "192.0.2.7:4242", "[2001:db8::7]". An interface stands for its only IPv4
-// address or, if it has none, for its only IPv6 address. InvalidArgument says what to write.
+// Whether the IP address is one of these, or a loopback address.
+bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip);
+
+// Reads an IP address or the name of a network interface, with or without a port. An interface
+// stands for its only IPv4 address or, if it has none, for its only IPv6 address. InvalidArgument
+// says what to write.
+Result<base::HostPort> ResolveAddress(const std::string& text, const std::vector<OwnAddress>& own);
+// The same for an address to tell others: "192.0.2.7", "192.0.2.7:4242", "[2001:db8::7]".
 SWARM_EXPORT Result<std::string> ResolveAdvertised(const std::string& text,
                                                    const std::vector<OwnAddress>& own);
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "node/node_addresses.h"
+
 namespace swarm::node {
 
 Departure::Departure(FileSystem& files, std::string state_dir)
@@ -25,7 +27,7 @@ Status Departure::Leave(const std::string& join_address) {
   for (const char* part : {"/certificates", "/raft", "/worker", "/engines", "/state.json"}) {
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   }
-  SWARM_RETURN_IF_ERROR(files_.RemoveAll(advertise_path()));
+  for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));
   return files_.SyncDirectory(state_dir_);
 }
 

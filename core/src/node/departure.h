@@ -28,8 +28,6 @@ class SWARM_EXPORT Departure {
   Status Forget();
 
   const std::string& path() const { return path_; }
-  // Holds the address that the node was told to advertise when it entered its cluster.
-  std::string advertise_path() const { return state_dir_ + "/advertise-address"; }
 
  private:
   FileSystem& files_;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/strings.h"
 #include "config/token_file.h"
 #include "node/addresses.h"
 #include "node/life.h"
@@ -10,8 +11,8 @@ namespace swarm::node {
 namespace {
 
 constexpr std::string_view kPeersFile = "/state.json";
-// So many sessions in a row that fail for want of trust are no accident.
-constexpr int kStrangers = 5;
+// So many sessions in a row that fail with an unknown authority are no accident.
+constexpr int kUntrustedSessions = 5;
 
 Result<std::string> ReadJoinToken(FileSystem& files, const std::string& path) {
   SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
@@ -23,11 +24,14 @@ Result<std::string> ReadJoinToken(FileSystem& files, const std::string& path) {
                 path + " holds several join tokens; keep only the one for this node's role");
 }
 
-Result<std::string> JoinToken(Runtime& runtime, const config::NodeConfig::Join& join) {
-  if (!join.token.empty() || join.token_file.empty()) return join.token;
-  auto token = ReadJoinToken(runtime.files(), join.token_file);
-  if (!token.ok()) return token.status().WithContext("join.token_file");
-  return token;
+// Without its certificate a node could only begin a cluster of its own, which nobody wants then.
+Status LostCertificate(const std::string& folder, const std::string& manager) {
+  return {Code::kFailedPrecondition,
+          "this node was a member of the cluster with the manager " + manager +
+              ", and has no certificate any more\nhint: put " + folder +
+              "/certificates back from a backup, or start with a join address and token to join as "
+              "a new node; to begin a new cluster remove " +
+              folder + std::string(kPeersFile)};
 }
 
 }  // namespace
@@ -36,78 +40,113 @@ IdentityRequest Node::Life::Request() const {
   IdentityRequest request;
   request.state_dir = config_.node.state_dir;
   request.join_address = config_.join.address;
-  request.join_token = join_token_;
+  request.join_token = config_.join.token;
   request.unlock_key = config_.node.unlock_key;
   request.force_new_cluster = info_.force_new_cluster;
+  if (!state_.enters_new_cluster()) return request;
+  const swarmd::v1::InitClusterRequest& options = state_.entering->options;
+  pb::NodeSpec::Availability_Parse(base::ToUpper(options.node().availability()),
+                                   &request.availability);
+  request.address_pools.assign(options.address_pools().begin(), options.address_pools().end());
+  request.subnet_size = options.subnet_size();
+  request.data_path_port = options.data_path_port();
   return request;
 }
 
-Status Node::Life::Identify() {
+void Node::Life::Identify(const MembershipRequest* request) {
+  Status status = request != nullptr ? UseRequest(*request) : Status::Ok();
+  if (status.ok()) status = LoadIdentity();
+  if (status.ok()) return;
+  const bool locked = status.code() == Code::kUnauthenticated && config_.node.unlock_key.empty();
+  OnMembership({locked ? MembershipEvent::kLocked : MembershipEvent::kNoCertificate, status});
+}
+
+Status Node::Life::UseRequest(const MembershipRequest& request) {
+  if (request.kind == MembershipRequest::kUnlock) {
+    config_.node.unlock_key = request.secret;
+    return {};
+  }
+  config_.join = {request.manager, request.secret, ""};
+  info_.auto_lock = config_.node.auto_lock || request.options.auto_lock();
+  // The record stays until the node has a certificate. After a crash in the middle of a join, the
+  // next start would otherwise found a cluster.
+  SWARM_RETURN_IF_ERROR(departure_.Leave(configured_address_));
+  addresses_.Load();
+  addresses_.Use(request.options);
+  return addresses_.Save();
+}
+
+Status Node::Life::LoadIdentity() {
   identities_ = host_->node().FindAs<IdentityProvider>(kIdentityRole);
   if (identities_ == nullptr) {
     return {Code::kFailedPrecondition,
             "no plugin provides identity/1; name one under plugins.ca, as `ca: {use: ca}`"};
   }
   // The file may be gone once the node has joined.
-  auto token = JoinToken(runtime_, config_.join);
-  if (token.ok()) join_token_ = *token;
-  SWARM_ASSIGN_OR_RETURN(std::vector<Peer> known, LoadManagers());
+  config::NodeConfig::Join& join = config_.join;
+  Result<std::string> token = join.token;
+  if (join.token.empty() && !join.token_file.empty())
+    token = ReadJoinToken(files_, join.token_file);
+  if (token.ok()) join.token = *token;
+  SWARM_ASSIGN_OR_RETURN(const std::vector<Peer> known, LoadManagers());
   IdentityRequest request = Request();
   const std::string former = FormerManager(known);
   if (request.join_address.empty()) request.join_address = former;
   auto identity = identities_->LoadOrCreate(request);
   if (identity.ok()) {
-    Identified(std::move(*identity), std::move(known));
+    Identified(std::move(*identity), known);
     return {};
   }
   const bool joins = identity.status().code() == Code::kNotFound && !request.join_address.empty();
   if (!joins) return identity.status();
-  SWARM_RETURN_IF_ERROR(token.status());
-  if (config_.join.address.empty() && join_token_.empty()) return WasMember(former);
+  SWARM_RETURN_IF_ERROR(token.status().WithContext("join.token_file"));
+  if (join.address.empty() && join.token.empty()) return LostCertificate(request.state_dir, former);
   logger_.Info("joining a cluster", {{"manager", request.join_address}});
-  identities_->Join(request, Then<Result<NodeIdentity>>([address = request.join_address](
-                                                            Life& life, Result<NodeIdentity> got) {
-                      if (!got.ok()) return life.Refuse(got.status());
-                      const std::vector<Peer> managers = {{"", address}};
-                      // A crash may come before any manager tells of the others.
-                      life.SaveManagers(managers);
-                      life.Identified(std::move(*got), managers);
-                    }));
+  const auto joined = [this, address = request.join_address](Result<NodeIdentity> got) {
+    if (!got.ok()) return OnMembership({MembershipEvent::kNoCertificate, got.status()});
+    const std::vector<Peer> managers = {{"", address}};
+    // A crash may come before any manager tells of the others.
+    SaveManagers(managers);
+    Identified(std::move(*got), managers);
+  };
+  identities_->Join(request, Then(joined));
   return {};
 }
 
-void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
-  if (entering_) {
-    if (const Status entered = departure_->Forget(); !entered.ok()) return Refuse(entered);
-  }
+void Node::Life::Identified(NodeIdentity identity, const std::vector<Peer>& known) {
+  const Status entered = state_.enters_new_cluster() ? departure_.Forget() : Status::Ok();
+  if (!entered.ok()) return OnMembership({MembershipEvent::kNoCertificate, entered});
   UseIdentity(std::move(identity));
-  waiting_.reset();
   info_.node_id = identity_.node_id;
   info_.cluster_id = identity_.cluster_id;
   info_.root_key_pem = identity_.root_key_pem;
   logger_ = logger_.With("node.id", identity_.node_id);
   role_.desired = identity_.role;
-  log_marker_.emplace(runtime_.files(), config_.node.state_dir, identity_.node_id);
+  log_marker_.emplace(files_, config_.node.state_dir, identity_.node_id);
   if (identity_.role == pb::MANAGER) {
-    if (Status found = log_marker_->CheckLog(); !found.ok()) return End(found, StopMode::kDetach);
+    if (Status found = log_marker_->CheckLog(); !found.ok()) return Fail(found);
   }
   if (config_.node.safe_mode && (identity_.role != pb::MANAGER || !info_.root_key_pem.empty())) {
     config_.node.safe_mode = false;
     logger_.Warn("--safe-mode is ignored, because this node is a worker or founds a cluster");
   }
   managers_ = std::make_shared<KnownManagers>(
-      network_, runtime_.NewRandom(), identity_.node_id,
-      Each<std::vector<Peer>>(
-          [](Life& life, const std::vector<Peer>& peers) { life.SaveManagers(peers); }));
+      *setup_.network, runtime_.NewRandom(), identity_.node_id,
+      Then([this](const std::vector<Peer>& peers) { SaveManagers(peers); }));
   managers_->Begin(known);
   UseJoinAddress(known);
-  KeepIdentityValid();
+  const auto changed = [this](NodeIdentity renewed) {
+    UseIdentity(std::move(renewed));
+    listeners_->SetCredentials(identity_.credentials);
+    if (agent_ != nullptr) agent_->SetTlsInfo(identity_.tls_info);
+    OnRole({RoleEvent::kCertificate, identity_.role});
+  };
+  renewal_ = identities_->KeepValid({config_.node.state_dir, identity_, managers_, Then(changed)});
   if (identity_.role == pb::MANAGER) return OnRole({RoleEvent::kCertificate, pb::MANAGER});
   if (managers_->Empty()) {
-    return End({Code::kFailedPrecondition,
-                "this node is a worker of cluster " + identity_.cluster_id +
-                    " and knows no manager of it; name one with --join-addr or join.address"},
-               StopMode::kDetach);
+    return Fail({Code::kFailedPrecondition,
+                 "this node is a worker of cluster " + identity_.cluster_id +
+                     " and knows no manager of it; name one with --join-addr or join.address"});
   }
   if (log_marker_->HasTraces()) {
     // The process ended while its manager stopped.
@@ -119,8 +158,8 @@ void Node::Life::Identified(NodeIdentity identity, std::vector<Peer> known) {
   StartExecutors(0);
 }
 
-// It was for the first start. A member knows its managers, who may be others by now, and has to
-// come back although that one is gone.
+// The join address was meant for the first start. A member knows its managers, who may be others by
+// now, and has to come back although that one is gone.
 void Node::Life::UseJoinAddress(const std::vector<Peer>& known) {
   const std::string& address = config_.join.address;
   const auto is_it = [&](const Peer& peer) { return peer.address == address; };
@@ -128,8 +167,8 @@ void Node::Life::UseJoinAddress(const std::vector<Peer>& known) {
   const bool manages = identity_.role == pb::MANAGER;
   if (known.empty() || !manages) managers_->AddLastResort({"", address});
   only_join_address_ = known.empty();
-  // A guest names none that is meant.
-  if (only_worker_) return;
+  // The join address of a guest is only a placeholder.
+  if (setup_.only_worker) return;
   logger_.Write(
       manages ? LogLevel::kWarn : LogLevel::kInfo,
       "this node is a member of a cluster already, which it goes on with: the join address "
@@ -144,7 +183,7 @@ Result<std::vector<Peer>> Node::Life::LoadManagers() {
   // A new cluster has no other managers, whatever the file says.
   if (info_.force_new_cluster) return std::vector<Peer>();
   const std::string path = config_.node.state_dir + std::string(kPeersFile);
-  const auto text = ReadFile(runtime_.files(), path);
+  const auto text = ReadFile(files_, path);
   if (text.status().code() == Code::kNotFound) return std::vector<Peer>();
   if (!text.ok()) return text.status();
   auto peers = ParsePeers(*text);
@@ -155,41 +194,22 @@ Result<std::vector<Peer>> Node::Life::LoadManagers() {
                     "log. A worker then needs --join-addr with a manager's address for one start");
 }
 
-// One that is not this node itself, as which an earlier life of it may be listed.
+// Returns the address of a known manager other than this node, which may be listed from before.
 std::string Node::Life::FormerManager(const std::vector<Peer>& known) const {
   const std::vector<OwnAddress> own = OwnAddresses();
-  const std::string advertised = AdvertisedAddress();
+  const std::string advertised = addresses_.advertise();
+  const std::string bound = addresses_.listen();
   const auto other = std::find_if(known.begin(), known.end(), [&](const Peer& peer) {
-    return !IsOwn(peer.address, config_.listen.remote, advertised, own);
+    return !IsOwn(peer.address, bound, advertised, own);
   });
   return other == known.end() ? "" : other->address;
 }
 
-// Without its certificate a node could only begin a cluster of its own, which nobody wants then.
-Status Node::Life::WasMember(const std::string& manager) const {
-  const std::string& folder = config_.node.state_dir;
-  return {Code::kFailedPrecondition,
-          "this node was a member of the cluster with the manager " + manager +
-              ", and has no certificate any more\nhint: put " + folder +
-              "/certificates back from a backup, or start with a join address and token to join as "
-              "a new node; to begin a new cluster remove " +
-              folder + std::string(kPeersFile)};
-}
-
 void Node::Life::SaveManagers(const std::vector<Peer>& peers) {
-  const Status saved = WriteFileAtomically(
-      runtime_.files(), config_.node.state_dir + std::string(kPeersFile), FormatPeers(peers), 0600);
+  const Status saved = WriteFileAtomically(files_, config_.node.state_dir + std::string(kPeersFile),
+                                           FormatPeers(peers), 0600);
   if (!saved.ok()) logger_.Warn("the list of managers was not saved", {{"error", saved.message()}});
-}
-
-void Node::Life::KeepIdentityValid() {
-  RenewalParts parts;
-  parts.state_dir = config_.node.state_dir;
-  parts.identity = identity_;
-  parts.managers = managers_;
-  parts.changed = Each<NodeIdentity>(
-      [](Life& life, NodeIdentity identity) { life.OnIdentityChanged(std::move(identity)); });
-  renewal_ = identities_->KeepValid(std::move(parts));
+  PublishMembership();
 }
 
 void Node::Life::Renew(std::optional<pb::NodeRole> role) {
@@ -202,66 +222,65 @@ void Node::Life::UseIdentity(NodeIdentity identity) {
   const bool manages = identity_.role == pb::MANAGER;
   router_.SetSelf(
       {identity_.node_id, identity_.cluster_id, {manages ? "swarm-manager" : "swarm-worker"}});
-  membership_.Set(manages ? Standing::kManager : Standing::kWorker, identity_.node_id);
-  numbers_.SetIdentity(identity_.cluster_id, identity_.node_id);
-  if (on_credentials_) on_credentials_(identity_.credentials);
-}
-
-void Node::Life::OnIdentityChanged(NodeIdentity identity) {
-  UseIdentity(std::move(identity));
-  listeners_->SetCredentials(identity_.credentials);
-  if (agent_ != nullptr) agent_->SetTlsInfo(identity_.tls_info);
-  OnRole({RoleEvent::kCertificate, identity_.role});
+  metrics_.SetIdentity(identity_.cluster_id, identity_.node_id);
+  if (setup_.on_credentials) setup_.on_credentials(identity_.credentials);
+  OnMembership(
+      {manages ? MembershipEvent::kManagerCertificate : MembershipEvent::kWorkerCertificate});
 }
 
 void Node::Life::OnNode(const pb::Node& node) noexcept {
-  Post([node](Life& life) {
-    if (!life.ending_) life.FollowNode(node);
-  });
+  Then([this](const pb::Node& now) {
+    node_ = now;
+    if (IsRecorded(now)) OnMembership({MembershipEvent::kRecorded});
+    if (on_duty_) {
+      for (WorkerDuty* duty : Duties()) duty->OnNode(now);
+    }
+    const pb::NodeRole desired = setup_.only_worker ? pb::WORKER : now.spec().desired_role();
+    OnRole({RoleEvent::kNode, desired, now.role()});
+    if (now.certificate().status().state() == pb::IssuanceStatus::ROTATE) Renew(std::nullopt);
+  })(node);
 }
 
-void Node::Life::FollowNode(const pb::Node& node) {
-  node_ = node;
-  SettleDecision();
-  if (on_duty_) {
-    for (WorkerDuty* duty : Duties()) duty->OnNode(node);
-  }
-  const pb::NodeRole desired = only_worker_ ? pb::WORKER : node.spec().desired_role();
-  OnRole({RoleEvent::kNode, desired, node.role()});
-  if (node.certificate().status().state() == pb::IssuanceStatus::ROTATE) Renew(std::nullopt);
+// The dispatcher writes a new node's description. The allocator then gives it an address on the
+// ingress network, and the founder of a locked cluster replaces the key that it had in the clear.
+bool Node::Life::IsRecorded(const pb::Node& node) const {
+  const auto is_overlay = [](const pb::PluginDescription& plugin) {
+    return plugin.type() == "Network" && plugin.name() == "overlay";
+  };
+  if (std::ranges::any_of(node.description().engine().plugins(), is_overlay) &&
+      node.attachments().empty())
+    return false;
+  const bool founds_locked = info_.auto_lock && !info_.root_key_pem.empty();
+  return node.has_description() && (!founds_locked || !node.certificate().certificate().empty());
 }
 
 void Node::Life::OnRootCa(const std::string& roots_pem) noexcept {
-  Post([roots_pem](Life& life) {
-    if (!life.ending_ && life.renewal_) life.renewal_->SetRoots(roots_pem);
-  });
+  Then([this, roots_pem] {
+    if (renewal_) renewal_->SetRoots(roots_pem);
+  })();
 }
 
 void Node::Life::OnSessionEnd(const Status& why) noexcept {
-  numbers_.session->Set(0);
-  // SwarmKit's text, which managers send.
-  if (why.message().find("was removed from swarm") != std::string::npos) {
-    return Post([](Life& life) { life.OnExpelled(); });
-  }
-  if (why.cause() == Cause::kUnknownAuthority) {
-    Post([why](Life& life) { life.OnStrangers(why); });
-  }
+  metrics_.session->Set(0);
+  Then([this, why] {
+    // Managers send this text of SwarmKit's.
+    if (why.message().find("was removed from swarm") != std::string::npos) return OnExpelled();
+    if (why.cause() == Cause::kUnknownAuthority) OnUnknownAuthority(why);
+  })();
 }
 
 // A manager that was known before may be mistaken for a moment; a whole cluster is not.
-void Node::Life::OnStrangers(const Status& why) {
-  if (ending_) return;
+void Node::Life::OnUnknownAuthority(const Status& why) {
   const std::string& folder = config_.node.state_dir;
-  if (!had_session_ && only_join_address_) {
-    return End(Status(why.code(),
-                      why.message() + "\nhint: this node's certificate and the manager at " +
-                          config_.join.address +
-                          " are of different clusters; to join that one, remove certificates and "
-                          "raft from the state directory " +
-                          folder),
-               StopMode::kDetach);
+  if (!state_.has_session && only_join_address_) {
+    return Fail(Status(why.code(),
+                       why.message() + "\nhint: this node's certificate and the manager at " +
+                           config_.join.address +
+                           " are of different clusters; to join that one, remove certificates and "
+                           "raft from the state directory " +
+                           folder));
   }
-  if (++strangers_ != kStrangers) return;
+  if (++untrusted_sessions_ != kUntrustedSessions) return;
   logger_.Error(
       "the managers show certificates of another root than this node's: the cluster may have been "
       "restored from before its root was rotated. To join it anew stop this node, remove "
@@ -270,10 +289,10 @@ void Node::Life::OnStrangers(const Status& why) {
       {{"state_dir", folder}});
 }
 
-// Said once: the agent goes on asking, since whoever removed it may restore a backup.
+// This is logged once. The agent goes on asking, because whoever removed it may restore a backup.
 void Node::Life::OnExpelled() {
   // A manager whose group works hears of its removal from that.
-  if (ending_ || HasLeader() || role_.expelled) return;
+  if (HasLeader() || role_.expelled) return;
   const Status why(
       Code::kFailedPrecondition,
       "this node was removed from its cluster, which gives it no more tasks\nhint: to let it join "
@@ -281,16 +300,9 @@ void Node::Life::OnExpelled() {
           config_.node.state_dir + ", and start it with a join address and token");
   logger_.Error("this node was removed from its cluster", {{"error", why.message()}});
   // Whoever runs a guest decides what follows.
-  if (only_worker_) return End({Code::kNotFound, why.message()}, StopMode::kDetach);
-  bystander_.SetReason(why);
+  if (setup_.only_worker) return Fail({Code::kNotFound, why.message()});
+  not_manager_.SetReason(why);
   OnRole({RoleEvent::kExpelled});
-}
-
-void Node::Life::OnReadmitted() {
-  if (ending_) return;
-  logger_.Info("the cluster has taken this node back");
-  bystander_.SetReason(Bystander::NotManager());
-  OnRole({RoleEvent::kReadmitted});
 }
 
 }  // namespace swarm::node

@@ -14,7 +14,7 @@ Result<int> KeptSockets::Listen(const tls::UnixSocketOptions& options) {
   const std::lock_guard lock(mutex_);
   auto kept = sockets_.find(options.path);
   if (kept == sockets_.end()) {
-    SWARM_ASSIGN_OR_RETURN(tls::Fd socket, tls::ListenUnix(options));
+    SWARM_ASSIGN_OR_RETURN(base::Fd socket, tls::ListenUnix(options));
     kept = sockets_.emplace(options.path, std::move(socket)).first;
   }
   const int own = fcntl(kept->second.get(), F_DUPFD_CLOEXEC, 0);

@@ -23,7 +23,7 @@ class SWARM_EXPORT KeptSockets {
 
  private:
   std::mutex mutex_;
-  std::map<std::string, tls::Fd> sockets_;  // by path. Guarded by mutex_
+  std::map<std::string, base::Fd> sockets_;  // by path. Guarded by mutex_
 };
 
 }  // namespace swarm::node

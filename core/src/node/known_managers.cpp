@@ -51,6 +51,18 @@ bool KnownManagers::Empty() const {
   return !local_ && remotes_.All().empty();
 }
 
+std::vector<Peer> KnownManagers::All() const {
+  const std::lock_guard lock(mutex_);
+  return remotes_.All();
+}
+
+void KnownManagers::Clear() {
+  const std::lock_guard lock(mutex_);
+  for (const Peer& peer : remotes_.All()) {
+    if (peer.node_id != own_id_) remotes_.Remove(peer);
+  }
+}
+
 std::shared_ptr<Channel> KnownManagers::Select() noexcept {
   std::optional<Peer> peer;
   {

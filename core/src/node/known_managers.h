@@ -36,6 +36,9 @@ class SWARM_EXPORT KnownManagers final : public ManagerSource {
   // Where the others reach this node, as they have said; empty: they have not.
   std::string OwnAddress() const;
   bool Empty() const;
+  std::vector<Peer> All() const;
+  // Forgets all managers but this node itself.
+  void Clear();
 
   std::shared_ptr<Channel> Select() noexcept override;
   void Report(const std::shared_ptr<Channel>& channel, bool good) noexcept override;

@@ -27,62 +27,37 @@ Status MakeStateFolder(FileSystem& files, const std::string& path) {
 }  // namespace
 
 Node::Life::Life(NodeSetup setup)
-    : config_(std::move(setup.config)),
-      configured_address_(config_.join.address),
-      starts_outside_(config_.version >= 2 && configured_address_.empty() &&
-                      config_.join.token.empty() && config_.join.token_file.empty()),
-      runtime_(*setup.runtime),
-      network_(*setup.network),
-      logger_(setup.logger.ForModule("node")),
-      root_logger_(std::move(setup.logger)),
-      on_ready_(std::move(setup.on_ready)),
-      on_fatal_(std::move(setup.on_fatal)),
-      on_closed_(std::move(setup.on_closed)),
-      on_credentials_(std::move(setup.on_credentials)),
-      on_left_(std::move(setup.on_left)),
-      on_waiting_(std::move(setup.on_waiting)),
-      generic_resources_(std::move(setup.generic_resources)),
-      only_worker_(setup.only_worker),
-      metrics_(*setup.metrics),
-      numbers_(metrics_),
-      leader_calls_(router_, runtime_, network_),
-      listeners_(std::move(setup.listeners)),
-      loop_(runtime_.NewLoop("node", LoopKind::kBlocking)),
-      membership_([this](Decision decision, Function<void(Status)> done) {
-        Post([decision = std::move(decision), done = std::move(done)](Life& life) mutable {
-          life.Decide(std::move(decision), std::move(done));
-        });
+    : setup_(std::move(setup)),
+      membership_([this](RequestPtr request) {
+        Post([this, request = std::move(request)] { Submit(request); });
       }),
-      service_(membership_, router_),
-      loopback_(std::make_unique<rpc::Loopback>(runtime_, service_)),
-      guests_(setup.guest_plugins
+      guests_(setup_.guest_plugins
                   ? std::make_unique<GuestHouse>(
-                        setup.guest_runtime != nullptr ? *setup.guest_runtime : runtime_,
-                        root_logger_, std::move(setup.guest_plugins), network_, *loopback_, info_)
+                        setup_.guest_runtime != nullptr ? *setup_.guest_runtime : runtime_,
+                        setup_.logger, setup_.guest_plugins, *setup_.network, *loopback_, info_)
                   : nullptr),
-      gateway_(*loopback_, config_.listen.control, membership_, std::move(setup.kept_sockets),
-               guests_.get()) {
-  // From the first call on: that it is not implemented is what other makes answer.
+      gateway_(*loopback_, config_.listen.control, membership_, setup_.kept_sockets, guests_.get()),
+      state_{.founds_by_default = config_.version < 2} {
+  // Declared at once, because callers take "not implemented" for a Docker Engine.
   router_.Declare("swarmd.v1.Managers");
-  router_.Measure(metrics_, runtime_.clock());
+  router_.Measure(*setup_.metrics, runtime_.clock());
   router_.OnRefusal(
-      [log = std::make_shared<RefusalLog>(runtime_.clock(), root_logger_.ForModule("rpc"))](
+      [log = std::make_shared<RefusalLog>(runtime_.clock(), setup_.logger.ForModule("rpc"))](
           const CallContext& context, const Status& why) { log->Note(context, why); });
 }
 
 Node::Life::~Life() { loop_->Stop(); }
 
 Status Node::Life::Prepare() {
-  host::Environment environment{root_logger_, &runtime_, &network_, &router_};
+  host::Environment environment{setup_.logger, &runtime_, setup_.network, &router_};
   environment.proxy_network = &leader_calls_.guarded_network();
   environment.gateway = &gateway_;
-  environment.metrics = &metrics_;
+  environment.metrics = setup_.metrics;
   environment.config_version = config_.version;
-  environment.fatal = [self = weak_from_this()](Status why) {
-    auto life = self.lock();
-    if (!life) return;
-    life->Post([why = std::move(why)](Life& l) { l.OnFatal(why); });
-  };
+  environment.fatal = Then([this](Status why) {
+    if (setup_.on_fatal) setup_.on_fatal();
+    Fail(std::move(why));
+  });
   auto host = host::MakePluginHost(std::move(environment), config_.plugins, *loop_);
   if (!host.ok()) return host.status();
   host_ = std::move(*host);
@@ -91,31 +66,31 @@ Status Node::Life::Prepare() {
 
 Status Node::Life::Start() {
   if (started_.exchange(true)) return {Code::kFailedPrecondition, "node: already started"};
-  Post([](Life& life) { life.Begin(); });
+  Post([this] { Begin(); });
   return Status::Ok();
 }
 
 Status Node::Life::Stop(StopMode mode) {
   if (!started_) return {Code::kFailedPrecondition, "node: not started"};
-  Post([mode](Life& life) { life.End(Status::Ok(), mode); });
+  Then([this, mode] {
+    removes_tasks_ =
+        mode == StopMode::kLeave || (mode == StopMode::kAsConfigured && config_.node.leave_on_stop);
+    OnMembership({MembershipEvent::kStop});
+  })();
   return Status::Ok();
 }
 
 void Node::Life::OnSession() noexcept {
-  numbers_.session->Set(1);
-  Post([](Life& life) {
-    life.had_session_ = true;
-    life.strangers_ = 0;
-    life.Ready();
-    life.SettleDecision();
-    if (life.role_.expelled) life.OnReadmitted();
-  });
-}
-
-void Node::Life::Post(Function<void(Life&)> fn) {
-  loop_->Post([self = weak_from_this(), fn = std::move(fn)]() mutable {
-    if (auto life = self.lock()) fn(*life);
-  });
+  metrics_.session->Set(1);
+  Then([this] {
+    untrusted_sessions_ = 0;
+    Ready();
+    OnMembership({MembershipEvent::kSession});
+    if (!role_.expelled) return;
+    logger_.Info("the cluster has taken this node back");
+    not_manager_.SetReason({});
+    OnRole({RoleEvent::kReadmitted});
+  })();
 }
 
 void Node::Life::Begin() {
@@ -123,28 +98,24 @@ void Node::Life::Begin() {
   info_.hostname = config_.node.hostname.empty() ? MachineName() : config_.node.hostname;
   info_.auto_lock = config_.node.auto_lock;
   info_.external_cas = config_.node.external_cas;
-  if (Status made = MakeStateFolder(runtime_.files(), info_.state_dir); !made.ok()) {
-    return End(made.WithContext("node.state_dir"), StopMode::kDetach);
+  if (Status made = MakeStateFolder(files_, info_.state_dir); !made.ok()) {
+    return Fail(made.WithContext("node.state_dir"));
   }
-  forced_.emplace(runtime_.files(), info_.state_dir, config_.node.force_new_cluster, logger_);
+  forced_.emplace(files_, info_.state_dir, config_.node.force_new_cluster, logger_);
   info_.force_new_cluster = forced_->wanted();
-  departure_.emplace(runtime_.files(), info_.state_dir);
-  if (config_.node.safe_mode && !departure_->HasCluster()) {
-    return End({Code::kFailedPrecondition,
-                "--safe-mode is for a manager of a cluster, and " + info_.state_dir +
-                    " holds no cluster\nhint: name the manager's state folder with --state-dir or "
-                    "--config, or start without --safe-mode"},
-               StopMode::kDetach);
+  if (config_.node.safe_mode && !departure_.HasCluster()) {
+    return Fail({Code::kFailedPrecondition,
+                 "--safe-mode is for a manager of a cluster, and " + info_.state_dir +
+                     " holds no cluster\nhint: name the manager's state folder with --state-dir or "
+                     "--config, or start without --safe-mode"});
   }
-  if (Status found = FindStanding(); !found.ok()) return End(found, StopMode::kDetach);
-  host_->node().Start(info_, Then<Status>([](Life& life, const Status& status) {
-                        if (status.ok()) {
-                          life.Enter();
-                        } else {
-                          life.End(status, StopMode::kDetach);
-                        }
-                        life.TakeEarlyDecisions();
-                      }));
+  if (Status read = ReadStanding(); !read.ok()) return Fail(read);
+  addresses_.Load();
+  host_->node().Start(
+      info_, Then([this](const Status& status) {
+        OnMembership(
+            {status.ok() ? MembershipEvent::kPluginsStarted : MembershipEvent::kStop, status});
+      }));
 }
 
 void Node::Life::StartExecutors(std::size_t next) {
@@ -155,9 +126,9 @@ void Node::Life::StartExecutors(std::size_t next) {
   parameters->state_dir = config_.node.state_dir + "/executor-" + name;
   parameters->hostname = info_.hostname;
   parameters->networks = host_->node().FindAs<TaskNetworks>(TaskNetworks::kRole);
-  StartInstance(name, std::move(parameters), [next, name](Life& life, Instance& instance) {
-    life.executors_.emplace_back(name, static_cast<Executor*>(instance.role()));
-    life.StartExecutors(next + 1);
+  StartInstance(name, std::move(parameters), [this, next, name](Instance& instance) {
+    executors_.emplace_back(name, static_cast<Executor*>(instance.role()));
+    StartExecutors(next + 1);
   });
 }
 
@@ -170,104 +141,134 @@ void Node::Life::StartAgent() {
   parameters->events = std::shared_ptr<AgentEvents>(shared_from_this());
   parameters->tls_info = identity_.tls_info;
   parameters->executors = executors_;
-  parameters->generic_resources = generic_resources_;
+  parameters->generic_resources = setup_.generic_resources;
   parameters->networks = host_->node().FindAs<TaskNetworks>(TaskNetworks::kRole);
-  StartInstance("agent", std::move(parameters), [](Life& life, Instance& instance) {
-    life.agent_ = static_cast<Agent*>(instance.role());
+  if (const std::string address = addresses_.data_path(); parameters->networks && !address.empty())
+    parameters->networks->SetDataPathAddress(address);
+  StartInstance("agent", std::move(parameters), [this](Instance& instance) {
+    agent_ = static_cast<Agent*>(instance.role());
     // It may have changed while the agent was made.
-    life.agent_->SetTlsInfo(life.identity_.tls_info);
+    agent_->SetTlsInfo(identity_.tls_info);
   });
 }
 
 void Node::Life::StartInstance(const std::string& name,
                                std::unique_ptr<InstanceParameters> parameters,
-                               Function<void(Life&, Instance&)> started) {
+                               Function<void(Instance&)> started) {
   auto made = host_->MakeInstance(name, std::move(parameters));
-  if (!made.ok()) return End(made.status(), StopMode::kDetach);
+  if (!made.ok()) return Fail(made.status());
   Instance& instance = **made;
-  instances_.push_back({name, std::move(*made)});
-  instance.Start(Then<Status>(
-      [name, &instance, started = std::move(started)](Life& life, const Status& status) mutable {
-        if (!status.ok()) return life.End(status.WithContext(name), StopMode::kDetach);
-        started(life, instance);
+  instances_.push_back(std::move(*made));
+  instance.Start(
+      Then([this, name, &instance, started = std::move(started)](const Status& status) mutable {
+        if (!status.ok()) return Fail(status.WithContext(name));
+        started(instance);
       }));
 }
 
+Status Node::Life::Listen(std::string remote, std::shared_ptr<const Credentials> credentials) {
+  config::NodeConfig::Listen listen = config_.listen;
+  listen.remote = std::move(remote);
+  return listeners_->Start(listen, std::move(credentials), service_);
+}
+
+// The caller of a request waits on the control socket for its answer.
+void Node::Life::StopListeners() {
+  const bool awaited = state_.entering || state_.stepping_down || state_.departs;
+  awaited ? listeners_->StopRemote() : listeners_->Stop();
+}
+
 void Node::Life::Ready() {
-  if (ready_ || ending_) return;
-  ready_ = true;
+  if (service_.ready()) return;
   service_.SetReady();
   logger_.Info("node is ready");
-  if (on_ready_) on_ready_();
-  if (config_.node.safe_mode && on_waiting_) on_waiting_("in safe mode: it acts on no service");
+  if (setup_.on_ready) setup_.on_ready();
+  if (config_.node.safe_mode && setup_.on_waiting)
+    setup_.on_waiting("in safe mode: it acts on no service");
 }
 
-void Node::Life::OnFatal(const Status& why) {
-  if (ending_) return;
-  if (on_fatal_) on_fatal_();
-  End(why, StopMode::kDetach);
+void Node::Life::CheckReady(Function<void(Status)> done) {
+  Post([this, done = std::move(done)]() mutable { done(Readiness()); });
 }
 
-void Node::Life::End(Status why, StopMode mode) {
-  if (ending_) return;
-  ending_ = true;
-  why_ = std::move(why);
-  service_.SetStopping();
-  TakeEarlyDecisions();
-  EndStepDown(Status::Ok());
-  settle_timeout_.reset();
-  leader_timeout_.reset();
-  if (deciding_) {
-    std::exchange(deciding_,
-                  nullptr)(why_.ok() ? Status(Code::kUnavailable, "this node is stopping") : why_);
+Status Node::Life::Readiness() const {
+  const auto no = [](const std::string& why) { return Status(Code::kUnavailable, why); };
+  if (stopping()) return NodeStopping();
+  if (state_.standing == Standing::kOutside || state_.standing == Standing::kLocked)
+    return no(state_.why.empty() ? "this node waits for a decision" : state_.why);
+  if (role_.phase == RolePhase::kManaging) {
+    if (config_.node.safe_mode) return no("this manager is in safe mode");
+    if (!HasLeader()) return no("the managers have no leader");
+    return service_.ready() ? Status::Ok() : no("this manager is starting");
   }
-  const bool leave =
-      mode == StopMode::kLeave || (mode == StopMode::kAsConfigured && config_.node.leave_on_stop);
+  if (metrics_.session->value() == 0) return no("this node has no session with a manager");
+  return Status::Ok();
+}
+
+// Stops the parts in the reverse order of their start.
+void Node::Life::ShutDown(const Status& why) {
+  const auto add = [this](Step step) { steps_.push_back(std::move(step)); };
+  const bool leave = removes_tasks_ || state_.leaving;
   if (leave && agent_ == nullptr && config_.node.safe_mode) {
     logger_.Warn("this node's tasks are not removed, because it is in safe mode");
   }
   if (leave && agent_ != nullptr) {
     logger_.Info("leaving: removing this node's tasks");
-    Add([this](Function<void()> next) {
+    add([this](Function<void()> next) {
       agent_->Leave([next = std::move(next)](const Status&) mutable { next(); });
     });
   }
   renewal_.reset();
   role_timer_.reset();
   safe_mode_timer_.reset();
-  for (auto owned = instances_.rbegin(); owned != instances_.rend(); ++owned) {
-    Add([&instance = *owned->instance](Function<void()> next) { instance.Stop(std::move(next)); });
+  for (auto at = instances_.rbegin(); at != instances_.rend(); ++at) {
+    add([&instance = **at](Function<void()> next) { instance.Stop(std::move(next)); });
   }
-  Add([this](Function<void()> next) {
+  add([this](Function<void()> next) {
     agent_ = nullptr;
     while (!instances_.empty()) instances_.pop_back();
     next();
   });
-  AddManagerSteps();
-  Add([this](Function<void()> next) {
-    // Whoever made the node leave waits on the control socket for the answer.
-    leaving_ ? listeners_->StopRemote() : listeners_->Stop();
+  for (WorkerDuty* duty : Duties()) {
+    add([duty](Function<void()> next) { duty->EndDuty(std::move(next)); });
+  }
+  add([this](Function<void()> next) {
+    leadership_.reset();
+    removed_.reset();
+    leader_ ? leader_->Stop(std::move(next)) : next();
+  });
+  add([this](Function<void()> next) {
+    leader_calls_.End();
+    host_->manager().Stop(std::move(next));
+  });
+  add([this](Function<void()> next) {
+    StopListeners();
     if (managers_) managers_->SetLocal(nullptr);
     loopback_.reset();
-    Depart();
+    if (state_.departs) {
+      // The record stays for the next start: a join or a renewal may still write a certificate.
+      const Status left = departure_.Leave(configured_address_);
+      if (setup_.on_left) setup_.on_left();
+      OnMembership({MembershipEvent::kDeparted, left});
+    }
     listeners_->Stop();
     host_->node().Stop(std::move(next));
+  });
+  add([this, why](const Function<void()>&) {
+    logger_.Info("node is closed");
+    if (setup_.on_closed) setup_.on_closed(why);
   });
   NextStep();
 }
 
 void Node::Life::NextStep() {
-  if (steps_done_ == steps_.size()) return Close();
+  Step step = std::move(steps_.front());
+  steps_.pop_front();
   // Whoever calls back may be on another loop, and must not find its own end in the call.
-  steps_[steps_done_++]([self = shared_from_this()]() mutable {
-    auto* life = self.get();
-    life->loop_->Post([self = std::move(self)] { self->NextStep(); });
+  step([self = shared_from_this()]() mutable {
+    Loop& loop = *self->loop_;
+    loop.Post([self = std::move(self)] { self->NextStep(); });
   });
-}
-
-void Node::Life::Close() {
-  logger_.Info("node is closed");
-  if (on_closed_) on_closed_(why_);
 }
 
 }  // namespace swarm::node

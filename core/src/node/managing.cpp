@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/strings.h"
 #include "node/addresses.h"
 #include "node/life.h"
 #include "swarm/consensus.h"
@@ -12,13 +13,12 @@ void Node::Life::OnRole(const RoleEvent& event) {
   const RolePhase before = role_.phase;
   const RoleStep step = NextRole(role_, event);
   role_ = step.state;
-  numbers_.manager->Set(role_.phase == RolePhase::kManaging ? 1 : 0);
+  metrics_.manager->Set(role_.phase == RolePhase::kManaging ? 1 : 0);
   if (role_.phase != before) {
     const Duration limit = PhaseLimit(role_);
-    role_timer_ =
-        limit == Duration::zero()
-            ? nullptr
-            : loop_->After(limit, Then<>([](Life& life) { life.OnRole({RoleEvent::kTimeout}); }));
+    role_timer_ = limit == Duration::zero()
+                      ? nullptr
+                      : loop_->After(limit, Then([this] { OnRole({RoleEvent::kTimeout}); }));
   }
   for (const RoleAction action : step.actions) Act(action);
 }
@@ -50,46 +50,36 @@ std::vector<WorkerDuty*> Node::Life::Duties() {
   return out;
 }
 
-void Node::Life::BeginDuties() {
-  if (std::exchange(on_duty_, true)) return;
-  if (guests_) guests_->UseManagers(managers_);
-  for (WorkerDuty* duty : Duties()) {
-    duty->BeginDuty(info_, managers_);
-    if (node_) duty->OnNode(*node_);
-  }
-}
-
 void Node::Life::EndDuties(std::vector<WorkerDuty*> duties) {
   if (duties.empty()) return StartManager();
   WorkerDuty* last = duties.back();
   duties.pop_back();
-  last->EndDuty(Then<>([duties = std::move(duties)](Life& life) { life.EndDuties(duties); }));
+  last->EndDuty(Then([this, duties = std::move(duties)] { EndDuties(duties); }));
 }
 
 void Node::Life::StartManager() {
   if (guests_) guests_->UseManagers(nullptr);
-  if (!instances_.empty()) logger_.Info("this node becomes a manager");
+  if (!instances_.empty() && !state_.restarting) logger_.Info("this node becomes a manager");
   StopListeners();
   leader_calls_.End();
-  auto started =
-      Then<Status>([](Life& life, const Status& status) { life.OnManagerStarted(status); });
+  auto started = Then([this](const Status& status) { OnManagerStarted(status); });
   const Status prepared = PrepareManager();
   if (!prepared.ok()) return started(prepared);
   host_->manager().Start(info_, std::move(started));
 }
 
 Status Node::Life::PrepareManager() {
-  if (only_worker_) {
+  if (setup_.only_worker) {
     return {Code::kFailedPrecondition,
             "others cannot reach this node, so it cannot manage: demote it"};
   }
   // Alone it would begin a group of its own, with nothing in it.
-  if (!instances_.empty() && !managers_->Other(info_.advertise_address))
+  if (!instances_.empty() && !info_.force_new_cluster && !managers_->Other(info_.advertise_address))
     return {Code::kUnavailable, "no other manager is known whose group it could join"};
   SWARM_ASSIGN_OR_RETURN(LogKeys keys, identities_->LoadLogKeys(Request()));
   info_.log_key = std::move(keys.current);
   info_.log_key_pending = std::move(keys.pending);
-  SWARM_RETURN_IF_ERROR(listeners_->Start(config_.listen, identity_.credentials, service_));
+  SWARM_RETURN_IF_ERROR(Listen(addresses_.listen(), identity_.credentials));
   info_.advertise_address = OwnAddressForOthers();
   const auto other = managers_->Other(info_.advertise_address);
   info_.join_address = other ? other->address : "";
@@ -105,13 +95,25 @@ void Node::Life::OnManagerStarted(const Status& status) {
       logger_.Warn("a loss of this manager's log would not be noticed at the next start",
                    {{"error", marked.message()}});
     }
+    if (const Status saved = state_.restarting ? addresses_.Save() : Status::Ok(); !saved.ok())
+      logger_.Warn("the new addresses last only until a restart", {{"error", saved.message()}});
     Manage();
+    OnMembership({MembershipEvent::kManagerStarted});
     OnRole({RoleEvent::kStarted});
     if (!first) return;
-    LimitWaitForLeader();
     return config_.node.safe_mode ? BeginSafeMode() : StartExecutors(0);
   }
-  if (first) return FailFirstStart(status.WithContext("manager stopped"));
+  const Status why = status.WithContext("manager stopped");
+  // A manager that may have become a member of a group keeps its data.
+  if (first && HasLog() && !config_.join.address.empty()) return Fail(why);
+  if (first && state_.enters_new_cluster())
+    logger_.Error("this node could not enter the cluster", {{"error", why.message()}});
+  if (first) return OnMembership({MembershipEvent::kManagerFailed, why});
+  if (state_.restarting) {
+    addresses_.Load();
+    const std::string hint = "\nhint: the new cluster is tried again, with the former addresses";
+    OnMembership({MembershipEvent::kManagerFailed, {why.code(), why.message() + hint}});
+  }
   OnRole({RoleEvent::kNotStarted});
   if (role_.phase != RolePhase::kRetrying) return;
   logger_.Error("this node cannot become a manager yet; it works on as a worker",
@@ -119,51 +121,38 @@ void Node::Life::OnManagerStarted(const Status& status) {
                  {"retry_in_s", std::to_string(PhaseLimit(role_) / std::chrono::seconds(1))}});
 }
 
+// The control socket stays, to tell callers that no manager runs here.
 void Node::Life::StandBy() {
-  config::NodeConfig::Listen listen = config_.listen;
-  listen.remote.clear();
   StopListeners();
-  router_.SetProxy(&bystander_);
-  // Each manager answers this one itself, so it does not reach the bystander.
+  router_.SetProxy(&not_manager_);
+  // Each manager answers this one itself, so it does not reach the proxy.
   router_.Declare("docker.swarmkit.v1.Watch");
-  const Status listening = listeners_->Start(listen, identity_.credentials, service_);
+  const Status listening = Listen("", identity_.credentials);
   if (!listening.ok()) {
     logger_.Info("this node has no control socket while it does not manage",
                  {{"reason", listening.message()}});
   }
-  BeginDuties();
-  EndStepDown(Status::Ok());
-}
-
-// The configuration comes first, so that an operator can change the address there.
-std::string Node::Life::AdvertisedAddress() const {
-  const std::string path = departure_->advertise_path();
-  if (!config_.listen.advertise.empty() || !runtime_.files().Exists(path))
-    return config_.listen.advertise;
-  auto address = ReadFile(runtime_.files(), path);
-  if (address.ok()) {
-    address = ResolveAdvertised(address->substr(0, address->find('\n')), OwnAddresses());
+  OnMembership({MembershipEvent::kDemoted});
+  if (std::exchange(on_duty_, true)) return;
+  if (guests_) guests_->UseManagers(managers_);
+  for (WorkerDuty* duty : Duties()) {
+    duty->BeginDuty(info_, managers_);
+    if (node_) duty->OnNode(*node_);
   }
-  if (address.ok()) return *address;
-  logger_.Warn("the address from --advertise-addr is not used; this node detects its address",
-               {{"error", address.status().message()}, {"path", path}});
-  return "";
 }
 
 std::string Node::Life::OwnAddressForOthers() {
   const auto other = managers_->Other("");
-  AddressHints hints{AdvertisedAddress(), managers_->OwnAddress()};
+  AddressHints hints{addresses_.advertise(), managers_->OwnAddress()};
   if (other) hints.towards = [&other] { return OwnAddressTowards(other->address); };
   const ChosenAddress chosen = ChooseAddress(listeners_->remote_address(), hints, OwnAddresses());
-  std::string others;
-  for (const std::string& host : chosen.others) others += (others.empty() ? "" : ", ") + host;
-  if (others.empty()) {
+  if (chosen.others.empty()) {
     logger_.Info("others are told to reach this manager here", {{"address", chosen.address}});
   } else {
     logger_.Warn(
         "others are told to reach this manager at the first of its addresses; if another is right, "
         "name it with --advertise-remote-api or listen.advertise",
-        {{"address", chosen.address}, {"further", others}});
+        {{"address", chosen.address}, {"further", base::Join(chosen.others, ", ")}});
   }
   return chosen.address;
 }
@@ -173,23 +162,21 @@ void Node::Life::Manage() {
   leader_calls_.Begin(host_->manager().FindAs<RouteFinder>(RouteFinder::kRole),
                       host_->manager().FindAs<Proxy>(Proxy::kRole));
   leader_ = std::make_unique<LeaderScope>(
-      host_->leader(), logger_, info_, Each<Status>([](Life& life, const Status& status) {
-        life.End(status.WithContext("manager stopped"), StopMode::kDetach);
-      }));
+      host_->leader(), logger_, info_,
+      Then([this](const Status& status) { Fail(status.WithContext("manager stopped")); }));
   if (auto* store = host_->manager().FindAs<Store>(kStoreRole)) {
     removed_ = std::make_unique<RemovedNodes>(*store, *loop_, router_, *listeners_);
-    leadership_ =
-        store->WatchLeadership(*loop_, [self = weak_from_this()](std::optional<LeaderEpoch> epoch) {
-          auto life = self.lock();
-          if (!life || life->ending_ || !life->leader_) return;
-          life->numbers_.leader->Set(epoch ? 1 : 0);
-          if (!life->config_.node.safe_mode) return life->leader_->OnLeadership(epoch);
-          if (epoch) life->logger_.Warn("leading in safe mode: no component is started");
-        });
+    const auto changed = [this](std::optional<LeaderEpoch> epoch) {
+      if (stopping() || !leader_) return;
+      metrics_.leader->Set(epoch ? 1 : 0);
+      if (!config_.node.safe_mode) return leader_->OnLeadership(epoch);
+      if (epoch) logger_.Warn("leading in safe mode: no component is started");
+    };
+    leadership_ = store->WatchLeadership(*loop_, Bind(weak_from_this(), changed));
   }
   managers_->SetLocal(loopback_->NewChannel({Listener::kLocal, std::nullopt, "@"}));
   if (auto* consensus = host_->manager().FindAs<Consensus>(kConsensusRole)) {
-    consensus->WatchRemoval(Then<>([](Life& life) { life.OnRole({RoleEvent::kRemoved}); }));
+    consensus->WatchRemoval(Then([this] { OnRole({RoleEvent::kRemoved}); }));
   }
 }
 
@@ -202,26 +189,33 @@ bool Node::Life::HasLeader() const {
 }
 
 void Node::Life::StopManager() {
-  if (role_.phase == RolePhase::kLeaving) {
+  const bool restarts = role_.phase == RolePhase::kRestarting;
+  if (restarts) {
+    logger_.Warn("this manager restarts as the only manager of its cluster");
+  } else if (role_.phase == RolePhase::kLeaving) {
     logger_.Warn("the managers have taken this node out of their group");
   } else {
     logger_.Info("this node is no longer a manager");
   }
   // Only the first start makes the cluster, or makes it anew.
   info_.root_key_pem.clear();
-  info_.force_new_cluster = false;
-  RememberManagers();
+  info_.force_new_cluster = restarts;
+  restarts ? managers_->Clear() : RememberManagers();
   managers_->SetLocal(nullptr);
   leadership_.reset();
-  numbers_.leader->Set(0);
+  metrics_.leader->Set(0);
   safe_mode_refusals_.clear();
   removed_.reset();
-  leader_->Stop(Then<>([](Life& life) {
-    life.leader_calls_.End();
-    life.host_->manager().Stop(life.Then<>([](Life& l) {
-      l.leader_.reset();
-      l.StopListeners();
-      l.ForgetLog();
+  leader_->Stop(Then([this] {
+    leader_calls_.End();
+    host_->manager().Stop(Then([this] {
+      leader_.reset();
+      StopListeners();
+      if (role_.phase != RolePhase::kRestarting) return ForgetLog();
+      // The agent may have heard of the others again while this manager stopped.
+      managers_->Clear();
+      SaveManagers(managers_->All());
+      OnRole({RoleEvent::kStopped});
     }));
   }));
 }
@@ -240,34 +234,20 @@ void Node::Life::RememberManagers() {
 
 // The log is of a group that this node has left. At a promotion it joins with an empty one.
 void Node::Life::ForgetLog() {
+  info_.force_new_cluster = false;
   // Durable first: a log that comes back after a power cut cannot be read without its key.
   const Status removed = log_marker_->RemoveWithLog();
   if (!removed.ok()) {
     logger_.Warn("the log was not removed", {{"error", removed.message()}});
-    return Post([](Life& life) { life.OnRole({RoleEvent::kStopped}); });
+    return Then([this] { OnRole({RoleEvent::kStopped}); })();
   }
   identities_->SaveLogKeys(
-      config_.node.state_dir, {}, Then<Status>([](Life& life, const Status& saved) {
+      config_.node.state_dir, {}, Then([this](const Status& saved) {
         if (!saved.ok()) {
-          life.logger_.Warn("the key of the log was not removed", {{"error", saved.message()}});
+          logger_.Warn("the key of the log was not removed", {{"error", saved.message()}});
         }
-        life.OnRole({RoleEvent::kStopped});
+        OnRole({RoleEvent::kStopped});
       }));
-}
-
-void Node::Life::AddManagerSteps() {
-  for (WorkerDuty* duty : Duties()) {
-    Add([duty](Function<void()> next) { duty->EndDuty(std::move(next)); });
-  }
-  Add([this](Function<void()> next) {
-    leadership_.reset();
-    removed_.reset();
-    leader_ ? leader_->Stop(std::move(next)) : next();
-  });
-  Add([this](Function<void()> next) {
-    leader_calls_.End();
-    host_->manager().Stop(std::move(next));
-  });
 }
 
 }  // namespace swarm::node

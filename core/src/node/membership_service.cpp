@@ -70,7 +70,7 @@ void MembershipService::ServeStream(const ServerStreamPtr& stream) {
 
 Status MembershipService::Serve(std::string_view method, const Payload& request,
                                 UnaryReply& reply) {
-  if (stopping_) return {Code::kUnavailable, "this node is stopping"};
+  if (stopping_) return NodeStopping();
   if (method == "GetMembership") {
     Respond(std::move(reply))(Status::Ok());
     return {};
@@ -79,29 +79,32 @@ Status MembershipService::Serve(std::string_view method, const Payload& request,
     SWARM_ASSIGN_OR_RETURN(const auto leave, request.As<swarmd::v1::LeaveClusterRequest>());
     return Leave(leave->force(), reply);
   }
-  Decision decision{Decision::kEnter};
+  MembershipRequest change{MembershipRequest::kStepDown};
   if (method == "InitCluster") {
     SWARM_ASSIGN_OR_RETURN(const auto init, request.As<swarmd::v1::InitClusterRequest>());
-    decision.entrance.auto_lock = init->auto_lock();
-    decision.advertise = init->advertise_address();
+    change.kind =
+        init->force_new_cluster() ? MembershipRequest::kForceNewCluster : MembershipRequest::kInit;
+    change.options = *init;
   } else if (method == "JoinCluster") {
     SWARM_ASSIGN_OR_RETURN(const auto join, request.As<swarmd::v1::JoinClusterRequest>());
     if (join->address().empty())
       return {Code::kInvalidArgument, "name the address of a manager to join"};
-    decision.entrance = {join->address(), join->token()};
-    decision.advertise = join->advertise_address();
+    change = {MembershipRequest::kJoin, nullptr, join->address(), join->token()};
+    change.options.set_advertise_address(join->advertise_address());
+    *change.options.mutable_node() = join->node();
   } else if (method == "UnlockManager") {
     SWARM_ASSIGN_OR_RETURN(const auto unlock, request.As<swarmd::v1::UnlockManagerRequest>());
     if (unlock->key().empty()) return {Code::kInvalidArgument, "give the unlock key, SWMKEY-1-..."};
-    decision.kind = Decision::kUnlock;
-    decision.unlock_key = unlock->key();
-  } else if (method == "StepDown") {
-    decision.kind = Decision::kStepDown;
-  } else {
+    change = {MembershipRequest::kUnlock, nullptr, "", unlock->key()};
+  } else if (method != "StepDown") {
     return {Code::kUnimplemented,
             "unknown method " + std::string(method) + " for service swarmd.v1.Membership"};
   }
-  membership_.Decide(std::move(decision), Respond(std::move(reply)));
+  const std::string& word = change.options.node().availability();
+  if (!word.empty() && word != "active" && word != "pause" && word != "drain")
+    return {Code::kInvalidArgument, "availability \"" + word + "\": write active, pause or drain"};
+  change.done = Respond(std::move(reply));
+  membership_.Submit(std::move(change));
   return {};
 }
 
@@ -117,11 +120,11 @@ Status MembershipService::Leave(bool force, UnaryReply& reply) {
             "run `swarmctl leave --force`. The last manager takes the cluster's services, secrets "
             "and all other data with it"};
   }
-  membership_.Decide({Decision::kStepDown},
-                     [this, done = Respond(std::move(reply))](const Status& status) mutable {
-                       if (!status.ok()) return done(status);
-                       membership_.Leave(std::move(done));
-                     });
+  membership_.Submit({MembershipRequest::kStepDown,
+                      [this, done = Respond(std::move(reply))](const Status& status) mutable {
+                        if (!status.ok()) return done(status);
+                        membership_.Leave(std::move(done));
+                      }});
   return {};
 }
 

@@ -21,7 +21,8 @@ class MembershipService final : public CallTarget {
 
   // The node has had a session.
   void SetReady() { ready_ = true; }
-  // The node stops, so its loop takes no more decisions.
+  bool ready() const { return ready_; }
+  // The node stops, so its loop takes no more requests.
   void SetStopping() { stopping_ = true; }
 
  private:

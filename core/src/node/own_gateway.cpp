@@ -20,7 +20,7 @@ Result<int> OwnGateway::ListenBesideControl(std::string_view name) noexcept {
       control.stem().string() + "-" + std::string(name) + control.extension().string();
   const tls::UnixSocketOptions options{control.parent_path() / file, control_.mode, control_.group};
   if (kept_) return kept_->Listen(options);
-  SWARM_ASSIGN_OR_RETURN(tls::Fd fd, tls::ListenUnix(options));
+  SWARM_ASSIGN_OR_RETURN(base::Fd fd, tls::ListenUnix(options));
   return fd.Release();
 }
 

@@ -1,4 +1,4 @@
-// How plugins of this node learn of its membership, and change it.
+// Shows the node's membership to other threads, and passes their requests to the node's loop.
 #pragma once
 
 #include <atomic>
@@ -7,51 +7,53 @@
 #include <string>
 #include <utility>
 
-#include "swarm/membership.h"
+#include "node/membership_state.h"
 
 namespace swarm::node {
-
-// What a person has decided.
-struct Decision {
-  enum Kind : unsigned char { kEnter, kUnlock, kLeave, kStepDown };
-  Kind kind;
-  Entrance entrance = {};
-  std::string unlock_key = {};
-  std::string advertise = {};  // for kEnter, as ResolveAdvertised takes it; empty: detected
-};
-
-// What clients of the control socket hear in these two states.
-Status NotInCluster();
-Status ManagerLocked();
 
 // Threading: [any].
 class OwnMembership final : public Membership {
  public:
-  using Carry = std::function<void(Decision, Function<void(Status)>)>;
-  // `carry` hands a decision to the node.
-  explicit OwnMembership(Carry carry) : carry_(std::move(carry)) {}
+  explicit OwnMembership(std::function<void(RequestPtr)> submit) : submit_(std::move(submit)) {}
 
-  Now Look() const noexcept override;
-  void Enter(Entrance how, Function<void(Status)> done) noexcept override;
-  void Unlock(std::string key, Function<void(Status)> done) noexcept override;
-  void Leave(Function<void(Status)> done) noexcept override;
-
-  void Decide(Decision decision, Function<void(Status)> done) {
-    carry_(std::move(decision), std::move(done));
+  Now Look() const noexcept override {
+    const std::lock_guard lock(mutex_);
+    return now_;
   }
-  // As Look, without a lock.
+  void Enter(Entrance how, Function<void(Status)> done) noexcept override {
+    MembershipRequest request{
+        how.address.empty() ? MembershipRequest::kInit : MembershipRequest::kJoin, std::move(done),
+        how.address, how.token};
+    request.options.set_auto_lock(how.auto_lock);
+    Submit(std::move(request));
+  }
+  void Unlock(std::string key, Function<void(Status)> done) noexcept override {
+    Submit({MembershipRequest::kUnlock, std::move(done), "", std::move(key)});
+  }
+  void Leave(Function<void(Status)> done) noexcept override {
+    Submit({MembershipRequest::kLeave, std::move(done)});
+  }
+
+  void Submit(MembershipRequest request) {
+    submit_(std::make_shared<MembershipRequest>(std::move(request)));
+  }
+  // Every local call asks for this, so it takes no lock.
   Standing standing() const { return standing_; }
-  void Set(Standing standing, std::string node_id, std::string why = "");
-  // Somebody can decide.
-  void Use();
-  bool used() const;
+  void Set(Now now) {
+    const std::lock_guard lock(mutex_);
+    standing_ = now.standing;
+    now_ = std::move(now);
+  }
+  // Notes that a plugin has this object, so that somebody can make requests.
+  void Use() { used_ = true; }
+  bool used() const { return used_; }
 
  private:
-  const Carry carry_;
+  const std::function<void(RequestPtr)> submit_;
   std::atomic<Standing> standing_ = Standing::kEntering;
+  std::atomic<bool> used_ = false;
   mutable std::mutex mutex_;
-  Now now_;            // guarded by mutex_
-  bool used_ = false;  // guarded by mutex_
+  Now now_;  // guarded by mutex_
 };
 
 }  // namespace swarm::node

@@ -3,15 +3,9 @@
 #include <chrono>
 #include <optional>
 
+#include "base/host_port.h"
+
 namespace swarm::node {
-namespace {
-
-std::string HostOf(const std::string& address) {
-  const auto colon = address.rfind(':');
-  return colon == std::string::npos ? address : address.substr(0, colon);
-}
-
-}  // namespace
 
 RefusalLog::RefusalLog(const Clock& clock, Logger logger)
     : clock_(clock), logger_(std::move(logger)) {}
@@ -20,8 +14,8 @@ void RefusalLog::Note(const CallContext& context, const Status& why) {
   std::optional<std::uint64_t> skipped;
   {
     const std::lock_guard lock(mutex_);
-    skipped =
-        repeats_.Line(HostOf(context.remote_address()) + context.method(), clock_.SteadyNow());
+    skipped = repeats_.Line(base::HostOf(context.remote_address()) + context.method(),
+                            clock_.SteadyNow());
   }
   if (!skipped) return;
   const auto& caller = context.caller();

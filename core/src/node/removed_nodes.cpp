@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "base/cluster_name.h"
+
 namespace swarm::node {
 namespace {
 
-// The one cluster object there is.
-constexpr std::string_view kClusterName = "default";
 // Open streams live on for so long: over them a node hears that its tasks are to end.
 constexpr Duration kFarewell = std::chrono::seconds(3);
 
@@ -22,7 +22,7 @@ RemovedNodes::RemovedNodes(Store& store, Loop& loop, rpc::RouterImpl& router, Li
         }
       });
   subscription_ = std::move(subscription);
-  auto clusters = view->Find<pb::Cluster>(By::Name(std::string(kClusterName)));
+  auto clusters = view->Find<pb::Cluster>(By::Name(base::kClusterName));
   if (clusters.ok() && !clusters->empty()) Follow(*clusters->front());
 }
 
@@ -32,7 +32,7 @@ RemovedNodes::~RemovedNodes() {
 }
 
 void RemovedNodes::Follow(const pb::Cluster& cluster) {
-  if (cluster.spec().annotations().name() != kClusterName) return;
+  if (cluster.spec().annotations().name() != base::kClusterName) return;
   std::set<std::string, std::less<>> now;
   for (const auto& [node_id, certificate] : cluster.blacklisted_certificates()) now.insert(node_id);
   if (now == removed_) return;

@@ -1,6 +1,6 @@
 #include "node/role.h"
 
-#include <algorithm>
+#include "base/backoff.h"
 
 namespace swarm::node {
 namespace {
@@ -35,7 +35,8 @@ void Settle(RoleStep& step) {
   }
   state.failed_starts = 0;
   if (state.phase == kManaging) step.actions.push_back(RoleAction::kStop);
-  if (state.phase == kManaging || state.phase == kLeaving) state.phase = kStopping;
+  if (state.phase == kManaging || state.phase == kLeaving || state.phase == kRestarting)
+    state.phase = kStopping;
   if (state.phase == kRetrying || AwaitsCertificate(state)) state.phase = kWorker;
 }
 
@@ -74,7 +75,11 @@ RoleStep NextRole(const RoleState& before, const RoleEvent& event) {
     case RoleEvent::kRemoved:
       move(kManaging, kLeaving, {RoleAction::kStop});
       break;
+    case RoleEvent::kRestart:
+      move(kManaging, kRestarting, {RoleAction::kStop});
+      break;
     case RoleEvent::kStopped:
+      move(kRestarting, kWorker);
       move(kStopping, kWorker, {RoleAction::kStandBy});
       // The certificate that was requested before may have come while the manager stopped.
       if (move(kLeaving, kAwaiting, {RoleAction::kStandBy}) && PromotedAgain(state))
@@ -98,7 +103,7 @@ RoleStep NextRole(const RoleState& before, const RoleEvent& event) {
 Duration PhaseLimit(const RoleState& state) {
   if (AwaitsCertificate(state)) return kRolePatience;
   if (state.phase != kRetrying) return Duration::zero();
-  return std::min(kRetryPause * (1 << std::min(state.failed_starts - 1, 4)), kLongestRetryPause);
+  return base::Backoff(kRetryPause, kLongestRetryPause).At(state.failed_starts - 1);
 }
 
 }  // namespace swarm::node

@@ -17,10 +17,11 @@ enum class RolePhase : unsigned char {
   kStarting,  // the manager starts
   kRetrying,  // the manager could not start; the node waits before it tries again
   kManaging,
-  kStopping,  // the manager stops; the certificate decides what follows
-  kLeaving,   // the manager stops because the group has removed it
-  kAwaiting,  // the group has removed it: the node waits for a worker's certificate
-  kAsking,    // no such certificate has come: the node has asked the cluster for its role
+  kStopping,    // the manager stops; the certificate decides what follows
+  kLeaving,     // the manager stops because the group has removed it
+  kAwaiting,    // the group has removed it: the node waits for a worker's certificate
+  kAsking,      // no such certificate has come: the node has asked the cluster for its role
+  kRestarting,  // the manager stops, keeps its log, and starts again
 };
 
 struct RoleState {
@@ -41,10 +42,11 @@ struct RoleEvent {
     kStarted,
     kNotStarted,  // nothing is left of the manager
     kRemoved,     // from the group of managers
-    kStopped,     // the manager has stopped and its log is deleted
+    kStopped,     // the manager has stopped and its log is deleted, unless it restarts
     kTimeout,     // PhaseLimit is over
     kExpelled,    // from the cluster
     kReadmitted,  // the cluster talks to the node again
+    kRestart,     // the manager is to start again
   };
   Kind kind;
   pb::NodeRole role = pb::WORKER;

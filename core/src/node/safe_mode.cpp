@@ -58,28 +58,27 @@ void Node::Life::RefuseLeaderCalls() {
 // starts after all, once the leader is seen to have a dispatcher.
 void Node::Life::CheckLeaderInSafeMode() {
   if (role_.phase != RolePhase::kManaging) return StartExecutors(0);
-  const auto check_later = [](Life& life) {
-    life.safe_mode_timer_ = life.loop_->After(
-        kLeaderCheckInterval, life.Then<>([](Life& l) { l.CheckLeaderInSafeMode(); }));
+  const auto check_later = [this] {
+    safe_mode_timer_ =
+        loop_->After(kLeaderCheckInterval, Then([this] { CheckLeaderInSafeMode(); }));
   };
-  if (!HasLeader()) return check_later(*this);
+  if (!HasLeader()) return check_later();
   Ready();
-  CompleteDecision();
-  if (host_->manager().FindAs<Consensus>(kConsensusRole)->Leader().self) return check_later(*this);
+  OnMembership({MembershipEvent::kTimeout});
+  if (host_->manager().FindAs<Consensus>(kConsensusRole)->Leader().self) return check_later();
   CallOptions options;
   options.timeout = kLeaderCheckTimeout;
   managers_->Local()->Call(
       "/docker.swarmkit.v1.Dispatcher/Heartbeat", std::move(options),
-      Payload::Of(pb::HeartbeatRequest()),
-      Then<Result<Payload>>([check_later](Life& life, const Result<Payload>& reply) {
+      Payload::Of(pb::HeartbeatRequest()), Then([this, check_later](const Result<Payload>& reply) {
         // A dispatcher answers a heartbeat without a session in one of these two ways.
         const Code code = reply.status().code();
-        if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later(life);
-        life.logger_.Warn(
+        if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later();
+        logger_.Warn(
             "the leader is not in safe mode and acts on services. This node's agent follows it, so "
             "that the node is not declared down. To stop all action, start every manager with "
             "--safe-mode");
-        life.StartExecutors(0);
+        StartExecutors(0);
       }));
 }
 

@@ -5,12 +5,12 @@
 #include <sstream>
 #include <utility>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::ca {
 namespace {
 
-using links::IpPrefix;
+using base::IpPrefix;
 
 // It lists the routes of all tables, and the machine's own addresses among them.
 constexpr std::string_view kRoutesFile = "/proc/net/fib_trie";
@@ -63,17 +63,35 @@ std::optional<IpPrefix> FreePart(const IpPrefix& block, int longest,
 }  // namespace
 
 Result<AddressPools> ConfiguredPools(const Settings& settings) {
-  AddressPools out{settings.GetStringList("default_address_pools"),
-                   static_cast<std::uint32_t>(settings.GetInteger("subnet_size"))};
-  for (const std::string& text : out.pools) {
-    const auto pool = IpPrefix::Parse(text);
-    if (pool && !pool->address.ipv6() && std::cmp_less_equal(pool->bits, out.subnet_size)) continue;
-    return Status(Code::kInvalidArgument,
-                  "default_address_pools: \"" + text + "\" is no IPv4 subnet with room for a /" +
-                      std::to_string(out.subnet_size) +
-                      "; write one such as 10.20.0.0/16, or change subnet_size");
+  return CombinePools({settings.GetStringList("default_address_pools"),
+                       static_cast<std::uint32_t>(settings.GetInteger("subnet_size"))},
+                      {{}, 0});
+}
+
+Result<AddressPools> CombinePools(const AddressPools& configured, AddressPools wanted) {
+  const std::string source = wanted.pools.empty() ? "default_address_pools" : "--default-addr-pool";
+  const char* size_name = wanted.pools.empty() && wanted.subnet_size == 0
+                              ? "subnet_size"
+                              : "--default-addr-pool-mask-length";
+  if (wanted.pools.empty()) wanted.pools = configured.pools;
+  if (wanted.subnet_size == 0) wanted.subnet_size = configured.subnet_size;
+  // A pool that is chosen here may be as small as a /16.
+  if (wanted.subnet_size > 29 || (wanted.subnet_size < 16 && wanted.pools.empty())) {
+    return Status(Code::kInvalidArgument, "networks cannot have subnets of /" +
+                                              std::to_string(wanted.subnet_size) + ": set " +
+                                              size_name + " to a number from 16 to 29");
   }
-  return out;
+  for (const std::string& text : wanted.pools) {
+    const auto pool = IpPrefix::Parse(text);
+    if (pool && !pool->address.ipv6() && std::cmp_less_equal(pool->bits, wanted.subnet_size))
+      continue;
+    std::string why = source;
+    why += ": \"" + text + "\" is no IPv4 subnet with room for a /" +
+           std::to_string(wanted.subnet_size) + "; write one such as 10.20.0.0/16, or change " +
+           size_name;
+    return Status(Code::kInvalidArgument, std::move(why));
+  }
+  return wanted;
 }
 
 // A pool of /12 has 4,096 networks. It also keeps away from the neighbours of a used subnet, which

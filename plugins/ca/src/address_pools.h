@@ -23,6 +23,9 @@ struct AddressPools {
 
 // The plugin's settings. An error names the pool that no network could use.
 Result<AddressPools> ConfiguredPools(const Settings& settings);
+// Returns `wanted`, with the configured pools if it has none and the configured size if its own is
+// 0. Errors are those of ConfiguredPools.
+Result<AddressPools> CombinePools(const AddressPools& configured, AddressPools wanted);
 
 // The first large block of private addresses that overlaps none of the routes and addresses in
 // `fib_trie`, which has the format of /proc/net/fib_trie. Nothing if there is no such block.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "cluster_root.h"
 #include "founding.h"
 #include "pki/text_keys.h"
@@ -72,7 +73,7 @@ void Authority::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kCluster) {
       auto cluster = std::static_pointer_cast<const pb::Cluster>(event.object);
-      if (cluster->spec().annotations().name() != kDefaultClusterName) continue;
+      if (cluster->spec().annotations().name() != base::kClusterName) continue;
       UseCluster(event.change == Change::kRemove ? nullptr : std::move(cluster));
     } else if (event.table == Table::kNode) {
       const auto node = std::static_pointer_cast<const pb::Node>(event.object);

@@ -3,6 +3,7 @@
 #include <memory>
 #include <span>
 
+#include "base/cluster_name.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 #include "swarm/config_version.h"
@@ -21,7 +22,7 @@ constexpr std::uint32_t kElectionTick = 10;
 constexpr std::size_t kUnlockKeySize = 32;
 
 void FillSpec(pb::ClusterSpec& spec, const NodeInfo& node) {
-  spec.mutable_annotations()->set_name(std::string(kDefaultClusterName));
+  spec.mutable_annotations()->set_name(base::kClusterName);
   spec.mutable_orchestration()->set_task_history_retention_limit(kTaskHistory);
   spec.mutable_dispatcher()->mutable_heartbeat_period()->set_seconds(kHeartbeatPeriod.count());
   pb::RaftConfig& raft = *spec.mutable_raft();
@@ -36,9 +37,11 @@ void FillSpec(pb::ClusterSpec& spec, const NodeInfo& node) {
 }
 
 pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& external,
-                       int config_version, const AddressPools& pools, Random& random) {
+                       int config_version, const FoundingOptions& options, Random& random) {
   pb::Cluster cluster;
   cluster.set_id(node.cluster_id);
+  cluster.set_vxlanudpport(options.data_path_port);
+  const AddressPools& pools = options.pools;
   if (!pools.pools.empty() || pools.subnet_size != kUsualSubnetSize) {
     cluster.mutable_defaultaddresspool()->Assign(pools.pools.begin(), pools.pools.end());
     if (pools.pools.empty()) cluster.add_defaultaddresspool(std::string(kUsualPool));
@@ -68,13 +71,14 @@ pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& 
   return cluster;
 }
 
-pb::Node NewNode(const NodeInfo& info) {
+pb::Node NewNode(const NodeInfo& info, const FoundingOptions& options) {
   pb::Node node;
   node.set_id(info.node_id);
   node.set_role(pb::MANAGER);
   node.mutable_spec()->set_desired_role(pb::MANAGER);
   node.mutable_spec()->set_membership(pb::NodeSpec::ACCEPTED);
-  node.mutable_spec()->set_availability(pb::NodeSpec::ACTIVE);
+  node.mutable_spec()->set_availability(options.availability);
+  node.set_vxlanudpport(options.data_path_port);
   node.mutable_certificate()->set_cn(info.node_id);
   node.mutable_certificate()->set_role(pb::MANAGER);
   node.mutable_certificate()->mutable_status()->set_state(pb::IssuanceStatus::ISSUED);
@@ -102,25 +106,26 @@ Status MakeIngress(Transaction& tx, const pb::Network& ingress) {
 }  // namespace
 
 std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader) {
-  auto found = reader.Find<pb::Cluster>(By::Name(std::string(kDefaultClusterName)));
+  auto found = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   return found.ok() && !found->empty() ? found->front() : nullptr;
 }
 
 TransactionFn FoundingTransaction(const NodeInfo& info, Random& random,
                                   const std::vector<pb::ExternalCA>& external, int config_version,
-                                  const AddressPools& pools) {
+                                  const FoundingOptions& options) {
   // Made once, outside: a transaction may run again and must then write the same.
-  return [cluster = NewCluster(info, external, config_version, pools, random), node = NewNode(info),
-          ingress = IngressNetwork(random)](Transaction& tx) -> Status {
-    if (!FindCluster(tx)) {
-      SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));
-    }
-    if (!tx.Get<pb::Node>(node.id())) {
-      SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Node>(node)));
-      SWARM_RETURN_IF_ERROR(MakeIngress(tx, ingress));
-    }
-    return {};
-  };
+  return
+      [cluster = NewCluster(info, external, config_version, options, random),
+       node = NewNode(info, options), ingress = IngressNetwork(random)](Transaction& tx) -> Status {
+        if (!FindCluster(tx)) {
+          SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));
+        }
+        if (!tx.Get<pb::Node>(node.id())) {
+          SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Node>(node)));
+          SWARM_RETURN_IF_ERROR(MakeIngress(tx, ingress));
+        }
+        return {};
+      };
 }
 
 }  // namespace swarm::ca

@@ -11,8 +11,14 @@
 
 namespace swarm::ca {
 
-inline constexpr std::string_view kDefaultClusterName = "default";
 inline constexpr std::string_view kManagerKeySubsystem = "swarm-manager";
+
+// What the founder has chosen for the cluster and for its own node.
+struct FoundingOptions {
+  AddressPools pools = {};
+  std::uint32_t data_path_port = 0;  // 0: the usual one
+  pb::NodeSpec::Availability availability = pb::NodeSpec::ACTIVE;
+};
 
 // The cluster object named "default", or null when there is none yet.
 std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader);
@@ -22,6 +28,6 @@ std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader);
 // swarm/config_version.h.
 TransactionFn FoundingTransaction(const NodeInfo& node, Random& random,
                                   const std::vector<pb::ExternalCA>& external = {},
-                                  int config_version = 1, const AddressPools& pools = {});
+                                  int config_version = 1, const FoundingOptions& options = {});
 
 }  // namespace swarm::ca

@@ -68,12 +68,6 @@ Status WithCure(const Status& why, const std::string& state_dir) {
               "cluster's data that way"};
 }
 
-// Runs `fn` where the key file is changed, and tells its outcome.
-template <class Fn, class Done>
-void OnLoop(const std::shared_ptr<Loop>& loop, Fn fn, Done done) {
-  loop->Post([fn = std::move(fn), done = std::move(done)]() mutable { done(fn()); });
-}
-
 // A handle on what runs on the loop.
 class RenewalHandle final : public Renewal {
  public:
@@ -101,14 +95,17 @@ Result<std::string> KekOf(const IdentityRequest& request) {
 
 }  // namespace
 
+// A wrong pool ends the node's start, before it has founded a cluster.
 Result<std::unique_ptr<Instance>> Identities::Create(InstanceContext& context) {
-  return std::unique_ptr<Instance>(std::make_unique<Identities>(context));
+  SWARM_ASSIGN_OR_RETURN(AddressPools pools, ConfiguredPools(context.settings()));
+  return std::unique_ptr<Instance>(std::make_unique<Identities>(context, std::move(pools)));
 }
 
-Identities::Identities(InstanceContext& context)
+Identities::Identities(InstanceContext& context, AddressPools pools)
     : context_(context),
       runtime_(context.runtime()),
       logger_(context.logger().ForModule("ca")),
+      pools_(std::move(pools)),
       loop_(runtime_.NewLoop("identity", LoopKind::kBlocking)) {}
 
 Identities::~Identities() { loop_->Stop(); }
@@ -154,7 +151,7 @@ Result<NodeIdentity> Identities::LoadOrCreate(const IdentityRequest& request) no
                   "with --join-addr or join.address, or leave the token out");
   }
   RememberKek(request.state_dir, "");
-  return Found(files, request.state_dir);
+  return Found(files, request);
 }
 
 // No manager lets a worker in with such a certificate, but the token says that it is to be a
@@ -281,7 +278,16 @@ Result<NodeIdentity> Identities::FromFiles(pki::NodeFiles& files, const std::str
   return Describe(*loaded, *root);
 }
 
-Result<NodeIdentity> Identities::Found(pki::NodeFiles& files, const std::string& state_dir) {
+Result<NodeIdentity> Identities::Found(pki::NodeFiles& files, const IdentityRequest& request) {
+  // Docker's managers accept the same range.
+  const std::uint32_t port = request.data_path_port;
+  if (port != 0 && (port < 1024 || port > 49151)) {
+    return Status(Code::kInvalidArgument,
+                  "cannot use " + std::to_string(port) +
+                      " as the data path port: name one from 1024 to 49151");
+  }
+  SWARM_ASSIGN_OR_RETURN(AddressPools pools,
+                         CombinePools(pools_, {request.address_pools, request.subnet_size}));
   const WallTime now = runtime_.clock().Now();
   const std::unique_ptr<Random> random = runtime_.NewRandom();
   SWARM_ASSIGN_OR_RETURN(const pki::RootCa root, pki::RootCa::Create(now));
@@ -299,8 +305,17 @@ Result<NodeIdentity> Identities::Found(pki::NodeFiles& files, const std::string&
   logger_.Info("made a new cluster",
                {{"cluster.id", subject.organization}, {"node.id", subject.node_id}});
   NodeIdentity identity = Describe(held, root);
-  Remember(state_dir, identity.credentials);
+  Remember(request.state_dir, identity.credentials);
+  const std::lock_guard lock(mutex_);
+  known_[request.state_dir].founded_with =
+      FoundingOptions{std::move(pools), port, request.availability};
   return identity;
+}
+
+std::optional<FoundingOptions> Identities::FoundedWith(std::string_view state_dir) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = known_.find(state_dir);
+  return found == known_.end() ? std::nullopt : found->second.founded_with;
 }
 
 Result<LogKeys> Identities::LoadLogKeys(const IdentityRequest& request) noexcept {
@@ -326,42 +341,31 @@ Result<LogKeys> Identities::LoadLogKeys(const IdentityRequest& request) noexcept
 
 void Identities::SaveLogKeys(std::string_view state_dir, LogKeys keys,
                              Function<void(Status)> done) noexcept {
-  OnLoop(
-      loop_,
-      [this, folder = std::string(state_dir), keys = std::move(keys)] {
-        return KeyStore(runtime_, folder).SaveLogKeys(KekFor(folder), keys);
-      },
-      std::move(done));
+  loop_->Post([this, folder = std::string(state_dir), keys = std::move(keys),
+               done = std::move(done)]() mutable {
+    done(KeyStore(runtime_, folder).SaveLogKeys(KekFor(folder), keys));
+  });
 }
 
 void Identities::BeginLogKeyRotation(std::string_view state_dir,
                                      Function<void(Result<LogKeys>)> done) noexcept {
-  OnLoop(
-      loop_,
-      [this, folder = std::string(state_dir)] {
-        return KeyStore(runtime_, folder).BeginRotation(KekFor(folder));
-      },
-      std::move(done));
+  loop_->Post([this, folder = std::string(state_dir), done = std::move(done)]() mutable {
+    done(KeyStore(runtime_, folder).BeginRotation(KekFor(folder)));
+  });
 }
 
 void Identities::EndLogKeyRotation(std::string_view state_dir, std::string key,
                                    Function<void(Status)> done) noexcept {
-  OnLoop(
-      loop_,
-      [this, folder = std::string(state_dir), key = std::move(key)] {
-        return KeyStore(runtime_, folder).EndRotation(KekFor(folder), key);
-      },
-      std::move(done));
+  loop_->Post([this, folder = std::string(state_dir), key = std::move(key),
+               done = std::move(done)]() mutable {
+    done(KeyStore(runtime_, folder).EndRotation(KekFor(folder), key));
+  });
 }
 
 void Identities::ChangeUnlockKey(std::string_view state_dir, std::string key, std::uint64_t version,
                                  Function<void(Status)> done) noexcept {
-  OnLoop(
-      loop_,
-      [this, folder = std::string(state_dir), key = std::move(key), version] {
-        return ChangeKek(folder, key, version);
-      },
-      std::move(done));
+  loop_->Post([this, folder = std::string(state_dir), key = std::move(key), version,
+               done = std::move(done)]() mutable { done(ChangeKek(folder, key, version)); });
 }
 
 Status Identities::ChangeKek(const std::string& state_dir, const std::string& key,

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "founding.h"
 #include "pki/chain.h"
 #include "pki/node_files.h"
 #include "pki/root_ca.h"
@@ -26,7 +27,7 @@ class Renewing;
 class Identities final : public Instance, public IdentityProvider {
  public:
   static Result<std::unique_ptr<Instance>> Create(InstanceContext& context);
-  explicit Identities(InstanceContext& context);
+  explicit Identities(InstanceContext& context, AddressPools pools = {});
   ~Identities() override;
 
   void* role() noexcept override { return static_cast<IdentityProvider*>(this); }
@@ -49,6 +50,8 @@ class Identities final : public Instance, public IdentityProvider {
                        Function<void(Status)> done) noexcept override;
   // [any] What this manager's store says of its cluster.
   void FollowCluster(std::string_view state_dir, std::shared_ptr<const pb::Cluster> cluster);
+  // [any] The options of the cluster that LoadOrCreate has created there, if it has.
+  std::optional<FoundingOptions> FoundedWith(std::string_view state_dir) const;
 
  private:
   // What is known of one state directory.
@@ -56,6 +59,7 @@ class Identities final : public Instance, public IdentityProvider {
     std::string kek;  // opens the key file
     std::shared_ptr<const Credentials> credentials;
     std::weak_ptr<Renewing> renewing;
+    std::optional<FoundingOptions> founded_with;
   };
 
   // The trusted roots on disk, and the root's key where somebody has put it there; nothing when
@@ -67,7 +71,7 @@ class Identities final : public Instance, public IdentityProvider {
   Result<NodeIdentity> Recover(pki::NodeFiles& files, const IdentityRequest& request,
                                const std::string& kek, const Status& why);
   static bool MayJoinAnew(const IdentityRequest& request, const Status& why);
-  Result<NodeIdentity> Found(pki::NodeFiles& files, const std::string& state_dir);
+  Result<NodeIdentity> Found(pki::NodeFiles& files, const IdentityRequest& request);
   Status ChangeKek(const std::string& state_dir, const std::string& key, std::uint64_t version);
   void ReplaceKey(const std::string& state_dir);
 
@@ -78,6 +82,7 @@ class Identities final : public Instance, public IdentityProvider {
   InstanceContext& context_;
   Runtime& runtime_;
   const Logger logger_;
+  const AddressPools pools_;  // as configured
   mutable std::mutex mutex_;
   std::map<std::string, Known, std::less<>> known_;  // by state directory; guarded by mutex_
   std::shared_ptr<Joining> joining_;                 // on the loop

@@ -140,7 +140,7 @@ void Joining::Enrol() {
                        parts_.runtime,
                        parts_.logger,
                        parts_.request.join_token,
-                       pb::NodeSpec::ACTIVE,
+                       parts_.request.availability,
                        kPause,
                        [route](bool) { return std::optional(route); }};
   enrolment_ = std::make_shared<Enrolment>(std::move(parts));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "founding.h"
 #include "identity.h"
 
@@ -50,7 +51,7 @@ void Keeper::Start(Function<void(Status)> done) noexcept {
 }
 
 void Keeper::Follow(std::shared_ptr<const pb::Cluster> cluster) {
-  if (cluster->spec().annotations().name() != kDefaultClusterName) return;
+  if (cluster->spec().annotations().name() != base::kClusterName) return;
   const auto& keys = cluster->unlock_keys();
   const auto key = std::find_if(keys.begin(), keys.end(), [](const pb::EncryptionKey& k) {
     return k.subsystem() == kManagerKeySubsystem;

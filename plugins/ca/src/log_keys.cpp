@@ -3,6 +3,7 @@
 #include <memory>
 #include <span>
 
+#include "base/encoding.h"
 #include "pki/pem.h"
 #include "swarmkit/v1/types.pb.h"
 #include "wal/cipher.h"
@@ -22,9 +23,9 @@ Status Garbled(std::string_view header) {
 Result<std::string> Open(const pki::KeyFile& file, std::string_view header, std::string_view kek) {
   const auto found = file.headers.find(std::string(header));
   if (found == file.headers.end()) return std::string();
-  auto bytes = pki::DecodeBase64(found->second);
+  auto bytes = base::DecodeBase64(found->second);
   Record record;
-  if (!bytes.ok() || !record.ParseFromString(*bytes)) return Garbled(header);
+  if (!bytes || !record.ParseFromString(*bytes)) return Garbled(header);
   if (record.algorithm() == Record::NONE) {
     // Plain inside of an encrypted file: somebody exchanged the header.
     if (file.encrypted) return Garbled(header);
@@ -71,7 +72,7 @@ Status PutLogKeys(pki::KeyFile& file, const LogKeys& keys, std::string_view kek,
       return {};
     }
     SWARM_ASSIGN_OR_RETURN(const std::string record, Seal(key, kek, runtime));
-    file.headers[std::string(header)] = pki::EncodeBase64(record);
+    file.headers[std::string(header)] = base::EncodeBase64(record);
     return {};
   };
   const std::string rotation(pki::kRaftDekNeedsRotationHeader);

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "cluster_root.h"
 #include "consensus/membership.h"
 #include "consensus/opening.h"
@@ -37,7 +38,7 @@ Status NoKey(const std::string& problem, const std::string& state_dir) {
 }
 
 void Keep(pb::Cluster cluster, std::optional<pb::Cluster>& found) {
-  if (cluster.spec().annotations().name() == kDefaultClusterName) found = std::move(cluster);
+  if (cluster.spec().annotations().name() == base::kClusterName) found = std::move(cluster);
 }
 
 // The store's other objects, which may be many, are skipped unread.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "cluster_root.h"
 #include "pki/chain.h"
 
@@ -19,7 +20,6 @@ constexpr Duration kFirstBackoff = 5s;
 constexpr Duration kLongestBackoff = 1h;
 constexpr Duration kAfterExpiry = 2s;
 constexpr Duration kLook = 60s;  // how often the wall clock is looked at
-constexpr int kDoublings = 10;   // 5 s * 2^10 is above an hour
 
 }  // namespace
 
@@ -233,8 +233,8 @@ void Renewing::Failed(const Status& why) {
   running_ = false;
   enrolment_.reset();
   if (SignAlone()) return;
-  const int doublings = std::min(failures_++, kDoublings);
-  Duration most = std::min(kFirstBackoff + kFirstBackoff * (1 << doublings), kLongestBackoff);
+  Duration most =
+      kFirstBackoff + base::Backoff(kFirstBackoff, kLongestBackoff - kFirstBackoff).At(failures_++);
   const pki::Certificate& leaf = parts_.held.chain.front();
   if (RoleOf(leaf) == pb::MANAGER) {
     // Not long beyond its end: other managers need it to be valid.

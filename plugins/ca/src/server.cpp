@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cfssl/spec.h"
-#include "founding.h"
+#include "identity.h"
 #include "swarm/ca.h"
 #include "swarm/config_version.h"
 #include "swarm/consensus.h"
@@ -73,8 +73,17 @@ Result<std::vector<pb::ExternalCA>> Server::ConfiguredAuthorities() const {
   return out;
 }
 
-AddressPools Server::PoolsToFoundWith(const pb::Cluster* existing, const Logger& logger) const {
-  if (existing == nullptr) return ChoosePools(pools_, context_.runtime().files(), logger);
+FoundingOptions Server::OptionsToFoundWith(const pb::Cluster* existing,
+                                           const Logger& logger) const {
+  if (existing == nullptr) {
+    // Another plugin may provide the identities.
+    const auto* ours = dynamic_cast<Identities*>(context_.Find<IdentityProvider>());
+    const auto chosen =
+        ours != nullptr ? ours->FoundedWith(context_.node().state_dir) : std::nullopt;
+    FoundingOptions options = chosen.value_or(FoundingOptions{pools_});
+    options.pools = ChoosePools(options.pools, context_.runtime().files(), logger);
+    return options;
+  }
   const bool other_pools =
       !pools_.pools.empty() && !std::ranges::equal(pools_.pools, existing->defaultaddresspool());
   const bool other_size =
@@ -84,7 +93,7 @@ AddressPools Server::PoolsToFoundWith(const pb::Cluster* existing, const Logger&
         "default_address_pools and subnet_size are ignored, because the cluster was founded with "
         "others: create networks with --subnet");
   }
-  return {};
+  return {.data_path_port = existing->vxlanudpport()};
 }
 
 void Server::Start(Function<void(Status)> done) noexcept {
@@ -111,7 +120,7 @@ void Server::Start(Function<void(Status)> done) noexcept {
   }
   held->Update(
       FoundingTransaction(node, *context_.runtime().NewRandom(), *external,
-                          ConfigVersionOf(context_), PoolsToFoundWith(cluster.get(), logger)),
+                          ConfigVersionOf(context_), OptionsToFoundWith(cluster.get(), logger)),
       [this, weak = std::weak_ptr(authority_), loop = std::weak_ptr(loop_),
        done = std::move(done)](Result<Index> founded) mutable {
         const auto held = loop.lock();

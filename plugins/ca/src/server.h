@@ -4,9 +4,9 @@
 #include <memory>
 #include <vector>
 
-#include "address_pools.h"
 #include "authority.h"
 #include "cfssl/transport.h"
+#include "founding.h"
 #include "swarm/plugin.h"
 
 namespace swarm::ca {
@@ -30,7 +30,7 @@ class Server final : public Instance {
   std::shared_ptr<ExternalSigning> MakeExternal();
   // For a cluster that is yet to be made.
   Result<std::vector<pb::ExternalCA>> ConfiguredAuthorities() const;
-  AddressPools PoolsToFoundWith(const pb::Cluster* existing, const Logger& logger) const;
+  FoundingOptions OptionsToFoundWith(const pb::Cluster* existing, const Logger& logger) const;
 
   InstanceContext& context_;
   std::unique_ptr<cfssl::Transport> transport_;  // until Start

@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "links/ip_address.h"
+#include "base/ip_address.h"
 
 namespace swarm::ca {
 namespace {
@@ -42,7 +42,7 @@ TEST(AddressPoolsTest, DamagedRoutesLeadToAPoolOrToNone) {
     std::string text = FibTrie({"10.0.0.0/9", "10.200.0.0/16", "172.17.0.0/16"});
     for (int i = 0; i < 6; ++i) text[random() % text.size()] = "0189/.: \n|-\xff"[random() % 12];
     const auto pool = FreePool(text);
-    EXPECT_TRUE(!pool || links::IpPrefix::Parse(*pool)) << text;
+    EXPECT_TRUE(!pool || base::IpPrefix::Parse(*pool)) << text;
   }
 }
 

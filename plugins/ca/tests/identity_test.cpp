@@ -345,5 +345,24 @@ TEST_F(IdentityTest, APlainLogKeyInALockedFileIsRefused) {
   EXPECT_EQ(Load().status().code(), Code::kDataLoss);
 }
 
+TEST_F(IdentityTest, TheFoundersOptionsAreCheckedBeforeAnythingIsWritten) {
+  fakes::FakeContext context(machine_.runtime());
+  Identities identities(context, {{"10.20.0.0/16"}, 26});
+  request_.data_path_port = 80;
+  EXPECT_EQ(identities.LoadOrCreate(request_).status().code(), Code::kInvalidArgument);
+  request_.data_path_port = 4999;
+  request_.subnet_size = 8;
+  EXPECT_EQ(identities.LoadOrCreate(request_).status().code(), Code::kInvalidArgument);
+  EXPECT_FALSE(files().Exists(Path(kKey)));
+
+  request_.subnet_size = 0;
+  request_.address_pools = {"10.30.0.0/16"};
+  ASSERT_TRUE(identities.LoadOrCreate(request_).ok());
+  const FoundingOptions options = identities.FoundedWith(request_.state_dir).value();
+  EXPECT_EQ(options.pools.pools, request_.address_pools);
+  EXPECT_EQ(options.pools.subnet_size, 26U);
+  EXPECT_EQ(options.data_path_port, 4999U);
+}
+
 }  // namespace
 }  // namespace swarm::ca

@@ -4,6 +4,7 @@
 #include <spdlog/logger.h>
 #include <spdlog/sinks/ostream_sink.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
@@ -77,6 +78,11 @@ void Nodes::PowerOff(int at) {
   EndProcess(at);
 }
 
+void Nodes::Terminate(int at) {
+  if (!machine(at).process) return;
+  EXPECT_TRUE(machine(at).process->node->Stop().ok());
+}
+
 void Nodes::StopAll() {
   for (int at = 0; at < size(); ++at) {
     const auto process = machine(at).process;
@@ -120,6 +126,7 @@ void Nodes::StartProcess(int at) {
     setup.logger = MakeLogger({LogLevel::kDebug, LogFormat::kText}).With("machine", NameOf(at));
   setup.on_ready = [this, at] { machine(at).ready = true; };
   setup.on_credentials = [raw = process.get()](auto now) { raw->credentials = std::move(now); };
+  setup.on_left = [raw = process.get()] { raw->left = true; };
   setup.on_closed = [this, at, raw = process.get()](const Status& why) {
     raw->closed = true;
     machine(at).last_words = why.message();
@@ -147,8 +154,8 @@ void Nodes::Attend() {
   for (int at = 0; at < size(); ++at) {
     Virtual& here = machine(at);
     if (here.on && here.process && here.process->closed) {
+      here.start_again = simulation_.Now() + (here.process->left ? Duration() : kRestartPause);
       EndProcess(at);
-      here.start_again = simulation_.Now() + kRestartPause;
     }
     if (here.on && !here.process && simulation_.Now() >= here.start_again) StartProcess(at);
   }
@@ -159,7 +166,15 @@ bool Nodes::RunUntil(const std::function<bool()>& condition, Duration limit) {
   // In steps, so that a pause also ends when nothing else happens.
   while (simulation_.Now() < end) {
     bool found = false;
-    simulation_.RunUntil([&] { return found = condition(); }, seconds(1));
+    const auto has_left = [](const Virtual& here) {
+      return here.on && here.process && here.process->left && here.process->closed;
+    };
+    simulation_.RunUntil(
+        [&] {
+          found = condition();
+          return found || std::ranges::any_of(machines_, has_left);
+        },
+        seconds(1));
     if (found) return true;
     Attend();
   }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -30,6 +31,8 @@ class Nodes {
   void PowerOn(int at);
   // Power is lost: what was not synced may be gone.
   void PowerOff(int at);
+  // Asks the swarmd there to stop, as a signal does. It starts again after a pause.
+  void Terminate(int at);
   // Stops every swarmd in order, which frees its memory. A killed one keeps it until the test ends.
   void StopAll();
   bool on(int at) const { return machine(at).on; }
@@ -44,6 +47,7 @@ class Nodes {
 
   Machine& host(int at) { return *machine(at).host; }
   VirtualNetwork& network() { return network_.network(); }
+  std::set<std::string>& taken_addresses() { return network_.taken(); }
   Simulation& simulation() { return simulation_; }
 
   // Asks the control socket of a node; the error also when no answer comes in 30 s.
@@ -62,6 +66,7 @@ class Nodes {
     std::shared_ptr<const Credentials> credentials;
     std::unique_ptr<node::Node> node;
     bool closed = false;
+    bool left = false;  // its cluster, so swarmd makes the node again at once
   };
   struct Virtual {
     Machine* host = nullptr;

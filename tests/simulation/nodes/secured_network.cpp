@@ -43,10 +43,14 @@ class VirtualListeners final : public node::Listeners {
                std::shared_ptr<const Credentials> credentials, CallTarget& target) override {
     remote_address_ = listen.remote;
     // A worker has its control socket only.
-    if (!remote_address_.empty())
-      SWARM_RETURN_IF_ERROR(
-          Open(remote_address_, std::move(credentials), target, Listener::kRemote));
-    return Open(ControlAddress(listen.control.socket), nullptr, target, Listener::kLocal);
+    if (!remote_address_.empty()) {
+      SWARM_ASSIGN_OR_RETURN(
+          remote_, Open(remote_address_, std::move(credentials), target, Listener::kRemote));
+    }
+    if (local_) return {};
+    SWARM_ASSIGN_OR_RETURN(
+        local_, Open(ControlAddress(listen.control.socket), nullptr, target, Listener::kLocal));
+    return {};
   }
   std::string remote_address() const override { return remote_address_; }
   void SetCredentials(std::shared_ptr<const Credentials> credentials) override {
@@ -56,23 +60,29 @@ class VirtualListeners final : public node::Listeners {
   void CloseConnectionsOf(const std::string& node_id) override {
     network_.network_.BreakConnections(machine_, node_id);
   }
-  void Stop() override { open_.clear(); }
+  void Stop() override {
+    remote_.reset();
+    local_.reset();
+  }
+  void StopRemote() override { remote_.reset(); }
 
  private:
-  Status Open(const std::string& address, std::shared_ptr<const Credentials> credentials,
-              CallTarget& target, Listener listener) {
+  Result<std::unique_ptr<Registration>> Open(const std::string& address,
+                                             std::shared_ptr<const Credentials> credentials,
+                                             CallTarget& target, Listener listener) {
+    if (network_.taken_.contains(address)) return Status(Code::kUnavailable, address + " is taken");
     // The node outlives its listeners, so the network need not own it.
     const std::shared_ptr<CallTarget> borrowed(std::shared_ptr<void>(), &target);
     SWARM_ASSIGN_OR_RETURN(auto opened,
                            network_.network_.Listen(machine_, address, borrowed, listener));
-    open_.push_back(std::move(opened));
     network_.servers_[address] = {&machine_, std::move(credentials)};
-    return {};
+    return opened;
   }
 
   SecuredNetwork& network_;
   Machine& machine_;
-  std::vector<std::unique_ptr<Registration>> open_;
+  std::unique_ptr<Registration> remote_;
+  std::unique_ptr<Registration> local_;
   std::string remote_address_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,8 @@ class SecuredNetwork {
   std::unique_ptr<node::Listeners> MakeListeners(Machine& machine);
 
   VirtualNetwork& network() { return network_; }
+  // The addresses on which no node can begin to listen, as if another program had them.
+  std::set<std::string>& taken() { return taken_; }
 
  private:
   friend class VirtualListeners;
@@ -36,6 +39,7 @@ class SecuredNetwork {
                                         std::string_view address, const DialOptions& options);
 
   std::map<std::string, Server, std::less<>> servers_;
+  std::set<std::string> taken_;
   VirtualNetwork network_;
 };
 

@@ -27,8 +27,9 @@ constexpr std::pair<const char*, RoleEvent> kEvents[] = {
 
 // The phase, then W or M for the certificate, then x if the node is expelled.
 std::string Show(const RoleState& state) {
-  static constexpr const char* kPhases[] = {"worker",   "starting", "retrying", "managing",
-                                            "stopping", "leaving",  "awaiting", "asking"};
+  static constexpr const char* kPhases[] = {"worker",   "starting", "retrying",
+                                            "managing", "stopping", "leaving",
+                                            "awaiting", "asking",   "restarting"};
   return std::string(kPhases[static_cast<int>(state.phase)]) +
          (state.certificate == pb::MANAGER ? " M" : " W") + (state.expelled ? "x" : "");
 }
@@ -215,6 +216,14 @@ TEST(RoleTest, PausesBetweenStartsGrow) {
   state = NextRole(state, {RoleEvent::kStarted}).state;
   EXPECT_EQ(state.failed_starts, 0);
   EXPECT_EQ(PhaseLimit(After("R")), 16s);
+}
+
+TEST(RoleTest, ARestartKeepsTheRoleUnlessTheCertificateChanges) {
+  const RoleStep stop = NextRole({RolePhase::kManaging, pb::MANAGER}, {RoleEvent::kRestart});
+  EXPECT_EQ(Show(stop), "restarting M, stop");
+  EXPECT_EQ(Show(NextRole(stop.state, {RoleEvent::kStopped})), "starting M, start");
+  EXPECT_EQ(Show(NextRole(stop.state, {RoleEvent::kCertificate, pb::WORKER})), "stopping W");
+  EXPECT_EQ(Show(NextRole({}, {RoleEvent::kRestart})), "worker W");
 }
 
 }  // namespace

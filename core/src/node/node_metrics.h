@@ -1,4 +1,4 @@
-// What operators watch of a node itself. The names are SwarmKit's where it has them.
+// The metrics of the node itself. They have SwarmKit's names where it has them.
 #pragma once
 
 #include <memory>
@@ -8,9 +8,9 @@
 
 namespace swarm::node {
 
-class Numbers {
+class NodeMetrics {
  public:
-  explicit Numbers(Metrics& metrics)
+  explicit NodeMetrics(Metrics& metrics)
       : manager(metrics.GetGauge({"swarm_node_manager", "1 if this node is a manager"})),
         leader(metrics.GetGauge({"swarm_manager_leader", "1 if this node leads the managers"})),
         session(metrics.GetGauge(

@@ -1,0 +1,210 @@
+// Carries out what membership_state.h decides.
+#include <chrono>
+#include <utility>
+
+#include "base/host_port.h"
+#include "node/life.h"
+#include "swarm/consensus.h"
+#include "swarm/rpc_typed.h"
+#include "swarmkit/v1/control.pb.h"
+#include "tls/self_signed.h"
+
+namespace swarm::node {
+namespace {
+
+// How long a request waits for the cluster's record of this node, or for a leader.
+constexpr Duration kSettleTimeout = std::chrono::seconds(5);
+// How long the other managers may take to remove this one from their group.
+constexpr Duration kDemotionTimeout = std::chrono::seconds(15);
+
+}  // namespace
+
+void Node::Life::OnMembership(const MembershipEvent& event) {
+  const MembershipStep step = NextMembership(state_, event);
+  state_ = step.state;
+  if (!state_.entering) settle_timer_.reset();
+  if (!state_.stepping_down) demotion_timer_.reset();
+  if (stopping()) service_.SetStopping();
+  PublishMembership();
+  for (const MembershipAction& action : step.actions) Act(action);
+}
+
+void Node::Life::PublishMembership() {
+  Membership::Now now{state_.standing, "", state_.why};
+  if (now.standing == Standing::kWorker || now.standing == Standing::kManager) {
+    now.node_id = identity_.node_id;
+    now.address = base::HostOf(info_.advertise_address);
+    if (now.address.empty()) now.address = base::HostOf(addresses_.advertise());
+    if (now.address.empty() && node_) now.address = node_->status().addr();
+    for (const Peer& peer : managers_ ? managers_->All() : std::vector<Peer>())
+      now.managers.emplace_back(peer.node_id, peer.address);
+  }
+  membership_.Set(std::move(now));
+}
+
+void Node::Life::Act(const MembershipAction& action) {
+  switch (action.kind) {
+    case MembershipAction::kAnswer:
+      return action.request->done(action.status);
+    case MembershipAction::kResubmit:
+      return Submit(action.request);
+    case MembershipAction::kWait:
+      return WaitForRequest(action.status.ok() ? WhyOutside() : action.status);
+    case MembershipAction::kIdentify:
+      return Identify(action.request.get());
+    case MembershipAction::kDiscard:
+      if (const Status gone = ForgetCluster(configured_address_); !gone.ok())
+        logger_.Warn("the next start may enter a cluster", {{"error", gone.message()}});
+      return;
+    case MembershipAction::kRestartManager:
+      // Other nodes know the port that this manager has now.
+      state_.entering->options.mutable_node()->clear_default_port();
+      addresses_.Use(state_.entering->options);
+      return OnRole({RoleEvent::kRestart});
+    case MembershipAction::kDemote:
+      if (!HasLeader() || host_->manager().FindAs<Consensus>(kConsensusRole)->Members().size() < 2)
+        return OnMembership({MembershipEvent::kDemoted});
+      demotion_timer_ = loop_->After(kDemotionTimeout, [this] {
+        GiveUpDemotion({Code::kDeadlineExceeded, "timed out"});
+      });
+      return Demote();
+    case MembershipAction::kStartTimer:
+      settle_timer_ =
+          loop_->After(kSettleTimeout, [this] { OnMembership({MembershipEvent::kTimeout}); });
+      return;
+    case MembershipAction::kShutDown:
+      return ShutDown(action.status);
+  }
+}
+
+void Node::Life::Submit(const RequestPtr& request) {
+  // Outside of a cluster there is no data to keep.
+  if (request->kind == MembershipRequest::kForceNewCluster && state_.standing == Standing::kOutside)
+    request->kind = MembershipRequest::kInit;
+  OnMembership({MembershipEvent::kRequest, CheckRequest(*request), request});
+}
+
+Status Node::Life::CheckRequest(const MembershipRequest& request) const {
+  const auto refuse = [](const std::string& text) {
+    return Status(Code::kFailedPrecondition, text);
+  };
+  // Leaving needs the agent, which ends the tasks, and founding needs the leader scope.
+  if (config_.node.safe_mode && request.kind != MembershipRequest::kUnlock) {
+    return refuse(
+        "this node is in safe mode and does not leave or enter a cluster\nhint: restart it without "
+        "--safe-mode first");
+  }
+  if (request.kind >= MembershipRequest::kUnlock) return {};
+  const swarmd::v1::InitClusterRequest& options = request.options;
+  if (request.kind != MembershipRequest::kForceNewCluster) {
+    if (!HasLog()) return addresses_.Check(options);
+    return refuse("the data of a manager was put into " + config_.node.state_dir +
+                  " while this node ran\nhint: restart swarmd to use it");
+  }
+  if (role_.phase != RolePhase::kManaging)
+    return refuse("this node's manager does not run yet; its log says why");
+  if (options.address_pools_size() > 0 || options.subnet_size() != 0 ||
+      options.data_path_port() != 0 || options.auto_lock() ||
+      !options.node().availability().empty() || !options.node().data_path_address().empty()) {
+    return {Code::kInvalidArgument,
+            "a forced new cluster keeps its address pools, data path, autolock and availability: "
+            "leave those options out"};
+  }
+  return addresses_.Check(options);
+}
+
+// Runs before the plugins start, because a client that has just started the node, or made it leave,
+// waits at their socket.
+Status Node::Life::ReadStanding() {
+  SWARM_ASSIGN_OR_RETURN(const auto left, departure_.Read());
+  const bool told_to_enter =
+      info_.force_new_cluster || (!configured_address_.empty() && configured_address_ != left);
+  if (left && told_to_enter) return departure_.Forget().WithContext("node.state_dir");
+  if (!left && (!starts_outside_ || told_to_enter || departure_.HasCluster())) return {};
+  // This completes a departure that a crash may have interrupted.
+  if (left) SWARM_RETURN_IF_ERROR(ForgetCluster(*left).WithContext("node.state_dir"));
+  OnMembership({MembershipEvent::kNoCluster, starts_outside_ ? Status::Ok() : WhyOutside()});
+  const Status listening = ListenWithoutCertificate();
+  // Without a socket, nobody could tell a new node what to do.
+  return left ? Status::Ok() : listening;
+}
+
+Status Node::Life::WhyOutside() const {
+  const std::string other_cure = ". Or remove " + departure_.path() + " and start it again";
+  return {Code::kFailedPrecondition,
+          NotInCluster().message() + (starts_outside_ ? "" : other_cure)};
+}
+
+// A node that starts outside anyway needs no record of its departure. That record would make the
+// next start delete a backup that somebody has restored meanwhile.
+Status Node::Life::ForgetCluster(const std::string& join_address) {
+  SWARM_RETURN_IF_ERROR(departure_.Leave(join_address));
+  return starts_outside_ ? departure_.Forget() : Status::Ok();
+}
+
+Status Node::Life::ListenWithoutCertificate() {
+  SWARM_ASSIGN_OR_RETURN(Credentials credentials, tls::MakeSelfSigned());
+  const Status status = Listen("", std::make_shared<const Credentials>(std::move(credentials)));
+  if (status.ok() && !config_.listen.control.socket.empty()) membership_.Use();
+  if (status.ok()) return status;
+  return {status.code(), status.message() +
+                             "\nhint: name a socket that this user may create with "
+                             "--listen-control-api or listen.control.socket"};
+}
+
+void Node::Life::WaitForRequest(const Status& why) {
+  const bool locked = state_.standing == Standing::kLocked;
+  // Without any of these, a locked node ends, and scripts rely on that.
+  if (locked &&
+      (membership_.used() || config_.version >= 2 || !config_.node.unlock_key_file.empty())) {
+    if (const Status listening = ListenWithoutCertificate(); !listening.ok())
+      logger_.Warn("swarmctl cannot reach this node", {{"error", listening.message()}});
+  }
+  if (!membership_.used()) return Fail(why);
+  const std::string text =
+      locked ? "waiting for the unlock key: `swarmctl unlock` takes it"
+             : "waiting to be told which cluster to enter: run `swarmctl init` or `swarmctl join`";
+  if (state_.why.empty()) {
+    logger_.Info(text);
+  } else {
+    logger_.Warn(text, {{"reason", state_.why}});
+  }
+  if (setup_.on_waiting) setup_.on_waiting(text);
+}
+
+// A manager that is about to leave has itself demoted first. Otherwise the other managers would go
+// on counting it for their majority. StandBy reports the success.
+void Node::Life::Demote() {
+  const auto updated = [this](const Result<Payload>& reply) {
+    // A node that has just joined is still being written to.
+    if (reply.status().message().find("update out of sequence") != std::string::npos)
+      return Demote();
+    if (!reply.ok()) GiveUpDemotion(reply.status());
+  };
+  if (!state_.stepping_down || role_.phase != RolePhase::kManaging) return;
+  pb::GetNodeRequest get;
+  get.set_node_id(identity_.node_id);
+  CallUnary<pb::GetNodeResponse>(
+      *managers_->Local(), "/docker.swarmkit.v1.Control/GetNode", {}, std::move(get),
+      Then([this, updated](const Result<std::shared_ptr<const pb::GetNodeResponse>>& got) {
+        if (!got.ok() || role_.phase != RolePhase::kManaging) return GiveUpDemotion(got.status());
+        pb::UpdateNodeRequest update;
+        update.set_node_id(identity_.node_id);
+        *update.mutable_node_version() = (*got)->node().meta().version();
+        *update.mutable_spec() = (*got)->node().spec();
+        update.mutable_spec()->set_desired_role(pb::WORKER);
+        managers_->Local()->Call("/docker.swarmkit.v1.Control/UpdateNode", {},
+                                 Payload::Of(std::move(update)), Then(updated));
+      }));
+}
+
+// The node leaves anyway, because it was told to.
+void Node::Life::GiveUpDemotion(const Status& why) {
+  if (state_.stepping_down && role_.phase == RolePhase::kManaging) {
+    logger_.Warn("this manager was not demoted, so the others may still count it as a member",
+                 {{"error", why.message()}});
+  }
+  OnMembership({MembershipEvent::kDemoted});
+}
+
+}  // namespace swarm::node

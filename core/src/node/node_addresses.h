@@ -1,0 +1,48 @@
+// The addresses that a node was given with `init` or `join`, combined with its configuration. They
+// are kept in the state folder as they were written, so an interface is looked up at each use.
+#pragma once
+
+#include <array>
+#include <string>
+
+#include "config/config.h"
+#include "swarm/files.h"
+#include "swarm/log.h"
+#include "swarmd/v1/membership.pb.h"
+
+namespace swarm::node {
+
+// In the state folder. "configured-listen-address" has listen.remote as it was at that time.
+inline constexpr std::array<const char*, 4> kAddressFiles = {
+    "/advertise-address", "/listen-address", "/data-path-address", "/configured-listen-address"};
+
+// Threading: [blocking].
+class SWARM_EXPORT NodeAddresses {
+ public:
+  NodeAddresses(FileSystem& files, const config::NodeConfig& config, Logger logger)
+      : files_(files), config_(config), logger_(std::move(logger)) {}
+
+  // InvalidArgument says why this node cannot use the request's addresses.
+  Status Check(const swarmd::v1::InitClusterRequest& request) const;
+  // Takes the addresses that the request names, and keeps the others. Load undoes that.
+  void Use(const swarmd::v1::InitClusterRequest& request);
+  Status Save() const;
+  void Load();
+
+  // May lack the port. Empty: it has to be detected.
+  std::string advertise() const;
+  std::string listen() const;
+  // An IP address. Empty: the networks use the address that the managers see.
+  std::string data_path() const;
+
+ private:
+  enum Slot : unsigned char { kAdvertise, kListen, kDataPath, kConfigured };
+  std::string Resolve(Slot slot) const;
+
+  FileSystem& files_;
+  const config::NodeConfig& config_;
+  const Logger logger_;
+  std::array<std::string, kAddressFiles.size()> texts_;
+};
+
+}  // namespace swarm::node

@@ -1,0 +1,100 @@
+#include "node/node_addresses.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "swarm/simulation.h"
+
+namespace swarm::node {
+namespace {
+
+using testing::HasSubstr;
+
+class NodeAddressesTest : public testing::Test {
+ protected:
+  NodeAddressesTest() {
+    config_.version = 2;
+    config_.node.state_dir = "/state";
+    config_.listen.remote = "0.0.0.0:4242";
+    EXPECT_TRUE(files().CreateDirectory("/state", 0700).ok());
+    EXPECT_TRUE(files().SyncDirectory("/").ok());
+  }
+  FileSystem& files() { return machine_.runtime().files(); }
+  static swarmd::v1::InitClusterRequest ListenAt(const std::string& listen, int default_port = 0) {
+    swarmd::v1::InitClusterRequest request;
+    request.mutable_node()->set_listen_address(listen);
+    request.mutable_node()->set_default_port(static_cast<std::uint32_t>(default_port));
+    return request;
+  }
+  std::string Listen(const std::string& text, int default_port = 0) {
+    NodeAddresses addresses(files(), config_, {});
+    const Status checked = addresses.Check(ListenAt(text, default_port));
+    addresses.Use(ListenAt(text, default_port));
+    return checked.ok() ? addresses.listen() : checked.message();
+  }
+
+  Simulation simulation_{1};
+  Machine& machine_ = simulation_.AddMachine("m");
+  config::NodeConfig config_;
+};
+
+TEST_F(NodeAddressesTest, ListensWhereItIsToldWithTheConfiguredPortIfThereIsNone) {
+  EXPECT_EQ(Listen(""), "0.0.0.0:4242");
+  EXPECT_EQ(Listen("0.0.0.0"), "0.0.0.0:4242");
+  EXPECT_EQ(Listen("::"), "[::]:4242");
+  EXPECT_EQ(Listen(":5000"), "0.0.0.0:5000");
+  EXPECT_EQ(Listen("lo:5000"), "127.0.0.1:5000");
+  EXPECT_THAT(Listen("203.0.113.9"), HasSubstr("this machine has no such address"));
+  EXPECT_THAT(Listen("nosuch0"), HasSubstr("neither an IP address nor a network interface"));
+  EXPECT_THAT(Listen("lo:70000"), HasSubstr("the port"));
+}
+
+TEST_F(NodeAddressesTest, TheClientsDefaultPortReplacesOnlyTheDefaultOfVersion2) {
+  EXPECT_EQ(Listen("", 2377), "0.0.0.0:2377");
+  EXPECT_EQ(Listen("lo", 2377), "127.0.0.1:2377");
+  config_.version = 1;
+  EXPECT_EQ(Listen("", 2377), "0.0.0.0:4242");
+  config_.version = 2;
+  config_.listen.advertise = "192.0.2.1:4242";
+  EXPECT_EQ(Listen("", 2377), "0.0.0.0:4242");
+  EXPECT_THAT(Listen("0.0.0.0:5000"), HasSubstr("listen.advertise"));
+  config_.listen.advertise.clear();
+  config_.listen.remote = "127.0.0.1:4242";
+  EXPECT_EQ(Listen("", 2377), "127.0.0.1:4242");
+}
+
+TEST_F(NodeAddressesTest, TheyAreKeptUntilTheConfigurationChanges) {
+  auto request = ListenAt("lo:5000");
+  request.set_advertise_address("203.0.113.9");
+  request.mutable_node()->set_data_path_address("lo");
+  NodeAddresses first(files(), config_, {});
+  first.Use(request);
+  ASSERT_EQ(first.Save(), Status::Ok());
+  machine_.Crash();
+  NodeAddresses later(files(), config_, {});
+  later.Load();
+  EXPECT_EQ(later.listen() + " " + later.advertise() + " " + later.data_path(),
+            "127.0.0.1:5000 203.0.113.9 127.0.0.1");
+  config_.listen.remote = "0.0.0.0:6000";
+  later.Load();
+  EXPECT_EQ(later.listen(), "0.0.0.0:6000");
+}
+
+TEST_F(NodeAddressesTest, TheDataPathIsOneAddressAndFollowsAnAdvertisedOneOfThisMachine) {
+  NodeAddresses addresses(files(), config_, {});
+  swarmd::v1::InitClusterRequest request;
+  for (const char* bad : {"0.0.0.0", "lo:4789", "nosuch0"}) {
+    request.mutable_node()->set_data_path_address(bad);
+    EXPECT_THAT(addresses.Check(request).message(), HasSubstr("for the data path")) << bad;
+  }
+  request.clear_node();
+  request.set_advertise_address("203.0.113.9");
+  addresses.Use(request);
+  EXPECT_EQ(addresses.data_path(), "");
+  request.set_advertise_address("lo:5000");
+  addresses.Use(request);
+  EXPECT_EQ(addresses.data_path(), "127.0.0.1");
+}
+
+}  // namespace
+}  // namespace swarm::node

@@ -1,0 +1,400 @@
+// A client makes a whole node found, join, unlock and leave clusters in a seeded order. Its
+// requests cross each other, fail, and meet stops and power cuts. SWARM_SEED=N replays one seed.
+#include <gtest/gtest.h>
+
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "nodes.h"
+#include "pki/text_keys.h"
+#include "swarm/fingerprint.h"
+#include "swarm/gateway.h"
+#include "swarm/provides.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/membership.pb.h"
+#include "swarmkit/v1/ca.pb.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::nodes::membership {
+namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+using namespace std::chrono_literals;
+
+constexpr int kPeer = 0;     // manages a cluster that can be joined
+constexpr int kSubject = 1;  // begins outside of any cluster
+
+// A node once had these faults. They are planted between the node and its client.
+enum class Fault { kNone, kPendingWhilePluginsStart, kRefusesWhilePluginsStart };
+
+using Tally = std::map<std::string, int>;
+
+// Stands for Docker's API: a plugin that takes requests before all plugins have started.
+class ClientPlugin final : public Provides<void> {
+ public:
+  // The instance that takes requests, if any.
+  static inline ClientPlugin* current = nullptr;
+
+  static Result<std::unique_ptr<ClientPlugin>> Create(InstanceContext& context) {
+    return std::make_unique<ClientPlugin>(context);
+  }
+  explicit ClientPlugin(InstanceContext& context)
+      : membership(*FindGateway(context)->membership()),
+        channel(FindGateway(context)->OpenChannel()),
+        random_(context.runtime().NewRandom()),
+        loop_(context.runtime().NewLoop("client", LoopKind::kShared)) {}
+  ~ClientPlugin() override { loop_->Stop(); }
+
+  void Start(Function<void(Status)> done) noexcept override {
+    current = this;
+    timer_ = loop_->After(random_->Between(0ms, 50ms), [this, done = std::move(done)]() mutable {
+      started = true;
+      done({});
+    });
+  }
+  void Stop(Function<void()> done) noexcept override {
+    current = nullptr;
+    timer_ = loop_->After(random_->Between(0ms, 50ms), std::move(done));
+  }
+
+  Membership& membership;
+  const std::shared_ptr<Channel> channel;
+  bool started = false;
+
+ private:
+  const std::unique_ptr<Random> random_;
+  const std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Timer> timer_;
+};
+
+constexpr UnitDescriptor kClientUnits[] = {UnitOf<ClientPlugin>(Scope::kNode)};
+constexpr PluginDescriptor kClientDescriptor = {
+    SWARM_PLUGIN_HEADER, "client", "1.0.0", "Makes requests", Maturity::kStable, nullptr, 0,
+    kClientUnits,        1};
+
+class History {
+ public:
+  History(std::uint64_t seed, Fault fault, Tally& tally)
+      : fault_(fault), tally_(tally), nodes_(seed, 2) {
+    ClientPlugin::current = nullptr;
+    nodes_.Configure(kSubject, [](config::NodeConfig& config) {
+      config.version = 2;
+      config.plugins.push_back({&kClientDescriptor, "components", "client", false, "test", {}});
+    });
+  }
+
+  // Returns the first promise that the node has broken, or an empty text.
+  std::string Run() {
+    nodes_.PowerOn(kPeer);
+    nodes_.PowerOn(kSubject);
+    if (!RunUntil([this] { return nodes_.ready(kPeer); })) return "the peer did not start";
+    const auto listed =
+        nodes_.Ask<pb::ListClustersResponse>(kPeer, "ListClusters", pb::ListClustersRequest());
+    if (!listed.ok()) return listed.status().ToString();
+    tokens_ = listed->clusters(0).root_ca().join_tokens();
+    for (int round = 0; round < 30 && broken_.empty(); ++round) {
+      Act();
+      Pause();
+    }
+    if (broken_.empty()) Finish();
+    nodes_.StopAll();
+    return broken_;
+  }
+
+ private:
+  // What the answers so far have promised.
+  enum class Promise { kNothing, kOutside, kMember };
+
+  std::uint64_t Below(std::uint64_t limit) { return nodes_.simulation().random().Below(limit); }
+  void Break(const std::string& promise) {
+    if (broken_.empty()) broken_ = promise;
+  }
+
+  Membership::Now Look() const {
+    if (fault_ == Fault::kPendingWhilePluginsStart && !ClientPlugin::current->started) return {};
+    return ClientPlugin::current->membership.Look();
+  }
+
+  // Checks the promise after every callback.
+  bool RunUntil(const std::function<bool()>& condition, Duration limit = 3min) {
+    return nodes_.RunUntil(
+        [&] {
+          if (ClientPlugin::current == nullptr) return condition();
+          const Membership::Now now = Look();
+          const bool outside = now.standing == Standing::kOutside;
+          if (promise_ == Promise::kOutside && !outside) Break("the node should be outside");
+          if (promise_ == Promise::kMember &&
+              (outside || (!now.node_id.empty() && now.node_id != id_)))
+            Break("the node should still be " + id_);
+          return condition();
+        },
+        limit);
+  }
+  bool AwaitAnswers(Duration limit = 3min) {
+    return RunUntil([this] { return open_.empty() && ClientPlugin::current != nullptr; }, limit);
+  }
+
+  void Pause() {
+    const std::uint64_t way = Below(6);
+    std::uint64_t callbacks = Below(way == 0 ? 8 : 200);
+    if (way < 2) RunUntil([&callbacks] { return callbacks-- == 0; }, 2s);
+    if (way >= 2) AwaitAnswers(30s);
+    if (way == 5) RunUntil([] { return false; }, 2s);
+  }
+
+  void Act() {
+    if (!RunUntil([] { return ClientPlugin::current != nullptr; })) return Break("no node starts");
+    const Standing standing = ClientPlugin::current->membership.Look().standing;
+    if (Below(6) == 0) return Interrupt(standing);
+    // Most requests fit the node's standing, so that it gets into every state.
+    if (Below(4) == 0) {
+      constexpr std::array kAll = {&History::Init, &History::Join, &History::Force,
+                                   &History::Unlock, &History::Leave};
+      return (this->*kAll.at(Below(kAll.size())))();
+    }
+    if (standing == Standing::kOutside) return Below(2) == 0 ? Init() : Join();
+    if (standing == Standing::kLocked) return Unlock();
+    if (standing == Standing::kManager && Below(3) == 0) return Force();
+    Below(3) == 0 ? Interrupt(standing) : Leave();
+  }
+
+  void Interrupt(Standing standing) {
+    constexpr std::array kNames = {"outside", "locked", "entering", "a worker", "a manager"};
+    const bool cut = Below(2) == 0;
+    ++tally_[std::string(cut ? "power cuts while " : "stops while ") +
+             kNames.at(static_cast<std::size_t>(standing))];
+    if (!ClientPlugin::current->started) ++tally_["interruptions while plugins start"];
+    ++disturbances_;
+    if (cut) {
+      nodes_.PowerOff(kSubject);
+      open_.clear();
+      ClientPlugin::current = nullptr;
+      nodes_.taken_addresses().clear();
+      return nodes_.PowerOn(kSubject);
+    }
+    const std::uint64_t starts = nodes_.starts(kSubject);
+    nodes_.Terminate(kSubject);
+    if (!RunUntil([&] { return nodes_.starts(kSubject) != starts; }))
+      Break("the node did not stop");
+    if (!open_.empty()) Break("the node stopped without an answer to " + *open_.begin());
+  }
+
+  // Notes a request as open, and returns the callback for its answer.
+  Function<void(Status)> Open(const std::string& name, Function<void(const Status&)> then) {
+    if (!open_.empty()) ++tally_["requests that cross others"];
+    if (!ClientPlugin::current->started) ++tally_["requests while plugins start"];
+    ++disturbances_;
+    return
+        [this, entry = open_.insert(name), then = std::move(then)](const Status& status) mutable {
+          open_.erase(entry);
+          then(status);
+        };
+  }
+
+  template <class Request>
+  void Call(const std::string& method, Request request, Function<void(Status)> done) {
+    if (fault_ == Fault::kRefusesWhilePluginsStart && !ClientPlugin::current->started)
+      return done({Code::kFailedPrecondition, "this node is entering a cluster already"});
+    ClientPlugin::current->channel->Call(
+        "/swarmd.v1.Membership/" + method, {}, Payload::Of(std::move(request)),
+        [done = std::move(done)](const Result<Payload>& reply) mutable { done(reply.status()); });
+  }
+
+  // `valid`: nothing is wrong with the request itself.
+  template <class Request>
+  void Enter(const std::string& method, Request request, bool valid) {
+    const bool alone = promise_ == Promise::kOutside && open_.empty();
+    if (promise_ == Promise::kOutside) promise_ = Promise::kNothing;
+    const auto answered = [this, method, valid, alone,
+                           count = disturbances_ + 1](const Status& status) {
+      const bool undisturbed = alone && count == disturbances_;
+      nodes_.taken_addresses().clear();
+      if (status.ok()) return Entered(method);
+      if (undisturbed && valid) Break(method + " failed: " + status.message());
+      if (status.code() == Code::kAborted) {
+        ++tally_["entries that were taken back"];
+        ClientPlugin::current = nullptr;
+      } else if (undisturbed) {
+        ++tally_["entries that failed"];
+        promise_ = Promise::kOutside;
+      }
+    };
+    Call(method, std::move(request), Open(method, answered));
+  }
+
+  void Entered(const std::string& method) {
+    if (open_.contains("leave") || ClientPlugin::current == nullptr) return;
+    if (promise_ == Promise::kMember) Break("the node entered a second cluster");
+    const Membership::Now now = Look();
+    ++tally_[method + (now.standing == Standing::kManager ? " as a manager" : " as a worker")];
+    promise_ = Promise::kMember;
+    id_ = now.node_id;
+    CallUnary<pb::GetUnlockKeyResponse>(
+        *ClientPlugin::current->channel, "/docker.swarmkit.v1.CA/GetUnlockKey", {},
+        pb::GetUnlockKeyRequest(),
+        [this](const Result<std::shared_ptr<const pb::GetUnlockKeyResponse>>& got) {
+          if (got.ok()) key_ = pki::FormatUnlockKey((*got)->unlock_key());
+        });
+  }
+
+  void Init() {
+    swarmd::v1::InitClusterRequest request;
+    request.set_auto_lock(Below(3) != 0);
+    const std::uint64_t mistake = Below(8);
+    if (mistake == 0) request.add_address_pools("no subnet");
+    if (mistake == 1 && promise_ == Promise::kOutside)
+      nodes_.taken_addresses().insert(AddressOf(kSubject));
+    Enter("InitCluster", std::move(request), mistake > 1);
+  }
+
+  // The peer may have lost its majority with this node, so no join has to succeed.
+  void Join() {
+    swarmd::v1::JoinClusterRequest request;
+    request.set_address(Below(8) == 0 ? "nowhere:4242" : AddressOf(kPeer));
+    const std::uint64_t token = Below(6);
+    request.set_token(token == 0   ? "SWMTKN-1-x"
+                      : token == 1 ? tokens_.manager()
+                                   : tokens_.worker());
+    Enter("JoinCluster", std::move(request), false);
+  }
+
+  void Force() {
+    // Outside of a cluster it founds one, which Init covers.
+    if (promise_ != Promise::kMember || !open_.empty()) return;
+    swarmd::v1::InitClusterRequest request;
+    request.set_force_new_cluster(true);
+    Call("InitCluster", std::move(request), Open("force", [this](const Status& status) {
+           if (status.ok()) ++tally_["forced new clusters"];
+         }));
+  }
+
+  void Unlock() {
+    const bool wrong = Below(3) == 0;
+    ClientPlugin::current->membership.Unlock(
+        wrong ? pki::FormatUnlockKey(std::string(32, 'x')) : key_,
+        Open("unlock", [this, wrong](const Status& status) {
+          if (status.ok() && wrong) Break("a wrong key unlocked the node");
+          if (status.ok()) ++tally_["unlocks"];
+          if (status.code() == Code::kUnauthenticated) ++tally_["wrong keys"];
+        }));
+  }
+
+  void Leave() {
+    if (promise_ == Promise::kMember) promise_ = Promise::kNothing;
+    Function<void(Status)> left = Open("leave", [this](const Status& status) {
+      if (!status.ok()) return;
+      ++tally_["departures"];
+      promise_ = Promise::kOutside;
+      // As Docker's API does, the client sends its next request to the next instance.
+      ClientPlugin::current = nullptr;
+    });
+    Call("StepDown", swarmd::v1::StepDownRequest(),
+         [left = std::move(left)](const Status& status) mutable {
+           if (!status.ok()) return left(status);
+           if (ClientPlugin::current == nullptr)
+             return left({Code::kUnavailable, "it has stopped"});
+           ClientPlugin::current->membership.Leave(std::move(left));
+         });
+  }
+
+  // Whatever has happened, the node leaves and founds a cluster in which it does not change.
+  void Finish() {
+    nodes_.taken_addresses().clear();
+    // A join may wait for a cluster that has lost its majority.
+    const auto only_joins = [this] {
+      return open_.size() == open_.count("JoinCluster") && ClientPlugin::current != nullptr;
+    };
+    for (int attempt = 0; promise_ != Promise::kOutside || !open_.empty(); ++attempt) {
+      if (attempt == 10 || !RunUntil(only_joins)) return Break("the node does not answer or leave");
+      if (open_.empty() && Look().standing == Standing::kOutside) break;
+      Leave();
+      if (!RunUntil(only_joins)) return Break("the node does not leave");
+    }
+    if (!AwaitAnswers()) return Break("no node starts");
+    promise_ = Promise::kOutside;
+    swarmd::v1::InitClusterRequest request;
+    request.set_auto_lock(Below(2) == 0);
+    Enter("InitCluster", std::move(request), true);
+    if (!AwaitAnswers() || !broken_.empty()) return Break("the last init got no answer");
+    const auto version = [this]() -> std::uint64_t {
+      const auto listed =
+          nodes_.Ask<pb::ListNodesResponse>(kSubject, "ListNodes", pb::ListNodesRequest());
+      return listed.ok() && listed->nodes_size() == 1 ? listed->nodes(0).meta().version().index()
+                                                      : 0;
+    };
+    const std::uint64_t first = version();
+    RunUntil([] { return false; }, 10s);
+    if (first == 0 || version() != first) Break("the node was not settled when init answered");
+  }
+
+  const Fault fault_;
+  Tally& tally_;
+  pb::JoinTokens tokens_;
+  Promise promise_ = Promise::kOutside;
+  std::string id_;
+  std::string key_ = pki::FormatUnlockKey(std::string(32, 'y'));
+  std::multiset<std::string> open_;
+  int disturbances_ = 0;  // counts requests and interruptions
+  std::string broken_;
+  Nodes nodes_;
+};
+
+#ifdef SWARM_SANITIZE
+constexpr std::uint64_t kUsualHistories = 5;
+#else
+constexpr std::uint64_t kUsualHistories = 40;
+#endif
+
+TEST(MembershipSimulationTest, EveryAnswerHoldsInAnyOrderOfEvents) {
+  const char* only = std::getenv("SWARM_SEED");
+  const char* runs = std::getenv("SWARM_RUNS");
+  const std::uint64_t first = only != nullptr ? std::strtoull(only, nullptr, 10) : 1;
+  std::uint64_t count = std::getenv("SWARM_SOAK") != nullptr ? 5000 : kUsualHistories;
+  if (runs != nullptr) count = std::strtoull(runs, nullptr, 10);
+  if (only != nullptr) count = 1;
+  Tally tally;
+  for (std::uint64_t seed = first; seed < first + count; ++seed)
+    EXPECT_EQ(History(seed, Fault::kNone, tally).Run(), "") << "replay with SWARM_SEED=" << seed;
+  for (const auto& [name, number] : tally) std::cout << name << ": " << number << "\n";
+  std::vector<std::string> expected = {"InitCluster as a manager",
+                                       "JoinCluster as a manager",
+                                       "JoinCluster as a worker",
+                                       "departures",
+                                       "entries that failed",
+                                       "entries that were taken back",
+                                       "forced new clusters",
+                                       "interruptions while plugins start",
+                                       "requests that cross others",
+                                       "requests while plugins start",
+                                       "unlocks",
+                                       "wrong keys"};
+  for (const char* standing : {"outside", "locked", "entering", "a worker", "a manager"}) {
+    expected.push_back(std::string("stops while ") + standing);
+    expected.push_back(std::string("power cuts while ") + standing);
+  }
+  for (const std::string& name : expected)
+    EXPECT_TRUE(count < 40 || tally[name] > 0) << name << " never happened";
+}
+
+TEST(MembershipSimulationTest, FindsPlantedFaults) {
+  for (const auto& [fault, finding] :
+       {std::pair{Fault::kPendingWhilePluginsStart, "the node should be outside"},
+        std::pair{Fault::kRefusesWhilePluginsStart, "InitCluster failed"}}) {
+    Tally unused;
+    bool found = false;
+    for (std::uint64_t seed = 1; seed <= 50 && !found; ++seed)
+      found = History(seed, fault, unused).Run().starts_with(finding);
+    EXPECT_TRUE(found) << finding;
+  }
+}
+
+}  // namespace
+}  // namespace swarm::nodes::membership
