@@ -2,13 +2,13 @@ swarm_add_plugin(controlapi
   SOURCES
     src/admission.cpp src/backend.cpp src/cluster_redaction.cpp src/cluster_update.cpp
     src/clusters.cpp src/configs.cpp src/container_spec.cpp src/control_api.cpp src/durations.cpp src/extensions.cpp src/filters.cpp
-    src/gate.cpp src/health.cpp src/image_reference.cpp src/names.cpp src/network_addresses.cpp src/network_spec.cpp src/networks.cpp src/node_removal.cpp
+    src/gate.cpp src/health.cpp src/names.cpp src/network_addresses.cpp src/network_spec.cpp src/networks.cpp src/node_removal.cpp
     src/nodes.cpp src/outside.cpp src/references.cpp src/registrar.cpp src/root_rotation.cpp src/resources.cpp src/secrets.cpp src/service_checks.cpp
     src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_answer.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/task_counts.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
     src/request_limits.cpp
-  LINK swarm_cfssl swarm_component swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
+  LINK swarm_cfssl swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_registry swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/currency_test.cpp tests/external_ca_test.cpp
           tests/networks_test.cpp tests/nodes_test.cpp tests/payloads_test.cpp

@@ -2,7 +2,7 @@
 
 #include <google/protobuf/generated_enum_reflection.h>
 
-#include <algorithm>
+#include "base/strings.h"
 
 namespace swarm::changes {
 namespace {
@@ -14,9 +14,7 @@ using Attributes = std::map<std::string, std::string>;
 template <class Enum>
 std::string WordFor(Enum value) {
   const auto* found = google::protobuf::GetEnumDescriptor<Enum>()->FindValueByNumber(value);
-  std::string out = found ? found->name() : std::to_string(static_cast<int>(value));
-  for (char& c : out) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  return out;
+  return found ? base::ToLower(found->name()) : std::to_string(static_cast<int>(value));
 }
 
 std::string WordFor(bool value) { return value ? "true" : "false"; }

@@ -1,12 +1,13 @@
 // Changing the cluster: its settings, its join tokens, the key that unlocks managers.
 #include <algorithm>
-#include <cctype>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "answer.h"
+#include "base/cluster_name.h"
+#include "base/strings.h"
 #include "blacklist.h"
 #include "cluster_methods.h"
 #include "cluster_redaction.h"
@@ -20,16 +21,9 @@
 namespace swarm::controlapi {
 namespace {
 
-constexpr const char* kClusterName = "default";
 constexpr const char* kManagerKeys = "swarm-manager";
 constexpr std::size_t kTokenSecretBytes = 16;
 constexpr std::size_t kUnlockKeyBytes = 32;
-
-bool IsBcrypt(std::string_view name) {
-  constexpr std::string_view kBcrypt = "bcrypt";
-  return std::equal(name.begin(), name.end(), kBcrypt.begin(), kBcrypt.end(),
-                    [](unsigned char a, char b) { return std::tolower(a) == b; });
-}
 
 Status CheckExpiry(const pb::CAConfig& config) {
   if (!config.has_node_cert_expiry()) return Status::Ok();
@@ -45,7 +39,7 @@ Status CheckExpiry(const pb::CAConfig& config) {
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 Status CheckAcceptance(const pb::ClusterSpec& spec) {
   for (const auto& policy : spec.acceptance_policy().policies()) {
-    if (policy.has_secret() && !IsBcrypt(policy.secret().alg())) {
+    if (policy.has_secret() && !base::EqualsIgnoreCase(policy.secret().alg(), "bcrypt")) {
       return Invalid("hashing algorithm is not supported: " + policy.secret().alg());
     }
   }
@@ -67,7 +61,7 @@ Status CheckSpec(const pb::ClusterSpec& spec) {
   SWARM_RETURN_IF_ERROR(CheckExpiry(spec.ca_config()));
   SWARM_RETURN_IF_ERROR(CheckAcceptance(spec));
   SWARM_RETURN_IF_ERROR(CheckHeartbeat(spec.dispatcher()));
-  if (spec.annotations().name() != kClusterName) {
+  if (spec.annotations().name() != base::kClusterName) {
     return Invalid("modification of cluster name is not allowed");
   }
   return Status::Ok();

@@ -7,8 +7,8 @@
 #include "durations.h"
 #include "errors.h"
 #include "gotext/gotext.h"
-#include "image_reference.h"
 #include "messages.h"
+#include "registry/reference.h"
 #include "service_spec.h"
 #include "template/expand.h"
 
@@ -55,7 +55,7 @@ bool HasPlaceholder(const pb::ContainerSpec& spec) {
 
 Status CheckImage(const std::string& image) {
   if (image.empty()) return Invalid("ContainerSpec: image reference must be provided");
-  if (!IsImageReference(image)) {
+  if (!registry::ParseReference(image).ok()) {
     return Invalid("ContainerSpec: " + gotext::Quote(image) + " is not a valid repository/tag");
   }
   return Status::Ok();

@@ -15,7 +15,7 @@
 namespace swarm::controlapi {
 namespace {
 
-using constraint::Subnet;
+using Subnet = base::IpPrefix;
 using google::protobuf::UnknownFieldSet;
 
 // Messages of Docker Engines, which SwarmKit only passes on:
@@ -41,17 +41,18 @@ bool WantsStatus(const google::protobuf::Any& asked) {
   return false;
 }
 
-using Addresses = std::set<std::array<std::uint8_t, 16>>;
+using Addresses = std::set<base::IpAddress>;
 
 // The first or the last address.
-std::array<std::uint8_t, 16> Edge(const Subnet& subnet, bool last) {
-  auto out = subnet.bytes;
-  for (int bit = subnet.prefix_bits; bit < subnet.length * 8; ++bit) {
+base::IpAddress Edge(const Subnet& subnet, bool last) {
+  std::array<std::uint8_t, 16> out{};
+  std::copy_n(subnet.address.data(), subnet.address.size(), out.begin());
+  for (int bit = subnet.bits; bit < subnet.address.bits(); ++bit) {
     const auto mask = static_cast<std::uint8_t>(0x80 >> (bit % 8));
     std::uint8_t& byte = out[static_cast<std::size_t>(bit / 8)];
     byte = static_cast<std::uint8_t>(last ? byte | mask : byte & ~mask);
   }
-  return out;
+  return base::IpAddress::FromBytes(out.data(), subnet.address.ipv6());
 }
 
 // The addresses within one subnet, each once, whoever has them.
@@ -60,19 +61,18 @@ class Taken {
   explicit Taken(const Subnet& subnet) : subnet_(subnet) {
     all_.insert(Edge(subnet, false));
     // IPv4 has an address that means all.
-    if (subnet.length == 4) all_.insert(Edge(subnet, true));
+    if (!subnet.address.ipv6()) all_.insert(Edge(subnet, true));
   }
   // With or without a prefix behind it; what is elsewhere does not count.
   void Add(std::string_view text) {
     const auto address = constraint::ParseAddress(text.substr(0, text.find('/')));
-    if (address && subnet_.Contains(*address)) all_.insert(address->bytes);
+    if (address && subnet_.Contains(*address)) all_.insert(*address);
   }
   std::uint64_t Count() const { return all_.size(); }
   std::uint64_t CountIn(const Subnet& range) const {
     return static_cast<std::uint64_t>(
-        std::count_if(all_.begin(), all_.end(), [&range](const auto& bytes) {
-          return range.Contains({bytes, range.length, range.length * 8});
-        }));
+        std::count_if(all_.begin(), all_.end(),
+                      [&range](const auto& address) { return range.Contains(address); }));
   }
 
  private:
@@ -109,14 +109,14 @@ void AddUsersOf(const pb::Network& network, const Reader& reader, Taken& taken) 
 }
 
 std::uint64_t SizeOf(const Subnet& subnet) {
-  const int bits = subnet.length * 8 - subnet.prefix_bits;
+  const int bits = subnet.address.bits() - subnet.bits;
   return bits < 64 ? std::uint64_t{1} << bits : std::numeric_limits<std::uint64_t>::max();
 }
 
 std::string StatusOf(const Subnet& subnet, const Subnet& range, const Taken& taken) {
-  const auto base = Edge(subnet, false);
-  std::string prefix(base.begin(), base.begin() + subnet.length);
-  prefix += static_cast<char>(subnet.prefix_bits);
+  const auto first = Edge(subnet, false);
+  std::string prefix(first.data(), first.data() + first.size());
+  prefix += static_cast<char>(subnet.bits);
   UnknownFieldSet status;
   status.AddLengthDelimited(1, prefix);
   status.AddVarint(2, taken.Count());

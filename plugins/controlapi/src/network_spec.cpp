@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <string>
 
+#include "base/strings.h"
 #include "constraint/constraint.h"
 #include "errors.h"
 #include "names.h"
@@ -14,12 +14,6 @@ namespace {
 
 constexpr std::array<std::string_view, 6> kBuiltInDrivers = {"overlay", "bridge", "macvlan",
                                                              "ipvlan",  "host",   "cni"};
-
-std::string Lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
 
 // Other drivers are plugins of engines, which a manager without an engine cannot look up.
 Status NoPlugin(const std::string& name) { return Invalid("plugin " + name + " not supported"); }
@@ -34,15 +28,15 @@ Status CheckDriver(const pb::NetworkSpec& spec) {
   }
   if (name.empty()) return NoName();
   const auto* end = kBuiltInDrivers.end();
-  return std::find(kBuiltInDrivers.begin(), end, Lower(name)) == end ? NoPlugin(name)
-                                                                     : Status::Ok();
+  return std::find(kBuiltInDrivers.begin(), end, base::ToLower(name)) == end ? NoPlugin(name)
+                                                                             : Status::Ok();
 }
 
 Status CheckIpamDriver(const pb::IPAMOptions& ipam) {
   if (!ipam.has_driver()) return Status::Ok();
   const std::string& name = ipam.driver().name();
   if (name.empty()) return NoName();
-  return Lower(name) == "default" ? Status::Ok() : NoPlugin(name);
+  return base::ToLower(name) == "default" ? Status::Ok() : NoPlugin(name);
 }
 
 Status BadIpam(const std::string& what) { return Invalid("ipam configuration: " + what); }
@@ -52,15 +46,15 @@ Status NotInside(const pb::IPAMConfig& config, const std::string& what) {
 }
 
 // Of a range only the first address is looked at, as peers do.
-Status CheckRange(const pb::IPAMConfig& config, const constraint::Subnet& subnet) {
+Status CheckRange(const pb::IPAMConfig& config, const base::IpPrefix& subnet) {
   if (config.range().empty()) return Status::Ok();
-  auto range = constraint::ParseSubnet(config.range());
+  const auto range = constraint::ParseSubnet(config.range());
   if (!range) return BadIpam("invalid range " + config.range());
-  range->prefix_bits = range->length * 8;
-  return subnet.Contains(*range) ? Status::Ok() : NotInside(config, "range " + config.range());
+  return subnet.Contains(range->address) ? Status::Ok()
+                                         : NotInside(config, "range " + config.range());
 }
 
-Status CheckGateway(const pb::IPAMConfig& config, const constraint::Subnet& subnet) {
+Status CheckGateway(const pb::IPAMConfig& config, const base::IpPrefix& subnet) {
   if (config.gateway().empty()) return Status::Ok();
   const auto gateway = constraint::ParseAddress(config.gateway());
   if (!gateway) return BadIpam("invalid gateway " + config.gateway());

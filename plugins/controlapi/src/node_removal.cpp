@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/cluster_name.h"
 #include "blacklist.h"
 #include "node_methods.h"
 #include "pki/certificate.h"
@@ -11,7 +12,6 @@
 namespace swarm::controlapi {
 namespace {
 
-constexpr const char* kDefaultCluster = "default";
 constexpr const char* kOrphaned = "Task belonged to a node that has been deleted";
 constexpr auto kKeepExpired = std::chrono::hours(7 * 24);
 
@@ -32,7 +32,7 @@ Status CheckManager(const Backend& backend, const pb::Node& node,
 }
 
 Status Blacklist(const Backend& backend, const pb::Node& node, Transaction& tx) {
-  SWARM_ASSIGN_OR_RETURN(const auto clusters, tx.Find<pb::Cluster>(By::Name(kDefaultCluster)));
+  SWARM_ASSIGN_OR_RETURN(const auto clusters, tx.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (clusters.size() != 1) return {Code::kInternal, "could not fetch cluster object"};
   auto cluster = std::make_shared<pb::Cluster>(*clusters.front());
   pb::BlacklistedCertificate& entry = (*cluster->mutable_blacklisted_certificates())[node.id()];

@@ -1,8 +1,8 @@
 // The part of a service's spec that its tasks get.
 #include <algorithm>
-#include <cctype>
 #include <string>
 
+#include "base/strings.h"
 #include "constraint/constraint.h"
 #include "durations.h"
 #include "errors.h"
@@ -54,9 +54,7 @@ Status CheckGeneric(const pb::GenericRuntimeSpec& generic) {
   if (generic.kind().size() < kShortestKind) {
     return Invalid("Generic runtime: Invalid name " + gotext::Quote(generic.kind()));
   }
-  std::string kind = generic.kind();
-  std::transform(kind.begin(), kind.end(), kind.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string kind = base::ToLower(generic.kind());
   if (kind == "container" || kind == "attachment") {
     return Invalid("Generic runtime: " + gotext::Quote(generic.kind()) + " is a reserved name");
   }

@@ -4,19 +4,17 @@
 #include <string>
 #include <utility>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
 #include "watcher.h"
 
 namespace swarm::controlapi {
 
-using component::Poster;
-
 // Threading: [loop].
 class WatchApi::Clients : public std::enable_shared_from_this<Clients> {
  public:
   Clients(Store& store, Consensus* consensus, const std::shared_ptr<Loop>& loop, WatchLimits limits)
-      : source_{store, consensus, *loop, Poster(loop)}, limits_(limits) {}
+      : source_{store, consensus, loop}, limits_(limits) {}
 
   void Add(const ServerStreamPtr& stream, const pb::WatchRequest& request) {
     if (closed_) return stream->Finish({Code::kUnavailable, "watch server is not running"});
@@ -77,12 +75,11 @@ void WatchApi::Start(Function<void(Status)> done) noexcept {
   auto registration = router_.Register(
       "/docker.swarmkit.v1.Watch/Watch",
       MakeServerStreamHandler<pb::WatchRequest>(
-          [post = Poster(loop_), clients = std::weak_ptr(clients_)](
-              ServerStreamPtr stream, std::shared_ptr<const pb::WatchRequest> request) {
-            post([clients, stream = std::move(stream), request = std::move(request)] {
-              if (const auto self = clients.lock()) self->Add(stream, *request);
-            });
-          }));
+          Bind(loop_, std::weak_ptr(clients_),
+               [clients = clients_.get()](const ServerStreamPtr& stream,
+                                          const std::shared_ptr<const pb::WatchRequest>& request) {
+                 clients->Add(stream, *request);
+               })));
   if (!registration.ok()) return done(registration.status());
   registration_ = std::move(*registration);
   done(Status::Ok());

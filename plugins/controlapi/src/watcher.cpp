@@ -46,27 +46,19 @@ void Watcher::Begin(std::optional<Index> from, Function<void()> ended) {
     view = source_.store.Read();
   } else {
     std::tie(view, subscription_) = source_.store.ReadAndWatch(
-        {tables}, source_.loop, [this](const CommitPtr& commit) { OnCommit(*commit); });
+        {tables}, *source_.loop.lock(), [this](const CommitPtr& commit) { OnCommit(*commit); });
   }
-  stream_->context()->OnCancel([weak = weak_from_this(), post = source_.post] {
-    post([weak] {
-      if (const auto self = weak.lock()) self->End({Code::kCancelled, "context canceled"});
-    });
-  });
+  stream_->context()->OnCancel(Later([this] { End({Code::kCancelled, "context canceled"}); }));
   if (from) {
     past_ = *from;
     past_end_ = view->index();
     if (!greets_late_) return ReadPast();
     busy_ = true;
-    return FindOldest(*source_.consensus, past_,
-                      [weak = weak_from_this(), post = source_.post](Index oldest) {
-                        post([weak, oldest] {
-                          const auto self = weak.lock();
-                          if (!self || !self->stream_) return;
-                          self->past_ = oldest;
-                          self->ReadPast();
-                        });
-                      });
+    return FindOldest(*source_.consensus, past_, Later([this](Index oldest) {
+      if (!stream_) return;
+      past_ = oldest;
+      ReadPast();
+    }));
   }
   greeted_ = true;
   Send({});
@@ -122,13 +114,9 @@ Watcher::Batch Watcher::Select(std::span<const Event> events, std::optional<Inde
 void Watcher::ReadPast() {
   busy_ = true;
   const Index to = std::min(Index(past_.value() + kPastStep), past_end_);
-  source_.consensus->ReadLog(
-      past_, to,
-      [weak = weak_from_this(), post = source_.post](Result<std::vector<CommittedEntry>> entries) {
-        post([weak, entries = std::move(entries)]() mutable {
-          if (const auto self = weak.lock()) self->OnPast(std::move(entries));
-        });
-      });
+  source_.consensus->ReadLog(past_, to, Later([this](Result<std::vector<CommittedEntry>> entries) {
+                               OnPast(std::move(entries));
+                             }));
   past_ = to;
 }
 
@@ -160,9 +148,7 @@ void Watcher::SendNext() {
     if (SendPast()) return;
     // Others get a turn.
     busy_ = true;
-    return source_.post([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->OnSent(true);
-    });
+    return Later([this] { OnSent(true); })();
   }
   if (past_ < past_end_) return ReadPast();
   if (!std::exchange(greeted_, true)) return Send({});
@@ -175,11 +161,7 @@ void Watcher::SendNext() {
 
 void Watcher::Send(Payload message) {
   busy_ = true;
-  stream_->Send(std::move(message), [weak = weak_from_this(), post = source_.post](bool sent) {
-    post([weak, sent] {
-      if (const auto self = weak.lock()) self->OnSent(sent);
-    });
-  });
+  stream_->Send(std::move(message), Later([this](bool sent) { OnSent(sent); }));
 }
 
 void Watcher::OnSent(bool sent) {

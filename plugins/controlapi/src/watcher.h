@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "component/poster.h"
+#include "swarm/bind.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
@@ -23,8 +23,7 @@ namespace swarm::controlapi {
 struct WatchSource {
   Store& store;
   Consensus* consensus;  // null: there is no log to resume from
-  Loop& loop;
-  component::Poster post;
+  std::weak_ptr<Loop> loop;
 };
 
 // Threading: [loop].
@@ -49,6 +48,12 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
     std::optional<Index> version;
     std::size_t bytes = 0;
   };
+
+  // Returns a callback for any thread, which runs `fn` on the loop if this watcher still exists.
+  template <class Fn>
+  auto Later(Fn fn) {
+    return Bind(source_.loop, weak_from_this(), std::move(fn));
+  }
 
   void OnCommit(const Commit& commit);
   // Those that the client asked for.

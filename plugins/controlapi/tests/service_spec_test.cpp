@@ -5,7 +5,6 @@
 #include <functional>
 #include <string>
 
-#include "image_reference.h"
 #include "names.h"
 
 namespace swarm::controlapi {
@@ -316,28 +315,6 @@ TEST(ServiceSpecTest, ChecksReferences) {
          r->mutable_runtime();
        }},
   });
-}
-
-TEST(ImageReferenceTest, AcceptsImages) {
-  const std::string digest = "@sha256:" + std::string(64, 'a');
-  for (const std::string good :
-       {"busybox", "busybox:latest", "library/busybox", "a__b/c.d-e", "localhost/x",
-        "host:5000/a/b:v1.2", "example.com/x_y", "[::1]:5000/x", "a---b"}) {
-    EXPECT_TRUE(IsImageReference(good)) << good;
-    EXPECT_TRUE(IsImageReference(good + digest)) << good + digest;
-  }
-  EXPECT_TRUE(IsImageReference("a:" + std::string(128, 't')));
-}
-
-TEST(ImageReferenceTest, RefusesWhatIsNone) {
-  for (const std::string bad :
-       {"", "busybox###", "Busybox", "library/Busybox", "a:", "a:-x", "a b", "a//b", "/a", "a/",
-        "a___b", "a..b", "-a", "a-", "a@sha256:abc", "a@md5:00", "host:port/a", "a:b:c"}) {
-    EXPECT_FALSE(IsImageReference(bad)) << bad;
-  }
-  EXPECT_FALSE(IsImageReference(std::string(64, 'a')));
-  EXPECT_FALSE(IsImageReference("a:" + std::string(129, 't')));
-  EXPECT_FALSE(IsImageReference(std::string(256, 'z')));
 }
 
 }  // namespace
