@@ -1,9 +1,9 @@
-# External certificate authorities that speak CFSSL's protocol. Of libcurl only the headers: it is
-# loaded when it is needed.
-swarm_add_library(swarm_cfssl
-  SOURCES src/client.cpp src/curl_library.cpp src/https.cpp src/messages.cpp src/spec.cpp
-  LINK swarm_pki swarm_base swarm::api OpenSSL::SSL
-       ${CMAKE_DL_LIBS})
+# External certificate authorities that speak CFSSL's protocol.
+swarm_add_library(swarm_cfssl SOURCES src/client.cpp src/https.cpp src/messages.cpp src/spec.cpp
+  LINK swarm_pki swarm_base swarm::api OpenSSL::SSL)
+target_link_libraries(swarm_cfssl PRIVATE swarm_http)
+# A program that only reads specifications then loads no libcurl.
+swarm_compile_alone(swarm_cfssl src/https.cpp)
 if(SWARM_TESTS)
   # An authority in the hands of a test.
   add_library(swarm_signing_server STATIC tests/signing_server.cpp)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/json.h"
 #include "cfssl/client.h"
 #include "pki/text_keys.h"
@@ -21,13 +22,7 @@ constexpr const char* kBasicConstraints = "2.5.29.19";
 constexpr std::size_t kMostOfAReason = 500;
 
 std::string Hex(const unsigned char* bytes, int size) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string out;
-  for (int i = 0; i < size; ++i) {
-    out += kDigits[bytes[i] >> 4];
-    out += kDigits[bytes[i] & 15];
-  }
-  return out;
+  return base::EncodeHex({reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)});
 }
 
 json Name(const std::string& organization, const std::string& unit) {

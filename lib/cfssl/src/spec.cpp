@@ -1,9 +1,9 @@
 #include "cfssl/spec.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
+#include "base/strings.h"
 #include "gotext/gotext.h"
 #include "pki/certificate.h"
 
@@ -12,12 +12,6 @@ namespace swarm::cfssl {
 namespace {
 
 Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
-
-std::string Lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
 
 }  // namespace
 
@@ -32,10 +26,11 @@ Result<pb::ExternalCA> ParseExternalCa(std::string_view text) {
     }
     const std::string key = field.substr(0, equal);
     const std::string value = field.substr(equal + 1);
-    if (Lower(key) == "protocol") {
-      if (Lower(value) != "cfssl") return Invalid("unrecognized external CA protocol " + value);
+    if (base::ToLower(key) == "protocol") {
+      if (base::ToLower(value) != "cfssl")
+        return Invalid("unrecognized external CA protocol " + value);
       has_protocol = true;
-    } else if (Lower(key) == "url") {
+    } else if (base::ToLower(key) == "url") {
       out.set_url(value);
     } else {
       (*out.mutable_options())[key] = value;

@@ -4,22 +4,12 @@
 #include <utility>
 
 #include "failures.h"
+#include "transfer_options.h"
 
 namespace swarm::engine {
 namespace {
 
 constexpr std::size_t kErrorBodyLimit = 1 << 20;
-
-std::string Url(const Request& request, const std::string& prefix) {
-  std::string url = prefix + request.path;
-  char separator = '?';
-  for (const auto& [key, value] : request.query) {
-    url += separator;
-    url += Escape(key) + "=" + Escape(value);
-    separator = '&';
-  }
-  return url;
-}
 
 std::string Seconds(Duration duration) {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
@@ -28,22 +18,22 @@ std::string Seconds(Duration duration) {
 
 }  // namespace
 
-CallState::CallState(std::shared_ptr<Multi> multi, CallParts parts)
-    : multi_(std::move(multi)), parts_(std::move(parts)) {}
+CallState::CallState(std::shared_ptr<http::Driver> driver, CallParts parts)
+    : driver_(std::move(driver)), parts_(std::move(parts)) {}
 
 CallState::~CallState() = default;
 
 template <class Fn>
 void CallState::OnThread(Fn fn) {
   if (finished_) return;
-  multi_->Post([self = shared_from_this(), fn = std::move(fn)] {
+  driver_->Post([self = shared_from_this(), fn = std::move(fn)] {
     if (!self->finished_) fn(*self);
   });
 }
 
 void CallState::Cancel() {
   if (finished_) return;
-  if (multi_->InThread()) flow_.cancelled = true;  // nothing more is handed out from now on
+  if (driver_->InThread()) flow_.cancelled = true;  // nothing more is handed out from now on
   // Later, as this may be one of curl's own callbacks.
   OnThread([](CallState& call) {
     call.flow_.cancelled = true;
@@ -52,7 +42,7 @@ void CallState::Cancel() {
 }
 
 void CallState::SetPaused(bool paused) {
-  if (paused && multi_->InThread()) {
+  if (paused && driver_->InThread()) {
     flow_.paused = true;
     return;
   }
@@ -75,18 +65,19 @@ void CallState::ResumeUpload() {
 void CallState::Begin(CallOwner& owner) {
   owner_ = &owner;
   if (!parts_.timeout) return;
-  timer_ = multi_->After(*parts_.timeout, [self = shared_from_this()] { self->OnTimeout(); });
+  timer_ = driver_->After(*parts_.timeout, [self = shared_from_this()] { self->OnTimeout(); });
 }
 
-void CallState::Launch(const Endpoint& endpoint, const std::string& prefix) {
-  transfer_ = std::make_unique<Transfer>(*multi_, endpoint, parts_.request,
-                                         Url(parts_.request, prefix), parts_.buffer_bytes, *this);
-  const Status begun = transfer_->Begin();
+void CallState::Launch(const ClientOptions& client, const std::string& prefix) {
+  http::TransferOptions options = TransferOptionsFor(client, parts_.request, prefix);
+  options.buffer_bytes = parts_.buffer_bytes;
+  transfer_ = std::make_unique<http::Transfer>(*driver_, *this);
+  const Status begun = transfer_->Begin(options);
   if (!begun.ok()) Finish(Failed(parts_.context, Failure::kInternal, begun.message()));
 }
 
 void CallState::DisarmTimer() {
-  if (timer_) multi_->CancelTimer(*timer_);
+  if (timer_) driver_->CancelTimer(*timer_);
   timer_.reset();
 }
 
@@ -97,15 +88,19 @@ void CallState::OnTimeout() {
       "no answer within " + Seconds(*parts_.timeout) + "; the engine hangs or is overloaded"));
 }
 
-void CallState::OnHead(const Head& head) noexcept {
-  head_ = head;
+void CallState::OnHead(const http::Reply& head) noexcept {
+  const auto header = [&head](const char* name) {
+    const auto found = head.headers.find(name);
+    return found == head.headers.end() ? "" : found->second;
+  };
+  head_ = {head.status, header("api-version"), header("content-type")};
   if (head.status >= 400) return;
   if (parts_.limit_is_for_head) DisarmTimer();
-  parts_.sink->OnHead(head);
+  parts_.sink->OnHead(head_);
   if (parts_.started && !flow_.cancelled) parts_.started();
 }
 
-Verdict CallState::OnBody(std::string_view bytes) noexcept {
+CallState::Verdict CallState::OnBody(std::string_view bytes) noexcept {
   if (flow_.cancelled) return Verdict::kTaken;  // the transfer is about to go
   if (head_.status >= 400) {
     error_body_.append(bytes.substr(0, kErrorBodyLimit - error_body_.size()));
@@ -114,6 +109,13 @@ Verdict CallState::OnBody(std::string_view bytes) noexcept {
   if (flow_.paused) return Verdict::kLater;
   parts_.sink->Push(bytes);
   return DeliverNow() ? Verdict::kTaken : Verdict::kAbort;
+}
+
+CallState::Upload CallState::OnUpload(std::span<std::byte> out) noexcept {
+  const BodySource::Part part = parts_.request.source->Read(out);
+  if (part.kind == BodySource::Part::kLater) return {Verdict::kLater};
+  if (part.kind == BodySource::Part::kFailed) return {Verdict::kAbort};
+  return {Verdict::kTaken, part.kind == BodySource::Part::kBytes ? part.count : 0};
 }
 
 bool CallState::DeliverNow() {
@@ -129,17 +131,16 @@ bool CallState::DeliverNow() {
   return !broken_;
 }
 
-Reply CallState::ReplyFor(CURLcode code) {
+Reply CallState::ReplyFor(const http::TransferResult& result) {
   if (flow_.cancelled) return Failed(parts_.context, Failure::kCancelled, "cancelled");
   if (broken_) return std::move(*broken_);
-  if (code == CURLE_ABORTED_BY_CALLBACK)
+  if (result.error == http::TransferResult::kUploadFailed)
     return Failed(parts_.context, Failure::kCancelled, "the source of the body gave up");
   // An engine that refuses may not read all of the body, and a cut end of its words is no loss.
   if (head_.status >= 400) return RefusedByEngine(parts_.context, head_.status, error_body_);
-  if (code != CURLE_OK)
-    return Broken(parts_.context, code, transfer_->system_error(), transfer_->error_text());
+  if (result.error != http::TransferResult::kNone) return Broken(parts_.context, result);
   if (head_.status == 0)  // curl takes a head without its end for a whole one
-    return Broken(parts_.context, CURLE_PARTIAL_FILE, 0, "in its head");
+    return Broken(parts_.context, {http::TransferResult::kLost, 0, "in its head"});
   if (!parts_.sink->AtEnd() && !flow_.paused) {
     return Failed(parts_.context, Failure::kGarbage,
                   "the answer ends in the middle of a " + std::string(parts_.sink->content()));
@@ -151,8 +152,8 @@ Reply CallState::ReplyFor(CURLcode code) {
   return reply;
 }
 
-void CallState::OnTransferEnd(CURLcode code) noexcept {
-  Reply reply = ReplyFor(code);
+void CallState::OnTransferEnd(const http::TransferResult& result) noexcept {
+  Reply reply = ReplyFor(result);
   if (RefusesVersion(reply) && parts_.versioned) {
     reply.failure = Failure::kBadVersion;
     reply.status = Status(Code::kFailedPrecondition, reply.status.message());

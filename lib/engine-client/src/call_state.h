@@ -6,10 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "engine_client/client.h"
-#include "multi.h"
+#include "engine_client/reactor.h"
+#include "http/transfer.h"
 #include "sink.h"
-#include "transfer.h"
 
 namespace swarm::engine {
 
@@ -39,9 +38,10 @@ struct CallParts {
 };
 
 // Threading: [io], except the ones that say [any].
-class CallState final : public std::enable_shared_from_this<CallState>, public TransferObserver {
+class CallState final : public std::enable_shared_from_this<CallState>,
+                        public http::TransferObserver {
  public:
-  CallState(std::shared_ptr<Multi> multi, CallParts parts);
+  CallState(std::shared_ptr<http::Driver> driver, CallParts parts);
   ~CallState() override;
 
   // [any] As Call's functions.
@@ -55,13 +55,14 @@ class CallState final : public std::enable_shared_from_this<CallState>, public T
   // Starts the clock. The owner outlives the call's end.
   void Begin(CallOwner& owner);
   // `prefix`: "/v1.41" or empty.
-  void Launch(const Endpoint& endpoint, const std::string& prefix);
+  void Launch(const ClientOptions& client, const std::string& prefix);
   void Finish(Reply reply);
 
  private:
-  void OnHead(const Head& head) noexcept override;
+  void OnHead(const http::Reply& head) noexcept override;
   Verdict OnBody(std::string_view bytes) noexcept override;
-  void OnTransferEnd(CURLcode code) noexcept override;
+  Upload OnUpload(std::span<std::byte> out) noexcept override;
+  void OnTransferEnd(const http::TransferResult& result) noexcept override;
 
   // Runs `fn` on the reactor's thread unless the call is over; at once if the caller is there.
   template <class Fn>
@@ -70,13 +71,13 @@ class CallState final : public std::enable_shared_from_this<CallState>, public T
   void OnTimeout();
   // False when the sink refuses what came; broken_ says why.
   bool DeliverNow();
-  Reply ReplyFor(CURLcode code);
+  Reply ReplyFor(const http::TransferResult& result);
 
-  const std::shared_ptr<Multi> multi_;
+  const std::shared_ptr<http::Driver> driver_;
   CallParts parts_;
   CallOwner* owner_ = nullptr;
-  std::unique_ptr<Transfer> transfer_;
-  std::optional<Multi::TimerId> timer_;
+  std::unique_ptr<http::Transfer> transfer_;
+  std::optional<http::Driver::TimerId> timer_;
   Flow flow_;
   bool second_attempt_ = false;
   Head head_;

@@ -7,8 +7,8 @@
 
 namespace swarm::engine {
 
-ClientCore::ClientCore(std::shared_ptr<Multi> multi, ClientOptions options)
-    : multi_(std::move(multi)), options_(std::move(options)), endpoint_(options_) {}
+ClientCore::ClientCore(std::shared_ptr<http::Driver> driver, ClientOptions options)
+    : driver_(std::move(driver)), options_(std::move(options)) {}
 
 std::optional<ApiVersion> ClientCore::last_version() const {
   const int packed = last_version_;
@@ -29,8 +29,8 @@ void ClientCore::Begin(const std::shared_ptr<CallState>& call) {
 }
 
 void ClientCore::LaunchOrWait(const std::shared_ptr<CallState>& call) {
-  if (!call->versioned()) return call->Launch(endpoint_, "");
-  if (version_) return call->Launch(endpoint_, "/v" + version_->ToString());
+  if (!call->versioned()) return call->Launch(options_, "");
+  if (version_) return call->Launch(options_, "/v" + version_->ToString());
   waiting_.push_back(call);
   if (!pinging_) StartPing();
 }
@@ -53,7 +53,7 @@ void ClientCore::StartPing() {
   parts.done = [self = shared_from_this()](Reply reply, const Head& head) {
     self->TakePing(std::move(reply), head);
   };
-  Begin(std::make_shared<CallState>(multi_, std::move(parts)));
+  Begin(std::make_shared<CallState>(driver_, std::move(parts)));
 }
 
 Reply ClientCore::TakePing(Reply reply, const Head& head) {

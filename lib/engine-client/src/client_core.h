@@ -10,18 +10,17 @@
 
 #include "call_state.h"
 #include "engine_client/reactor.h"
-#include "multi.h"
 
 namespace swarm::engine {
 
 // Threading: [io], except the ones that say [any].
 class ClientCore final : public std::enable_shared_from_this<ClientCore>, public CallOwner {
  public:
-  ClientCore(std::shared_ptr<Multi> multi, ClientOptions options);
+  ClientCore(std::shared_ptr<http::Driver> driver, ClientOptions options);
 
   // [any]
   const ClientOptions& options() const { return options_; }
-  const std::shared_ptr<Multi>& multi() const { return multi_; }
+  const std::shared_ptr<http::Driver>& driver() const { return driver_; }
   std::optional<ApiVersion> last_version() const;
   // "engine ADDRESS: METHOD PATH".
   std::string Context(const std::string& method, const std::string& path) const;
@@ -43,9 +42,8 @@ class ClientCore final : public std::enable_shared_from_this<ClientCore>, public
   // Launches, or fails with the ping's failure, what waited for it.
   void ReleaseWaiting(const Reply& ping);
 
-  const std::shared_ptr<Multi> multi_;
+  const std::shared_ptr<http::Driver> driver_;
   const ClientOptions options_;
-  const Endpoint endpoint_;
   bool stopped_ = false;
   std::set<std::shared_ptr<CallState>> active_;
   std::vector<std::shared_ptr<CallState>> waiting_;  // for a version; also in active_

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/json.h"
+#include "base/strings.h"
 
 namespace swarm::engine {
 namespace {
@@ -71,29 +72,18 @@ bool SaysItIsStopping(std::string_view message) {
   });
 }
 
-std::string_view Trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlank);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlank) - first + 1);
-}
-
 std::string MessageIn(std::string_view body, int http_status) {
   const auto json = base::ParseJson(body);
   if (json.is_object()) {
     const auto found = json.find("message");
     if (found != json.end() && found->is_string()) return found->get<std::string>();
   }
-  const std::string_view text = Trimmed(body);
+  const std::string_view text = base::Trim(body);
   if (!text.empty() && text.size() <= 4096) return std::string(text);
   return "HTTP status " + std::to_string(http_status);
 }
 
-bool Contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
-Reply ConnectFailed(std::string_view context, long system_error, std::string_view detail) {
+Reply ConnectFailed(std::string_view context, int system_error, std::string_view detail) {
   switch (system_error) {
     case ENOENT:
       return Failed(context, Failure::kUnreachable,
@@ -111,25 +101,8 @@ Reply ConnectFailed(std::string_view context, long system_error, std::string_vie
     case 0:
       return Failed(context, Failure::kUnreachable, detail);
     default:
-      return Failed(context, Failure::kUnreachable, std::strerror(static_cast<int>(system_error)));
+      return Failed(context, Failure::kUnreachable, std::strerror(system_error));
   }
-}
-
-// With TLS 1.3 the other side's refusal comes after the handshake, as an alert in its data.
-bool IsTlsAlert(std::string_view detail) {
-  return Contains(detail, "alert") && (Contains(detail, "SSL") || Contains(detail, "TLS"));
-}
-
-Reply Lost(std::string_view context, std::string_view detail) {
-  std::string text = "the connection ended before the whole answer";
-  if (!detail.empty()) text.append(" (").append(detail).append(")");
-  return Failed(context, Failure::kConnectionLost, text);
-}
-
-Reply NotHttp(std::string_view context, std::string_view detail) {
-  return Failed(context, Failure::kGarbage,
-                "the answer is not HTTP as a Docker Engine speaks it (" + std::string(detail) +
-                    "); is the address an engine's, and with or without TLS as the engine is?");
 }
 
 }  // namespace
@@ -164,39 +137,24 @@ Reply RefusedByEngine(std::string_view context, int http_status, std::string_vie
   return reply;
 }
 
-Reply Broken(std::string_view context, CURLcode code, long system_error, std::string_view detail) {
-  if (detail.empty()) detail = curl_easy_strerror(code);
-  switch (code) {
-    case CURLE_COULDNT_CONNECT:
-      return ConnectFailed(context, system_error, detail);
-    case CURLE_COULDNT_RESOLVE_HOST:
+Reply Broken(std::string_view context, const http::TransferResult& result) {
+  const std::string& detail = result.detail;
+  switch (result.error) {
+    case http::TransferResult::kNoConnection:
+      return ConnectFailed(context, result.system_error, detail);
+    case http::TransferResult::kNoSuchHost:
       return Failed(context, Failure::kUnreachable, detail);
-    case CURLE_OPERATION_TIMEDOUT:  // only the connect has curl's own limit
+    case http::TransferResult::kTimeout:  // a transfer has a limit only for connecting
       return Failed(context, Failure::kUnreachable, "no connection in time; is the host up?");
-    case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CERTPROBLEM:
-    case CURLE_SSL_CACERT_BADFILE:
-    case CURLE_SSL_ISSUER_ERROR:
+    case http::TransferResult::kUntrusted:
       return Failed(context, Failure::kUntrusted, detail);
-    case CURLE_SSL_CONNECT_ERROR:
-      // A server that speaks no TLS answers with what is no record of it.
-      if (Contains(detail, "wrong version number")) return NotHttp(context, detail);
-      if (system_error == ECONNRESET || Contains(detail, "SSL_ERROR_SYSCALL"))
-        return Lost(context, detail);
-      return Failed(context, Failure::kUntrusted, detail);
-    case CURLE_UNSUPPORTED_PROTOCOL:
-    case CURLE_WEIRD_SERVER_REPLY:
-    case CURLE_BAD_CONTENT_ENCODING:
-      return NotHttp(context, detail);
-    case CURLE_GOT_NOTHING:
-    case CURLE_PARTIAL_FILE:
-    case CURLE_SEND_ERROR:
-    case CURLE_RECV_ERROR:
-      if (IsTlsAlert(detail)) return Failed(context, Failure::kUntrusted, detail);
-      if (Contains(detail, "chunked-encoding") || Contains(detail, "too large") ||
-          Contains(detail, "Too large"))
-        return NotHttp(context, detail);
-      return Lost(context, detail);
+    case http::TransferResult::kNotHttp:
+      return Failed(context, Failure::kGarbage,
+                    "the answer is not HTTP as a Docker Engine speaks it (" + detail +
+                        "); is the address an engine's, and with or without TLS as the engine is?");
+    case http::TransferResult::kLost:
+      return Failed(context, Failure::kConnectionLost,
+                    "the connection ended before the whole answer (" + detail + ")");
     default:
       return Failed(context, Failure::kInternal, detail);
   }

@@ -1,12 +1,11 @@
 // What went wrong, in the words of a user.
 #pragma once
 
-#include <curl/curl.h>
-
 #include <string>
 #include <string_view>
 
 #include "engine_client/reply.h"
+#include "http/transfer.h"
 
 namespace swarm::engine {
 
@@ -16,8 +15,8 @@ Reply Failed(std::string_view context, Failure failure, std::string_view what);
 // An answer with an error status; `body` is what the engine said, JSON or text.
 Reply RefusedByEngine(std::string_view context, int http_status, std::string_view body);
 
-// How curl's transfer broke. `system_error` is the errno of a connect; `detail` curl's own words.
-Reply Broken(std::string_view context, CURLcode code, long system_error, std::string_view detail);
+// A reply that says how the transfer broke.
+Reply Broken(std::string_view context, const http::TransferResult& result);
 
 // Whether the engine refuses the version in the path, without having done anything.
 bool RefusesVersion(const Reply& reply);

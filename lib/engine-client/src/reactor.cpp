@@ -19,8 +19,8 @@ constexpr long kWaitBuffer = 1 << 10;
 
 class ClientImpl final : public Client {
  public:
-  ClientImpl(std::shared_ptr<Multi> multi, ClientOptions options)
-      : core_(std::make_shared<ClientCore>(std::move(multi), std::move(options))) {}
+  ClientImpl(std::shared_ptr<http::Driver> driver, ClientOptions options)
+      : core_(std::make_shared<ClientCore>(std::move(driver), std::move(options))) {}
   ~ClientImpl() override { Stop(); }
 
   const std::string& address() const noexcept override { return core_->options().address.text; }
@@ -73,9 +73,9 @@ class ClientImpl final : public Client {
   }
 
   void Stop() noexcept override {
-    SWARM_CHECK(!core_->multi()->InThread(), "a client is not stopped from its own callbacks");
+    SWARM_CHECK(!core_->driver()->InThread(), "a client is not stopped from its own callbacks");
     std::promise<void> stopped;
-    const bool posted = core_->multi()->Post([this, &stopped] {
+    const bool posted = core_->driver()->Post([this, &stopped] {
       core_->Stop();
       stopped.set_value();
     });
@@ -107,8 +107,8 @@ class ClientImpl final : public Client {
   }
 
   CallHandle Start(CallParts parts) const {
-    auto call = std::make_shared<CallState>(core_->multi(), std::move(parts));
-    core_->multi()->Post([core = core_, call] { core->Begin(call); });
+    auto call = std::make_shared<CallState>(core_->driver(), std::move(parts));
+    core_->driver()->Post([core = core_, call] { core->Begin(call); });
     return MakeHandle(std::move(call));
   }
 
@@ -143,26 +143,26 @@ Status CheckOptions(const ClientOptions& options) {
 
 class ReactorImpl final : public Reactor {
  public:
-  explicit ReactorImpl(std::shared_ptr<Multi> multi) : multi_(std::move(multi)) {}
-  ~ReactorImpl() override { multi_->Stop(); }
+  explicit ReactorImpl(std::shared_ptr<http::Driver> driver) : driver_(std::move(driver)) {}
+  ~ReactorImpl() override { driver_->Stop(); }
 
   Result<std::unique_ptr<Client>> NewClient(ClientOptions options) noexcept override {
     const Status checked = CheckOptions(options);
     if (!checked.ok()) return checked.WithContext("engine " + options.address.text);
-    return std::unique_ptr<Client>(std::make_unique<ClientImpl>(multi_, std::move(options)));
+    return std::unique_ptr<Client>(std::make_unique<ClientImpl>(driver_, std::move(options)));
   }
-  bool InThread() const noexcept override { return multi_->InThread(); }
+  bool InThread() const noexcept override { return driver_->InThread(); }
 
  private:
-  const std::shared_ptr<Multi> multi_;
+  const std::shared_ptr<http::Driver> driver_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<Reactor>> Reactor::Make(Runtime& runtime) {
-  auto multi = Multi::Make(runtime);
-  if (!multi.ok()) return multi.status();
-  return std::unique_ptr<Reactor>(std::make_unique<ReactorImpl>(std::move(*multi)));
+  auto driver = http::Driver::Start(runtime, "engine-io");
+  if (!driver.ok()) return driver.status();
+  return std::unique_ptr<Reactor>(std::make_unique<ReactorImpl>(std::move(*driver)));
 }
 
 }  // namespace swarm::engine

@@ -7,9 +7,15 @@
 
 #include "decoders.h"
 #include "engine_client/client.h"
-#include "transfer.h"
 
 namespace swarm::engine {
+
+// What the client needs of an answer's head.
+struct Head {
+  int status = 0;
+  std::string api_version;
+  std::string content_type;
+};
 
 // What the call's owner asked for; looked at before each item.
 struct Flow {

@@ -6,9 +6,9 @@
 #include <mutex>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/json.h"
 #include "http/transport.h"
-#include "pki/pem.h"
 
 namespace swarm::secret_driver {
 namespace {
@@ -59,8 +59,8 @@ Result<Value> ReadValue(const Json& answer) {
   Value out;
   const auto value = answer.find("Value");
   if (value != answer.end() && value->is_string()) {
-    auto data = pki::DecodeBase64(value->get_ref<const std::string&>());
-    if (!data.ok()) return Status(Code::kUnknown, "its value is not in base64");
+    auto data = base::DecodeBase64(value->get_ref<const std::string&>());
+    if (!data) return Status(Code::kUnknown, "its value is not in base64");
     out.data = *std::move(data);
   }
   if (out.data.empty() || out.data.size() > kLargestValue) {

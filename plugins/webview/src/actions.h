@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "http-server/message.h"
+#include "http/message.h"
 #include "swarm/function.h"
 #include "swarm/rpc.h"
 

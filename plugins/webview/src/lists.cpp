@@ -7,23 +7,18 @@
 #include <utility>
 #include <vector>
 
+#include "base/strings.h"
+
 namespace swarm::webview {
 namespace {
 
 constexpr std::size_t kMostItems = 200;
 
-std::string LowerCase(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
-
 // "running", "drain": the names of the protocol in lower case.
 template <class Enum>
 std::string Word(Enum value) {
   const auto* found = google::protobuf::GetEnumDescriptor<Enum>()->FindValueByNumber(value);
-  return found == nullptr ? "unknown" : LowerCase(found->name());
+  return found == nullptr ? "unknown" : base::ToLower(found->name());
 }
 
 Status ReadNumber(std::string_view text, const char* name, std::size_t* out) {
@@ -40,7 +35,7 @@ std::vector<std::shared_ptr<const M>> Matching(const View& view, const Range& ra
   if (!all.ok()) return {};
   if (!range.search.empty()) {
     std::erase_if(*all, [&](const auto& object) {
-      return LowerCase(text(*object)).find(range.search) == std::string::npos;
+      return base::ToLower(text(*object)).find(range.search) == std::string::npos;
     });
   }
   return std::move(*all);
@@ -102,9 +97,9 @@ Json DescribeTask(const View& view, const Task& task) {
 
 }  // namespace
 
-Result<Range> RangeOf(const http_server::Request& request) {
+Result<Range> RangeOf(const http::ServerRequest& request) {
   Range range;
-  range.search = LowerCase(std::string(request.Query("search")));
+  range.search = base::ToLower(std::string(request.Query("search")));
   SWARM_RETURN_IF_ERROR(ReadNumber(request.Query("offset"), "offset", &range.offset));
   SWARM_RETURN_IF_ERROR(ReadNumber(request.Query("limit"), "limit", &range.limit));
   range.limit = std::min(range.limit, kMostItems);

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "http-server/message.h"
+#include "http/message.h"
 #include "swarm/status.h"
 #include "swarm/store.h"
 #include "tally.h"
@@ -21,7 +21,7 @@ struct Range {
   std::size_t limit = 50;
 };
 // InvalidArgument if a number is none.
-Result<Range> RangeOf(const http_server::Request& request);
+Result<Range> RangeOf(const http::ServerRequest& request);
 
 // Numbers for the top of the page.
 Json Overview(const View& view, const Tally& tally);

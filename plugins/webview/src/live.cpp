@@ -43,7 +43,7 @@ void Live::OnCommit(const Commit& commit) {
   for (Listener& listener : listeners_) listener.changed |= changed;
 }
 
-void Live::Listen(std::shared_ptr<http_server::Exchange> exchange) {
+void Live::Listen(std::shared_ptr<http::Exchange> exchange) {
   Follow();
   if (listeners_.size() >= kMostListeners) {
     return exchange->Reply({503, "{\"error\":\"too many pages are open\"}", "application/json"});

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "http-server/server.h"
+#include "http/server.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 #include "tally.h"
@@ -20,13 +20,13 @@ class Live {
 
   // Up to date soon after each commit.
   const Tally& tally();
-  void Listen(std::shared_ptr<http_server::Exchange> exchange);
+  void Listen(std::shared_ptr<http::Exchange> exchange);
   // Once the loop has stopped: lets go of everybody.
   void Close();
 
  private:
   struct Listener {
-    std::shared_ptr<http_server::Exchange> exchange;
+    std::shared_ptr<http::Exchange> exchange;
     std::uint32_t changed = 0;  // tables, one bit each
     // Shared with callbacks of the server's thread.
     struct State {

@@ -19,7 +19,7 @@ std::string ServerEvent(const char* name, const Json& data) {
 
 class LogPump : public std::enable_shared_from_this<LogPump> {
  public:
-  LogPump(std::shared_ptr<ClientStream> source, std::shared_ptr<http_server::Exchange> exchange)
+  LogPump(std::shared_ptr<ClientStream> source, std::shared_ptr<http::Exchange> exchange)
       : source_(std::move(source)), exchange_(std::move(exchange)) {}
 
   void Begin() {
@@ -60,13 +60,13 @@ class LogPump : public std::enable_shared_from_this<LogPump> {
   }
 
   const std::shared_ptr<ClientStream> source_;
-  const std::shared_ptr<http_server::Exchange> exchange_;
+  const std::shared_ptr<http::Exchange> exchange_;
 };
 
 }  // namespace
 
 void FollowLogs(Channel& channel, const std::string& service_id,
-                const std::shared_ptr<http_server::Exchange>& exchange) {
+                const std::shared_ptr<http::Exchange>& exchange) {
   pb::SubscribeLogsRequest request;
   request.mutable_selector()->add_service_ids(service_id);
   request.mutable_options()->set_follow(true);

@@ -4,13 +4,13 @@
 #include <memory>
 #include <string>
 
-#include "http-server/server.h"
+#include "http/server.h"
 #include "swarm/rpc.h"
 
 namespace swarm::webview {
 
 // Begins with the last lines of each task.
 void FollowLogs(Channel& channel, const std::string& service_id,
-                const std::shared_ptr<http_server::Exchange>& exchange);
+                const std::shared_ptr<http::Exchange>& exchange);
 
 }  // namespace swarm::webview

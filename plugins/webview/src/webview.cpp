@@ -7,6 +7,7 @@
 
 #include "actions.h"
 #include "assets.h"
+#include "base/encoding.h"
 #include "base/json.h"
 #include "lists.h"
 #include "logs.h"
@@ -16,7 +17,7 @@
 namespace swarm::webview {
 namespace {
 
-using http_server::Answer;
+using http::Response;
 
 constexpr std::string_view kPrefix = "/api";
 constexpr std::size_t kShortestToken = 16;
@@ -26,7 +27,7 @@ constexpr const char* kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
     "data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-Answer WithHeaders(Answer answer) {
+Response WithHeaders(Response answer) {
   answer.headers = {{"Content-Security-Policy", kPolicy},
                     {"X-Content-Type-Options", "nosniff"},
                     {"Referrer-Policy", "no-referrer"},
@@ -34,11 +35,11 @@ Answer WithHeaders(Answer answer) {
   return answer;
 }
 
-Answer JsonAnswer(int status, const Json& json) {
+Response JsonAnswer(int status, const Json& json) {
   return WithHeaders({status, base::WriteJson(json), "application/json"});
 }
 
-Answer ErrorAnswer(int status, const std::string& why) {
+Response ErrorAnswer(int status, const std::string& why) {
   return JsonAnswer(status, {{"error", why}});
 }
 
@@ -65,13 +66,7 @@ bool IsBlank(std::string_view text) { return text.find_first_not_of(kBlanks) == 
 std::string NewToken(Random& random) {
   std::array<std::byte, 24> bytes{};
   random.Fill(bytes);
-  std::string out;
-  for (const std::byte byte : bytes) {
-    constexpr const char* kDigits = "0123456789abcdef";
-    out += kDigits[std::to_integer<int>(byte) >> 4];
-    out += kDigits[std::to_integer<int>(byte) & 15];
-  }
-  return out;
+  return base::EncodeHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 }  // namespace
@@ -90,10 +85,10 @@ Webview::Webview(InstanceContext& context, Store& store, std::shared_ptr<Channel
       channel_(std::move(channel)),
       loop_(context.runtime().NewLoop("webview", LoopKind::kShared)),
       live_(store, context.runtime().clock(), *loop_),
-      server_(
-          context.runtime(), "webview-http",
-          [this](const std::shared_ptr<Exchange>& exchange) { Serve(exchange); }, {},
-          context.logger()) {}
+      server_(context.runtime(),
+              {.name = "webview-http",
+               .handler = [this](const std::shared_ptr<Exchange>& exchange) { Serve(exchange); },
+               .logger = context.logger()}) {}
 
 Webview::~Webview() {
   Stop([] {});
@@ -106,9 +101,9 @@ void Webview::Start(Function<void(Status)> done) noexcept {
 Status Webview::Listen() {
   const Settings& settings = context_.settings();
   const std::string& address = settings.GetString("listen");
-  const http_server::TlsFiles files{settings.GetString("tls_certificate"),
-                                    settings.GetString("tls_key"), settings.GetString("tls_ca")};
-  if (files.certificate.empty() && !http_server::IsLoopback(address)) {
+  const http::ServerTls files{settings.GetString("tls_certificate"), settings.GetString("tls_key"),
+                              settings.GetString("tls_ca")};
+  if (files.certificate.empty() && !http::IsLoopback(address)) {
     return {Code::kInvalidArgument,
             "listen: others could read along on " + address +
                 ": set tls_certificate and tls_key, or listen on a loopback address such as "
@@ -184,7 +179,7 @@ void Webview::Serve(const std::shared_ptr<Exchange>& exchange) {
   }
   // A browser shows its certificate whichever site asks it to, but sends this type for no other.
   const bool honest = reads || request.Header("content-type").starts_with("application/json");
-  if (!honest || http_server::IsCrossSite(request))
+  if (!honest || http::IsCrossSite(request))
     return exchange->Reply(ErrorAnswer(403, "the request is not from this page"));
   if (!MayUse(request)) return exchange->Reply(ErrorAnswer(401, "the token is wrong"));
   loop_->Post([this, exchange] { Answer(exchange); });

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "http-server/server.h"
+#include "http/server.h"
 #include "live.h"
 #include "swarm/provides.h"
 #include "swarm/rpc.h"
@@ -25,8 +25,8 @@ class Webview final : public Provides<void> {
   void Stop(Function<void()> done) noexcept override;
 
  private:
-  using Exchange = http_server::Exchange;
-  using Request = http_server::Request;
+  using Exchange = http::Exchange;
+  using Request = http::ServerRequest;
 
   Status Listen();
   // Reads what clients have to know, or makes it up at the first start.
@@ -44,7 +44,7 @@ class Webview final : public Provides<void> {
   std::string token_;  // constant once the server listens
   const std::unique_ptr<Loop> loop_;
   Live live_;
-  http_server::Server server_;
+  http::Server server_;
   bool stopped_ = false;
 };
 

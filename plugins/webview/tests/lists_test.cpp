@@ -94,10 +94,10 @@ TEST_F(ListsTest, ShowsOnePartOfAListAtATime) {
 }
 
 TEST_F(ListsTest, WrongNumbersAreRefused) {
-  http_server::Request request;
-  request.query["limit"] = "ten";
+  http::ServerRequest request;
+  request.query = {{"limit", "ten"}};
   EXPECT_EQ(RangeOf(request).status().message(), "limit is not a number");
-  request.query["limit"] = "999999";
+  request.query = {{"limit", "999999"}};
   EXPECT_LE(RangeOf(request)->limit, 200U);
 }
 

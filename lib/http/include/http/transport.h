@@ -66,7 +66,7 @@ struct Options {
   Duration timeout = std::chrono::seconds(20);
   // Authorities in PEM that are trusted in addition to the machine's.
   std::string more_authorities = {};
-  // Further requests wait.
+  // Of requests to one server. Further ones wait, but those to other servers do not.
   std::size_t most_at_once = 8;
 };
 

@@ -1,4 +1,4 @@
-// Requests to an HTTP server of ours, and its answers.
+// Requests to an HTTP server of ours, and its responses.
 #pragma once
 
 #include <map>
@@ -7,30 +7,34 @@
 #include <utility>
 #include <vector>
 
-namespace swarm::http_server {
+namespace swarm::http {
 
-struct Request {
+using HeaderList = std::vector<std::pair<std::string, std::string>>;
+
+struct ServerRequest {
   std::string method;  // "GET"
-  std::string path;    // decoded
-  std::map<std::string, std::string, std::less<>> query;
+  std::string target;  // as the client sent it: "/a%20b?x=1"
+  std::string path;    // decoded: "/a b"
+  std::multimap<std::string, std::string, std::less<>> query;
   std::map<std::string, std::string, std::less<>> headers;  // names in lower case
   std::string body;
   bool certified = false;  // the client has shown a certificate that the server trusts
 
-  // Empty if there is none.
+  // These return the first value, or an empty text if there is none.
   std::string_view Query(std::string_view name) const;
   std::string_view Header(std::string_view name) const;
 };
 
-struct Answer {
+struct Response {
   int status = 200;
   std::string body;
-  std::string type = "text/plain; charset=utf-8";
-  std::vector<std::pair<std::string, std::string>> headers = {};
+  std::string type = "text/plain; charset=utf-8";  // empty: no Content-Type is sent
+  HeaderList headers = {};
 };
 
-// Splits the target of a request: "/log?module=raft". False if it is none.
-bool ReadTarget(std::string_view target, Request* out);
+// Sets `target`, `path` and `query` from a text like "/log?module=raft". Returns false if the text
+// is no target of a request.
+bool ReadTarget(std::string_view target, ServerRequest* out);
 
 // Whether only this machine reaches the address: "127.0.0.1:80", "localhost:80", "[::1]".
 //
@@ -39,6 +43,6 @@ bool ReadTarget(std::string_view target, Request* out);
 bool IsLoopback(std::string_view address);
 
 // Whether a page of another site has made a browser send the request.
-bool IsCrossSite(const Request& request);
+bool IsCrossSite(const ServerRequest& request);
 
-}  // namespace swarm::http_server
+}  // namespace swarm::http

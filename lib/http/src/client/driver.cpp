@@ -1,5 +1,6 @@
-#include "multi.h"
+#include "http/driver.h"
 
+#include <curl/curl.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -9,29 +10,34 @@
 #include <cstring>
 #include <utility>
 
+#include "http/transfer.h"
 #include "swarm/check.h"
 
-namespace swarm::engine {
+namespace swarm::http {
 
-Result<std::shared_ptr<Multi>> Multi::Make(Runtime& runtime) {
-  std::shared_ptr<Multi> multi(new Multi(runtime));
-  SWARM_RETURN_IF_ERROR(multi->Open());
-  multi->loop_->Post([self = multi.get()] { self->Run(); });
-  return multi;
+Result<std::shared_ptr<Driver>> Driver::Make(const Clock& clock) {
+  std::shared_ptr<Driver> driver(new Driver(clock));
+  SWARM_RETURN_IF_ERROR(driver->Open());
+  return driver;
 }
 
-Multi::Multi(Runtime& runtime)
-    : clock_(runtime.clock()), loop_(runtime.NewLoop("engine-io", LoopKind::kThread)) {
-  // Counted and thread-safe: each part of the process that uses curl does this.
-  curl_global_init(CURL_GLOBAL_DEFAULT);
+Result<std::shared_ptr<Driver>> Driver::Start(Runtime& runtime, std::string_view name) {
+  SWARM_ASSIGN_OR_RETURN(std::shared_ptr<Driver> driver, Make(runtime.clock()));
+  driver->loop_ = runtime.NewLoop(name, LoopKind::kThread);
+  driver->loop_->Post([self = driver.get()] { self->Run(); });
+  return driver;
 }
 
-Multi::~Multi() {
+Driver::~Driver() {
   Stop();
-  curl_global_cleanup();
+  if (multi_ != nullptr) curl_multi_cleanup(multi_);
+  if (wake_ >= 0) close(wake_);
+  if (epoll_ >= 0) close(epoll_);
 }
 
-Status Multi::Open() {
+Status Driver::Open() {
+  // It is never undone, because a name lookup may outlive its driver.
+  [[maybe_unused]] static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   multi_ = curl_multi_init();
   epoll_ = epoll_create1(EPOLL_CLOEXEC);
   wake_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -40,34 +46,34 @@ Status Multi::Open() {
   event.data.fd = wake_;
   if (!multi_ || epoll_ < 0 || wake_ < 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) != 0) {
     return {Code::kResourceExhausted,
-            std::string("cannot set up the connections to engines: ") + std::strerror(errno)};
+            std::string("cannot set up an HTTP client: ") + std::strerror(errno)};
   }
-  curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &Multi::OnSocket);
+  curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &Driver::OnSocket);
   curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
-  curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &Multi::OnTimer);
+  curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &Driver::OnTimer);
   curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
-  // Idle connections kept; a pool asks each of a thousand engines now and then.
+  // This limits only idle connections. A pool asks each of a thousand engines now and then.
   curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, 1024L);
-  // One connection a stream: an answer without an end must not hold others up.
   curl_multi_setopt(multi_, CURLMOPT_PIPELINING, static_cast<long>(CURLPIPE_NOTHING));
   return Status::Ok();
 }
 
-void Multi::Stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    if (std::exchange(stopping_, true)) return;
-  }
+void Driver::Quit() {
+  const std::lock_guard lock(mutex_);
+  stopping_ = true;
   if (wake_ >= 0) eventfd_write(wake_, 1);
-  loop_->Stop();
-  timers_.clear();
-  if (multi_) curl_multi_cleanup(multi_);
-  if (wake_ >= 0) close(wake_);
-  if (epoll_ >= 0) close(epoll_);
-  loop_.reset();
 }
 
-bool Multi::Post(Function<void()> fn) {
+void Driver::Stop() {
+  Quit();
+  if (loop_) loop_->Stop();
+  // Others may hold the driver for longer than the runtime exists.
+  loop_.reset();
+  timers_.clear();
+  posted_.clear();
+}
+
+bool Driver::Post(Function<void()> fn) {
   {
     const std::lock_guard lock(mutex_);
     if (stopping_) return false;
@@ -78,49 +84,41 @@ bool Multi::Post(Function<void()> fn) {
   return true;
 }
 
-Status Multi::Add(CURL* easy) {
-  const CURLMcode code = curl_multi_add_handle(multi_, easy);
-  if (code == CURLM_OK) return Status::Ok();
-  return {Code::kInternal, curl_multi_strerror(code)};
-}
-
-void Multi::Remove(CURL* easy) { curl_multi_remove_handle(multi_, easy); }
-
-Multi::TimerId Multi::After(Duration delay, Function<void()> fn) {
+Driver::TimerId Driver::After(Duration delay, Function<void()> fn) {
   const TimerId id(clock_.SteadyNow() + delay, next_timer_++);
   timers_.emplace(id, std::move(fn));
   return id;
 }
 
-int Multi::OnSocket(CURL* /*easy*/, curl_socket_t socket, int what, void* self, void* known) {
-  auto& multi = *static_cast<Multi*>(self);
+int Driver::OnSocket(CURL* /*easy*/, curl_socket_t socket, int what, void* self, void* known) {
+  auto& driver = *static_cast<Driver*>(self);
   if (what == CURL_POLL_REMOVE) {
     // Curl may have closed it already, and with that epoll has forgotten it.
-    epoll_ctl(multi.epoll_, EPOLL_CTL_DEL, socket, nullptr);
+    epoll_ctl(driver.epoll_, EPOLL_CTL_DEL, socket, nullptr);
     return 0;
   }
   epoll_event event{};
   event.data.fd = socket;
   if (what & CURL_POLL_IN) event.events |= EPOLLIN;
   if (what & CURL_POLL_OUT) event.events |= EPOLLOUT;
-  if (known && epoll_ctl(multi.epoll_, EPOLL_CTL_MOD, socket, &event) == 0) return 0;
-  if (epoll_ctl(multi.epoll_, EPOLL_CTL_ADD, socket, &event) != 0 && errno == EEXIST)
-    epoll_ctl(multi.epoll_, EPOLL_CTL_MOD, socket, &event);
-  curl_multi_assign(multi.multi_, socket, self);
+  if (known && epoll_ctl(driver.epoll_, EPOLL_CTL_MOD, socket, &event) == 0) return 0;
+  if (epoll_ctl(driver.epoll_, EPOLL_CTL_ADD, socket, &event) != 0 && errno == EEXIST)
+    epoll_ctl(driver.epoll_, EPOLL_CTL_MOD, socket, &event);
+  curl_multi_assign(driver.multi_, socket, self);
   return 0;
 }
 
-int Multi::OnTimer(CURLM* /*multi*/, long milliseconds, void* self) {
-  auto& multi = *static_cast<Multi*>(self);
+int Driver::OnTimer(CURLM* /*multi*/, long milliseconds, void* self) {
+  auto& driver = *static_cast<Driver*>(self);
   if (milliseconds < 0) {
-    multi.curl_due_.reset();
+    driver.curl_due_.reset();
   } else {
-    multi.curl_due_ = multi.clock_.SteadyNow() + std::chrono::milliseconds(milliseconds);
+    driver.curl_due_ = driver.clock_.SteadyNow() + std::chrono::milliseconds(milliseconds);
   }
   return 0;
 }
 
-int Multi::WaitMilliseconds() const {
+int Driver::WaitMilliseconds() const {
   std::optional<SteadyTime> due = curl_due_;
   if (!timers_.empty())
     due = due ? std::min(*due, timers_.begin()->first.first) : timers_.begin()->first.first;
@@ -129,7 +127,8 @@ int Multi::WaitMilliseconds() const {
   return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 60'000));
 }
 
-void Multi::Run() {
+void Driver::Run() {
+  thread_ = std::this_thread::get_id();
   epoll_event events[64];
   for (;;) {
     const int count = epoll_wait(epoll_, events, 64, WaitMilliseconds());
@@ -148,11 +147,12 @@ void Multi::Run() {
     ReportEnds();
     RunPosted();
     const std::lock_guard lock(mutex_);
-    if (stopping_ && posted_.empty()) return;
+    if (stopping_ && posted_.empty()) break;
   }
+  thread_ = std::thread::id();
 }
 
-void Multi::RunPosted() {
+void Driver::RunPosted() {
   eventfd_t ignored = 0;
   eventfd_read(wake_, &ignored);
   std::vector<Function<void()>> batch;
@@ -163,7 +163,7 @@ void Multi::RunPosted() {
   for (Function<void()>& fn : batch) fn();
 }
 
-void Multi::RunTimers() {
+void Driver::RunTimers() {
   const SteadyTime now = clock_.SteadyNow();
   if (curl_due_ && *curl_due_ <= now) {
     curl_due_.reset();
@@ -176,17 +176,14 @@ void Multi::RunTimers() {
   }
 }
 
-void Multi::ReportEnds() {
+void Driver::ReportEnds() {
   int left = 0;
   while (CURLMsg* message = curl_multi_info_read(multi_, &left)) {
     if (message->msg != CURLMSG_DONE) continue;
-    CURL* easy = message->easy_handle;
-    const CURLcode code = message->data.result;
-    char* owner = nullptr;
-    curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
-    curl_multi_remove_handle(multi_, easy);  // `message` is gone with it
-    reinterpret_cast<TransferEnd*>(owner)->OnEnd(code);
+    void* transfer = nullptr;
+    curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
+    static_cast<Transfer*>(transfer)->OnEnd(message->data.result);
   }
 }
 
-}  // namespace swarm::engine
+}  // namespace swarm::http

@@ -1,17 +1,18 @@
-#include "http-server/message.h"
+#include "http/message.h"
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 
-namespace swarm::http_server {
+#include "base/host_port.h"
+
+namespace swarm::http {
 namespace {
 
-using Texts = std::map<std::string, std::string, std::less<>>;
-
-std::string_view Find(const Texts& texts, std::string_view name) {
-  const auto found = texts.find(name);
-  return found == texts.end() ? std::string_view() : std::string_view(found->second);
+template <class Map>
+std::string_view FirstValue(const Map& all, std::string_view name) {
+  const auto found = all.lower_bound(name);
+  return found == all.end() || found->first != name ? std::string_view() : found->second;
 }
 
 std::optional<std::string> Decode(std::string_view text, bool plus_is_space) {
@@ -31,27 +32,27 @@ std::optional<std::string> Decode(std::string_view text, bool plus_is_space) {
   return out;
 }
 
-// "host" of "host:port", "[host]:port" and "host".
-std::string_view HostOf(std::string_view address) {
-  if (address.starts_with('[')) return address.substr(1, address.find(']') - 1);
-  return address.substr(0, address.rfind(':'));
-}
-
 }  // namespace
 
-std::string_view Request::Query(std::string_view name) const { return Find(query, name); }
-std::string_view Request::Header(std::string_view name) const { return Find(headers, name); }
+std::string_view ServerRequest::Query(std::string_view name) const {
+  return FirstValue(query, name);
+}
+std::string_view ServerRequest::Header(std::string_view name) const {
+  return FirstValue(headers, name);
+}
 
-bool ReadTarget(std::string_view target, Request* out) {
+bool ReadTarget(std::string_view target, ServerRequest* out) {
   if (!target.starts_with('/')) return false;
   const std::size_t mark = target.find('?');
   const auto path = Decode(target.substr(0, mark), false);
   if (!path) return false;
+  out->target = target;
   out->path = *path;
   std::string_view rest = mark == target.npos ? std::string_view() : target.substr(mark + 1);
   while (!rest.empty()) {
     const std::string_view item = rest.substr(0, rest.find('&'));
     rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+    if (item.empty()) continue;
     const std::size_t equals = std::min(item.find('='), item.size());
     const auto name = Decode(item.substr(0, equals), true);
     const auto value = Decode(item.substr(std::min(equals + 1, item.size())), true);
@@ -62,12 +63,12 @@ bool ReadTarget(std::string_view target, Request* out) {
 }
 
 bool IsLoopback(std::string_view address) {
-  const std::string_view host = HostOf(address);
+  const std::string host = base::HostOf(address);
   return host == "localhost" || host == "::1" ||
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
-bool IsCrossSite(const Request& request) {
+bool IsCrossSite(const ServerRequest& request) {
   const std::string_view site = request.Header("sec-fetch-site");
   if (!site.empty() && site != "same-origin" && site != "none") return true;
   const std::string_view origin = request.Header("origin");
@@ -76,4 +77,4 @@ bool IsCrossSite(const Request& request) {
          (slashes == origin.npos || origin.substr(slashes + 2) != request.Header("host"));
 }
 
-}  // namespace swarm::http_server
+}  // namespace swarm::http

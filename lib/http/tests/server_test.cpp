@@ -1,4 +1,4 @@
-#include "http-server/server.h"
+#include "http/server.h"
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
@@ -13,7 +13,7 @@
 #include "http/transport.h"
 #include "runtime/production.h"
 
-namespace swarm::http_server {
+namespace swarm::http {
 namespace {
 
 using testing::HasSubstr;
@@ -54,7 +54,7 @@ class HttpServerTest : public testing::Test {
   }
 
   void Handle(const std::shared_ptr<Exchange>& exchange) {
-    const Request& request = exchange->request();
+    const ServerRequest& request = exchange->request();
     if (request.path == "/dropped") return;
     if (request.path == "/large") return exchange->Reply({200, std::string(16 << 20, 'x')});
     if (request.path == "/other-stream") return exchange->Begin({});
@@ -80,10 +80,11 @@ class HttpServerTest : public testing::Test {
   std::mutex mutex_;
   std::shared_ptr<Exchange> stream_;
   std::promise<void> gone_;
-  Server server_{*runtime_,
-                 "test",
-                 [this](const std::shared_ptr<Exchange>& exchange) { Handle(exchange); },
-                 {.clients = 8, .streams = 1, .body = 1000}};
+  Server server_{
+      *runtime_,
+      {.name = "test",
+       .handler = [this](const std::shared_ptr<Exchange>& exchange) { Handle(exchange); },
+       .limits = {.clients = 8, .streams = 1, .body = 1000}}};
   const std::string address_;
 };
 
@@ -176,6 +177,18 @@ TEST_F(HttpServerTest, SaysWhatIsWrongWithAnAddress) {
               HasSubstr("certificate in \"/no/file\""));
 }
 
+TEST(MessageTest, ATargetHasPathAndQuery) {
+  ServerRequest request;
+  ASSERT_TRUE(ReadTarget("/a%20b+c?x=a+b%2Bc&&flag&x=2", &request));
+  EXPECT_EQ(request.path, "/a b+c");
+  EXPECT_EQ(request.Query("x"), "a b+c");
+  EXPECT_EQ(request.query.count("x"), 2U);
+  EXPECT_EQ(request.query.size(), 3U);
+  for (const char* wrong : {"", "info", "/a%2", "/a%zz", "/a?b=%"}) {
+    EXPECT_FALSE(ReadTarget(wrong, &request)) << wrong;
+  }
+}
+
 TEST(MessageTest, LoopbackAddressesAreKnown) {
   for (const char* address : {"127.0.0.1:1", "localhost:1", "[::1]:1", "127.9.9.9", "localhost"})
     EXPECT_TRUE(IsLoopback(address)) << address;
@@ -186,7 +199,7 @@ TEST(MessageTest, LoopbackAddressesAreKnown) {
 
 TEST(MessageTest, RequestsOfOtherSitesAreKnown) {
   const auto with = [](std::map<std::string, std::string, std::less<>> headers) {
-    Request request;
+    ServerRequest request;
     request.headers = std::move(headers);
     return IsCrossSite(request);
   };
@@ -199,4 +212,4 @@ TEST(MessageTest, RequestsOfOtherSitesAreKnown) {
 }
 
 }  // namespace
-}  // namespace swarm::http_server
+}  // namespace swarm::http

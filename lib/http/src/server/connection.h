@@ -1,0 +1,95 @@
+// One client of the server: reads a request, has it answered, and reads the next.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_set>
+
+#include "base/connection_limit.h"
+#include "http/server.h"
+#include "http/wire.h"
+#include "sockets.h"
+
+namespace swarm::http {
+
+class Connection;
+
+// What the connections of one server share. Threading: [io].
+struct ServerState {
+  ServerState(ServerOptions given, const Clock& clock);
+
+  const ServerOptions options;
+  const std::shared_ptr<Sockets> sockets = Sockets::Make();
+  base::ConnectionLimit clients;
+  base::ConnectionLimit handshakes;  // of the listeners that require a certificate
+  std::size_t streams = 0;           // streamed responses
+  bool accepting = true;
+  std::unordered_set<std::shared_ptr<Connection>> connections;
+};
+
+// Threading: [io].
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  Connection(ServerState& server, std::shared_ptr<AcceptedStream> stream, std::string host);
+
+  // `tls` is that of the listener.
+  void Start(const ServerTls& tls);
+  void Close();
+  // Closes it if it has had a response, and no byte of the next request has come.
+  void CloseIfIdle();
+
+ private:
+  class Handle;
+  class ExchangeImpl;
+  using Step = void (Connection::*)();
+  struct Piece {
+    std::string bytes;
+    Function<void(bool)> done;
+  };
+
+  // Closes the connection after this time. It replaces the limit that was set before.
+  void SetDeadline(std::optional<Duration> limit);
+  // These close the connection if they fail, and otherwise go on with `next`.
+  void Receive(Step next);
+  void Send(std::string bytes, Step next);
+  void Finish();
+  // Ends all that the server has to do with this client.
+  void Detach();
+
+  void ReadRequest();
+  void ReadHead();
+  void Follow(const Route& route);
+  void BeginBody();
+  void ReadBody();
+  void Refuse(int status, const std::string& why);
+  void RefuseLargeBody();
+
+  void Reply(const Response& response);
+  void BeginStream(const Response& head);
+  void WatchForEnd();
+  void WriteNextPiece();
+  void OnPieceWritten();
+
+  ServerState& server_;
+  const Limits& limits_;
+  const std::string host_;
+  std::shared_ptr<AcceptedStream> stream_;  // null once it is closed or handed over
+  base::ConnectionLimit::Ticket ticket_;
+  std::unique_ptr<Timer> deadline_;
+  std::string input_;
+  std::unique_ptr<Parser> parser_;
+  std::shared_ptr<ServerRequest> request_;  // null once it has its whole response
+  bool idle_ = false;                       // no byte of the request has come
+  bool answered_ = false;                   // an earlier request has had its response
+  Function<void()> on_gone_;
+
+  // These belong to a streamed response.
+  enum class End : unsigned char { kNotYet, kWhole, kAborted };
+  bool streaming_ = false;
+  End end_ = End::kNotYet;
+  std::deque<Piece> pieces_;  // the first one is being written
+};
+
+}  // namespace swarm::http
