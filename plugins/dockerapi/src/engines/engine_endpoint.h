@@ -1,4 +1,4 @@
-// How a Docker Engine is reached.
+// The address of a Docker Engine, and the files for TLS with it.
 #pragma once
 
 #include <optional>
@@ -7,7 +7,7 @@
 
 namespace swarm::dockerapi {
 
-struct Way {
+struct EngineEndpoint {
   engine::Address address;
   std::optional<engine::TlsFiles> tls;  // none: without TLS
 };

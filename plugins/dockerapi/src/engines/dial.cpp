@@ -1,0 +1,100 @@
+#include "engines/dial.h"
+
+#include <charconv>
+#include <chrono>
+#include <utility>
+
+namespace swarm::dockerapi {
+namespace {
+
+constexpr Duration kDialTimeout = std::chrono::seconds(30);
+
+// Returns the number after `prefix`, or 0 if the text does not begin so.
+int NumberAfter(std::string_view prefix, std::string_view text) {
+  int number = 0;
+  if (text.starts_with(prefix)) {
+    std::from_chars(text.data() + prefix.size(), text.data() + text.size(), number);
+  }
+  return number;
+}
+
+class EngineDial : public std::enable_shared_from_this<EngineDial> {
+ public:
+  explicit EngineDial(Function<void(const Result<int>&)> done) : done_(std::move(done)) {}
+
+  std::shared_ptr<http::Stream> Begin(http::IoThread& io, const EngineEndpoint& engine) {
+    const engine::Address& address = engine.address;
+    name_ = address.local() ? address.path : address.text;
+    http::DialTarget target{address.path, address.host, address.port, {}};
+    if (const auto& tls = engine.tls) target.tls = {tls->ca, tls->cert, tls->key, tls->server_name};
+    timeout_ = io.After(kDialTimeout, [this] { Fail("no answer in time"); });
+    stream_ = io.Dial(target, [self = shared_from_this()](const Status& status) {
+      status.ok() ? self->Ping() : self->Fail(status.message());
+    });
+    return stream_;
+  }
+
+ private:
+  void Ping() {
+    stream_->Write("HEAD /_ping HTTP/1.1\r\nHost: docker\r\n\r\n",
+                   [self = shared_from_this()](const Status& status) {
+                     status.ok() ? self->ReadAnswer() : self->Fail(status.message());
+                   });
+  }
+
+  void ReadAnswer() {
+    stream_->Read([this, self = shared_from_this()](const Result<std::string_view>& bytes) {
+      if (!bytes.ok()) return Fail(bytes.status().message());
+      if (bytes->empty()) return Fail("it has closed the connection");
+      input_ += *bytes;
+      const http::Parser::State state = answer_->Read(&input_);
+      if (state == http::Parser::State::kInHead) return ReadAnswer();
+      if (state != http::Parser::State::kDone) return Fail("its answer is not HTTP");
+      End(NumberAfter("1.", answer_->head.Find("Api-Version")));
+    });
+  }
+
+  void Fail(const std::string& why) {
+    stream_->Close();
+    End(Status(Code::kUnavailable, "the engine at " + name_ + " does not answer: " + why));
+  }
+
+  void End(const Result<int>& newest) {
+    timeout_.reset();
+    if (auto done = std::exchange(done_, nullptr)) done(newest);
+  }
+
+  Function<void(const Result<int>&)> done_;
+  std::string name_;
+  std::unique_ptr<Timer> timeout_;
+  std::shared_ptr<http::Stream> stream_;
+  std::string input_;
+  const std::unique_ptr<http::Parser> answer_ =
+      http::Parser::Make(http::Parser::Kind::kResponseToHead, kLargestEngineHead);
+};
+
+}  // namespace
+
+std::shared_ptr<http::Stream> DialEngine(http::IoThread& io, const EngineEndpoint& engine,
+                                         Function<void(const Result<int>&)> done) {
+  return std::make_shared<EngineDial>(std::move(done))->Begin(io, engine);
+}
+
+void ReplaceTarget(const std::string& target, http::MessageHead* head) {
+  const int version = NumberAfter("/v1.", head->target);
+  head->target = (version > 0 ? "/v1." + std::to_string(version) : "") + target;
+}
+
+std::string FormatForEngine(http::MessageHead head, int newest) {
+  // Clients know the version of this node, which the engine may not have.
+  if (newest > 0 && NumberAfter("/v1.", head.target) > newest) {
+    head.target.replace(0, head.target.find('/', 1), "/v1." + std::to_string(newest));
+  }
+  // Otherwise the client's next request would go to this engine too.
+  head.Erase("Connection");
+  head.headers.emplace_back("Connection",
+                            head.Find("Upgrade").empty() ? "close" : "Upgrade, close");
+  return http::FormatRequestHead(head);
+}
+
+}  // namespace swarm::dockerapi

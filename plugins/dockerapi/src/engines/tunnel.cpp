@@ -1,0 +1,23 @@
+#include "engines/tunnel.h"
+
+#include <memory>
+#include <utility>
+
+#include "engines/dial.h"
+
+namespace swarm::dockerapi {
+
+void TunnelToEngine(http::HandOver request, const EngineEndpoint& engine) {
+  http::IoThread& io = request.io;
+  const auto stream = std::make_shared<std::shared_ptr<http::Stream>>();
+  *stream =
+      DialEngine(io, engine, [stream, request = std::move(request)](const Result<int>& newest) {
+        if (!newest.ok()) {
+          return http::ReplyAndClose(request.client,
+                                     request.error_response(503, newest.status().message()));
+        }
+        http::Relay(request.client, *stream, FormatForEngine(request.head, *newest) + request.rest);
+      });
+}
+
+}  // namespace swarm::dockerapi
