@@ -1,15 +1,12 @@
 #include "addresses.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
+#include "base/ip_address.h"
 #include "engine_client/address.h"
 
 namespace swarm::engine_pool {
@@ -61,11 +58,7 @@ Status Add(std::string address, const std::string& entry, std::vector<std::strin
 std::string IpOf(const std::string& text) {
   const auto address = engine::ParseAddress(text);
   if (!address.ok() || address->local()) return "";
-  std::array<unsigned char, sizeof(in6_addr)> ignored{};
-  const char* host = address->host.c_str();
-  const bool ip = inet_pton(AF_INET, host, ignored.data()) == 1 ||
-                  inet_pton(AF_INET6, host, ignored.data()) == 1;
-  return ip ? address->host : "";
+  return base::IpAddress::Parse(address->host) ? address->host : "";
 }
 
 Result<std::vector<std::string>> Expand(const std::vector<std::string>& entries) {

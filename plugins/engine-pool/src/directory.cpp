@@ -59,7 +59,7 @@ std::unique_ptr<Registration> Directory::Watch(
   return watching;
 }
 
-void Directory::Update(const Ledger::All& all) {
+void Directory::Update(const EngineRegistry::All& all) {
   std::map<std::string, PooledEngine> now;
   for (const auto& [address, record] : all) {
     PooledEngine engine{address,

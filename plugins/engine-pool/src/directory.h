@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ledger.h"
+#include "engine_registry.h"
 #include "options.h"
 #include "swarm/engine_pool.h"
 #include "swarm/provides.h"
@@ -28,7 +28,7 @@ class Directory final : public Provides<EnginePool> {
   std::unique_ptr<Registration> Watch(
       Function<void(const PooledEngine&)> changed) noexcept override;
 
-  void Update(const Ledger::All& all);
+  void Update(const EngineRegistry::All& all);
 
  private:
   struct Watchers;

@@ -3,9 +3,10 @@
 #include <set>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "engine_client/address.h"
-#include "examination.h"
 #include "labels.h"
+#include "preflight.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -100,7 +101,7 @@ Status CreateNode(Transaction& tx, const std::string& id, const std::string& csr
   node->mutable_spec()->set_desired_role(pb::WORKER);
   node->mutable_spec()->set_membership(pb::NodeSpec::ACCEPTED);
   AskForCertificate(csr, pb::IssuanceStatus::PENDING, node.get());
-  SWARM_ASSIGN_OR_RETURN(const auto clusters, tx.Find<pb::Cluster>(By::Name("default")));
+  SWARM_ASSIGN_OR_RETURN(const auto clusters, tx.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (!clusters.empty()) node->set_vxlanudpport(clusters.front()->vxlanudpport());
   return tx.Create(std::move(node));
 }
@@ -195,7 +196,7 @@ Status AdmitEngine(Transaction& tx, const std::string& worker,
     SWARM_ASSIGN_OR_RETURN(const auto all, AllEngines(tx));
     for (const RecordPtr& other : all) {
       if (LabelOf(*other, kEngine) == request.engine_id())
-        return IsTwin(other->annotations().name());
+        return DuplicateEngine(other->annotations().name());
     }
   }
   if (!node_id->empty()) {

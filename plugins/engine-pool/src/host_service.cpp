@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "base/cluster_name.h"
 #include "labels.h"
 #include "swarm/batch.h"
 #include "swarm/files.h"
@@ -243,7 +244,7 @@ void HostService::AnswerNewcomer(const std::string& node_id) {
   const bool signed_now =
       node && state == pb::IssuanceStatus::ISSUED && node->certificate().csr() == found->second.csr;
   newcomers_.erase(found);
-  const auto clusters = view->Find<pb::Cluster>(By::Name("default"));
+  const auto clusters = view->Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!signed_now || !clusters.ok() || clusters->empty()) {
     const std::string why = node ? node->certificate().status().err() : "its node was removed";
     return reply(Status(Code::kUnavailable, "the engine's node got no certificate: " + why));

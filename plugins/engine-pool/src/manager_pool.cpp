@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "directory.h"
-#include "records.h"
+#include "manager_registry.h"
 #include "swarm/gateway.h"
 
 namespace swarm::engine_pool {
@@ -21,18 +21,20 @@ Result<std::unique_ptr<ManagerPool>> ManagerPool::Create(InstanceContext& contex
   }
   SWARM_ASSIGN_OR_RETURN(const Options options, ReadOptions(context.settings()));
   SWARM_RETURN_IF_ERROR(CheckTrust(options));
-  const auto make = [&](const Pool::Loops& loops, Ledger::Changed changed) {
-    Records::Parts parts{loops.own,        gateway->OpenChannel(),
-                         context.logger(), context.node().node_id,
-                         options,          context.runtime().NewRandom()};
-    return std::make_unique<Records>(
-        std::move(parts), [directory, changed = std::move(changed)](const Ledger::All& all) {
+  const auto make = [&](const Pool::Loops& loops, EngineRegistry::Changed changed) {
+    ManagerRegistry::Dependencies parts{loops.own,        gateway->OpenChannel(),
+                                        context.logger(), context.node().node_id,
+                                        options,          context.runtime().NewRandom()};
+    return std::make_unique<ManagerRegistry>(
+        std::move(parts),
+        [directory, changed = std::move(changed)](const EngineRegistry::All& all) {
           directory->Update(all);
           changed(all);
         });
   };
-  return std::make_unique<ManagerPool>(std::make_unique<Pool>(
-      context, Pool::Role::kManager, context.node(), options, *guests, make));
+  return std::make_unique<ManagerPool>(std::make_unique<Pool>(context, Pool::Role::kManager,
+                                                              context.node(), options, *guests,
+                                                              MakeProber(context.runtime()), make));
 }
 
 }  // namespace swarm::engine_pool

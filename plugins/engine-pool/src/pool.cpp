@@ -1,212 +1,185 @@
 #include "pool.h"
 
-#include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "engine_client/address.h"
 #include "labels.h"
 #include "swarm/files.h"
+#include "takeover.h"
 
 namespace swarm::engine_pool {
 namespace {
 
-// Engines of a long list do not all ask for certificates at once.
-constexpr Duration kFirstLook = std::chrono::milliseconds(100);
-constexpr Duration kFirstLookEach = std::chrono::milliseconds(5);
-// Who has the socket of an engine takes it sooner than who has not, and managers take engines that
-// are for everybody sooner than workers do.
-constexpr Duration kAfterOthers = std::chrono::seconds(3);
+// The first probes are spread, so that many engines do not ask for certificates at once.
+constexpr Duration kFirstProbe = std::chrono::milliseconds(100);
+constexpr Duration kFirstProbePerEngine = std::chrono::milliseconds(5);
+constexpr Duration kWaitForOthers = std::chrono::seconds(3);
 
 }  // namespace
 
 Pool::Pool(InstanceContext& context, Role role, NodeInfo node, Options options, Guests& guests,
-           const MakeLedger& make)
-    : context_(context),
+           std::unique_ptr<Prober> prober, const MakeRegistry& make)
+    : runtime_(context.runtime()),
       role_(role),
       node_(std::move(node)),
       options_(std::move(options)),
       logger_(context.logger()),
-      loops_{context.runtime().NewLoop("engine-pool", LoopKind::kShared),
-             context.runtime().NewLoop("engine-guests", LoopKind::kBlocking)},
-      random_(context.runtime().NewRandom()),
-      ledger_(make(loops_, [this](const Ledger::All& all) { OnRecords(all); })),
-      household_{loops_.own,
-                 loops_.aside,
-                 context.runtime(),
-                 guests,
-                 *random_,
-                 *ledger_,
-                 logger_,
-                 node_.state_dir + "/engines",
-                 [this](const auto& id, const auto& address) { return TwinOf(id, address); },
-                 [this](const std::string& address) { Report(address); }} {}
+      loops_{runtime_.NewLoop("engine-pool", LoopKind::kShared),
+             runtime_.NewLoop("engine-guests", LoopKind::kBlocking)},
+      random_(runtime_.NewRandom()),
+      prober_(std::move(prober)),
+      registry_(make(loops_, [this](const EngineRegistry::All& all) { OnRecords(all); })),
+      dependencies_{loops_.own,
+                    loops_.blocking,
+                    runtime_.files(),
+                    runtime_.clock(),
+                    guests,
+                    *prober_,
+                    *random_,
+                    *registry_,
+                    logger_,
+                    node_.state_dir + "/engines",
+                    [this](const std::string& address, const std::string& id) {
+                      return DuplicateOf(all_, address, id, std::bind_front(&Pool::ServedAt, this));
+                    },
+                    [this](const std::string& address) { Report(address); }} {}
 
 Pool::~Pool() {
   loops_.own->Stop();
-  loops_.aside->Stop();
+  loops_.blocking->Stop();
 }
 
 void Pool::Start() {
   loops_.own->Post([this] {
-    sources_ = std::make_unique<Sources>(
-        context_.runtime(), loops_.own, logger_, options_,
-        [this](const std::string& source, const Addresses& engines) { OnSource(source, engines); });
-    ledger_->Begin();
+    sources_ = std::make_unique<Sources>(runtime_, loops_.own, logger_, options_,
+                                         std::bind_front(&Pool::OnSource, this));
+    registry_->Begin();
     sources_->Begin();
   });
 }
 
 void Pool::Stop(Function<void()> done) {
   loops_.own->Post([this, done = std::move(done)]() mutable {
-    if (!ledger_) return loops_.aside->Post(std::move(done));
+    if (!registry_) return loops_.blocking->Post(std::move(done));
     stopped_ = std::move(done);
     sources_.reset();
-    claim_late_.reset();
-    const auto farewell =
-        role_ == Role::kManager ? Keeper::Farewell::kPause : Keeper::Farewell::kHandOver;
-    while (!keepers_.empty()) Dismiss(keepers_.begin()->first, farewell);
-    OnDismissed();
+    claim_later_.reset();
+    const auto reason = role_ == Role::kManager ? StopReason::kPause : StopReason::kHandOver;
+    for (const auto& [address, supervisor] : std::map(supervisors_))
+      StopSupervisor(address, reason);
+    FinishIfStopped();
   });
 }
 
-void Pool::OnDismissed() {
-  if (!stopped_ || !dismissed_.empty()) return;
-  ledger_->End([this, done = std::make_shared<Function<void()>>(std::exchange(stopped_, nullptr))] {
-    // Not here, in a callback of the ledger.
-    loops_.own->Post([this, done] {
-      ledger_.reset();
-      reactor_.reset();
-      loops_.aside->Post([done] { (*done)(); });
+void Pool::FinishIfStopped() {
+  if (!stopped_ || !stopping_.empty()) return;
+  registry_->End([this, done = std::exchange(stopped_, nullptr)]() mutable {
+    // The registry must not be destroyed in its own callback.
+    loops_.own->Post([this, done = std::move(done)]() mutable {
+      registry_.reset();
+      prober_.reset();
+      loops_.blocking->Post(std::move(done));
     });
   });
 }
 
 void Pool::OnSource(const std::string& source, const Addresses& engines) {
   lists_[source] = engines;
-  ledger_->Offer(lists_, lists_.size() == sources_->size());
+  registry_->Offer(lists_, lists_.size() == sources_->size());
 }
 
-void Pool::OnRecords(const Ledger::All& all) {
-  if (!sources_) return;  // it stops
+void Pool::OnRecords(const EngineRegistry::All& all) {
+  if (!sources_) return;  // the pool stops
   all_ = all;
-  for (const auto& [address, keeper] : std::map(keepers_)) {
-    const auto record = all_.find(address);
-    if (record == all_.end()) {
-      Dismiss(address, Keeper::Farewell::kRemoval);
-    } else if (LabelOf(record->second, kClaim) != keeper->claim()) {
-      Dismiss(address, Keeper::Farewell::kHandOver);
-    }
-  }
-  for (const auto& [address, record] : all_) Consider(address, record);
-  if (!std::exchange(swept_, true)) ForgetOldFolders();
-}
-
-void Pool::Consider(const std::string& address, const pb::Resource& record) {
-  const std::string host = LabelOf(record, kHost);
-  if (host == node_.node_id) {
-    const auto keeper = keepers_.find(address);
-    return keeper == keepers_.end() ? Keep(address, record) : Report(address);
-  }
-  if (host.empty()) return ConsiderFree(address, record);
-  if (!ledger_->IsLost(host)) return;
-  if (!MayHost(record, node_.node_id)) {
-    // For those who may.
-    return ledger_->Set(address, {{kHost, ""}, {kClaim, ""}, {kHostRole, ""}});
-  }
-  if (IsRemote(address) && CheckTrust(address, options_.access).ok()) {
-    return ledger_->Claim(address);
-  }
-  ledger_->Set(address, {{kState, LabelOf(record, kNode).empty() ? kPending : kLost},
-                         {kReason, "the node that hosts it is gone: " + host}});
-}
-
-void Pool::ConsiderFree(const std::string& address, const pb::Resource& record) {
-  if (!MayHost(record, node_.node_id)) return;
-  const bool named = !HostsOf(record).empty();
-  const auto parsed = engine::ParseAddress(address);
-  const bool at_once = parsed.ok() && parsed->local()
-                           ? context_.runtime().files().Exists(parsed->path)
-                           : named || role_ == Role::kManager;
-  if (at_once) return ledger_->Claim(address);
-  if (!claim_late_) claim_late_ = loops_.own->After(kAfterOthers, [this] { ClaimTheRest(); });
-}
-
-void Pool::ClaimTheRest() {
-  const auto fired = std::move(claim_late_);
-  for (const auto& [address, record] : all_) {
-    if (!LabelOf(record, kHost).empty() || !MayHost(record, node_.node_id)) continue;
-    // A manager says of a socket that nobody has that it is missing.
-    const bool mine = role_ == Role::kManager || IsRemote(address) || !HostsOf(record).empty();
-    if (mine) ledger_->Claim(address);
-  }
-}
-
-void Pool::Keep(const std::string& address, const pb::Resource& record) {
-  if (!reactor_) {
-    auto made = engine::Reactor::Make(context_.runtime());
-    if (made.ok()) reactor_ = *std::move(made);
-  }
-  auto keeper = std::make_shared<Keeper>(household_, record);
-  keepers_[address] = keeper;
-  keeper->Begin(reactor_.get(),
-                random_->Between(Duration::zero(),
-                                 kFirstLook + kFirstLookEach * static_cast<int>(all_.size())));
-}
-
-void Pool::Dismiss(const std::string& address, Keeper::Farewell farewell) {
-  const KeeperPtr keeper = keepers_.extract(address).mapped();
-  dismissed_.insert(keeper);
-  if (!stopped_) {
-    logger_.Info(farewell == Keeper::Farewell::kRemoval ? "an engine leaves the pool"
-                                                        : "another node hosts an engine now",
+  for (const auto& [address, supervisor] : std::map(supervisors_)) {
+    const auto reason = ReasonToStop(all_, address, supervisor->claim());
+    if (!reason) continue;
+    logger_.Info(reason == StopReason::kRemoval ? "an engine leaves the pool"
+                                                : "another node hosts an engine now",
                  {{"engine", address}});
+    StopSupervisor(address, *reason);
   }
-  keeper->End(farewell, [this, keeper] {
-    loops_.own->Post([this, keeper] {
-      dismissed_.erase(keeper);
-      OnDismissed();
+  for (const auto& [address, record] : all_) Reconcile(address, record, false);
+  if (!std::exchange(swept_, true)) RemoveOldFolders();
+}
+
+void Pool::Reconcile(const std::string& address, const pb::Resource& record, bool waited) {
+  const std::string host = LabelOf(record, kHost);
+  HostFacts facts{.node_id = node_.node_id, .manager = role_ == Role::kManager, .waited = waited};
+  facts.host_lost = registry_->IsLost(host);
+  facts.trusted = facts.host_lost && CheckTrust(address, options_.access).ok();
+  if (host.empty()) {
+    const auto parsed = engine::ParseAddress(address);
+    facts.has_socket = parsed.ok() && parsed->local() && runtime_.files().Exists(parsed->path);
+  }
+  switch (NextTakeover(record, facts)) {
+    case TakeoverAction::kNothing:
+      return;
+    case TakeoverAction::kSupervise:
+      return supervisors_.contains(address) ? Report(address) : Supervise(address, record);
+    case TakeoverAction::kClaim:
+      return registry_->Claim(address);
+    case TakeoverAction::kWaitForOthers:
+      if (claim_later_) return;
+      claim_later_ = loops_.own->After(kWaitForOthers, [this] {
+        const auto fired = std::move(claim_later_);
+        for (const auto& [at, one] : all_) {
+          if (LabelOf(one, kHost).empty()) Reconcile(at, one, true);
+        }
+      });
+      return;
+    case TakeoverAction::kRelease:
+      return registry_->Set(address, {{kHost, ""}, {kClaim, ""}, {kHostRole, ""}});
+    case TakeoverAction::kReportLostHost:
+      return registry_->Set(address, {{kState, LabelOf(record, kNode).empty() ? kPending : kLost},
+                                      {kReason, "the node that hosts it is gone: " + host}});
+  }
+}
+
+void Pool::Supervise(const std::string& address, const pb::Resource& record) {
+  const Duration spread = kFirstProbe + kFirstProbePerEngine * static_cast<int>(all_.size());
+  supervisors_[address] = std::make_shared<EngineSupervisor>(dependencies_, record);
+  supervisors_[address]->Start(random_->Between(Duration::zero(), spread));
+}
+
+void Pool::StopSupervisor(const std::string& address, StopReason reason) {
+  const SupervisorPtr supervisor = supervisors_.extract(address).mapped();
+  stopping_[supervisor.get()] = supervisor;
+  supervisor->Stop(reason, [this, key = supervisor.get()] {
+    loops_.own->Post([this, key] {
+      stopping_.erase(key);
+      FinishIfStopped();
     });
   });
 }
 
-// Of engines that other nodes took over while this one was away.
-void Pool::ForgetOldFolders() {
+// These belong to engines that other nodes took over while this one was away.
+void Pool::RemoveOldFolders() {
   std::set<std::string> own;
-  for (const auto& [address, keeper] : keepers_) own.insert(keeper->claim());
-  loops_.aside->Post(
-      [&files = context_.runtime().files(), folder = household_.folder, own = std::move(own)] {
+  for (const auto& [address, supervisor] : supervisors_) own.insert(supervisor->claim());
+  loops_.blocking->Post(
+      [&files = runtime_.files(), folder = dependencies_.folder, own = std::move(own)] {
         const auto names = files.List(folder);
         if (!names.ok()) return;
+        const std::string prefix = folder + "/";
         for (const std::string& name : *names) {
-          if (own.contains(name)) continue;
-          std::string path = folder;
-          path += "/";
-          path += name;
-          (void)files.RemoveAll(path);
+          if (!own.contains(name)) (void)files.RemoveAll(prefix + name);
         }
       });
 }
 
 void Pool::Report(const std::string& address) {
-  const auto keeper = keepers_.find(address);
-  if (keeper != keepers_.end()) ledger_->Set(address, keeper->second->Report());
+  const auto found = supervisors_.find(address);
+  if (found != supervisors_.end()) registry_->Set(address, LabelsOf(found->second->state()));
 }
 
-// Of two addresses that lead to one engine, the first that became a node has it, also while it does
-// not answer there: its node may come back.
-std::string Pool::TwinOf(const std::string& engine_id, const std::string& address) const {
-  const auto has = [&](const std::string& at, const pb::Resource& record) {
-    const auto keeper = keepers_.find(at);
-    return LabelOf(record, kEngine) == engine_id ||
-           (keeper != keepers_.end() && keeper->second->served() == engine_id);
-  };
-  const auto own = all_.find(address);
-  const bool first = own != all_.end() && has(address, own->second);
-  for (const auto& [other, record] : all_) {
-    if (other != address && has(other, record) && !(first && address < other)) return other;
-  }
-  return "";
+std::string Pool::ServedAt(const std::string& address) const {
+  const auto found = supervisors_.find(address);
+  if (found == supervisors_.end()) return "";
+  const SupervisionState& state = found->second->state();
+  return state.worker != WorkerPhase::kNone ? state.info->id : "";
 }
 
 }  // namespace swarm::engine_pool

@@ -1,37 +1,36 @@
-// Runs the workers of those engines that this node hosts, and takes over the engines of hosts that
-// are gone.
+// Supervises the engines that this node hosts, and takes over those of hosts that are gone. The
+// decisions are those of takeover.h.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
-#include "engine_client/reactor.h"
-#include "keeper.h"
-#include "ledger.h"
+#include "engine_registry.h"
+#include "engine_supervisor.h"
 #include "options.h"
+#include "probe.h"
 #include "sources.h"
 #include "swarm/guests.h"
 #include "swarm/plugin.h"
 
 namespace swarm::engine_pool {
 
-// Threading: [main]; everything else on a loop of its own.
+// Threading: [main]. Its private functions run on a loop of its own.
 class Pool {
  public:
   enum class Role : unsigned char { kManager, kWorker };
   struct Loops {
-    std::shared_ptr<Loop> own;    // that the ledger lives on
-    std::shared_ptr<Loop> aside;  // for what blocks
+    std::shared_ptr<Loop> own;  // the registry lives on this one
+    std::shared_ptr<Loop> blocking;
   };
-  // `changed`: for the ledger to call.
-  using MakeLedger = std::function<std::unique_ptr<Ledger>(const Loops&, Ledger::Changed changed)>;
+  using MakeRegistry =
+      std::function<std::unique_ptr<EngineRegistry>(const Loops&, EngineRegistry::Changed changed)>;
 
-  // `node`, `options`: copied. Everything else outlives it.
+  // `context` and `guests` outlive it.
   Pool(InstanceContext& context, Role role, NodeInfo node, Options options, Guests& guests,
-       const MakeLedger& make);
+       std::unique_ptr<Prober> prober, const MakeRegistry& make);
   ~Pool();
 
   void Start();
@@ -39,37 +38,35 @@ class Pool {
   void Stop(Function<void()> done);
 
  private:
-  using KeeperPtr = std::shared_ptr<Keeper>;
+  using SupervisorPtr = std::shared_ptr<EngineSupervisor>;
 
   void OnSource(const std::string& source, const Addresses& engines);
-  void OnRecords(const Ledger::All& all);
-  // What an engine's record asks of this node.
-  void Consider(const std::string& address, const pb::Resource& record);
-  void ConsiderFree(const std::string& address, const pb::Resource& record);
-  void ClaimTheRest();
-  void Keep(const std::string& address, const pb::Resource& record);
-  void Dismiss(const std::string& address, Keeper::Farewell farewell);
-  void OnDismissed();
-  void ForgetOldFolders();
+  void OnRecords(const EngineRegistry::All& all);
+  // `waited` is as in HostFacts.
+  void Reconcile(const std::string& address, const pb::Resource& record, bool waited);
+  void Supervise(const std::string& address, const pb::Resource& record);
+  void StopSupervisor(const std::string& address, StopReason reason);
+  void FinishIfStopped();
+  void RemoveOldFolders();
   void Report(const std::string& address);
-  std::string TwinOf(const std::string& engine_id, const std::string& address) const;
+  std::string ServedAt(const std::string& address) const;
 
-  InstanceContext& context_;
+  Runtime& runtime_;
   const Role role_;
   const NodeInfo node_;
   const Options options_;
   const Logger logger_;
   const Loops loops_;
   const std::unique_ptr<Random> random_;
-  std::unique_ptr<Ledger> ledger_;
-  Household household_;
+  std::unique_ptr<Prober> prober_;
+  std::unique_ptr<EngineRegistry> registry_;
+  EngineSupervisor::Dependencies dependencies_;
   std::unique_ptr<Sources> sources_;
-  std::unique_ptr<engine::Reactor> reactor_;  // made for the first engine
-  Ledger::All all_;
-  Ledger::Lists lists_;
-  std::map<std::string, KeeperPtr> keepers_;  // by address
-  std::set<KeeperPtr> dismissed_;             // whose end is under way
-  std::unique_ptr<Timer> claim_late_;
+  EngineRegistry::All all_;
+  EngineRegistry::Lists lists_;
+  std::map<std::string, SupervisorPtr> supervisors_;  // by address
+  std::map<const EngineSupervisor*, SupervisorPtr> stopping_;
+  std::unique_ptr<Timer> claim_later_;
   bool swept_ = false;
   Function<void()> stopped_;  // set by Stop
 };

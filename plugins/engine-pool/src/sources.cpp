@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "base/strings.h"
 #include "engine_client/address.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
@@ -16,13 +17,6 @@ namespace {
 
 constexpr Duration kFileAgain = std::chrono::seconds(5);
 constexpr Duration kNameAgain = std::chrono::seconds(30);
-
-std::string Trim(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n\f\v";
-  const std::size_t begin = text.find_first_not_of(kBlank);
-  if (begin == text.npos) return "";
-  return std::string(text.substr(begin, text.find_last_not_of(kBlank) - begin + 1));
-}
 
 }  // namespace
 
@@ -37,8 +31,8 @@ Result<Addresses> ReadList(std::string written) {
   while (!text.empty()) {
     const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
     const std::string_view line = text.substr(0, end);
-    if (std::string entry = Trim(line.substr(0, line.find('#'))); !entry.empty()) {
-      entries.push_back(std::move(entry));
+    if (const auto entry = base::Trim(line.substr(0, line.find('#'))); !entry.empty()) {
+      entries.emplace_back(entry);
     }
     text.remove_prefix(std::min(end + 1, text.size()));
   }

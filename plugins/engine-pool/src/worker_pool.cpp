@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "remote_records.h"
 #include "swarm/files.h"
 #include "swarm/gateway.h"
+#include "worker_registry.h"
 
 namespace swarm::engine_pool {
 
@@ -84,13 +84,14 @@ std::unique_ptr<Pool> WorkerPool::MakePool() {
     return nullptr;
   }
   context_.logger().Info("this worker may host engines now");
-  const auto make = [&](const Pool::Loops& loops, Ledger::Changed changed) {
-    return std::make_unique<RemoteRecords>(
-        RemoteRecords::Parts{loops.own, loops.aside, context_.runtime(), managers_,
-                             context_.logger(), Folder(), *options},
+  const auto make = [&](const Pool::Loops& loops, EngineRegistry::Changed changed) {
+    return std::make_unique<WorkerRegistry>(
+        WorkerRegistry::Dependencies{loops.own, loops.blocking, context_.runtime(), managers_,
+                                     context_.logger(), Folder(), *options},
         std::move(changed));
   };
-  return std::make_unique<Pool>(context_, Pool::Role::kWorker, node_, *options, *guests, make);
+  return std::make_unique<Pool>(context_, Pool::Role::kWorker, node_, *options, *guests,
+                                MakeProber(context_.runtime()), make);
 }
 
 }  // namespace swarm::engine_pool

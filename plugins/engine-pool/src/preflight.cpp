@@ -1,13 +1,14 @@
-#include "examination.h"
+#include "preflight.h"
 
 #include <google/protobuf/util/time_util.h>
 
 #include <chrono>
+#include <nlohmann/json.hpp>
 
 namespace swarm::engine_pool {
 namespace {
 
-// What tasks and their logs say of times would mislead.
+// With a clock that is further off, the times of tasks and of their logs would mislead.
 constexpr std::chrono::seconds kMostOff = std::chrono::minutes(1);
 
 std::string Text(const nlohmann::json& info, const char* name) {
@@ -35,7 +36,7 @@ Status CheckClock(const std::string& text, WallTime now) {
 
 }  // namespace
 
-Status IsTwin(const std::string& of) {
+Status DuplicateEngine(const std::string& of) {
   return {Code::kAlreadyExists,
           "it is the same engine as " + of +
               ", or a copy of its machine. If that address is wrong by now, remove it. A copy "
@@ -43,9 +44,9 @@ Status IsTwin(const std::string& of) {
               "/etc/docker/key.json if the release is old, and restart Docker"};
 }
 
-Result<Found> Examine(const nlohmann::json& info, WallTime now) {
+Result<EngineInfo> Preflight(const nlohmann::json& info, WallTime now) {
   if (!info.is_object()) return Status(Code::kFailedPrecondition, "it does not say what it is");
-  Found found{Text(info, "ID"), Text(info, "Name"), Text(info, "ServerVersion")};
+  EngineInfo found{Text(info, "ID"), Text(info, "Name"), Text(info, "ServerVersion")};
   if (found.id.empty()) return Status(Code::kFailedPrecondition, "it has no ID");
   if (const std::string os = Text(info, "OSType"); !os.empty() && os != "linux") {
     return Status(Code::kFailedPrecondition, "it runs containers of " + os + ", not of linux");

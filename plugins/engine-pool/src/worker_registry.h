@@ -1,4 +1,4 @@
-// The list of engines as a worker sees it, which asks the leader (swarmd/v1/engine_hosts.proto).
+// The registry of a worker, which asks the leader (swarmd/v1/engine_hosts.proto).
 #pragma once
 
 #include <functional>
@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "engine_registry.h"
 #include "labels.h"
-#include "ledger.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -18,18 +18,18 @@ namespace swarm::engine_pool {
 
 namespace own = ::swarmd::v1;
 
-class RemoteRecords final : public Ledger {
+class WorkerRegistry final : public EngineRegistry {
  public:
-  struct Parts {
+  struct Dependencies {
     std::shared_ptr<Loop> loop;
-    std::shared_ptr<Loop> aside;  // for files
+    std::shared_ptr<Loop> blocking;
     Runtime& runtime;
     std::shared_ptr<ManagerSource> managers;
     Logger logger;
-    std::string folder;  // the state of all workers, each in one named as its claim
+    std::string folder;  // as in EngineSupervisor::Dependencies
     Options options;     // this worker's own, which win over what the leader says
   };
-  RemoteRecords(Parts parts, Changed changed);
+  WorkerRegistry(Dependencies dependencies, Changed changed);
 
   void Begin() override { Attend(); }
   void Offer(const Lists& lists, bool complete) override;
@@ -41,27 +41,28 @@ class RemoteRecords final : public Ledger {
   bool IsLost(const std::string&) const override { return false; }
   void GetAccess(const std::string& address, const std::string& claim,
                  Answer<Access> done) override;
-  void Admit(const Applicant& applicant, Answer<Admission> done) override;
+  void Admit(const JoinRequest& join, Answer<Admission> done) override;
   void End(Function<void()> done) override;
 
  private:
   template <class Response, class Request, class Done>
   void Call(const char* method, Duration within, Request request, Done done);
-  void Judge(const std::shared_ptr<Channel>& manager, const Status& status);
+  void NoteOutcome(const std::shared_ptr<Channel>& manager, const Status& status);
   void Attend();
-  void OnAttended(const own::AttendResponse& response);
+  void OnList(const own::AttendResponse& response);
   void AttendLater(Duration delay);
   void SendOffer();
   // Runs `work` where files may be used, and `done` back on the loop.
   template <class Value>
-  void Aside(std::function<Result<Value>()> work, Answer<Value> done);
+  void RunBlocking(std::function<Result<Value>()> work, Answer<Value> done);
 
-  const Parts parts_;
+  const Dependencies dependencies_;
   const Changed changed_;
-  std::shared_ptr<Channel> manager_;  // that answered last; null: to be chosen
+  std::shared_ptr<Channel> manager_;  // null until one is chosen
   std::unique_ptr<Timer> attend_;
   std::string revision_;
-  std::string trouble_;  // as it was logged
+  std::uint64_t generation_ = 0;  // counts the lists that were taken into all_
+  std::string logged_error_;
   All all_;
   std::set<std::string> claiming_;
   own::OfferEnginesRequest offer_;

@@ -1,6 +1,8 @@
-#include "examination.h"
+#include "preflight.h"
 
 #include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
 
 namespace swarm::engine_pool {
 namespace {
@@ -20,19 +22,19 @@ json Good() {
           {"SystemTime", "2026-01-02T15:04:35.5Z"}};
 }
 
-TEST(ExaminationTest, TakesAnEngineThatCanRunTasks) {
-  const auto found = Examine(Good(), kNow);
+TEST(PreflightTest, TakesAnEngineThatCanRunTasks) {
+  const auto found = Preflight(Good(), kNow);
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_EQ(found->id, "a");
   EXPECT_EQ(found->name, "n");
   EXPECT_EQ(found->version, "28.5");
 }
 
-TEST(ExaminationTest, SaysWhatIsMissing) {
+TEST(PreflightTest, SaysWhatIsMissing) {
   const auto why = [](const char* field, const json& value) {
     json info = Good();
     info[field] = value;
-    return Examine(info, kNow).status().message();
+    return Preflight(info, kNow).status().message();
   };
   EXPECT_EQ(why("ID", ""), "it has no ID");
   EXPECT_EQ(why("OSType", "windows"), "it runs containers of windows, not of linux");
@@ -48,7 +50,7 @@ TEST(ExaminationTest, SaysWhatIsMissing) {
   EXPECT_EQ(why("SystemTime", "0001-01-01T00:00:00Z"),
             "its clock is 63902963045 seconds behind this machine's");
   EXPECT_EQ(why("NCPU", 1e300), "it offers no processors or no memory");
-  EXPECT_EQ(Examine(json(), kNow).status().message(), "it does not say what it is");
+  EXPECT_EQ(Preflight(json(), kNow).status().message(), "it does not say what it is");
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
-// Whether an engine can be a node of the cluster.
+// Checks whether an engine can be a node of the cluster.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "swarm/runtime.h"
@@ -9,7 +9,7 @@
 
 namespace swarm::engine_pool {
 
-struct Found {
+struct EngineInfo {
   std::string id;  // the engine's own, which outlives its address
   std::string name;
   std::string version;
@@ -18,10 +18,10 @@ struct Found {
 inline constexpr const char* kNodeRemoved =
     "its node was removed from the cluster. To have it back, remove the engine and add it again";
 
-// What is wrong with an engine that the cluster knows by another address already.
-Status IsTwin(const std::string& of);
+// Returns the error for an engine that the cluster already knows by the address `of`.
+Status DuplicateEngine(const std::string& of);
 
-// `info`: what the engine says of itself. The error says what it lacks.
-Result<Found> Examine(const nlohmann::json& info, WallTime now);
+// `info` is the engine's answer to GET /info. The error says what the engine lacks.
+Result<EngineInfo> Preflight(const nlohmann::json& info, WallTime now);
 
 }  // namespace swarm::engine_pool

@@ -1,5 +1,5 @@
-// What a pool of engines needs of its cluster: the list of the engines, and what makes nodes of
-// them. Managers have that at hand (records.h); workers ask the leader (remote_records.h).
+// The cluster's list of engines, and the calls that make nodes of them. Managers use their control
+// API for this (manager_registry.h), and workers ask the leader (worker_registry.h).
 #pragma once
 
 #include <functional>
@@ -16,47 +16,49 @@ namespace swarm::engine_pool {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// An engine that is about to become a node.
-struct Applicant {
+// Describes an engine that is about to become a node.
+struct JoinRequest {
   std::string address;
   std::string claim;
   std::string engine_id;
-  std::string node_id;  // as which the cluster knows it; empty: not yet
-  std::string folder;   // the state of its worker
+  std::string node_id;  // empty if the cluster does not know it yet
+  std::string folder;   // holds the state of its worker
 };
 
 struct Admission {
-  std::string token;    // with which its worker joins; empty: the folder has its certificate
-  std::string node_id;  // that it goes on as; empty: a new one
+  std::string token;    // the worker joins with it; empty if the folder has its certificate
+  std::string node_id;  // the worker goes on as this node; empty for a new one
 };
 
-// Threading: one loop, on which every callback runs, later. Nothing comes after its end.
-class Ledger {
+// If a claim or a change of labels fails, `Changed` is called again, so that the pool can repeat
+// it. Threading: one loop. Every callback runs on it, later, and none after the object's end.
+class EngineRegistry {
  public:
   using Labels = std::map<std::string, std::string>;
   using All = std::map<std::string, pb::Resource>;  // by address
   using Lists = std::map<std::string, Addresses>;   // by source
+  // Never gets an older list after a newer one.
   using Changed = std::function<void(const All&)>;
   template <class Value>
-  using Answer = std::function<void(const Result<Value>&)>;  // always comes
+  using Answer = std::function<void(const Result<Value>&)>;  // is always called
 
-  virtual ~Ledger() = default;
+  virtual ~EngineRegistry() = default;
   virtual void Begin() = 0;
-  // The engines that this node's own lists name. `complete`: each list has been read.
+  // Adds the engines that this node's own lists name. `complete` says that each list has been read.
   virtual void Offer(const Lists& lists, bool complete) = 0;
-  // Makes this node the host of an engine, unless somebody was quicker.
+  // Makes this node the host of an engine, unless another node was quicker.
   virtual void Claim(const std::string& address) = 0;
   // Labels an engine's record, unless it has these labels or has changed meanwhile. An empty value
   // removes a label.
   virtual void Set(const std::string& address, const Labels& labels) = 0;
   // Removes the node of an engine that has left.
   virtual void RemoveNode(const std::string& node_id) = 0;
-  // Whether others may take the engines of this host.
+  // Returns whether other nodes may take the engines of this host.
   virtual bool IsLost(const std::string& host) const = 0;
   virtual void GetAccess(const std::string& address, const std::string& claim,
                          Answer<Access> done) = 0;
-  virtual void Admit(const Applicant& applicant, Answer<Admission> done) = 0;
-  // This node stops, and has ended its workers.
+  virtual void Admit(const JoinRequest& join, Answer<Admission> done) = 0;
+  // Call it when this node stops and has ended its workers.
   virtual void End(Function<void()> done) = 0;
 };
 

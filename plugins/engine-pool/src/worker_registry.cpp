@@ -1,4 +1,4 @@
-#include "remote_records.h"
+#include "worker_registry.h"
 
 #include <chrono>
 
@@ -20,11 +20,11 @@ using std::chrono::seconds;
 constexpr Duration kAttendEach = seconds(1);
 constexpr Duration kAttendAgain = milliseconds(300);
 constexpr Duration kAfterChange = milliseconds(30);
-// Nobody there understands these calls, or lets this worker make them.
-constexpr Duration kInVain = seconds(10);
+// The leader does not know these calls, or does not let this worker make them.
+constexpr Duration kAttendAfterRefusal = seconds(10);
 constexpr Duration kLeaderAnswers = seconds(5);
 constexpr Duration kAttendTime = seconds(2);
-constexpr Duration kFarewellTime = seconds(2);
+constexpr Duration kGiveUpTime = seconds(2);
 
 own::ClaimedEngine Claimed(const std::string& address, const std::string& claim) {
   own::ClaimedEngine out;
@@ -64,15 +64,15 @@ Status StoreIdentity(const own::AdmitEngineResponse& admitted, const pki::Privat
 
 }  // namespace
 
-RemoteRecords::RemoteRecords(Parts parts, Changed changed)
-    : parts_(std::move(parts)), changed_(std::move(changed)) {}
+WorkerRegistry::WorkerRegistry(Dependencies dependencies, Changed changed)
+    : dependencies_(std::move(dependencies)), changed_(std::move(changed)) {}
 
 template <class Response, class Request, class Done>
-void RemoteRecords::Call(const char* method, Duration within, Request request, Done done) {
+void WorkerRegistry::Call(const char* method, Duration within, Request request, Done done) {
   using Reply = Result<std::shared_ptr<const Response>>;
-  if (!manager_) manager_ = parts_.managers->Select();
+  if (!manager_) manager_ = dependencies_.managers->Select();
   if (!manager_) {
-    return parts_.loop->Post(Bind(std::weak_ptr(alive_), [done = std::move(done)] {
+    return dependencies_.loop->Post(Bind(std::weak_ptr(alive_), [done = std::move(done)] {
       done(Reply(Status(Code::kUnavailable, "this worker knows no manager")));
     }));
   }
@@ -81,57 +81,61 @@ void RemoteRecords::Call(const char* method, Duration within, Request request, D
   CallUnary<Response>(
       *manager_, std::string("/swarmd.v1.EngineHosts/") + method, std::move(options),
       std::move(request),
-      Bind(std::weak_ptr(parts_.loop), std::weak_ptr(alive_),
+      Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
            [this, asked = std::weak_ptr(manager_), done = std::move(done)](const Reply& reply) {
-             if (const auto manager = asked.lock()) Judge(manager, reply.status());
+             if (const auto manager = asked.lock()) NoteOutcome(manager, reply.status());
              done(reply);
            }));
 }
 
-// Another manager may do better.
-void RemoteRecords::Judge(const std::shared_ptr<Channel>& manager, const Status& status) {
+// After a manager has failed, the next call chooses another one.
+void WorkerRegistry::NoteOutcome(const std::shared_ptr<Channel>& manager, const Status& status) {
   const bool silent =
       status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;
   if (!silent && status.code() != Code::kUnimplemented) return;
-  if (silent) parts_.managers->Report(manager, false);
+  if (silent) dependencies_.managers->Report(manager, false);
   if (manager_ == manager) manager_.reset();
 }
 
 template <class Value>
-void RemoteRecords::Aside(std::function<Result<Value>()> work, Answer<Value> done) {
-  parts_.aside->Post(
-      [work = std::move(work), done = Bind(std::weak_ptr(parts_.loop), std::weak_ptr(alive_),
+void WorkerRegistry::RunBlocking(std::function<Result<Value>()> work, Answer<Value> done) {
+  dependencies_.blocking->Post(
+      [work = std::move(work), done = Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
                                            std::move(done))]() mutable { done(work()); });
 }
 
-void RemoteRecords::AttendLater(Duration delay) {
-  attend_ = parts_.loop->After(delay, [this] { Attend(); });
+void WorkerRegistry::AttendLater(Duration delay) {
+  attend_ = dependencies_.loop->After(delay, [this] { Attend(); });
 }
 
-void RemoteRecords::Attend() {
+void WorkerRegistry::Attend() {
   attend_.reset();
   own::AttendRequest request;
   request.set_revision(revision_);
   Call<own::AttendResponse>(
-      "Attend", kAttendTime, std::move(request), [this](const auto& response) {
+      "Attend", kAttendTime, std::move(request),
+      [this, asked = revision_, generation = generation_](const auto& response) {
         const Status& status = response.status();
-        if (std::exchange(trouble_, status.message()) != status.message() && !status.ok()) {
-          parts_.logger.Warn("the managers do not answer this worker as a host of engines",
-                             {{"reason", status.message()}});
+        if (std::exchange(logged_error_, status.message()) != status.message() && !status.ok()) {
+          dependencies_.logger.Warn("the managers do not answer this worker as a host of engines",
+                                    {{"reason", status.message()}});
         }
-        const bool in_vain =
+        const bool refused =
             status.code() == Code::kUnimplemented || status.code() == Code::kPermissionDenied;
         if (!attend_) {
-          AttendLater(status.ok() ? kAttendEach : in_vain ? kInVain : kAttendAgain);
+          AttendLater(status.ok() ? kAttendEach : refused ? kAttendAfterRefusal : kAttendAgain);
         }
-        if (response.ok()) OnAttended(**response);
+        if (!response.ok()) return;
+        if (!offered_) SendOffer();
+        // An answer with the revision of its request has no list, whatever revision_ is by now. And
+        // if another list has come meanwhile, this one may be older.
+        if ((*response)->revision() != asked && generation == generation_) OnList(**response);
       });
 }
 
-void RemoteRecords::OnAttended(const own::AttendResponse& response) {
-  if (!offered_) SendOffer();
-  if (response.revision() == revision_) return;
+void WorkerRegistry::OnList(const own::AttendResponse& response) {
   revision_ = response.revision();
+  ++generation_;
   all_.clear();
   for (const pb::Resource& record : response.engines()) {
     all_[record.annotations().name()] = record;
@@ -139,7 +143,7 @@ void RemoteRecords::OnAttended(const own::AttendResponse& response) {
   changed_(all_);
 }
 
-void RemoteRecords::Offer(const Lists& lists, bool complete) {
+void WorkerRegistry::Offer(const Lists& lists, bool complete) {
   offer_.Clear();
   std::set<std::string> all;
   for (const auto& [source, engines] : lists) all.insert(engines.begin(), engines.end());
@@ -149,16 +153,16 @@ void RemoteRecords::Offer(const Lists& lists, bool complete) {
   SendOffer();
 }
 
-void RemoteRecords::SendOffer() {
+void WorkerRegistry::SendOffer() {
   offered_ = true;
   Call<own::OfferEnginesResponse>(
       "OfferEngines", kLeaderAnswers, offer_, [this](const auto& response) {
         if (!response.ok()) {
-          offered_ = false;  // the next time that the leader answers
+          offered_ = false;  // it is sent again when the leader answers
           return;
         }
         for (const std::string& address : (*response)->taken()) {
-          parts_.logger.Warn(
+          dependencies_.logger.Warn(
               "an engine cannot be a node: its socket's path stands for an engine of another node. "
               "Name a link to the socket instead, with a path of its own",
               {{"engine", address}});
@@ -167,19 +171,20 @@ void RemoteRecords::SendOffer() {
       });
 }
 
-void RemoteRecords::Claim(const std::string& address) {
+void WorkerRegistry::Claim(const std::string& address) {
   if (!claiming_.insert(address).second) return;
   own::ClaimEngineRequest request;
   request.set_address(address);
-  // If somebody was quicker, the list says so.
   Call<own::ClaimEngineResponse>("ClaimEngine", kLeaderAnswers, std::move(request),
-                                 [this, address](const auto&) {
+                                 [this, address](const auto& response) {
+                                   // The whole list shows whether another node was quicker.
+                                   if (!response.ok()) revision_.clear();
                                    claiming_.erase(address);
                                    AttendLater(kAfterChange);
                                  });
 }
 
-void RemoteRecords::Set(const std::string& address, const Labels& labels) {
+void WorkerRegistry::Set(const std::string& address, const Labels& labels) {
   const auto record = all_.find(address);
   const auto state = labels.find(kState);
   const auto reason = labels.find(kReason);
@@ -192,17 +197,17 @@ void RemoteRecords::Set(const std::string& address, const Labels& labels) {
   *request.mutable_engine() = Claimed(address, LabelOf(record->second, kClaim));
   request.set_state(state->second);
   request.set_reason(reason->second);
-  // Not again for each change of another engine.
+  // Otherwise each change of another engine would send the report again.
   SetLabel(kState, state->second, &record->second);
   SetLabel(kReason, reason->second, &record->second);
   Call<own::ReportEngineResponse>("ReportEngine", kLeaderAnswers, std::move(request),
                                   [this](const auto& response) {
-                                    // The whole list shows what is to be said again.
+                                    // The whole list shows what has to be reported again.
                                     if (!response.ok()) revision_.clear();
                                   });
 }
 
-void RemoteRecords::RemoveNode(const std::string& node_id) {
+void WorkerRegistry::RemoveNode(const std::string& node_id) {
   own::RetireNodeRequest request;
   request.set_node_id(node_id);
   // If it does not arrive, the leader removes the node a little later.
@@ -210,17 +215,18 @@ void RemoteRecords::RemoveNode(const std::string& node_id) {
                                 [](const auto&) {});
 }
 
-void RemoteRecords::GetAccess(const std::string& address, const std::string& claim,
-                              Answer<Access> done) {
+void WorkerRegistry::GetAccess(const std::string& address, const std::string& claim,
+                               Answer<Access> done) {
   own::GetEngineAccessRequest request;
   *request.mutable_engine() = Claimed(address, claim);
   Call<own::GetEngineAccessResponse>(
       "GetEngineAccess", kLeaderAnswers, std::move(request),
       [this, claim, done = std::move(done)](const auto& response) {
         if (!response.ok()) return done(response.status());
-        Aside<Access>(
-            [&files = parts_.runtime.files(), own = parts_.options.access, lent = *response,
-             folder = parts_.folder + "/" + claim + "/tls"]() -> Result<Access> {
+        RunBlocking<Access>(
+            [&files = dependencies_.runtime.files(), own = dependencies_.options.access,
+             lent = *response,
+             folder = dependencies_.folder + "/" + claim + "/tls"]() -> Result<Access> {
               SWARM_ASSIGN_OR_RETURN(Access access, KeepLent(*lent, files, folder));
               if (own.tls) access.tls = own.tls;
               access.plain = access.plain || own.plain;
@@ -231,19 +237,19 @@ void RemoteRecords::GetAccess(const std::string& address, const std::string& cla
       });
 }
 
-void RemoteRecords::Admit(const Applicant& applicant, Answer<Admission> done) {
+void WorkerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
   const auto key = pki::PrivateKey::Generate();
   const auto csr = key.ok() ? pki::MakeCsr(*key) : Result<std::string>(key.status());
   own::AdmitEngineRequest request;
-  *request.mutable_engine() = Claimed(applicant.address, applicant.claim);
-  request.set_engine_id(applicant.engine_id);
+  *request.mutable_engine() = Claimed(join.address, join.claim);
+  request.set_engine_id(join.engine_id);
   if (csr.ok()) request.set_csr(*csr);
   Call<own::AdmitEngineResponse>(
       "AdmitEngine", kLeaderAnswers, std::move(request),
-      [this, key, folder = applicant.folder, done = std::move(done)](const auto& response) {
+      [this, key, folder = join.folder, done = std::move(done)](const auto& response) {
         if (!key.ok() || !response.ok()) return done(key.ok() ? response.status() : key.status());
-        Aside<Admission>(
-            [&runtime = parts_.runtime, key = *key, folder,
+        RunBlocking<Admission>(
+            [&runtime = dependencies_.runtime, key = *key, folder,
              admitted = *response]() -> Result<Admission> {
               SWARM_RETURN_IF_ERROR(StoreIdentity(*admitted, key, runtime, folder));
               return Admission{"", admitted->node_id()};
@@ -252,10 +258,10 @@ void RemoteRecords::Admit(const Applicant& applicant, Answer<Admission> done) {
       });
 }
 
-void RemoteRecords::End(Function<void()> done) {
+void WorkerRegistry::End(Function<void()> done) {
   attend_.reset();
   Call<own::GiveUpEnginesResponse>(
-      "GiveUpEngines", kFarewellTime, own::GiveUpEnginesRequest(),
+      "GiveUpEngines", kGiveUpTime, own::GiveUpEnginesRequest(),
       [done = std::make_shared<Function<void()>>(std::move(done))](const auto&) { (*done)(); });
 }
 

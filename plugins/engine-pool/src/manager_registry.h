@@ -1,4 +1,4 @@
-// The list of engines as a manager sees it, over its own control API.
+// The registry of a manager, which reads and writes the list of engines over its own control API.
 #pragma once
 
 #include <functional>
@@ -6,18 +6,18 @@
 #include <memory>
 #include <string>
 
+#include "engine_registry.h"
 #include "hosts.h"
 #include "labels.h"
-#include "ledger.h"
 #include "swarm/log.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 
 namespace swarm::engine_pool {
 
-class Records final : public Ledger {
+class ManagerRegistry final : public EngineRegistry {
  public:
-  struct Parts {
+  struct Dependencies {
     std::shared_ptr<Loop> loop;
     std::shared_ptr<Channel> manager;
     Logger logger;
@@ -25,7 +25,7 @@ class Records final : public Ledger {
     Options options;
     std::unique_ptr<Random> random;
   };
-  Records(Parts parts, Changed changed);
+  ManagerRegistry(Dependencies dependencies, Changed changed);
 
   void Begin() override;
   void Offer(const Lists& lists, bool complete) override;
@@ -35,8 +35,8 @@ class Records final : public Ledger {
   bool IsLost(const std::string& host) const override { return hosts_.IsLost(host); }
   void GetAccess(const std::string& address, const std::string& claim,
                  Answer<Access> done) override;
-  void Admit(const Applicant& applicant, Answer<Admission> done) override;
-  // It keeps its engines: a manager that is only restarted goes on with them.
+  void Admit(const JoinRequest& join, Answer<Admission> done) override;
+  // The engines stay claimed: a manager that is only restarted goes on with them.
   void End(Function<void()> done) override { done(); }
 
  private:
@@ -45,23 +45,25 @@ class Records final : public Ledger {
   void Watch();
   void Read();
   void ListSoon(Duration delay);
+  void ListAgainUnless(const Status& written);
   void List();
   void OnList();
   void Add(const std::string& address, const Labels& labels);
   void Remove(const std::string& address);
   std::string SourceLabel(const std::string& source) const;
 
-  const Parts parts_;
+  const Dependencies dependencies_;
   const Changed changed_;
   Hosts hosts_;
   std::shared_ptr<ClientStream> watch_;
   std::unique_ptr<Timer> watch_again_;
   std::unique_ptr<Timer> list_again_;
-  // By address: tried again, without a leader.
+  std::unique_ptr<Timer> retry_;
+  // These timers repeat the adding of an engine, by address, for example while there is no leader.
   std::map<std::string, std::unique_ptr<Timer>> adding_;
   Lists lists_;
   All all_;
-  bool listed_ = false;
+  std::uint64_t generation_ = 0;  // counts the lists that were taken into all_
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

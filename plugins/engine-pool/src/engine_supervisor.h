@@ -1,0 +1,80 @@
+// Probes one engine that this node hosts, and runs a worker for it as long as it answers. The
+// decisions are those of supervision.h.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "engine_registry.h"
+#include "probe.h"
+#include "supervision.h"
+#include "swarm/guests.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+
+namespace swarm::engine_pool {
+
+// Threading: the pool's loop. It must be held until Stop has called its `done`.
+class EngineSupervisor : public std::enable_shared_from_this<EngineSupervisor> {
+ public:
+  // All supervisors share these, which outlive them.
+  struct Dependencies {
+    std::shared_ptr<Loop> loop;
+    std::shared_ptr<Loop> blocking;
+    FileSystem& files;
+    const Clock& clock;
+    Guests& guests;
+    Prober& prober;
+    Random& random;
+    EngineRegistry& registry;
+    Logger logger;
+    std::string folder;  // holds the state of each worker in a folder that is named as its claim
+    // See DuplicateOf.
+    std::function<std::string(const std::string& address, const std::string& engine_id)> duplicate;
+    // Is called when the labels of an engine may have changed.
+    std::function<void(const std::string& address)> changed;
+  };
+
+  // `record` names this node as the host.
+  EngineSupervisor(Dependencies& dependencies, const pb::Resource& record);
+
+  void Start(Duration delay) { Wait(delay); }
+  // Call it once. `done` runs on the blocking loop.
+  void Stop(StopReason reason, Function<void()> done);
+
+  const std::string& claim() const { return claim_; }
+  const SupervisionState& state() const { return state_; }
+
+ private:
+  void Handle(const SupervisionEvent& event);
+  void Run(SupervisionAction action, Duration delay);
+
+  void Wait(Duration delay);
+  void OpenProbe();
+  Status OpenProbeWith(const Result<Access>& access);
+  void Ask(bool inspect);
+  void Admit();
+  void StartWorker();
+  void EndWorker();
+  void Finish();
+  void LogReason() const;
+  GuestOptions WorkerOptions() const;
+  std::string Folder() const { return dependencies_.folder + "/" + claim_; }
+  std::string WorkerFolder() const;
+
+  Dependencies& dependencies_;
+  const std::string address_;
+  const std::string claim_;
+  const Logger logger_;
+  SupervisionState state_;
+  Access access_;
+  Admission admission_;
+  std::unique_ptr<Probe> probe_;
+  int closed_probes_ = 0;  // the answers of those do not count
+  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Guest> guest_;
+  Function<void()> stopped_;
+};
+
+}  // namespace swarm::engine_pool

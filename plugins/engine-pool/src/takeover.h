@@ -1,0 +1,45 @@
+// Which node hosts an engine, as pure functions of the engines' records. Pool carries them out.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "engine_registry.h"
+#include "supervision.h"
+
+namespace swarm::engine_pool {
+
+// What a node knows when it looks at the record of one engine.
+struct HostFacts {
+  std::string node_id;
+  bool manager = false;
+  bool host_lost = false;   // the host that the record names is gone
+  bool has_socket = false;  // the engine's unix socket is on this machine
+  bool trusted = false;     // this node's settings let it speak to the engine
+  bool waited = false;      // other nodes have had their time to claim the engine
+};
+
+enum class TakeoverAction : unsigned char {
+  kNothing,
+  kSupervise,       // this node is the host
+  kClaim,           // this node asks to become the host
+  kWaitForOthers,   // this node looks again later, with `waited`
+  kRelease,         // the record loses its host, so that the nodes that may host it claim it
+  kReportLostHost,  // nobody else can host the engine, and its record says so
+};
+
+TakeoverAction NextTakeover(const pb::Resource& record, const HostFacts& facts);
+
+// Returns why the supervisor that began with `claim` has to stop, or nothing if it goes on.
+std::optional<StopReason> ReasonToStop(const EngineRegistry::All& all, const std::string& address,
+                                       const std::string& claim);
+
+// Returns another address that has the right to this engine, or an empty text. Of two addresses,
+// the first that became a node keeps the engine, also while it does not answer there. `served`
+// returns the ID of the engine for which this node runs a worker at an address.
+std::string DuplicateOf(const EngineRegistry::All& all, const std::string& address,
+                        const std::string& engine_id,
+                        const std::function<std::string(const std::string&)>& served);
+
+}  // namespace swarm::engine_pool
