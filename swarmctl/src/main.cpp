@@ -14,10 +14,10 @@
 #include <string_view>
 #include <vector>
 
+#include "output/terminal_screen.h"
 #include "rpc/network.h"
 #include "run.h"
 #include "runtime/process_end.h"
-#include "terminal_screen.h"
 
 namespace {
 

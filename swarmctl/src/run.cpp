@@ -4,11 +4,11 @@
 #include <chrono>
 #include <utility>
 
-#include "command.h"
-#include "completion.h"
-#include "errors.h"
-#include "membership_commands.h"
-#include "words.h"
+#include "cli/command.h"
+#include "cli/completion.h"
+#include "cli/errors.h"
+#include "cluster/membership_commands.h"
+#include "output/words.h"
 
 namespace swarm::ctl {
 namespace {

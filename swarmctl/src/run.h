@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "full_screen.h"
+#include "output/full_screen.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"

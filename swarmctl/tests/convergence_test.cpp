@@ -1,9 +1,9 @@
 // When a service is as asked for, when it never will be, and what is shown meanwhile.
-#include "convergence.h"
+#include "wait/convergence.h"
 
-#include "display.h"
 #include "fake_manager.h"
 #include "objects.h"
+#include "output/display.h"
 
 namespace swarm::ctl {
 namespace {

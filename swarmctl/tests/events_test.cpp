@@ -1,5 +1,5 @@
 // `events` and `top`, with managers that report changes and others that do not.
-#include "feed.h"
+#include "manager/feed.h"
 
 #include <gmock/gmock.h>
 

@@ -5,12 +5,12 @@
 #include <set>
 
 #include "base/json.h"
-#include "command.h"
+#include "cli/command.h"
 #include "fake_manager.h"
 #include "objects.h"
-#include "output.h"
+#include "output/output.h"
+#include "output/words.h"
 #include "swarmkit/v1/logbroker.pb.h"
-#include "words.h"
 
 namespace swarm::ctl {
 namespace {

@@ -1,5 +1,5 @@
 // JSON as protobuf's own printer writes it.
-#include "json.h"
+#include "output/json.h"
 
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver.h>

@@ -1,5 +1,5 @@
 // Logs as they are asked for and shown.
-#include "logs.h"
+#include "tasks/logs.h"
 
 #include "fake_manager.h"
 #include "objects.h"

@@ -1,5 +1,5 @@
 // A service and its tasks, as reported by a manager.
-#include "observer.h"
+#include "wait/observer.h"
 
 #include <gmock/gmock.h>
 

@@ -2,8 +2,10 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include "fake_manager.h"
+#include "left_out_fields.h"
 #include "objects.h"
-#include "words.h"
+#include "output/words.h"
+#include "spec_fields.h"
 
 namespace swarm::ctl {
 namespace {
@@ -153,6 +155,12 @@ const std::vector<FlagCase>& CreateCases() {
       {{"--mount", "type=bind,src=/a,dst=/b,bind-propagation=rslave"},
        R"(task { container { mounts { type: BIND source: "/a" target: "/b"
           bind_options { propagation: RSLAVE } } } })"},
+      {{"--mount", "type=bind,src=/a,dst=/b,bind-nonrecursive,consistency=cached"},
+       R"(task { container { mounts { type: BIND source: "/a" target: "/b" consistency: CACHED
+          bind_options { nonrecursive: true } } } })"},
+      {{"--mount", "dst=/v,volume-nocopy,volume-label=a=b,volume-subpath=s"},
+       R"(task { container { mounts { type: VOLUME target: "/v"
+          volume_options { nocopy: true subpath: "s" labels { key: "a" value: "b" } } } } })"},
       {{"--secret", "pw:target"},
        R"(task { container { secrets { secret_id: "sid" secret_name: "pw"
           file { name: "target" uid: "0" gid: "0" mode: 292 } } } })"},
@@ -212,6 +220,28 @@ TEST_F(ServiceFlagsTest, TheTableNamesEveryFlagOfCreate) {
     const std::string name = line.substr(dashes + 2, line.find(' ', dashes) - dashes - 2);
     EXPECT_TRUE(tried.contains(name)) << name;
   }
+}
+
+TEST_F(ServiceFlagsTest, EveryFieldOfAServiceHasAFlagOrIsLeftOut) {
+  // Other tests show these: --force, and --with-registry-auth.
+  test::FieldPaths handled = {"task.force_update", "task.container.pull_options.registry_auth"};
+  for (const FlagCase& c : CreateCases()) {
+    std::vector<std::string> line = {"service", "create", "--name", "n", "--image", "i"};
+    line.insert(line.end(), c.flags.begin(), c.flags.end());
+    ASSERT_EQ(Run(line).exit_code, 0);
+    handled.merge(test::FieldsSetIn(Request<pb::CreateServiceRequest>("CreateService").spec()));
+  }
+  const char* by_docker = "there is no flag yet; Docker's client or API sets it";
+  auto left_out = kFieldsNoClientWrites;
+  left_out.insert({{"task.container.privileges", by_docker},
+                   {"task.container.configs.runtime", "only Windows has credential specs"},
+                   {"task.container.healthcheck.start_interval", by_docker},
+                   {"task.container.mounts.bind_options.createmountpoint", by_docker},
+                   {"task.container.mounts.bind_options.readonlynonrecursive", by_docker},
+                   {"task.container.mounts.bind_options.readonlyforcerecursive", by_docker},
+                   {"task.networks.aliases", by_docker},
+                   {"task.networks.driver_attachment_opts", by_docker}});
+  EXPECT_TRUE(test::CoversEveryField(handled, left_out));
 }
 
 TEST_F(ServiceFlagsTest, UpdateChangesWhatItNames) {

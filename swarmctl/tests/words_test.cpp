@@ -1,12 +1,12 @@
 // Tables, times, sizes and flags, as scripts know them.
-#include "words.h"
+#include "output/words.h"
 
 #include <gtest/gtest.h>
 
-#include "flags.h"
-#include "pairs.h"
-#include "service_flags.h"
-#include "table.h"
+#include "cli/flags.h"
+#include "cli/pairs.h"
+#include "output/table.h"
+#include "services/service_flags.h"
 
 namespace swarm::ctl {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "flags.h"
-#include "words.h"
+#include "cli/flags.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 
@@ -33,7 +33,7 @@ Status MapReader::Text(std::string_view key, std::string* out) {
 Status MapReader::Bool(std::string_view key, bool* out) {
   const Node* found = Get(key);
   if (!found) return Status::Ok();
-  const std::string word = Lower(found->scalar);
+  const std::string word = ToLower(found->scalar);
   if (word != "true" && word != "false") {
     return Wrong(*found,
                  what_ + "." + std::string(key) + " is true or false, not " + Describe(*found));

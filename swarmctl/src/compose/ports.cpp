@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "base/strings.h"
+#include "cli/flags.h"
+#include "cli/ip_ranges.h"
 #include "compose/map_reader.h"
-#include "flags.h"
-#include "ip_ranges.h"
-#include "words.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 namespace {
@@ -41,8 +42,7 @@ std::string PortAboveRange(const std::string& text) {
 }
 
 bool ReadProtocol(const std::string& text, pb::PortConfig* port) {
-  std::string upper = text.empty() ? "TCP" : text;
-  for (char& c : upper) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  const std::string upper = text.empty() ? "TCP" : base::ToUpper(text);
   pb::PortConfig::Protocol protocol{};
   if (!pb::PortConfig::Protocol_Parse(upper, &protocol)) return false;
   port->set_protocol(protocol);

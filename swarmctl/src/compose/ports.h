@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "client.h"
 #include "config/tree.h"
+#include "manager/client.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl::compose {

@@ -8,8 +8,8 @@
 #include <set>
 #include <utility>
 
-#include "output.h"
-#include "words.h"
+#include "output/output.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 namespace {

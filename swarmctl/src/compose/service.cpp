@@ -3,15 +3,15 @@
 #include <cctype>
 #include <set>
 
+#include "cli/flags.h"
+#include "cli/ip_ranges.h"
 #include "compose/map_reader.h"
 #include "compose/ports.h"
 #include "compose/stack.h"
-#include "flags.h"
 #include "gotext/gotext.h"
-#include "ip_ranges.h"
+#include "output/words.h"
 #include "privileges/labels.h"
-#include "service_flags.h"
-#include "words.h"
+#include "services/service_flags.h"
 
 namespace swarm::ctl::compose {
 namespace {
@@ -287,7 +287,7 @@ class ServiceReader {
       SWARM_RETURN_IF_ERROR(map->Texts(key, &names));
       std::set<std::string> out;
       for (const std::string& name : names) {
-        const std::string upper = Upper(name);
+        const std::string upper = ToUpper(name);
         if (upper == kAll) return std::set<std::string>{kAll};
         out.insert(upper.starts_with("CAP_") ? upper : "CAP_" + upper);
       }
@@ -647,18 +647,13 @@ class ServiceReader {
       } else if (word == "nocopy") {
         out.mutable_volume_options()->set_nocopy(true);
       } else if (pb::Mount::BindOptions::Propagation value{};
-                 pb::Mount::BindOptions::Propagation_Parse(Upper(word), &value)) {
+                 pb::Mount::BindOptions::Propagation_Parse(ToUpper(word), &value)) {
         out.mutable_bind_options()->set_propagation(value);
       } else if (word != "rw" && word != "z" && word != "Z") {
         return Wrong(item, "unknown option " + word);
       }
     }
     return out;
-  }
-
-  static std::string Upper(std::string text) {
-    for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    return text;
   }
 
   Result<pb::Mount> ReadLongMount(const Node& item) {
@@ -686,7 +681,7 @@ class ServiceReader {
       SWARM_RETURN_IF_ERROR(bind.Bool("create_host_path", &create));
       pb::Mount::BindOptions::Propagation value{};
       if (!propagation.empty() &&
-          !pb::Mount::BindOptions::Propagation_Parse(Upper(propagation), &value)) {
+          !pb::Mount::BindOptions::Propagation_Parse(ToUpper(propagation), &value)) {
         return Wrong(*given, "unknown propagation " + propagation);
       }
       out.mutable_bind_options()->set_propagation(value);

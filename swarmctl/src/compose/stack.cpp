@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/ip_ranges.h"
 #include "compose/map_reader.h"
 #include "compose/ports.h"
-#include "ip_ranges.h"
-#include "words.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 namespace {

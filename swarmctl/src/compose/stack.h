@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "client.h"
 #include "compose/project.h"
+#include "manager/client.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl::compose {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cctype>
 
+#include "cli/errors.h"
 #include "config/text.h"
-#include "errors.h"
-#include "words.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 namespace {
@@ -104,7 +104,7 @@ Result<std::string> TakeValue(std::string_view* text, const Lookup& lookup) {
     const std::string_view line = text->substr(0, text->find('\n'));
     const std::size_t comment = line.starts_with('#') ? 0 : line.find(" #");
     text->remove_prefix(line.size());
-    return Substitution(lookup, missing).In(Trim(std::string(line.substr(0, comment))));
+    return Substitution(lookup, missing).In(Trim(line.substr(0, comment)));
   }
   std::string out;
   for (std::size_t at = 1; at < text->size(); ++at) {
@@ -112,7 +112,7 @@ Result<std::string> TakeValue(std::string_view* text, const Lookup& lookup) {
     if (c == quote) {
       text->remove_prefix(at + 1);
       const std::string_view rest = text->substr(0, text->find('\n'));
-      const std::string after = Trim(std::string(rest));
+      const std::string after = Trim(rest);
       if (!after.empty() && after[0] != '#') return Bad("text after the closing quote: " + after);
       text->remove_prefix(rest.size());
       if (quote == '\'') return out;
@@ -152,13 +152,13 @@ Result<Variables> ReadVariables(std::string_view bytes, const std::string& file,
   };
   for (std::string_view rest = text; !rest.empty(); ++line) {
     const std::string_view here = rest.substr(0, rest.find('\n'));
-    const std::string trimmed = Trim(std::string(here));
+    const std::string trimmed = Trim(here);
     if (trimmed.empty() || trimmed[0] == '#') {
       rest.remove_prefix(std::min(rest.size(), here.size() + 1));
       continue;
     }
     const std::size_t equal = here.find('=');
-    std::string name = Trim(std::string(here.substr(0, equal)));
+    std::string name = Trim(here.substr(0, equal));
     if (name.starts_with("export ")) name = Trim(name.substr(7));
     if (name.empty() || name.find_first_of(" \t\"'") != name.npos) {
       return wrong("it is not of the form NAME=value: " + trimmed);

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "command.h"
-#include "listing.h"
+#include "cli/command.h"
+#include "output/listing.h"
 #include "swarmd/v1/images.pb.h"
 
 namespace swarm::ctl {
@@ -77,7 +77,7 @@ std::string DisplayName(std::string_view name) {
 std::string ShortId(const std::string& id) { return OneLine(id.substr(id.find(':') + 1, 12)); }
 
 Status FileError(const std::string& path) {
-  return {Code::kInvalidArgument, "cannot read " + path + ": " + Lower(std::strerror(errno))};
+  return {Code::kInvalidArgument, "cannot read " + path + ": " + ToLower(std::strerror(errno))};
 }
 
 // Sends one piece at a time, so that memory does not grow with the file. It stops early if the

@@ -1,0 +1,109 @@
+// Commands: their tree, their help, and what one of them gets to work with.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/flags.h"
+#include "manager/client.h"
+#include "output/output.h"
+#include "run.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// One run of a command.
+class Invocation {
+ public:
+  Invocation(Client& client, const Environment& environment, Flags flags,
+             std::vector<std::string> arguments)
+      : client(client),
+        environment(environment),
+        flags(std::move(flags)),
+        arguments(std::move(arguments)),
+        now(environment.now()) {}
+
+  // For a command that goes on after an error: it is shown at the end, and the command has failed.
+  void Complain(Status error) { complaints.push_back(std::move(error)); }
+  // Calls `change` with every argument, also after one that it fails with, as long as a manager
+  // answers. `missing`: the error if there is none.
+  Status ForEach(const std::string& missing,
+                 const std::function<Status(const std::string& argument)>& change);
+  // How many characters a line of a table may have; 0: any number.
+  std::size_t Width() const;
+  // The error, to be followed by the command's usage line.
+  Status Misused(std::string text) {
+    show_usage = true;
+    return {Code::kInvalidArgument, std::move(text)};
+  }
+  // The only argument, or an error with one of the two texts.
+  Result<std::string> OneArgument(std::string_view missing, std::string_view too_many);
+  Status NoArguments(std::string_view command);
+  // Adds one line to standard error.
+  void Warn(std::string_view text) { err += "Warning: " + Escaped(text) + "\n"; }
+  // Shows what has been printed so far.
+  void Flush();
+
+  Client& client;
+  const Environment& environment;
+  const Flags flags;
+  const std::vector<std::string> arguments;
+  const WallTime now;
+  Output out;
+  Output err;
+  std::vector<Status> complaints;
+  bool show_usage = false;
+  int exit_code = 0;  // of a command that has not failed
+};
+
+struct Command {
+  std::string name;
+  std::vector<std::string> aliases;
+  std::string arguments;  // as the usage line shows them
+  std::string summary;
+  std::vector<FlagSpec> flags;
+  std::vector<Command> children;
+  std::function<Status(Invocation&)> run;     // null: a group
+  Completes completes = Completes::kNothing;  // its arguments
+  std::string about = {};                     // shown by its help, below the summary
+  // No flags follow behind this many words and one more: the rest is the command of a container.
+  std::size_t words_before_command = kAnyNumber;
+};
+
+// The whole tree. `program`: the name of its root.
+Command RootCommand(const std::string& program);
+
+// The groups, each in a file of its own.
+Command ClusterCommands();
+Command CompletionCommands();
+Command ConfigCommands();
+Command EngineCommands();
+Command EventsCommand();
+Command ImageCommands();
+Command InfoCommand();
+Command NetworkCommands();
+Command NodeCommands();
+Command SecretCommands();
+Command ServiceCommands();
+Command StackCommands();
+Command TaskCommands();
+Command TopCommand();
+Command VersionCommand();
+Command VolumeCommands();
+
+// The first of `arguments` that is neither a flag nor a flag's value.
+std::vector<std::string>::const_iterator FirstWord(const Command& command,
+                                                   const std::vector<std::string>& arguments,
+                                                   const std::vector<FlagSpec>& global);
+// The path of commands that `arguments` names, taken out of them; at least the root.
+std::vector<const Command*> FindCommand(const Command& root, std::vector<std::string>& arguments,
+                                        const std::vector<FlagSpec>& global);
+// The usage line, and how to see the rest: short enough to leave the error above it on the screen.
+std::string UsageHint(const std::vector<const Command*>& path);
+std::string HelpText(const std::vector<const Command*>& path, const std::vector<FlagSpec>& global);
+// `unknown command "x" for "swarmctl service"`, and what may have been meant.
+std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name);
+
+}  // namespace swarm::ctl

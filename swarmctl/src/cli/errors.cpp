@@ -1,0 +1,118 @@
+#include "cli/errors.h"
+
+#include <grp.h>
+#include <sys/stat.h>
+
+#include <string_view>
+
+#include "output/words.h"
+#include "swarm/store_errors.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr const char* kNameAnother = "; name another socket with --socket or in SWARM_SOCKET";
+
+bool Has(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+// What the transport says when nobody answers is worded as SwarmKit's tool does.
+std::string ConnectionText(const std::string& text, const std::string& socket) {
+  if (!Has(text, "failed to connect")) return text;
+  const auto colon = text.rfind(": ");
+  const std::string reason = ToLower(colon == std::string::npos ? text : text.substr(colon + 2));
+  return "connection error: desc = \"transport: Error while dialing dial unix " + socket +
+         ": connect: " + reason + "\"";
+}
+
+// Whether the connection to the control socket has failed. The transport then names the socket.
+bool IsUnreachable(const std::string& text) {
+  const bool connection = Has(text, "failed to connect to ") || Has(text, "the connection to ");
+  return text == "Socket closed" || (connection && Has(text, " unix:"));
+}
+
+// Whether the manager has lost its connection to the leader, to which it forwards calls. The last
+// texts are those of a Docker Engine's manager.
+bool IsLeaderUnreachable(const std::string& text) {
+  for (const char* start : {"failed to connect to ", "the connection to ", "connection error: ",
+                            "transport is closing", "error reading from server: "}) {
+    if (text.starts_with(start)) return true;
+  }
+  return false;
+}
+
+std::string GroupOf(const struct stat& info) {
+  const group* entry = getgrgid(info.st_gid);
+  return entry ? entry->gr_name : std::to_string(info.st_gid);
+}
+
+// Why nobody answers, judged by what is at the path.
+std::string ConnectionHint(const std::string& text, const std::string& socket) {
+  const std::string lower = ToLower(text);
+  struct stat info {};
+  const bool there = stat(socket.c_str(), &info) == 0;
+  if (Has(lower, "permission denied")) {
+    return "only the owner and the group" + (there ? " \"" + GroupOf(info) + "\"" : std::string()) +
+           " of " + socket + " may use it: run swarmctl as root, or as a member of that group";
+  }
+  if (Has(lower, "no such file")) {
+    return "is swarmd running? its control socket is taken to be " + socket + kNameAnother +
+           "\na Docker Engine in swarm mode has one in its exec root: "
+           "/var/run/docker/swarm/control.sock";
+  }
+  if (there && !S_ISSOCK(info.st_mode)) return socket + " is not a socket" + kNameAnother;
+  if (Has(lower, "connection refused")) {
+    return "nobody listens on " + socket +
+           ": the swarmd it belongs to has ended, or the engine is no manager of a swarm";
+  }
+  if (Has(lower, "handshake") || Has(lower, "tls") || Has(lower, "ssl") ||
+      Has(lower, "wrong version number")) {
+    return socket +
+           " does not speak the control protocol over TLS; a Docker Engine's docker.sock does not: "
+           "its control socket is swarm/control.sock in its exec root";
+  }
+  return "is swarmd running? its control socket is taken to be " + socket + kNameAnother;
+}
+
+}  // namespace
+
+std::string ErrorText(const Status& status, const std::string& socket) {
+  const std::string& text = status.message();
+  // It is the node that cannot reach a manager, and it says what to do.
+  if (text.starts_with("cannot join the cluster")) return text;
+  switch (status.code()) {
+    case Code::kUnavailable:
+      if (Has(text, "not a manager")) {
+        return text +
+               "\nask a manager: run swarmctl on one, or promote this node there with "
+               "`swarmctl node promote`";
+      }
+      if (text == store_errors::kLostLeader) {
+        return text +
+               "\nanother manager is taking over: see what has changed, and run the command "
+               "again";
+      }
+      if (IsUnreachable(text)) {
+        return ConnectionText(text, socket) + "\n" + ConnectionHint(text, socket);
+      }
+      if (!IsLeaderUnreachable(text)) return text;
+      return text +
+             "\nthis manager cannot reach the leader; another one takes over if a majority of the "
+             "managers runs: see what has changed, and run the command again";
+    case Code::kUnimplemented:
+      if (Has(text, "unknown method") || Has(text, "unknown service")) {
+        return text + "\nthe manager behind " + socket + " is of a version that does not have this";
+      }
+      return text;
+    case Code::kUnknown:
+      if (Has(text, "update out of sequence")) {
+        return text + "\nthe object was changed by somebody else meanwhile: run the command again";
+      }
+      return text;
+    default:
+      return text;
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,36 @@
+// Flags that change a part of a list: --env-add NAME=value, --env-rm NAME and so on.
+#pragma once
+
+#include <google/protobuf/map.h>
+#include <google/protobuf/repeated_ptr_field.h>
+
+#include <string>
+#include <vector>
+
+#include "cli/flags.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// --NAME-add and --NAME-rm. `what`: "a label".
+std::vector<FlagSpec> PairChangeFlags(const std::string& name, const std::string& what);
+std::vector<FlagSpec> TextChangeFlags(const std::string& name, const std::string& what);
+
+struct ListChange {
+  std::string what;  // "label", for messages
+  std::vector<std::string> remove;
+  std::vector<std::string> add;
+
+  bool any() const { return !remove.empty() || !add.empty(); }
+};
+// What the two flags say.
+ListChange ChangeOf(const Flags& flags, const std::string& name);
+
+// Removes, then adds. InvalidArgument if something to remove is not there.
+Status ChangePairs(const ListChange& change,
+                   google::protobuf::Map<std::string, std::string>* pairs);
+// Entries are known by what stands before `end_of_name`, if they have that.
+Status ChangeTexts(const ListChange& change, google::protobuf::RepeatedPtrField<std::string>* texts,
+                   char end_of_name = '\0');
+
+}  // namespace swarm::ctl

@@ -1,0 +1,14 @@
+// The flags for a cluster's settings, which `init` and `cluster update` have in common.
+#pragma once
+
+#include <vector>
+
+#include "cli/command.h"
+
+namespace swarm::ctl {
+
+std::vector<FlagSpec> ClusterSettingFlags();
+// Changes the settings whose flags were given, and reads the files that these name.
+Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,326 @@
+#include "cluster/membership_commands.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/host_port.h"
+#include "cli/credentials.h"
+#include "cli/errors.h"
+#include "cluster/cluster_settings.h"
+#include "cluster/join_command.h"
+#include "pki/text_keys.h"
+#include "swarmd/v1/membership.pb.h"
+#include "swarmkit/v1/ca.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+using State = swarmd::v1::MembershipResponse;
+
+// For a swarmd that was started a moment ago.
+constexpr Duration kStartTimeout = std::chrono::seconds(3);
+// For a node that stops and starts its plugins after it has left.
+constexpr Duration kRestartTimeout = std::chrono::seconds(60);
+constexpr Duration kPollInterval = std::chrono::milliseconds(20);
+
+// Each call has a connection of its own. An old one would wait a second before it tries again.
+Result<State> CallNode(Invocation& run, const std::string& method, Payload request) {
+  SWARM_ASSIGN_OR_RETURN(const auto channel, run.environment.connect(run.flags.String("socket")));
+  CallOptions options;
+  options.timeout = run.client.TimeLeft();
+  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+  const auto call =
+      channel->Call("/swarmd.v1.Membership/" + method, std::move(options), std::move(request),
+                    [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+  SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
+  SWARM_ASSIGN_OR_RETURN(const auto state, reply.As<State>());
+  return *state;
+}
+
+// Waits until the node answers.
+Status AwaitNode(Invocation& run, Duration timeout) {
+  const SteadyTime end = run.environment.steady() + timeout;
+  for (;;) {
+    const Status status = CallNode(run, "GetMembership", {}).status();
+    if (status.code() == Code::kUnimplemented) {
+      return {
+          Code::kFailedPrecondition,
+          "the node behind " + run.flags.String("socket") +
+              " is a Docker Engine or an older swarmd\nuse `docker swarm init`, `join`, `leave` "
+              "or `unlock` there"};
+    }
+    const bool lasting = status.ok() || status.code() == Code::kDeadlineExceeded ||
+                         status.message().find("ermission denied") != std::string::npos;
+    if (lasting || run.environment.steady() >= end || !run.environment.pause(kPollInterval))
+      return status;
+  }
+}
+
+template <class Request>
+Result<State> Change(Invocation& run, const std::string& method, Request request) {
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
+  const bool restarts =
+      state.ok() ? state->state() == State::OUTSIDE : state.status().code() == Code::kAborted;
+  if (!restarts) return state;
+  if (const Status back = AwaitNode(run, kRestartTimeout); !back.ok()) {
+    run.err += "Warning: swarmd does not answer any more; its log says why\n";
+  }
+  return state;
+}
+
+// Reads one line from the terminal without showing it, or else all of standard input.
+Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
+  std::string text;
+  if (run.environment.columns && run.environment.columns() > 0 && isatty(STDIN_FILENO) != 0) {
+    const char* typed = getpass(prompt);
+    text = typed != nullptr ? typed : "";
+  } else {
+    SWARM_ASSIGN_OR_RETURN(text, run.environment.read(""));
+  }
+  SWARM_ASSIGN_OR_RETURN(text, DecodeCredential(text, "standard input"));
+  return Trim(text);
+}
+
+std::string WithUsualPort(const std::string& address) {
+  base::HostPort parts = base::HostPort::Split(address);
+  if (parts.port.empty()) parts.port = "4242";
+  return parts.ToString();
+}
+
+swarmd::v1::NodeOptions NodeOptionsOf(const Flags& flags) {
+  swarmd::v1::NodeOptions options;
+  options.set_listen_address(flags.String("listen-addr"));
+  options.set_data_path_address(flags.String("data-path-addr"));
+  options.set_availability(flags.String("availability"));
+  return options;
+}
+
+// The node refuses what is out of range.
+std::uint32_t Uint32Of(const Flags& flags, std::string_view name) {
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(flags.Uint(name), UINT32_MAX));
+}
+
+Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
+  // The managers write to a new cluster object too, which makes an update of it fail.
+  constexpr int kAttempts = 20;
+  Status status;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    SWARM_ASSIGN_OR_RETURN(const auto listed, run.client.Call<pb::ListClustersResponse>(
+                                                  "ListClusters", pb::ListClustersRequest()));
+    if (listed.clusters().empty()) return {Code::kUnavailable, "there is no cluster yet"};
+    pb::UpdateClusterRequest update;
+    update.set_cluster_id(listed.clusters(0).id());
+    *update.mutable_cluster_version() = listed.clusters(0).meta().version();
+    pb::ClusterSpec& spec = *update.mutable_spec() = listed.clusters(0).spec();
+    // A merge would skip zeros, and add to durations and lists.
+    if (settings.has_orchestration()) spec.clear_orchestration();
+    if (settings.has_dispatcher()) spec.clear_dispatcher();
+    if (settings.has_task_defaults()) spec.clear_task_defaults();
+    if (run.flags.Given("certexpiry")) spec.mutable_ca_config()->clear_node_cert_expiry();
+    if (run.flags.Given("external-ca")) spec.mutable_ca_config()->clear_external_cas();
+    spec.MergeFrom(settings);
+    status = run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", update).status();
+    if (status.message().find("update out of sequence") == std::string::npos) break;
+  }
+  return status;
+}
+
+// Only a manager can judge the settings, so a new cluster with bad ones is taken back.
+Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
+  swarmd::v1::LeaveClusterRequest leave;
+  leave.set_force(true);
+  const bool left = is_new && Change(run, "LeaveCluster", std::move(leave)).ok();
+  return {why.code(),
+          why.message() + (left ? "\nhint: no cluster was founded; correct that and try again"
+                                : "\nhint: the cluster runs without these settings; use `swarmctl "
+                                  "cluster update`")};
+}
+
+Status Init(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("init"));
+  pb::ClusterSpec settings;
+  SWARM_RETURN_IF_ERROR(SetClusterSettings(run, &settings));
+  swarmd::v1::InitClusterRequest request;
+  request.set_advertise_address(run.flags.String("advertise-addr"));
+  request.set_auto_lock(run.flags.Bool("autolock"));
+  *request.mutable_node() = NodeOptionsOf(run.flags);
+  for (const std::string& pool : run.flags.Strings("default-addr-pool"))
+    request.add_address_pools(pool);
+  request.set_subnet_size(Uint32Of(run.flags, "default-addr-pool-mask-length"));
+  request.set_data_path_port(Uint32Of(run.flags, "data-path-port"));
+  request.set_force_new_cluster(run.flags.Bool("force-new-cluster"));
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  const bool is_new = before.state() == State::OUTSIDE;
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "InitCluster", std::move(request)));
+  const auto given = [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); };
+  if (std::ranges::any_of(ClusterSettingFlags(), given)) {
+    const Status applied = ApplyClusterSettings(run, settings);
+    if (!applied.ok()) return RefuseSettings(run, applied, is_new);
+  }
+  run.out += "This node (" + state.node_id() + ") is now the " +
+             (is_new ? "manager of a new cluster.\n\n" : "only manager of its cluster.\n\n");
+  run.out += "To add a worker, run this on its machine:\n\n";
+  SWARM_RETURN_IF_ERROR(PrintWorkerJoinLine(run));
+  run.out += "\nTo add a manager, run `swarmctl node join-command manager` here.\n";
+  SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
+                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  if (lock.unlock_key().empty()) return Status::Ok();
+  run.out +=
+      "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
+      pki::FormatUnlockKey(lock.unlock_key()) + "\n";
+  return Status::Ok();
+}
+
+Status JoinCluster(Invocation& run) {
+  if (run.arguments.size() != 2 || run.arguments[0].starts_with("SWMTKN-")) {
+    return run.Misused(
+        "name a manager's address, then the join token; `swarmctl node join-command` on a manager "
+        "prints both");
+  }
+  swarmd::v1::JoinClusterRequest request;
+  request.set_address(WithUsualPort(run.arguments[0]));
+  // "$(cat FILE)" keeps the file's byte-order mark and carriage return.
+  SWARM_ASSIGN_OR_RETURN(const std::string token, DecodeCredential(run.arguments[1], "the token"));
+  request.set_token(Trim(token));
+  if (request.token() == "-") {
+    SWARM_ASSIGN_OR_RETURN(*request.mutable_token(), ReadSecret(run, "Join token: "));
+    if (request.token().empty()) return Bad("standard input has no join token");
+  }
+  const std::string advertise = run.flags.String("advertise-addr");
+  request.set_advertise_address(advertise);
+  *request.mutable_node() = NodeOptionsOf(run.flags);
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", std::move(request)));
+  const bool manager = state.state() == State::MANAGER;
+  run.out += "This node (" + state.node_id() + ") has joined the cluster as a " +
+             (manager ? "manager" : "worker") + ".\n";
+  if (!manager && !advertise.empty()) {
+    run.err += "Note: the cluster knows a worker by the address from which it connects; " +
+               advertise + " counts once this node is promoted\n";
+  }
+  return Status::Ok();
+}
+
+Status Leave(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("leave"));
+  swarmd::v1::LeaveClusterRequest request;
+  request.set_force(run.flags.Bool("force"));
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_RETURN_IF_ERROR(Change(run, "LeaveCluster", std::move(request)).status());
+  run.out += "This node has left its cluster.\n";
+  // A locked manager runs no agent.
+  if (before.state() == State::LOCKED) {
+    run.err +=
+        "Warning: this manager was locked, so it could not end its tasks. They may still run; end "
+        "them yourself, or restart the machine\n";
+  }
+  return Status::Ok();
+}
+
+Status Unlock(Invocation& run) {
+  if (!run.arguments.empty()) {
+    return run.Misused("unlock reads the key from standard input, where other users cannot see it");
+  }
+  // Nobody is asked for a key that is not needed.
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  if (before.state() != State::LOCKED) {
+    return {Code::kFailedPrecondition, "this node is not locked"};
+  }
+  swarmd::v1::UnlockManagerRequest request;
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
+  if (request.key().empty()) return Bad("give the unlock key, SWMKEY-1-..., on standard input");
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
+  run.out += "This manager is unlocked.\n";
+  if (!state.ready()) {
+    run.err += "Note: the cluster has no leader yet; start and unlock a majority of its managers\n";
+  }
+  return Status::Ok();
+}
+
+std::vector<FlagSpec> EntryFlags() {
+  return {{"advertise-addr", 0, FlagKind::kString, "",
+           "IP address or network interface, with or without a port, at which other nodes reach "
+           "this one (default: detected)"},
+          {"listen-addr", 0, FlagKind::kString, "",
+           "IP address or network interface, with or without a port, on which this node listens as "
+           "a manager (default: listen.remote of its configuration)"},
+          {"data-path-addr", 0, FlagKind::kString, "",
+           "IP address or network interface for the traffic of overlay networks (default: the "
+           "advertised address)"},
+          {.name = "availability",
+           .default_text = "",
+           .help = "Availability with which this node begins: active, pause or drain",
+           .choices = {"active", "pause", "drain"}}};
+}
+
+std::vector<FlagSpec> InitFlags() {
+  std::vector<FlagSpec> flags = {
+      {"autolock", 0, FlagKind::kBool, "", "Make managers need an unlock key to start"},
+      {"data-path-port", 0, FlagKind::kUint, "",
+       "UDP port for the traffic of overlay networks, from 1024 to 49151 (default: 4789)"},
+      {"default-addr-pool", 0, FlagKind::kStrings, "", "Subnet from which networks get theirs"},
+      {"default-addr-pool-mask-length", 0, FlagKind::kUint, "",
+       "Prefix length of each network's subnet (default: 24)"},
+      {"force-new-cluster", 0, FlagKind::kBool, "",
+       "Make this manager the only one of its cluster, which keeps all its data"}};
+  for (FlagSpec& flag : EntryFlags()) flags.push_back(std::move(flag));
+  for (FlagSpec& flag : ClusterSettingFlags()) flags.push_back(std::move(flag));
+  return flags;
+}
+
+}  // namespace
+
+Command InitCommand() {
+  return {"init", {}, "", "Found a cluster with this node as its manager", InitFlags(), {}, Init};
+}
+
+Command JoinClusterCommand() {
+  return {
+      "join",
+      {},
+      "ADDRESS TOKEN",
+      "Take this node into a cluster",
+      EntryFlags(),
+      {},
+      JoinCluster,
+      Completes::kNothing,
+      "ADDRESS is a manager's; its port is 4242 unless you name one. The token decides whether\n"
+      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input."};
+}
+
+Command LeaveCommand() {
+  return {"leave",
+          {},
+          "",
+          "Take this node out of its cluster",
+          {{"force", 'f', FlagKind::kBool, "", "Leave even if this node is a manager"}},
+          {},
+          Leave,
+          Completes::kNothing,
+          "The node removes its tasks and all that it has of the cluster. The cluster lists it as\n"
+          "down until `swarmctl node remove` removes it there."};
+}
+
+Command UnlockCommand() {
+  return {"unlock",
+          {},
+          "",
+          "Unlock this manager",
+          {},
+          {},
+          Unlock,
+          Completes::kNothing,
+          "Asks for the cluster's unlock key, or reads it from standard input."};
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,47 @@
+// Reads what decides where tasks run, and warns of what a user may not expect of it.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "cli/command.h"
+#include "constraint/needs.h"
+#include "service/placement.h"
+
+namespace swarm::ctl {
+
+// What cannot be read is left out, because a command must not fail for the sake of a warning.
+inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_networks) {
+  services::ClusterFacts out;
+  auto nodes = client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  if (!nodes.ok()) return out;
+  bool any_ignores_images = false;
+  for (pb::Node& node : *nodes->mutable_nodes()) {
+    any_ignores_images = any_ignores_images || constraint::IgnoresImages(node);
+    out.nodes.push_back(std::move(node));
+  }
+  if (any_ignores_images) {
+    const auto found =
+        client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+    out.requires_images =
+        found.ok() && !found->clusters().empty() && constraint::RequiresImages(&found->clusters(0));
+  }
+  if (!with_networks) return out;
+  const auto found =
+      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
+  if (!found.ok()) return out;
+  for (const pb::Network& network : found->networks()) {
+    out.network_drivers[network.id()] = constraint::DriverOf(network);
+  }
+  return out;
+}
+
+// `before`: the specification that is replaced, or null.
+inline void WarnOfPlacement(Invocation& run, const pb::ServiceSpec& spec,
+                            const pb::ServiceSpec* before, const services::ClusterFacts& facts) {
+  for (const std::string& text : services::PlacementWarnings(spec, before, facts)) {
+    run.Warn("service " + spec.annotations().name() + ": " + text);
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,233 @@
+#include "manager/feed.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+// A manager that serves the method says so at once.
+constexpr Duration kFirstMessageTimeout = std::chrono::seconds(5);
+
+pb::WatchRequest RequestFor(const Feed::Options& options) {
+  pb::WatchRequest out;
+  out.set_include_old_object(options.service_id.empty());
+  for (const std::string& kind : options.kinds) {
+    auto* entry = out.add_entries();
+    entry->set_kind(kind);
+    entry->set_action(static_cast<pb::WatchActionKind>(
+        pb::WATCH_ACTION_CREATE | pb::WATCH_ACTION_UPDATE | pb::WATCH_ACTION_REMOVE));
+    if (options.service_id.empty()) continue;
+    if (kind == "service") {
+      entry->add_filters()->set_id(options.service_id);
+    } else {
+      entry->add_filters()->set_service_id(options.service_id);
+    }
+  }
+  return out;
+}
+
+const std::string& IdOf(const pb::Object& object) {
+  return WithObject(object, [](const auto& o) -> const std::string& { return o.id(); });
+}
+
+const pb::Meta& MetaOf(const pb::Object& object) {
+  return WithObject(object, [](const auto& o) -> const pb::Meta& { return o.meta(); });
+}
+
+// What nobody looks at. There may be many tasks.
+void Lighten(pb::Task* task) {
+  task->clear_spec();
+  task->clear_networks();
+  task->clear_endpoint();
+}
+template <class Object>
+void Lighten(Object*) {}
+
+using Objects = std::vector<pb::Object>;
+
+template <class Response, class Request, class Item>
+Status Add(Client& client, const char* method,
+           google::protobuf::RepeatedPtrField<Item>* (Response::*items)(),
+           Item* (pb::Object::*place)(), Objects* out) {
+  auto response = client.Call<Response>(method, Request());
+  // Older managers have no volumes.
+  if (response.status().code() == Code::kUnimplemented) return Status::Ok();
+  if (!response.ok()) return response.status();
+  for (Item& item : *((*response).*items)()) {
+    Lighten(&item);
+    (out->emplace_back().*place)()->Swap(&item);
+  }
+  return Status::Ok();
+}
+
+Status AddAll(Client& client, const std::string& kind, Objects* out) {
+  using O = pb::Object;
+  if (kind == "node") {
+    return Add<pb::ListNodesResponse, pb::ListNodesRequest, pb::Node>(
+        client, "ListNodes", &pb::ListNodesResponse::mutable_nodes, &O::mutable_node, out);
+  }
+  if (kind == "service") {
+    return Add<pb::ListServicesResponse, pb::ListServicesRequest, pb::Service>(
+        client, "ListServices", &pb::ListServicesResponse::mutable_services, &O::mutable_service,
+        out);
+  }
+  if (kind == "task") {
+    return Add<pb::ListTasksResponse, pb::ListTasksRequest, pb::Task>(
+        client, "ListTasks", &pb::ListTasksResponse::mutable_tasks, &O::mutable_task, out);
+  }
+  if (kind == "network") {
+    return Add<pb::ListNetworksResponse, pb::ListNetworksRequest, pb::Network>(
+        client, "ListNetworks", &pb::ListNetworksResponse::mutable_networks, &O::mutable_network,
+        out);
+  }
+  if (kind == "secret") {
+    return Add<pb::ListSecretsResponse, pb::ListSecretsRequest, pb::Secret>(
+        client, "ListSecrets", &pb::ListSecretsResponse::mutable_secrets, &O::mutable_secret, out);
+  }
+  if (kind == "config") {
+    return Add<pb::ListConfigsResponse, pb::ListConfigsRequest, pb::Config>(
+        client, "ListConfigs", &pb::ListConfigsResponse::mutable_configs, &O::mutable_config, out);
+  }
+  if (kind == "volume") {
+    return Add<pb::ListVolumesResponse, pb::ListVolumesRequest, pb::Volume>(
+        client, "ListVolumes", &pb::ListVolumesResponse::mutable_volumes, &O::mutable_volume, out);
+  }
+  return Add<pb::ListClustersResponse, pb::ListClustersRequest, pb::Cluster>(
+      client, "ListClusters", &pb::ListClustersResponse::mutable_clusters, &O::mutable_cluster,
+      out);
+}
+
+}  // namespace
+
+Result<Feed::News> Feed::Take() {
+  News out;
+  if (!changes_ && !unsupported_) SWARM_RETURN_IF_ERROR(Begin(&out));
+  if (changes_) {
+    SWARM_RETURN_IF_ERROR(Listen(&out));
+  } else if (options_.service_id.empty()) {
+    SWARM_RETURN_IF_ERROR(Compare(&out));
+  }
+  return out;
+}
+
+Status Feed::Begin(News* out) {
+  // After a break the past is known.
+  const bool past = options_.past && !has_begun_;
+  Metadata metadata;
+  if (past) metadata.emplace("swarm-resume", "oldest");
+  SWARM_ASSIGN_OR_RETURN(
+      Answers answers,
+      client_.Open("Watch/Watch", Payload::Of(RequestFor(options_)), std::move(metadata)));
+  // It is empty unless the past was asked for; an empty message then follows the past.
+  Result<std::optional<Payload>> first = std::optional<Payload>();
+  if (answers.Wait(kFirstMessageTimeout)) first = answers.Next();
+  // There may be another manager soon.
+  if (first.status().code() == Code::kUnavailable) return first.status();
+  unsupported_ = !first.ok() || !*first;
+  out->anew = true;
+  if (unsupported_) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto message, (*first)->As<pb::WatchMessage>());
+  in_past_ = past;
+  Hear(*message, out);
+  if (options_.present) {
+    SWARM_ASSIGN_OR_RETURN(Objects all, All());
+    for (pb::Object& object : all) {
+      Change& change = out->changes.emplace_back(Change{{}, now_()});
+      change.event.set_action(pb::WATCH_ACTION_CREATE);
+      change.event.mutable_object()->Swap(&object);
+    }
+  }
+  has_begun_ = true;
+  changes_.emplace(std::move(answers));
+  return Status::Ok();
+}
+
+Status Feed::Listen(News* out) {
+  // The past is read to its end; what happens now is not waited for.
+  while (in_past_ || changes_->Wait(Duration(0))) {
+    const auto next = changes_->Next();
+    if (!next.ok() || !*next) {
+      // The manager stops, or this program was too slow. It begins anew with the next call.
+      changes_.reset();
+      in_past_ = false;
+      return Status::Ok();
+    }
+    SWARM_ASSIGN_OR_RETURN(const auto message, (*next)->As<pb::WatchMessage>());
+    Hear(*message, out);
+  }
+  return Status::Ok();
+}
+
+void Feed::Hear(const pb::WatchMessage& message, News* out) {
+  if (message.events().empty()) {
+    in_past_ = false;
+    known_.clear();
+  }
+  for (const auto& event : message.events()) {
+    Change& change = out->changes.emplace_back(Change{event, now_()});
+    const pb::Meta& meta = MetaOf(event.object());
+    if (event.action() != pb::WATCH_ACTION_REMOVE && meta.has_updated_at()) {
+      change.at = ToWallTime(meta.updated_at());
+    }
+    if (in_past_) Remember(&change);
+  }
+}
+
+// A log has neither what was before a change nor, of something that was removed, more than the ID.
+void Feed::Remember(Change* change) {
+  pb::WatchMessage::Event& event = change->event;
+  if (event.action() != pb::WATCH_ACTION_REMOVE) latest_ = std::max(latest_, change->at);
+  change->at = latest_;
+  const auto [before, is_new] = known_.try_emplace(IdOf(event.object()), event.object());
+  if (!is_new) {
+    *event.mutable_old_object() = std::move(before->second);
+    before->second = event.object();
+  }
+  if (event.action() != pb::WATCH_ACTION_REMOVE) return;
+  if (event.has_old_object()) *event.mutable_object() = event.old_object();
+  known_.erase(before);
+}
+
+Status Feed::Compare(News* out) {
+  SWARM_ASSIGN_OR_RETURN(Objects all, All());
+  const bool silent = !has_begun_ && !options_.present;
+  has_begun_ = true;
+  std::map<std::string, pb::Object> now;
+  const auto tell = [&](pb::WatchActionKind action, const pb::Object& object,
+                        const pb::Object* before) {
+    if (silent) return;
+    Change& change = out->changes.emplace_back(Change{{}, now_()});
+    change.event.set_action(action);
+    *change.event.mutable_object() = object;
+    if (before) *change.event.mutable_old_object() = *before;
+  };
+  for (pb::Object& object : all) {
+    const std::string id = IdOf(object);
+    const auto before = known_.find(id);
+    if (before == known_.end()) {
+      tell(pb::WATCH_ACTION_CREATE, object, nullptr);
+    } else if (MetaOf(object).version().index() != MetaOf(before->second).version().index()) {
+      tell(pb::WATCH_ACTION_UPDATE, object, &before->second);
+    }
+    now[id] = std::move(object);
+  }
+  for (const auto& [id, object] : known_) {
+    if (!now.contains(id)) tell(pb::WATCH_ACTION_REMOVE, object, nullptr);
+  }
+  known_ = std::move(now);
+  return Status::Ok();
+}
+
+Result<Objects> Feed::All() {
+  Objects out;
+  for (const std::string& kind : options_.kinds) {
+    SWARM_RETURN_IF_ERROR(AddAll(client_, kind, &out));
+  }
+  return out;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,271 @@
+#include "monitoring/board.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+
+#include "output/table.h"
+#include "output/words.h"
+#include "services/service_summary.h"
+#include "tasks/task_table.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr const char* kReversed = "\x1b[7m";
+constexpr const char* kPlain = "\x1b[0m";
+constexpr const char* kNames[] = {"Nodes", "Services", "Tasks"};
+constexpr const char* kHelp = "q quit  Tab view  s sort  r reverse  a ended tasks  arrows scroll";
+
+const std::vector<std::string>& TitlesOf(std::size_t view) {
+  static const std::vector<std::string> kTitles[] = {
+      {"Node", "Status", "Availability", "Manager", "Running", "Address"},
+      {"Service", "Replicas", "Update", "Image", "Problem"},
+      {"Task", "State", "Since", "Node", "Problem"}};
+  return kTitles[view];
+}
+
+// What gives way on a narrow terminal.
+const std::vector<std::string> kExpendable = {"Address", "Image"};
+
+// A number as text that sorts like it.
+std::string Padded(std::int64_t number) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%020lld", static_cast<long long>(number));
+  return text;
+}
+
+std::string NameOf(const pb::Node& node) {
+  const std::string& name = node.description().hostname();
+  return name.empty() ? node.id() : name;
+}
+
+// The next key of `keys`: a character, or a sequence such as "\x1b[A".
+std::string TakeKey(std::string& keys) {
+  std::size_t size = 1;
+  if (keys[0] == '\x1b' && keys.size() > 2 && (keys[1] == '[' || keys[1] == 'O')) {
+    size = 3;
+    while (size < keys.size() && (keys[size - 1] < '@' || keys[size - 1] > '~')) ++size;
+  }
+  std::string out = keys.substr(0, size);
+  keys.erase(0, size);
+  return out;
+}
+
+template <class Object>
+void Put(const pb::WatchMessage::Event& event, const Object& object,
+         std::map<std::string, Object>* into) {
+  if (event.action() == pb::WATCH_ACTION_REMOVE) {
+    into->erase(object.id());
+    return;
+  }
+  Object& there = (*into)[object.id()];
+  // Reports may come later than what was asked for.
+  if (object.meta().version().index() >= there.meta().version().index()) there = object;
+}
+
+}  // namespace
+
+void Board::Apply(const Feed::News& news) {
+  if (news.anew) {
+    nodes_.clear();
+    services_.clear();
+    tasks_.clear();
+  }
+  for (const Feed::Change& change : news.changes) {
+    const pb::Object& object = change.event.object();
+    if (object.has_node()) Put(change.event, object.node(), &nodes_);
+    if (object.has_service()) Put(change.event, object.service(), &services_);
+    if (object.has_task()) Put(change.event, object.task(), &tasks_);
+  }
+}
+
+bool Board::Type(const std::string& keys) {
+  for (std::string rest = keys; !rest.empty();) {
+    if (!TypeOne(TakeKey(rest))) return false;
+  }
+  return true;
+}
+
+void Board::Switch(std::size_t view) {
+  view_ = static_cast<View>(view % kViews);
+  sort_ = 0;
+  first_ = 0;
+  reversed_ = false;
+}
+
+bool Board::TypeOne(const std::string& key) {
+  const auto view = static_cast<std::size_t>(view_);
+  const auto up = [this](std::size_t rows) { first_ -= std::min(first_, rows); };
+  if (key == "q" || key == "\x03") return false;
+  if (key >= "1" && key <= "3") Switch(static_cast<std::size_t>(key[0] - '1'));
+  if (key == "\t" || key == "\x1b[C") Switch(view + 1);
+  if (key == "\x1b[Z" || key == "\x1b[D") Switch(view + kViews - 1);
+  if (key == "s") sort_ = (sort_ + 1) % TitlesOf(view).size();
+  if (key == "r") reversed_ = !reversed_;
+  if (key == "a") all_ = !all_;
+  if (key == "j" || key == "\x1b[B" || key == "\x1bOB") ++first_;
+  if (key == "k" || key == "\x1b[A" || key == "\x1bOA") up(1);
+  if (key == " " || key == "\x1b[6~") first_ += page_;
+  if (key == "b" || key == "\x1b[5~") up(page_);
+  if (key == "g" || key == "\x1b[H") first_ = 0;
+  if (key == "G" || key == "\x1b[F") first_ = static_cast<std::size_t>(-1) / 2;
+  return true;
+}
+
+bool Board::IsUp(const std::string& node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() || found->second.status().state() != pb::NodeStatus::DOWN;
+}
+
+std::vector<pb::Task*> Board::SortedTasks() {
+  std::vector<pb::Task*> out;
+  out.reserve(tasks_.size());
+  for (auto& [id, task] : tasks_) out.push_back(&task);
+  SortTasks(out);
+  return out;
+}
+
+std::vector<Board::Row> Board::NodeRows() {
+  std::map<std::string, int> running;
+  for (const auto& [id, task] : tasks_) {
+    if (task.status().state() == pb::RUNNING) ++running[task.node_id()];
+  }
+  std::vector<Row> out;
+  for (const auto& [id, node] : nodes_) {
+    const pb::ManagerStatus& manager = node.manager_status();
+    const int count = IsUp(id) ? running[id] : 0;
+    out.push_back({NameOf(node),
+                   pb::NodeStatus::State_Name(node.status().state()),
+                   pb::NodeSpec::Availability_Name(node.spec().availability()),
+                   !node.has_manager_status() ? std::string()
+                   : manager.leader()
+                       ? "LEADER"
+                       : pb::RaftMemberStatus::Reachability_Name(manager.reachability()),
+                   {std::to_string(count), Padded(count)},
+                   node.status().addr()});
+  }
+  return out;
+}
+
+std::vector<Board::Row> Board::ServiceRows() {
+  const std::vector<pb::Task*> tasks = SortedTasks();
+  const auto reasons = ReasonsOf(tasks);
+  std::map<std::string, TaskCounts> counts;
+  std::map<std::string, std::string> problems;
+  for (const pb::Task* task : tasks) {
+    const auto service = services_.find(task->service_id());
+    if (service == services_.end()) continue;
+    CountTask(service->second, *task, IsUp(task->node_id()), &counts[service->first]);
+    const auto reason = reasons.find(task->id());
+    const bool wanted = task->desired_state() <= pb::COMPLETE && reason != reasons.end();
+    if (wanted) problems.try_emplace(service->first, reason->second);
+  }
+  std::vector<Row> out;
+  for (const auto& [id, service] : services_) {
+    const pb::UpdateStatus& update = service.update_status();
+    const std::string state = pb::UpdateStatus::UpdateState_Name(update.state());
+    out.push_back({service.spec().annotations().name(), ReplicasText(service, counts[id]),
+                   service.has_update_status() ? state : std::string(),
+                   service.spec().task().container().image(), problems[id]});
+  }
+  return out;
+}
+
+std::vector<Board::Row> Board::TaskRows(WallTime now) {
+  const std::vector<pb::Task*> tasks = SortedTasks();
+  const auto reasons = ReasonsOf(tasks);
+  std::vector<Row> out;
+  for (const pb::Task* task : tasks) {
+    if (!all_ && task->desired_state() > pb::COMPLETE) continue;
+    const auto node = nodes_.find(task->node_id());
+    const std::string node_name = node == nodes_.end() ? task->node_id() : NameOf(node->second);
+    const std::string place = task->slot() != 0 ? std::to_string(task->slot()) : node_name;
+    const auto reason = reasons.find(task->id());
+    const WallTime since = ReportedAt(*task);
+    out.push_back({task->service_annotations().name() + "." + place,
+                   {pb::TaskState_Name(task->status().state()), Padded(task->status().state())},
+                   {RelativeTime(since, now), Padded((now - since).count())},
+                   node_name,
+                   reason == reasons.end() ? std::string() : reason->second});
+  }
+  return out;
+}
+
+std::vector<Board::Row> Board::Rows(View view, WallTime now) {
+  std::vector<Row> out = view == View::kNodes      ? NodeRows()
+                         : view == View::kServices ? ServiceRows()
+                                                   : TaskRows(now);
+  const bool current = view == view_;
+  const std::size_t column = current ? sort_ : 0;
+  std::stable_sort(out.begin(), out.end(), [column](const Row& a, const Row& b) {
+    return Precedes(a[column].order, b[column].order);
+  });
+  if (current && reversed_) std::reverse(out.begin(), out.end());
+  return out;
+}
+
+std::string Board::Summary() const {
+  const auto down = std::count_if(nodes_.begin(), nodes_.end(),
+                                  [this](const auto& node) { return !IsUp(node.first); });
+  const auto running = std::count_if(tasks_.begin(), tasks_.end(), [this](const auto& task) {
+    return task.second.status().state() == pb::RUNNING && IsUp(task.second.node_id());
+  });
+  const auto count = [](auto number, const std::string& thing) {
+    return std::to_string(number) + " " + thing + (number == 1 ? "" : "s");
+  };
+  return count(nodes_.size(), "node") + ", " + std::to_string(down) + " down; " +
+         count(services_.size(), "service") + "; " + count(running, "task") + " running";
+}
+
+std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
+                                      const std::string& note) {
+  constexpr std::size_t kAround = 4;  // lines above and below the rows
+  const auto view = static_cast<std::size_t>(view_);
+  const std::vector<Row> rows = Rows(view_, now);
+  page_ = std::max(size.rows, kAround + 1) - kAround;
+  first_ = std::min(first_, rows.size() - std::min(rows.size(), page_));
+  std::vector<std::string> titles = TitlesOf(view);
+  titles[sort_] += reversed_ ? " ^" : " v";
+  Table table = ListTable();
+  table.Header(titles);
+  for (std::size_t i = first_; i < std::min(rows.size(), first_ + page_); ++i) {
+    std::vector<std::string> cells;
+    for (const Cell& cell : rows[i]) cells.push_back(OneLine(cell.text));
+    table.Row(cells);
+  }
+  table.Narrow(size.columns, kExpendable);
+  std::vector<std::string> lines = Split(table.Text(), '\n');
+  lines.pop_back();
+  lines.erase(lines.begin() + 1);  // dashes
+  lines[0].resize(std::max(lines[0].size(), size.columns), ' ');
+  lines[0] = kReversed + lines[0] + kPlain;
+
+  std::string views;
+  for (std::size_t i = 0; i < kViews; ++i) {
+    const std::string name = " " + std::to_string(i + 1) + " " + kNames[i] + " ";
+    views += i == view ? kReversed + name + kPlain : name;
+  }
+  lines.insert(lines.begin(), {Shortened(note.empty() ? Summary() : note, size.columns), views});
+  lines.resize(size.rows - 1);
+  lines.push_back(Shortened(kHelp, size.columns));
+  return lines;
+}
+
+std::string Board::Listing(std::size_t width, WallTime now) {
+  std::string out;
+  for (std::size_t view = 0; view < kViews; ++view) {
+    Table table = ListTable();
+    table.Header(TitlesOf(view));
+    for (const Row& row : Rows(static_cast<View>(view), now)) {
+      std::vector<std::string> cells;
+      for (const Cell& cell : row) cells.push_back(OneLine(cell.text));
+      table.Row(cells);
+    }
+    table.Narrow(width, kExpendable);
+    out += (out.empty() ? "" : "\n") + table.Text();
+  }
+  return out;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,60 @@
+// What `top` shows: the nodes, services and tasks of a cluster, one kind at a time.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "manager/feed.h"
+#include "output/full_screen.h"
+#include "swarm/runtime.h"
+
+namespace swarm::ctl {
+
+// Threading: one thread.
+class Board {
+ public:
+  void Apply(const Feed::News& news);
+  // What was typed, perhaps several keys. False: the user wants to leave.
+  bool Type(const std::string& keys);
+  // `note`: shown in place of the summary.
+  std::vector<std::string> Lines(FullScreen::Size size, WallTime now, const std::string& note);
+  // All kinds, one below the other. `width`: of the terminal; 0: none.
+  std::string Listing(std::size_t width, WallTime now);
+
+ private:
+  enum class View : unsigned char { kNodes, kServices, kTasks };
+  static constexpr std::size_t kViews = 3;
+
+  struct Cell {
+    Cell(std::string shown) : text(std::move(shown)), order(text) {}  // implicit on purpose
+    Cell(std::string shown, std::string place) : text(std::move(shown)), order(std::move(place)) {}
+    std::string text;
+    std::string order;
+  };
+  using Row = std::vector<Cell>;
+
+  bool TypeOne(const std::string& key);
+  void Switch(std::size_t view);
+  std::vector<Row> Rows(View view, WallTime now);
+  std::vector<Row> NodeRows();
+  std::vector<Row> ServiceRows();
+  std::vector<Row> TaskRows(WallTime now);
+  std::vector<pb::Task*> SortedTasks();
+  bool IsUp(const std::string& node) const;
+  std::string Summary() const;
+
+  std::map<std::string, pb::Node> nodes_;
+  std::map<std::string, pb::Service> services_;
+  std::map<std::string, pb::Task> tasks_;
+
+  View view_ = View::kTasks;
+  std::size_t sort_ = 0;  // column
+  bool reversed_ = false;
+  bool all_ = false;       // also tasks that have ended
+  std::size_t first_ = 0;  // row on the screen
+  std::size_t page_ = 1;   // rows that fit on it
+};
+
+}  // namespace swarm::ctl

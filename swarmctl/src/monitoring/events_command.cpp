@@ -1,0 +1,257 @@
+// swarmctl events.
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "base/json.h"
+#include "changes/changes.h"
+#include "cli/command.h"
+#include "cli/filters.h"
+#include "manager/feed.h"
+#include "output/listing.h"
+#include "swarm/times.h"
+#include "tasks/logs.h"
+
+namespace swarm::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kListenAgain = 50ms;
+// Where all objects have to be asked for each time.
+constexpr Duration kAskAgain = 1s;
+// The manager may be electing a leader, or be restarted.
+constexpr Duration kMostSilence = 1min;
+
+struct Span {
+  std::optional<WallTime> since;
+  std::optional<WallTime> until;
+};
+
+Result<std::optional<WallTime>> TimeOf(Invocation& run, const std::string& flag) {
+  if (!run.flags.Given(flag)) return std::optional<WallTime>();
+  const auto time = ParseSince(run.flags.String(flag), run.now, "--" + flag);
+  if (!time.ok()) return run.Misused(time.status().message());
+  return std::optional<WallTime>(ToWallTime(*time));
+}
+
+Result<Span> SpanOf(Invocation& run) {
+  Span out;
+  SWARM_ASSIGN_OR_RETURN(out.since, TimeOf(run, "since"));
+  SWARM_ASSIGN_OR_RETURN(out.until, TimeOf(run, "until"));
+  // Up to a time that is over, only the past can be meant.
+  if (out.until && *out.until <= run.now && !out.since) out.since = WallTime();
+  return out;
+}
+
+// What --filter says: the values of each key are alternatives.
+class Choice {
+ public:
+  Status Read(Invocation& run) {
+    std::vector<FilterKey> keys;
+    for (const char* key : {"type", "event", "id", "name", "service", "node"}) {
+      keys.push_back({key, [this, key](const std::string& value) {
+                        wanted_[key].push_back(ToLower(value));
+                        return Status::Ok();
+                      }});
+    }
+    return ReadFilters(run, keys);
+  }
+
+  bool Fits(const changes::Change& change, Client& client) const {
+    const auto& a = change.attributes;
+    const auto attribute = [&a](const char* name) {
+      const auto found = a.find(name);
+      return found == a.end() ? "" : found->second;
+    };
+    const std::string name = attribute("name");
+    // A service and a node have tasks, which are asked for with them.
+    const auto own = [&](const char* type) {
+      return change.type == type ? std::vector{name, change.id} : std::vector<std::string>();
+    };
+    auto service = own("service");
+    auto node = own("node");
+    if (change.type == "task") {
+      service = {attribute("service"), attribute("serviceid")};
+      if (wanted_.contains("node"))
+        node = {client.NodeName(attribute("nodeid")), attribute("nodeid")};
+    }
+    return Has("type", {change.type}) && Has("event", {change.action}) && Has("id", {change.id}) &&
+           Has("name", {name}) && Has("service", service) && Has("node", node);
+  }
+
+ private:
+  bool Has(const std::string& key, const std::vector<std::string>& values) const {
+    const auto wanted = wanted_.find(key);
+    if (wanted == wanted_.end()) return true;
+    return std::any_of(values.begin(), values.end(), [&wanted](const std::string& value) {
+      const auto& all = wanted->second;
+      return std::find(all.begin(), all.end(), ToLower(value)) != all.end();
+    });
+  }
+
+  std::map<std::string, std::vector<std::string>> wanted_;
+};
+
+// As Docker's /events have it.
+nlohmann::json JsonOf(const changes::Change& change, WallTime at) {
+  const auto nanos = at.time_since_epoch().count();
+  return {{"Type", change.type},
+          {"Action", change.action},
+          {"Actor", {{"ID", change.id}, {"Attributes", change.attributes}}},
+          {"scope", "swarm"},
+          {"time", nanos / 1'000'000'000},
+          {"timeNano", nanos}};
+}
+
+// "TIME service update ID (name=web, replicas.new=3, replicas.old=1)"
+std::string LineOf(const changes::Change& change, WallTime at) {
+  google::protobuf::Timestamp time;
+  SetTimestamp(at, &time);
+  return AbsoluteTime(time) + " " + change.type + " " + change.action + " " + change.id + " (" +
+         Escaped(PairText(change.attributes, ", ")) + ")";
+}
+
+// For a terminal, without ids: "TIME task update web.1 (node=n1, state=starting->running)".
+std::string ShortLineOf(changes::Change change, WallTime at) {
+  auto& attributes = change.attributes;
+  std::string name = attributes["name"].empty() ? change.id : attributes["name"];
+  // The tasks of a global service are named after their nodes.
+  if (attributes.contains("node") && name == attributes["service"] + "." + attributes["nodeid"]) {
+    name = attributes["service"] + "." + attributes["node"];
+    attributes.erase("node");
+  }
+  for (const char* key : {"name", "nodeid", "service", "serviceid"}) attributes.erase(key);
+  std::map<std::string, std::string> shown;
+  for (const auto& [key, value] : attributes) {
+    std::string& text = shown[key.substr(0, key.find('.'))];
+    // The keys are in order, so "x.new" has come before "x.old".
+    text.insert(0, key.ends_with(".old") ? value + "->" : value);
+  }
+  google::protobuf::Timestamp time;
+  SetTimestamp(at, &time);
+  time.clear_nanos();
+  return Escaped(AbsoluteTime(time) + " " + change.type + " " + change.action + " " + name +
+                 (shown.empty() ? "" : " (" + PairText(shown, ", ") + ")"));
+}
+
+class Teller {
+ public:
+  Teller(Invocation& run, Span span, Choice choice)
+      : run_(run), span_(span), choice_(std::move(choice)), format_(run.flags.String("format")) {}
+
+  // False: nothing after this is wanted.
+  Result<bool> Tell(const Feed::Change& change) {
+    if (span_.until && change.at > *span_.until) return false;
+    if (span_.since && change.at < *span_.since) return true;
+    auto described = changes::Describe(change.event);
+    if (!described || !choice_.Fits(*described, run_.client)) return true;
+    if (auto& attributes = described->attributes; attributes.contains("nodeid")) {
+      attributes["node"] = run_.client.NodeName(attributes.at("nodeid"));
+    }
+    SWARM_RETURN_IF_ERROR(Print(*described, change.at));
+    return true;
+  }
+  bool IsOver(WallTime now) const { return span_.until && now >= *span_.until; }
+
+ private:
+  Status Print(const changes::Change& change, WallTime at) {
+    if (format_ == "text") {
+      run_.out += (run_.Width() == 0 ? LineOf(change, at) : ShortLineOf(change, at)) + "\n";
+    } else if (format_ == "json") {
+      run_.out += base::WriteJson(JsonOf(change, at)) + "\n";
+    } else {
+      SWARM_ASSIGN_OR_RETURN(const std::string line, Render(format_, JsonOf(change, at)));
+      PrintRendered(run_, line);
+    }
+    return Status::Ok();
+  }
+
+  Invocation& run_;
+  const Span span_;
+  const Choice choice_;
+  const std::string format_;
+};
+
+// A manager that does not answer may come back.
+class Patience {
+ public:
+  explicit Patience(Invocation& run) : run_(run) {}
+
+  Status Endure(const Status& error) {
+    if (error.code() != Code::kUnavailable || !heard_) return error;
+    const SteadyTime now = run_.environment.steady();
+    if (!silent_since_) {
+      silent_since_ = now;
+      run_.err += "Warning: no manager answers; waiting for one\n";
+    }
+    return now - *silent_since_ > kMostSilence ? error : Status::Ok();
+  }
+  void Reset(bool anew) {
+    if (heard_ && anew) run_.err += "Warning: some events before this one may be missing\n";
+    heard_ = true;
+    silent_since_.reset();
+  }
+
+ private:
+  Invocation& run_;
+  bool heard_ = false;
+  std::optional<SteadyTime> silent_since_;
+};
+
+Status Events(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("events"));
+  SWARM_RETURN_IF_ERROR(ReadForm(run).status());
+  SWARM_ASSIGN_OR_RETURN(const Span span, SpanOf(run));
+  Choice choice;
+  SWARM_RETURN_IF_ERROR(choice.Read(run));
+  Feed feed(run.client,
+            {{"node", "service", "task", "network", "secret", "config", "volume"},
+             false,
+             span.since.has_value()},
+            run.environment.now);
+  Teller teller(run, span, std::move(choice));
+  Patience patience(run);
+  for (;;) {
+    const WallTime began = run.environment.now();
+    const auto news = feed.Take();
+    if (news.ok()) {
+      patience.Reset(news->anew);
+      for (const Feed::Change& change : news->changes) {
+        SWARM_ASSIGN_OR_RETURN(const bool more, teller.Tell(change));
+        if (!more) return Status::Ok();
+      }
+    } else {
+      SWARM_RETURN_IF_ERROR(patience.Endure(news.status()));
+    }
+    if (teller.IsOver(began)) return Status::Ok();
+    run.Flush();
+    if (!run.environment.pause(feed.listens() ? kListenAgain : kAskAgain)) return Status::Ok();
+  }
+}
+
+constexpr const char* kAbout =
+    "For example:\n"
+    "  swarmctl events --filter service=web --since 10m\n"
+    "  swarmctl events --format '{{.Type}} {{.Actor.Attributes.name}} {{.Action}}'\n"
+    "Runs until you interrupt it, or until --until. Of tasks only their states are told. The past\n"
+    "goes back as far as the manager's log; a Docker Engine's manager tells only what is new.";
+
+}  // namespace
+
+Command EventsCommand() {
+  std::vector<FlagSpec> flags = ListFlags("type, event, id, name, service, node");
+  std::erase_if(flags, [](const FlagSpec& f) { return f.name == "quiet" || f.name == "no-trunc"; });
+  flags.push_back(
+      {"no-trunc", 0, FlagKind::kBool, "", "Show ids and exact times also on a terminal"});
+  flags.push_back({"since", 0, FlagKind::kString, "",
+                   "Begin with events since a time (2030-01-31T12:00:00Z) or of the last 10m"});
+  flags.push_back({"until", 0, FlagKind::kString, "", "End at this time"});
+  return {"events", {}, "",     "Show what happens in the cluster, as it happens",
+          flags,    {}, Events, Completes::kNothing,
+          kAbout};
+}
+
+}  // namespace swarm::ctl

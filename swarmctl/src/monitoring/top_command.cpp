@@ -1,0 +1,78 @@
+// swarmctl top.
+#include <algorithm>
+#include <chrono>
+
+#include "cli/command.h"
+#include "manager/feed.h"
+#include "monitoring/board.h"
+#include "output/listing.h"
+
+namespace swarm::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kRedrawInterval = 500ms;
+// Where all objects have to be asked for each time.
+constexpr Duration kPollInterval = 2s;
+// A look at a large cluster takes long; the manager has other things to do than answering us.
+constexpr int kRestPerLook = 4;
+
+Status Top(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("top"));
+  const auto steady = [&run] { return run.environment.steady(); };
+  Feed feed(run.client, {{"node", "service", "task"}, true, false}, run.environment.now);
+  Board board;
+  SteadyTime began = steady();
+  SWARM_ASSIGN_OR_RETURN(const Feed::News first, feed.Take());
+  board.Apply(first);
+  const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
+  if (!screen) {
+    run.out += board.Listing(run.Width(), run.now);
+    return Status::Ok();
+  }
+  const auto rest = [&] {
+    return std::max<Duration>(feed.listens() ? kRedrawInterval : kPollInterval,
+                              (steady() - began) * kRestPerLook);
+  };
+  SteadyTime next = steady() + rest();
+  std::string note;
+  for (;;) {
+    screen->Draw(board.Lines(screen->size(), run.environment.now(), note));
+    const auto keys = screen->Keys(std::max<Duration>(next - steady(), Duration(0)));
+    if (!keys || !board.Type(*keys)) return Status::Ok();
+    if (steady() < next) continue;
+    began = steady();
+    const auto news = feed.Take();
+    if (news.ok()) {
+      board.Apply(*news);
+    } else if (news.status().code() != Code::kUnavailable) {
+      return news.status();
+    }
+    // What was known last stays on the screen.
+    note = news.ok() ? "" : "no manager answers; this is how it was";
+    next = steady() + rest();
+  }
+}
+
+constexpr const char* kAboutTop =
+    "Keys: Tab or 1, 2 and 3 switch between nodes, services and tasks; s sorts by the next "
+    "column,\n"
+    "and r the other way round; a shows ended tasks too; arrows, Page Up and Page Down scroll; q\n"
+    "quits. If the output is no terminal, it prints everything once.";
+
+}  // namespace
+
+Command TopCommand() {
+  return {"top",
+          {},
+          "",
+          "Watch nodes, services and tasks on the whole screen",
+          {WholeTextFlag()},
+          {},
+          Top,
+          Completes::kNothing,
+          kAboutTop};
+}
+
+}  // namespace swarm::ctl

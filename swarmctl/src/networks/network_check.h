@@ -1,0 +1,10 @@
+#pragma once
+
+#include "cli/command.h"
+
+namespace swarm::ctl {
+
+// swarmctl network check.
+Command NetworkCheckCommand();
+
+}  // namespace swarm::ctl

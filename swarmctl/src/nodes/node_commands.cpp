@@ -1,0 +1,298 @@
+// swarmctl node: ls, inspect, ps, update, remove, and the changes of availability and role.
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <tuple>
+
+#include "cli/command.h"
+#include "cli/filters.h"
+#include "cli/list_changes.h"
+#include "cluster/join_command.h"
+#include "manager/resolve.h"
+#include "nodes/engine_reasons.h"
+#include "nodes/node_summary.h"
+#include "output/listing.h"
+#include "output/table.h"
+#include "output/words.h"
+#include "tasks/task_table.h"
+
+namespace swarm::ctl {
+namespace {
+
+const std::string& ShownName(const pb::Node& node) {
+  const std::string& name = node.spec().annotations().name();
+  return name.empty() ? node.description().hostname() : name;
+}
+
+std::string ShownManagerStatus(const pb::Node& node) {
+  if (node.has_manager_status()) {
+    return pb::RaftMemberStatus::Reachability_Name(node.manager_status().reachability()) +
+           (node.manager_status().leader() ? " *" : "");
+  }
+  return node.spec().desired_role() == pb::MANAGER ? "UNKNOWN" : "";
+}
+
+// Why it takes no tasks, or not all.
+std::string ErrorOfNode(const pb::Node& node, const std::map<std::string, std::string>& reasons) {
+  if (node.status().state() == pb::NodeStatus::READY) return Join(UnavailableExecutors(node), "; ");
+  const auto reason = reasons.find(node.id());
+  return reason != reasons.end() && !reason->second.empty() ? reason->second
+                                                            : node.status().message();
+}
+
+Status ListNodes(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  pb::ListNodesRequest request;
+  auto* filters = request.mutable_filters();
+  auto keys = CommonFilters(filters);
+  keys.push_back(LabelFilter("node.label", filters->mutable_node_labels()));
+  keys.push_back(WordFilter("role", *pb::NodeRole_descriptor(), filters->mutable_roles()));
+  keys.push_back(WordFilter("membership", *pb::NodeSpec::Membership_descriptor(),
+                            filters->mutable_memberships()));
+  SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call<pb::ListNodesResponse>("ListNodes", request));
+  SortByName(found.mutable_nodes(), ShownName);
+  const bool all_ready = std::all_of(
+      found.nodes().begin(), found.nodes().end(),
+      [](const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; });
+  const auto reasons = all_ready ? std::map<std::string, std::string>() : EngineReasons(run.client);
+  const bool any_error = !all_ready || std::ranges::any_of(found.nodes(), [](const pb::Node& node) {
+    return !UnavailableExecutors(node).empty();
+  });
+  const bool any_version = std::ranges::any_of(
+      found.nodes(), [](const pb::Node& node) { return !SwarmdVersionOf(node).empty(); });
+  using Use = Column::Use;
+  ShowObjects(run, form, found.nodes(), ListTable(),
+              {"ID",
+               "Name",
+               {"Membership", Use::kExpendable},
+               "Status",
+               "Availability",
+               "Manager Status",
+               {"Hostname", Use::kField},
+               {"Role", Use::kField},
+               {"Address", Use::kField},
+               {"Engine Version", Use::kField},
+               {"Labels", Use::kField},
+               {"Version", any_version ? Use::kShown : Use::kField},
+               {"Error", any_error ? Use::kShown : Use::kField}},
+              [&reasons](const pb::Node& node) {
+                return std::vector<std::string>{
+                    node.id(),
+                    ShownName(node),
+                    pb::NodeSpec::Membership_Name(node.spec().membership()),
+                    pb::NodeStatus::State_Name(node.status().state()),
+                    pb::NodeSpec::Availability_Name(node.spec().availability()),
+                    ShownManagerStatus(node),
+                    node.description().hostname(),
+                    ToLower(pb::NodeRole_Name(node.spec().desired_role())),
+                    node.status().addr(),
+                    node.description().engine().engine_version(),
+                    PairText(node.spec().annotations().labels(), ","),
+                    SwarmdVersionOf(node),
+                    OneLine(ErrorOfNode(node, reasons))};
+              });
+  return Status::Ok();
+}
+
+Status InspectNode(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("node ID missing", "inspect command takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+  return ShowOne(run, node, [&]() -> Status {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_node_ids(node.id());
+    SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
+    run.out += NodeSummary(node);
+    if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
+    return Status::Ok();
+  });
+}
+
+Status TasksOfNode(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("node ID missing");
+  pb::ListTasksRequest request;
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+    request.mutable_filters()->add_node_ids(node.id());
+  }
+  return ShowTasks(run, std::move(request));
+}
+
+// A node's object changes with its state, so the version that was read may be old by now.
+Status WithNewestVersion(const std::function<Status()>& change) {
+  constexpr int kAttempts = 5;
+  Status status;
+  for (int i = 0; i < kAttempts; ++i) {
+    status = change();
+    if (status.message().find("update out of sequence") == std::string::npos) break;
+  }
+  return status;
+}
+
+Status Write(Invocation& run, const pb::Node& read, const pb::NodeSpec& spec) {
+  pb::UpdateNodeRequest request;
+  request.set_node_id(read.id());
+  *request.mutable_node_version() = read.meta().version();
+  *request.mutable_spec() = spec;
+  return run.client.Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
+}
+
+Status SetAvailability(Invocation& run, pb::NodeSpec::Availability availability,
+                       std::string_view already) {
+  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+    return WithNewestVersion([&]() -> Status {
+      SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+      if (node.spec().availability() == availability) {
+        return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
+      }
+      pb::NodeSpec spec = node.spec();
+      spec.set_availability(availability);
+      return Write(run, node, spec);
+    });
+  });
+}
+
+Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
+  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+    return WithNewestVersion([&]() -> Status {
+      SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+      if (node.spec().desired_role() == role) {
+        return {Code::kFailedPrecondition, "Node " + text + " " + std::string(already)};
+      }
+      pb::NodeSpec spec = node.spec();
+      spec.set_desired_role(role);
+      return Write(run, node, spec);
+    });
+  });
+}
+
+Status UpdateNode(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("node ID missing", "update command takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+  pb::NodeSpec spec = node.spec();
+  if (run.flags.Given("availability")) {
+    const std::string wanted = run.flags.String("availability");
+    pb::NodeSpec::Availability availability{};
+    if (!pb::NodeSpec::Availability_Parse(ToUpper(wanted), &availability)) {
+      return run.Misused("--availability must be active, pause or drain: " + wanted);
+    }
+    spec.set_availability(availability);
+  }
+  if (run.flags.Given("role")) {
+    const std::string wanted = run.flags.String("role");
+    if (wanted != "worker" && wanted != "manager") {
+      return run.Misused("--role must be worker or manager: " + wanted);
+    }
+    spec.set_desired_role(wanted == "manager" ? pb::MANAGER : pb::WORKER);
+  }
+  if (run.flags.Given("label")) {
+    auto* labels = spec.mutable_annotations()->mutable_labels();
+    labels->clear();
+    for (const std::string& label : run.flags.Strings("label")) {
+      const auto equal = label.find('=');
+      if (equal == std::string::npos) {
+        return run.Misused("malformed label for node " + label);
+      }
+      (*labels)[Trim(label.substr(0, equal))] = Trim(label.substr(equal + 1));
+    }
+  }
+  const Status changed =
+      ChangePairs(ChangeOf(run.flags, "label"), spec.mutable_annotations()->mutable_labels());
+  if (!changed.ok()) return run.Misused(changed.message());
+  const auto shown = [](const pb::NodeSpec& s) {
+    return std::tuple(PairText(s.annotations().labels(), "\n"), s.availability(), s.desired_role());
+  };
+  if (shown(spec) == shown(node.spec())) {
+    return {Code::kFailedPrecondition, "No change for node " + text};
+  }
+  return Write(run, node, spec);
+}
+
+Status RemoveNode(Invocation& run) {
+  return run.ForEach("missing node ID", [&run](const std::string& text) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
+    pb::RemoveNodeRequest request;
+    request.set_node_id(node.id());
+    request.set_force(run.flags.Bool("force"));
+    const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
+    if (status.message().find("is not down") == std::string::npos) return status;
+    return {status.code(),
+            status.message() + "\nwait until `swarmctl node ls` shows it as DOWN, or add --force"};
+  });
+}
+
+Command Change(std::string name, std::string summary, std::function<Status(Invocation&)> fn) {
+  return {std::move(name),  {}, "<node ID...>", std::move(summary), {}, {}, std::move(fn),
+          Completes::kNodes};
+}
+
+}  // namespace
+
+Command NodeCommands() {
+  const FlagSpec force{"force", 'f', FlagKind::kBool, "", "Remove the node even if it is not down"};
+  const FlagSpec label{"label", 0, FlagKind::kPairs, "",
+                       "Node labels (key=value); they replace the current ones"};
+  constexpr auto kNames = Completes::kNodes;
+  FlagSpec availability{"availability", 0, FlagKind::kString, "",
+                        "Availability of the node (active|pause|drain)"};
+  availability.choices = {"active", "pause", "drain"};
+  FlagSpec role{"role", 0, FlagKind::kString, "", "Role of the node (worker|manager)"};
+  role.choices = {"worker", "manager"};
+  std::vector<FlagSpec> update = {label, availability, role};
+  for (FlagSpec& flag : PairChangeFlags("label", "a label")) update.push_back(flag);
+  using Spec = pb::NodeSpec;
+  return {
+      "node",
+      {},
+      "",
+      "Node management",
+      {},
+      {Change(
+           "activate", "Activate a node, so that it can get new tasks",
+           [](Invocation& run) { return SetAvailability(run, Spec::ACTIVE, "is already active"); }),
+       Change("demote", "Demote a node from a manager to a worker",
+              [](Invocation& run) { return SetRole(run, pb::WORKER, "is already a worker"); }),
+       Change("drain", "Drain a node: stop its tasks and run them elsewhere",
+              [](Invocation& run) {
+                return SetAvailability(run, Spec::DRAIN, "was already drained");
+              }),
+       {"inspect",
+        {},
+        "<node ID>",
+        "Inspect a node",
+        {AllTasksFlag(), FormatFlag(), WholeTextFlag()},
+        {},
+        InspectNode,
+        kNames},
+       JoinCommand(),
+       {"ls",
+        {"list"},
+        "",
+        "List nodes",
+        ListFlags(std::string(kCommonFilters) + ", node.label, role, membership"),
+        {},
+        ListNodes},
+       Change(
+           "pause", "Pause a node: it keeps its tasks but gets no new ones",
+           [](Invocation& run) { return SetAvailability(run, Spec::PAUSE, "was already paused"); }),
+       Change("promote", "Promote a node to a manager",
+              [](Invocation& run) { return SetRole(run, pb::MANAGER, "is already a manager"); }),
+       {"ps",
+        {},
+        "<node ID...>",
+        "List the tasks of nodes",
+        TaskListFlags(),
+        {},
+        TasksOfNode,
+        kNames},
+       {"remove", {"rm"}, "<node ID...>", "Remove nodes", {force}, {}, RemoveNode, kNames},
+       {"update", {}, "<node ID>", "Update a node", update, {}, UpdateNode, kNames}},
+      nullptr};
+}
+
+}  // namespace swarm::ctl

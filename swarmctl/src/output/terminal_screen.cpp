@@ -1,0 +1,139 @@
+#include "output/terminal_screen.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <string_view>
+
+namespace swarm::ctl {
+namespace {
+
+// xterm's sequences, which all terminals of today know.
+constexpr std::string_view kEnter = "\x1b[?1049h\x1b[?25l\x1b[2J";  // other screen, no cursor
+constexpr std::string_view kLeave = "\x1b[?25h\x1b[?1049l";
+constexpr char kControlZ = '\x1a';
+
+constexpr std::array kSignals = {SIGWINCH, SIGTERM, SIGHUP, SIGINT, SIGQUIT};
+
+int signals[2] = {-1, -1};  // a pipe: the handler writes the signal's number
+
+void OnSignal(int number) {
+  const int error = errno;
+  const char byte = static_cast<char>(number);
+  [[maybe_unused]] const ssize_t written = write(signals[1], &byte, 1);
+  errno = error;
+}
+
+void WriteAll(std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t size = write(STDOUT_FILENO, text.data(), text.size());
+    if (size < 0 && errno != EINTR) return;
+    if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
+  }
+}
+
+class Terminal final : public FullScreen {
+ public:
+  Terminal() {
+    tcgetattr(STDIN_FILENO, &before_);
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      struct sigaction action {};
+      action.sa_handler = OnSignal;
+      sigaction(kSignals[i], &action, &actions_[i]);
+    }
+    Enter();
+  }
+  ~Terminal() override {
+    Leave();
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      sigaction(kSignals[i], &actions_[i], nullptr);
+    }
+  }
+
+  Size size() const override {
+    winsize found{};
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &found) != 0 || found.ws_row == 0 || found.ws_col == 0) {
+      return {};
+    }
+    return {found.ws_row, found.ws_col};
+  }
+
+  // Only lines that have changed are sent: the terminal may be far away.
+  void Draw(const std::vector<std::string>& lines) override {
+    std::string out;
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+      if (i < shown_.size() && shown_[i] == lines[i]) continue;
+      out += "\x1b[" + std::to_string(i + 1) + ";1H" + lines[i] + "\x1b[K";
+    }
+    shown_ = lines;
+    WriteAll(out);
+  }
+
+  std::optional<std::string> Keys(Duration patience) override {
+    pollfd waits[] = {{STDIN_FILENO, POLLIN, 0}, {signals[0], POLLIN, 0}};
+    const auto milliseconds = std::chrono::ceil<std::chrono::milliseconds>(patience).count();
+    if (poll(waits, std::size(waits), static_cast<int>(milliseconds)) <= 0) return "";
+    char part[256];
+    if (waits[1].revents != 0) {
+      const ssize_t size = read(signals[0], part, sizeof part);
+      for (ssize_t i = 0; i < size; ++i) {
+        if (part[i] != SIGWINCH) return std::nullopt;
+      }
+      Clear();
+      return "";
+    }
+    const ssize_t size = read(STDIN_FILENO, part, sizeof part);
+    if (size <= 0) return std::nullopt;
+    std::string out(part, static_cast<std::size_t>(size));
+    if (out.find(kControlZ) == out.npos) return out;
+    // As the shell expects it of a program that it can continue.
+    Leave();
+    raise(SIGSTOP);
+    Enter();
+    return "";
+  }
+
+ private:
+  void Enter() {
+    termios raw = before_;
+    raw.c_iflag &= ~static_cast<tcflag_t>(IXON | ICRNL);
+    raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO | ISIG | IEXTEN);
+    raw.c_cc[VMIN] = 1;
+    raw.c_cc[VTIME] = 0;
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &raw);
+    WriteAll(kEnter);
+    shown_.clear();
+  }
+  void Leave() {
+    WriteAll(kLeave);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
+  }
+  void Clear() {
+    shown_.clear();
+    WriteAll("\x1b[2J");
+  }
+
+  termios before_{};
+  std::array<struct sigaction, kSignals.size()> actions_{};
+  std::vector<std::string> shown_;
+};
+
+}  // namespace
+
+std::unique_ptr<FullScreen> OpenTerminal() {
+  const char* type = std::getenv("TERM");
+  const bool dumb = !type || std::string_view(type) == "dumb";
+  if (dumb || isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) return nullptr;
+  if (signals[0] < 0 && pipe2(signals, O_CLOEXEC | O_NONBLOCK) != 0) return nullptr;
+  return std::make_unique<Terminal>();
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,33 @@
+// --log-driver and --log-opt, of a service and of the cluster.
+#pragma once
+
+#include "cli/flags.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// `spec`: what has a log_driver. Only what is asked for: an update leaves the driver it does not
+// name, and --log-opt alone replaces the options of the one there is.
+template <class Spec>
+Status SetLogDriver(const Flags& flags, Spec* spec) {
+  if (flags.Given("log-driver")) {
+    spec->clear_log_driver();
+    if (!flags.String("log-driver").empty()) {
+      spec->mutable_log_driver()->set_name(flags.String("log-driver"));
+    }
+  }
+  if (!flags.Given("log-opt")) return Status::Ok();
+  if (!spec->has_log_driver()) {
+    return {Code::kInvalidArgument, "--log-opt needs a driver: name it with --log-driver"};
+  }
+  auto* options = spec->mutable_log_driver()->mutable_options();
+  options->clear();
+  for (const std::string& option : flags.Strings("log-opt")) {
+    const auto equal = option.find('=');
+    (*options)[option.substr(0, equal)] =
+        equal == std::string::npos ? "" : option.substr(equal + 1);
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl

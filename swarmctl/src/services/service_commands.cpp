@@ -1,0 +1,388 @@
+// swarmctl service: ls, inspect, ps, logs, create, update, rollback, remove.
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+
+#include "cli/command.h"
+#include "cli/filters.h"
+#include "manager/cluster_facts.h"
+#include "manager/resolve.h"
+#include "output/listing.h"
+#include "output/table.h"
+#include "service/warnings.h"
+#include "services/registry_login.h"
+#include "services/service_flags.h"
+#include "services/service_summary.h"
+#include "services/service_table.h"
+#include "tasks/logs.h"
+#include "tasks/task_counts.h"
+#include "tasks/task_table.h"
+#include "wait/wait.h"
+
+namespace swarm::ctl {
+namespace {
+
+Status ListServices(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  pb::ListServicesRequest request;
+  auto keys = CommonFilters(request.mutable_filters());
+  keys.push_back(TextFilter("runtime", request.mutable_filters()->mutable_runtimes()));
+  SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
+  SWARM_ASSIGN_OR_RETURN(auto found,
+                         run.client.Call<pb::ListServicesResponse>("ListServices", request));
+  return ShowServices(run, form, std::move(found));
+}
+
+// A network that cannot be read keeps its id.
+pb::Service WithNetworkNames(Invocation& run, pb::Service service) {
+  if (run.flags.Given("no-resolve")) return service;
+  for (auto& use : *service.mutable_spec()->mutable_task()->mutable_networks()) {
+    pb::GetNetworkRequest request;
+    request.set_network_id(use.target());
+    const auto found = run.client.Call<pb::GetNetworkResponse>("GetNetwork", request);
+    if (found.ok()) use.set_target(found->network().spec().annotations().name());
+  }
+  return service;
+}
+
+Status InspectService(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("service ID missing", "inspect command takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  return ShowOne(run, service, [&]() -> Status {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_service_ids(service.id());
+    SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
+    TaskCounts counts;
+    for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
+    run.out += ServiceSummary(WithNetworkNames(run, service), counts, run.now);
+    if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
+    return Status::Ok();
+  });
+}
+
+Status TasksOfService(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("service ID missing");
+  pb::ListTasksRequest request;
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+    request.mutable_filters()->add_service_ids(service.id());
+  }
+  return ShowTasks(run, std::move(request));
+}
+
+Status ServiceLogs(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("missing service IDs");
+  pb::LogSelector selector;
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+    selector.add_service_ids(service.id());
+  }
+  return ShowLogs(run, selector);
+}
+
+// What went wrong in reading flags is about the command line; anything else is not.
+Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
+  const Status status = ApplyServiceFlags(verb, run.flags, run.client, spec);
+  if (status.code() == Code::kInvalidArgument) return run.Misused(status.message());
+  return status.ok() ? ApplyRegistryLogin(run, spec) : status;
+}
+
+// Prints the id, which scripts read, before anything takes time. `before`: null for a new service.
+Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::Service* before) {
+  run.out += service.id() + "\n";
+  const std::string warning = services::WarningAbout(service.spec());
+  if (!warning.empty()) run.Warn(warning);
+  WarnOfPlacement(run, service.spec(), before ? &before->spec() : nullptr,
+                  ReadClusterFacts(run.client, !service.spec().task().networks().empty()));
+  if (!ShallWait(run)) return Status::Ok();
+  run.Flush();
+  return AwaitService(run, service, aim, before == nullptr);
+}
+
+// As words: the image, unless --image names it, and the command's arguments.
+Status TakeWords(Invocation& run, pb::ContainerSpec* container) {
+  auto word = run.arguments.begin();
+  if (!run.flags.Given("image")) {
+    if (word == run.arguments.end()) {
+      return run.Misused("image missing: name it as an argument or by --image");
+    }
+    container->set_image(*word++);
+  }
+  if (word == run.arguments.end()) return Status::Ok();
+  if (run.flags.Given("args")) {
+    return run.Misused("the container's arguments are given twice: as words and by --args");
+  }
+  container->mutable_args()->Assign(word, run.arguments.end());
+  return Status::Ok();
+}
+
+// The image's own name, as far as a service may have it: "nginx" of "docker.io/library/nginx:1.27".
+std::string NameFor(const std::string& image) {
+  constexpr std::size_t kLongest = 55;  // leaves room for a number
+  const std::string last = image.substr(image.rfind('/') + 1);
+  std::string out;
+  for (const char c : last.substr(0, std::min(last.find_first_of(":@"), kLongest))) {
+    out += std::isalnum(static_cast<unsigned char>(c)) != 0 ? c : '-';
+  }
+  const auto first = out.find_first_not_of('-');
+  if (first == std::string::npos) return "service";
+  return out.substr(first, out.find_last_not_of('-') - first + 1);
+}
+
+// With another name as long as the one that was found for it is taken.
+Result<pb::CreateServiceResponse> CreateNamed(Invocation& run, pb::CreateServiceRequest request) {
+  constexpr int kMostNames = 1000;
+  pb::Annotations* annotations = request.mutable_spec()->mutable_annotations();
+  const bool named = run.flags.Given("name");
+  const std::string name = NameFor(request.spec().task().container().image());
+  if (!named) annotations->set_name(name);
+  for (int number = 2;; ++number) {
+    auto response = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
+    const bool taken = response.status().code() == Code::kAlreadyExists;
+    if (named || !taken || number > kMostNames) return response;
+    annotations->set_name(name + "-" + std::to_string(number));
+  }
+}
+
+Status CreateService(Invocation& run) {
+  pb::CreateServiceRequest request;
+  pb::ServiceSpec* spec = request.mutable_spec();
+  spec->mutable_replicated()->set_replicas(1);
+  SWARM_RETURN_IF_ERROR(TakeWords(run, spec->mutable_task()->mutable_container()));
+  SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kCreate, spec));
+  SWARM_ASSIGN_OR_RETURN(const auto response, CreateNamed(run, std::move(request)));
+  return Written(run, response.service(), Aim::kSpec, nullptr);
+}
+
+pb::UpdateServiceRequest UpdateOf(const pb::Service& service) {
+  pb::UpdateServiceRequest request;
+  request.set_service_id(service.id());
+  *request.mutable_service_version() = service.meta().version();
+  *request.mutable_spec() = service.spec();
+  return request;
+}
+
+Status RollBack(Invocation& run, const std::string& text) {
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  pb::UpdateServiceRequest request = UpdateOf(service);
+  request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
+  SWARM_ASSIGN_OR_RETURN(const auto response,
+                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  return Written(run, response.service(), Aim::kRollback, &service);
+}
+
+// Whether any flag says what the service is to be like.
+bool ChangesSpec(const Flags& flags) {
+  const auto specs = ServiceFlags(ServiceVerb::kUpdate);
+  return flags.Given(RegistryLoginFlag().name) ||
+         std::any_of(specs.begin(), specs.end(), [&flags](const FlagSpec& flag) {
+           return flag.name != "rollback" && flags.Given(flag.name);
+         });
+}
+
+Status UpdateService(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("service ID missing", "update command takes exactly 1 argument"));
+  if (run.flags.Bool("rollback")) {
+    if (ChangesSpec(run.flags)) return run.Misused("--rollback does not go with other changes");
+    return RollBack(run, text);
+  }
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  pb::UpdateServiceRequest request = UpdateOf(service);
+  SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kUpdate, request.mutable_spec()));
+  if (google::protobuf::util::MessageDifferencer::Equals(request.spec(), service.spec())) {
+    return {Code::kFailedPrecondition, "no changes detected"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto response,
+                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  return Written(run, response.service(), Aim::kSpec, &service);
+}
+
+// The request that "web=3" stands for.
+Result<pb::UpdateServiceRequest> ScalingOf(Invocation& run, const std::string& text) {
+  const auto equal = text.rfind('=');
+  if (equal == 0 || equal == std::string::npos) {
+    return run.Misused("a service to scale is written like web=3: " + text);
+  }
+  const auto replicas = ParseUint(text.substr(equal + 1), 10, 64);
+  if (!replicas.ok()) return run.Misused("a service to scale is written like web=3: " + text);
+  const std::string name = text.substr(0, equal);
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, name));
+  if (!service.spec().has_replicated()) {
+    return Status(Code::kFailedPrecondition,
+                  "service " + name + " is not replicated: only such a service can be scaled");
+  }
+  pb::UpdateServiceRequest request = UpdateOf(service);
+  request.mutable_spec()->mutable_replicated()->set_replicas(*replicas);
+  return request;
+}
+
+Status Scale(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("service missing, such as web=3");
+  // Nothing changes before all are understood.
+  std::vector<pb::UpdateServiceRequest> requests;
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(requests.emplace_back(), ScalingOf(run, text));
+  }
+  std::vector<AwaitedService> scaled;
+  for (const pb::UpdateServiceRequest& request : requests) {
+    SWARM_ASSIGN_OR_RETURN(const auto response,
+                           run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+    scaled.push_back({response.service(), false});
+    run.out += response.service().id() + "\n";
+  }
+  if (!ShallWait(run)) return Status::Ok();
+  run.Flush();
+  return AwaitServices(run, scaled);
+}
+
+Status Rollback(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("service ID missing", "rollback command takes exactly 1 argument"));
+  return RollBack(run, text);
+}
+
+Status RemoveService(Invocation& run) {
+  std::vector<pb::Service> removed;
+  SWARM_RETURN_IF_ERROR(
+      run.ForEach("service ID missing", [&run, &removed](const std::string& text) -> Status {
+        SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
+        pb::RemoveServiceRequest request;
+        request.set_service_id(service.id());
+        SWARM_RETURN_IF_ERROR(
+            run.client.Call<pb::RemoveServiceResponse>("RemoveService", request).status());
+        run.out += text + "\n";
+        removed.push_back(std::move(service));
+        return Status::Ok();
+      }));
+  if (!ShallWait(run)) return Status::Ok();
+  run.Flush();
+  for (const pb::Service& service : removed) SWARM_RETURN_IF_ERROR(AwaitRemoval(run, service));
+  return Status::Ok();
+}
+
+std::vector<FlagSpec> WithWaiting(std::vector<FlagSpec> flags) {
+  for (FlagSpec& flag : WaitFlags()) flags.push_back(std::move(flag));
+  return flags;
+}
+
+std::vector<FlagSpec> WritingFlags(ServiceVerb verb) {
+  std::vector<FlagSpec> flags = ServiceFlags(verb);
+  flags.push_back(RegistryLoginFlag());
+  return WithWaiting(std::move(flags));
+}
+
+constexpr const char* kCreateAbout =
+    "For example:\n"
+    "  swarmctl service create --name web --replicas 3 --publish 8080:80 --wait nginx\n"
+    "  swarmctl service create --name agent --mode global alpine sleep infinity\n"
+    "Without --name, the service is named after its image. Flags can also follow the image, but\n"
+    "not its command.\n"
+    "If a flag takes several strings, separate them with commas or repeat the flag. Put a\n"
+    "string that contains a comma in double quotes: --tmpfs '\"/tmp:size=1m,ro\"'. Between\n"
+    "NAME=value strings, a comma separates only if another NAME= follows, so\n"
+    "--env LIST=1,2,3 is one variable.";
+constexpr const char* kUpdateAbout =
+    "For example:\n"
+    "  swarmctl service update web --image nginx:1.27 --env-add MODE=fast --wait\n"
+    "Changes only what the flags name. --label, --env, --args and other lists replace the\n"
+    "current list; --label-add, --env-rm and so on change a part of it. Tasks are replaced one\n"
+    "at a time unless --update-parallelism is set.";
+constexpr const char* kScaleAbout = "For example:\n  swarmctl service scale web=5 api=2 --wait";
+
+}  // namespace
+
+Command ServiceCommands() {
+  constexpr auto kNames = Completes::kServices;
+  return {"service",
+          {"svc"},
+          "",
+          "Service management",
+          {},
+          {{"create",
+            {},
+            "[image [argument...]]",
+            "Create a service",
+            WritingFlags(ServiceVerb::kCreate),
+            {},
+            CreateService,
+            Completes::kNothing,
+            kCreateAbout,
+            1},
+           {"inspect",
+            {},
+            "<service ID>",
+            "Inspect a service",
+            {AllTasksFlag(), FormatFlag(), WholeTextFlag()},
+            {},
+            InspectService,
+            kNames},
+           {"logs",
+            {"log"},
+            "<service ID...>",
+            "Obtain log output of services",
+            LogFlags(),
+            {},
+            ServiceLogs,
+            kNames,
+            kLogsAbout},
+           {"ls",
+            {"list"},
+            "",
+            "List services",
+            ListFlags(std::string(kCommonFilters) + ", runtime"),
+            {},
+            ListServices},
+           {"ps",
+            {},
+            "<service ID...>",
+            "List the tasks of services",
+            TaskListFlags(),
+            {},
+            TasksOfService,
+            kNames},
+           {"remove",
+            {"rm"},
+            "<service ID...>",
+            "Remove services",
+            WithWaiting({}),
+            {},
+            RemoveService,
+            kNames},
+           {"rollback",
+            {},
+            "<service ID>",
+            "Return a service to its specification before the last update",
+            WithWaiting({}),
+            {},
+            Rollback,
+            kNames},
+           {"scale",
+            {},
+            "<service ID>=<replicas>...",
+            "Change the number of replicas of services",
+            WithWaiting({}),
+            {},
+            Scale,
+            kNames,
+            kScaleAbout},
+           {"update",
+            {},
+            "<service ID>",
+            "Update a service",
+            WritingFlags(ServiceVerb::kUpdate),
+            {},
+            UpdateService,
+            kNames,
+            kUpdateAbout}},
+          nullptr};
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,67 @@
+#include "services/service_table.h"
+
+#include <algorithm>
+#include <map>
+
+#include "services/service_summary.h"
+#include "tasks/task_counts.h"
+
+namespace swarm::ctl {
+
+namespace {
+
+std::string ModeOf(const pb::ServiceSpec& spec) {
+  return spec.has_global()           ? "global"
+         : spec.has_replicated_job() ? "replicated-job"
+         : spec.has_global_job()     ? "global-job"
+                                     : "replicated";
+}
+
+std::string PortsOf(const pb::Service& service) {
+  std::vector<std::string> out;
+  for (const pb::PortConfig& port : service.endpoint().ports()) {
+    const std::string published =
+        port.published_port() == 0 ? "" : "*:" + std::to_string(port.published_port()) + "->";
+    out.push_back(published + std::to_string(port.target_port()) + "/" +
+                  ToLower(pb::PortConfig::Protocol_Name(port.protocol())));
+  }
+  return Join(out, ", ");
+}
+
+}  // namespace
+
+Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) {
+  SortByName(found.mutable_services());
+  std::map<std::string, TaskCounts> counts;
+  if (form == Form::kText || form == Form::kTemplate) {
+    SWARM_ASSIGN_OR_RETURN(counts, CountTasks(run.client, found.services()));
+  }
+  const bool any_ports = std::ranges::any_of(
+      found.services(), [](const pb::Service& s) { return !s.endpoint().ports().empty(); });
+  ShowObjects(run, form, found.services(), ListTable(),
+              {"ID",
+               "Name",
+               "Image",
+               "Replicas",
+               {"Mode", Column::Use::kField},
+               {"Ports", any_ports ? Column::Use::kShown : Column::Use::kField},
+               {"Labels", Column::Use::kField},
+               {"Tasks", Column::Use::kField}},
+              [&counts, form](const pb::Service& service) {
+                const pb::ServiceSpec& spec = service.spec();
+                const TaskCounts& count = counts[service.id()];
+                // Templates compare this field with the bare word.
+                const bool bare = form == Form::kTemplate && spec.has_global();
+                return std::vector<std::string>{service.id(),
+                                                spec.annotations().name(),
+                                                spec.task().container().image(),
+                                                bare ? "global" : ReplicasText(service, count),
+                                                ModeOf(spec),
+                                                PortsOf(service),
+                                                PairText(spec.annotations().labels(), ","),
+                                                CountsText(service, count)};
+              });
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,189 @@
+// swarmctl secret and swarmctl config: create, inspect, ls, remove.
+#include <algorithm>
+#include <map>
+
+#include "cli/command.h"
+#include "cli/filters.h"
+#include "manager/payloads.h"
+#include "manager/resolve.h"
+#include "output/listing.h"
+#include "output/table.h"
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::vector<Column> ColumnsOf(const pb::Secret&) {
+  return {"ID", "Name", "Driver", "Created", {"Labels", Column::Use::kField}};
+}
+std::vector<Column> ColumnsOf(const pb::Config&) {
+  return {"ID", "Name", "Created", {"Labels", Column::Use::kField}};
+}
+
+std::vector<std::string> RowOf(const pb::Secret& secret, std::string created) {
+  const pb::Annotations& annotations = secret.spec().annotations();
+  return {secret.id(), annotations.name(), secret.spec().driver().name(), std::move(created),
+          PairText(annotations.labels(), ",")};
+}
+std::vector<std::string> RowOf(const pb::Config& config, std::string created) {
+  const pb::Annotations& annotations = config.spec().annotations();
+  return {config.id(), annotations.name(), std::move(created), PairText(annotations.labels(), ",")};
+}
+
+Status SetLabelsOfObject(Invocation& run, pb::Annotations* annotations) {
+  for (const std::string& label : run.flags.Strings("label")) {
+    const auto equal = label.find('=');
+    if (equal == std::string::npos) return run.Misused("malformed label: " + label);
+    (*annotations->mutable_labels())[Trim(label.substr(0, equal))] = Trim(label.substr(equal + 1));
+  }
+  return Status::Ok();
+}
+
+// As words: the name, and a file unless the data comes from standard input.
+template <class Kind>
+Status CreateObject(Invocation& run) {
+  const std::string word = Kind::kWord;
+  if (run.arguments.empty() || run.arguments.size() > 2) {
+    return run.Misused("create command takes a unique " + word +
+                       " name as an argument, and accepts " + word +
+                       " data via stdin or via a file");
+  }
+  const bool two_files = run.arguments.size() > 1 && run.flags.Given("file");
+  if (two_files) return run.Misused("the file is named twice: as an argument and by --file");
+  typename Kind::Spec spec;
+  spec.mutable_annotations()->set_name(run.arguments[0]);
+  SWARM_RETURN_IF_ERROR(SetLabelsOfObject(run, spec.mutable_annotations()));
+  std::string path = run.arguments.size() > 1 ? run.arguments[1] : run.flags.String("file");
+  const bool has_file = !path.empty();
+  if (path == "-") path.clear();
+  if (run.flags.Given("driver")) Kind::SetDriver(run.flags.String("driver"), &spec);
+  if (has_file || !run.flags.Given("driver")) {
+    const auto data = run.environment.read(path);
+    if (!data.ok()) {
+      return data.status().WithContext(path.empty() ? "Error reading content from STDIN"
+                                                    : "Error reading from file '" + path + "'");
+    }
+    spec.set_data(*data);
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
+  run.out += made.id() + "\n";
+  return Status::Ok();
+}
+
+// The newest first.
+template <class Kind>
+Status ListObjects(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  typename Kind::ListRequest request;
+  SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
+  SWARM_ASSIGN_OR_RETURN(auto objects, Kind::List(run.client, request));
+  const auto created = [](const auto& object) {
+    const auto& time = object.meta().created_at();
+    return std::pair(time.seconds(), time.nanos());
+  };
+  std::stable_sort(objects.begin(), objects.end(),
+                   [&created](const auto& a, const auto& b) { return created(a) > created(b); });
+  const auto columns = ColumnsOf(typename Kind::Object());
+  ShowObjects(run, form, objects, Table(0, 4), columns, [&run](const auto& object) {
+    const bool known = object.meta().has_created_at();
+    return RowOf(object, known ? RelativeTime(object.meta().created_at(), run.now) : "");
+  });
+  return Status::Ok();
+}
+
+void PrintPayload(const pb::Secret&, Invocation&) {}  // managers do not tell it
+void PrintPayload(const pb::Config& config, Invocation& run) {
+  run.out += "Payload:\n\n";
+  run.out.AppendRaw(config.spec().data());
+  if (!config.spec().data().ends_with('\n')) run.out += "\n";
+}
+
+template <class Object>
+Status SummarizeObject(Invocation& run, const Object& object) {
+  const pb::Annotations& annotations = object.spec().annotations();
+  Table table = SummaryTable();
+  table.Line("ID\t: " + object.id());
+  table.Line("Name\t: " + annotations.name());
+  if (!annotations.labels().empty()) table.Line("Labels\t");
+  for (const auto& [key, value] : std::map<std::string, std::string>(annotations.labels().begin(),
+                                                                     annotations.labels().end())) {
+    table.Line("  " + key + "\t: " + value);
+  }
+  table.Line("Created\t: " + AbsoluteTime(object.meta().created_at()));
+  run.out += table.Text();
+  PrintPayload(object, run);
+  return Status::Ok();
+}
+
+template <class Kind>
+Status InspectObject(Invocation& run) {
+  if (run.arguments.size() != 1) {
+    return run.Misused(std::string("inspect command takes a single ") + Kind::kWord +
+                       " ID or name");
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto object,
+                         Kind::Find(run.client, run.arguments[0], Purpose::kShow));
+  return ShowOne(run, object, [&] { return SummarizeObject(run, object); });
+}
+
+template <class Kind>
+Status RemoveObject(Invocation& run) {
+  const std::string missing = std::string("remove command takes a ") + Kind::kWord + " ID or name";
+  return run.ForEach(missing, [&run](const std::string& text) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(run.client, text, Purpose::kChange));
+    SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, object.id()));
+    run.out += object.id() + "\n";
+    return Status::Ok();
+  });
+}
+
+template <class Kind>
+Command Commands(const std::string& group_summary, Completes names, const FlagSpec* driver) {
+  const std::string word = Kind::kWord;
+  const std::string usage = "<" + word + " ID or name>";
+  FlagSpec file{"file", 'f', FlagKind::kString, "",
+                "Read the " + word + " from this file instead of standard input"};
+  file.completes = Completes::kFiles;
+  std::vector<FlagSpec> create = {file, {"label", 0, FlagKind::kPairs, "", "Label (key=value)"}};
+  if (driver) create.push_back(*driver);
+  return {
+      word,
+      {},
+      "",
+      group_summary,
+      {},
+      {{"create",
+        {},
+        "<" + word + " name> [file|-]",
+        "Create a " + word,
+        create,
+        {},
+        CreateObject<Kind>,
+        Completes::kFiles},
+       {"inspect", {}, usage, "Inspect a " + word, {FormatFlag()}, {}, InspectObject<Kind>, names},
+       {"ls", {"list"}, "", "List " + word + "s", ListFlags(kCommonFilters), {}, ListObjects<Kind>},
+       {"remove",
+        {"rm"},
+        "<" + word + " ID or name...>",
+        "Remove " + word + "s",
+        {},
+        {},
+        RemoveObject<Kind>,
+        names}},
+      nullptr};
+}
+
+}  // namespace
+
+Command SecretCommands() {
+  const FlagSpec driver{"driver", 'd', FlagKind::kString, "",
+                        "Driver that provides the secret's data"};
+  return Commands<Secrets>("Secrets management", Completes::kSecrets, &driver);
+}
+
+Command ConfigCommands() {
+  return Commands<Configs>("Config management", Completes::kConfigs, nullptr);
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,37 @@
+#include "tasks/log_order.h"
+
+#include <algorithm>
+
+namespace swarm::ctl {
+namespace {
+
+constexpr std::size_t kMostBytes = std::size_t{32} << 20;
+
+}  // namespace
+
+std::string SourceOf(const pb::LogMessage& message) {
+  return message.context().task_id() + (message.stream() == pb::LOG_STREAM_STDERR ? "!" : "");
+}
+
+bool LogOrder::Add(pb::LogMessage message) {
+  Source& source = sources_[SourceOf(message)];
+  const Time told{message.timestamp().seconds(), message.timestamp().nanos()};
+  if (!source.in_line) source.latest = std::max(source.latest, told);
+  source.in_line = !message.data().ends_with('\n');
+  bytes_ += message.ByteSizeLong() + sizeof message;
+  held_.emplace_back(source.latest, std::move(message));
+  return bytes_ < kMostBytes;
+}
+
+std::vector<pb::LogMessage> LogOrder::Take() {
+  std::stable_sort(held_.begin(), held_.end(),
+                   [](const auto& a, const auto& b) { return a.first < b.first; });
+  std::vector<pb::LogMessage> out;
+  out.reserve(held_.size());
+  for (auto& [time, message] : held_) out.push_back(std::move(message));
+  held_.clear();
+  bytes_ = 0;
+  return out;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,17 @@
+// Why a task does not run, in one line.
+#pragma once
+
+#include <string>
+
+#include "manager/client.h"
+
+namespace swarm::ctl {
+
+// Whether the task has ended by itself in a way that nobody wanted.
+bool HasFailed(const pb::Task& task);
+// The error, or the message where that is what tells.
+std::string ReasonOf(const pb::Task& task);
+// What its executor says of a long step, such as the pull of an image; or "".
+std::string ProgressOf(const pb::Task& task);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,51 @@
+// A service and its tasks, as a manager has them from moment to moment. A manager that reports
+// changes is asked once and then only listened to; any other is asked each time.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "manager/client.h"
+#include "manager/feed.h"
+#include "swarm/runtime.h"
+#include "wait/convergence.h"
+
+namespace swarm::ctl {
+
+// Threading: one thread, on which it blocks.
+class Observer {
+ public:
+  // `removed`: the service is gone, and only what is left of it counts.
+  Observer(Client& client, std::function<SteadyTime()> clock, std::string service_id, bool removed);
+
+  // What it returns stays as it is until the next call. NotFound when the service is gone.
+  Result<const Observation*> Look();
+  // Whether looking costs the manager nothing.
+  bool listens() const { return feed_.listens(); }
+
+ private:
+  Status ApplyToService(const pb::WatchMessage::Event& event);
+  Status ApplyToTask(const pb::WatchMessage::Event& event);
+  Status AskForAll();
+  Status AskForDownNodes();
+  // Finds out whether the task is what the service wants, as the manager would.
+  Status Compare(const pb::Task& task);
+  Result<const pb::Node*> NodeOf(const pb::Task& task);
+
+  Client& client_;
+  const std::function<SteadyTime()> clock_;
+  const std::string id_;
+  const bool removed_;
+
+  Feed feed_;
+  bool complete_ = false;  // seen_ has every change that the feed has given
+  Observation seen_;
+  std::map<std::string, std::size_t> places_;             // of tasks in seen_.tasks, by id
+  std::map<std::string, std::optional<pb::Node>> nodes_;  // those asked for
+  std::optional<SteadyTime> nodes_asked_;                 // when it was last asked which are down
+};
+
+}  // namespace swarm::ctl

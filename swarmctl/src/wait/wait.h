@@ -1,0 +1,31 @@
+// --wait: stays until a service is as it was asked for.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command.h"
+#include "swarm/status.h"
+#include "wait/convergence.h"
+
+namespace swarm::ctl {
+
+std::vector<FlagSpec> WaitFlags();
+// Whether --wait was given.
+bool ShallWait(const Invocation& run);
+
+// Shows the progress on standard error. An error when the service cannot get there, when the
+// command's time is over, or when the user interrupts. `fresh`: it has just been created.
+Status AwaitService(Invocation& run, const pb::Service& service, Aim aim, bool fresh);
+
+struct AwaitedService {
+  pb::Service service;
+  bool fresh = false;
+};
+// The same for several. The time for which each has to stay complete passes for all at once.
+Status AwaitServices(Invocation& run, const std::vector<AwaitedService>& services);
+
+// Until no task of the removed service runs any more.
+Status AwaitRemoval(Invocation& run, const pb::Service& service);
+
+}  // namespace swarm::ctl
