@@ -29,6 +29,9 @@ swarm_optimise(swarm_core swarm_simulation swarm_consensus swarm_constraint swar
   swarm_basics swarm_wal allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib)
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)
+# A linker would take the simulation for any template of the standard library that it happens to define.
+get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
+set_target_properties(swarmd swarmctl ${plugins} PROPERTIES SWARM_NO_SIMULATION ON)
 add_subdirectory(package)
 if(SWARM_TESTS)
   add_subdirectory(bench)

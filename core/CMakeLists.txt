@@ -26,7 +26,8 @@ set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION
 # What plugins and their tests link. The simulation is a static library, so only tests that use it get it.
 add_library(swarm_core_and_simulation INTERFACE)
 add_library(swarm::core ALIAS swarm_core_and_simulation)
-target_link_libraries(swarm_core_and_simulation INTERFACE swarm_simulation swarm_core)
+target_link_libraries(swarm_core_and_simulation INTERFACE
+  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:SWARM_NO_SIMULATION>>>:$<TARGET_NAME:swarm_simulation>> swarm_core)
 set_target_properties(swarm_core_and_simulation PROPERTIES EXPORT_NAME core)
 
 # The core's own headers, for the programs and tests that are built with it; plugins never see them.
