@@ -2,14 +2,12 @@
 // post. It has no limit on connections, so a silent server delays only its own transfers.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -40,8 +38,8 @@ class Driver {
   void Stop();
   // [any] Functions run in order. After Quit they are dropped, and the result is false.
   bool Post(Function<void()> fn);
-  // [any]
-  bool InThread() const { return thread_.load() == std::this_thread::get_id(); }
+  // [any] Whether the caller runs on the thread that Start has made.
+  bool InThread() const { return loop_ && loop_->InLoop(); }
 
   TimerId After(Duration delay, Function<void()> fn);
   void CancelTimer(const TimerId& id) { timers_.erase(id); }
@@ -61,7 +59,6 @@ class Driver {
 
   const Clock& clock_;
   std::unique_ptr<Loop> loop_;  // null if the caller provides the thread
-  std::atomic<std::thread::id> thread_;
   void* multi_ = nullptr;  // CURLM
   int epoll_ = -1;
   int wake_ = -1;

@@ -128,7 +128,6 @@ int Driver::WaitMilliseconds() const {
 }
 
 void Driver::Run() {
-  thread_ = std::this_thread::get_id();
   epoll_event events[64];
   for (;;) {
     const int count = epoll_wait(epoll_, events, 64, WaitMilliseconds());
@@ -147,9 +146,8 @@ void Driver::Run() {
     ReportEnds();
     RunPosted();
     const std::lock_guard lock(mutex_);
-    if (stopping_ && posted_.empty()) break;
+    if (stopping_ && posted_.empty()) return;
   }
-  thread_ = std::thread::id();
 }
 
 void Driver::RunPosted() {
