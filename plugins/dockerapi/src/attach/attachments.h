@@ -1,0 +1,118 @@
+// Keeps the standalone containers of this node's engine on their overlay networks.
+//
+// The engine knows which networks a container wants (container_json.h), and the agent knows which
+// addresses it has. Sync compares the two for one container. It runs after each request, event or
+// task that concerns the container, so nothing has to be stored here.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "async.h"
+#include "attach/container_json.h"
+#include "attach/node_tasks.h"
+#include "base/backoff.h"
+
+namespace swarm::dockerapi {
+
+class Engines;
+class Manager;
+
+// Threading: [loop]. The destructor comes after the end of all coroutines.
+class Attachments {
+ public:
+  struct Parts {
+    AsyncScope& scope;
+    Runtime& runtime;
+    Logger logger;
+    Engines& engines;
+    Manager& manager;
+    NodeTasks& tasks;
+    std::string state_dir;  // the node's; empty: no container is connected
+  };
+  explicit Attachments(Parts parts);
+  ~Attachments();
+  void Start();
+
+  NodeTasks& tasks() const { return parts_.tasks; }
+  // Returns the overlay networks that tasks or containers of this node are on.
+  std::vector<pb::Network> NodeNetworks() const { return parts_.tasks.Networks(); }
+  // Whether a container has ever joined an overlay network here.
+  bool in_use() const { return in_use_; }
+
+  // Waits until nobody else works on the container. The lock ends with the result.
+  using Lock = std::shared_ptr<void>;
+  Async<Lock> LockContainer(std::string id);
+  // The same for stand-ins and gates. Those that no container uses are removed after the lock.
+  Async<Lock> LockStandIns();
+
+  // Returns the attachable overlay network with this name or id, or nothing if the name is the
+  // engine's business. Fails for an overlay network that containers cannot join.
+  Async<Result<std::optional<pb::Network>>> FindOverlay(const std::string& name);
+
+  // These two need LockStandIns.
+  Async<Status> CreateStandIn(const pb::Network& network);
+  // Makes a new pipe, and lets the container that `body` describes wait at it.
+  Status AddGate(const Json& image, Json* body);
+
+  // Fails with NotFound if the node's engine has no such container.
+  Async<Result<StandaloneContainer>> Inspect(const std::string& name);
+  // These two need LockContainer. The first returns an address for each overlay network.
+  Async<Result<TaskAddresses>> Allocate(const StandaloneContainer& container);
+  Async<Status> Sync(const std::string& id);
+  // Runs Sync soon, and again until it succeeds.
+  void ScheduleSync(const std::string& id);
+
+ private:
+  struct Connection {
+    std::string request;                 // tells whether anything has changed since
+    std::vector<std::string> addresses;  // without the length of the prefix
+  };
+  struct Retry {
+    base::Backoff backoff{std::chrono::milliseconds(250), std::chrono::seconds(15)};
+    std::unique_ptr<Timer> timer;
+    bool logged = false;
+  };
+
+  // allocation.cpp: the managers
+  Async<Result<pb::Network>> LookUpNetwork(const std::string& name);
+  Async<Result<TaskAddress>> Attach(const std::string& container_id, const OverlayEndpoint& wanted);
+  void Release(const std::string& task_id);
+  Async<Status> Detach(std::string task_id);
+
+  // attachments.cpp: one container
+  Async<Status> SyncOrRetry(std::string id);
+  Async<Status> Connect(const StandaloneContainer& container, const TaskAddresses& addresses);
+  Async<Status> Disconnect(const StandaloneContainer& container);
+  Async<Status> OpenGate(const StandaloneContainer& container);
+  Future<Status> NextChange();
+  void NotifyChange();
+
+  // engine_watch.cpp: the whole engine
+  void BeginWatch();
+  Async<Status> Watch();
+  void OnEngineEvent(const Json& event);
+  void ScheduleSweep(bool sync_all);
+  Async<Status> Sweep();
+
+  const Parts parts_;
+  const std::string gates_;  // the folder that has a folder for each container's pipe
+  const std::unique_ptr<Random> random_;
+  const std::shared_ptr<int> alive_ = std::make_shared<int>();  // for callbacks of other threads
+  bool in_use_ = false;
+  bool sweep_scheduled_ = false;
+  bool sync_all_ = false;  // in the next sweep
+  std::set<std::string> locked_;
+  std::vector<std::function<void(Status)>> waiting_;
+  // The rest is by the id of the container.
+  std::set<std::string> scheduled_;
+  std::map<std::string, Retry> retries_;
+  std::map<std::string, Connection> connections_;
+};
+
+}  // namespace swarm::dockerapi
