@@ -1,18 +1,17 @@
 swarm_add_plugin(dockerapi
-  SOURCES src/answers.cpp src/api.cpp src/broadcast.cpp src/cluster.cpp src/containers.cpp
-          src/creation.cpp src/docker_api.cpp src/engine.cpp src/engine_events.cpp src/engines.cpp
-          src/engines_info.cpp src/events.cpp src/everywhere.cpp src/filters.cpp src/finder.cpp
-          src/guide.cpp src/images.cpp src/json_message.cpp src/logs.cpp src/machine.cpp
-          src/manager.cpp src/membership.cpp src/networks.cpp src/nodes.cpp src/order.cpp
-          src/payloads.cpp src/placing.cpp src/progress.cpp src/reach.cpp src/reception.cpp
-          src/registries.cpp src/request.cpp src/server.cpp src/services.cpp src/shapes.cpp
-          src/sites.cpp src/survey.cpp src/system.cpp src/tasks.cpp src/tls_door.cpp src/tunnel.cpp
-          src/volumes.cpp src/workers.cpp src/event_lines.cpp
-  LINK swarm::api swarm_changes swarm_classic swarm_engine_client swarm_http swarm_pki swarm_registry
-       swarm_spec swarm_base OpenSSL::SSL)
+  SOURCES src/api.cpp src/api_server.cpp src/async.cpp src/event_lines.cpp src/filters.cpp
+          src/json_message.cpp src/json_writer.cpp src/manager.cpp src/request.cpp src/responses.cpp
+          src/units.cpp src/wire_message.cpp
+          src/swarm/cluster.cpp src/swarm/events.cpp src/swarm/logs.cpp src/swarm/networks.cpp
+          src/swarm/nodes.cpp src/swarm/objects.cpp src/swarm/routes.cpp src/swarm/secrets.cpp
+          src/swarm/service_spec.cpp src/swarm/services.cpp src/swarm/shapes.cpp src/swarm/streams.cpp
+          src/swarm/system.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
+          src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
+  LINK swarm::api swarm_base swarm_changes swarm_classic swarm_engine_client swarm_http
+       swarm_http_server swarm_pki swarm_privileges swarm_registry swarm_spec)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
-swarm_compile_apart(dockerapi_lib src/networks.cpp src/tunnel.cpp src/tls_door.cpp src/broadcast.cpp
-  src/reach.cpp src/server.cpp)
+add_subdirectory(src/engines)
+add_subdirectory(src/attach)
 if(SWARM_TESTS)
   # For tests and fuzzers.
   add_library(dockerapi_rig STATIC tests/api_rig.cpp)
@@ -21,6 +20,9 @@ if(SWARM_TESTS)
     PUBLIC dockerapi_lib swarm_core_internal PRIVATE swarm_fake_engine swarm_warnings)
 endif()
 swarm_add_test(dockerapi_test LABEL unit TSAN
-  SOURCES tests/json_message_test.cpp tests/placing_test.cpp tests/pool_test.cpp
-    tests/request_test.cpp tests/server_test.cpp tests/routes_test.cpp
-  LINK dockerapi_rig dockerapi_lib swarm_core_internal swarm_fake_engine)
+  SOURCES tests/async_test.cpp tests/json_message_test.cpp tests/request_test.cpp tests/routes_test.cpp
+    tests/swarm_routes_test.cpp
+  LINK dockerapi_rig dockerapi_lib swarm_core_internal swarm_fake_engine swarm_spec_fields)
+swarm_add_test(dockerapi_membership_test LABEL unit SOURCES tests/membership_routes_test.cpp
+  LINK dockerapi_rig)
+add_subdirectory(tests/engines)

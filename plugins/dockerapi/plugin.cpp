@@ -1,16 +1,17 @@
 #include <iterator>
 
-#include "docker_api.h"
+#include "attach/node_tasks.h"
+#include "units.h"
 
 namespace {
 
 using swarm::SettingType;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
-    {"engine", SettingType::kString, "\"\"",
+    {"engine", SettingType::kString, "auto",
      "Socket of this node's Docker Engine, as unix:///run/docker.sock. Clients then see its "
-     "containers, images and volumes too. Whoever may use it can do anything on this machine. "
-     "Empty: none."},
+     "containers, images, networks and volumes too, and can do anything on this machine. auto: "
+     "with `version: 2` the unix socket of the executor docker, otherwise none. Empty: none."},
     {"listen", SettingType::kString, "\"\"",
      "Address for clients on other machines, as 0.0.0.0:2376. They need a certificate. Empty: only "
      "the local socket."},
@@ -19,15 +20,21 @@ constexpr swarm::SettingDescriptor kSettings[] = {
     {"tls_key", SettingType::kString, "\"\"", "PEM file with its key."},
     {"tls_ca", SettingType::kString, "\"\"",
      "PEM file with the authority that signs the certificates of those clients."},
-    {"plain_http", SettingType::kStringList, "[]", "Registries without TLS, each as host:port."},
+    {"plain_http", SettingType::kStringList, "[]",
+     "Registries without TLS, each as host:port. Those on loopback need no entry."},
     {"registry_ca", SettingType::kString, "\"\"",
-     "PEM file with the authorities that registries are trusted by. Empty: the machine's."},
+     "PEM file with authorities of registries that are trusted besides the machine's."},
+    swarm::dockerapi::kTaskSocketSetting,
+    swarm::dockerapi::kLinkDockerSockSetting,
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    swarm::UnitOf<swarm::dockerapi::DockerApi>(
-        swarm::Scope::kManager, swarm::dockerapi::Reception::kRole, "controlapi,engine-pool"),
-    swarm::UnitOf<swarm::dockerapi::ReceptionUnit>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::dockerapi::ManagerUnit>(
+        swarm::Scope::kManager, swarm::dockerapi::ApiServer::kRole, "controlapi,engine-pool"),
+    swarm::UnitOf<swarm::dockerapi::NodeTasksUnit>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::dockerapi::LocalSocket>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::dockerapi::ListenerUnit>(swarm::Scope::kNode,
+                                                  "task-observer/1,docker-socket/1"),
 };
 
 }  // namespace

@@ -8,6 +8,8 @@
 #include "api_rig.h"
 #include "base/json.h"
 #include "clients.h"
+#include "engine_client/client.h"
+#include "engine_client/reactor.h"
 #include "runtime/production.h"
 #include "swarm/check.h"
 
@@ -143,6 +145,7 @@ std::vector<std::string> DockerRouteSeeds() {
       "GET /distribution/a/b:1/json",
       WithBody("POST /auth", R"({"username":"a","serveraddress":"b"})"),
       WithBody("POST /services/create", service),
+      WithBody("POST /v1.29/services/create", service),
       WithBody("POST /services/web/update?version=1", service),
       "POST /services/web/update?version=1&rollback=previous",
       R"(GET /services?status=1&filters={"label":{"stack=shop":true},"mode":["global"]})",
@@ -163,7 +166,7 @@ std::vector<std::string> DockerRouteSeeds() {
       WithBody("POST /networks/create", R"({"Name":"db7/n","Labels":{"a":"b"}})"),
       R"(GET /networks?filters={"name":["w"]})",
       "DELETE /networks/local",
-      R"(POST /networks/prune?filters={"label":["a"]})",
+      R"(POST /networks/prune?filters={"label":["a"],"until":["24h"]})",
       WithBody("POST /networks/local/connect", R"({"Container":"web"})"),
       WithBody(
           "POST /volumes/create",

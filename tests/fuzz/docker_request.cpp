@@ -1,23 +1,31 @@
+#include "base/json.h"
 #include "clients.h"
 #include "filters.h"
 #include "json_message.h"
 #include "request.h"
-#include "shapes.h"
-#include "swarmkit/v1/specs.pb.h"
+#include "swarm/service_spec.h"
+#include "swarm/shapes.h"
+#include "wire_message.h"
 
 namespace swarm::fuzz {
 
 void DockerRequest(std::string_view input) {
   using namespace dockerapi;
   Request request;
-  if (ReadTarget(input, &request)) (void)Filters::Read(request.Query("filters"), {}).ok();
+  if (http::ReadTarget(input, &request)) {
+    StripApiVersion(&request);
+    (void)Filters::Read(request.Query("filters"), {}).ok();
+  }
   (void)Filters::Read(input, {}).ok();
-  const Json body = Json::parse(input, nullptr, false);
-  if (!body.is_object()) return;
-  ::docker::swarmkit::v1::ServiceSpec spec;
-  if (!Read(body, kServiceSpecShape, &spec).ok()) return;
+  (void)ParseFilterTime(std::string(input), WallTime());
   std::string json;
-  Append(spec, kServiceSpecShape, json);
+  ObjectWriter(json).Fields(WireMessage(input), *pb::Task::descriptor(), kTaskShape);
+  SWARM_CHECK(Json::accept(json), "any bytes are written as JSON");
+  const auto spec = ReadServiceSpec(base::ParseJson(input));
+  if (!spec.ok()) return;
+  json.clear();
+  Append(*spec, kServiceSpecShape, json);
+  SWARM_CHECK(Json::accept(json), "a service is written as JSON");
 }
 
 }  // namespace swarm::fuzz

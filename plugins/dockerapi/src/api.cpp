@@ -1,110 +1,105 @@
 #include "api.h"
 
-#include <charconv>
 #include <exception>
-#include <initializer_list>
+#include <utility>
 
-#include "machine.h"
+#include "engines/engines.h"
 
 namespace swarm::dockerapi {
 namespace {
 
-// What lies between, or nothing if the path is another one.
-std::optional<std::string> Match(const Route& route, const Request& request) {
-  const std::string_view path = request.path;
-  const bool method =
-      request.method == route.method || (request.method == "HEAD" && route.method == "GET");
-  const std::size_t fixed = route.before.size() + route.after.size();
-  if (!method || path.size() < fixed) return std::nullopt;
-  if (!path.starts_with(route.before) || !path.ends_with(route.after)) return std::nullopt;
-  const std::string_view between = path.substr(route.before.size(), path.size() - fixed);
-  const bool has_object = route.before.size() > 1 && route.before.ends_with('/');
-  if (between.empty() == has_object) return std::nullopt;
-  return std::string(between);
+std::vector<const Route*> JoinRoutes() {
+  std::vector<Routes> tables = SwarmRoutes();
+  tables.insert(tables.begin(),
+                {AttachRoutes(), EngineRoutes(), MembershipRoutes(), RegistryRoutes()});
+  std::vector<const Route*> all;
+  for (const Routes routes : tables) {
+    for (const Route& route : routes) all.push_back(&route);
+  }
+  return all;
 }
 
-const Route* Find(const Request& request, bool pooled, std::string* object) {
-  const Routes none;
-  for (const auto* routes :
-       {pooled ? &kContainerRoutes : &none, pooled ? &kImageRoutes : &none, &kSystemRoutes,
-        &kSwarmRoutes, &kNodeRoutes, &kLogRoutes, &kServiceRoutes, &kTaskRoutes, &kSecretRoutes,
-        &kNetworkRoutes, &kVolumeRoutes, &kEventRoutes}) {
-    for (const Route& route : *routes) {
-      if (auto found = Match(route, request)) {
-        *object = *std::move(found);
-        return &route;
-      }
+Status NoRoute(const Api& api, const Request& request) {
+  if (!IsForEngines(request) || api.engines.any()) return {Code::kNotFound, "page not found"};
+  return {Code::kNotFound,
+          "this node has no engine for containers and images. Set engine of the plugin dockerapi, "
+          "and restart it, or add engines to a manager with `swarmctl engine add`"};
+}
+
+AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
+  Call call{exchange->request(), exchange, ""};
+  const Route* route = FindRoute(api, call.request, &call.object);
+  if (route == nullptr) co_return NoRoute(api, call.request);
+  if (route->needs == Needs::kManager && !api.manager.active()) co_return NotManager(api);
+  co_return co_await route->handler(api, call);
+}
+
+Async<Status> ServeExchange(Api& api, std::shared_ptr<Exchange> exchange) {
+  Response response;
+  try {
+    Result<Response> result = co_await RunRoute(api, exchange);
+    response = result.ok() ? *std::move(result) : ErrorResponse(result.status());
+  } catch (const std::exception& exception) {
+    response = ErrorResponse(500, std::string(kInternalError) + exception.what());
+  }
+  if (response.status != Streamed().status) exchange->Reply(WithApiHeaders(std::move(response)));
+  co_return Status::Ok();
+}
+
+}  // namespace
+
+bool RouteFits(const Route& route, const Request& request, std::string* object) {
+  const std::string_view path = request.path;
+  if (request.method != route.method && (request.method != "HEAD" || route.method != "GET")) {
+    return false;
+  }
+  const std::size_t gap = route.pattern.find("{}");
+  if (gap == std::string_view::npos) return path == route.pattern;
+  const std::string_view after = route.pattern.substr(gap + 2);
+  if (path.size() <= gap + after.size()) return false;
+  if (!path.starts_with(route.pattern.substr(0, gap)) || !path.ends_with(after)) return false;
+  *object = path.substr(gap, path.size() - gap - after.size());
+  return true;
+}
+
+const Route* FindRoute(const Api& api, const Request& request, std::string* object,
+                       const Route* after) {
+  static const std::vector<const Route*> kAll = JoinRoutes();
+  for (const Route* route : kAll) {
+    if (after != nullptr) {
+      if (route == after) after = nullptr;
+      continue;
+    }
+    object->clear();
+    if (RouteFits(*route, request, object) && (route->applies == nullptr || route->applies(api))) {
+      return route;
     }
   }
   return nullptr;
 }
 
-// Replies if `begin` fails or throws; otherwise that is up to `begin`.
-void ReplyOnError(Exchange& exchange, Function<Status()> begin) {
-  Status status;
-  try {
-    status = begin();
-  } catch (const std::exception& exception) {
-    status = {Code::kInternal, std::string(kInternalError) + exception.what()};
-  }
-  if (!status.ok()) exchange.Reply(Complete(ErrorAnswer(status)));
+void Serve(Api& api, std::shared_ptr<Exchange> exchange) {
+  api.scope.Spawn(ServeExchange(api, std::move(exchange)));
 }
 
-}  // namespace
-
-void Api::Close() {
-  manager.Close();
-  registries->Close();
-  engines->Close();
-  for (Workers* pool : {&workers, &engine_workers, &patient_workers}) pool->Stop();
-}
-
-void Respond(Exchange& exchange, Function<Result<Answer>()> answer) {
-  ReplyOnError(exchange, [&]() -> Status {
-    SWARM_ASSIGN_OR_RETURN(Answer given, answer());
-    exchange.Reply(Complete(std::move(given)));
-    return Status::Ok();
-  });
-}
-
-void Serve(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  const Request& request = exchange->request();
-  std::string object;
-  const Route* route = Find(request, IsForEngines(request) && api.engines->pooled(), &object);
-  if (route == nullptr) {
-    const char* why = IsForEngines(request)
-                          ? "this manager has no engine for containers and images. Set engine of "
-                            "the plugin dockerapi, and restart it, or add engines with "
-                            "`swarmctl engine add`"
-                          : "page not found";
-    return exchange->Reply(Complete(ErrorAnswer({Code::kNotFound, why})));
-  }
-  auto work = [&api, exchange, route, object = std::move(object)] {
-    if (route->stream != nullptr) {
-      return ReplyOnError(*exchange, [&] { return route->stream(api, exchange, object); });
+Status NotManager(const Api& api) {
+  const auto words = [&api] {
+    switch (api.membership.Look().standing) {
+      case Standing::kOutside:
+        return "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm "
+               "join\" to connect this node to swarm and try again.";
+      case Standing::kLocked:
+        return "This node is locked: unlock it with \"docker swarm unlock\" and try again.";
+      case Standing::kEntering:
+        return "This node is starting: try again in a moment.";
+      case Standing::kWorker:
+        return "This node is not a swarm manager. Ask a manager, or let one promote this node "
+               "with \"docker node promote\".";
+      default:
+        return "This manager is starting: try again in a moment.";
     }
-    Respond(*exchange, [&] { return route->answer(api, exchange->request(), object); });
   };
-  switch (route->waits) {
-    case Waits::kForNothing:
-      return work();
-    case Waits::kForManager:
-      return api.workers.Post(std::move(work));
-    case Waits::kForEngines:
-      return api.engine_workers.Post(std::move(work));
-    case Waits::kLong:
-      return api.patient_workers.Post(std::move(work));
-  }
-}
-
-Result<std::uint64_t> VersionOf(const Request& request) {
-  const std::string_view text = request.Query("version");
-  std::uint64_t version = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) {
-    return Status(Code::kInvalidArgument, "invalid version '" + std::string(text) + "'");
-  }
-  return version;
+  return {Code::kUnavailable, words()};
 }
 
 }  // namespace swarm::dockerapi

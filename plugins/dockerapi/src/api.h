@@ -1,104 +1,89 @@
-// What every method of the Docker API works with, and the table that leads to it.
+// What the routes of Docker's API work with, and the table that leads to them. There is one Api for
+// the life of the node. All of it belongs to the loop of `scope`.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "engines.h"
+#include "async.h"
 #include "manager.h"
-#include "registries.h"
 #include "request.h"
-#include "server.h"
-#include "swarm/plugin.h"
-#include "underway.h"
-#include "workers.h"
+#include "responses.h"
+#include "swarm/membership.h"
 
 namespace swarm::dockerapi {
 
+class Attachments;
+class Engines;
+class Registries;
+
 struct Api {
-  Api(Runtime& runtime, std::shared_ptr<Channel> channel, NodeInfo self,
-      std::unique_ptr<Engines> all_engines, std::unique_ptr<Registries> of_images)
-      : manager(std::move(channel)),
-        engines(std::move(all_engines)),
-        registries(std::move(of_images)),
-        node(std::move(self)),
-        clock(runtime.clock()),
-        underway(clock),
-        workers(runtime, kWorkers),
-        engine_workers(runtime, kEngineWorkers),
-        patient_workers(runtime, kPatientWorkers) {}
-  // Ends what is under way. [blocking]
-  void Close();
-
-  // Each waits for a manager's answer, which rarely takes a millisecond.
-  static constexpr std::size_t kWorkers = 32;
-  // Each may wait for an engine that hangs.
-  static constexpr std::size_t kEngineWorkers = 32;
-  // Each may wait for an engine that fetches an image.
-  static constexpr std::size_t kPatientWorkers = 16;
-
-  Manager manager;
-  const std::unique_ptr<Engines> engines;
-  const std::unique_ptr<Registries> registries;
-  const NodeInfo node;
+  AsyncScope& scope;
   const Clock& clock;
-  Underway underway;
-  Workers workers;
-  Workers engine_workers;
-  Workers patient_workers;
+  Logger logger;
+  Membership& membership;
+  Channel& node;     // calls this node as swarmctl does, whatever its role
+  Manager& manager;  // is active only while the node is a manager
+  Engines& engines;
+  Registries& registries;
+  Attachments& attachments;
+  // Call it before a response after which the node makes all plugins anew. Further requests then
+  // wait for the new server.
+  std::function<void()> stop_accepting = {};
 };
 
-// `object`: what stands in the path between `before` and `after`.
-using AnswerFn = Result<Answer> (*)(Api& api, const Request& request, const std::string& object);
-// For answers that come later or have no end; the exchange may be kept.
-using StreamFn = Status (*)(Api& api, const std::shared_ptr<Exchange>& exchange,
-                            const std::string& object);
+// One request on its route. It outlives the route's coroutine.
+struct Call {
+  const Request& request;
+  std::shared_ptr<Exchange> exchange;
+  std::string object;  // the part of the path that stands for {}
+};
 
-// Each kind has its own threads, so that it cannot hold up the others.
-enum class Waits : unsigned char {
-  kForManager,
-  kForNothing,
-  kForEngines,
-  kLong,  // minutes are possible
+// An error becomes an ErrorResponse, and an exception the status 500.
+using AsyncResponse = Async<Result<Response>>;
+
+enum class Needs : unsigned char {
+  kManager,  // other nodes answer with NotManager
+  kAnyNode,
 };
 
 struct Route {
-  std::string_view method;
-  std::string_view before;  // "/services/"
-  std::string_view after;   // "/update"
-  AnswerFn answer = nullptr;
-  StreamFn stream = nullptr;
-  Waits waits = Waits::kForManager;
+  std::string_view method;   // GET also stands for HEAD
+  std::string_view pattern;  // "/services/{}/update"; the object may have slashes
+  AsyncResponse (*handler)(Api& api, const Call& call);
+  Needs needs = Needs::kManager;
+  // The route exists only while this returns true. Null: always.
+  bool (*applies)(const Api& api) = nullptr;
 };
 
+// The first route that fits answers. A request for engines that no route fits goes to them unread.
 using Routes = std::span<const Route>;
 
-// Finds the method and has it answered. [any]
-void Serve(Api& api, const std::shared_ptr<Exchange>& exchange);
+// They are tried in this order.
+Routes AttachRoutes();      // attach/
+Routes EngineRoutes();      // engines/
+Routes MembershipRoutes();  // swarm/: init, join, leave and unlock
+Routes RegistryRoutes();    // swarm/: /distribution and /auth
+// The other routes of swarm/.
+std::vector<Routes> SwarmRoutes();
 
-// Replies with what `answer` returns. An exception becomes the status 500.
-void Respond(Exchange& exchange, Function<Result<Answer>()> answer);
-// With which the message of that answer begins.
+// Compares the method and the path, and sets `*object` if the pattern has one.
+bool RouteFits(const Route& route, const Request& request, std::string* object);
+// Returns null if no route fits. `after` skips all routes up to that one.
+const Route* FindRoute(const Api& api, const Request& request, std::string* object,
+                       const Route* after = nullptr);
+
+// Answers the request by its route.
+void Serve(Api& api, std::shared_ptr<Exchange> exchange);
+
+// The message of the response to an exception begins so.
 inline constexpr std::string_view kInternalError = "internal error: ";
 
-// By object, each list in a file of its own.
-extern const Routes kSystemRoutes;
-extern const Routes kSwarmRoutes;
-extern const Routes kNodeRoutes;
-extern const Routes kServiceRoutes;
-extern const Routes kTaskRoutes;
-extern const Routes kSecretRoutes;
-extern const Routes kNetworkRoutes;
-extern const Routes kVolumeRoutes;
-extern const Routes kLogRoutes;
-extern const Routes kEventRoutes;
-// For several engines only.
-extern const Routes kContainerRoutes;
-extern const Routes kImageRoutes;
-
-// The query `version`, which updates must have.
-Result<std::uint64_t> VersionOf(const Request& request);
+// Says why this node cannot do what only managers can, and what to do.
+Status NotManager(const Api& api);
 
 }  // namespace swarm::dockerapi

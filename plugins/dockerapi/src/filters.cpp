@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "base/strings.h"
 
 namespace swarm::dockerapi {
 
@@ -47,7 +48,7 @@ Status Filters::CheckNotBlank(std::string_view json) {
     for (const auto& [name, value] : values.items()) {
       const std::string text =
           values.is_array() && value.is_string() ? value.get<std::string>() : name;
-      if (text.find_first_not_of(" \t\r\n") != text.npos) continue;
+      if (!base::Trim(text).empty()) continue;
       return {
           Code::kInvalidArgument,
           "invalid filter '" + key + "': its value is empty. Give one, or leave the filter out"};

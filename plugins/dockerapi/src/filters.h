@@ -24,6 +24,10 @@ class Filters {
   bool Has(std::string_view key) const { return !Of(key).empty(); }
   // Whether one of the key's values fits, or there are none.
   bool Fits(std::string_view key, std::string_view value) const;
+  // The same for a key such as `dangling`, whose values are "true" or "1", and "false" or "0".
+  bool FitsFlag(std::string_view key, bool value) const {
+    return Fits(key, value ? "true" : "false") || Fits(key, value ? "1" : "0");
+  }
   // Whether all of the key's texts fit. "a=" asks for an empty value, which the control API would
   // take for any value.
   template <class Map>

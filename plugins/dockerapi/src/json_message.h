@@ -7,7 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "request.h"
 #include "swarm/status.h"
 
 namespace swarm::dockerapi {
@@ -16,8 +18,10 @@ using Json = nlohmann::json;
 using google::protobuf::Message;
 
 struct Field;
+class ObjectWriter;
+class WireMessage;
 
-// The fields of an object.
+// The fields of an object. The array must have static storage, because writers remember it.
 class Shape {
  public:
   constexpr Shape() = default;
@@ -45,7 +49,7 @@ enum class Form : unsigned char {
   kText,  // the bytes are text, not base64
 };
 
-// One without `message` and `shape` always has the text `missing`.
+// A field without `message` and `shape` always has the text `missing`.
 struct Field {
   // The name in JSON. Empty: the fields of `shape` stand in the object around them.
   std::string_view json;
@@ -56,11 +60,11 @@ struct Field {
   // The word for one that is missing or empty. Empty: the first one.
   std::string_view missing = "";
   Form form = Form::kUsual;
-  // Writes the value in place of the table.
-  void (*write)(const Message& message, std::string& out) = nullptr;
+  // If it is set, it writes the field of the enclosing message, with its key or not at all.
+  void (*write)(const WireMessage& message, ObjectWriter& out) = nullptr;
 };
 
-// One JSON object, written from its beginning to its end.
+// Appends one JSON object to a text. The destructor closes it.
 class ObjectWriter {
  public:
   explicit ObjectWriter(std::string& out) : out_(out) { out_ += '{'; }
@@ -69,8 +73,14 @@ class ObjectWriter {
   ObjectWriter& operator=(const ObjectWriter&) = delete;
 
   void Fields(const Message& message, const Shape& shape);
-  // Whoever calls it appends the value.
+  void Fields(const WireMessage& message, const google::protobuf::Descriptor& type,
+              const Shape& shape);
+  // These return the text, to which the caller appends the value. `key` has quotes and a colon.
   std::string& Key(std::string_view name);
+  std::string& QuotedKey(std::string_view key) {
+    if (!std::exchange(first_, false)) out_ += ',';
+    return out_ += key;
+  }
   void Text(std::string_view name, std::string_view value);
   void Number(std::string_view name, std::uint64_t value);
   void Bool(std::string_view name, bool value);
@@ -85,7 +95,26 @@ class ObjectWriter {
   bool first_ = true;
 };
 
+// Appends one JSON array to a text. The destructor closes it.
+class ArrayWriter {
+ public:
+  explicit ArrayWriter(std::string& out) : out_(out) { out_ += '['; }
+  ~ArrayWriter() { out_ += ']'; }
+  ArrayWriter(const ArrayWriter&) = delete;
+  ArrayWriter& operator=(const ArrayWriter&) = delete;
+
+  // Returns the text, to which the caller appends the next element.
+  std::string& Next() { return std::exchange(first_, false) ? out_ : out_ += ','; }
+
+ private:
+  std::string& out_;
+  bool first_ = true;
+};
+
 void Append(const Message& message, const Shape& shape, std::string& out);
+
+// Parses the body of a request, which must be an object. An empty body is an empty object.
+Result<Json> BodyOf(const Request& request);
 
 // Names may differ in case, as some clients write them. Null if there is no such field, or null.
 const Json* FindField(const Json& object, std::string_view name);
@@ -100,12 +129,11 @@ std::int64_t AmountIn(const Json& object, std::string_view name,
 // InvalidArgument names the field. Unknown fields are ignored, and names may differ in case.
 Status Read(const Json& json, const Shape& shape, Message* out);
 
+// Whether it is a type such as UInt64Value, which JSON shows as its only field.
+bool IsWrapper(const google::protobuf::Descriptor& type);
+
 // The word for a value of an enum: "start-first".
 std::string WordOf(const google::protobuf::EnumValueDescriptor& value);
-template <class Enum>
-std::string WordFor(Enum value) {
-  return WordOf(*google::protobuf::GetEnumDescriptor<Enum>()->FindValueByNumber(value));
-}
 // Null if there is none.
 const google::protobuf::EnumValueDescriptor* ValueOf(const google::protobuf::EnumDescriptor& type,
                                                      std::string_view word);

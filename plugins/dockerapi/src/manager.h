@@ -1,53 +1,57 @@
-// Calls to this manager, which passes them on to the leader where it has to. They wait for their
-// answer, so that whoever answers a client can do one thing after another.
+// Calls this node's manager, which passes calls on to the leader where it has to.
 #pragma once
 
-#include <condition_variable>
-#include <future>
 #include <memory>
-#include <mutex>
-#include <string>
 #include <string_view>
 #include <utility>
 
+#include "async.h"
 #include "swarm/rpc.h"
-#include "swarm/runtime.h"
+#include "swarm/settings.h"
 #include "swarmkit/v1/control.pb.h"
 
 namespace swarm::dockerapi {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Threading: [any].
+// `method` is one of the service Control, "Service/Method" of SwarmKit, or a full name that begins
+// with a slash. A call begins at once, and fails with Unavailable while the node is no manager.
+// Threading: [loop].
 class Manager {
  public:
-  explicit Manager(std::shared_ptr<Channel> channel) : channel_(std::move(channel)) {}
+  // The node has become a manager, or is none any more. The latter ends the calls under way.
+  void Attach(std::shared_ptr<Channel> channel, NodeInfo self);
+  void Detach() { channel_.reset(); }
+  bool active() const { return channel_ != nullptr; }
+  // Describes this node as it was when it last became a manager.
+  const NodeInfo& self() const { return self_; }
 
-  // `method`: of the service Control, or "Service/Method".
-  template <class Response, class Request>
-  Result<std::shared_ptr<const Response>> Call(std::string_view method, Request request) {
-    const bool full = method.find('/') != method.npos;
-    SWARM_ASSIGN_OR_RETURN(
-        const Payload reply,
-        Wait((full ? kPackage : std::string(kPackage) + "Control/") + std::string(method),
-             Payload::Of(std::move(request))));
-    return reply.As<Response>();
+  template <class Reply, class Message>
+  Future<Result<std::shared_ptr<const Reply>>> Call(std::string_view method, Message request) {
+    Future<Result<std::shared_ptr<const Reply>>> reply;
+    Send(method, Payload::Of(std::move(request)),
+         [done = reply.Callback()](const Result<Payload>& got) {
+           done(got.ok() ? got->As<Reply>() : got.status());
+         });
+    return reply;
   }
-  // A call with one request and many answers; null once closed.
-  std::shared_ptr<ClientStream> Open(std::string_view method, Payload request,
-                                     CallOptions options = {});
-  // Waits so long; false once closed.
-  bool Pause(Duration duration);
-  // Ends what is under way; later calls fail.
-  void Close();
+  // Makes a call whose reply may stay encoded.
+  Future<Result<Payload>> CallEncoded(std::string_view method, Payload request);
+  // Makes a call whose reply does not matter.
+  template <class Message>
+  Future<Status> Run(std::string_view method, Message request) {
+    return RunPayload(method, Payload::Of(std::move(request)));
+  }
+  // Opens a call with one request and many replies.
+  Result<std::shared_ptr<ClientStream>> Open(std::string_view method, Payload request,
+                                             CallOptions options = {});
 
  private:
-  static constexpr const char* kPackage = "/docker.swarmkit.v1.";
-  Result<Payload> Wait(const std::string& method, Payload request);
+  Future<Status> RunPayload(std::string_view method, Payload request);
+  void Send(std::string_view method, Payload request, Function<void(Result<Payload>)> done);
 
-  std::mutex mutex_;
-  std::condition_variable closing_;
-  std::shared_ptr<Channel> channel_;  // guarded by mutex_; null once closed
+  std::shared_ptr<Channel> channel_;
+  NodeInfo self_;
 };
 
 }  // namespace swarm::dockerapi

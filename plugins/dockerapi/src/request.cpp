@@ -1,150 +1,99 @@
 #include "request.h"
 
+#include <google/protobuf/util/time_util.h>
+
 #include <algorithm>
-#include <array>
-#include <cctype>
 #include <charconv>
 #include <chrono>
-#include <limits>
+#include <string>
 
-#include "text/json.h"
+#include "base/strings.h"
+#include "base/units.h"
+#include "swarm/times.h"
 
 namespace swarm::dockerapi {
 namespace {
 
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-// `plus`: whether it stands for a space, as in queries.
-std::optional<std::string> Decode(std::string_view text, bool plus) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += plus && text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-    const int low = high >= 0 ? HexDigit(text[i + 2]) : -1;
-    if (low < 0) return std::nullopt;
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
-}
-
-// Takes "/v1.43" from the front.
-int TakeVersion(std::string_view* path) {
-  constexpr std::string_view kBegin = "/v1.";
-  if (!path->starts_with(kBegin)) return 0;
+// Removes "/v1.43" from the front of a path or target, and returns 43.
+std::optional<int> TakeVersion(std::string_view* path) {
+  constexpr std::string_view kPrefix = "/v1.";
+  if (!path->starts_with(kPrefix)) return std::nullopt;
   int version = 0;
-  const char* from = path->data() + kBegin.size();
   const char* end = path->data() + path->size();
-  const auto [stop, error] = std::from_chars(from, end, version);
-  if (error != std::errc() || (stop != end && *stop != '/')) return 0;
+  const auto [stop, error] = std::from_chars(path->data() + kPrefix.size(), end, version);
+  if (error != std::errc() || stop == end || *stop != '/') return std::nullopt;
   path->remove_prefix(static_cast<std::size_t>(stop - path->data()));
   return version;
 }
 
-template <class Map>
-std::string_view ValueIn(const Map& all, std::string_view name) {
-  const auto found = all.lower_bound(name);
-  return found == all.end() || found->first != name ? std::string_view() : found->second;
-}
+// A WallTime has room for so many seconds on either side of 1970.
+constexpr std::int64_t kMostUnixSeconds = Duration::max() / std::chrono::seconds(1) - 1;
 
-int HttpStatusOf(const Status& status) {
-  if (status.message().starts_with("name conflicts with an existing object")) return 409;
-  switch (status.code()) {
-    case Code::kInvalidArgument:
-    case Code::kFailedPrecondition:
-    case Code::kOutOfRange:
-      return 400;
-    case Code::kUnauthenticated:
-      return 401;
-    case Code::kPermissionDenied:
-      return 403;
-    case Code::kNotFound:
-      return 404;
-    case Code::kAlreadyExists:
-      return 409;
-    case Code::kUnimplemented:
-      return 501;
-    case Code::kUnavailable:
-      return 503;
-    default:
-      return 500;
+std::optional<WallTime> ParseUnixTime(std::string_view text) {
+  std::int64_t seconds = 0;
+  const char* end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, seconds);
+  const bool fits = seconds <= kMostUnixSeconds && seconds >= -kMostUnixSeconds;
+  if (error != std::errc() || !fits || (stop != end && *stop != '.')) return std::nullopt;
+  std::int64_t nanos = 0;
+  std::int64_t unit = 100'000'000;
+  for (const char* digit = stop == end ? end : stop + 1; digit != end; ++digit, unit /= 10) {
+    if (*digit < '0' || *digit > '9') return std::nullopt;
+    nanos += (*digit - '0') * unit;
   }
+  return WallTime(std::chrono::seconds(seconds) + std::chrono::nanoseconds(nanos));
 }
 
 }  // namespace
 
-std::string_view Request::Query(std::string_view name) const { return ValueIn(query, name); }
+int ApiVersion(const Request& request) {
+  std::string_view target = request.target;
+  return TakeVersion(&target).value_or(kApiVersion);
+}
 
-std::string_view Request::Header(std::string_view name) const { return ValueIn(headers, name); }
+void StripApiVersion(Request* request) {
+  std::string_view path = request->path;
+  if (TakeVersion(&path)) request->path.erase(0, request->path.size() - path.size());
+}
 
-bool Request::Switch(std::string_view name) const {
-  std::string word(Query(name));
-  // Python's clients say False.
-  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+bool QueryFlag(const Request& request, std::string_view name) {
+  // Python's clients send "False".
+  const std::string word = base::ToLower(request.Query(name));
   return !word.empty() && word != "0" && word != "no" && word != "false" && word != "none";
 }
 
-Result<std::optional<WallTime>> TimeOf(const Request& request, std::string_view name) {
+Result<std::optional<WallTime>> QueryTime(const Request& request, std::string_view name) {
   const std::string_view text = request.Query(name);
   if (text.empty() || text == "0") return std::optional<WallTime>();
-  const Status wrong(Code::kInvalidArgument,
-                     "invalid " + std::string(name) + " '" + std::string(text) +
-                         "': it is written in seconds since 1970, as 1760000000.5");
-  std::int64_t seconds = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, seconds);
-  // What a time has room for.
-  constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max() / 1'000'000'000 - 1;
-  if (error != std::errc() || seconds > kMost || seconds < -kMost) return wrong;
-  if (stop != end && *stop != '.') return wrong;
-  std::int64_t nanos = 0;
-  std::int64_t unit = 100'000'000;
-  for (const char* digit = stop == end ? end : stop + 1; digit != end; ++digit, unit /= 10) {
-    if (*digit < '0' || *digit > '9') return wrong;
-    nanos += (*digit - '0') * unit;
-  }
-  return std::optional(WallTime(std::chrono::seconds(seconds) + std::chrono::nanoseconds(nanos)));
+  if (const auto time = ParseUnixTime(text)) return time;
+  return Status(Code::kInvalidArgument,
+                "invalid " + std::string(name) + " '" + std::string(text) +
+                    "': it is written in seconds since 1970, as 1760000000.5");
 }
 
-bool ReadTarget(std::string_view target, Request* out) {
-  const std::size_t question = target.find('?');
-  std::string_view path = target.substr(0, question);
-  out->version = TakeVersion(&path);
-  if (!path.starts_with('/')) return false;
-  auto decoded = Decode(path, false);
-  if (!decoded) return false;
-  out->path = *std::move(decoded);
-  if (question == target.npos) return true;
-  std::string_view rest = target.substr(question + 1);
-  while (!rest.empty()) {
-    const std::string_view pair = rest.substr(0, rest.find('&'));
-    rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
-    if (pair.empty()) continue;
-    const std::size_t equal = pair.find('=');
-    auto name = Decode(pair.substr(0, equal), true);
-    auto value = Decode(equal == pair.npos ? "" : pair.substr(equal + 1), true);
-    if (!name || !value) return false;
-    out->query.emplace(*std::move(name), *std::move(value));
+std::optional<WallTime> ParseFilterTime(const std::string& text, WallTime now) {
+  if (const auto time = ParseUnixTime(text)) return time;
+  if (const auto ago = base::ParseDuration(text, base::DurationSyntax::kGo)) {
+    return now - std::max(*ago, now - WallTime::max());
   }
-  return true;
+  // Docker also takes the beginning of such a time.
+  for (const char* rest : {"", "Z", ":00Z", ":00:00Z", "T00:00:00Z"}) {
+    google::protobuf::Timestamp time;
+    if (!google::protobuf::util::TimeUtil::FromString(text + rest, &time)) continue;
+    time.set_seconds(std::clamp(time.seconds(), -kMostUnixSeconds, kMostUnixSeconds));
+    return ToWallTime(time);
+  }
+  return std::nullopt;
 }
 
-Answer ErrorAnswer(const Status& status) {
-  Answer out;
-  out.status = HttpStatusOf(status);
-  out.body = "{\"message\":";
-  text::AppendString(status.message(), out.body);
-  out.body += "}\n";
-  return out;
+Result<std::uint64_t> QueryObjectVersion(const Request& request) {
+  const std::string_view text = request.Query("version");
+  std::uint64_t version = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
+  if (error != std::errc() || end != text.data() + text.size()) {
+    return Status(Code::kInvalidArgument, "invalid version '" + std::string(text) + "'");
+  }
+  return version;
 }
 
 }  // namespace swarm::dockerapi

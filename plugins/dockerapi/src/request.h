@@ -1,48 +1,41 @@
-// A request of a Docker client, and the answer to it.
+// Reads what requests of Docker's API have in common.
 #pragma once
 
-#include <map>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
+#include "http/server.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
 namespace swarm::dockerapi {
 
-struct Request {
-  std::string method;
-  std::string path;  // "/services/web", without the version, decoded
-  std::multimap<std::string, std::string, std::less<>> query;
-  std::map<std::string, std::string, std::less<>> headers;  // names in lower case
-  std::string body;
-  int version = 0;  // 43 for "/v1.43/..."; 0: none was given
+// Routes see its `path` without the version: "/services/web".
+using Request = http::ServerRequest;
+using http::Exchange;
+using http::Response;
 
-  // The first one; empty if there is none.
-  std::string_view Query(std::string_view name) const;
-  std::string_view Header(std::string_view name) const;
-  // As Docker's server reads switches: anything but "", "0", "no", "false" and "none" is true.
-  bool Switch(std::string_view name) const;
-};
+// The version that clients are told. They use it, or their own if that is older.
+inline constexpr int kApiVersion = 50;
 
-// A time of a query in seconds since 1970, with or without a fraction; nothing if there is none, or
-// "0".
-Result<std::optional<WallTime>> TimeOf(const Request& request, std::string_view name);
+// Returns 43 for a request to "/v1.43/...", and kApiVersion for one without a version.
+int ApiVersion(const Request& request);
+// Removes the version from the front of `path`. ApiVersion still finds it in `target`.
+void StripApiVersion(Request* request);
 
-struct Answer {
-  int status = 200;
-  std::string body;
-  std::string type = "application/json";
-  std::vector<std::pair<std::string, std::string>> headers;
-};
+// Reads a boolean of the query as Docker does: all but "", "0", "no", "false" and "none" is true.
+bool QueryFlag(const Request& request, std::string_view name);
 
-// Splits the target of an HTTP request: "/v1.43/services/a%20b?filters=...". False if it is none.
-bool ReadTarget(std::string_view target, Request* out);
+// Reads seconds since 1970, with or without a fraction. Returns nothing for "" and "0".
+Result<std::optional<WallTime>> QueryTime(const Request& request, std::string_view name);
 
-// What clients show as "Error response from daemon: ...".
-Answer ErrorAnswer(const Status& status);
+// Reads the value of a filter such as `until`: seconds since 1970, a time in RFC 3339, a date, or a
+// duration before `now`.
+std::optional<WallTime> ParseFilterTime(const std::string& text, WallTime now);
+
+// Reads the query `version`, the version of the object that an update replaces.
+Result<std::uint64_t> QueryObjectVersion(const Request& request);
 
 }  // namespace swarm::dockerapi

@@ -1,9 +1,11 @@
 #include "api_rig.h"
 
+#include <google/protobuf/text_format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <condition_variable>
@@ -14,10 +16,10 @@
 #include <optional>
 #include <vector>
 
-#include "api.h"
+#include "api_server.h"
+#include "attach/node_tasks.h"
 #include "fake_engine.h"
-#include "guide.h"
-#include "membership.h"
+#include "json_message.h"
 #include "runtime/production.h"
 #include "swarm/check.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -66,47 +68,65 @@ const std::map<std::string, std::string>& UsualAnswers() {
   return kAnswers;
 }
 
-class CannedStream final : public ClientStream {
- public:
-  CannedStream(Payload message, Status end)
-      : messages_{std::move(message), Payload()}, end_(std::move(end)) {}
-  void Send(Payload, Function<void(bool)> done) noexcept override { done(true); }
-  void CloseSend() noexcept override {}
-  void Cancel() noexcept override {}
-  void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
-    if (messages_.empty() && !end_.ok()) return done(end_);
-    std::optional<Payload> next;
-    if (!messages_.empty()) {
-      next = std::move(messages_.front());
-      messages_.pop_front();
-    }
-    done(std::move(next));
-  }
+using CallHandler = std::function<Result<Payload>(const Payload&)>;
 
- private:
-  std::deque<Payload> messages_;
-  const Status end_;
-};
+std::shared_ptr<Message> NewMessage(const std::string& name) {
+  for (const char* package : {"docker.swarmkit.v1.", "swarmd.v1."}) {
+    const auto* pool = google::protobuf::DescriptorPool::generated_pool();
+    if (const auto* type = pool->FindMessageTypeByName(package + name)) {
+      return std::shared_ptr<Message>(
+          google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
+    }
+  }
+  return nullptr;
+}
 
 // Takes any specification, and shows it from then on. It finds its way by the names of methods and
 // fields, so new ones need no code here.
 class MemoryControl final : public Channel {
  public:
   void Reset() {
+    {
+      const std::lock_guard lock(mutex_);
+      objects_.clear();
+      handlers_.clear();
+      calls_.clear();
+      end_of_events_.reset();
+      keep_open_ = false;
+    }
+    const std::string labels = R"(labels { key: "stack" value: "shop" })";
+    for (const char* type :
+         {"Node", "Service", "Secret", "Config", "Network", "Volume", "Cluster"}) {
+      SetObject(type, R"(id: "web" spec { annotations { name: "web" )" + labels + " } }");
+    }
+    SetObject("Task", R"(id: "web" service_annotations { )" + labels + " }");
+  }
+
+  void SetObject(const std::string& type, const std::string& text) {
+    const auto object = NewMessage(type);
+    SWARM_CHECK(object && google::protobuf::TextFormat::ParseFromString(text, object.get()),
+                "a test's object can be read");
     const std::lock_guard lock(mutex_);
-    objects_.clear();
-    Add<pb::Node>();
-    Add<pb::Service>();
-    Add<pb::Secret>();
-    Add<pb::Config>();
-    Add<pb::Network>();
-    Add<pb::Volume>();
-    Add<pb::Cluster>();
-    auto task = std::make_unique<pb::Task>();
-    task->set_id("web");
-    (*task->mutable_service_annotations()->mutable_labels())["stack"] = "shop";
-    objects_.push_back(std::move(task));
-    end_of_events_.reset();
+    const auto same = std::ranges::find_if(objects_, [&object](const auto& other) {
+      return other->GetDescriptor() == object->GetDescriptor() && IdIn(*other) == IdIn(*object);
+    });
+    (same == objects_.end() ? objects_.emplace_back() : *same) = object;
+  }
+
+  void OnCall(const std::string& method, CallHandler handler) {
+    const std::lock_guard lock(mutex_);
+    handlers_[method] = std::move(handler);
+  }
+
+  std::vector<std::string> TakeCalls() {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> out;
+    for (const auto& [method, payload] : std::exchange(calls_, {})) {
+      const auto request = NewMessage(method + "Request");
+      const bool known = request && request->ParseFromString(payload.Bytes());
+      out.push_back(method + " " + (known ? request->ShortDebugString() : payload.Bytes()));
+    }
+    return out;
   }
 
   void SetEndOfEvents(Status status) {
@@ -114,9 +134,21 @@ class MemoryControl final : public Channel {
     end_of_events_ = std::move(status);
   }
 
+  void KeepStreamsOpen() { keep_open_ = true; }
+
+  void AwaitOpenStreams(std::size_t count) {
+    std::unique_lock lock(mutex_);
+    streams_changed_.wait(lock, [&] { return streams_ == count; });
+  }
+
   std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions, Payload request,
                                     Function<void(Result<Payload>)> done) noexcept override {
-    done(Handle(std::string(method.substr(method.rfind('/') + 1)), request));
+    const std::string name(method.substr(method.rfind('/') + 1));
+    std::unique_lock lock(mutex_);
+    calls_.emplace_back(name, request);
+    const CallHandler handler = handlers_[name];
+    lock.unlock();
+    done(handler ? handler(request) : Handle(name, request));
     return nullptr;
   }
 
@@ -125,65 +157,99 @@ class MemoryControl final : public Channel {
     if (method.ends_with("Logs")) {
       pb::SubscribeLogsMessage logs;
       logs.add_messages()->set_data("out\n");
-      return std::make_shared<CannedStream>(Payload::Of(std::move(logs)), Status::Ok());
+      return std::make_shared<Stream>(*this, "SubscribeLogs", Payload::Of(std::move(logs)),
+                                      Status());
     }
     pb::WatchMessage watch;
     auto* event = watch.add_events();
     event->set_action(pb::WATCH_ACTION_CREATE);
     event->mutable_object()->mutable_service()->set_id("web");
     const Status usual(options.timeout ? Code::kDeadlineExceeded : Code::kUnavailable, "the end");
-    const std::lock_guard lock(mutex_);
-    return std::make_shared<CannedStream>(Payload::Of(std::move(watch)),
-                                          end_of_events_.value_or(usual));
+    std::unique_lock lock(mutex_);
+    Status end = end_of_events_.value_or(usual);
+    lock.unlock();
+    return std::make_shared<Stream>(*this, "Watch", Payload::Of(std::move(watch)), std::move(end));
   }
 
  private:
-  template <class Object>
-  void Add() {
-    auto object = std::make_unique<Object>();
-    object->set_id("web");
-    object->mutable_spec()->mutable_annotations()->set_name("web");
-    (*object->mutable_spec()->mutable_annotations()->mutable_labels())["stack"] = "shop";
-    objects_.push_back(std::move(object));
+  // Has the message, then an empty one, and then ends.
+  class Stream final : public ClientStream {
+   public:
+    Stream(MemoryControl& control, const char* method, Payload message, Status end)
+        : control_(control),
+          method_(method),
+          messages_{std::move(message), Payload()},
+          end_(std::move(end)) {}
+    ~Stream() override {
+      const std::lock_guard lock(control_.mutex_);
+      --control_.streams_;
+      control_.streams_changed_.notify_all();
+    }
+    void Send(Payload request, Function<void(bool)> done) noexcept override {
+      const std::lock_guard lock(control_.mutex_);
+      control_.calls_.emplace_back(method_, std::move(request));
+      ++control_.streams_;
+      control_.streams_changed_.notify_all();
+      done(true);
+    }
+    void CloseSend() noexcept override {}
+    void Cancel() noexcept override {}
+    void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
+      if (messages_.empty() && control_.keep_open_) return;
+      if (messages_.empty() && !end_.ok()) return done(end_);
+      std::optional<Payload> next;
+      if (!messages_.empty()) {
+        next = std::move(messages_.front());
+        messages_.pop_front();
+      }
+      done(std::move(next));
+    }
+
+   private:
+    MemoryControl& control_;
+    const char* const method_;
+    std::deque<Payload> messages_;
+    const Status end_;
+  };
+
+  // Returns the ID of an object, or of the one that a request is about.
+  static std::string IdIn(const Message& message) {
+    const auto* type = message.GetDescriptor();
+    for (int i = 0; i < type->field_count(); ++i) {
+      const auto* field = type->field(i);
+      if (field->name().ends_with("id")) return message.GetReflection()->GetString(message, field);
+    }
+    return "";
   }
 
-  static std::shared_ptr<Message> New(const std::string& name) {
-    const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
-        "docker.swarmkit.v1." + name);
-    if (type == nullptr) return nullptr;
-    return std::shared_ptr<Message>(
-        google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
-  }
-
-  // Null if it has no such field.
+  // Returns null if it has no such field.
   static Message* PartOf(Message* message, const char* name) {
     const auto* field = message->GetDescriptor()->FindFieldByName(name);
     return field == nullptr ? nullptr : message->GetReflection()->MutableMessage(message, field);
   }
 
-  static bool AsksForOtherId(Message* list) {
-    const Message* filters = PartOf(list, "filters");
-    if (filters == nullptr) return false;
+  static bool AsksFor(Message* request, const std::string& id) {
+    const Message* filters = PartOf(request, "filters");
+    if (filters == nullptr) return IdIn(*request).empty() || IdIn(*request) == id;
     const auto* field = filters->GetDescriptor()->FindFieldByName("id_prefixes");
     const auto* reflection = filters->GetReflection();
-    return reflection->FieldSize(*filters, field) > 0 &&
-           !std::string_view("web").starts_with(reflection->GetRepeatedString(*filters, field, 0));
+    return reflection->FieldSize(*filters, field) == 0 ||
+           id.starts_with(reflection->GetRepeatedString(*filters, field, 0));
   }
 
   Result<Payload> Handle(const std::string& method, const Payload& payload) {
     const google::protobuf::LogSilencer about_text_that_is_no_utf8;
-    const auto request = New(method + "Request");
-    const auto response = New(method + "Response");
+    const auto request = NewMessage(method + "Request");
+    const auto response = NewMessage(method + "Response");
     if (!request || !response) return Payload();
     if (!request->ParseFromString(payload.Bytes())) return Status(Code::kInvalidArgument, "bad");
     const std::lock_guard lock(mutex_);
+    bool found = !method.starts_with("Get") || IdIn(*request).empty();
     for (const auto& object : objects_) {
       const auto* type = object->GetDescriptor();
-      if (method.find(type->name()) == method.npos || AsksForOtherId(request.get())) continue;
-      if (method.starts_with("Get") && request->GetReflection()->GetString(
-                                           *request, request->GetDescriptor()->field(0)) != "web") {
-        return Status(Code::kNotFound, "not found");
-      }
+      if (method.find(type->name()) == method.npos || !AsksFor(request.get(), IdIn(*object)))
+        continue;
+      found = true;
       if (const Message* spec = PartOf(request.get(), "spec")) {
         PartOf(object.get(), "spec")->CopyFrom(*spec);
       }
@@ -194,13 +260,20 @@ class MemoryControl final : public Channel {
       (field->is_repeated() ? reflection->AddMessage(response.get(), field)
                             : reflection->MutableMessage(response.get(), field))
           ->CopyFrom(*object);
+      if (!field->is_repeated()) break;
     }
+    if (!found) return Status(Code::kNotFound, "not found");
     return Payload::FromMessage(response);
   }
 
+  std::atomic<bool> keep_open_ = false;
   std::mutex mutex_;  // guards the rest
-  std::vector<std::unique_ptr<Message>> objects_;
+  std::vector<std::shared_ptr<Message>> objects_;
+  std::map<std::string, CallHandler> handlers_;
+  std::vector<std::pair<std::string, Payload>> calls_;
   std::optional<Status> end_of_events_;
+  std::condition_variable streams_changed_;
+  std::size_t streams_ = 0;
 };
 
 class UnreachedRegistries final : public http::Transport {
@@ -224,25 +297,60 @@ class UnreachedRegistries final : public http::Transport {
   std::vector<Function<void(Result<http::Reply>)>> waiting_;
 };
 
-struct ObligingMembership final : Membership {
-  Now Look() const noexcept override { return {standing, "me", ""}; }
-  void Enter(Entrance, Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Unlock(std::string, Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Leave(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+class ScriptedMembership final : public Membership {
+ public:
+  explicit ScriptedMembership(Channel& calls) : calls_(calls) {}
 
-  Standing standing = Standing::kOutside;
+  // Unless `fixed`, it changes nothing once a test has said where the node is.
+  void Set(Now now, bool fixed) {
+    const std::lock_guard lock(mutex_);
+    if (fixed || !fixed_) now_ = std::move(now);
+    fixed_ |= fixed;
+  }
+  void Reset() {
+    const std::lock_guard lock(mutex_);
+    fixed_ = false;
+  }
+  Now Look() const noexcept override {
+    const std::lock_guard lock(mutex_);
+    return now_;
+  }
+  void Enter(Entrance, Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Unlock(std::string key, Function<void(Status)> done) noexcept override {
+    Call("/Unlock", std::move(key), std::move(done));
+  }
+  void Leave(Function<void(Status)> done) noexcept override { Call("/Leave", "", std::move(done)); }
+
+ private:
+  void Call(const char* method, std::string argument, Function<void(Status)> done) {
+    calls_.Call(
+        method, {}, Payload::FromBytes(std::move(argument)),
+        [done = std::move(done)](const Result<Payload>& reply) mutable { done(reply.status()); });
+  }
+
+  Channel& calls_;
+  mutable std::mutex mutex_;  // guards the rest
+  Now now_;
+  bool fixed_ = false;
 };
+
+Membership::Now NodeThatIs(Standing standing) {
+  if (standing == Standing::kOutside) return {standing, "", ""};
+  return {standing, "me", "", "10.0.0.2", {{"boss", "10.0.0.1:4242"}}};
+}
 
 struct ListedPool final : EnginePool {
   std::vector<PooledEngine> Engines() const noexcept override {
-    return {all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count.load())};
+    const std::lock_guard lock(mutex);
+    return listed;
   }
   std::unique_ptr<Registration> Watch(Function<void(const PooledEngine&)>) noexcept override {
     return nullptr;
   }
 
-  std::vector<PooledEngine> all;
-  std::atomic<std::size_t> count = 0;
+  std::vector<PooledEngine> possible;
+  mutable std::mutex mutex;
+  std::vector<PooledEngine> listed;  // guarded by mutex
 };
 
 // So that the request line is one of HTTP, whatever the target holds.
@@ -255,7 +363,8 @@ std::string Escaped(std::string_view target) {
 }  // namespace
 
 struct ApiRig::Parts {
-  Parts() {
+  Parts(Engine where, Registry registry)
+      : own(where == Engine::kOwn), db7(own ? FakeEngine::Kind::kUnix : FakeEngine::Kind::kTcp) {
     for (const auto& [call, usual] : UsualAnswers()) {
       db7.On(call, [this, call = call](FakeConnection& connection, const FakeRequest&) {
         AnswerAsDb7(call, connection);
@@ -278,9 +387,9 @@ struct ApiRig::Parts {
       PooledEngine pooled;
       pooled.address = engine->address();
       pooled.state = PooledEngine::State::kReady;
-      pooled.node_id = "node" + std::to_string(pool.all.size());
+      pooled.node_id = engine == &db7 ? "node0" : "node1";
       pooled.host = "me";
-      pool.all.push_back(std::move(pooled));
+      if (!own || engine != &db7) pool.possible.push_back(std::move(pooled));
     }
     // Binding no name gives the socket a free one that is no file.
     const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -290,11 +399,31 @@ struct ApiRig::Parts {
                     getsockname(listener, name, &address_size) == 0 &&
                     listen(listener, SOMAXCONN) == 0,
                 "a test can listen");
-    server.Listen(listener);
+    auto transport = std::make_unique<UnreachedRegistries>();
+    if (registry == Registry::kNone) registries = transport.get();
+    server = ApiServer::Create({.runtime = *runtime,
+                                .logger = Logger(),
+                                .membership = membership,
+                                .node = control,
+                                .tasks = tasks,
+                                .engine = own ? db7.address() : "",
+                                .registry_transport = registries ? std::move(transport) : nullptr})
+                 .value();
+    // A real node replaces the server after it has left, and the rig's goes on.
+    server->api().stop_accepting = [this] {
+      control->Call("/StopAccepting", {}, Payload(), [](const Result<Payload>&) {});
+    };
+    server->Start();
+    server->http_server().Listen(listener);
   }
-  ~Parts() {
-    api.Close();
-    server.Stop();
+
+  void SetManager(bool active) {
+    if (std::exchange(is_manager, active) == active) return;
+    if (!active) return server->DetachManager();
+    NodeInfo self;
+    self.node_id = "me";
+    self.hostname = "host";
+    server->AttachManager(control, std::move(self), &pool);
   }
 
   void AnswerAsDb7(const std::string& call, FakeConnection& connection) {
@@ -310,50 +439,92 @@ struct ApiRig::Parts {
     connection.CloseAfter();
   }
 
-  // The server would survive an exception here, but a test should not.
-  void Receive(const std::shared_ptr<Exchange>& exchange) noexcept {
-    const std::string& path = exchange->request().path;
-    membership.standing = path == "/swarm/unlock"  ? Standing::kLocked
-                          : path == "/swarm/leave" ? Standing::kWorker
-                                                   : Standing::kOutside;
-    if (!ChangeMembership(membership, *control, exchange)) Serve(api, exchange);
-  }
-
+  const bool own;
   std::mutex mutex;
   std::map<std::string, std::string> answers;  // guarded by mutex
-  FakeEngine db7{FakeEngine::Kind::kTcp};
+  FakeEngine db7;
   FakeEngine db8;
   ListedPool pool;
-  ObligingMembership membership;
   const std::unique_ptr<Runtime> runtime = MakeRuntime({.threads = 1});
   const std::shared_ptr<MemoryControl> control = std::make_shared<MemoryControl>();
-  UnreachedRegistries* const registries = new UnreachedRegistries;  // owned by `api`
-  Api api{*runtime, control, NodeInfo{},
-          Engines::Open(*runtime, {std::nullopt, "me", &pool, Logger()}).value(),
-          std::make_unique<Registries>(*runtime, RegistryOptions(),
-                                       std::unique_ptr<http::Transport>(registries))};
-  PoolGuide guide{*api.engines};
-  Server server{*runtime, [this](const std::shared_ptr<Exchange>& exchange) { Receive(exchange); },
-                [this](const Request& request, std::function<void(Destination)> go) noexcept {
-                  guide.Show(request, std::move(go));
-                }};
+  ScriptedMembership membership{*control};
+  NodeTasks tasks;
+  UnreachedRegistries* registries = nullptr;  // owned by the server
+  bool is_manager = false;
+  std::unique_ptr<ApiServer> server;
   sockaddr_un address{};
   socklen_t address_size = sizeof address;
 };
 
-ApiRig::ApiRig() : parts_(std::make_unique<Parts>()) { Reset(); }
+std::string Response::Unchunked() const {
+  if (head.find("chunked") == std::string::npos) return body;
+  std::string out;
+  for (std::size_t at = 0; at < body.size() && body.find('\n', at) != std::string::npos;) {
+    const std::size_t size = std::strtoul(&body[at], nullptr, 16);
+    at = body.find('\n', at) + 1;
+    out += body.substr(at, size);
+    at += size + 2;
+  }
+  return out;
+}
+
+ApiRig::ApiRig(Engine engine, Registry registry)
+    : parts_(std::make_unique<Parts>(engine, registry)) {
+  Reset();
+}
 
 ApiRig::~ApiRig() = default;
 
 void ApiRig::Reset() {
   parts_->control->Reset();
-  parts_->registries->silent = false;
-  SetEngines(2);
+  if (parts_->registries != nullptr) parts_->registries->silent = false;
+  SetEngines(parts_->own ? 0 : 2);
+  SetStanding(Standing::kManager);
+  parts_->membership.Reset();
   const std::lock_guard lock(parts_->mutex);
   parts_->answers = UsualAnswers();
 }
 
-void ApiRig::SetEngines(std::size_t count) { parts_->pool.count = count; }
+void ApiRig::Stop() { parts_->server->Stop(); }
+
+void ApiRig::SetStanding(Standing standing) {
+  SetMembership(NodeThatIs(standing));
+  parts_->SetManager(standing == Standing::kManager);
+}
+
+void ApiRig::SetMembership(Membership::Now now) { parts_->membership.Set(std::move(now), true); }
+
+void ApiRig::SetObject(const std::string& type, const std::string& text) {
+  parts_->control->SetObject(type, text);
+}
+
+void ApiRig::OnCall(const std::string& method, CallHandler handler) {
+  parts_->control->OnCall(method, std::move(handler));
+}
+
+std::vector<std::string> ApiRig::TakeCalls() { return parts_->control->TakeCalls(); }
+
+void ApiRig::KeepStreamsOpen() { parts_->control->KeepStreamsOpen(); }
+
+void ApiRig::AwaitOpenStreams(std::size_t count) { parts_->control->AwaitOpenStreams(count); }
+
+NodeTasks& ApiRig::tasks() { return parts_->tasks; }
+
+void ApiRig::SetEngines(std::size_t count) {
+  ChangePool([&](std::vector<PooledEngine>& listed) {
+    listed = parts_->pool.possible;
+    listed.resize(std::min(count, listed.size()));
+  });
+}
+
+void ApiRig::ChangePool(const std::function<void(std::vector<PooledEngine>&)>& change) {
+  const std::lock_guard lock(parts_->pool.mutex);
+  change(parts_->pool.listed);
+}
+
+FakeEngine& ApiRig::db7() { return parts_->db7; }
+
+FakeEngine& ApiRig::db8() { return parts_->db8; }
 
 void ApiRig::SetAnswer(const std::string& call, std::string answer) {
   const std::lock_guard lock(parts_->mutex);
@@ -370,7 +541,13 @@ void ApiRig::AwaitRegistryQuestions(std::size_t count) { parts_->registries->Awa
 
 const std::string& ApiRig::EngineAddress() const { return parts_->db7.address(); }
 
-int ApiRig::Send(std::string_view line, std::string_view body) const {
+int ApiRig::Send(std::string_view line, std::string_view body, std::string_view headers) const {
+  const auto has = [line](const char* path) { return line.find(path) != line.npos; };
+  Standing fitting = Standing::kManager;
+  if (has("/swarm/init") || has("/swarm/join")) fitting = Standing::kOutside;
+  if (has("/swarm/leave")) fitting = Standing::kWorker;
+  if (has("/swarm/unlock") && !has("/swarm/unlockkey")) fitting = Standing::kLocked;
+  parts_->membership.Set(NodeThatIs(fitting), false);
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   SWARM_CHECK(
       connect(fd, reinterpret_cast<const sockaddr*>(&parts_->address), parts_->address_size) == 0,
@@ -379,20 +556,24 @@ int ApiRig::Send(std::string_view line, std::string_view body) const {
   const std::string request = Escaped(line.substr(0, space)) + " " +
                               Escaped(line.substr(std::min(space + 1, line.size()))) +
                               " HTTP/1.1\r\nHost: docker\r\nConnection: close\r\nContent-Length: " +
-                              std::to_string(body.size()) + "\r\n\r\n" + std::string(body);
+                              std::to_string(body.size()) + "\r\n" + std::string(headers) + "\r\n" +
+                              std::string(body);
   (void)!send(fd, request.data(), request.size(), MSG_NOSIGNAL);
   return fd;
 }
 
-Response ApiRig::Ask(std::string_view line, std::string_view body) const {
+Response ApiRig::Ask(std::string_view line, std::string_view body, std::string_view headers) const {
+  return Receive(Send(line, body, headers));
+}
+
+Response ApiRig::Receive(int connection) {
   constexpr std::string_view kLength = "Content-Length: ";
-  const int fd = Send(line, body);
   Response out;
   std::size_t length = std::string::npos;
   std::array<char, 16384> bytes;
   // An engine that the client was joined to does not close the connection.
   for (ssize_t got = 0;
-       out.body.size() < length && (got = read(fd, bytes.data(), bytes.size())) > 0;) {
+       out.body.size() < length && (got = read(connection, bytes.data(), bytes.size())) > 0;) {
     out.body.append(bytes.data(), static_cast<std::size_t>(got));
     const std::size_t end = out.head.empty() ? out.body.find("\r\n\r\n") : std::string::npos;
     if (end == std::string::npos) continue;
@@ -402,7 +583,7 @@ Response ApiRig::Ask(std::string_view line, std::string_view body) const {
       length = std::strtoul(&out.head[at + kLength.size()], nullptr, 10);
     }
   }
-  close(fd);
+  close(connection);
   if (out.head.starts_with("HTTP/1.1 ")) out.status = std::atoi(&out.head[9]);
   return out;
 }

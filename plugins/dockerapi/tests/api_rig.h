@@ -3,11 +3,24 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "swarm/engine_pool.h"
+#include "swarm/membership.h"
+#include "swarm/rpc.h"
 #include "swarm/status.h"
+
+namespace swarm::engine::test {
+class FakeEngine;
+}
+
+namespace swarm::dockerapi {
+class NodeTasks;
+}
 
 namespace swarm::dockerapi::test {
 
@@ -18,32 +31,71 @@ struct Response {
   std::string body;  // with the framing of its chunks
 
   bool ended_in_order() const { return body.ends_with("\r\n0\r\n\r\n") || body == "0\r\n\r\n"; }
+  // Returns the body without the framing.
+  std::string Unchunked() const;
 };
 
-// Every object of the cluster and of the engine db7 is called "web". The engine db8 has none.
+// The node "me" is a manager. Every object of the cluster and of the engine db7 has the ID and the
+// name "web". The engine db8 has none.
 class ApiRig {
  public:
-  ApiRig();
+  enum class Engine : unsigned char {
+    kPool,  // both engines are in the pool
+    kOwn,   // db7 is the node's own engine, and the pool is empty; it can get db8
+  };
+  enum class Registry : unsigned char {
+    kNone,  // every registry refuses at once
+    kReal,  // for a test that runs one on loopback
+  };
+  explicit ApiRig(Engine engine = Engine::kPool, Registry registry = Registry::kNone);
   ~ApiRig();
 
   // Undoes what the following functions and earlier requests have changed.
   void Reset();
+  // Stops the server, as the node does at its end.
+  void Stop();
+
+  // Only a manager has the cluster and the pool. Until this is called, Membership says to init,
+  // join, leave and unlock that the node is where each of them can succeed.
+  void SetStanding(Standing standing);
+  // Changes only what Membership says. [any]
+  void SetMembership(Membership::Now now);
+  // Adds an object of the cluster, or replaces the one with its ID. `type` is such as "Node", and
+  // `text` is in protobuf's text format. Creating changes the first object, and removing nothing.
+  void SetObject(const std::string& type, const std::string& text);
+  // Answers a call such as "RemoveNode" or "InitCluster", on the loop of the routes. Membership's
+  // functions count as the calls "Leave" and "Unlock", and Api::stop_accepting as "StopAccepting".
+  void OnCall(const std::string& method, std::function<Result<Payload>(const Payload&)> handler);
+  // Returns the calls since the last time, each like `RemoveNode node_id: "web" force: true`.
+  std::vector<std::string> TakeCalls();
+  // The cluster's events end with this status, after the first one.
+  void SetEndOfEvents(Status status);
+  // Logs and events do not end from now on. The second call waits until so many are open.
+  void KeepStreamsOpen();
+  void AwaitOpenStreams(std::size_t count);
+  NodeTasks& tasks();
+
   // How many engines the pool has: 0 to 2.
   void SetEngines(std::size_t count);
+  void ChangePool(const std::function<void(std::vector<PooledEngine>&)>& change);
+  engine::test::FakeEngine& db7();
+  engine::test::FakeEngine& db8();
+  const std::string& EngineAddress() const;
   // What db7 answers to a call such as "GET /images/json". Text that begins with "HTTP" is sent as
   // it is, and the connection is closed behind it. Other text is the body of a success.
   void SetAnswer(const std::string& call, std::string answer);
   static std::string UsualAnswer(const std::string& call);
-  // With which the cluster's events end, after the first one.
-  void SetEndOfEvents(Status status);
-  // Registries refuse at once, unless this is called. Returns when so many questions wait.
+
+  // Registries never answer from now on. The second call waits until so many questions wait.
   void SilenceRegistries();
   void AwaitRegistryQuestions(std::size_t count);
-  const std::string& EngineAddress() const;
 
-  // `line`: "GET /services?status=1". Returns the connection.
-  int Send(std::string_view line, std::string_view body = "") const;
-  Response Ask(std::string_view line, std::string_view body = "") const;
+  // `line` is such as "GET /services?status=1", and `headers` end with "\r\n". Send returns the
+  // connection, which Receive reads and closes.
+  int Send(std::string_view line, std::string_view body = "", std::string_view headers = "") const;
+  static Response Receive(int connection);
+  Response Ask(std::string_view line, std::string_view body = "",
+               std::string_view headers = "") const;
 
  private:
   struct Parts;

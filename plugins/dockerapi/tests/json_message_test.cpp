@@ -1,10 +1,14 @@
 #include "json_message.h"
 
+#include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>
+
 #include <limits>
 
-#include "manager.h"
-#include "shapes.h"
+#include "spec_fields.h"
+#include "swarm/service_spec.h"
+#include "swarm/shapes.h"
+#include "wire_message.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -62,6 +66,51 @@ TEST(JsonMessageTest, AServiceComesBackAsItWas) {
   std::string json;
   Append(spec, kServiceSpecShape, json);
   EXPECT_EQ(Json::parse(json), WithoutNulls(Json::parse(kSpec)));
+}
+
+TEST(JsonMessageTest, EveryFieldOfAServiceIsWrittenAndReadOrLeftOutForAReason) {
+  swarm::test::FieldPaths handled;
+  for (const std::string& path : swarm::test::AllSpecFields()) {
+    pb::ServiceSpec spec;
+    spec.mutable_replicated()->set_replicas(2);
+    swarm::test::ChangeField(path, &spec);
+    if (path.ends_with("tmpfs_options.options")) {
+      auto* mount = spec.mutable_task()->mutable_container()->mutable_mounts(0);
+      mount->mutable_tmpfs_options()->set_options(R"([["exec"]])");
+    }
+    std::string json;
+    Append(spec, kServiceSpecShape, json);
+    const auto back = ReadServiceSpec(Json::parse(json));
+    ASSERT_TRUE(back.ok()) << path << ": " << back.status();
+    if (google::protobuf::util::MessageDifferencer::Equivalent(spec, *back) &&
+        swarm::test::FieldsSetIn(*back).contains(path)) {
+      handled.insert(path);
+    }
+  }
+  EXPECT_TRUE(swarm::test::CoversEveryField(
+      handled,
+      {{"annotations.indices", "Docker's API has no custom indices"},
+       {"networks", "deprecated; the field Networks of old clients is read into task.networks"},
+       {"task.container.pull_options", "it comes in the header X-Registry-Auth and is never shown"},
+       {"task.generic", "services of other runtimes than container are refused"},
+       {"task.networks.addresses", "Docker's API has fixed addresses only for plain containers"},
+       {"task.resources.limits.generic", "generic resources can only be reserved"},
+       {"task.resource_references", "Docker's API has no extension resources"}}));
+}
+
+TEST(WireMessageTest, ItEndsAtTheFirstMalformedField) {
+  pb::UpdateConfig config;
+  config.set_parallelism(300);
+  config.mutable_delay()->set_seconds(2);
+  config.set_max_failure_ratio(1);
+  const std::string bytes = config.SerializeAsString();
+  const WireMessage whole(bytes);
+  EXPECT_EQ(whole.Get(pb::UpdateConfig::kParallelismFieldNumber).value, 300U);
+  EXPECT_EQ(whole.Part(pb::UpdateConfig::kDelayFieldNumber).Get(1).value, 2U);
+  EXPECT_EQ(whole.Get(pb::UpdateConfig::kMaxFailureRatioFieldNumber).value, 0x3f800000U);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_LT(WireMessage(std::string_view(bytes).substr(0, size)).entries().size(), 3U) << size;
+  }
 }
 
 TEST(JsonMessageTest, NamesFitInAnyCaseAndUnknownOnesAreIgnored) {

@@ -3,39 +3,43 @@
 #include <gtest/gtest.h>
 
 #include "filters.h"
+#include "responses.h"
 
 namespace swarm::dockerapi {
 namespace {
 
 TEST(RequestTest, ATargetHasVersionPathAndQuery) {
   Request request;
-  ASSERT_TRUE(ReadTarget("/v1.43/services/a%20b/logs?tail=5&follow=1&x=a+b%2Bc&&details&off=False",
-                         &request));
-  EXPECT_EQ(request.version, 43);
+  ASSERT_TRUE(http::ReadTarget(
+      "/v1.43/services/a%20b/logs?tail=5&follow=1&x=a+b%2Bc&&details&off=False", &request));
+  StripApiVersion(&request);
+  EXPECT_EQ(ApiVersion(request), 43);
   EXPECT_EQ(request.path, "/services/a b/logs");
   EXPECT_EQ(request.Query("tail"), "5");
   EXPECT_EQ(request.Query("x"), "a b+c");
-  EXPECT_TRUE(request.Switch("follow"));
-  EXPECT_FALSE(request.Switch("details"));
-  EXPECT_FALSE(request.Switch("other"));
-  EXPECT_FALSE(request.Switch("off"));
+  EXPECT_TRUE(QueryFlag(request, "follow"));
+  EXPECT_FALSE(QueryFlag(request, "details"));
+  EXPECT_FALSE(QueryFlag(request, "other"));
+  EXPECT_FALSE(QueryFlag(request, "off"));
 
   Request plain;
-  ASSERT_TRUE(ReadTarget("/v1.x/info", &plain));
-  EXPECT_EQ(plain.version, 0);
+  ASSERT_TRUE(http::ReadTarget("/v1.x/info", &plain));
+  StripApiVersion(&plain);
+  EXPECT_EQ(ApiVersion(plain), kApiVersion);
   EXPECT_EQ(plain.path, "/v1.x/info");
   for (const char* wrong : {"", "info", "/a%2", "/a%zz", "/a?b=%"}) {
     Request other;
-    EXPECT_FALSE(ReadTarget(wrong, &other)) << wrong;
+    EXPECT_FALSE(http::ReadTarget(wrong, &other)) << wrong;
   }
 }
 
 TEST(RequestTest, ErrorsAreWhatClientsRead) {
-  const Answer answer = ErrorAnswer({Code::kNotFound, "service \"x\" not found"});
+  const Response answer = ErrorResponse({Code::kNotFound, "service \"x\" not found"});
   EXPECT_EQ(answer.status, 404);
   EXPECT_EQ(answer.type, "application/json") << "with a charset, clients show the JSON";
   EXPECT_EQ(answer.body, "{\"message\":\"service \\\"x\\\" not found\"}\n");
-  EXPECT_EQ(ErrorAnswer({Code::kUnknown, "name conflicts with an existing object: a"}).status, 409);
+  EXPECT_EQ(ErrorResponse({Code::kUnknown, "name conflicts with an existing object: a"}).status,
+            409);
 }
 
 TEST(FiltersTest, BothFormsAreRead) {

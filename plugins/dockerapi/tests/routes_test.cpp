@@ -139,8 +139,8 @@ TEST_F(RoutesTest, ASilentRegistryHoldsUpNobodyElse) {
   for (int i = 0; i < 25; ++i) {
     const std::string image = "registry.invalid/app" + std::to_string(i);
     const std::string spec = R"({"TaskTemplate":{"ContainerSpec":{"Image":")" + image + R"("}}})";
-    waiting.push_back(rig_.Send("POST /services/create", spec));
-    waiting.push_back(rig_.Send("POST /services/web/update?version=1", spec));
+    waiting.push_back(rig_.Send("POST /v1.29/services/create", spec));
+    waiting.push_back(rig_.Send("POST /v1.29/services/web/update?version=1", spec));
     waiting.push_back(rig_.Send("GET /distribution/" + image + "/json"));
     waiting.push_back(rig_.Send("POST /auth", R"({"username":"a","password":"b"})"));
   }

@@ -1,0 +1,68 @@
+// Serves Docker's API for as long as the node runs: the HTTP server, the loop of the routes, and
+// all that they work with.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "api.h"
+#include "swarm/engine_pool.h"
+#include "swarm/registries.h"
+
+namespace swarm::dockerapi {
+
+class NodeTasks;
+
+// Threading: [main]
+class ApiServer {
+ public:
+  static constexpr const char* kRole = "dockerapi-server/1";
+
+  struct Options {
+    Runtime& runtime;
+    Logger logger;
+    Membership& membership;
+    std::shared_ptr<Channel> node;
+    NodeTasks& tasks;
+    std::string state_dir = {};
+    std::string engine = {};  // the setting
+    RegistryOptions registries = {};
+    std::unique_ptr<http::Transport> registry_transport = {};  // null, except in tests
+  };
+
+  // InvalidArgument if a setting is wrong.
+  static Result<std::unique_ptr<ApiServer>> Create(Options options);
+  ~ApiServer();
+
+  // Call it before the server listens.
+  void Start();
+  http::Server& http_server() { return http_; }
+  Api& api() { return *api_; }
+  // The node has become a manager. `pool` may be null.
+  void AttachManager(std::shared_ptr<Channel> channel, NodeInfo self, EnginePool* pool);
+  // Afterwards, the channel and the pool are not used any more.
+  void DetachManager();
+  // Ends all requests and closes all connections.
+  void Stop();
+
+ private:
+  explicit ApiServer(const Options& options);
+
+  http::ServerOptions HttpOptions(const Logger& logger);
+  // Says whether a route or an engine gets a request whose head has come. [io]
+  void RouteRequest(Request& head, std::function<void(http::Route)> go);
+  // Runs `fn` on the loop after all that has been posted, and waits for it.
+  void RunOnLoop(Function<void()> fn);
+
+  const std::shared_ptr<Channel> node_;
+  AsyncScope scope_;
+  Manager manager_;
+  std::unique_ptr<Engines> engines_;
+  std::unique_ptr<Registries> registries_;
+  std::unique_ptr<Attachments> attachments_;
+  std::unique_ptr<Api> api_;
+  bool stopped_ = false;
+  http::Server http_;
+};
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,213 @@
+// Coroutines on the plugin's loop, so that a route does one thing after another and no thread
+// waits.
+//
+//   Async<Result<std::string>> NameOf(Api& api, const std::string& id) {
+//     SWARM_CO_ASSIGN_OR_RETURN(const auto service, co_await Find<Services>(api.manager, id));
+//     co_return service->spec().annotations().name();
+//   }
+//
+// g++ 12 destroys some temporaries of a statement with co_await twice. Such a statement therefore
+// has one co_await, and no lambda, no braced initializer, no temporary of an aggregate type, and
+// none of the operators ?:, && and ||. Give those a name first. co_await does not stand in the
+// condition of an `if` or a loop either.
+//
+// A coroutine may take references if it is awaited in the statement that calls it. Otherwise its
+// arguments must outlive it. A lambda with captures is never a coroutine. Other routes run at each
+// co_await, so iterators and pointers into shared state do not last across one.
+#pragma once
+
+#include <coroutine>
+#include <exception>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::dockerapi {
+
+template <class T>
+class Async;
+
+// Runs coroutines on one loop, and owns those that nobody awaits. Threading: [loop].
+class AsyncScope {
+ public:
+  AsyncScope(std::shared_ptr<Loop> loop, Logger logger);
+  // Call it on the loop, or after the loop has stopped.
+  ~AsyncScope();
+  AsyncScope(const AsyncScope&) = delete;
+  AsyncScope& operator=(const AsyncScope&) = delete;
+
+  // [any]
+  const std::shared_ptr<Loop>& loop() const { return loop_; }
+  // Runs `work` up to its first suspension, and keeps it until it ends. An error is logged.
+  void Spawn(Async<Status> work);
+  // Destroys the suspended coroutines with their local variables. None of them goes on.
+  void Close();
+
+ private:
+  using Spawned = std::list<std::optional<Async<Status>>>;
+  Async<Status> Run(Async<Status> work, Spawned::iterator entry);
+
+  const std::shared_ptr<Loop> loop_;
+  const Logger logger_;
+  const std::shared_ptr<Spawned> spawned_;
+  bool closed_ = false;
+};
+
+// A coroutine that returns a T. It begins when it is awaited or started, and it is awaited at most
+// once. Destroying it while it is suspended cancels it. Threading: [loop].
+template <class T>
+class [[nodiscard]] Async {
+ public:
+  class promise_type {
+   public:
+    Async get_return_object() { return Async(Handle::from_promise(*this)); }
+    std::suspend_always initial_suspend() noexcept { return {}; }
+    auto final_suspend() noexcept { return ResumeCaller(); }
+    void return_value(T value) { value_.emplace(std::move(value)); }
+    void unhandled_exception() { exception_ = std::current_exception(); }
+    AsyncScope& scope() const { return *scope_; }
+
+   private:
+    friend Async;
+    AsyncScope* scope_ = nullptr;  // null until it has begun
+    std::coroutine_handle<> caller_ = std::noop_coroutine();
+    std::optional<T> value_;
+    std::exception_ptr exception_;
+  };
+
+  Async(Async&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
+  Async& operator=(Async&&) = delete;
+  ~Async() {
+    if (handle_) handle_.destroy();
+  }
+
+  // Begins now, so that several can be under way at once. Await it later for its result.
+  void Start(AsyncScope& scope) {
+    if (std::exchange(handle_.promise().scope_, &scope) == nullptr) handle_.resume();
+  }
+
+  auto operator co_await() const noexcept { return Awaiter(handle_); }
+
+ private:
+  using Handle = std::coroutine_handle<promise_type>;
+
+  struct ResumeCaller : std::suspend_always {
+    std::coroutine_handle<> await_suspend(Handle ended) noexcept { return ended.promise().caller_; }
+  };
+
+  class Awaiter {
+   public:
+    explicit Awaiter(Handle handle) : handle_(handle) {}
+    bool await_ready() const noexcept { return false; }
+    // One that ends without suspending returns here, so a loop of such calls needs no more stack.
+    template <class Promise>
+    bool await_suspend(std::coroutine_handle<Promise> caller) {
+      promise_type& promise = handle_.promise();
+      if (std::exchange(promise.scope_, &caller.promise().scope()) == nullptr) handle_.resume();
+      promise.caller_ = caller;
+      return !handle_.done();
+    }
+    T await_resume() {
+      promise_type& promise = handle_.promise();
+      if (!promise.value_) std::rethrow_exception(promise.exception_);
+      return *std::move(promise.value_);
+    }
+
+   private:
+    Handle handle_;
+  };
+
+  explicit Async(Handle handle) : handle_(handle) {}
+
+  Handle handle_;
+};
+
+// The argument of a callback, for a coroutine to await once:
+//
+//   Future<Status> left;
+//   membership.Leave(left.Callback());
+//   const Status status = co_await left;
+template <class T>
+class [[nodiscard]] Future {
+ public:
+  Future() = default;
+  Future(Future&&) noexcept = default;
+  Future& operator=(Future&&) = delete;
+  ~Future() {
+    if (state_) state_->waiter = nullptr;
+  }
+
+  // Returns a callable that takes a T. It can be copied, and called on any thread and at any time,
+  // also after the coroutine has been cancelled. Only the first call counts.
+  auto Callback() const {
+    return [state = state_](T value) {
+      std::unique_lock lock(state->mutex);
+      if (state->value) return;
+      state->value.emplace(std::move(value));
+      const std::shared_ptr<Loop> loop = state->loop.lock();
+      lock.unlock();
+      if (!loop) return;
+      loop->Post([state] {
+        if (state->waiter) state->waiter.resume();
+      });
+    };
+  }
+
+  auto operator co_await() const noexcept { return Awaiter(state_.get()); }
+
+ private:
+  struct State {
+    std::mutex mutex;
+    std::optional<T> value;          // guarded by mutex
+    std::weak_ptr<Loop> loop;        // guarded by mutex; set once a coroutine waits
+    std::coroutine_handle<> waiter;  // [loop]
+  };
+
+  class Awaiter {
+   public:
+    explicit Awaiter(State* state) : state_(state) {}
+    bool await_ready() const noexcept { return false; }
+    template <class Promise>
+    bool await_suspend(std::coroutine_handle<Promise> waiter) {
+      const std::lock_guard lock(state_->mutex);
+      if (state_->value) return false;
+      state_->loop = waiter.promise().scope().loop();
+      state_->waiter = waiter;
+      return true;
+    }
+    T await_resume() {
+      const std::lock_guard lock(state_->mutex);
+      return *std::move(state_->value);
+    }
+
+   private:
+    State* state_;
+  };
+
+  std::shared_ptr<State> state_ = std::make_shared<State>();
+};
+
+// Lets the loop do other work for so long. The result is always OK.
+Async<Status> Pause(AsyncScope& scope, Duration duration);
+
+}  // namespace swarm::dockerapi
+
+// SWARM_RETURN_IF_ERROR and SWARM_ASSIGN_OR_RETURN for coroutines. `expression` may have a
+// co_await.
+#define SWARM_CO_RETURN_IF_ERROR(expression)            \
+  do {                                                  \
+    const ::swarm::Status swarm_status_ = (expression); \
+    if (!swarm_status_.ok()) co_return swarm_status_;   \
+  } while (false)
+
+#define SWARM_CO_ASSIGN_OR_RETURN(declaration, expression)          \
+  auto SWARM_STATUS_NAME_(swarm_result_, __LINE__) = (expression);  \
+  if (!SWARM_STATUS_NAME_(swarm_result_, __LINE__).ok())            \
+    co_return SWARM_STATUS_NAME_(swarm_result_, __LINE__).status(); \
+  declaration = std::move(SWARM_STATUS_NAME_(swarm_result_, __LINE__)).value()

@@ -1,0 +1,23 @@
+// The responses that routes have in common.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "request.h"
+
+namespace swarm::dockerapi {
+
+Response JsonResponse(std::string json, int status = 200);
+Response EmptyResponse(int status = 200);
+// Clients show these as "Error response from daemon: ...".
+Response ErrorResponse(int status, const std::string& message);
+Response ErrorResponse(const Status& status);
+
+// A route returns this if it has begun a streamed response, or has passed its exchange on.
+inline Response Streamed() { return EmptyResponse(0); }
+
+// Adds the headers by which clients know the server. Serve does so for what routes return.
+Response WithApiHeaders(Response response);
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,182 @@
+// The routes of /services.
+#include <google/protobuf/util/message_differencer.h>
+
+#include <array>
+#include <map>
+
+#include "swarm/registries.h"
+#include "swarm/routes.h"
+#include "swarm/service_spec.h"
+#include "swarm/shapes.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+// From this version of the API on, the client adds the digest to a tag if its user wants that.
+constexpr int kClientsResolveImages = 30;
+
+// Returns two words and a number, which people can say and tell apart.
+std::string MakeServiceName(WallTime now) {
+  constexpr std::array<const char*, 16> kHow = {"able",  "bold",  "calm",  "eager", "fair", "glad",
+                                                "keen",  "kind",  "light", "merry", "neat", "proud",
+                                                "quick", "sharp", "swift", "wise"};
+  constexpr std::array<const char*, 16> kWho = {"bee",   "crab",  "crane", "finch", "fox",   "gull",
+                                                "heron", "koala", "lynx",  "mole",  "otter", "owl",
+                                                "seal",  "swan",  "tiger", "whale"};
+  const std::size_t hash = std::hash<std::string>()(std::to_string(now.time_since_epoch().count()));
+  return std::string(kHow[hash % 16]) + "_" + kWho[hash / 16 % 16] +
+         std::to_string(hash / 256 % 1000);
+}
+
+// Reads the body of a request to create or update. `stored` is empty for a new service.
+Async<Status> ReadWantedSpec(Api& api, const Request& request, const pb::Service& stored,
+                             pb::ServiceSpec* spec) {
+  SWARM_CO_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
+  SWARM_CO_ASSIGN_OR_RETURN(*spec, ReadServiceSpec(body));
+  SWARM_CO_RETURN_IF_ERROR(co_await ResolveReferences(api.manager, spec->mutable_task()));
+  if (!spec->task().has_container()) co_return Status::Ok();
+  pb::ContainerSpec* container = spec->mutable_task()->mutable_container();
+  std::string login(request.Header("x-registry-auth"));
+  if (login.empty()) {
+    const bool previous = request.Query("registryAuthFrom") == "previous-spec";
+    const pb::ServiceSpec& from = previous ? stored.previous_spec() : stored.spec();
+    login = from.task().container().pull_options().registry_auth();
+  }
+  if (!login.empty()) container->mutable_pull_options()->set_registry_auth(login);
+  if (ApiVersion(request) < kClientsResolveImages) {
+    const std::string& before = stored.spec().task().container().image();
+    const std::string pinned = co_await api.registries.Pin(container->image(), before, login);
+    container->set_image(pinned);
+  }
+  co_return Status::Ok();
+}
+
+AsyncResponse CreateService(Api& api, const Call& call) {
+  pb::CreateServiceRequest create;
+  pb::ServiceSpec* spec = create.mutable_spec();
+  SWARM_CO_RETURN_IF_ERROR(
+      co_await ReadWantedSpec(api, call.request, pb::Service::default_instance(), spec));
+  if (spec->annotations().name().empty()) {
+    spec->mutable_annotations()->set_name(MakeServiceName(api.clock.Now()));
+  }
+  SWARM_CO_ASSIGN_OR_RETURN(
+      const auto created,
+      co_await api.manager.Call<pb::CreateServiceResponse>("CreateService", std::move(create)));
+  co_return CreatedResponse(created->service().id());
+}
+
+// A stack that is deployed again sends every service, and an update would run its jobs again.
+bool IsUnchangedJob(const pb::ServiceSpec& wanted, const pb::ServiceSpec& stored) {
+  return (wanted.has_replicated_job() || wanted.has_global_job()) &&
+         google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);
+}
+
+AsyncResponse UpdateService(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const std::uint64_t version, QueryObjectVersion(call.request));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stored, co_await Find<Services>(api.manager, call.object));
+  pb::UpdateServiceRequest update;
+  update.set_service_id(stored->id());
+  update.mutable_service_version()->set_index(version);
+  const bool rollback = call.request.Query("rollback") == "previous";
+  if (rollback) {
+    // The body of a rollback does not count.
+    update.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
+    *update.mutable_spec() = stored->spec();
+  } else {
+    SWARM_CO_RETURN_IF_ERROR(
+        co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
+  }
+  if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
+    SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateService", std::move(update)));
+  }
+  co_return JsonResponse(R"({"Warnings":null})");
+}
+
+AsyncResponse RemoveService(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stored, co_await Find<Services>(api.manager, call.object));
+  SWARM_CO_RETURN_IF_ERROR(co_await Remove<Services>(api.manager, stored->id()));
+  co_return EmptyResponse();
+}
+
+AsyncResponse InspectService(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const auto service, co_await Find<Services>(api.manager, call.object));
+  if (!QueryFlag(call.request, "insertDefaults")) co_return ObjectResponse(*service, kServiceShape);
+  pb::GetServiceRequest get;
+  get.set_service_id(service->id());
+  get.set_insert_defaults(true);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto got, co_await api.manager.Call<pb::GetServiceResponse>(
+                                                "GetService", std::move(get)));
+  co_return ObjectResponse(got->service(), kServiceShape);
+}
+
+std::string_view ModeOf(const pb::ServiceSpec& spec) {
+  if (spec.has_global()) return "global";
+  if (spec.has_replicated_job()) return "replicated-job";
+  return spec.has_global_job() ? "global-job" : "replicated";
+}
+
+Result<Filters> ServiceFilters(const Request& request) {
+  return Filters::Read(request.Query("filters"), {"id", "name", "label", "mode", "runtime"});
+}
+
+// `statuses` is null if the client did not ask for them.
+std::string ServicesAsJson(const pb::ListServicesResponse& listed, const Filters& filters,
+                           const pb::ListServiceStatusesResponse* statuses) {
+  using ServiceStatus = pb::ListServiceStatusesResponse::ServiceStatus;
+  std::map<std::string_view, const ServiceStatus*> by_id;
+  if (statuses != nullptr) {
+    for (const ServiceStatus& status : statuses->statuses()) by_id[status.service_id()] = &status;
+  }
+  std::string json;
+  {
+    ArrayWriter out(json);
+    for (const pb::Service& service : listed.services()) {
+      if (!filters.Fits("mode", ModeOf(service.spec())) ||
+          !filters.FitsLabels(service.spec().annotations().labels())) {
+        continue;
+      }
+      ObjectWriter object(out.Next());
+      object.Fields(service, kServiceShape);
+      if (statuses == nullptr) continue;
+      const ServiceStatus& status =
+          *by_id.try_emplace(service.id(), &ServiceStatus::default_instance()).first->second;
+      ObjectWriter counts(object.Key("ServiceStatus"));
+      counts.Number("RunningTasks", status.running_tasks());
+      counts.Number("DesiredTasks", status.desired_tasks());
+      counts.Number("CompletedTasks", status.completed_tasks());
+    }
+  }
+  return json;
+}
+
+AsyncResponse ListServices(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const Filters filters, ServiceFilters(call.request));
+  pb::ListServicesRequest list;
+  auto* wanted = list.mutable_filters();
+  SetCommonFilters(filters, wanted);
+  for (const std::string& runtime : filters.Of("runtime")) wanted->add_runtimes(runtime);
+  if (!filters.Has("runtime")) wanted->add_runtimes("container");
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed,
+                            co_await List<Services>(api.manager, std::move(list)));
+  std::shared_ptr<const pb::ListServiceStatusesResponse> statuses;
+  if (QueryFlag(call.request, "status")) {
+    pb::ListServiceStatusesRequest ask;
+    for (const pb::Service& service : listed->services()) ask.add_services(service.id());
+    SWARM_CO_ASSIGN_OR_RETURN(statuses, co_await api.manager.Call<pb::ListServiceStatusesResponse>(
+                                            "ListServiceStatuses", std::move(ask)));
+  }
+  co_return JsonResponse(ServicesAsJson(*listed, filters, statuses.get()));
+}
+
+}  // namespace
+
+Routes ServiceRoutes() {
+  static constexpr Route kRoutes[] = {{"GET", "/services", ListServices},
+                                      {"POST", "/services/create", CreateService},
+                                      {"POST", "/services/{}/update", UpdateService},
+                                      {"GET", "/services/{}", InspectService},
+                                      {"DELETE", "/services/{}", RemoveService}};
+  return kRoutes;
+}
+
+}  // namespace swarm::dockerapi

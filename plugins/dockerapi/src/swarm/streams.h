@@ -1,0 +1,30 @@
+// Streamed responses, which last for as long as the client listens.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "api.h"
+
+namespace swarm::dockerapi {
+
+// Begins a response with this content type, and runs `writer` until it ends or the client leaves.
+// If `writer` fails, the connection breaks, so that the client sees that the response is not whole.
+AsyncResponse StreamResponse(Api& api, const Call& call, std::string type, Async<Status> writer);
+
+// The result is false if the client has gone.
+Future<bool> WritePiece(Exchange& exchange, std::string piece);
+
+// Returns the next message of a call, or null at its end.
+template <class Reply>
+Async<Result<std::shared_ptr<const Reply>>> ReadReply(ClientStream& stream) {
+  const Future<Result<std::optional<Payload>>> read;
+  stream.Read(read.Callback());
+  SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> payload, co_await read);
+  if (!payload) co_return std::shared_ptr<const Reply>();
+  co_return payload->As<Reply>();
+}
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,44 @@
+// The fields of a message in protobuf's wire format. Lists of tasks arrive encoded, and parsing
+// them into messages would take longer than writing their JSON.
+#pragma once
+
+#include <absl/container/inlined_vector.h>
+
+#include <cstdint>
+#include <string_view>
+
+namespace swarm::dockerapi {
+
+// It points into the bytes that it was made of.
+class WireMessage {
+ public:
+  struct Entry {
+    int number = 0;
+    std::uint64_t value = 0;  // of a number; the bits of a float or double
+    std::string_view bytes;   // of a string or message
+  };
+  using Entries = absl::InlinedVector<Entry, 20>;
+
+  // Ignores everything from the first malformed field on.
+  explicit WireMessage(std::string_view bytes);
+
+  const Entries& entries() const { return entries_; }
+  // Returns the field's last entry, or null.
+  const Entry* Find(int number) const {
+    for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
+      if (entry->number == number) return &*entry;
+    }
+    return nullptr;
+  }
+  // The same, with the default value for a field that is missing.
+  Entry Get(int number) const {
+    const Entry* entry = Find(number);
+    return entry != nullptr ? *entry : Entry();
+  }
+  WireMessage Part(int number) const { return WireMessage(Get(number).bytes); }
+
+ private:
+  Entries entries_;
+};
+
+}  // namespace swarm::dockerapi
