@@ -190,6 +190,20 @@ void AddImagesForOci(Node& root) {
   }
 }
 
+void ShareEngineWithDockerApi(Node& root) {
+  const Node* executors = PluginList(root, "executor");
+  Node* control = PluginList(root, "control");
+  Node* api = control != nullptr ? FindPluginEntry(*control, "dockerapi") : nullptr;
+  if (executors == nullptr || api == nullptr) return;
+  if (const Node* own = api->Find("engine"); own != nullptr && own->scalar != kAuto) return;
+  for (const Node& executor : executors->items) {
+    if (!EntryUses(executor, "docker") && !EntryUses(executor, "executor-docker")) continue;
+    const Node* named = executor.Find("engine");
+    const std::string engine = named != nullptr ? named->scalar : "unix:///var/run/docker.sock";
+    if (engine.starts_with("unix://")) return SetEntryKey(*api, "engine", engine);
+  }
+}
+
 std::string_view BuiltInConfig() {
   return R"(plugins:
   consensus: {use: raft}

@@ -37,4 +37,8 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
 // Adds the component `images` if the executor `oci`, which cannot work without it, is configured.
 void AddImagesForOci(Node& root);
 
+// Gives `dockerapi` the engine of the executor `docker`, if that has a unix socket and the setting
+// `engine` of dockerapi is `auto` or missing. This is for version 2.
+void ShareEngineWithDockerApi(Node& root);
+
 }  // namespace swarm::config

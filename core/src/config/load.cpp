@@ -175,6 +175,7 @@ LoadResult Load(std::string_view text, std::string_view file,
   AddBuiltIn(*root, result.config.version, errors);
   ApplyOverrides(ResolveAuto(*root, overrides, choose, errors), *root, errors);
   AddImagesForOci(*root);
+  if (result.config.version >= 2) ShareEngineWithDockerApi(*root);
   Loader(find, result.config, errors).Load(*root);
   result.errors = errors.Lines();
   return result;

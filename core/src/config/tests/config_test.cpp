@@ -319,6 +319,25 @@ TEST_F(ConfigTest, OciBringsItsImagesInEveryVersion) {
   }
 }
 
+TEST_F(ConfigTest, DockerApiGetsTheEngineOfTheExecutorInVersionTwo) {
+  const auto engine = [this](const std::string& version, const std::string& executor,
+                             const std::string& api) {
+    const NodeConfig config = Good(version + "plugins: {executor: [{use: " + executor +
+                                   "}], control: [{use: dockerapi" + api + "}]}");
+    return Plugin(config, "dockerapi").settings.GetString("engine");
+  };
+  const std::string two = "version: 2\n";
+  const std::string docker = "docker, engine: 'unix:///a'";
+  EXPECT_EQ(engine(two, docker, ""), "unix:///a");
+  EXPECT_EQ(engine(two, docker, ", engine: auto"), "unix:///a");
+  EXPECT_EQ(engine(two, "docker", ""), "unix:///var/run/docker.sock");
+  EXPECT_EQ(engine(two, docker, ", engine: ''"), "");
+  EXPECT_EQ(engine(two, docker, ", engine: 'unix:///b'"), "unix:///b");
+  EXPECT_EQ(engine(two, "docker, engine: 'tcp://far:2376'", ""), "auto");
+  EXPECT_EQ(engine(two, "process", ""), "auto");
+  EXPECT_EQ(engine("", docker, ""), "auto");
+}
+
 TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
   const Result<std::string> printed = PrintDefault(plugins_.find(), plugins_.all());
   ASSERT_TRUE(printed.ok()) << printed.status();

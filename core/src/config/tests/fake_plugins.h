@@ -30,7 +30,7 @@ class FakePlugins {
     Add("network-overlay", "network/1", kOverlay);
     Add("images", "images/1", {});
     Add("controlapi", "control/1", {});
-    Add("dockerapi", "control/1", {});
+    Add("dockerapi", "control/1", kDockerApi);
     Add("orchestrator", "component/1", {});
     Add("scheduler", "component/1", kScheduler);
     Add("allocator", "component/1", {});
@@ -73,6 +73,9 @@ class FakePlugins {
   };
   static constexpr SettingDescriptor kDocker[] = {
       {"engine", SettingType::kString, "unix:///usual", "Where the engine is."},
+  };
+  static constexpr SettingDescriptor kDockerApi[] = {
+      {"engine", SettingType::kString, "auto", "The engine of this node."},
   };
   static constexpr SettingDescriptor kOverlay[] = {
       {"optional", SettingType::kBool, "false", "Start where it cannot work."},
