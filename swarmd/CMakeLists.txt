@@ -1,4 +1,5 @@
 # swarmd: arguments and composition only.
+add_subdirectory(metrics)
 add_executable(swarmd
   src/allocator.cpp src/flags.cpp src/inspect.cpp src/main.cpp src/monitoring.cpp
   src/run.cpp src/service_manager.cpp src/default_executor.cpp)

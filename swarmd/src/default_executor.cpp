@@ -3,12 +3,13 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <string_view>
 
+#include "base/fd.h"
 #include "config/token_file.h"
 
 namespace swarm::daemon {
@@ -35,15 +36,16 @@ bool EngineAnswers(std::string_view engine) {
   // Whoever names an engine on another machine wants it, and only the executor has its keys.
   if (!engine.starts_with(kScheme)) return true;
   engine.remove_prefix(kScheme.size());
+  // A node on a machine without an engine links its own API there.
+  std::error_code no_link;
+  if (std::filesystem::read_symlink(engine, no_link).string().ends_with("-docker.sock"))
+    return false;
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (engine.size() >= sizeof address.sun_path) return false;
   engine.copy(address.sun_path, engine.size());
-  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return false;
-  const bool answers = AnswersPing(fd, address);
-  close(fd);
-  return answers;
+  const base::Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return fd && AnswersPing(fd.get(), address);
 }
 
 }  // namespace

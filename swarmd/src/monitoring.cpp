@@ -13,9 +13,9 @@
 namespace swarm::daemon {
 namespace {
 
-using http_server::Exchange;
-using http_server::Request;
-using Page = http_server::Answer;
+using http::Exchange;
+using Request = http::ServerRequest;
+using Page = http::Response;
 
 // Callbacks of shared loops take microseconds. One that takes so long will not end.
 constexpr Duration kStuck = std::chrono::seconds(10);
@@ -57,11 +57,11 @@ double Seconds(Duration time) { return std::chrono::duration<double>(time).count
 class Monitoring::Door {
  public:
   Door(Runtime& runtime, const char* key, std::string address, Logger logger,
-       http_server::Server::Handler handler)
+       decltype(http::ServerOptions::handler) handler)
       : key_(key),
         address_(std::move(address)),
         logger_(std::move(logger)),
-        server_(runtime, key, std::move(handler), {}, logger_),
+        server_(runtime, {.name = key, .handler = std::move(handler), .logger = logger_}),
         loop_(runtime.NewLoop(key, LoopKind::kBlocking)) {
     loop_->Post([this] { Listen(); });
   }
@@ -88,7 +88,7 @@ class Monitoring::Door {
   const Logger logger_;
   bool told_ = false;
   std::unique_ptr<Timer> again_;
-  http_server::Server server_;
+  http::Server server_;
   const std::unique_ptr<Loop> loop_;
 };
 
@@ -104,7 +104,7 @@ Monitoring::Monitoring(const config::NodeConfig::Listen& listen, Runtime& runtim
   };
   if (!listen.metrics.empty()) metrics_door_ = open("listen.metrics", listen.metrics, false);
   if (listen.debug.empty()) return;
-  if (http_server::IsLoopback(listen.debug)) {
+  if (http::IsLoopback(listen.debug)) {
     debug_door_ = open("listen.debug", listen.debug, true);
   } else {
     // No reason not to start: earlier releases accepted such an address and did not use it.
@@ -129,8 +129,7 @@ void Monitoring::SetNode(CheckReady check) {
 void Monitoring::Answer(const std::shared_ptr<Exchange>& exchange, bool debug) {
   const Request& request = exchange->request();
   // Whoever reaches the debug pages may use them, but no page in a browser of this machine.
-  if (debug &&
-      (http_server::IsCrossSite(request) || !http_server::IsLoopback(request.Header("host")))) {
+  if (debug && (http::IsCrossSite(request) || !http::IsLoopback(request.Header("host")))) {
     return exchange->Reply(Text(403, "these pages are for programs on this machine"));
   }
   if (request.path == "/readyz" && Reads(request)) return Ready(exchange);

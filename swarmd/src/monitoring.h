@@ -9,7 +9,7 @@
 
 #include "base/log_levels.h"
 #include "config/config.h"
-#include "http-server/server.h"
+#include "http/server.h"
 #include "metrics/registry.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -35,12 +35,12 @@ class Monitoring {
  private:
   class Door;
 
-  void Answer(const std::shared_ptr<http_server::Exchange>& exchange, bool debug);
-  http_server::Answer Find(const http_server::Request& request, bool debug);
-  void Ready(const std::shared_ptr<http_server::Exchange>& exchange);
-  http_server::Answer Health() const;
-  http_server::Answer Loops() const;
-  http_server::Answer Levels(const http_server::Request& request);
+  void Answer(const std::shared_ptr<http::Exchange>& exchange, bool debug);
+  http::Response Find(const http::ServerRequest& request, bool debug);
+  void Ready(const std::shared_ptr<http::Exchange>& exchange);
+  http::Response Health() const;
+  http::Response Loops() const;
+  http::Response Levels(const http::ServerRequest& request);
   void AddLoopNumbers(metrics::Families& families) const;
 
   Runtime& runtime_;

@@ -1,19 +1,19 @@
 #include "address.h"
 
-#include <arpa/inet.h>
-
 #include <array>
-#include <charconv>
+
+#include "base/ip_address.h"
 
 namespace swarm::allocator {
 namespace {
 
 constexpr int kByte = 8;
 
-Bits FromBytes(const unsigned char* bytes, int count) {
-  Bits value = 0;
-  for (int i = 0; i < count; ++i) value = (value << kByte) | bytes[i];
-  return value;
+Address AddressOf(const base::IpAddress& ip) {
+  Address address{ip.ipv6(), 0};
+  for (std::size_t i = 0; i < ip.size(); ++i)
+    address.value = (address.value << kByte) | ip.data()[i];
+  return address;
 }
 
 Bits Mask(const Subnet& subnet) { return ~subnet.last(); }
@@ -34,30 +34,14 @@ bool Subnet::Overlaps(const Subnet& other) const {
 }
 
 std::optional<Address> ParseAddress(std::string_view text) {
-  const std::string copy(text);
-  std::array<unsigned char, 16> bytes{};
-  if (inet_pton(AF_INET, copy.c_str(), bytes.data()) == 1) {
-    return Address{false, FromBytes(bytes.data(), 4)};
-  }
-  if (inet_pton(AF_INET6, copy.c_str(), bytes.data()) == 1) {
-    return Address{true, FromBytes(bytes.data(), 16)};
-  }
-  return std::nullopt;
+  const auto ip = base::IpAddress::Parse(text);
+  return ip ? std::optional(AddressOf(*ip)) : std::nullopt;
 }
 
 std::optional<Subnet> ParseSubnet(std::string_view text) {
-  const auto slash = text.find('/');
-  if (slash == text.npos) return std::nullopt;
-  const auto address = ParseAddress(text.substr(0, slash));
-  const std::string_view digits = text.substr(slash + 1);
-  if (!address || digits.empty()) return std::nullopt;
-  Subnet out{*address, 0};
-  const auto [end, error] =
-      std::from_chars(digits.data(), digits.data() + digits.size(), out.prefix);
-  if (error != std::errc() || end != digits.data() + digits.size() || out.prefix < 0 ||
-      out.prefix > out.width()) {
-    return std::nullopt;
-  }
+  const auto prefix = base::IpPrefix::Parse(text);
+  if (!prefix || text.find('/') == text.npos) return std::nullopt;
+  Subnet out{AddressOf(prefix->address), prefix->bits};
   out.base.value &= Mask(out);
   return out;
 }
@@ -73,9 +57,7 @@ std::string ToText(const Address& address) {
   for (int i = count - 1; i >= 0; --i, value >>= kByte) {
     bytes[static_cast<std::size_t>(i)] = static_cast<unsigned char>(value & 0xff);
   }
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  inet_ntop(address.six ? AF_INET6 : AF_INET, bytes.data(), text.data(), text.size());
-  return text.data();
+  return base::IpAddress::FromBytes(bytes.data(), address.six).ToString();
 }
 
 std::string ToText(const Subnet& subnet) { return ToText(subnet.base, subnet); }

@@ -6,7 +6,8 @@
 #include <chrono>
 #include <utility>
 
-#include "component/nodes.h"
+#include "base/cluster_name.h"
+#include "constraint/nodes.h"
 #include "round.h"
 #include "service/limits.h"
 #include "swarm/times.h"
@@ -17,17 +18,16 @@ namespace {
 using google::protobuf::util::MessageDifferencer;
 
 constexpr Duration kRetry = std::chrono::minutes(5);
-constexpr const char* kDefaultCluster = "default";
 constexpr const char* kPredefinedLabel = "com.docker.swarm.predefined";
 constexpr std::uint32_t kDefaultSubnetSize = 24;
 
 std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader) {
-  const auto found = reader.Find<pb::Cluster>(By::Name(kDefaultCluster));
+  const auto found = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   return found.ok() && !found->empty() ? found->front() : nullptr;
 }
 
 // Whether the node's engine can be on overlay networks at all: others need no address there.
-bool CanOverlay(const pb::Node& node) { return component::HasPlugin(node, "Network", "overlay"); }
+bool CanOverlay(const pb::Node& node) { return constraint::HasPlugin(node, "Network", "overlay"); }
 
 // Whoever is on the way out needs nothing any more.
 bool IsWanted(const Task& task) {

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/strings.h"
+
 namespace swarm::allocator {
 namespace {
 
@@ -24,13 +26,6 @@ constexpr std::uint32_t kLastVxlanId = (1 << 24) - 1;
 constexpr int kMostDefaultBits = 24;
 // Each subnet is compared with all others. The control API accepts fewer, but a peer accepts any.
 constexpr int kMaxSubnets = 256;
-
-std::string Lower(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
 
 std::string DriverOf(const pb::Network& network) {
   const std::string& name = network.spec().driver_config().name();
@@ -63,7 +58,7 @@ std::optional<std::vector<std::uint32_t>> ParseIds(std::string_view text) {
 
 Status CheckIpamDriver(const pb::Network& network) {
   const std::string& name = network.spec().ipam().driver().name();
-  if (name.empty() || Lower(name) == "default") return Status::Ok();
+  if (name.empty() || base::ToLower(name) == "default") return Status::Ok();
   return Wrong("its IPAM driver " + name + " is a plugin, which only an engine has");
 }
 
@@ -93,7 +88,7 @@ bool IsIngress(const pb::Network& network) {
 }
 
 bool IsNodeLocal(const pb::Network& network) {
-  const std::string driver = Lower(DriverOf(network));
+  const std::string driver = base::ToLower(DriverOf(network));
   return std::find(kLocalDrivers.begin(), kLocalDrivers.end(), driver) != kLocalDrivers.end();
 }
 
@@ -120,7 +115,7 @@ Result<std::shared_ptr<pb::Network>> Networks::Allocate(const pb::Network& netwo
     // Empty, but engines insist on it.
     out->mutable_ipam()->mutable_driver();
   } else {
-    if (Lower(DriverOf(network)) != kOverlay) {
+    if (base::ToLower(DriverOf(network)) != kOverlay) {
       return Wrong("its driver " + DriverOf(network) + " is a plugin, which only an engine has");
     }
     Status taken = TakePools(network, out->mutable_ipam(), &state);
