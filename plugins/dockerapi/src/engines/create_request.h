@@ -1,0 +1,30 @@
+// Reads what a new container asks of its engine.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engines/engine.h"
+#include "engines/placement.h"
+
+namespace swarm::dockerapi {
+
+struct CreateRequest {
+  Requirements requirements;
+  std::string image;
+  std::string engine;  // that a network or a volume names, as in "db7/data"; empty: any
+  std::vector<std::string> warnings;
+};
+
+// Reads the body of POST /containers/create, and removes from it what no engine understands:
+// expressions in the environment become labels, and "db7/data" becomes "data".
+Result<CreateRequest> ReadCreateRequest(const std::vector<EnginePtr>& engines, Json* body);
+
+// Whether every engine has a network of this name.
+bool IsPredefinedNetworkName(std::string_view name);
+
+// Returns NetworkingConfig.EndpointsConfig of such a body, or null if that is no object.
+Json* FindEndpointsConfig(Json& body);
+
+}  // namespace swarm::dockerapi

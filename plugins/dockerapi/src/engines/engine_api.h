@@ -1,0 +1,41 @@
+// Everything that other routes ask of engines. It works on every node, with the node's own engine
+// or with a pool. Threading: [loop].
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "api.h"
+#include "engines/engines.h"
+
+namespace swarm::dockerapi {
+
+// Returns the engines' whole response to a request about containers, local networks or local
+// volumes. It finds the engine of the object, or chooses one for a new object. The request may be a
+// changed copy of the client's. It is not for streams. NotFound if there is no engine.
+AsyncResponse ForwardToEngine(Api& api, const Request& request);
+
+// Returns the array of local networks that fit the filters of GET /networks. It is empty without
+// engines. Fails if there are engines and none answers.
+Async<Result<Json>> ListLocalNetworks(Engines& engines, const Request& request);
+
+// Returns {"Volumes":[...],"Warnings":...} for GET /volumes. Warnings name engines that failed.
+Async<Json> ListLocalVolumes(Engines& engines, const Request& request);
+
+// Sends a request like POST /networks/prune to all engines, and adds their replies to `*whole`:
+// lists are joined and numbers are summed. Fails if one refuses, or if none of them answers.
+Async<Status> MergeFromEngines(Engines& engines, const Request& request, Json* whole);
+
+// Returns an object for GET /info: the whole answer of the node's engine, or the sums of a pool
+// with Driver, DriverStatus and Warnings. It is {} without engines, and has only Warnings if the
+// node's engine does not answer.
+Async<Json> EngineInfo(Engines& engines, const Request& request);
+
+// Writes the events of all engines to the begun response to GET /events, until the result is
+// destroyed. It calls neither End nor OnGone, but Abort if the client reads too slowly. `done` runs
+// once the engines have sent all events up to the query `until`, and never without that query.
+[[nodiscard]] std::shared_ptr<void> WriteEngineEvents(Engines& engines,
+                                                      std::shared_ptr<Exchange> exchange,
+                                                      Function<void(Status)> done);
+
+}  // namespace swarm::dockerapi

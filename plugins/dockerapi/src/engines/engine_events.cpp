@@ -1,0 +1,171 @@
+// Passes the events of all engines on to a client, also of engines that come or come back later.
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <utility>
+
+#include "base/json.h"
+#include "engines/engine_api.h"
+#include "event_lines.h"
+#include "swarm/bind.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+// An engine drops events in silence if its client is slow. So they are read at once and wait here.
+constexpr std::size_t kMostQueuedEventBytes = 8 << 20;
+constexpr Duration kResubscribeInterval = std::chrono::seconds(2);
+
+// Returns a text like "1760000000.000000005".
+std::string FormatSince(std::int64_t nanos) {
+  std::string fraction = std::to_string(nanos % 1'000'000'000);
+  fraction.insert(0, 9 - fraction.size(), '0');
+  return std::to_string(nanos / 1'000'000'000) + "." + fraction;
+}
+
+// Adds the fields that the classic Docker Swarm adds.
+void AddEngineToEvent(const Engine& engine, const std::string& name, Json* event) {
+  const std::string& host = engine.endpoint().address.host;
+  Json& actor = (*event)["Actor"];
+  if (!actor.is_object()) actor = Json::object();
+  Json& attributes = actor["Attributes"];
+  if (!attributes.is_object()) attributes = Json::object();
+  attributes["node.name"] = name;
+  attributes["node.id"] = engine.node_id();
+  attributes["node.addr"] = engine.address();
+  if (!host.empty()) attributes["node.ip"] = host;
+  if (event->contains("from")) (*event)["from"] = TextIn(*event, "from") + " node:" + name;
+  (*event)["node"] = {
+      {"Name", name}, {"Id", engine.node_id()}, {"Addr", engine.address()}, {"Ip", host}};
+}
+
+class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter> {
+ public:
+  EngineEventWriter(Engines& engines, std::shared_ptr<Exchange> exchange,
+                    Function<void(Status)> done)
+      : engines_(engines), exchange_(std::move(exchange)), done_(std::move(done)) {
+    const auto until = QueryTime(exchange_->request(), "until");
+    has_until_ = until.ok() && until->has_value();
+  }
+
+  void SubscribeToAll() {
+    pooled_ = engines_.pooled();
+    for (const EnginePtr& engine : engines_.Ready()) {
+      Subscription& subscription = subscriptions_[engine->address()];
+      if (subscription.call || subscription.complete) continue;
+      subscription.engine = engine;
+      Subscribe(subscription);
+    }
+    timer_ = engines_.scope().loop()->After(kResubscribeInterval,
+                                            Bind(weak_from_this(), [this] { SubscribeToAll(); }));
+    FinishIfComplete();
+  }
+
+ private:
+  struct Subscription {
+    EnginePtr engine;
+    engine::CallHandle call;   // null while the engine sends nothing
+    std::int64_t known = 0;    // events up to this time in nanoseconds are known; 0 at first
+    bool complete = false;     // the engine is not asked again
+    bool interrupted = false;  // the client has been told so, and no event has come since
+  };
+
+  std::int64_t NowInNanos() const { return engines_.clock().Now().time_since_epoch().count(); }
+
+  // Subscriptions are never removed, so the callbacks may refer to them.
+  void Subscribe(Subscription& subscription) {
+    Request request = exchange_->request();
+    if (subscription.known != 0) {
+      request.query.erase("since");
+      request.query.emplace("since", FormatSince(subscription.known + 1));
+    } else {
+      subscription.known = NowInNanos();
+    }
+    const std::weak_ptr<Loop> loop = engines_.scope().loop();
+    engine::JsonStream stream;
+    stream.object = [post = Bind(loop, weak_from_this(), [this, &subscription](Json&& event) {
+                       OnEvent(subscription, &event);
+                     })](Json& event) mutable { post(std::move(event)); };
+    stream.done = Bind(loop, weak_from_this(), [this, &subscription](const engine::Reply& reply) {
+      OnEnd(subscription, reply);
+    });
+    subscription.call = subscription.engine->Stream(request, std::move(stream));
+  }
+
+  void OnEvent(Subscription& subscription, Json* event) {
+    if (!done_) return;
+    subscription.interrupted = false;
+    if (const auto time = NumberIn(*event, "timeNano"); time > 0) subscription.known = time;
+    const Engine& engine = *subscription.engine;
+    if (pooled_) AddEngineToEvent(engine, engines_.NameOf(engine), event);
+    std::string line = base::WriteJson(*event) + "\n";
+    const std::size_t size = line.size();
+    if ((*queued_bytes_ += size) <= kMostQueuedEventBytes) {
+      return exchange_->Write(std::move(line),
+                              [queued = queued_bytes_, size](bool) { *queued -= size; });
+    }
+    WriteLoss(engine, "the client reads too slowly: more than 8 MiB of events wait for it");
+    exchange_->Abort();
+    Stop();
+  }
+
+  void OnEnd(Subscription& subscription, const engine::Reply& reply) {
+    using engine::Failure;
+    if (!done_) return;
+    // The engine does not know a filter, so none of its events would fit.
+    const bool refused = reply.http_status / 100 == 4;
+    if (!refused && !(has_until_ && reply.ok()) && !std::exchange(subscription.interrupted, true)) {
+      WriteLoss(*subscription.engine,
+                reply.ok() ? "the engine has ended the stream" : reply.status.message());
+    }
+    subscription.call = nullptr;
+    // Otherwise the engine may come back, and is then asked for what has happened since.
+    subscription.complete = has_until_ || refused;
+    // It would send the same unreadable event again.
+    if (reply.failure == Failure::kGarbage || reply.failure == Failure::kTooLarge) {
+      subscription.known = NowInNanos();
+    }
+    FinishIfComplete();
+  }
+
+  void WriteLoss(const Engine& engine, const std::string& why) {
+    exchange_->Write(
+        LossLine(engine.node_id(), engines_.NameOf(engine), why, engines_.clock().Now()),
+        [](bool) {});
+  }
+
+  void FinishIfComplete() {
+    const auto is_open = [](const auto& entry) { return entry.second.call != nullptr; };
+    if (!has_until_ || std::ranges::any_of(subscriptions_, is_open)) return;
+    done_(Status::Ok());
+    Stop();
+  }
+
+  void Stop() {
+    done_ = nullptr;
+    timer_.reset();
+    for (auto& [address, subscription] : subscriptions_) subscription.call = nullptr;
+  }
+
+  Engines& engines_;
+  const std::shared_ptr<Exchange> exchange_;
+  Function<void(Status)> done_;  // null once this has stopped
+  bool has_until_ = false;
+  bool pooled_ = false;
+  // The server's thread subtracts what it has written.
+  const std::shared_ptr<std::atomic<std::size_t>> queued_bytes_ =
+      std::make_shared<std::atomic<std::size_t>>(0);
+  std::map<std::string, Subscription> subscriptions_;  // by address
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace
+
+std::shared_ptr<void> WriteEngineEvents(Engines& engines, std::shared_ptr<Exchange> exchange,
+                                        Function<void(Status)> done) {
+  auto writer = std::make_shared<EngineEventWriter>(engines, std::move(exchange), std::move(done));
+  writer->SubscribeToAll();
+  return writer;
+}
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,82 @@
+// All Docker Engines that this node can ask: its own, and on a manager those of the cluster's pool.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engines/engine.h"
+#include "engines/pending_creates.h"
+#include "engines/route_target.h"
+#include "swarm/engine_pool.h"
+
+namespace swarm::dockerapi {
+
+// Whether only an engine can answer the request, as for containers and images. [any]
+bool IsForEngines(const Request& request);
+
+// Threading: [loop]. The destructor is [blocking], and comes after the end of all coroutines.
+class Engines {
+ public:
+  // `own` is the setting `engine`, and may be empty. InvalidArgument if it names no unix socket.
+  // [any]
+  static Result<std::unique_ptr<Engines>> Create(Runtime& runtime, AsyncScope& scope,
+                                                 const std::string& own, Logger logger);
+  ~Engines();
+
+  // The node has become a manager. With null, it has no pool or is no manager any more.
+  void SetPool(EnginePool* pool, const std::string& node_id);
+
+  // Returns null if this node has no engine of its own.
+  const EnginePtr& own() const { return own_; }
+  // Whether there is a pool with engines, in whatever state.
+  bool pooled() const { return pool_ != nullptr && !pool_->Engines().empty(); }
+  bool any() const { return own_ || pooled(); }
+  // Whether the node's own engine is the only one, so that requests can go to it unread.
+  bool only_own() const { return own_ && !pooled(); }
+
+  // Returns the engines that can be asked, this node's own first.
+  std::vector<EnginePtr> Ready();
+  // Returns the engines of the pool that Ready last left out, each with the reason.
+  const std::vector<PooledEngine>& unusable() const { return unusable_; }
+  // Returns a name that no other engine has.
+  const std::string& NameOf(const Engine& engine) const;
+
+  // Says where a request for engines goes, before its body has come. The target is empty if there
+  // is no engine, or if engines have no such route.
+  Async<RouteTarget> TargetFor(const Request& request);
+
+  AsyncScope& scope() const { return scope_; }
+  const Clock& clock() const { return runtime_.clock(); }
+  PendingCreates& pending_creates() { return pending_creates_; }
+
+ private:
+  struct PoolMember {
+    PooledEngine origin;
+    EnginePtr engine;
+  };
+
+  Engines(Runtime& runtime, AsyncScope& scope, Logger logger);
+
+  Result<EnginePtr> Open(const EngineEndpoint& endpoint);
+  Result<EnginePtr> OpenPooled(const PooledEngine& pooled);
+  Async<Result<RouteTarget>> TargetInPool(const Request& request);
+  Async<Result<RouteTarget>> TargetForBuild();
+
+  Runtime& runtime_;
+  AsyncScope& scope_;
+  const Logger logger_;
+  // Both are made for the first engine. Clients end on `cleanup_`, because that blocks.
+  std::shared_ptr<engine::Reactor> reactor_;
+  std::shared_ptr<Loop> cleanup_;
+  EnginePtr own_;
+  EnginePool* pool_ = nullptr;
+  std::string node_id_;
+  std::map<std::string, PoolMember> members_;  // by address
+  std::vector<PooledEngine> unusable_;
+  std::string builder_;  // the address of the engine that has the cache of earlier builds
+  PendingCreates pending_creates_;
+};
+
+}  // namespace swarm::dockerapi
