@@ -86,6 +86,8 @@ ALL = (
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
     Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",
           (DEV, Step("fetch-engine", (("tools/newer-engine",),))), of_dev("newer-engine")),
+    Stage("tools", "Traefik and Ansible, unchanged",
+          (DEV, Step("fetch-traefik", (("tools/traefik",),))), of_dev("tools")),
     Stage("emulated", "IPVS, ESP, SCTP, NFS and control groups v2, on Debian's kernel in a virtual machine",
           (DEV, Step("fetch-kernel", (("tools/debian-kernel",),))), of_dev("emulated")),
     Stage("release", "the programs of the release build", (DEV, RELEASE), (against("release", {}),)),
