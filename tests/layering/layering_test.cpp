@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "source_tree.h"
 
@@ -42,6 +43,8 @@ class LayeringTest : public testing::Test {
         if (folder == own) continue;
         out.push_back(folder + "/src");
         out.push_back(folder);
+        // A library with one user lies in that user's folder.
+        for (std::string& inner : Below(folder, "/include")) out.push_back(std::move(inner));
       }
     }
     return out;
@@ -50,7 +53,8 @@ class LayeringTest : public testing::Test {
   std::vector<std::string> Trespasses(const std::string& owner) const {
     std::vector<std::string> out;
     const std::vector<std::string> foreign = Foreign(owner);
-    const std::vector<std::string> own = {owner, owner + "/src", owner + "/include"};
+    std::vector<std::string> own = Below(owner, "/include");
+    own.insert(own.end(), {owner, owner + "/src", owner + "/include"});
     for (const std::string& file : tree_.Sources(owner)) {
       if (InTests(file)) continue;
       for (const Include& include : tree_.Includes(file)) {
@@ -71,7 +75,7 @@ TEST_F(LayeringTest, TreeIsTheOneMeant) {
   EXPECT_GT(tree_.Folders("plugins").size(), 3u);
 }
 
-TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibrary) {
+TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibraryButBase) {
   std::vector<std::string> wrong;
   std::vector<std::string> foreign = {"sdk"};
   for (const char* inside : {"", "/src", "/include"}) {
@@ -81,7 +85,8 @@ TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibrary) {
   }
   for (const std::string& file : tree_.Sources("core")) {
     for (const Include& include : tree_.Includes(file)) {
-      const bool own = Within(include, {"core/include", "core/src", FolderOf(include)});
+      const bool own =
+          Within(include, {"core/include", "core/src", "lib/base/include", FolderOf(include)});
       if (!own && Within(include, foreign)) wrong.push_back(Name(include));
     }
   }
@@ -120,6 +125,44 @@ TEST_F(LayeringTest, LibrariesIncludeNeitherTheCoreNorPlugins) {
   EXPECT_THAT(wrong, IsEmpty());
 }
 
+// Code with one user belongs into that user's folder. Tests do not count.
+TEST_F(LayeringTest, EveryLibraryHasTwoUsers) {
+  std::vector<std::string> owners = {"core", "swarmd", "swarmctl"};
+  for (const char* parent : {"lib", "plugins"}) {
+    for (std::string& folder : Below(parent, "")) owners.push_back(std::move(folder));
+  }
+  std::map<std::string, std::set<std::string>> included;
+  for (const std::string& owner : owners) {
+    for (const std::string& file : tree_.Sources(owner)) {
+      if (InTests(file)) continue;
+      for (const Include& include : tree_.Includes(file)) included[include.target].insert(owner);
+    }
+  }
+  for (const std::string& library : Below("lib", "")) {
+    const std::string headers = library + "/include";
+    std::set<std::string> users;
+    for (const std::string& header : tree_.Sources(headers)) {
+      users.merge(included[header.substr(headers.size() + 1)]);
+    }
+    users.erase(library);
+    EXPECT_GE(users.size(), 2U) << library << " is used by " << testing::PrintToString(users);
+  }
+}
+
+TEST_F(LayeringTest, OnlyTheHttpLibraryKnowsBeastAndCurl) {
+  std::vector<std::string> wrong;
+  for (const char* folder : {"core", "lib", "plugins", "swarmd", "swarmctl"}) {
+    for (const std::string& file : tree_.Sources(folder)) {
+      if (file.starts_with("lib/http/") || InTests(file)) continue;
+      for (const Include& include : tree_.Includes(file)) {
+        if (include.target.starts_with("boost/beast") || include.target.starts_with("curl/"))
+          wrong.push_back(Name(include));
+      }
+    }
+  }
+  EXPECT_THAT(wrong, IsEmpty());
+}
+
 TEST_F(LayeringTest, OnlyTheRpcLayerKnowsGrpc) {
   std::vector<std::string> wrong;
   for (const char* folder : {"core", "lib", "plugins", "sdk"}) {
@@ -143,7 +186,7 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
   for (const char* folder : {"lib", "plugins", "core/src/simulation", "core/src/host"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       // That one joins its thread at once: it needs a table of descriptors, not concurrency.
-      if (InTests(file) || file == "lib/links/src/nft.cpp") continue;
+      if (InTests(file) || file == "plugins/network-overlay/links/src/nft.cpp") continue;
       for (const std::string& line : tree_.Lines(file)) {
         const std::string code = line.substr(0, line.find("//"));
         for (const char* word : kForbidden) {
