@@ -8,15 +8,14 @@ swarm_add_library(swarm_image_store
           src/import.cpp src/layers.cpp src/pull.cpp src/remote.cpp src/store.cpp src/workers.cpp
           src/formats.cpp
   LINK swarm_base swarm_registry)
-target_include_directories(swarm_image_store PRIVATE ../links/include)
 
 # Only this program links libarchive, so a node's own process never maps it.
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-unpack
   helper/input.cpp helper/layer_stack.cpp helper/layer_writer.cpp helper/swarm_unpack.cpp
   helper/system.cpp)
-target_include_directories(swarm-unpack PRIVATE src ../links/include)
-target_link_libraries(swarm-unpack PRIVATE PkgConfig::archive OpenSSL::Crypto swarm_warnings)
+target_include_directories(swarm-unpack PRIVATE src)
+target_link_libraries(swarm-unpack PRIVATE PkgConfig::archive OpenSSL::Crypto swarm_basics swarm_warnings)
 install(TARGETS swarm-unpack RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm_image_store swarm-unpack)
 
@@ -25,11 +24,11 @@ if(SWARM_TESTS)
   add_library(swarm_test_images STATIC tests/image_builder.cpp)
   target_include_directories(swarm_test_images PUBLIC tests PRIVATE src)
   target_link_libraries(swarm_test_images
-    PRIVATE swarm::core PkgConfig::archive OpenSSL::Crypto swarm_warnings)
+    PRIVATE swarm::core swarm_basics PkgConfig::archive OpenSSL::Crypto swarm_warnings)
   swarm_without_descriptor(swarm_test_images)
   swarm_add_test(image_store_test LABEL unit TSAN WAITS
     SOURCES tests/archives_test.cpp tests/collection_test.cpp tests/formats_test.cpp
-            tests/pull_test.cpp tests/unpack_test.cpp
+            tests/pull_test.cpp tests/unpack_test.cpp tests/workers_test.cpp
     LINK swarm_image_store swarm_test_images swarm_test_registry swarm_test_support
          swarm_core_internal)
   target_include_directories(image_store_test PRIVATE src)

@@ -1,8 +1,8 @@
 // The descriptor of the component that rolls out new images.
 #include "swarm/plugin.h"
-#include "http/transport.h"
 #include "image_updates.h"
 #include "options.h"
+#include "registry/transport.h"
 #include "swarm/component.h"
 
 namespace {
@@ -11,6 +11,7 @@ using swarm::SettingDescriptor;
 using swarm::SettingType;
 
 constexpr std::int64_t kSecond = 1'000'000'000;
+constexpr swarm::Duration kRegistryTimeout = std::chrono::seconds(20);
 
 constexpr SettingDescriptor kSettings[] = {
     {"interval", SettingType::kDuration, "5m", "How often a registry is asked for each image.",
@@ -27,20 +28,24 @@ constexpr SettingDescriptor kSettings[] = {
      "Registries that are asked first, by registry: {docker.io: \"mirror.example,10.0.0.5:5000\"}. "
      "Their tags must not be older than the registry's."},
     {"plain_http", SettingType::kStringList, "[]",
-     "Registries, mirrors and login servers without TLS, each as host:port."},
+     "Registries, mirrors and login servers without TLS, each as host:port. Those on loopback need "
+     "no entry."},
     {"tls_ca", SettingType::kString, "\"\"",
-     "PEM file with the authorities to trust. Empty: the machine's."},
+     "PEM file with authorities that are trusted besides the machine's."},
 };
 
 swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& host) {
   namespace image_updates = swarm::image_updates;
   SWARM_ASSIGN_OR_RETURN(image_updates::Options options,
                          image_updates::OptionsFrom(host.settings()));
+  std::string authorities =
+      swarm::registry::ReadAuthorities(host.runtime().files(), options.tls_ca, host.logger());
   return swarm::MakeComponent(
       host, {"image-updates", {swarm::Table::kService}},
-      [&host, options = std::move(options)](swarm::ComponentContext& context) {
-        auto transport = swarm::http::MakeTransport(
-            host.runtime(), {.name = "registries", .authorities = options.tls_ca});
+      [&host, options = std::move(options),
+       authorities = std::move(authorities)](swarm::ComponentContext& context) {
+        auto transport =
+            swarm::registry::MakeTransport(host.runtime(), kRegistryTimeout, authorities);
         return std::make_unique<image_updates::ImageUpdates>(context, host.runtime().clock(),
                                                              options, std::move(transport));
       });

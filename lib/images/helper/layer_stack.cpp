@@ -30,10 +30,9 @@ LayerStack::LayerStack(const std::vector<std::string>& folders) {
 
 std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const {
   const std::vector<std::string> parents = ComponentsOf(ParentOf(path));
-  for (const links::Descriptor& layer : layers_) {
-    Found found{links::Descriptor(Check(openat(layer.get(), ".", kOpenFolder), "look for", path)),
-                BaseOf(path),
-                {}};
+  for (const base::Fd& layer : layers_) {
+    Found found{
+        base::Fd(Check(openat(layer.get(), ".", kOpenFolder), "look for", path)), BaseOf(path), {}};
     bool hides_lower = false;
     for (const std::string& name : parents) {
       const int next = openat(found.parent.get(), name.c_str(), kOpenFolder);
@@ -57,7 +56,7 @@ std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const
 
 std::set<std::string> LayerStack::NamesInRoot() const {
   std::set<std::string> out;
-  for (const links::Descriptor& layer : layers_) {
+  for (const base::Fd& layer : layers_) {
     DIR* folder = fdopendir(Check(openat(layer.get(), ".", kOpenFolder), "list", "/"));
     if (folder == nullptr) Fail(kHelperCannotWork, "cannot list a lower layer");
     while (const dirent* entry = readdir(folder)) out.insert(entry->d_name);

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 
 namespace swarm::images::helper {
 
@@ -17,7 +17,7 @@ inline constexpr const char* kOpaqueAttribute = "trusted.overlay.opaque";
 class LayerStack {
  public:
   struct Found {
-    links::Descriptor parent;
+    base::Fd parent;
     std::string name;
     struct stat status;
   };
@@ -31,7 +31,7 @@ class LayerStack {
   std::set<std::string> NamesInRoot() const;
 
  private:
-  std::vector<links::Descriptor> layers_;  // the top first
+  std::vector<base::Fd> layers_;  // the top first
 };
 
 }  // namespace swarm::images::helper

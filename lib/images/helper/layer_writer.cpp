@@ -186,7 +186,7 @@ void LayerWriter::AddWhiteout(const std::string& folder, const std::string& name
 }
 
 void LayerWriter::AddFile(TarReader& tar, archive_entry* entry, const std::string& path) {
-  const links::Descriptor file(
+  const base::Fd file(
       Check(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), "create", path));
   std::string_view block;
   std::int64_t offset = 0;
@@ -238,7 +238,7 @@ void LayerWriter::MakeImplicitFolder(const std::string& path) {
         "set the owner of", path);
   Check(chmod(path.c_str(), lower ? lower->status.st_mode & 07777 : 0755), "set the mode of", path);
   if (!lower) return;
-  const links::Descriptor folder(
+  const base::Fd folder(
       Check(openat(lower->parent.get(), lower->name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW),
             "open", path));
   CopyAttributes(folder.get(), path);

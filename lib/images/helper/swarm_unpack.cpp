@@ -30,7 +30,7 @@ int OpenFolder(const std::string& path) {
 // `folders` are the lower layers, and then the new one.
 void UnpackLayer(std::uint64_t reserve, const std::vector<std::string>& folders) {
   const LayerStack stack(folders);
-  const links::Descriptor root(OpenFolder(folders.back()));
+  const base::Fd root(OpenFolder(folders.back()));
   // Libraries load settings and modules at their first use. After the chroot they would find those
   // of the archive, so OpenSSL (in Input) and iconv, which libarchive calls, are used before it.
   Input input;
@@ -52,7 +52,7 @@ void UnpackLayer(std::uint64_t reserve, const std::vector<std::string>& folders)
 
 // Returns the digest. No name of the archive becomes a path, so this needs no chroot and no root.
 std::string StoreFile(TarReader& tar, int folder, DiskWriter& disk, const std::string& name) {
-  const links::Descriptor file(
+  const base::Fd file(
       Check(openat(folder, "next", O_WRONLY | O_CREAT | O_EXCL, 0600), "store", name));
   Sha256 hash;
   std::string_view block;
@@ -69,7 +69,7 @@ std::string StoreFile(TarReader& tar, int folder, DiskWriter& disk, const std::s
 }
 
 void Split(std::uint64_t reserve, const std::string& path) {
-  const links::Descriptor folder(OpenFolder(path));
+  const base::Fd folder(OpenFolder(path));
   DiskWriter disk(folder.get(), reserve);
   Input input;
   TarReader tar(input);

@@ -39,6 +39,10 @@ bool Replaces(const Name& next, const Name& present) {
 
 Result<std::string> FullName(std::string_view image) {
   SWARM_ASSIGN_OR_RETURN(const registry::Reference name, registry::ParseReference(image));
+  if (!name.digest.empty() && !registry::IsDigest(name.digest)) {
+    return Status(Code::kInvalidArgument,
+                  std::string(image) + ": only SHA-256 is supported; use that digest or a tag");
+  }
   return name.registry + "/" + name.repository +
          (name.digest.empty() ? ":" + name.tag : "@" + name.digest);
 }

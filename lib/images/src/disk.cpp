@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "base/encoding.h"
+
 namespace swarm::images {
 namespace {
 
@@ -39,10 +41,7 @@ std::string Disk::Path(std::string_view part, std::string_view name) const {
 
 std::string Disk::NewName() {
   const std::lock_guard lock(mutex_);
-  std::string out;
-  for (std::uint64_t bits = random_->Next(); out.size() < 12; bits >>= 4)
-    out += "0123456789abcdef"[bits & 15];
-  return out;
+  return base::FormatHex(random_->Next() >> 16, 12);
 }
 
 Disk::Space Disk::Look() const {

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <set>
 
-#include "links/descriptor.h"
+#include "base/fd.h"
 #include "registry/reference.h"
 
 namespace swarm::images {
@@ -88,7 +88,7 @@ class Exporter {
   }
 
   Result<std::uint64_t> Decompress(const std::string& digest) {
-    const links::Descriptor out(open(path_.c_str(), O_WRONLY | O_CLOEXEC));
+    const base::Fd out(open(path_.c_str(), O_WRONLY | O_CLOEXEC));
     const auto start = static_cast<off_t>(entry_ + kTarBlock);
     if (!out || lseek(out.get(), start, SEEK_SET) < 0) return SystemError("write", path_);
     SWARM_RETURN_IF_ERROR(

@@ -3,19 +3,15 @@
 #include <utility>
 
 #include "http/bound.h"
-#include "http/transport.h"
+#include "registry/transport.h"
 #include "workers.h"
 
 namespace swarm::images {
 
 Remote::Remote(Runtime& runtime, const StoreOptions& options, std::string authorities)
     : options_(options), loop_(runtime.NewLoop("images-registry", LoopKind::kShared)) {
-  http::Options http;
-  http.name = "images-http";
-  http.timeout = options.timeout;
-  http.more_authorities = std::move(authorities);
   // Downloads of layers must not hold up questions about tags.
-  http.most_at_once += options.parallel_downloads;
+  const std::size_t connections = 8 + options.parallel_downloads;
   const auto on_loop = [this](auto done) {
     return [this, done = std::move(done)](Result<http::Reply> reply) mutable {
       loop_->Post(
@@ -23,8 +19,10 @@ Remote::Remote(Runtime& runtime, const StoreOptions& options, std::string author
     };
   };
   client_ = std::make_unique<registry::Client>(
-      http::Bound(http::MakeTransport(runtime, std::move(http)), on_loop), runtime.clock(),
-      registry::ClientOptions{options.plain_http, options.mirrors, true});
+      http::Bound(
+          registry::MakeTransport(runtime, options.timeout, std::move(authorities), connections),
+          on_loop),
+      runtime.clock(), registry::ClientOptions{options.plain_http, options.mirrors});
 }
 
 Remote::~Remote() { loop_->Stop(); }

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/encoding.h"
+
 namespace swarm::images {
 
 class Sha256 {
@@ -24,10 +26,7 @@ class Sha256 {
     unsigned size = 0;
     EVP_DigestFinal_ex(state_.get(), hash, &size);
     EVP_DigestInit_ex(state_.get(), nullptr, nullptr);
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string out = "sha256:";
-    for (unsigned i = 0; i < size; ++i) out += {kDigits[hash[i] >> 4], kDigits[hash[i] & 15]};
-    return out;
+    return "sha256:" + base::EncodeHex({reinterpret_cast<const char*>(hash), size});
   }
 
  private:

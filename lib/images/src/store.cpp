@@ -12,11 +12,14 @@
 #include "import.h"
 #include "parts.h"
 #include "pull.h"
+#include "registry/transport.h"
 
 namespace swarm::images {
 namespace {
 
-constexpr std::size_t kMostPullsAtOnce = 16;
+constexpr std::size_t kMostPullsAtOnce = 48;
+// Pulls that wait for a silent registry leave threads for the others.
+constexpr std::size_t kMostPullsPerRegistry = 16;
 constexpr std::size_t kMostArchivesAtOnce = 2;
 constexpr Duration kFirstProgress = std::chrono::milliseconds(300);
 constexpr Duration kProgressPeriod = std::chrono::seconds(1);
@@ -49,7 +52,7 @@ class DiskStore final : public Store {
   DiskStore(Runtime& runtime, StoreOptions options, Platform platform, std::string authorities)
       : parts_(runtime, std::move(options), std::move(platform), std::move(authorities)),
         loop_(runtime.NewLoop("images", LoopKind::kThread)),
-        pulls_(runtime, "images-pull", kMostPullsAtOnce),
+        pulls_(runtime, "images-pull", kMostPullsAtOnce, kMostPullsPerRegistry),
         archives_(runtime, "images-archive", kMostArchivesAtOnce),
         removals_(runtime, "images-remove", 1) {}
 
@@ -208,7 +211,8 @@ class DiskStore final : public Store {
           loop_->Post([this, key, pull = std::move(pull), answers, result = std::move(result)] {
             OnPulled(key, *pull, answers, result);
           });
-        });
+        },
+        full_name->substr(0, full_name->find('/')));
     if (!ticker_) ticker_ = loop_->After(kFirstProgress, [this] { Tick(); });
   }
 
@@ -334,18 +338,6 @@ class DiskStore final : public Store {
   std::unique_ptr<Timer> collection_;
 };
 
-Result<std::string> ReadAuthorities(FileSystem& files, const std::vector<std::string>& paths) {
-  std::string out;
-  for (const std::string& path : paths) {
-    SWARM_ASSIGN_OR_RETURN(const std::string pem, ReadFile(files, path));
-    if (pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos) {
-      return Status(Code::kInvalidArgument, path + " holds no certificate in PEM");
-    }
-    out.append(pem).append("\n");
-  }
-  return out;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Store>> Store::Open(Runtime& runtime, StoreOptions options) {
@@ -363,7 +355,7 @@ Result<std::unique_ptr<Store>> Store::Open(Runtime& runtime, StoreOptions option
                                                 ? MachinePlatform()
                                                 : ParsePlatform(options.platform));
   SWARM_ASSIGN_OR_RETURN(std::string authorities,
-                         ReadAuthorities(runtime.files(), options.authorities));
+                         registry::ReadAuthorities(runtime.files(), options.authorities));
   auto store = std::make_unique<DiskStore>(runtime, std::move(options), std::move(platform),
                                            std::move(authorities));
   SWARM_RETURN_IF_ERROR(store->Start());

@@ -1,13 +1,14 @@
 #include "workers.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace swarm::images {
 
-void Workers::Run(Function<void()> work) {
+void Workers::Run(Function<void()> work, std::string group) {
   const std::lock_guard lock(mutex_);
   if (stopped_) return;
-  waiting_.push_back(std::move(work));
+  waiting_.emplace_back(std::move(group), std::move(work));
   if (idle_.empty() && loops_.size() < most_) {
     loops_.push_back(runtime_.NewLoop(name_, LoopKind::kThread));
     idle_.push_back(loops_.back().get());
@@ -19,18 +20,23 @@ void Workers::Run(Function<void()> work) {
 }
 
 void Workers::Drain(Loop* loop) {
+  std::unique_lock lock(mutex_);
   for (;;) {
-    std::unique_lock lock(mutex_);
-    if (waiting_.empty()) return idle_.push_back(loop);
-    Function<void()> work = std::move(waiting_.front());
-    waiting_.pop_front();
+    const auto next = std::ranges::find_if(
+        waiting_, [this](const Job& job) { return running_.count(job.first) < most_per_group_; });
+    if (next == waiting_.end()) return idle_.push_back(loop);
+    const auto running = running_.insert(next->first);
+    Function<void()> work = std::move(next->second);
+    waiting_.erase(next);
     lock.unlock();
-    work();
+    std::exchange(work, nullptr)();
+    lock.lock();
+    running_.erase(running);
   }
 }
 
 void Workers::Stop() {
-  std::deque<Function<void()>> dropped;
+  std::deque<Job> dropped;
   {
     const std::lock_guard lock(mutex_);
     stopped_ = true;

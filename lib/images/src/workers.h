@@ -3,12 +3,14 @@
 
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <mutex>
 #include <set>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "swarm/function.h"
@@ -23,23 +25,29 @@ inline Status Stopped() { return {Code::kCancelled, "no task waits for it any mo
 // all others are busy. Threading: [any].
 class Workers {
  public:
-  Workers(Runtime& runtime, std::string name, std::size_t most)
-      : runtime_(runtime), name_(std::move(name)), most_(most) {}
+  Workers(Runtime& runtime, std::string name, std::size_t most,
+          std::size_t most_per_group = SIZE_MAX)
+      : runtime_(runtime), name_(std::move(name)), most_(most), most_per_group_(most_per_group) {}
   ~Workers() { Stop(); }
 
-  void Run(Function<void()> work);
+  // Work of other groups passes that of a group which has `most_per_group` under way.
+  void Run(Function<void()> work, std::string group = "");
   // [blocking] Drops what has not begun, and waits for the rest.
   void Stop();
 
  private:
+  using Job = std::pair<std::string, Function<void()>>;  // with its group
+
   void Drain(Loop* loop);
 
   Runtime& runtime_;
   const std::string name_;
   const std::size_t most_;
+  const std::size_t most_per_group_;
   std::mutex mutex_;  // guards what follows
   bool stopped_ = false;
-  std::deque<Function<void()>> waiting_;
+  std::deque<Job> waiting_;
+  std::multiset<std::string> running_;  // groups
   std::vector<Loop*> idle_;
   std::vector<std::unique_ptr<Loop>> loops_;
 };

@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <cstdlib>
 
+#include "base/encoding.h"
 #include "http/transport.h"
 #include "registry/login.h"
 #include "registry/reference.h"
@@ -14,7 +15,7 @@ namespace {
 using Request = RegistryServer::Request;
 
 std::string LoginOf(const std::string& name, const std::string& password) {
-  return registry::EncodeBase64(R"({"username":")" + name + R"(","password":")" + password + "\"}");
+  return base::EncodeBase64(R"({"username":")" + name + R"(","password":")" + password + "\"}");
 }
 
 std::string Answer(int status, const std::string& headers = "", const std::string& body = "") {
@@ -467,7 +468,7 @@ TEST_F(PullTest, PullsFromDebiansRegistryWithALogin) {
     const http::Request request{
         method,
         url,
-        {{"Authorization", "Basic " + registry::EncodeBase64("me:secret")}, {"Content-Type", type}},
+        {{"Authorization", "Basic " + base::EncodeBase64("me:secret")}, {"Content-Type", type}},
         body,
         "",
         nullptr,

@@ -1,7 +1,8 @@
 #include "registry/challenge.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/strings.h"
 
 namespace swarm::registry {
 namespace {
@@ -43,12 +44,6 @@ class Reader {
   std::string_view rest_;
 };
 
-std::string Lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 }  // namespace
 
 std::vector<Challenge> ParseChallenges(std::string_view header) {
@@ -57,7 +52,7 @@ std::vector<Challenge> ParseChallenges(std::string_view header) {
   while (true) {
     reader.SkipSeparators();
     if (reader.done()) return out;
-    std::string word = Lower(reader.Token());
+    std::string word = base::ToLower(reader.Token());
     reader.SkipBlanks();
     if (!reader.Take('=')) {
       // A quote where no value can be.

@@ -1,11 +1,12 @@
 #include "registry/client.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
 
+#include "base/encoding.h"
+#include "base/host_port.h"
+#include "base/ip_address.h"
 #include "registry/token.h"
 #include "swarm/bind.h"
 
@@ -56,11 +57,9 @@ void NoteRateLimit(const http::Reply& reply, const std::string& key, SteadyTime 
 }
 
 bool IsLoopback(const std::string& host) {
-  if (host.starts_with("[::1]")) return true;
-  const std::string name = host.substr(0, host.find(':'));
-  in_addr address{};
-  return name == "localhost" ||
-         (inet_pton(AF_INET, name.c_str(), &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
+  const std::string name = base::HostOf(host);
+  const auto address = base::IpAddress::Parse(name);
+  return name == "localhost" || (address && address->loopback());
 }
 
 // Tells a sink where in the blob the bytes of one answer belong.
@@ -91,7 +90,8 @@ struct Client::Question {
   Reference image;
   Login login;
   Pinned known;
-  Download download;  // has a sink if this is one
+  Download download;     // has a digest if this is one
+  http::Reply document;  // the result of a download without a sink
   Function<void(Result<Pinned>)> done;
   std::vector<std::string> hosts;  // those still to ask
   Status why;                      // of the last one that failed
@@ -105,6 +105,7 @@ struct Client::Question {
   std::string authorization;
 
   bool only_login() const { return image.repository.empty(); }
+  bool downloads() const { return !download.digest.empty(); }
   // Mirrors get no login.
   const Login& login_here() const {
     static const Login kNobody;
@@ -152,12 +153,19 @@ void Client::Check(std::string registry, Login login, Function<void(Status)> don
 }
 
 void Client::Fetch(Reference image, Login login, Download download, Function<void(Status)> done) {
+  FetchDocument(
+      std::move(image), std::move(login), std::move(download),
+      [done = std::move(done)](const Result<http::Reply>& reply) mutable { done(reply.status()); });
+}
+
+void Client::FetchDocument(Reference image, Login login, Download download, OnResponse done) {
   const QuestionPtr question =
       NewQuestion(std::move(image), std::move(login), download.from_mirrors);
   question->download = std::move(download);
-  question->whole = true;
-  question->done = [done = std::move(done)](const Result<Pinned>& answer) mutable {
-    done(answer.status());
+  question->done = [document = &question->document,
+                    done = std::move(done)](const Result<Pinned>& answer) mutable {
+    if (!answer.ok()) return done(answer.status());
+    done(std::move(*document));
   };
   AskNext(question);
 }
@@ -177,7 +185,7 @@ void Client::AskNext(const QuestionPtr& question) {
   }
   question->plain = IsPlain(question->host) || found_plain_.contains(question->host);
   question->other_scheme = Status::Ok();
-  question->whole = question->download.sink != nullptr;
+  question->whole = question->downloads();
   question->logged_in = false;
   question->authorization.clear();
   const std::string& own = question->login_here().registry_token;
@@ -197,17 +205,19 @@ void Client::Ask(const QuestionPtr& question) {
                                              : "https://" + question->host;
   request.url += "/v2/";
   const Download& download = question->download;
-  if (download.sink) {
+  if (question->downloads()) {
     request.url += question->image.repository + (download.manifest ? "/manifests/" : "/blobs/") +
                    download.digest;
+  } else if (!question->only_login()) {
+    request.url += question->image.repository + "/manifests/" + question->image.tag;
+  }
+  if (download.sink) {
     request.receiver = std::make_shared<SinkReceiver>(download.sink);
     if (const std::uint64_t size = download.sink->size(); size > 0 && !download.manifest) {
       request.headers.emplace_back("Range", "bytes=" + std::to_string(size) + "-");
     }
-  } else if (!question->only_login()) {
-    request.url += question->image.repository + "/manifests/" + question->image.tag;
   }
-  if (!download.sink || download.manifest) request.headers.emplace_back("Accept", kAccept);
+  if (!question->downloads() || download.manifest) request.headers.emplace_back("Accept", kAccept);
   const Pinned& known = question->known;
   if (!question->whole && !known.etag.empty() && known.host == question->host) {
     request.headers.emplace_back("If-None-Match", known.etag);
@@ -221,7 +231,7 @@ void Client::Ask(const QuestionPtr& question) {
 
 void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
   const std::string& host = question->host;
-  const bool either_scheme = IsLocal(host) && !IsPlain(host);
+  const bool either_scheme = IsLoopback(host) && !IsPlain(host);
   if (!reply.ok()) {
     const bool try_plain =
         either_scheme && !question->plain && reply.status().code() == Code::kUnavailable;
@@ -256,9 +266,11 @@ void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
     return question->done(question->known);
   }
   if (reply->status == 401 && !question->logged_in) return Authenticate(question, *reply);
-  if (question->only_login() || question->download.sink) {
-    return reply->status == 200 || reply->status == 206 ? question->done(Pinned())
-                                                        : GiveUp(question, ErrorOf(reply->status));
+  if (question->only_login() || question->downloads()) {
+    if (reply->status != 200 && reply->status != 206)
+      return GiveUp(question, ErrorOf(reply->status));
+    question->document = *std::move(reply);
+    return question->done(Pinned());
   }
   // Not every registry answers HEAD, and not every answer has the digest.
   std::string digest = HeaderOf(*reply, "docker-content-digest");
@@ -278,7 +290,7 @@ void Client::Authenticate(const QuestionPtr& question, const http::Reply& refusa
   for (const Challenge& challenge : ParseChallenges(HeaderOf(refusal, "www-authenticate"))) {
     if (challenge.scheme == "bearer") return AskToken(question, challenge);
     if (challenge.scheme != "basic" || login.username.empty()) continue;
-    question->authorization = "Basic " + EncodeBase64(login.username + ":" + login.password);
+    question->authorization = "Basic " + base::EncodeBase64(login.username + ":" + login.password);
     KeepToken(question->token_key(),
               {question->authorization, clock_.SteadyNow() + kPasswordsLife});
     return Ask(question);
@@ -295,7 +307,7 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
                                                      origin.status().message()});
   }
   if (!origin->tls && !IsPlain(origin->host) &&
-      !(IsLocal(origin->host) && IsLocal(question->host))) {
+      !(IsLoopback(origin->host) && IsLoopback(question->host))) {
     return GiveUp(question, {Code::kFailedPrecondition,
                              "its login server " + origin->host +
                                  " has no TLS; permit that in the settings if it is meant so"});
@@ -319,14 +331,10 @@ void Client::GiveUp(const QuestionPtr& question, const Status& why) {
   AskNext(question);
 }
 
-void Client::Send(http::Request request, Function<void(Result<http::Reply>)> done) {
+void Client::Send(http::Request request, OnResponse done) {
   const auto origin = OriginOf(request.url);
-  request.direct = origin.ok() && IsLocal(origin->host);
+  request.direct = origin.ok() && IsLoopback(origin->host);
   transport_->Send(std::move(request), Bind(std::weak_ptr(alive_), std::move(done)));
-}
-
-bool Client::IsLocal(const std::string& host) const {
-  return options_.plain_on_loopback && IsLoopback(host);
 }
 
 bool Client::IsPlain(const std::string& host) const {

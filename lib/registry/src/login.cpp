@@ -1,39 +1,24 @@
 #include "registry/login.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <optional>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/json.h"
+#include "base/strings.h"
 
 namespace swarm::registry {
 namespace {
 
 constexpr std::size_t kLongest = 64 << 10;
 
-// Of either alphabet, with or without padding.
-std::optional<std::string> DecodeBase64(std::string_view text) {
-  while (text.ends_with('=')) text.remove_suffix(1);
-  std::string plain(text);
-  std::replace(plain.begin(), plain.end(), '-', '+');
-  std::replace(plain.begin(), plain.end(), '_', '/');
-  const std::size_t missing = (4 - plain.size() % 4) % 4;
-  if (missing == 3) return std::nullopt;
-  plain.append(missing, '=');
-  std::string out(plain.size() / 4 * 3, '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(plain.data()),
-                                   static_cast<int>(plain.size()));
-  if (size < 0) return std::nullopt;
-  out.resize(static_cast<std::size_t>(size) - missing);
+// Engines read the keys in any case, and Python's library for Docker writes "Username".
+std::string TextAt(const nlohmann::json& object, std::string_view key) {
+  std::string out;
+  for (const auto& [name, value] : object.items()) {
+    if (value.is_string() && base::EqualsIgnoreCase(name, key)) out = value.get<std::string>();
+  }
   return out;
-}
-
-std::string TextAt(const nlohmann::json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 }  // namespace
@@ -42,7 +27,7 @@ Result<Login> ParseServiceLogin(std::string_view encoded) {
   const Status wrong(Code::kInvalidArgument, "the service's login for the registry cannot be read");
   if (encoded.empty()) return Login();
   if (encoded.size() > kLongest) return wrong;
-  const auto text = DecodeBase64(encoded);
+  const auto text = base::DecodeAnyBase64(encoded);
   if (!text) return wrong;
   const nlohmann::json body = base::ParseJson(*text);
   if (!body.is_object()) return wrong;
@@ -55,7 +40,7 @@ Result<Login> ParseServiceLogin(std::string_view encoded) {
   // An older form of the two.
   const std::string both = TextAt(body, "auth");
   if (!out.empty() || both.empty()) return out;
-  const auto decoded = DecodeBase64(both);
+  const auto decoded = base::DecodeAnyBase64(both);
   return decoded ? ParseNameAndPassword(*decoded) : Result<Login>(wrong);
 }
 
@@ -65,15 +50,6 @@ Result<Login> ParseNameAndPassword(std::string_view text) {
     return Status(Code::kInvalidArgument, "a login is written name:password");
   }
   return Login{std::string(text.substr(0, colon)), std::string(text.substr(colon + 1)), "", ""};
-}
-
-std::string EncodeBase64(std::string_view bytes) {
-  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
 }
 
 }  // namespace swarm::registry

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/json.h"
 
 namespace swarm::registry {
@@ -62,8 +63,8 @@ http::Request TokenRequest(const Challenge& challenge, const Login& login,
   request.url += (request.url.find('?') == std::string::npos ? "?" : "&") + query;
   if (!login.username.empty()) {
     request.url += "&account=" + http::Escape(login.username);
-    request.headers.emplace_back("Authorization",
-                                 "Basic " + EncodeBase64(login.username + ":" + login.password));
+    request.headers.emplace_back(
+        "Authorization", "Basic " + base::EncodeBase64(login.username + ":" + login.password));
   }
   return request;
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "registry/client.h"
+#include "registry/transport.h"
 #include "registry_server.h"
 #include "runtime/production.h"
 
@@ -24,15 +25,25 @@ class HttpsTest : public testing::Test {
     setenv("no_proxy", "127.0.0.1", 1);
   }
 
+  // Registries on loopback need no setting.
+  Client NewClient() {
+    return {registry::MakeTransport(*runtime_, std::chrono::minutes(1), authorities_),
+            runtime_->clock(),
+            {}};
+  }
+
+  Result<Description> Describe(const RegistryServer& server, const std::string& image) {
+    std::promise<Result<Description>> answer;
+    Client client = NewClient();
+    client.Describe(*ParseReference(server.host() + "/" + image), {},
+                    [&answer](Result<Description> result) { answer.set_value(std::move(result)); });
+    return answer.get_future().get();
+  }
+
   // On the transport's thread, which is the client's here.
   Result<Pinned> Ask(const RegistryServer& server, const std::string& image,
                      const Login& login = {}, const Pinned& known = {}) {
-    ClientOptions options;
-    if (server.certificate_pem().empty()) options.plain_http = {server.host()};
-    http::Options https;
-    https.authorities = authorities_;
-    https.timeout = std::chrono::seconds(5);
-    Client client(http::MakeTransport(*runtime_, https), runtime_->clock(), options);
+    Client client = NewClient();
     std::promise<Result<Pinned>> answer;
     client.Resolve(*ParseReference(server.host() + "/" + image), login, known,
                    [&answer](Result<Pinned> result) { answer.set_value(std::move(result)); });
@@ -40,7 +51,7 @@ class HttpsTest : public testing::Test {
   }
 
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime();
-  std::string authorities_;
+  std::string authorities_;  // in PEM
 };
 
 TEST_F(HttpsTest, FindsWhatATagMeans) {
@@ -54,6 +65,44 @@ TEST_F(HttpsTest, FindsWhatATagMeans) {
   EXPECT_EQ(Ask(server, "team/app:v1", {}, *first)->digest, DigestOf("two"));
   EXPECT_EQ(Ask(server, "team/app:v2").status().code(), Code::kNotFound);
   EXPECT_EQ(server.requests().size(), 4U) << "each time only the headers";
+}
+
+TEST_F(HttpsTest, ReportsThePlatformsOfAnIndexOrOfASingleImage) {
+  RegistryServer server;
+  const std::string configuration = R"({"os":"linux","architecture":"arm","variant":"v7"})";
+  const std::string single = R"({"config":{"digest":")" + DigestOf(configuration) + R"("}})";
+  server.PushBlob(configuration);
+  server.Push("app:single", single);
+  server.Push("app:index",
+              R"({"manifests":[{"platform":{"os":"linux","architecture":"amd64"}},{},7,)"
+              R"({"platform":{"os":"windows","architecture":"arm64"}}]})");
+  for (const std::string& image : {std::string("app:single"), "app@" + DigestOf(single)}) {
+    const auto described = Describe(server, image);
+    ASSERT_TRUE(described.ok()) << described.status();
+    EXPECT_EQ(described->digest, DigestOf(single));
+    EXPECT_EQ(described->size, single.size());
+    EXPECT_EQ(described->platforms, (std::vector<Platform>{{"linux", "arm", "v7"}}));
+  }
+  EXPECT_EQ(Describe(server, "app:index")->platforms,
+            (std::vector<Platform>{{"linux", "amd64", ""}, {"windows", "arm64", ""}}));
+  EXPECT_EQ(Describe(server, "app:none").status().code(), Code::kNotFound);
+  EXPECT_EQ(Describe(server, "app@" + DigestOf("none")).status().code(), Code::kNotFound);
+}
+
+TEST_F(HttpsTest, TheDigestIsReportedAlsoIfThePlatformsAreUnknown) {
+  RegistryServer server;
+  for (const char* manifest : {"no json", "[]", R"({"manifests":3,"config":{"digest":"../x"}})"}) {
+    server.Push("app:v1", manifest);
+    const auto described = Describe(server, "app:v1");
+    ASSERT_TRUE(described.ok()) << described.status();
+    EXPECT_EQ(described->digest, DigestOf(manifest));
+    EXPECT_TRUE(described->platforms.empty());
+  }
+  server.Push("app:v1", "limited");
+  server.Intercept([](const RegistryServer::Request& request) -> std::string {
+    return request.method == "GET" ? "HTTP/1.1 429 Later\r\nContent-Length: 0\r\n\r\n" : "";
+  });
+  EXPECT_EQ(Describe(server, "app:v1")->digest, DigestOf("limited"));
 }
 
 TEST_F(HttpsTest, LogsInAsTheRegistryWantsIt) {
@@ -75,11 +124,13 @@ TEST_F(HttpsTest, TrustsOnlyKnownAuthorities) {
   EXPECT_EQ(stranger.code(), Code::kUnavailable);
   EXPECT_NE(stranger.message().find("certificate"), std::string::npos) << stranger;
   EXPECT_TRUE(server.requests().empty());
-  authorities_ = testing::TempDir() + "/registry-authority.pem";
-  std::ofstream(authorities_) << server.certificate_pem();
+  const std::string file = testing::TempDir() + "/registry-authority.pem";
+  std::ofstream(file) << server.certificate_pem();
+  authorities_ = ReadAuthorities(runtime_->files(), file, Logger());
   const auto answer = Ask(server, "app:v1");
   EXPECT_TRUE(answer.ok()) << answer.status();
-  std::remove(authorities_.c_str());
+  std::remove(file.c_str());
+  EXPECT_EQ(ReadAuthorities(runtime_->files(), file, Logger()), "");
 }
 
 TEST_F(HttpsTest, ManifestsHaveALimit) {

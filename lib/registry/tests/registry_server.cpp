@@ -16,6 +16,7 @@
 #include <future>
 #include <optional>
 
+#include "base/encoding.h"
 #include "registry/login.h"
 #include "registry/reference.h"
 
@@ -187,8 +188,8 @@ std::string RegistryServer::Answer(const Request& request) {
   if (failing_ != 0) return Http(failing_, "", "", request.method != "HEAD");
   if (request.path.starts_with("/token")) return AnswerToken(request);
   const std::string shown = HeaderOf(request.head, "Authorization");
-  const std::string wanted =
-      options_.tokens ? std::string("Bearer ") + kToken : "Basic " + EncodeBase64(options_.login);
+  const std::string wanted = options_.tokens ? std::string("Bearer ") + kToken
+                                             : "Basic " + base::EncodeBase64(options_.login);
   const bool closed = options_.tokens || !options_.login.empty();
   if (!closed || shown == wanted) return AnswerManifest(request);
   const std::string realm = (tls_ ? "https://" : "http://") + host() + "/token";
@@ -201,7 +202,7 @@ std::string RegistryServer::Answer(const Request& request) {
 std::string RegistryServer::AnswerToken(const Request& request) const {
   const bool known =
       options_.login.empty() ||
-      HeaderOf(request.head, "Authorization") == "Basic " + EncodeBase64(options_.login) ||
+      HeaderOf(request.head, "Authorization") == "Basic " + base::EncodeBase64(options_.login) ||
       request.body.find("&refresh_token=" + options_.login) != std::string::npos;
   if (!known) return Http(401, "", "{}");
   return Http(200, "", std::string("{\"token\": \"") + kToken + "\", \"expires_in\": 300}");

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/encoding.h"
 #include "registry/challenge.h"
 #include "registry/login.h"
 #include "registry/reference.h"
@@ -39,6 +40,54 @@ TEST(Reference, WhatWouldChangeTheUrlIsRefused) {
   }
 }
 
+// Managers, the executor docker and this library each had a parser. Services are stored with what
+// managers accepted, so their grammar stays.
+TEST(Reference, KeepsTheReleasedSpellings) {
+  const std::string sha512 = "sha512:" + std::string(128, 'b');
+  const std::string longest(255, 'z');
+  const std::pair<std::string, std::string> accepted[] = {
+      // All three accepted these. An engine is asked for the name and the tag on the right.
+      {"busybox", "busybox latest"},
+      {"busybox:latest", "busybox latest"},
+      {"library/busybox", "busybox latest"},
+      {"docker.io/library/busybox:1", "busybox 1"},
+      {"index.docker.io/team/app", "team/app latest"},
+      {"docker.io/library/a/b", "library/a/b latest"},
+      {"a__b/c.d-e", "a__b/c.d-e latest"},
+      {"a---b", "a---b latest"},
+      {"localhost/x", "localhost/x latest"},
+      {"host:5000/app", "host:5000/app latest"},
+      {"host:5000/a/b:v1.2", "host:5000/a/b v1.2"},
+      {"example.com/x_y:_A", "example.com/x_y _A"},
+      {"[::1]:5000/x", "[::1]:5000/x latest"},
+      {"[fd00::A]/x", "[fd00::A]/x latest"},
+      {"app:v2@" + kDigest, "app " + kDigest},
+      {"a:" + std::string(128, 't'), "a " + std::string(128, 't')},
+      // This library refused these.
+      {"Host/app", "Host/app latest"},
+      {"a_b.c/app", "a_b.c/app latest"},
+      {"app@" + sha512, "app " + sha512},
+      {"app@sha384:" + std::string(96, 'c'), "app sha384:" + std::string(96, 'c')},
+      {longest, longest + " latest"}};
+  for (const auto& [image, pulled] : accepted) {
+    const auto parsed = ParseReference(image);
+    ASSERT_TRUE(parsed.ok()) << image;
+    EXPECT_EQ(parsed->FamiliarName() + " " + parsed->digest_or_tag(), pulled);
+    EXPECT_TRUE(ParseReference(WithDigest(image, kDigest)).ok()) << image;
+    EXPECT_FALSE(IsImageId(image)) << image;
+  }
+  const std::string refused[] = {
+      "", "busybox###", "Busybox", "library/Busybox", "a:", "a:-x", "a b", "a//b", "/a", "a/",
+      "a..b", "a@sha256:abc", "a@md5:00", "host:port/a", "a:b:c", "[::1/a", "[]/a",
+      "a:" + std::string(129, 't'), longest + "z",
+      // This library accepted these, but no service could have them.
+      "a___b", "-a", "a-", "a._b", "h..example/a", "-h.example/a", std::string(64, 'a')};
+  for (const std::string& image : refused) EXPECT_FALSE(ParseReference(image).ok()) << image;
+  // The executor docker pulls neither. Managers take the first for a name with a tag.
+  EXPECT_TRUE(IsImageId(kDigest) && ParseReference(kDigest).ok());
+  EXPECT_TRUE(IsImageId(std::string(64, 'a')));
+}
+
 TEST(Reference, IsPinnedAsByDockersClient) {
   EXPECT_EQ(WithDigest("app", kDigest), "app:latest@" + kDigest);
   EXPECT_EQ(WithDigest("host:5000/app", kDigest), "host:5000/app:latest@" + kDigest);
@@ -50,12 +99,14 @@ TEST(Reference, IsPinnedAsByDockersClient) {
 
 TEST(Logins, AreReadAsDockersClientWritesThem) {
   const auto service = [](const std::string& json) {
-    return ParseServiceLogin(EncodeBase64(json));
+    return ParseServiceLogin(base::EncodeBase64(json));
   };
   EXPECT_EQ(*service(R"({"username":"me","password":"pass"})"), (Login{"me", "pass", "", ""}));
   EXPECT_EQ(*service(R"({"identitytoken":"t"})"), (Login{"", "", "t", ""}));
-  EXPECT_EQ(*service(R"({"auth":")" + EncodeBase64("me:pa:ss") + R"("})"),
+  EXPECT_EQ(*service(R"({"auth":")" + base::EncodeBase64("me:pa:ss") + R"("})"),
             (Login{"me", "pa:ss", "", ""}));
+  EXPECT_EQ(*service(R"({"Username":"me","PASSWORD":"pass","IdentityToken":"t"})"),
+            (Login{"me", "pass", "t", ""}));
   EXPECT_TRUE(service("{}")->empty());
   EXPECT_FALSE(service(R"({"registrytoken":"t\r\nHost: other"})").ok());
   EXPECT_TRUE(ParseServiceLogin("")->empty());
@@ -90,7 +141,7 @@ TEST(Tokens, AreAskedForWhereTheChallengeSays) {
   EXPECT_EQ(request.url,
             "https://a.example/t?scope=repository%3Ateam%2Fapp%3Apull&service=a%20b&account=me");
   ASSERT_EQ(request.headers.size(), 1U);
-  EXPECT_EQ(request.headers[0].second, "Basic " + EncodeBase64("me:pass"));
+  EXPECT_EQ(request.headers[0].second, "Basic " + base::EncodeBase64("me:pass"));
   request = TokenRequest(challenge, {"", "", "refresh", ""}, "team/app");
   EXPECT_EQ(request.method, "POST");
   EXPECT_NE(request.body.find("&refresh_token=refresh"), std::string::npos);

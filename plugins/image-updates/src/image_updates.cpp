@@ -8,7 +8,6 @@
 namespace swarm::image_updates {
 namespace {
 
-constexpr int kMostAtOnce = 8;
 // Of the interval, by which a question may come earlier or later, so that they spread.
 constexpr int kSpread = 10;
 // A registry that wants fewer questions gets them this many times less often.
@@ -84,7 +83,6 @@ void ImageUpdates::Forget(const std::string& service_id) {
 
 void ImageUpdates::Plan() {
   timer_.reset();
-  if (questions_ >= kMostAtOnce) return;
   std::optional<SteadyTime> first;
   for (const auto& [image, watched] : images_) {
     if (!watched.asked && (!first || watched.due < *first)) first = watched.due;
@@ -105,7 +103,6 @@ void ImageUpdates::AskNext() {
     next->second.asked = true;
     next->second.asked_at = now;
     next_question_ = now + options_.pause;
-    ++questions_;
     // A copy: the entry may go before the answer comes.
     const Image image = next->first;
     Ask(image, LoginsFor(image, next->second.registry));
@@ -131,7 +128,6 @@ void ImageUpdates::OnAnswer(const Image& image, std::vector<registry::Login> oth
   if (!answer.ok() && IsRefusal(answer.status().code()) && !others.empty()) {
     return Ask(image, std::move(others));
   }
-  --questions_;
   if (const auto found = images_.find(image); found != images_.end()) {
     Take(image, found->second, answer);
   }

@@ -60,7 +60,6 @@ class ImageUpdates final : public ComponentLogic {
   std::set<std::string> silent_;             // registries that did not answer last
   std::map<std::string, Status> unwritten_;  // by service: why its last rollout failed
   SteadyTime next_question_{};
-  int questions_ = 0;  // under way
   std::unique_ptr<Timer> timer_;
 };
 

@@ -1,6 +1,6 @@
 #include "options.h"
 
-#include <string_view>
+#include "base/strings.h"
 
 namespace swarm::image_updates {
 
@@ -14,18 +14,13 @@ Result<Options> OptionsFrom(const Settings& settings) {
     out.logins.emplace(host, *std::move(login));
   }
   for (const auto& [host, text] : settings.GetStringMap("mirrors")) {
-    std::string_view rest = text;
-    while (!rest.empty()) {
-      const std::size_t comma = rest.find(',');
-      std::string_view mirror = rest.substr(0, comma);
-      rest = comma == rest.npos ? std::string_view() : rest.substr(comma + 1);
-      while (mirror.starts_with(' ')) mirror.remove_prefix(1);
+    for (const std::string& mirror : base::SplitNonEmpty(text, ", ")) {
       // A host has the same form here as in an image's name.
-      if (!registry::ParseReference(std::string(mirror) + "/image").ok()) {
+      if (!registry::ParseReference(mirror + "/image").ok()) {
         return Status(Code::kInvalidArgument, "mirrors: " + host + ": \"" + std::string(mirror) +
                                                   "\" is not of the form host or host:port");
       }
-      out.client.mirrors[host].emplace_back(mirror);
+      out.client.mirrors[host].push_back(mirror);
     }
   }
   out.client.plain_http = settings.GetStringList("plain_http");

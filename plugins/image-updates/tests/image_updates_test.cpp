@@ -12,6 +12,7 @@
 #include <sstream>
 #include <string>
 
+#include "base/encoding.h"
 #include "fakes/world.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_image_updates;
@@ -211,13 +212,13 @@ TEST_F(ImageUpdatesTest, EqualImagesAreAskedForOnceAndSlowly) {
 // The login that a service brought along may have expired.
 TEST_F(ImageUpdatesTest, TheFilesLoginHelpsWhereTheServicesFails) {
   tags_.digests["app/manifests/v1"] = Digest('b');
-  tags_.login = "Basic " + registry::EncodeBase64("me:fresh");
+  tags_.login = "Basic " + base::EncodeBase64("me:fresh");
   AddService("web", "h.example/app:v1@" + Digest('a'), [](pb::Service& service) {
     service.mutable_spec()
         ->mutable_task()
         ->mutable_container()
         ->mutable_pull_options()
-        ->set_registry_auth(registry::EncodeBase64(R"({"username":"me","password":"stale"})"));
+        ->set_registry_auth(base::EncodeBase64(R"({"username":"me","password":"stale"})"));
   });
   Options options;
   options.logins["h.example"] = {"me", "fresh", "", ""};

@@ -5,16 +5,17 @@
 #include <set>
 #include <utility>
 
+#include "base/backoff.h"
 #include "images/errors.h"
 
 namespace swarm::image_sharing {
 namespace {
 
 constexpr std::string_view kCopyPrefix = "copy-";
-constexpr Duration kFirstCopyRetry = kAnswerLifetime;
 constexpr Duration kLongestCopyRetry = std::chrono::minutes(1);
+constexpr base::Backoff kCopyRetries(kAnswerLifetime, kLongestCopyRetry);
 // Each wait is twice as long as the one before, which makes about six hours in all.
-constexpr Duration kFirstPullRetry = std::chrono::seconds(10);
+constexpr base::Backoff kPullRetries(std::chrono::seconds(10), std::chrono::hours(3));
 constexpr int kMostPullAttempts = 12;
 
 std::string CopyLease(const std::string& name, const std::string& digest) {
@@ -72,12 +73,12 @@ void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedIm
   copy.fetch.reset();
   if (image.ok() && image->id == copy.image.id()) return;
   store_.Release(lease);
-  if (!image.ok() && copy.backoff < kLongestCopyRetry) {
+  if (!image.ok() && kCopyRetries.At(copy.failures - 1) < kLongestCopyRetry) {
     context_.logger.Warn("this manager has no copy of a loaded image yet; trying again",
                          {{"image", copy.image.name()}, {"error", image.status().message()}});
   }
-  copy.backoff = std::clamp(2 * copy.backoff, kFirstCopyRetry, kLongestCopyRetry);
-  copy.retry = context_.loop->After(copy.backoff, [this, lease] { Fetch(lease); });
+  copy.retry =
+      context_.loop->After(kCopyRetries.At(copy.failures++), [this, lease] { Fetch(lease); });
 }
 
 void Copies::Pull(const api::ImageOrder::Pull& order) {
@@ -121,8 +122,8 @@ void Copies::OnPulled(const std::string& lease, const Status& status) {
     pulls_.erase(found);
     return;
   }
-  copy.retry = context_.loop->After(kFirstPullRetry * (1 << std::max(copy.attempts - 1, 0)),
-                                    [this, lease] { BeginPull(lease); });
+  copy.retry =
+      context_.loop->After(kPullRetries.At(copy.attempts - 1), [this, lease] { BeginPull(lease); });
 }
 
 void Copies::DropAll() {

@@ -38,7 +38,7 @@ class Copies {
     std::uint64_t attempt = 0;
     std::shared_ptr<void> fetch = nullptr;
     std::unique_ptr<Timer> retry = nullptr;
-    Duration backoff{};
+    int failures = 0;
   };
   struct PulledCopy {
     api::ImageOrder::Pull order;

@@ -9,8 +9,6 @@
 namespace swarm::image_sharing {
 namespace {
 
-constexpr Duration kFirstBackoff = std::chrono::milliseconds(100);
-constexpr Duration kLongestBackoff = std::chrono::seconds(2);
 constexpr Duration kUnsupportedBackoff = std::chrono::seconds(20);
 
 api::ImageReport InventoryOf(std::vector<images::ImageInfo> all) {
@@ -49,10 +47,8 @@ void NodeSession::Fail(const Status& why) {
   context_.logger.Debug("the session for images has ended", {{"error", why.message()}});
   Close();
   uplink_.Report(why);
-  backoff_ = why.code() == Code::kUnimplemented
-                 ? kUnsupportedBackoff
-                 : std::clamp(2 * backoff_, kFirstBackoff, kLongestBackoff);
-  timer_ = context_.loop->After(random_->Between(backoff_ / 2, backoff_), [this] { Restart(); });
+  const Duration delay = why.code() == Code::kUnimplemented ? kUnsupportedBackoff : backoff_.Next();
+  timer_ = context_.loop->After(random_->Between(delay / 2, delay), [this] { Restart(); });
 }
 
 void NodeSession::OnImagesChanged() {
@@ -83,7 +79,7 @@ void NodeSession::OnMessage(const Result<std::optional<Payload>>& message) {
   const auto order = (*message)->As<api::ImageOrder>();
   if (!order.ok()) return Fail(order.status());
   if (!std::exchange(established_, true)) {
-    backoff_ = {};
+    backoff_.Reset();
     uplink_.Report(Status::Ok());
   }
   OnOrder(*order);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/backoff.h"
 #include "copies.h"
 #include "images/store.h"
 #include "node_context.h"
@@ -52,7 +53,7 @@ class NodeSession {
   // Rises with each Close, so that callbacks of an older stream do nothing.
   std::uint64_t generation_ = 0;
   std::unique_ptr<Timer> timer_;  // until the session times out, or until the next attempt
-  Duration backoff_{};
+  base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   bool established_ = false;
   bool had_keep_ = false;
   bool reporting_ = false;

@@ -20,12 +20,11 @@
 namespace swarm::registry {
 
 struct ClientOptions {
-  // "host:port" of registries that are spoken to without TLS.
+  // "host:port" of registries that are spoken to without TLS. Those on loopback need no entry: as
+  // an engine does, the client tries TLS first and then does without.
   std::vector<std::string> plain_http;
   // By registry: hosts that are asked before it, without a login.
   std::map<std::string, std::vector<std::string>> mirrors;
-  // Whether hosts on loopback are asked without a proxy, and without TLS if they have none.
-  bool plain_on_loopback = false;
 };
 
 // Where a manifest or a blob goes. Threading: [any].
@@ -55,6 +54,21 @@ struct Pinned {
   std::string host;  // that said so
 };
 
+struct Platform {
+  std::string os;            // "linux"
+  std::string architecture;  // "arm64"
+  std::string variant;       // "v8"; may be empty
+  friend bool operator==(const Platform&, const Platform&) = default;
+};
+
+// An image's index or manifest, and the platforms that the image runs on.
+struct Description {
+  std::string digest;
+  std::string media_type;
+  std::uint64_t size = 0;
+  std::vector<Platform> platforms;  // empty if the registry does not tell them
+};
+
 // Threading: one thread, on which the transport calls back. Callbacks do nothing once the client is
 // gone.
 class Client {
@@ -67,6 +81,9 @@ class Client {
   // refuses this image for another reason. Unavailable, DeadlineExceeded: the registry cannot be
   // reached or is broken.
   void Resolve(Reference image, Login login, Pinned known, Function<void(Result<Pinned>)> done);
+  // Fetches the index, or the manifest and the configuration, of a tag or a digest. Errors as for
+  // Resolve.
+  void Describe(Reference image, Login login, Function<void(Result<Description>)> done);
   // Whether the registry takes the login. Errors as for Resolve.
   void Check(std::string registry, Login login, Function<void(Status)> done);
   // Fetches from the image's repository. The caller checks the digest. Errors as for Resolve.
@@ -81,7 +98,12 @@ class Client {
     std::string text;
     SteadyTime expires;
   };
+  using OnResponse = Function<void(Result<http::Reply>)>;
 
+  void DescribeDigest(const Reference& image, const Login& login,
+                      Function<void(Result<Description>)> done);
+  // Fetches a manifest or a small blob into memory. The download has no sink.
+  void FetchDocument(Reference image, Login login, Download download, OnResponse done);
   QuestionPtr NewQuestion(Reference image, Login login, bool with_mirrors) const;
   void AskNext(const QuestionPtr& question);
   void Ask(const QuestionPtr& question);
@@ -90,9 +112,8 @@ class Client {
   void AskToken(const QuestionPtr& question, const Challenge& challenge);
   void OnToken(const QuestionPtr& question, const Result<http::Reply>& reply);
   void GiveUp(const QuestionPtr& question, const Status& why);
-  void Send(http::Request request, Function<void(Result<http::Reply>)> done);
+  void Send(http::Request request, OnResponse done);
   bool IsPlain(const std::string& host) const;
-  bool IsLocal(const std::string& host) const;
   void KeepToken(const std::string& key, Token token);
 
   const std::unique_ptr<http::Transport> transport_;

@@ -27,6 +27,4 @@ Result<Login> ParseServiceLogin(std::string_view encoded);
 // "name:password", as in a header or a configuration file.
 Result<Login> ParseNameAndPassword(std::string_view text);
 
-std::string EncodeBase64(std::string_view bytes);
-
 }  // namespace swarm::registry

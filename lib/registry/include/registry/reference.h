@@ -1,4 +1,4 @@
-// Names of images, and where they lie.
+// Image references: [registry[:port]/]repository[:tag][@digest], read as Docker reads them.
 #pragma once
 
 #include <string>
@@ -15,11 +15,21 @@ struct Reference {
   std::string registry;    // "host" or "host:port"; kDockerHub if the name has none
   std::string repository;  // "library/busybox", "team/app"
   std::string tag;         // "latest" if the name has neither tag nor digest
-  std::string digest;      // "sha256:..."; may be empty
+  std::string digest;      // "sha256:...", or of SHA-384 or SHA-512; may be empty
+
+  // The name without tag and digest, as engines show it: "busybox", "host:5000/team/app".
+  std::string FamiliarName() const;
+  // A digest pins the content, so it counts before the tag.
+  const std::string& digest_or_tag() const { return digest.empty() ? tag : digest; }
 };
 
-// InvalidArgument if it is no name that could be asked for.
+// Returns InvalidArgument if `image` is no reference. No part of a result can change the meaning of
+// a URL or leave a folder.
 Result<Reference> ParseReference(std::string_view image);
+
+// Whether `image` is the ID of an image on an engine, with or without "sha256:". It cannot be
+// pulled.
+bool IsImageId(std::string_view image);
 
 // "sha256:" and 64 hexadecimal digits.
 bool IsDigest(std::string_view text);

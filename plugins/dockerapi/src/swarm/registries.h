@@ -1,0 +1,42 @@
+// Asks image registries for the routes, so that all nodes run the same image.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "async.h"
+#include "registry/client.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::dockerapi {
+
+struct RegistryOptions {
+  std::vector<std::string> plain_http;
+  std::string authorities;  // a PEM file whose authorities are trusted besides the machine's
+};
+
+// `auth` is always the header X-Registry-Auth. Errors are those of registry::Client. Threading:
+// [loop]; destroy it after the loop has stopped.
+class Registries {
+ public:
+  // `transport` is null, except in tests. [blocking]
+  Registries(Runtime& runtime, const std::shared_ptr<Loop>& loop, const Logger& logger,
+             const RegistryOptions& options, std::unique_ptr<http::Transport> transport = nullptr);
+
+  // Returns the digest and the platforms of the image.
+  Async<Result<registry::Description>> Describe(std::string image, std::string auth);
+  // Returns the image with the digest that its tag means now. `before` is the image that the
+  // service has, or empty. It stays if nothing else was asked for, and if the registry does not
+  // answer.
+  Async<std::string> Pin(std::string image, std::string before, std::string auth);
+  // `server` is written as clients write it, such as "https://host/v1/". Empty means Docker Hub.
+  Async<Status> CheckLogin(std::string server, registry::Login login);
+
+ private:
+  registry::Client client_;
+};
+
+}  // namespace swarm::dockerapi
