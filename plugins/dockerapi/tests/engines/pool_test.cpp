@@ -16,10 +16,10 @@ class PoolTest : public EnginesFixture {
  protected:
   PoolTest() {
     for (FakeEngine* engine : both_) {
-      const std::string name = engine == &db7_ ? "db7" : "db8";
-      Say(*engine, "GET /info",
-          R"({"ID":"i)" + name + R"(","Name":")" + name +
-              R"(","Containers":2,"Images":1,"NCPU":4,"MemTotal":1000,"ServerVersion":"20.10"})");
+      json info = base::ParseJson(
+          R"({"Containers":2,"Images":1,"NCPU":4,"MemTotal":1000,"ServerVersion":"20.10"})");
+      info["ID"] = info["Name"] = engine == &db7_ ? "db7" : "db8";
+      Say(*engine, "GET /info", base::WriteJson(info));
       engine->On("HEAD /_ping", [](FakeConnection& connection, const FakeRequest&) {
         connection.Answer(200, "", "Api-Version: 1.41\r\n");
       });
