@@ -8,7 +8,8 @@ listen:
   # host:port for managers, workers and Docker Engines.
   remote: 0.0.0.0:4242
   control:
-    # Where swarmctl finds this node. Members of the group control the whole cluster, which makes them
-    # root on its nodes.
+    # Where swarmctl finds this node. Docker's client uses /run/swarmd-docker.sock, to which
+    # /run/docker.sock leads on a machine without a Docker Engine. Members of the group are root on this
+    # machine, also on a worker, and through a manager on all nodes.
     socket: /run/swarmd.sock
     group: swarmd

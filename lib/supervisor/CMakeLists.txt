@@ -3,9 +3,9 @@
 # Plain POSIX, for both sides.
 add_library(swarm_supervisor_plan STATIC src/groups.cpp src/plan.cpp src/system.cpp)
 target_include_directories(swarm_supervisor_plan PUBLIC include)
-target_link_libraries(swarm_supervisor_plan PRIVATE swarm_warnings)
+target_link_libraries(swarm_supervisor_plan PUBLIC swarm_basics PRIVATE swarm_warnings)
 
-# The supervisor's side. There is one such process for each task, so it links nothing else of ours.
+# The supervisor's side. There is one such process for each task, so it links only basics.
 add_library(swarm_supervisor_program STATIC program/health.cpp program/mount_calls.cpp
   program/network_gate.cpp program/output.cpp program/supervise.cpp program/supervisor.cpp)
 target_link_libraries(swarm_supervisor_program PUBLIC swarm_supervisor_plan PRIVATE swarm_warnings)
@@ -16,7 +16,7 @@ swarm_add_library(swarm_supervisor
           src/log_reader.cpp src/log_records.cpp src/network_files.cpp src/process_controller.cpp
           src/process_core.cpp src/task_folder.cpp src/task_network.cpp src/watcher.cpp src/setup.cpp
           src/setup_identity.cpp src/setup_mounts.cpp
-  LINK swarm_supervisor_plan swarm_base swarm_spec)
+  LINK swarm_supervisor_plan swarm_base swarm_spec swarm_privileges)
 
 # The rig and the fixture of both executors' tests.
 add_library(swarm_supervisor_rig INTERFACE)

@@ -1,12 +1,13 @@
 swarm_add_plugin(executor-docker
   SOURCES src/allowance.cpp src/connect.cpp src/core.cpp src/create_body.cpp src/describe.cpp
           src/docker_controller.cpp src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp
-          src/host_config.cpp src/image_reference.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
+          src/host_config.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
           src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
-          src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp src/start_gate.cpp
+          src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp
-  LINK swarm_engine_client swarm_images_role swarm_spec swarm_privileges ${CMAKE_DL_LIBS})
+  LINK swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
+       swarm_base swarm_registry)
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)
@@ -21,7 +22,8 @@ add_dependencies(swarm_executor_docker swarm-gate)
 if(SWARM_TESTS)
   swarm_add_test(executor_docker_parts_test LABEL unit
     SOURCES tests/translation_test.cpp tests/parts_test.cpp tests/start_gate_test.cpp
-    LINK executor_docker_lib swarm_test_support)
+            tests/spec_fields_test.cpp
+    LINK executor_docker_lib swarm_spec_fields swarm_test_support)
   add_dependencies(executor_docker_parts_test swarm-gate)
   swarm_add_test(executor_docker_test LABEL unit
     SOURCES tests/allowance_test.cpp tests/connect_test.cpp tests/controller_test.cpp

@@ -3,7 +3,7 @@ swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
           src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp
   LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base swarm_constraint
-       OpenSSL::Crypto PkgConfig::seccomp)
+       PkgConfig::seccomp)
 
 add_executable(swarm-container
   helper/bundle.cpp helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)
@@ -15,9 +15,9 @@ add_dependencies(swarm_executor_oci swarm-container)
 
 swarm_add_test(executor_oci_test LABEL unit TSAN
   SOURCES tests/conformance_test.cpp tests/faults_test.cpp tests/fields_test.cpp tests/mounts_test.cpp
-          tests/setup_test.cpp
+          tests/setup_test.cpp tests/spec_fields_test.cpp
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
-       swarm_supervisor_rig swarm_test_support)
+       swarm_supervisor_rig swarm_test_support swarm_spec_fields)
 swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")
 if(SWARM_TESTS)
   add_dependencies(executor_oci_test swarm-container)

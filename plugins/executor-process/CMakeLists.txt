@@ -12,8 +12,9 @@ if(SWARM_TESTS)
     LINK executor_process_lib swarm_executor_conformance swarm_supervisor_rig swarm_core_internal)
   swarm_add_test(executor_process_parts_test LABEL unit
     SOURCES tests/control_groups_test.cpp tests/helper_parts_test.cpp tests/network_files_test.cpp
-            tests/setup_test.cpp
-    LINK executor_process_lib swarm_supervisor_program swarm_core_internal)
+            tests/setup_test.cpp tests/spec_fields_test.cpp
+    LINK executor_process_lib swarm_supervisor_program swarm_core_internal swarm_spec_fields
+         swarm_supervisor_rig swarm_test_support)
   swarm_add_test(executor_process_test LABEL unit TSAN
     SOURCES tests/fields_test.cpp tests/faults_test.cpp tests/health_test.cpp tests/logs_test.cpp
             tests/networks_test.cpp tests/process_executor_test.cpp

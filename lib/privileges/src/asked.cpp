@@ -1,7 +1,7 @@
 // What a service asks for: by its labels, and by what Docker Swarm knows itself.
 #include <algorithm>
-#include <cctype>
 
+#include "base/strings.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "swarm/store.h"
@@ -22,9 +22,8 @@ class List {
 };
 
 // Engines take "CAP_NET_ADMIN", "net_admin" and "NET_ADMIN".
-void AddCapability(std::string name, List* out) {
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+void AddCapability(std::string_view text, List* out) {
+  std::string name = base::ToUpper(text);
   if (name.starts_with("CAP_")) name.erase(0, 4);
   // "ALL" is no name that a pattern should meet by chance.
   out->Add(Kind::kCapability, name, name == "ALL");

@@ -1,10 +1,11 @@
 #include "privileges/labels.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <charconv>
 #include <utility>
+
+#include "base/ip_address.h"
+#include "base/strings.h"
 
 namespace swarm::privileges {
 namespace {
@@ -30,20 +31,10 @@ const std::string* Find(const Labels& service, const Labels& container, std::str
   return nullptr;
 }
 
-std::vector<std::string> Split(std::string_view text, char separator) {
-  std::vector<std::string> out;
-  while (true) {
-    const std::size_t at = text.find(separator);
-    out.emplace_back(text.substr(0, at));
-    if (at == std::string_view::npos) return out;
-    text.remove_prefix(at + 1);
-  }
-}
-
 // A path that means the same to whoever compares it and to the engine.
 bool IsPlainPath(std::string_view path) {
   if (path.size() < 2 || path.size() > kLongestPath || path.front() != '/') return false;
-  const auto parts = Split(path.substr(1), '/');
+  const auto parts = base::Split(path.substr(1), '/');
   return std::none_of(parts.begin(), parts.end(), [](const std::string& part) {
     return part.empty() || part == "." || part == "..";
   });
@@ -57,7 +48,7 @@ bool ArePermissions(std::string_view text) {
 }
 
 std::optional<Device> ReadDevice(const std::string& text) {
-  const auto parts = Split(text, ':');
+  const auto parts = base::Split(text, ':');
   Device device{parts[0], parts[0], "rwm"};
   // As with `docker run`: a second part is a path, or the permissions.
   const bool has_path = parts.size() == 3 || (parts.size() == 2 && parts[1].starts_with('/'));
@@ -69,7 +60,7 @@ std::optional<Device> ReadDevice(const std::string& text) {
 }
 
 Status ReadDevices(const std::string& value, std::vector<Device>* out) {
-  const auto items = Split(value, ',');
+  const auto items = base::Split(value, ',');
   if (items.size() > kMostItems) {
     return Wrong(kDevicesLabel, value, "names more than " + std::to_string(kMostItems));
   }
@@ -89,7 +80,7 @@ std::optional<Gpus> ReadGpus(const std::string& value) {
   constexpr std::string_view kIds = "device=";
   if (value == "all") return Gpus{-1, {}};
   if (value.starts_with(kIds)) {
-    Gpus gpus{0, Split(std::string_view(value).substr(kIds.size()), ',')};
+    Gpus gpus{0, base::Split(std::string_view(value).substr(kIds.size()), ',')};
     const bool good = gpus.ids.size() <= kMostItems &&
                       std::none_of(gpus.ids.begin(), gpus.ids.end(), [](const std::string& id) {
                         return id.empty() || id.size() > kLongestPath;
@@ -101,12 +92,6 @@ std::optional<Gpus> ReadGpus(const std::string& value) {
   const auto [stop, error] = std::from_chars(value.data(), end, gpus.count);
   if (error != std::errc() || stop != end || gpus.count < 1 || gpus.count > kMostGpus) return {};
   return gpus;
-}
-
-bool IsAddress(const std::string& text) {
-  in6_addr address{};
-  return inet_pton(AF_INET, text.c_str(), &address) == 1 ||
-         inet_pton(AF_INET6, text.c_str(), &address) == 1;
 }
 
 Result<Labelled> Read(const Labels& service, const Labels& container) {
@@ -128,7 +113,8 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   }
   if (const auto* value = Find(service, container, kPublishAddressLabel);
       value && !value->empty()) {
-    if (!IsAddress(*value)) return Wrong(kPublishAddressLabel, *value, "is no IP address");
+    if (!base::IpAddress::Parse(*value))
+      return Wrong(kPublishAddressLabel, *value, "is no IP address");
     out.publish_address = *value;
   }
   return out;

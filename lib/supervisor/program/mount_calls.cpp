@@ -10,13 +10,13 @@
 
 namespace swarm::supervisor {
 
-bool IsFolder(const Descriptor& tree) {
+bool IsFolder(const base::Fd& tree) {
   struct stat info {};
   return fstat(tree.get(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
-Descriptor OpenBelow(const std::string& folder, const std::string& path, std::uint64_t resolve) {
-  const Descriptor root(open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+base::Fd OpenBelow(const std::string& folder, const std::string& path, std::uint64_t resolve) {
+  const base::Fd root(open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   open_how how{};
   how.flags = O_PATH | O_CLOEXEC;
   how.resolve = resolve | RESOLVE_NO_MAGICLINKS;
@@ -26,7 +26,7 @@ Descriptor OpenBelow(const std::string& folder, const std::string& path, std::ui
     opened = syscall(SYS_openat2, root.get(), path.c_str(), &how, sizeof how);
     if (opened >= 0 || errno != EAGAIN) break;
   }
-  return Descriptor(static_cast<int>(opened));
+  return base::Fd(static_cast<int>(opened));
 }
 
 int MountSetattr(int folder, const char* path, unsigned flags, const mount_attr& attributes) {
@@ -34,10 +34,10 @@ int MountSetattr(int folder, const char* path, unsigned flags, const mount_attr&
       syscall(SYS_mount_setattr, folder, path, flags, &attributes, sizeof attributes));
 }
 
-Descriptor CloneTree(const std::string& path, bool recursive) {
+base::Fd CloneTree(const std::string& path, bool recursive) {
   const unsigned flags =
       OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | (recursive ? static_cast<unsigned>(AT_RECURSIVE) : 0U);
-  return Descriptor(static_cast<int>(syscall(SYS_open_tree, AT_FDCWD, path.c_str(), flags)));
+  return base::Fd(static_cast<int>(syscall(SYS_open_tree, AT_FDCWD, path.c_str(), flags)));
 }
 
 std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place) {
@@ -74,7 +74,7 @@ std::string MakeTarget(const Place& place) {
   if (!MakeFolders(FolderOf(place.target), 0755)) {
     return WithErrno("cannot make " + FolderOf(place.target));
   }
-  const Descriptor file(open(place.target.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0444));
+  const base::Fd file(open(place.target.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0444));
   return file ? "" : WithErrno("cannot make " + place.target);
 }
 
@@ -118,8 +118,8 @@ std::string Attach(Place& place) {
 
 std::string WriteSecret(const PlanFile& file, const std::string& path) {
   if (!MakeFolders(FolderOf(path), 0755)) return WithErrno("cannot make " + FolderOf(path));
-  const Descriptor out(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!out || !WriteAll(out.get(), file.data) ||
+  const base::Fd out(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!out || !base::WriteAll(out.get(), file.data) ||
       fchown(out.get(), static_cast<uid_t>(file.user), static_cast<gid_t>(file.group)) != 0 ||
       fchmod(out.get(), static_cast<mode_t>(file.mode)) != 0) {
     return WithErrno("cannot write " + file.target);

@@ -83,8 +83,8 @@ bool OutputLog::OpenNext() {
   if (next > static_cast<std::uint64_t>(files_)) {
     unlink((folder_ + "/" + std::to_string(next - static_cast<std::uint64_t>(files_))).c_str());
   }
-  Descriptor file(open((folder_ + "/" + std::to_string(next)).c_str(),
-                       O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  base::Fd file(open((folder_ + "/" + std::to_string(next)).c_str(),
+                     O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!file) return false;
   file_ = std::move(file);
   number_ = next;
@@ -100,7 +100,7 @@ void OutputLog::Flush() {
            " bytes of output were lost: " + std::strerror(lost_reason_) + "\n";
   }
   data += batch_;
-  if ((file_ || OpenNext()) && WriteAll(file_.get(), data)) {
+  if ((file_ || OpenNext()) && base::WriteAll(file_.get(), data)) {
     size_ += data.size();
     lost_ = 0;
   } else {

@@ -45,7 +45,7 @@ int Fail(const char* what) {
 }
 
 void Detach() {
-  const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
+  const base::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
 }
 
@@ -59,7 +59,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   close_range(3, ~0U, 0);
   umask(022);
   const std::string folder = argv[1];
-  std::optional<Plan> plan = DecodePlan(ReadAll(0));
+  std::optional<Plan> plan = DecodePlan(base::ReadAll(0));
   if (!plan || plan->command.empty()) {
     fprintf(stderr, "%s: standard input is not a plan of this version\n", name);
     return 2;
@@ -67,7 +67,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   // Secrets are in this memory: a crash must not put it on a disk. The command is a program of its
   // own and may be dumped as its limits say.
   if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
-  const Descriptor lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const base::Fd lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return Fail("lock");
   struct flock whole {};
   whole.l_type = F_WRLCK;
@@ -79,11 +79,11 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   if (pipe2(started, O_CLOEXEC) != 0) return Fail("pipe");
   const pid_t background = fork();
   if (background < 0) return Fail("fork");
-  Descriptor told(started[1]);
+  base::Fd told(started[1]);
   if (background > 0) {
     told.Reset();
-    const std::string failure = ReadAll(started[0]);
-    (void)WriteAll(2, failure);
+    const std::string failure = base::ReadAll(started[0]);
+    (void)base::WriteAll(2, failure);
     return failure.empty() ? 0 : 1;
   }
   close(started[0]);
@@ -91,7 +91,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   prctl(PR_SET_NAME, name);
   Supervisor supervisor(std::move(*plan), folder, make);
   const std::string failure = supervisor.Start([&told] { told.Reset(); });
-  (void)WriteAll(told.get(), failure);
+  (void)base::WriteAll(told.get(), failure);
   told.Reset();
   if (failure.empty()) supervisor.Run();
   // Without destructors: what they would free goes anyway.

@@ -59,8 +59,8 @@ std::string Supervisor::Start(const std::function<void()>& let_go) {
   return failure;
 }
 
-std::string Supervisor::MakePipes(Streams* streams, std::vector<Descriptor>* child_ends) {
-  const auto make = [&](Descriptor* ours, bool we_read) {
+std::string Supervisor::MakePipes(Streams* streams, std::vector<base::Fd>* child_ends) {
+  const auto make = [&](base::Fd* ours, bool we_read) {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return -1;
     ours->Reset(we_read ? ends[0] : ends[1]);
@@ -79,7 +79,7 @@ std::string Supervisor::MakePipes(Streams* streams, std::vector<Descriptor>* chi
 
 std::string Supervisor::CreateProcess(const std::function<void()>& let_go) {
   Workload::Request request;
-  std::vector<Descriptor> child_ends;
+  std::vector<base::Fd> child_ends;
   if (std::string why = MakePipes(&request.streams, &child_ends); !why.empty()) return why;
   request.errors = errors_.end.get();
   request.let_go = let_go;
@@ -134,9 +134,8 @@ bool Supervisor::WriteRecord() {
 
 // So that the status can be written when the disk is full.
 void Supervisor::ReserveExit() {
-  const Descriptor file(
-      open((folder_ + "/exit.new").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  if (file) (void)WriteAll(file.get(), std::string(64, ' '));
+  const base::Fd file(open((folder_ + "/exit.new").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (file) (void)base::WriteAll(file.get(), std::string(64, ' '));
 }
 
 void Supervisor::Run() {
@@ -243,7 +242,7 @@ void Supervisor::BeginProbe() {
   if (pipe2(ends, O_CLOEXEC) == 0) {
     probe.output.Reset(ends[0]);
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
-    const Descriptor write_end(ends[1]);
+    const base::Fd write_end(ends[1]);
     probe.pid = fork();
     if (probe.pid == 0) workload_->RunProbe(ends[1]);
   }

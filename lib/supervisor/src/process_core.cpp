@@ -27,7 +27,7 @@ constexpr std::int64_t kNanosForLaunches = 5'000'000'000;
 // The child only waits for the supervisor, which goes on without it.
 void KillIfLate(std::int32_t child, std::int64_t deadline) {
   const std::int64_t left = std::max<std::int64_t>(deadline - SteadyNanos(), 0) / 1'000'000;
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));
+  const base::Fd process(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));
   pollfd ended{process.get(), POLLIN, 0};
   if (poll(&ended, 1, static_cast<int>(left)) != 1) kill(child, SIGKILL);
 }

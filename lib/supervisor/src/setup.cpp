@@ -1,11 +1,12 @@
 #include "supervisor/setup.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <map>
 #include <utility>
 
+#include "base/strings.h"
+#include "base/units.h"
 #include "swarm/times.h"
 
 namespace swarm::supervisor {
@@ -27,10 +28,8 @@ void AddGenericResources(const pb::Task& task, std::vector<std::string>* out) {
   std::map<std::string, std::string> values;
   for (const auto& resource : task.assigned_generic_resources()) {
     const bool named = resource.has_named_resource_spec();
-    std::string kind =
-        named ? resource.named_resource_spec().kind() : resource.discrete_resource_spec().kind();
-    std::transform(kind.begin(), kind.end(), kind.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+    const std::string kind = base::ToUpper(named ? resource.named_resource_spec().kind()
+                                                 : resource.discrete_resource_spec().kind());
     std::string& value = values[kind];
     if (!value.empty()) value += ",";
     value += named ? resource.named_resource_spec().value()
@@ -74,27 +73,6 @@ Status SetUpStop(const pb::ContainerSpec& container, TaskManners* out) {
   return Status::Ok();
 }
 
-// "10m", "1048576", "1.5g" as the option max-size has it.
-Result<std::int64_t> ParseSize(const std::string& text) {
-  double number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  std::string unit(end, text.data() + text.size());
-  if (!unit.empty() && (unit.back() == 'b' || unit.back() == 'B')) unit.pop_back();
-  constexpr std::string_view kUnits = "kmgt";
-  if (error == std::errc() && unit.size() <= 1 && number > 0 && number < 1e15) {
-    const auto power =
-        unit.empty()
-            ? std::string_view::npos
-            : kUnits.find(static_cast<char>(std::tolower(static_cast<unsigned char>(unit[0]))));
-    if (unit.empty()) return static_cast<std::int64_t>(number);
-    if (power != std::string_view::npos) {
-      return static_cast<std::int64_t>(number * static_cast<double>(1LL << (10 * (power + 1))));
-    }
-  }
-  return Status(Code::kInvalidArgument,
-                "log option max-size=" + text + " is not a size such as 10m");
-}
-
 }  // namespace
 
 Status Unsupported(std::string_view what) { return {Code::kUnimplemented, std::string(what)}; }
@@ -116,7 +94,11 @@ Status SetUpOutput(const pb::Driver& driver, Plan* plan) {
   }
   for (const auto& [key, value] : driver.options()) {
     if (key == "max-size") {
-      SWARM_ASSIGN_OR_RETURN(const std::int64_t size, ParseSize(value));
+      const std::int64_t size = base::ParseSize(value, base::SizeSyntax::kDocker).value_or(0);
+      if (size == 0) {
+        return {Code::kInvalidArgument,
+                "log option max-size=" + value + " is not a size such as 10m"};
+      }
       plan->output_size = std::max<std::int64_t>(size, 1024);
     } else if (key == "max-file") {
       const auto [end, error] =
@@ -125,6 +107,8 @@ Status SetUpOutput(const pb::Driver& driver, Plan* plan) {
         return {Code::kInvalidArgument,
                 "log option max-file=" + value + " is not a number above 0"};
       }
+    } else {
+      plan->notes.push_back("not applied: the log option " + key);
     }
   }
   return Status::Ok();

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cstdlib>
 
 #include "base/open_files.h"
+#include "base/strings.h"
 #include "supervisor/proc_stat.h"
 #include "supervisor/setup.h"
 #include "swarm/times.h"
@@ -80,13 +80,6 @@ constexpr std::string_view kCapabilities[] = {"CHOWN",
                                               "BPF",
                                               "CHECKPOINT_RESTORE"};
 
-std::string Upper(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
-}
-
 template <class List>
 std::vector<std::string> ToVector(const List& list) {
   return {list.begin(), list.end()};
@@ -153,7 +146,7 @@ Permissions OwnPermissions() {
 }
 
 Result<int> ParseSignal(std::string_view text) {
-  std::string name = Upper(text);
+  std::string name = base::ToUpper(text);
   if (name.starts_with("SIG")) name.erase(0, 3);
   for (const Named& known : kSignals) {
     if (known.name == name) return known.number;
@@ -176,7 +169,7 @@ Result<int> ParseSignal(std::string_view text) {
 Result<std::uint64_t> ParseCapabilities(const std::vector<std::string>& names) {
   std::uint64_t out = 0;
   for (const std::string& text : names) {
-    std::string name = Upper(text);
+    std::string name = base::ToUpper(text);
     if (name == "ALL") return ~std::uint64_t{0};
     if (name.starts_with("CAP_")) name.erase(0, 4);
     const auto* found = std::find(std::begin(kCapabilities), std::end(kCapabilities), name);

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "mount_options/tmpfs.h"
+#include "privileges/docker_socket.h"
 #include "supervisor/setup.h"
 
 namespace swarm::supervisor {
@@ -135,7 +136,7 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
         return Invalid("invalid bind mount source, must be an absolute path: " + mount.source());
       }
       out->kind = PlanMount::Kind::kBind;
-      out->source = mount.source();
+      out->source = privileges::BindSource(mount.source(), rules.docker_socket);
       SetUpBind(mount, out);
       return Status::Ok();
     case pb::Mount::VOLUME:

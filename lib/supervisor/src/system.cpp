@@ -8,7 +8,6 @@
 
 #include <cerrno>
 #include <cstring>
-#include <utility>
 
 namespace swarm::supervisor {
 namespace {
@@ -23,46 +22,13 @@ std::int64_t Nanos(clockid_t clock) {
 
 std::string WithErrno(const std::string& what) { return what + ": " + std::strerror(errno); }
 
-Descriptor& Descriptor::operator=(Descriptor&& other) noexcept {
-  if (this != &other) Reset(other.Release());
-  return *this;
-}
-
-int Descriptor::Release() { return std::exchange(fd_, -1); }
-
-void Descriptor::Reset(int fd) {
-  if (fd_ >= 0) close(fd_);
-  fd_ = fd;
-}
-
-std::string ReadAll(int fd) {
-  std::string out;
-  char buffer[4096];
-  for (;;) {
-    const ssize_t size = read(fd, buffer, sizeof buffer);
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) return out;
-    out.append(buffer, static_cast<std::size_t>(size));
-  }
-}
-
 std::string ReadWhole(const std::string& path) {
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  return file ? ReadAll(file.get()) : "";
-}
-
-bool WriteAll(int fd, std::string_view data) {
-  while (!data.empty()) {
-    const ssize_t size = write(fd, data.data(), data.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size < 0) return false;
-    data.remove_prefix(static_cast<std::size_t>(size));
-  }
-  return true;
+  const base::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  return file ? base::ReadAll(file.get()) : "";
 }
 
 bool WriteFile(const std::string& path, std::string_view text) {
-  const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  const base::Fd file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
   return file && write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
 }
 
@@ -70,14 +36,14 @@ bool WriteAtomically(const std::string& path, const std::string& text, bool dura
   const std::string temporary = path + ".new";
   {
     // Not truncated first: space that was reserved for it stays usable on a full disk.
-    const Descriptor file(open(temporary.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-    if (!file || !WriteAll(file.get(), text)) return false;
+    const base::Fd file(open(temporary.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (!file || !base::WriteAll(file.get(), text)) return false;
     if (ftruncate(file.get(), static_cast<off_t>(text.size())) != 0) return false;
     if (durable && fsync(file.get()) != 0) return false;
   }
   if (rename(temporary.c_str(), path.c_str()) != 0) return false;
   if (!durable) return true;
-  const Descriptor folder(open(FolderOf(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const base::Fd folder(open(FolderOf(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return folder && fsync(folder.get()) == 0;
 }
 

@@ -24,8 +24,9 @@ std::string MachineResolvConf() {
 }  // namespace
 
 Status WriteForAll(const std::string& path, const std::string& text) {
-  const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-  if (file && fchmod(file.get(), 0644) == 0 && WriteAll(file.get(), text)) return Status::Ok();
+  const base::Fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  if (file && fchmod(file.get(), 0644) == 0 && base::WriteAll(file.get(), text))
+    return Status::Ok();
   return {Code::kUnknown, WithErrno("cannot write " + path)};
 }
 
@@ -45,7 +46,7 @@ Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolde
   if (!task_) return Status::Ok();
   // Also for reading: the task may stop waiting at any time, and a pipe without a reader raises a
   // signal in its writer.
-  const Descriptor gate(open(folder.file("unconnected").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+  const base::Fd gate(open(folder.file("unconnected").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (gate) {
     const auto& service = task_->spec().container().dns_config();
     SWARM_RETURN_IF_ERROR(
@@ -53,7 +54,8 @@ Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolde
                     ResolvConf(service, connected->resolv_conf, MachineResolvConf())));
     SWARM_RETURN_IF_ERROR(
         WriteForAll(folder.file("hosts"), HostsFile(*task_, connected->addresses)));
-    if (!WriteAll(gate.get(), "!")) return {Code::kUnknown, WithErrno("cannot start the process")};
+    if (!base::WriteAll(gate.get(), "!"))
+      return {Code::kUnknown, WithErrno("cannot start the process")};
   }
   ports_ = connected->ports;
   task_.reset();

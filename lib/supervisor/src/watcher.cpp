@@ -67,7 +67,7 @@ class Watcher::State : public std::enable_shared_from_this<State> {
     }
   }
 
-  std::unique_ptr<Watch> AddExit(Descriptor process, Function<void()> ended) {
+  std::unique_ptr<Watch> AddExit(base::Fd process, Function<void()> ended) {
     const std::lock_guard lock(mutex_);
     const int key = process.get();
     if (stopped_ || !Add(key)) return nullptr;
@@ -91,7 +91,7 @@ class Watcher::State : public std::enable_shared_from_this<State> {
  private:
   struct Exits {
     std::uint64_t id = 0;
-    Descriptor process;
+    base::Fd process;
     Function<void()> ended;
   };
   using Listeners = std::map<std::uint64_t, std::shared_ptr<Function<void()>>>;
@@ -176,9 +176,9 @@ class Watcher::State : public std::enable_shared_from_this<State> {
   }
 
   std::mutex mutex_;
-  Descriptor epoll_;
-  Descriptor wake_;
-  Descriptor folders_;
+  base::Fd epoll_;
+  base::Fd wake_;
+  base::Fd folders_;
   bool stopped_ = false;  // guarded by mutex_, as all below
   std::uint64_t last_id_ = 0;
   std::map<int, Exits> exits_;          // by descriptor
@@ -205,7 +205,7 @@ void Watcher::Stop() {
 
 std::unique_ptr<Watch> Watcher::Exit(std::int32_t pid, std::uint64_t start_time,
                                      Function<void()> ended) {
-  Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  base::Fd process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   if (!process) return nullptr;
   // The descriptor holds the number; only now does the start time prove whose it is.
   if (start_time != 0 && StartTimeOf(pid) != start_time) return nullptr;

@@ -1,20 +1,18 @@
 // Connecting a running container to its task's networks before its program begins.
-#include <algorithm>
 #include <coroutine>
 #include <memory>
 #include <utility>
 
+#include "attachment/start_gate.h"
+#include "base/backoff.h"
 #include "core.h"
 #include "name_files.h"
-#include "posix_file.h"
-#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
 
 // Between looks at a program that is about to wait at the gate.
-constexpr Duration kFirstPause = std::chrono::milliseconds(5);
-constexpr Duration kLongestPause = std::chrono::seconds(1);
+constexpr base::Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
 // A busy engine says for a while that a container runs whose process has ended.
 constexpr Duration kEngineLag = std::chrono::seconds(10);
 
@@ -50,21 +48,6 @@ class Connecting {
   std::shared_ptr<Target> target_;  // goes with the flow
 };
 
-// The engine may run on another machine, or count processes in a namespace of its own, although its
-// socket is here. Then its process number means another process here, or none.
-// A process that is ending has no namespaces any more, and so no mounts.
-Status CheckProcess(const std::string& process, const ContainerView& container) {
-  const std::string mounts = ReadAll(process + "/mountinfo");
-  if (!mounts.empty() &&
-      (mounts + ReadAll(process + "/cgroup")).find(container.id) != std::string::npos) {
-    return {};
-  }
-  return {Code::kFailedPrecondition,
-          "the container's process " + std::to_string(container.pid) +
-              " cannot be seen: the engine must run on this machine, and swarmd must see its "
-              "processes"};
-}
-
 bool SameStart(const Look& look, const ContainerView& before) {
   return look.view && look.view->state == RunState::kRunning &&
          look.view->started_at == before.started_at;
@@ -83,7 +66,8 @@ bool Core::NeedsConnection(const Handle& handle, const ContainerView& container)
 bool Core::HasBegun(const Handle& handle, const ContainerView& container) const {
   return !NeedsConnection(handle, container) ||
          (parts_.machine.payloads &&
-          WasOpened(parts_.machine.payloads->FolderOf(*handle.task), container.started_at));
+          attachment::WasOpened(parts_.machine.payloads->FolderOf(*handle.task) + kPipeName,
+                                container.started_at));
 }
 
 // Asks once in the life of this process for each start of the container, also if its program has
@@ -91,9 +75,9 @@ bool Core::HasBegun(const Handle& handle, const ContainerView& container) const 
 Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
   auto connected = co_await ConnectNamespace(handle, container);
   Status status = connected.status();
-  for (Duration pause = kFirstPause; status.ok(); pause = std::min(2 * pause, kLongestPause)) {
-    const auto opened =
-        OpenGate(parts_.machine.payloads->FolderOf(*handle.task), container.started_at);
+  for (base::Backoff pauses = kGatePauses; status.ok();) {
+    const auto opened = attachment::OpenGate(
+        parts_.machine.payloads->FolderOf(*handle.task) + kPipeName, container.started_at);
     status = opened.status();
     if (opened.ok() && *opened) {
       handle.connected_start = container.started_at;
@@ -101,18 +85,20 @@ Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& con
       co_return StepResult::Ok();
     }
     if (!opened.ok()) break;
-    co_await link_->Sleep(pause);
+    co_await link_->Sleep(pauses.Next());
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!SameStart(look, container)) co_return StepResult::Ok();
   }
   Duration waited = Duration::zero();
-  for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+  for (base::Backoff pauses = kGatePauses;;) {
+    const Duration pause = pauses.Next();
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
     // It has ended, which explains the failure.
     if (!SameStart(look, container)) co_return StepResult::Ok();
-    if (waited >= kEngineLag || CheckProcess(ProcessOf(container), container).ok()) break;
+    if (waited >= kEngineLag || attachment::CheckProcess(ProcessOf(container), container.id).ok())
+      break;
     co_await link_->Sleep(pause);
     waited += pause;
   }
@@ -129,14 +115,14 @@ Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const Contain
                      "the node has no networks for containers any more; see its configuration");
   }
   const std::string process = ProcessOf(container);
-  if (Status seen = CheckProcess(process, container); !seen.ok()) co_return seen;
+  if (Status seen = attachment::CheckProcess(process, container.id); !seen.ok()) co_return seen;
   constexpr std::size_t kShortId = 12;
   ConnectRequest request{*handle.task, process + "/ns/net", {container.id.substr(0, kShortId)}};
   if (container.hostname != request.names.front()) request.names.push_back(container.hostname);
   auto connected = co_await Connecting(*parts_.machine.networks, loop_, std::move(request));
   if (!connected.ok()) co_return connected;
   // The number may have passed to another process meanwhile.
-  if (Status seen = CheckProcess(process, container); !seen.ok()) co_return seen;
+  if (Status seen = attachment::CheckProcess(process, container.id); !seen.ok()) co_return seen;
   if (Status written = WriteNames(container, *connected); !written.ok()) co_return written;
   co_return connected;
 }

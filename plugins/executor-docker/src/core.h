@@ -54,6 +54,8 @@ struct EngineMachine {
   std::string proc = "/proc";
   // The cluster's images, which an engine on any machine can be given. Null: the node has none.
   images::Archives* archives = nullptr;
+  // See privileges/docker_socket.h.
+  std::string docker_socket = {};
 };
 
 // Threading: [loop] unless tagged.

@@ -4,9 +4,10 @@
 #include <map>
 #include <utility>
 
+#include "attachment/start_gate.h"
+#include "base/strings.h"
 #include "names.h"
 #include "networking.h"
-#include "start_gate.h"
 #include "swarm/times.h"
 
 namespace swarm::executor_docker {
@@ -37,10 +38,7 @@ void AddGenericResources(const pb::Task& task, json* env) {
     }
   }
   for (auto& [kind, values] : kinds) {
-    std::string upper = kind;
-    std::transform(upper.begin(), upper.end(), upper.begin(),
-                   [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-    env->push_back("DOCKER_RESOURCE_" + upper + "=" + values);
+    env->push_back("DOCKER_RESOURCE_" + base::ToUpper(kind) + "=" + values);
   }
 }
 
@@ -68,12 +66,14 @@ void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
   json& host = (*body)["HostConfig"];
   host["NetworkMode"] = "none";
   host.erase("PortBindings");
-  host["Mounts"].push_back(
-      {{"Type", "bind"}, {"Source", gate.program}, {"Target", kGateProgram}, {"ReadOnly", true}});
+  host["Mounts"].push_back({{"Type", "bind"},
+                            {"Source", gate.program},
+                            {"Target", attachment::kGateProgram},
+                            {"ReadOnly", true}});
   json command = CommandOf(spec, gate);
   // The engine refuses a container without a command, and says so best itself.
   if (command.empty()) return;
-  (*body)["Entrypoint"] = json::array({kGateProgram, kGatePipe});
+  (*body)["Entrypoint"] = json::array({attachment::kGateProgram, attachment::kGatePipe});
   (*body)["Cmd"] = std::move(command);
 }
 

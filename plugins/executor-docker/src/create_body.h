@@ -25,7 +25,7 @@ struct BoundFile {
 };
 
 // For a container that the node connects to networks: its program begins only then, see
-// start_gate.h.
+// attachment/start_gate.h.
 struct StartGate {
   std::string program;  // swarm-gate's path on the engine's machine
   // The image's own.
@@ -47,6 +47,8 @@ struct CreateContext {
   std::map<std::string, std::string> unmarked_networks;
   // Unset: the engine has the task's networks.
   std::optional<StartGate> gate;
+  // See privileges/docker_socket.h.
+  std::string docker_socket;
 };
 
 // The task is one that CheckTask accepts. FailedPrecondition when it needs a newer engine.

@@ -1,12 +1,14 @@
 #include "docker_executor.h"
 
+#include <filesystem>
 #include <set>
 #include <utility>
 
+#include "companion/program.h"
 #include "docker_controller.h"
 #include "networking.h"
+#include "privileges/docker_socket.h"
 #include "spec_check.h"
-#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -40,13 +42,17 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
   if (options.engine.address.local() && !options.payload_dir.empty()) {
     machine.payloads = MakePayloadStore(options.payload_dir);
   }
+  if (options.engine.address.local())
+    machine.docker_socket = privileges::DockerSocketForTasks(context);
   const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
   if (given) machine.networks = given->networks;
   machine.archives = context.Find<images::Archives>();
   const std::string& configured = context.settings().GetString("gate");
-  auto gate = FindGate(configured);
+  const auto gate =
+      companion::FindProgram(context.runtime().files(), "swarm-gate", configured, "gate");
   if (gate.ok()) {
-    machine.gate = *std::move(gate);
+    std::error_code ignored;
+    machine.gate = std::filesystem::weakly_canonical(*gate, ignored);
   } else if (!configured.empty() || (machine.networks && machine.payloads)) {
     return gate.status();
   }

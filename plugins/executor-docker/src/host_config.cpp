@@ -1,10 +1,10 @@
 // HostConfig: limits, isolation and what else concerns the container and its host.
 #include <limits>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "allowance.h"
+#include "base/strings.h"
 #include "create_body.h"
 #include "privileges/labels.h"
 
@@ -49,20 +49,9 @@ void AddLimits(const pb::Task& task, json* out) {
 // "IP name [alias ...]", as in /etc/hosts, becomes one entry a name.
 void AddHosts(const pb::ContainerSpec& spec, json* out) {
   for (const std::string& line : spec.hosts()) {
-    std::string_view rest = line;
-    std::string_view address;
-    while (true) {
-      const auto begin = rest.find_first_not_of(" \t");
-      if (begin == rest.npos) break;
-      rest.remove_prefix(begin);
-      const std::string_view word = rest.substr(0, rest.find_first_of(" \t"));
-      rest.remove_prefix(word.size());
-      if (address.empty()) {
-        address = word;
-      } else {
-        (*out)["ExtraHosts"].push_back(std::string(word) + ":" + std::string(address));
-      }
-    }
+    const std::vector<std::string> words = base::SplitNonEmpty(line, " \t");
+    for (std::size_t i = 1; i < words.size(); ++i)
+      (*out)["ExtraHosts"].push_back(words[i] + ":" + words[0]);
   }
 }
 

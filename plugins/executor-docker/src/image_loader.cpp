@@ -9,9 +9,9 @@
 #include <mutex>
 #include <utility>
 
-#include "image_reference.h"
 #include "json_read.h"
 #include "puller.h"
+#include "registry/reference.h"
 #include "swarm/bind.h"
 
 namespace swarm::executor_docker {
@@ -108,9 +108,10 @@ class FileBody final : public engine::BodySource {
 }  // namespace
 
 std::string EngineTagOf(const std::string& image) {
-  ImageReference reference = ParseImage(image);
-  std::ranges::replace(reference.digest, ':', '-');
-  return reference.name + ":" + reference.selector();
+  auto reference = registry::ParseReference(image);
+  if (!reference.ok()) return image;
+  std::ranges::replace(reference->digest, ':', '-');
+  return reference->FamiliarName() + ":" + reference->digest_or_tag();
 }
 
 Flow<std::optional<images::KnownImage>> ImageLoader::Find(Handle& handle) {
@@ -137,7 +138,7 @@ Flow<Status> ImageLoader::Load(Handle& handle, std::string id) {
     const auto last = loaded_.find(tag);
     const bool same =
         last != loaded_.end() && last->second.cluster == id && last->second.engine == *before;
-    if (same || *before == id || !ParseImage(image).digest.empty()) co_return Status::Ok();
+    if (same || *before == id || registry::WithoutDigest(image) != image) co_return Status::Ok();
   }
   Result<images::Archive> archive = co_await Export(handle, tag);
   // Unavailable would say that the engine is away.

@@ -7,9 +7,9 @@
 #include <tuple>
 #include <utility>
 
+#include "attachment/start_gate.h"
 #include "json_read.h"
 #include "names.h"
-#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -124,7 +124,7 @@ Result<ContainerView> ParseContainer(const json& body) {
   out.domain = Text(At(config, "Domainname"));
   out.hosts_path = Text(At(body, "HostsPath"));
   out.resolv_conf_path = Text(At(body, "ResolvConfPath"));
-  out.gated = First(At(config, "Entrypoint")) == kGateProgram;
+  out.gated = First(At(config, "Entrypoint")) == attachment::kGateProgram;
   if (out.gated) out.program = First(At(config, "Cmd"));
   const json& network = At(body, "NetworkSettings");
   if (const json& networks = At(network, "Networks"); networks.is_object()) {

@@ -5,6 +5,7 @@
 
 #include "create_body.h"
 #include "mount_options/tmpfs.h"
+#include "privileges/docker_socket.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -123,6 +124,7 @@ Result<json> MountBody(const pb::Mount& mount, const CreateContext& context) {
   if (!mount.source().empty()) out["Source"] = mount.source();
   if (mount.readonly()) out["ReadOnly"] = true;
   if (mount.type() == pb::Mount::BIND) {
+    out["Source"] = privileges::BindSource(mount.source(), context.docker_socket);
     SWARM_RETURN_IF_ERROR(AddBindOptions(mount, context, &out));
   } else if (mount.type() == pb::Mount::VOLUME) {
     SWARM_RETURN_IF_ERROR(AddVolumeOptions(mount, context, &out));

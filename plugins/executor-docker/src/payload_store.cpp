@@ -1,18 +1,25 @@
 // Payload files in a folder of this machine that is in memory.
+#include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "base/fd.h"
 #include "payload.h"
-#include "posix_file.h"
 
 namespace swarm::executor_docker {
 namespace {
+
+Status SystemError(const std::string& what) {
+  return {Code::kFailedPrecondition, what + ": " + std::strerror(errno)};
+}
 
 namespace fs = std::filesystem;
 
@@ -43,12 +50,13 @@ Status WriteFile(const std::string& path, const PayloadFile& file, const FileAcc
   unlink(path.c_str());
   if (file.pipe && mkfifo(path.c_str(), 0600) != 0) return SystemError("cannot make " + path);
   // A pipe opens at once only for reading.
-  const Descriptor out(
+  const base::Fd out(
       open(path.c_str(),
            file.pipe ? O_RDONLY | O_NONBLOCK | O_CLOEXEC : O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
            0600));
   if (out.get() < 0) return SystemError("cannot make " + path);
-  if (!file.pipe && !WriteAll(out.get(), file.data)) return SystemError("cannot write " + path);
+  if (!file.pipe && !base::WriteAll(out.get(), file.data))
+    return SystemError("cannot write " + path);
   if (owner != std::pair(geteuid(), getegid()) &&
       fchown(out.get(), owner.first, owner.second) != 0) {
     const Status error =

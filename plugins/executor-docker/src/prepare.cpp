@@ -2,11 +2,11 @@
 #include <utility>
 #include <vector>
 
+#include "attachment/start_gate.h"
 #include "core.h"
-#include "image_reference.h"
 #include "json_read.h"
 #include "names.h"
-#include "start_gate.h"
+#include "registry/reference.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -46,7 +46,7 @@ Flow<StepResult> Core::Create(Handle& handle) {
   const std::shared_ptr<const pb::Task> task = handle.task;
   const pb::ContainerSpec& spec = task->spec().container();
   std::optional<images::KnownImage> known;
-  if (loader_ && !ParseImage(spec.image()).is_id) known = co_await loader_->Find(handle);
+  if (loader_ && !registry::IsImageId(spec.image())) known = co_await loader_->Find(handle);
   if (known && known->loaded) co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
   const bool pull = co_await NeedsPull(spec.image());
   if (!pull) {
@@ -83,19 +83,20 @@ Flow<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status 
     co_return StepResult::Failed(
         loaded.WithContext(before + "giving the engine the cluster's image " + image + " failed"));
   }
-  std::string name = ParseImage(image).digest.empty() ? image : EngineTagOf(image);
+  std::string name = registry::WithoutDigest(image) == image ? image : EngineTagOf(image);
   co_return co_await SendCreate(handle, std::move(name), Status::Ok());
 }
 
 bool Core::MayPull(const std::string& image) const {
-  return parts_.options.pull != PullPolicy::kNever && !ParseImage(image).is_id;
+  return parts_.options.pull != PullPolicy::kNever && !registry::IsImageId(image) &&
+         registry::ParseReference(image).ok();
 }
 
 // A digest names content that cannot change, so what is there needs no registry.
 Flow<bool> Core::NeedsPull(std::string image) {
   if (!MayPull(image)) co_return false;
-  const ImageReference reference = ParseImage(image);
-  if (reference.digest.empty() && parts_.options.pull == PullPolicy::kAlways) co_return true;
+  if (registry::WithoutDigest(image) == image && parts_.options.pull == PullPolicy::kAlways)
+    co_return true;
   const bool has = co_await HasImage(std::move(image));
   co_return !has;
 }
@@ -129,6 +130,7 @@ Flow<Result<FileAccess>> Core::AskFileAccess() {
 
 Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   CreateContext context;
+  context.docker_socket = parts_.machine.docker_socket;
   if (const auto version = link_->client().version()) context.api = *version;
   const std::string& credentials =
       handle.task->spec().container().privileges().credential_spec().config();
@@ -144,7 +146,12 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   }
   auto files = PayloadsOf(*handle.task, handle.dependencies.get());
   if (!files.ok()) co_return files.status();
-  if (Connects(*handle.task)) files->push_back(GatePipe());
+  if (Connects(*handle.task)) {
+    PayloadFile& pipe = files->emplace_back();
+    pipe.target = attachment::kGatePipe;
+    pipe.mode = 0444;  // The container's user may be any.
+    pipe.pipe = true;
+  }
   if (files->empty()) co_return context;
   if (parts_.machine.payloads) {
     const auto access = co_await AskFileAccess();

@@ -1,8 +1,8 @@
 #include "puller.h"
 
 #include "base/json.h"
-#include "image_reference.h"
 #include "json_read.h"
+#include "registry/reference.h"
 
 namespace swarm::executor_docker {
 
@@ -113,11 +113,11 @@ std::shared_ptr<Puller::Pulling> Puller::Join(const std::string& image, const st
 }
 
 void Puller::Begin(const std::shared_ptr<Pulling>& pulling, const std::string& auth) {
-  const ImageReference reference = ParseImage(pulling->image);
+  const registry::Reference reference = *registry::ParseReference(pulling->image);
   engine::Request request = engine::Request::Post("/images/create");
-  request.query.emplace_back("fromImage", reference.name);
+  request.query.emplace_back("fromImage", reference.FamiliarName());
   // Without it the engine would pull every tag there is.
-  request.query.emplace_back("tag", reference.selector());
+  request.query.emplace_back("tag", reference.digest_or_tag());
   request.headers.emplace_back("X-Registry-Auth", auth);
   // The engine answers when the registry has answered it.
   request.timeout = options_.pull_idle_timeout;

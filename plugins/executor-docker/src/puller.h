@@ -26,8 +26,9 @@ class Puller {
   Puller(Link& link, Logger log, const DockerOptions& options)
       : link_(link), log_(std::move(log)), options_(options) {}
 
-  // `auth` is the registry's, as the service's author gave it. The pull ends when nobody waits for
-  // it any more. Unavailable if the engine is away: pull again later. Progress goes to `handle`.
+  // `image` is a valid reference. `auth` is the registry's, as the service's author gave it. The
+  // pull ends when nobody waits for it any more. Unavailable if the engine is away: pull again
+  // later. Progress goes to `handle`.
   Flow<Status> Pull(Handle& handle, std::string image, std::string auth);
 
  private:

@@ -2,9 +2,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "attachment/start_gate.h"
 #include "controller_fixture.h"
 #include "fake_networks.h"
-#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {

@@ -7,9 +7,9 @@
 #include <regex>
 #include <utility>
 
+#include "attachment/start_gate.h"
 #include "json_read.h"
 #include "names.h"
-#include "start_gate.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -96,7 +96,8 @@ std::string IdOf(const std::string& network, const json& body) {
 
 bool IsGated(const FakeContainer& container) {
   const json& entrypoint = At(container.body, "Entrypoint");
-  return entrypoint.is_array() && !entrypoint.empty() && Text(entrypoint[0]) == kGateProgram;
+  return entrypoint.is_array() && !entrypoint.empty() &&
+         Text(entrypoint[0]) == attachment::kGateProgram;
 }
 
 const json& WordsOf(const FakeContainer& container) {
@@ -649,7 +650,7 @@ void FakeEngine::Approach(FakeContainer& container) {
     const auto fired = std::move(found->second.end);
     if (FirstWord(found->second) == "broken") return Exit(found->second, 127);
     for (const json& mount : At(At(found->second.body, "HostConfig"), "Mounts")) {
-      if (Text(At(mount, "Target")) != kGatePipe) continue;
+      if (Text(At(mount, "Target")) != attachment::kGatePipe) continue;
       found->second.gate = std::make_unique<FakeGate>(Text(At(mount, "Source")));
     }
     WaitAtGate(id);

@@ -1,6 +1,4 @@
 // The program swarm-gate itself, and the files by which swarmd speaks with it and its container.
-#include "start_gate.h"
-
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,6 +7,7 @@
 
 #include <csignal>
 
+#include "attachment/start_gate.h"
 #include "name_files.h"
 #include "support/process.h"
 
@@ -33,7 +32,7 @@ class StartGateTest : public testing::Test {
   }
   bool Open(const std::string& start) const {
     return Eventually([&] {
-      const auto opened = OpenGate(folder_.path(), start);
+      const auto opened = attachment::OpenGate(folder_ / "pipe", start);
       EXPECT_TRUE(opened.ok()) << opened.status();
       return opened.ok() && *opened;
     });
@@ -63,9 +62,9 @@ TEST_F(StartGateTest, EachStartWaitsAnew) {
   Process first = Gate({"true"});
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(first.Wait(), 0);
-  EXPECT_TRUE(WasOpened(folder_.path(), "first"));
-  EXPECT_TRUE(*OpenGate(folder_.path(), "first")) << "it was let through before";
-  EXPECT_FALSE(*OpenGate(folder_.path(), "second")) << "nobody waits yet";
+  EXPECT_TRUE(attachment::WasOpened(folder_ / "pipe", "first"));
+  EXPECT_TRUE(*attachment::OpenGate(folder_ / "pipe", "first")) << "it was let through before";
+  EXPECT_FALSE(*attachment::OpenGate(folder_ / "pipe", "second")) << "nobody waits yet";
   Process second = Gate({"true"});
   EXPECT_EQ(second.Wait(200ms), -1);
   EXPECT_TRUE(Open("second"));

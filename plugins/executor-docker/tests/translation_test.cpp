@@ -8,7 +8,6 @@
 #include <iterator>
 
 #include "create_body.h"
-#include "image_reference.h"
 #include "names.h"
 #include "networking.h"
 #include "spec_check.h"
@@ -107,19 +106,17 @@ TEST(TranslationTest, SystemLabelsWinOverTheUsers) {
   EXPECT_EQ(labels.at("a"), "2");
 }
 
-TEST(TranslationTest, TakesImageNamesApart) {
-  const auto parts = [](const char* text) {
-    const ImageReference r = ParseImage(text);
-    return r.is_id ? "id " + r.name : r.name + " " + r.selector();
+TEST(TranslationTest, AMountOfTheEnginesSocketGetsTheNodes) {
+  const auto source = [](const std::string& path, const std::string& socket) {
+    CreateContext context;
+    context.docker_socket = socket;
+    const auto task = ContainerTask("mounts {source: '" + path + "' target: '/s' readonly: true}");
+    return BodyOf(task, context)["HostConfig"]["Mounts"][0].value("Source", "");
   };
-  const std::string digest = "sha256:" + std::string(64, 'a');
-  EXPECT_EQ(parts("busybox"), "busybox latest");
-  EXPECT_EQ(parts("docker.io/library/busybox:1"), "busybox 1");
-  EXPECT_EQ(parts("docker.io/team/app"), "team/app latest");
-  EXPECT_EQ(parts("host:5000/app"), "host:5000/app latest");
-  EXPECT_EQ(parts("host:5000/app:v2"), "host:5000/app v2");
-  EXPECT_EQ(parts(("app:v2@" + digest).c_str()), "app " + digest);
-  EXPECT_EQ(parts(digest.c_str()), "id " + digest);
+  EXPECT_EQ(source("/var/run/docker.sock", "/run/own.sock"), "/run/own.sock");
+  EXPECT_EQ(source("/run/docker.sock", "/run/own.sock"), "/run/own.sock");
+  EXPECT_EQ(source("/srv/docker.sock", "/run/own.sock"), "/srv/docker.sock");
+  EXPECT_EQ(source("/var/run/docker.sock", ""), "/var/run/docker.sock");
 }
 
 // --- command ---

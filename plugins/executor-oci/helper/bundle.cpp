@@ -19,7 +19,6 @@
 namespace swarm::executor_oci {
 namespace {
 
-using supervisor::Descriptor;
 using supervisor::MakeFolders;
 using supervisor::Place;
 using supervisor::PlanMount;
@@ -58,7 +57,7 @@ void ReplaceLinksAtMountPoints() {
     (void)unlink(folder);
     (void)mkdir(folder, 0755);
   }
-  const Descriptor etc = OpenInImage("/etc");
+  const base::Fd etc = OpenInImage("/etc");
   for (const char* name : {"hostname", "hosts", "resolv.conf"}) {
     char target = 0;
     if (readlinkat(etc.get(), name, &target, 1) > 0) (void)unlinkat(etc.get(), name, 0);
@@ -122,7 +121,7 @@ void RemoveWritableLayer(const std::string& folder) {
   std::filesystem::remove_all(folder + "/layer", ignored);
 }
 
-Descriptor OpenInImage(const std::string& path) {
+base::Fd OpenInImage(const std::string& path) {
   return supervisor::OpenBelow("rootfs", path, RESOLVE_IN_ROOT);
 }
 

@@ -20,6 +20,6 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
 void RemoveWritableLayer(const std::string& folder);
 
 // Opens a path of the mounted image with O_PATH. Links lead where they would in the container.
-supervisor::Descriptor OpenInImage(const std::string& path);
+base::Fd OpenInImage(const std::string& path);
 
 }  // namespace swarm::executor_oci

@@ -22,7 +22,6 @@
 namespace swarm::executor_oci {
 namespace {
 
-using supervisor::Descriptor;
 using supervisor::Streams;
 using supervisor::WithErrno;
 
@@ -41,8 +40,8 @@ pid_t ReadPid(const char* path) {
   return static_cast<pid_t>(std::strtol(supervisor::ReadWhole(path).c_str(), nullptr, 10));
 }
 
-Descriptor ListenForConsole() {
-  Descriptor listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+base::Fd ListenForConsole() {
+  base::Fd listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   std::strcpy(address.sun_path, kConsoleSocket);
@@ -54,8 +53,8 @@ Descriptor ListenForConsole() {
 }
 
 // The runtime has sent the terminal's master by the time `create` ends.
-Descriptor ReceiveConsole(const Descriptor& listener) {
-  const Descriptor connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+base::Fd ReceiveConsole(const base::Fd& listener) {
+  const base::Fd connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
   char name[256];
   iovec text{name, sizeof name};
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
@@ -64,12 +63,12 @@ Descriptor ReceiveConsole(const Descriptor& listener) {
   message.msg_iovlen = 1;
   message.msg_control = control;
   message.msg_controllen = sizeof control;
-  if (recvmsg(connection.get(), &message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT) < 0) return Descriptor();
+  if (recvmsg(connection.get(), &message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT) < 0) return base::Fd();
   const cmsghdr* header = CMSG_FIRSTHDR(&message);
   int master = -1;
   if (header != nullptr && header->cmsg_type == SCM_RIGHTS)
     std::memcpy(&master, CMSG_DATA(header), sizeof master);
-  return Descriptor(master);
+  return base::Fd(master);
 }
 
 class ContainerWorkload final : public supervisor::Workload {
@@ -95,7 +94,7 @@ class ContainerWorkload final : public supervisor::Workload {
     std::filesystem::remove_all(container_.runtime_root + "/" + container_.id, ignored);
     std::vector<std::string> words = {"create", "--bundle", folder_ + "/bundle", "--pid-file",
                                       kPidFile};
-    Descriptor listener;
+    base::Fd listener;
     if (container_.terminal) {
       listener = ListenForConsole();
       if (!listener) return WithErrno("cannot listen for the container's terminal");
@@ -161,7 +160,7 @@ class ContainerWorkload final : public supervisor::Workload {
       execv(arguments[0], arguments.data());
       why = WithErrno("cannot execute " + container_.runtime);
     }
-    (void)supervisor::WriteAll(2, why);
+    (void)base::WriteAll(2, why);
     _exit(127);
   }
 
@@ -173,7 +172,7 @@ class ContainerWorkload final : public supervisor::Workload {
     if (child == 0) Execute(words, streams);
     int status = 0;
     if (waitpid(child, &status, 0) == child && status == 0) return {};
-    std::string said = supervisor::ReadAll(errors).substr(0, 1000);
+    std::string said = base::ReadAll(errors).substr(0, 1000);
     while (said.ends_with('\n')) said.pop_back();
     if (said.empty() && WIFSIGNALED(status))
       said = "it was ended by signal " + std::to_string(WTERMSIG(status));
@@ -183,8 +182,8 @@ class ContainerWorkload final : public supervisor::Workload {
   std::string Call(const std::vector<std::string>& words) const {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return WithErrno("cannot make a pipe");
-    const Descriptor read_end(ends[0]);
-    const Descriptor write_end(ends[1]);
+    const base::Fd read_end(ends[0]);
+    const base::Fd write_end(ends[1]);
     return Call(words, {-1, ends[1], ends[1]}, ends[0]);
   }
 

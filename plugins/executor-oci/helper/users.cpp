@@ -21,7 +21,7 @@ constexpr off_t kLargestDatabase = 10 << 20;
 // device.
 template <class Entry, class Visit>
 void ForEachEntry(const char* path, Entry* (*next)(FILE*), Visit visit) {
-  const supervisor::Descriptor place = OpenInImage(path);
+  const base::Fd place = OpenInImage(path);
   struct stat info {};
   if (!place || fstat(place.get(), &info) != 0) return;
   if (!S_ISREG(info.st_mode) || info.st_size > kLargestDatabase) return;

@@ -20,7 +20,6 @@ namespace swarm::executor_oci {
 namespace {
 
 using supervisor::CloneTree;
-using supervisor::Descriptor;
 using supervisor::PlanMount;
 using supervisor::WithErrno;
 
@@ -93,16 +92,16 @@ std::string MountDevice(const PlanMount& volume, const std::string& path) {
 }
 
 // cp keeps owners, modes, hard links and extended attributes, also those of the folder itself.
-std::string CopyTree(const Descriptor& from, const std::string& to) {
-  const Descriptor target = CloneTree(to, false);
+std::string CopyTree(const base::Fd& from, const std::string& to) {
+  const base::Fd target = CloneTree(to, false);
   // Another container may have the volume, and must not lead the copy out of it with a link.
   mount_attr no_links{};
   no_links.attr_set = MOUNT_ATTR_NOSYMFOLLOW;
   (void)supervisor::MountSetattr(target.get(), "", AT_EMPTY_PATH, no_links);
   int ends[2];
   if (!target || pipe2(ends, O_CLOEXEC) != 0) return WithErrno("cannot open the volume");
-  const Descriptor errors(ends[0]);
-  Descriptor errors_end(ends[1]);
+  const base::Fd errors(ends[0]);
+  base::Fd errors_end(ends[1]);
   const pid_t child = fork();
   if (child < 0) return WithErrno("cannot fork");
   if (child == 0) {
@@ -110,11 +109,11 @@ std::string CopyTree(const Descriptor& from, const std::string& to) {
         fchdir(target.get()) == 0) {
       execl("/bin/cp", "cp", "-a", "/proc/self/fd/0/.", ".", nullptr);
     }
-    (void)supervisor::WriteAll(2, WithErrno("cannot run cp"));
+    (void)base::WriteAll(2, WithErrno("cannot run cp"));
     _exit(127);
   }
   errors_end.Reset();
-  const std::string said = supervisor::ReadAll(errors.get());
+  const std::string said = base::ReadAll(errors.get());
   int status = 0;
   if (waitpid(child, &status, 0) == child && status == 0) return {};
   return "cannot copy the image's files into the volume: " + said.substr(0, said.find('\n'));
@@ -127,7 +126,7 @@ std::string FileBeside(const PlanMount& volume, const char* ending) {
 }
 
 // Containers that start together wait for the first.
-std::string LockVolume(const PlanMount& volume, Descriptor* lock) {
+std::string LockVolume(const PlanMount& volume, base::Fd* lock) {
   const std::string path = FileBeside(volume, ".lock");
   lock->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   return *lock && flock(lock->get(), LOCK_EX) == 0 ? "" : WithErrno("cannot lock " + path);
@@ -135,7 +134,7 @@ std::string LockVolume(const PlanMount& volume, Descriptor* lock) {
 
 // If the marker came back after a crash, the next copy would overwrite the user's data.
 bool RemoveMarker(const std::string& marker) {
-  const Descriptor parent(
+  const base::Fd parent(
       open(supervisor::FolderOf(marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return (unlink(marker.c_str()) == 0 || errno == ENOENT) && fsync(parent.get()) == 0;
 }
@@ -145,16 +144,16 @@ bool RemoveMarker(const std::string& marker) {
 std::string AbandonCopy(const PlanMount& volume) {
   const std::string marker = FileBeside(volume, ".incomplete");
   if (access(marker.c_str(), F_OK) != 0) return {};
-  Descriptor lock;
+  base::Fd lock;
   if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
   return RemoveMarker(marker) ? "" : WithErrno("cannot remove " + marker);
 }
 
 // `durable`: the volume outlives the task, so a copy that a crash has cut short must be noticed.
 std::string FillFromImage(const PlanMount& volume, const std::string& path, bool durable) {
-  const Descriptor image = OpenInImage(volume.target);
+  const base::Fd image = OpenInImage(volume.target);
   if (!image || !supervisor::IsFolder(image)) return {};
-  Descriptor lock;
+  base::Fd lock;
   if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
   const std::string marker = FileBeside(volume, ".incomplete");
   std::error_code error;
@@ -163,7 +162,7 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   if (!durable) return CopyTree(image, path);
   if (!supervisor::WriteAtomically(marker, "", true)) return WithErrno("cannot write " + marker);
   if (std::string why = CopyTree(image, path); !why.empty()) return why;
-  const Descriptor filled(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const base::Fd filled(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (syncfs(filled.get()) != 0 || !RemoveMarker(marker)) {
     return WithErrno("cannot write the image's files to the volume");
   }
@@ -174,7 +173,7 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
 // volume there, or at a link that leads there.
 bool CoversKernelFiles(const PlanMount& volume) {
   std::string path = volume.target;
-  if (const Descriptor target = OpenInImage(volume.target)) {
+  if (const base::Fd target = OpenInImage(volume.target)) {
     std::error_code error;
     const std::string root = std::filesystem::canonical("rootfs", error);
     path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(target.get()), error);
@@ -201,7 +200,7 @@ std::string PrepareVolume(const std::string& task_folder, supervisor::Place* pla
     if (std::string why = AbandonCopy(volume); !why.empty()) return why;
   }
   // Containers write to volumes, so a link in the subpath must not lead out of it.
-  const Descriptor part = supervisor::OpenBelow(path, "./" + volume.subpath, RESOLVE_BENEATH);
+  const base::Fd part = supervisor::OpenBelow(path, "./" + volume.subpath, RESOLVE_BENEATH);
   if (!part) return WithErrno("cannot open the subpath \"" + volume.subpath + "\" of the volume");
   place->tree = CloneTree("/proc/self/fd/" + std::to_string(part.get()), true);
   if (!place->tree) return WithErrno("cannot bind the volume");

@@ -10,6 +10,7 @@
 #include "constraint/availability.h"
 #include "container_controller.h"
 #include "container_setup.h"
+#include "privileges/docker_socket.h"
 #include "seccomp_profile.h"
 
 namespace swarm::executor_oci {
@@ -46,6 +47,7 @@ Result<std::unique_ptr<OciExecutor>> OciExecutor::Create(InstanceContext& contex
   SWARM_ASSIGN_OR_RETURN(options.common, supervisor::ReadOptions(context, "executor-oci"));
   SWARM_ASSIGN_OR_RETURN(options.allowance,
                          privileges::Allowance::Parse(settings.GetStringList("allow")));
+  options.common.rules.docker_socket = privileges::DockerSocketForTasks(context);
   options.runtime = settings.GetString("runtime");
   options.runtime_dir = settings.GetString("runtime_dir");
   options.init = settings.GetString("init");

@@ -3,11 +3,11 @@
 #include <sys/statvfs.h>
 
 #include <algorithm>
-#include <cctype>
 #include <limits>
 #include <utility>
 
 #include "base/json.h"
+#include "base/strings.h"
 #include "container_setup.h"
 #include "devices.h"
 #include "seccomp_compiler.h"
@@ -67,11 +67,8 @@ json TaskMount(const PlanMount& mount, const std::string& staged) {
   if (mount.read_only) options.emplace_back("ro");
   if (mount.kind == PlanMount::Kind::kTmpfs) {
     options.insert(options.end(), {"nosuid", "nodev", mount.executable ? "exec" : "noexec"});
-    for (std::size_t at = 0; at < mount.options.size();) {
-      const std::size_t end = std::min(mount.options.find(',', at), mount.options.size());
-      options.push_back(mount.options.substr(at, end - at));
-      at = end + 1;
-    }
+    for (std::string& option : base::SplitNonEmpty(mount.options, ","))
+      options.push_back(std::move(option));
     return MountEntry(mount.target, "tmpfs", "tmpfs", options);
   }
   constexpr const char* kPropagations[] = {"private", "slave", "shared"};
@@ -123,8 +120,7 @@ json Process(const Plan& plan, const Words& capabilities) {
                      : static_cast<std::uint64_t>(value);
   };
   for (const supervisor::PlanLimit& ulimit : plan.limits) {
-    std::string type = "RLIMIT_";
-    for (const unsigned char c : ulimit.name) type += static_cast<char>(std::toupper(c));
+    const std::string type = "RLIMIT_" + base::ToUpper(ulimit.name);
     out["rlimits"].push_back(
         {{"type", type}, {"soft", limit(ulimit.soft)}, {"hard", limit(ulimit.hard)}});
   }

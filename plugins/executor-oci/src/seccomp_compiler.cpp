@@ -1,11 +1,9 @@
 #include "seccomp_compiler.h"
 
-#include <openssl/evp.h>
 #include <seccomp.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cctype>
 #include <cerrno>
 #include <map>
 #include <memory>
@@ -13,7 +11,9 @@
 #include <set>
 #include <vector>
 
+#include "base/encoding.h"
 #include "base/json.h"
+#include "base/strings.h"
 #include "supervisor/system.h"
 
 namespace swarm::executor_oci {
@@ -28,10 +28,7 @@ std::optional<std::uint32_t> ActionOf(const json& object, const char* key, const
 }
 
 bool AddArchitecture(scmp_filter_ctx context, const std::string& name) {
-  std::string bare;
-  for (const unsigned char c : name.substr(name.starts_with("SCMP_ARCH_") ? 10 : 0)) {
-    bare += static_cast<char>(std::tolower(c));
-  }
+  const std::string bare = base::ToLower(name.substr(name.starts_with("SCMP_ARCH_") ? 10 : 0));
   const std::uint32_t token = seccomp_arch_resolve_name(bare.c_str());
   const int added = token == 0 ? -EINVAL : seccomp_arch_add(context, token);
   return added == 0 || added == -EEXIST;
@@ -78,23 +75,18 @@ std::string CompileToBpf(const json& filter) {
   for (const json& rule : filter.at("syscalls")) {
     if (!AddRule(context.get(), rule, *action)) return {};
   }
-  const supervisor::Descriptor file(memfd_create("seccomp", MFD_CLOEXEC));
+  const base::Fd file(memfd_create("seccomp", MFD_CLOEXEC));
   if (!file || seccomp_export_bpf(context.get(), file.get()) != 0 ||
       lseek(file.get(), 0, SEEK_SET) != 0)
     return {};
-  return supervisor::ReadAll(file.get());
+  return base::ReadAll(file.get());
 }
 
 }  // namespace
 
 std::string CompileSeccomp(const std::string& filter) {
   try {
-    const std::string program = CompileToBpf(base::ParseJson(filter));
-    std::string out((program.size() + 2) / 3 * 4 + 1, '\0');
-    out.resize(EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                               reinterpret_cast<const unsigned char*>(program.data()),
-                               static_cast<int>(program.size())));
-    return out;
+    return base::EncodeBase64(CompileToBpf(base::ParseJson(filter)));
   } catch (const json::exception&) {
     return {};
   }

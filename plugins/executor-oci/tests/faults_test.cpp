@@ -119,7 +119,7 @@ TEST_F(SlowStartTest, ItDoesNotKeepTheNodeFromStopping) {
   WriteText(rig_.AddLayer() + "/data/file", "image\n");
   AddMount(pb::Mount::VOLUME, "data", "/data");
   const std::string path = rig_.folder() + "/volumes/.data.lock";
-  supervisor::Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  base::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   ASSERT_EQ(flock(lock.get(), LOCK_EX), 0);
   MakeShell("cat /data/file");
   ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
@@ -139,7 +139,7 @@ TEST_F(SlowStartTest, ItDoesNotKeepTheTaskFromStopping) {
   WriteText(rig_.AddLayer() + "/data/file", "image\n");
   AddMount(pb::Mount::VOLUME, "data", "/data");
   const std::string path = rig_.folder() + "/volumes/.data.lock";
-  const supervisor::Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const base::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   ASSERT_EQ(flock(lock.get(), LOCK_EX), 0);
   MakeShell("cat /data/file");
   ASSERT_TRUE(Run(&Controller::Prepare).status.ok());

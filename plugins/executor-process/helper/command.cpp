@@ -86,27 +86,27 @@ void RunCommand(const Surroundings& around, const Streams& streams, int go, int 
   if (why.empty()) why = OwnNamespaces(around);
   if (why.empty()) why = Settle(around);
   if (why.empty()) why = Execute(around.plan.command, around.plan, around.identity);
-  (void)WriteAll(report, why);
+  (void)base::WriteAll(report, why);
   _exit(127);
 }
 
-void RunProbe(const Surroundings& around, int output, const std::vector<Descriptor>& namespaces) {
+void RunProbe(const Surroundings& around, int output, const std::vector<base::Fd>& namespaces) {
   std::string why = EnterSession({-1, output, output});
   if (why.empty()) why = EnterGroups(around.plan.control_groups);
   // A mount namespace cannot be joined while a thread shares the working directory; ThreadSanitizer
   // has one, in every process.
   if (why.empty() && unshare(CLONE_FS) != 0) why = WithErrno("cannot join the task");
-  for (const Descriptor& space : namespaces) {
+  for (const base::Fd& space : namespaces) {
     if (why.empty() && setns(space.get(), 0) != 0) why = WithErrno("cannot join the task");
   }
   if (why.empty()) why = Settle(around);
   if (why.empty()) why = Execute(around.plan.health.command, around.plan, around.identity);
-  (void)WriteAll(output, why);
+  (void)base::WriteAll(output, why);
   _exit(127);
 }
 
-std::vector<Descriptor> OpenNamespaces(const Plan& plan, int pid) {
-  std::vector<Descriptor> out;
+std::vector<base::Fd> OpenNamespaces(const Plan& plan, int pid) {
+  std::vector<base::Fd> out;
   const std::string folder = "/proc/" + std::to_string(pid) + "/ns/";
   if (!plan.hostname.empty()) {
     out.emplace_back(open((folder + "uts").c_str(), O_RDONLY | O_CLOEXEC));

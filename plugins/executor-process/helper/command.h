@@ -25,9 +25,9 @@ struct Surroundings {
                              int report);
 // Runs a probe where the command is: in its namespaces, as its user.
 [[noreturn]] void RunProbe(const Surroundings& around, int output,
-                           const std::vector<Descriptor>& namespaces);
+                           const std::vector<base::Fd>& namespaces);
 
 // Those of a running process that are its own.
-std::vector<Descriptor> OpenNamespaces(const Plan& plan, int pid);
+std::vector<base::Fd> OpenNamespaces(const Plan& plan, int pid);
 
 }  // namespace swarm::executor_process

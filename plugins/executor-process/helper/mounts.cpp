@@ -42,8 +42,8 @@ std::string Unescape(const std::string& text) {
 }
 
 std::vector<std::string> MountPoints() {
-  const Descriptor file(open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC));
-  const std::string text = file ? ReadAll(file.get()) : "";
+  const base::Fd file(open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC));
+  const std::string text = file ? base::ReadAll(file.get()) : "";
   std::vector<std::string> out;
   for (std::size_t line = 0; line < text.size();) {
     const std::size_t end = std::min(text.find('\n', line), text.size());
@@ -130,7 +130,7 @@ std::string MakeMounts(const Plan& plan, const std::string& task_folder, uid_t u
   if (unshare(CLONE_NEWNS) != 0) return WithErrno("cannot have mounts of its own");
   std::vector<Place> places;
   for (const PlanMount& mount : plan.mounts) {
-    Place place{mount.target, &mount, Descriptor(), true};
+    Place place{mount.target, &mount, base::Fd(), true};
     if (std::string why = OpenSource(mount, user, group, &place); !why.empty()) return why;
     places.push_back(std::move(place));
   }

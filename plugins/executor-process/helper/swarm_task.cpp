@@ -19,7 +19,7 @@ namespace swarm::executor_process {
 namespace {
 
 bool RaiseLoopback() {
-  const Descriptor any(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const base::Fd any(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   ifreq request{};
   std::memcpy(request.ifr_name, "lo", 3);
   request.ifr_flags = IFF_UP;
@@ -53,7 +53,7 @@ class ProcessWorkload final : public Workload {
       if (std::string why = EnterNewNetwork(); !why.empty()) return why;
     }
     Streams streams = request.streams;
-    Descriptor null;
+    base::Fd null;
     // Unlike the pipes, any user can open it again as /dev/stdout.
     if (!plan.keep_output) {
       null.Reset(open("/dev/null", O_WRONLY | O_CLOEXEC));
@@ -64,8 +64,8 @@ class ProcessWorkload final : public Workload {
     if (pipe2(go, O_CLOEXEC) != 0 || pipe2(report, O_CLOEXEC) != 0) {
       return WithErrno("cannot make a pipe");
     }
-    const Descriptor go_read(go[0]);
-    const Descriptor report_write(report[1]);
+    const base::Fd go_read(go[0]);
+    const base::Fd report_write(report[1]);
     go_.Reset(go[1]);
     report_.Reset(report[0]);
     command_ = fork();
@@ -80,8 +80,8 @@ class ProcessWorkload final : public Workload {
   }
 
   std::string Begin() override {
-    if (!WriteAll(go_.get(), "!")) return WithErrno("cannot start the process");
-    if (std::string why = ReadAll(report_.get()); !why.empty()) return why;
+    if (!base::WriteAll(go_.get(), "!")) return WithErrno("cannot start the process");
+    if (std::string why = base::ReadAll(report_.get()); !why.empty()) return why;
     go_.Reset();
     report_.Reset();
     namespaces_ = OpenNamespaces(around_.plan, command_);
@@ -96,10 +96,10 @@ class ProcessWorkload final : public Workload {
  private:
   Identity identity_;
   const Surroundings around_;
-  Descriptor go_;
-  Descriptor report_;
+  base::Fd go_;
+  base::Fd report_;
   pid_t command_ = 0;
-  std::vector<Descriptor> namespaces_;
+  std::vector<base::Fd> namespaces_;
 };
 
 std::unique_ptr<Workload> MakeProcess(const Plan& plan, const std::string& folder) {

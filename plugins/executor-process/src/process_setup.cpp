@@ -33,7 +33,14 @@ Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out
     }
   }
   out->plan.hostname = task.spec().container().hostname();
-  if (other.empty()) return SetUpHostPorts(task, &out->manners);
+  if (other.empty()) {
+    const pb::ContainerSpec& container = task.spec().container();
+    if (container.hosts_size() > 0 || container.dns_config().ByteSizeLong() > 0) {
+      out->plan.notes.emplace_back(
+          "not applied: hosts and DNS settings, because this process uses the machine's network");
+    }
+    return SetUpHostPorts(task, &out->manners);
+  }
   if (rules.networks == nullptr) {
     return {Code::kFailedPrecondition,
             "executor-process cannot give a process " + other +

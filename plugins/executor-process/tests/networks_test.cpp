@@ -155,7 +155,7 @@ TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
   for (const char* name : {"unconnected", "resolv.conf", "hosts"}) {
     ASSERT_EQ(mkfifo(folder.file(name).c_str(), 0600), 0);
   }
-  Descriptor waiting(open(folder.file("unconnected").c_str(), O_RDWR | O_CLOEXEC));
+  base::Fd waiting(open(folder.file("unconnected").c_str(), O_RDWR | O_CLOEXEC));
   const std::jthread task([&] {
     test::ReadText(folder.file("resolv.conf"));
     waiting.Reset();

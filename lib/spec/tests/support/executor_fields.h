@@ -1,4 +1,5 @@
-// Checks that an executor applies, refuses or reports each field of a task, or names it as left out.
+// Checks that an executor applies, refuses or reports each field of a task, or names it as left
+// out.
 #pragma once
 
 #include <google/protobuf/text_format.h>
@@ -37,13 +38,19 @@ inline FieldPaths FieldsHandledBy(const ExecutorOutcome& outcome) {
         privileges {selinux_context {} seccomp {} apparmor {}}
         ulimits {name: 'nofile' soft: 1 hard: 5}
         secrets {secret_id: 's' file {name: 's'}} configs {config_id: 'c' file {name: 'c'}}
-        mounts {target: '/t' )" + mount + "}}}";
+        mounts {target: '/t' )" +
+                             mount + "}}}";
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &sample));
     const std::string before = outcome_of(sample);
     EXPECT_FALSE(before.starts_with("refused")) << before;
     for (const std::string& path : AllSpecFields()) {
       auto changed = sample;
       ChangeField(path, &changed);
+      // The entry "x" would mean nothing in these lists.
+      if (path == "task.container.env")
+        changed.mutable_task()->mutable_container()->set_env(0, "x=1");
+      if (path == "task.container.hosts")
+        changed.mutable_task()->mutable_container()->set_hosts(0, "10.0.0.1 x");
       if (outcome_of(changed) != before) handled.insert(path);
     }
   }
@@ -53,14 +60,14 @@ inline FieldPaths FieldsHandledBy(const ExecutorOutcome& outcome) {
 // `left_out` is added to the fields that no executor acts on.
 inline testing::AssertionResult ExecutorCoversEveryField(
     const ExecutorOutcome& outcome, std::map<std::string, std::string> left_out) {
-  for (const char* path :
-       {"annotations", "replicated", "global", "replicated_job", "global_job", "update", "rollback",
-        "networks", "endpoint", "task.restart", "task.placement", "task.force_update",
-        "task.resources.reservations"}) {
+  for (const char* path : {"annotations", "replicated", "global", "replicated_job", "global_job",
+                           "update", "rollback", "networks", "endpoint", "task.restart",
+                           "task.placement", "task.force_update", "task.resources.reservations"}) {
     left_out[path] = "managers act on it";
   }
   left_out["task.networks"] = "the allocator makes the task's own list of networks from it";
-  left_out["task.resource_references"] = "the dispatcher sends the secrets and configs of this list";
+  left_out["task.resource_references"] =
+      "the dispatcher sends the secrets and configs of this list";
   left_out["task.resources.limits.generic"] = "generic resources can only be reserved";
   left_out["task.container.secrets.secret_name"] = "managers check that it fits the ID";
   left_out["task.container.configs.config_name"] = "managers check that it fits the ID";

@@ -14,7 +14,7 @@ namespace swarm::supervisor {
 // The helper on its way to the background.
 struct LaunchedHelper {
   std::int32_t pid = 0;  // a child, to be waited for with Finish
-  Descriptor words;      // what it says
+  base::Fd words;        // what it says
 };
 Result<LaunchedHelper> Launch(const std::string& helper, const std::string& folder,
                               std::string_view plan);

@@ -17,16 +17,16 @@ namespace swarm::supervisor {
 struct Place {
   std::string target;
   const PlanMount* mount = nullptr;  // null: a file
-  Descriptor tree;                   // the source, detached; of bind mounts and files
+  base::Fd tree;                     // the source, detached; of bind mounts and files
   bool folder = true;
 };
 
 int MountSetattr(int folder, const char* path, unsigned flags, const mount_attr& attributes);
 // A detached copy of what is mounted at the path.
-Descriptor CloneTree(const std::string& path, bool recursive);
+base::Fd CloneTree(const std::string& path, bool recursive);
 // Opens `path` from `folder` with O_PATH. `resolve`: RESOLVE_BENEATH or RESOLVE_IN_ROOT of openat2.
-Descriptor OpenBelow(const std::string& folder, const std::string& path, std::uint64_t resolve);
-bool IsFolder(const Descriptor& tree);
+base::Fd OpenBelow(const std::string& folder, const std::string& path, std::uint64_t resolve);
+bool IsFolder(const base::Fd& tree);
 
 // Sets the place's tree. A volume's folder is created for the user if it is absent.
 std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place);

@@ -24,7 +24,7 @@ class NetworkGate {
 
  private:
   const std::string path_;
-  Descriptor pipe_;
+  base::Fd pipe_;
 };
 
 }  // namespace swarm::supervisor

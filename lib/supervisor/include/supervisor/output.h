@@ -46,7 +46,7 @@ class OutputLog {
   std::int64_t (*const clock_)();
   std::int64_t last_time_ = 0;
   std::uint64_t number_ = 0;  // of the current file; 0: none yet
-  Descriptor file_;
+  base::Fd file_;
   std::uint64_t size_ = 0;
   std::string batch_;  // records to be written in one go
   std::uint64_t batch_payload_ = 0;

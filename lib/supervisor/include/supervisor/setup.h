@@ -39,6 +39,7 @@ struct NodeRules {
   Permissions permissions;
   ControlGroups groups;
   TaskNetworks* networks = nullptr;  // null: the node has none
+  std::string docker_socket;         // see privileges/docker_socket.h
 };
 
 // How a task's process is stopped and what is told of it, while it runs.

@@ -30,21 +30,21 @@ class Supervisor {
 
  private:
   struct Pipe {
-    Descriptor end;  // for reading
+    base::Fd end;  // for reading
     OutputStream stream;
   };
   // A probe under way.
   struct Probe {
     pid_t pid = 0;
     std::int64_t begun = 0;
-    Descriptor output;
+    base::Fd output;
     std::string text;
     bool timed_out = false;
   };
 
   std::string Launch(const std::function<void()>& let_go);
   std::string CreateProcess(const std::function<void()>& let_go);
-  std::string MakePipes(Streams* streams, std::vector<Descriptor>* child_ends);
+  std::string MakePipes(Streams* streams, std::vector<base::Fd>* child_ends);
   bool WriteRecord();
   void ReserveExit();
   void WaitForEvents();
@@ -63,10 +63,10 @@ class Supervisor {
   const std::string folder_;
   const std::unique_ptr<Workload> workload_;
   OutputLog log_;
-  Pipe output_{Descriptor(), {"stdout", ""}};
-  Pipe errors_{Descriptor(), {"stderr", ""}};
-  Descriptor input_;     // kept open for a command that reads it, or has a terminal
-  Descriptor children_;  // tells of ended ones
+  Pipe output_{base::Fd(), {"stdout", ""}};
+  Pipe errors_{base::Fd(), {"stderr", ""}};
+  base::Fd input_;     // kept open for a command that reads it, or has a terminal
+  base::Fd children_;  // tells of ended ones
   pid_t command_ = 0;
   bool ended_ = false;
   int status_ = 0;

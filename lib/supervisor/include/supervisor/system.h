@@ -5,33 +5,15 @@
 #include <string>
 #include <string_view>
 
+#include "base/fd.h"
+
 namespace swarm::supervisor {
 
 // "cannot do: <the text of errno>".
 std::string WithErrno(const std::string& what);
 
-// Closes itself.
-class Descriptor {
- public:
-  explicit Descriptor(int fd = -1) : fd_(fd) {}
-  Descriptor(Descriptor&& other) noexcept : fd_(other.Release()) {}
-  Descriptor& operator=(Descriptor&& other) noexcept;
-  ~Descriptor() { Reset(); }
-  int get() const { return fd_; }
-  explicit operator bool() const { return fd_ >= 0; }
-  int Release();
-  void Reset(int fd = -1);
-
- private:
-  int fd_;
-};
-
-// All that can be read; what was read before an error.
-std::string ReadAll(int fd);
-// The same of a file; empty if it cannot be opened.
+// Returns nothing if the file cannot be opened.
 std::string ReadWhole(const std::string& path);
-// Everything, or false with errno.
-bool WriteAll(int fd, std::string_view data);
 // Opens for writing without making the file, and writes in one call.
 bool WriteFile(const std::string& path, std::string_view text);
 // The file appears whole or not at all; with `durable` it survives a crash of the machine.

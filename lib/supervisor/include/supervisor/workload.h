@@ -29,8 +29,8 @@ class Workload {
     std::function<void()> let_go;
   };
   struct Created {
-    pid_t pid = 0;        // a child of this process
-    Descriptor terminal;  // the master, if the task has a terminal in place of the streams
+    pid_t pid = 0;      // a child of this process
+    base::Fd terminal;  // the master, if the task has a terminal in place of the streams
   };
 
   virtual ~Workload() = default;

@@ -1,0 +1,27 @@
+// A task's setup as one text, for tests that compare two of them.
+#pragma once
+
+#include <string>
+
+#include "supervisor/setup.h"
+
+namespace swarm::supervisor {
+
+// The rules of a node that may do everything. Its control groups are plain folders in `folder`.
+inline NodeRules RulesOfRoot(const std::string& folder) {
+  NodeRules rules;
+  rules.state_dir = "/state";
+  rules.permissions.capabilities = ~std::uint64_t{0};
+  rules.groups = ControlGroups::Detect(
+      "1 1 0:1 / " + folder + " rw - cgroup cgroup rw,memory,cpu,pids\n", "p");
+  return rules;
+}
+
+inline std::string SetupText(const TaskSetup& setup) {
+  std::string out = EncodePlan(setup.plan) + " " + std::to_string(setup.manners.stop_signal) + " " +
+                    std::to_string(setup.manners.grace.count());
+  for (const TaskSetup::Source& source : setup.sources) out.append(" ").append(source.id);
+  return out;
+}
+
+}  // namespace swarm::supervisor

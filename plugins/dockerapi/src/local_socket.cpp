@@ -1,0 +1,83 @@
+#include "local_socket.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "socket_mounts.h"
+#include "swarm/config_version.h"
+#include "swarm/gateway.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+// Returns the real path of the socket's file, or nothing.
+std::filesystem::path SocketFileOf(const base::Fd& listener) {
+  sockaddr_un address{};
+  socklen_t size = sizeof address - 1;
+  if (getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) return {};
+  std::error_code ignored;
+  return std::filesystem::canonical(address.sun_path, ignored);
+}
+
+// An engine that is stopped has no socket, but its clients must not reach the cluster instead.
+bool IsEngineInstalled() {
+  constexpr const char* kPrograms[] = {"/usr/bin/dockerd", "/usr/sbin/dockerd",
+                                       "/usr/local/bin/dockerd", "/usr/local/sbin/dockerd",
+                                       "/snap/docker/current/bin/dockerd"};
+  return std::ranges::any_of(kPrograms, [](const char* path) { return access(path, X_OK) == 0; });
+}
+
+// A link does not hinder an engine that is installed later: dockerd and systemd replace the file at
+// their path. It stays when the node stops, as the socket's file does.
+void UpdateStandardLink(const std::filesystem::path& socket, bool wanted, const Logger& logger) {
+  if (socket.parent_path() != "/run") return;
+  const std::filesystem::path link = "/run/docker.sock";
+  std::error_code error;
+  if (!wanted || IsEngineInstalled()) {
+    if (std::filesystem::read_symlink(link, error) == socket.filename()) unlink(link.c_str());
+    return;
+  }
+  std::filesystem::create_symlink(socket.filename(), link, error);
+  if (error && std::filesystem::read_symlink(link, error) != socket.filename()) {
+    logger.Info("/run/docker.sock is taken or cannot be made; give Docker's clients this socket",
+                {{"socket", socket.string()}});
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<LocalSocket>> LocalSocket::Create(InstanceContext& context) {
+  auto out = std::make_unique<LocalSocket>();
+  Gateway* gateway = FindGateway(context);
+  if (gateway == nullptr) return out;
+  const Result<int> listener = gateway->ListenBesideControl("docker");
+  if (!listener.ok()) {
+    context.logger().Info("Docker's clients have no socket here",
+                          {{"reason", listener.status().message()}});
+    return out;
+  }
+  out->listener_.Reset(*listener);
+  const std::filesystem::path path = SocketFileOf(out->listener_);
+  RenewSocketMounts(path, context.logger());
+
+  const Settings& settings = context.settings();
+  const bool version2 = ConfigVersionOf(context) >= 2;
+  // With an engine behind it, this socket also answers all that tasks asked the engine before.
+  const std::string& engine = settings.GetString("engine");
+  const bool has_engine = !engine.empty() && engine != "auto";
+  const std::string& for_tasks = settings.GetString("task_socket");
+  if (for_tasks == "always" || (for_tasks == "auto" && (version2 || has_engine))) {
+    out->path_for_tasks_ = path;
+  }
+  // The setting `engine` may name the link, and then this node would ask itself.
+  UpdateStandardLink(path, version2 && !has_engine && settings.GetBool("link_docker_sock"),
+                     context.logger());
+  return out;
+}
+
+}  // namespace swarm::dockerapi
