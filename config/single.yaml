@@ -459,9 +459,9 @@ plugins:
     # Serves docker and other clients of Docker's HTTP API.
     - use: dockerapi
       # Socket of this node's Docker Engine, as unix:///run/docker.sock. Clients then see its
-      # containers, images and volumes too. Whoever may use it can do anything on this machine.
-      # Empty: none.
-      engine: ""
+      # containers, images, networks and volumes too, and can do anything on this machine. auto:
+      # with `version: 2` the unix socket of the executor docker, otherwise none. Empty: none.
+      engine: auto
       # Address for clients on other machines, as 0.0.0.0:2376. They need a certificate. Empty: only
       # the local socket.
       listen: ""
@@ -471,10 +471,16 @@ plugins:
       tls_key: ""
       # PEM file with the authority that signs the certificates of those clients.
       tls_ca: ""
-      # Registries without TLS, each as host:port.
+      # Registries without TLS, each as host:port. Those on loopback need no entry.
       plain_http: []
-      # PEM file with the authorities that registries are trusted by. Empty: the machine's.
+      # PEM file with authorities of registries that are trusted besides the machine's.
       registry_ca: ""
+      # Whether containers of tasks that mount /var/run/docker.sock get this API in place of the
+      # engine's. auto: with version 2, or if `engine` is set. One of: auto, always, never.
+      task_socket: auto
+      # With version 2, make /run/docker.sock a link to this API's socket, if that lies in /run and
+      # the machine has no Docker Engine.
+      link_docker_sock: true
     # # Shows the cluster in a browser.
     # - use: webview
       # # Address of the page, as 127.0.0.1:8080. Others than loopback addresses need
@@ -631,9 +637,10 @@ plugins:
       # # Registries that are asked first, by registry: {docker.io: "mirror.example,10.0.0.5:5000"}.
       # # Their tags must not be older than the registry's.
       # mirrors: {}
-      # # Registries, mirrors and login servers without TLS, each as host:port.
+      # # Registries, mirrors and login servers without TLS, each as host:port. Those on loopback
+      # # need no entry.
       # plain_http: []
-      # # PEM file with the authorities to trust. Empty: the machine's.
+      # # PEM file with authorities that are trusted besides the machine's.
       # tls_ca: ""
     # # Places tasks by the affinities and constraints of the classic Docker Swarm.
     # - use: placement-classic
