@@ -10,6 +10,7 @@ swarm_add_plugin(dockerapi
   LINK swarm::api swarm_base swarm_changes swarm_classic swarm_engine_client swarm_http
        swarm_http_server swarm_pki swarm_privileges swarm_registry swarm_spec)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
+swarm_optimise(dockerapi_lib)
 add_subdirectory(src/engines)
 add_subdirectory(src/attach)
 if(SWARM_TESTS)

@@ -11,7 +11,6 @@
 #include "gossip/lzw.h"
 #include "gossip/push_pull.h"
 #include "http2_input.h"
-#include "image_reference.h"
 #include "inspect.h"
 #include "log_lines.h"
 #include "pki/certificate.h"
@@ -148,7 +147,6 @@ void Engine(std::string_view input) {
 }
 
 void ContainerLog(std::string_view input) {
-  Ignore(executor_docker::ParseImage(input));
   for (const bool terminal : {false, true}) {
     std::int64_t last = 0;
     executor_docker::LogLines lines(terminal, [&last](const LogLine& line) {

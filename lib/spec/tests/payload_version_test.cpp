@@ -17,7 +17,7 @@ class PayloadVersionTest : public testing::Test {
     const WallTime now(std::chrono::years(year - 1970));
     for (const auto& [existing, spec] : WritesToDeploy(all_, wanted, now)) {
       if (existing != nullptr && existing->spec().data() != content) continue;
-      pb::Secret& target = existing ? all_[existing - all_.data()] : all_.emplace_back();
+      pb::Secret& target = existing ? const_cast<pb::Secret&>(*existing) : all_.emplace_back();
       *target.mutable_spec() = spec;
       return;
     }

@@ -206,8 +206,10 @@ Async<Status> Pause(AsyncScope& scope, Duration duration);
     if (!swarm_status_.ok()) co_return swarm_status_;   \
   } while (false)
 
+// NOLINTBEGIN(bugprone-macro-parentheses): a declaration cannot stand in parentheses.
 #define SWARM_CO_ASSIGN_OR_RETURN(declaration, expression)          \
   auto SWARM_STATUS_NAME_(swarm_result_, __LINE__) = (expression);  \
   if (!SWARM_STATUS_NAME_(swarm_result_, __LINE__).ok())            \
     co_return SWARM_STATUS_NAME_(swarm_result_, __LINE__).status(); \
   declaration = std::move(SWARM_STATUS_NAME_(swarm_result_, __LINE__)).value()
+// NOLINTEND(bugprone-macro-parentheses)

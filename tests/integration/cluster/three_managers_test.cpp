@@ -23,7 +23,7 @@ class ThreeManagersTest : public testing::Test {
       ASSERT_TRUE(cluster_.Enter(node)) << node.log();
     }
     ASSERT_TRUE(Eventually([&] {
-      return cluster_.node(0).Ctl({"node", "ls", "-q"}).out.size() > 3 * 25;
+      return cluster_.node(0).Ctl({"node", "ls", "-q"}).out.size() > std::size_t{3} * 25;
     }));
   }
 

@@ -141,6 +141,7 @@ class MixedReplacementTest : public ::testing::Test {
 
 TEST_F(MixedReplacementTest, ManagersAreReplacedOneByOneAndBack) {
   std::vector<std::string> addresses;
+  addresses.reserve(engines_.size());
   for (TestEngine* engine : engines_) addresses.push_back(engine->engine().ip());
   const std::set<std::string> containers = Containers();
   Visitor visitor(addresses);

@@ -49,7 +49,7 @@ class AutomationTest : public testing::Test {
       line.push_back(label);
     }
     line.insert(line.end(), more.begin(), more.end());
-    return manager_.Ctl(std::move(line));
+    return manager_.Ctl(line);
   }
 
   std::atomic<int> load_ = 0;

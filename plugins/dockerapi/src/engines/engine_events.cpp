@@ -100,7 +100,8 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
     if (pooled_) AddEngineToEvent(engine, engines_.NameOf(engine), event);
     std::string line = base::WriteJson(*event) + "\n";
     const std::size_t size = line.size();
-    if ((*queued_bytes_ += size) <= kMostQueuedEventBytes) {
+    *queued_bytes_ += size;
+    if (*queued_bytes_ <= kMostQueuedEventBytes) {
       return exchange_->Write(std::move(line),
                               [queued = queued_bytes_, size](bool) { *queued -= size; });
     }

@@ -226,7 +226,7 @@ AsyncResponse CreateNetwork(Api& api, const Call& call) {
   if (created.status().message().starts_with("name conflicts")) {
     co_return Status(Code::kAlreadyExists, "network with name " + name + " already exists");
   }
-  SWARM_CO_RETURN_IF_ERROR(created.status());
+  if (!created.ok()) co_return created.status();
   std::string json;
   {
     ObjectWriter object(json);
