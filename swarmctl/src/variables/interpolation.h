@@ -1,0 +1,44 @@
+// ${NAME} in Compose files and in env files.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "swarm/status.h"
+
+namespace swarm::ctl::variables {
+
+// Returns the value of a variable, or nothing if it is not set.
+using Lookup = std::function<std::optional<std::string>(const std::string& name)>;
+
+// The most bytes that the values of variables may add to one project. A few lines that each use the
+// line before them twice would otherwise fill the memory.
+inline constexpr std::size_t kMaxExpandedBytes = std::size_t{64} << 20;
+// The most levels of ${A:-${B:-...}}.
+inline constexpr int kMaxNesting = 32;
+
+// What all interpolations of one project share.
+struct Expansion {
+  // The variables that were used without a default and are not set. The caller warns of them.
+  std::set<std::string> unset;
+  // The size of all values that were looked up.
+  std::size_t bytes = 0;
+};
+
+// Replaces $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:?error}, ${NAME?error},
+// ${NAME:+other} and ${NAME+other}. $$ stands for $, and a $ before anything else is text. An error
+// does not say where the text stands.
+Result<std::string> Interpolate(std::string_view text, const Lookup& lookup, Expansion* expansion);
+
+// Calls `lookup` and counts the value against kMaxExpandedBytes.
+Result<std::optional<std::string>> LookUp(const std::string& name, const Lookup& lookup,
+                                          Expansion* expansion);
+
+// Returns the text that Interpolate turns into `value`.
+std::string EscapeDollars(std::string_view value);
+
+}  // namespace swarm::ctl::variables
