@@ -22,6 +22,8 @@
 namespace {
 
 constexpr const char* kUsualSocket = "/var/run/swarmd.sock";
+// A path may name a device that never ends.
+constexpr std::size_t kMaxFileBytes = 64 << 20;
 
 std::string DefaultSocket() {
   const char* socket = std::getenv("SWARM_SOCKET");
@@ -39,11 +41,18 @@ swarm::Result<std::string> Read(const std::string& path) {
   if (!file) return failed();
   std::string out;
   char part[1 << 16];
-  while (const std::size_t size = std::fread(part, 1, sizeof part, file)) out.append(part, size);
+  while (const std::size_t size = std::fread(part, 1, sizeof part, file)) {
+    out.append(part, size);
+    if (out.size() > kMaxFileBytes) break;
+  }
   const bool good = std::ferror(file) == 0;
   const swarm::Status error = good ? swarm::Status::Ok() : failed();
   if (!path.empty()) std::fclose(file);
   if (!good) return error;
+  if (out.size() > kMaxFileBytes) {
+    return swarm::Status(swarm::Code::kResourceExhausted,
+                         (path.empty() ? "standard input" : path) + " is larger than 64 MiB");
+  }
   return out;
 }
 
@@ -98,6 +107,8 @@ int main(int argc, char** argv) {
   environment.columns = [] { return ColumnsOf(STDERR_FILENO); };
   environment.output_columns = [] { return ColumnsOf(STDOUT_FILENO); };
   environment.full_screen = swarm::ctl::OpenTerminal;
+  environment.runs_programs = true;
+  environment.registry_timeout = std::chrono::seconds(10);
   // Threads and all: made by commands that call somebody only.
   environment.connect = [&network](const std::string& socket) {
     if (!network) network = swarm::rpc::MakeNetwork({});

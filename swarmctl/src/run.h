@@ -33,6 +33,10 @@ struct Environment {
   std::function<int()> output_columns;
   // The whole terminal, if standard input and output are one; else null.
   std::function<std::unique_ptr<FullScreen>()> full_screen;
+  // Whether programs of the machine may be run: builders and credential helpers.
+  bool runs_programs = false;
+  // How long a registry may take to answer. Zero: no registry is asked.
+  Duration registry_timeout{};
 };
 
 struct Outcome {

@@ -30,6 +30,11 @@ std::string EncodeLogin(const registry::Login& login, const std::string& address
   return base::EncodeBase64Url(base::WriteJson(body));
 }
 
+std::string TextOfMember(const nlohmann::json& object, const std::string& key) {
+  const auto found = object.find(key);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
 }  // namespace
 
 std::string RegistryOf(std::string_view image) {
@@ -56,6 +61,40 @@ Result<std::string> LoginFromDockerConfig(std::string_view config, const std::st
     if (!login->empty()) return EncodeLogin(*login, key);
   }
   return std::string();
+}
+
+Result<std::string> CredentialHelperOf(std::string_view config, const std::string& registry) {
+  const auto file = base::ParseJson(config);
+  std::string name = TextOfMember(file, "credsStore");
+  // An empty entry means that the login is in the file.
+  if (const auto own = file.find("credHelpers"); own != file.end() && own->is_object()) {
+    for (const auto& entry : own->items()) {
+      if (RegistryOfKey(entry.key()) == registry) name = TextOfMember(*own, entry.key());
+    }
+  }
+  if (name.find('/') != std::string::npos) {
+    return Status(Code::kInvalidArgument,
+                  "its credential helper for " + registry + " is a path, but must be a name");
+  }
+  return name.empty() ? name : "docker-credential-" + name;
+}
+
+std::string LoginAddressOf(const std::string& registry) {
+  return registry == registry::kDockerHub ? "https://index.docker.io/v1/" : registry;
+}
+
+Result<std::string> LoginFromHelper(std::string_view answer, const std::string& address) {
+  const auto fields = base::ParseJson(answer);
+  if (!fields.is_object()) return Status(Code::kInvalidArgument, "its answer is not a JSON object");
+  registry::Login login;
+  const std::string user = TextOfMember(fields, "Username");
+  if (user == "<token>") {
+    login.identity_token = TextOfMember(fields, "Secret");
+  } else {
+    login.username = user;
+    login.password = TextOfMember(fields, "Secret");
+  }
+  return login.empty() ? std::string() : EncodeLogin(login, address);
 }
 
 }  // namespace swarm::services

@@ -11,8 +11,8 @@
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
+#include "registry/logins.h"
 #include "service/warnings.h"
-#include "services/registry_login.h"
 #include "services/service_flags.h"
 #include "services/service_summary.h"
 #include "services/service_table.h"
@@ -89,7 +89,7 @@ Status ServiceLogs(Invocation& run) {
 Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
   const Status status = ApplyServiceFlags(verb, run.flags, run.client, spec);
   if (status.code() == Code::kInvalidArgument) return run.Misused(status.message());
-  return status.ok() ? ApplyRegistryLogin(run, spec) : status;
+  return status.ok() ? Logins(run).Apply(spec) : status;
 }
 
 // Prints the id, which scripts read, before anything takes time. `before`: null for a new service.

@@ -16,4 +16,13 @@ std::string RegistryOf(std::string_view image);
 // it; "" if it has none. Errors tell nothing of the file's content.
 Result<std::string> LoginFromDockerConfig(std::string_view config, const std::string& registry);
 
+// The program that such a file names for the logins of `registry`, such as
+// "docker-credential-pass"; "" if it names none.
+Result<std::string> CredentialHelperOf(std::string_view config, const std::string& registry);
+// The name under which Docker's client and its helpers keep the registry's login.
+std::string LoginAddressOf(const std::string& registry);
+// The login in a helper's answer to `get`, encoded as a service stores it; "" if it is empty.
+// Errors tell nothing of the answer.
+Result<std::string> LoginFromHelper(std::string_view answer, const std::string& address);
+
 }  // namespace swarm::services
