@@ -16,16 +16,21 @@ std::string UseKey(const std::string& full_name) {
   return pinned.empty() ? full_name : std::string(pinned);
 }
 
-ServicesByImage ImagesOfServices(const Reader& reader) {
+// `with_previous` adds the images that a rollback would need.
+ServicesByImage ImagesOfServices(const Reader& reader, bool with_previous) {
   ServicesByImage out;
   const auto services = reader.Find<pb::Service>(By::All());
   if (!services.ok()) return out;
   std::set<std::string_view> seen;
   for (const auto& service : *services) {
-    const std::string& image = service->spec().task().container().image();
-    if (!seen.insert(image).second) continue;
-    const auto name = images::FullName(image);
-    if (name.ok()) out[UseKey(*name)] = service->spec().annotations().name();
+    const auto add = [&](const pb::ServiceSpec& spec) {
+      const std::string& image = spec.task().container().image();
+      if (!seen.insert(image).second) return;
+      const auto name = images::FullName(image);
+      if (name.ok()) out[UseKey(*name)] = service->spec().annotations().name();
+    };
+    add(service->spec());
+    if (with_previous) add(service->previous_spec());
   }
   return out;
 }
@@ -105,7 +110,7 @@ std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Read
 Result<Removal> PlanRemove(const api::RemoveImageRequest& request, const Catalog& catalog,
                            const Directory& directory, const Reader& reader) {
   SWARM_ASSIGN_OR_RETURN(const auto matches, Match(ListAll(catalog, directory), request.image()));
-  const ServicesByImage services = ImagesOfServices(reader);
+  const ServicesByImage services = ImagesOfServices(reader, false);
   Removal out;
   for (const api::Image& image : matches) {
     const std::string* service = ServiceWith(services, image);
@@ -122,7 +127,7 @@ Result<Removal> PlanRemove(const api::RemoveImageRequest& request, const Catalog
 
 Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog,
                   const Directory& directory, const Reader& reader) {
-  const ServicesByImage services = ImagesOfServices(reader);
+  const ServicesByImage services = ImagesOfServices(reader, true);
   Removal out;
   for (const auto& [name, image] : catalog) {
     if (request.all() && ServiceWith(services, image) == nullptr) out.withdrawn.push_back(name);
