@@ -9,6 +9,7 @@
 #include <optional>
 #include <sstream>
 #include <utility>
+#include <variant>
 
 #include "config/explain.h"
 #include "config/text.h"
@@ -33,15 +34,24 @@ bool QuoteIsClosed(std::string_view text, std::size_t at) {
   return false;
 }
 
-// A few lines of aliases of aliases could stand for more than any memory holds.
-constexpr std::size_t kMostCopied = 100'000;
-
-std::size_t CountNodes(const Node& node) {
-  std::size_t count = 1;
-  for (const Node& item : node.items) count += CountNodes(item);
-  for (const Entry& entry : node.entries) count += CountNodes(entry.value);
-  return count;
+// Whether the scalar that begins at `at` with a tag, and perhaps an anchor, is in quotes or a
+// block. The parser tells this only of scalars without a tag.
+bool IsQuotedBehindTag(std::string_view text, std::size_t at) {
+  while (at < text.size() && (text[at] == '!' || text[at] == '&')) {
+    at = text.find_first_not_of(" \t\n", text.find_first_of(" \t\n,]}", at));
+  }
+  return at < text.size() && std::string_view("\"'|>").find(text[at]) != std::string_view::npos;
 }
+
+// The parser gives "?" or "!" where no tag is written, and spells out YAML's own tags.
+std::string WrittenTag(const std::string& tag) {
+  constexpr std::string_view kOwn = "tag:yaml.org,2002:";
+  if (tag == "?" || tag == "!") return "";
+  return tag.starts_with(kOwn) ? "!!" + tag.substr(kOwn.size()) : tag;
+}
+
+// An exception is the only way to stop the parser.
+struct LimitReached : std::exception {};
 
 // Builds the tree; the innermost open list or map is the last of `open_`.
 class TreeBuilder final : public YAML::EventHandler {
@@ -49,15 +59,14 @@ class TreeBuilder final : public YAML::EventHandler {
   TreeBuilder(std::string_view text, std::string_view file, Aliases aliases)
       : text_(text), file_(file), aliases_(aliases) {}
 
-  Node TakeRoot() { return std::move(root_); }
+  Node TakeRoot() { return std::exchange(root_, {}); }
   const std::optional<Status>& error() const { return error_; }
 
-  void OnDocumentStart(const YAML::Mark&) override {}
+  void OnDocumentStart(const YAML::Mark&) override { anchors_.clear(); }
   void OnDocumentEnd() override {}
 
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    Remember(anchor, Make(Node::Kind::kNull, mark));
-    Add(Make(Node::Kind::kNull, mark), false);
+    AddLeaf(Make(Node::Kind::kNull, mark), anchor);
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto marked = anchors_.find(anchor);
@@ -65,36 +74,37 @@ class TreeBuilder final : public YAML::EventHandler {
       Refuse(At(mark), "aliases (*name) are not supported here; write the value out");
     } else if (marked == anchors_.end()) {
       Refuse(At(mark), "an alias inside of what it stands for");
-    } else if ((copied_ += CountNodes(marked->second)) > kMostCopied) {
-      Refuse(At(mark), "aliases of aliases stand for too much");
     } else {
-      return Add(marked->second, false);
+      const Node& original = Follow(marked->second);
+      Count(Measure(original), At(mark), "aliases of aliases stand for too much: ");
+      Attach(original);
+      return;
     }
-    Add(Make(Node::Kind::kNull, mark), false);
+    AddLeaf(Make(Node::Kind::kNull, mark), YAML::NullAnchor);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
+    const auto at = static_cast<std::size_t>(mark.pos);
     Node node = Make(Node::Kind::kScalar, mark);
     node.scalar = value;
-    node.quoted = tag == "!";
-    const auto at = static_cast<std::size_t>(mark.pos);
+    node.tag = WrittenTag(tag);
+    node.quoted = node.tag.empty() ? tag == "!" : IsQuotedBehindTag(text_, at);
     if (!QuoteIsClosed(text_, at))
       Refuse(node.place, "not valid YAML: a quote that is never closed");
     if (text_.substr(at).starts_with(value)) {
       if (const std::string fault = PlainScalarFault(value); !fault.empty())
         Refuse(node.place, fault);
     }
-    Remember(anchor, node);
-    Add(std::move(node), false);
+    AddLeaf(std::move(node), anchor);
   }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value) override {
-    Add(Make(Node::Kind::kList, mark), true, anchor);
+    Begin(Make(Node::Kind::kList, mark), tag, anchor);
   }
   void OnSequenceEnd() override { Close(); }
-  void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value) override {
-    Add(Make(Node::Kind::kMap, mark), true, anchor);
+    Begin(Make(Node::Kind::kMap, mark), tag, anchor);
   }
   void OnMapEnd() override { Close(); }
 
@@ -104,25 +114,82 @@ class TreeBuilder final : public YAML::EventHandler {
     YAML::anchor_t anchor;
     bool key_next = true;
   };
+  // What an anchor marks: a copy of a scalar, or the positions that lead from the root to a list or
+  // map. Copies of those would multiply the memory when anchors are nested.
+  using Marked = std::variant<Node, std::vector<std::size_t>>;
 
-  void Remember(YAML::anchor_t anchor, const Node& node) {
-    if (anchor != YAML::NullAnchor && aliases_ == Aliases::kCopied) anchors_[anchor] = node;
+  bool IsRemembered(YAML::anchor_t anchor) const {
+    return anchor != YAML::NullAnchor && aliases_ == Aliases::kCopied;
+  }
+  const Node& Follow(const Marked& marked) const {
+    if (const Node* leaf = std::get_if<Node>(&marked)) return *leaf;
+    const Node* node = &root_;
+    for (const std::size_t at : std::get<1>(marked)) {
+      node = node->kind == Node::Kind::kList ? &node->items[at] : &node->entries[at].value;
+    }
+    return *node;
+  }
+
+  void AddLeaf(Node node, YAML::anchor_t anchor) {
+    Count(Measure(node), node.place);
+    if (IsRemembered(anchor)) anchors_[anchor] = node;
+    Attach(std::move(node));
+  }
+  void Begin(Node node, const std::string& tag, YAML::anchor_t anchor) {
+    node.tag = WrittenTag(tag);
+    Count(Measure(node), node.place);
+    open_.push_back({Attach(std::move(node)), anchor});
   }
   void Close() {
-    Remember(open_.back().anchor, *open_.back().node);
+    const YAML::anchor_t anchor = open_.back().anchor;
     open_.pop_back();
+    // After an error, a list that stood for a key may have been replaced.
+    if (!IsRemembered(anchor) || error_) return;
+    std::vector<std::size_t> path;
+    path.reserve(open_.size());
+    for (const Open& open : open_) {
+      path.push_back(open.node->items.size() + open.node->entries.size() - 1);
+    }
+    anchors_[anchor] = std::move(path);
   }
 
-  // The parser counts columns in bytes.
-  Place At(const YAML::Mark& mark) const {
-    const auto end = static_cast<std::size_t>(mark.pos);
-    const auto begin = end - std::min(end, static_cast<std::size_t>(mark.column));
-    const std::size_t column =
-        CountCharacters(text_.substr(std::min(begin, text_.size()), end - begin));
-    return {file_, mark.line + 1, static_cast<int>(column) + 1};
+  // Counts what is about to be added. Keys are no nodes.
+  void Count(const Extent& more, const Place& place, std::string_view cause = "") {
+    const bool key =
+        !open_.empty() && open_.back().node->kind == Node::Kind::kMap && open_.back().key_next;
+    total_.nodes += more.nodes - (key ? 1 : 0);
+    total_.bytes += more.bytes;
+    std::string limit;
+    if (total_.nodes > kMaxExtent.nodes) {
+      limit = "a file has at most " + std::to_string(kMaxExtent.nodes) + " values";
+    } else if (total_.bytes > kMaxExtent.bytes) {
+      limit = "a file has at most " + std::to_string(kMaxExtent.bytes >> 20) + " MiB of text";
+    } else if (open_.size() + more.depth > kMaxExtent.depth) {
+      limit = "lists and maps nest at most " + std::to_string(kMaxExtent.depth) + " levels deep";
+    } else {
+      return;
+    }
+    Refuse(place, std::string(cause) + limit);
+    throw LimitReached();
   }
 
-  Node Make(Node::Kind kind, const YAML::Mark& mark) const {
+  // The parser counts columns in bytes. Counting goes on from the last place in the same line,
+  // since a whole file may be one line.
+  Place At(const YAML::Mark& mark) {
+    const auto pos = static_cast<std::size_t>(mark.pos);
+    const auto end = std::min(pos, text_.size());
+    const auto begin = std::min(pos - std::min(pos, static_cast<std::size_t>(mark.column)), end);
+    if (begin != counted_.begin) counted_ = {begin, begin, 0};
+    if (end >= counted_.end) {
+      counted_.characters += CountCharacters(text_.substr(counted_.end, end - counted_.end));
+    } else {
+      counted_.characters -= CountCharacters(text_.substr(end, counted_.end - end));
+    }
+    counted_.end = end;
+    return {file_, mark.line + 1, static_cast<int>(counted_.characters) + 1};
+  }
+
+  Node Make(Node::Kind kind, const YAML::Mark& mark) {
     Node node;
     node.kind = kind;
     node.place = At(mark);
@@ -132,11 +199,6 @@ class TreeBuilder final : public YAML::EventHandler {
   void Refuse(const Place& place, std::string_view why) {
     if (error_) return;
     error_ = Status(Code::kInvalidArgument, place.ToString() + ": " + std::string(why));
-  }
-
-  void Add(Node node, bool opens, YAML::anchor_t anchor = YAML::NullAnchor) {
-    Node* at = Attach(std::move(node));
-    if (opens) open_.push_back({at, anchor});
   }
 
   Node* Attach(Node node) {
@@ -173,12 +235,57 @@ class TreeBuilder final : public YAML::EventHandler {
   const std::string_view text_;
   const std::string file_;
   const Aliases aliases_;
-  std::map<YAML::anchor_t, Node> anchors_;  // what is complete
-  std::size_t copied_ = 0;
+  std::map<YAML::anchor_t, Marked> anchors_;  // what is complete
+  Extent total_;
+  struct {
+    std::size_t begin = 0;
+    std::size_t end = 0;
+    std::size_t characters = 0;
+  } counted_;
   Node root_;
   std::vector<Open> open_;
   std::optional<Status> error_;
 };
+
+// Reads the documents of a file, or fails at the second one unless `several`.
+Result<std::vector<Node>> Parse(std::string_view bytes, std::string_view file, Aliases aliases,
+                                bool several) {
+  SWARM_ASSIGN_OR_RETURN(const std::string text, DecodeText(bytes, file));
+  TreeBuilder builder(text, file, aliases);
+  try {
+    std::istringstream in{text};
+    YAML::Parser parser(in);
+    std::vector<Node> documents;
+    while (parser.HandleNextDocument(builder)) {
+      if (builder.error()) return *builder.error();
+      documents.push_back(builder.TakeRoot());
+      const Place& place = documents.back().place;
+      if (documents.size() > 1 && !several) {
+        return Status(Code::kInvalidArgument,
+                      place.ToString() + ": a second document; one is enough");
+      }
+      // The parser does not get past a comma outside of brackets, and finds documents there for
+      // ever.
+      const std::size_t count = documents.size();
+      if (count > 1 && documents[count - 2].place.ToString() == place.ToString()) {
+        return Status(Code::kInvalidArgument,
+                      place.ToString() + ": not valid YAML: no value can begin here");
+      }
+    }
+    return documents;
+  } catch (const LimitReached&) {
+    return *builder.error();
+  } catch (const YAML::Exception& error) {
+    if (builder.error()) return *builder.error();  // the cause, where the parser saw a result
+    const auto fault =
+        ExplainSyntax(text, error.mark.line + 1)
+            .value_or(SyntaxFault{error.mark.line + 1, error.mark.column + 1, error.msg});
+    const Place place{std::string(file), fault.line, fault.column};
+    return Status(Code::kInvalidArgument, place.ToString() + ": not valid YAML: " + fault.text);
+  } catch (const std::exception& error) {
+    return Status(Code::kInvalidArgument, std::string(file) + ": not valid YAML: " + error.what());
+  }
+}
 
 }  // namespace
 
@@ -210,31 +317,29 @@ std::string Describe(const Node& node) {
   return "nothing";
 }
 
-Result<Node> ParseYaml(std::string_view bytes, std::string_view file, Aliases aliases) {
-  SWARM_ASSIGN_OR_RETURN(const std::string text, DecodeText(bytes, file));
-  TreeBuilder builder(text, file, aliases);
-  try {
-    std::istringstream in{text};
-    YAML::Parser parser(in);
-    parser.HandleNextDocument(builder);
-    if (builder.error()) return *builder.error();
-    Node root = builder.TakeRoot();
-    TreeBuilder second(text, file, aliases);
-    if (parser.HandleNextDocument(second)) {
-      return Status(Code::kInvalidArgument,
-                    second.TakeRoot().place.ToString() + ": a second document; one is enough");
-    }
-    return root;
-  } catch (const YAML::Exception& error) {
-    if (builder.error()) return *builder.error();  // the cause, where the parser saw a result
-    const auto fault =
-        ExplainSyntax(text, error.mark.line + 1)
-            .value_or(SyntaxFault{error.mark.line + 1, error.mark.column + 1, error.msg});
-    const Place place{std::string(file), fault.line, fault.column};
-    return Status(Code::kInvalidArgument, place.ToString() + ": not valid YAML: " + fault.text);
-  } catch (const std::exception& error) {
-    return Status(Code::kInvalidArgument, std::string(file) + ": not valid YAML: " + error.what());
+Extent Measure(const Node& node) {
+  Extent out{1, node.scalar.size() + node.tag.size(), 0};
+  const auto add = [&out](const Node& child) {
+    const Extent more = Measure(child);
+    out = {out.nodes + more.nodes, out.bytes + more.bytes, std::max(out.depth, more.depth)};
+  };
+  for (const Node& item : node.items) add(item);
+  for (const Entry& entry : node.entries) {
+    add(entry.value);
+    out.bytes += entry.key.size();
   }
+  if (node.kind == Node::Kind::kList || node.kind == Node::Kind::kMap) ++out.depth;
+  return out;
+}
+
+Result<Node> ParseYaml(std::string_view bytes, std::string_view file, Aliases aliases) {
+  SWARM_ASSIGN_OR_RETURN(std::vector<Node> documents, Parse(bytes, file, aliases, false));
+  return documents.empty() ? Node() : std::move(documents[0]);
+}
+
+Result<std::vector<Node>> ParseYamlDocuments(std::string_view bytes, std::string_view file,
+                                             Aliases aliases) {
+  return Parse(bytes, file, aliases, true);
 }
 
 }  // namespace swarm::config
