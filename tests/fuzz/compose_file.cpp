@@ -1,5 +1,6 @@
 #include "clients.h"
-#include "compose/stack.h"
+#include "compose/project.h"
+#include "convert/stack.h"
 
 namespace swarm::fuzz {
 
@@ -7,18 +8,21 @@ void ComposeFile(std::string_view input) {
   using namespace ctl::compose;
   Sources sources;
   sources.files = {"compose.yaml"};
+  sources.name = "fuzz";
   sources.environment = [](const std::string& name) -> std::optional<std::string> {
     return name.size() % 2 == 0 ? std::optional<std::string>("value") : std::nullopt;
   };
-  // Includes, variables and secrets: all files have this content.
+  // Includes, variables and secrets: all files have this content. A Compose file is seldom a valid
+  // .env too, so only inputs that begin with # are tried as one.
   int files = 0;
-  sources.read = [&](const std::string&) -> Result<std::string> {
-    if (++files > 30) return Status(Code::kNotFound, "no such file");
+  sources.read = [&](const std::string& path) -> Result<std::string> {
+    const bool absent = path.ends_with(".env") && !input.starts_with('#');
+    if (absent || ++files > 30) return Status(Code::kNotFound, "no such file");
     return std::string(input);
   };
   const auto project = ReadProject(sources);
   if (!project.ok()) return;
-  (void)ToStack(*project, "fuzz", sources).ok();
+  (void)ctl::convert::ToStack(*project, sources).ok();
   (void)ToYaml(project->root);
 }
 

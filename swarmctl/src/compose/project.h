@@ -1,34 +1,85 @@
-// Compose files as one tree: variables, includes, extensions and profiles are worked in, and lists
-// that stand for maps are maps.
+// Reads Compose files into one checked tree.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <vector>
 
-#include "compose/variables.h"
 #include "config/tree.h"
 #include "swarm/status.h"
+#include "variables/interpolation.h"
 
 namespace swarm::ctl::compose {
 
 struct Sources {
-  std::vector<std::string> files;           // later ones add to earlier ones
-  std::vector<std::string> variable_files;  // empty: .env beside the first file, if there is one
-  std::vector<std::string> profiles;        // besides those of COMPOSE_PROFILES
-  Lookup environment;
+  // Later files add to earlier ones; "" is the standard input. Without any, they are those of
+  // COMPOSE_FILE, or the usual file of `folder` and its override file.
+  std::vector<std::string> files;
+  // Without any, it is the .env beside the first file.
+  std::vector<std::string> variable_files;
+  // Besides those of COMPOSE_PROFILES.
+  std::vector<std::string> profiles;
+  // The stack's name, if the command gives one.
+  std::string name;
+  // The absolute folder that relative names of `files` count from. Empty for the current one.
+  std::string folder;
+  variables::Lookup environment;
+  // An error counts as a missing file if it is kNotFound or says "no such file".
   std::function<Result<std::string>(const std::string& path)> read;
 };
 
+// Variables, anchors, tags, `include`, `extends`, `env_file`, `label_file`, `profiles` and the
+// services of inactive profiles are gone from the tree. Every key is one of schema.h and has its
+// one long form:
+//
+// - Booleans are "true" or "false". Integers and modes are decimal and within their range.
+//   Durations, sizes and `cpus` are checked and stay as written. Paths on the machine are absolute.
+// - A key without a value is absent, except for a variable that is not set in `environment`.
+//   Each service, network, volume, secret and config is a map, perhaps an empty one,
+//   and so is each entry of a service's `networks`.
+// - `environment`, `labels`, `annotations`, `sysctls`, `build.args`, `build.additional_contexts`
+//   and all options are maps of texts. `dns`, `dns_search`, `tmpfs`, `healthcheck.test`,
+//   `build.ssh` ("id" or "id=path") and `extra_hosts` ("host=address") are lists of texts.
+// - `ports`: {target, protocol, mode, [published], [host_ip]}, one for each target. `published` is
+//   a number or a range; it is absent for 0.
+// - `volumes`: {type, target, [source], [read_only], [consistency], [bind], [volume], [tmpfs]}.
+//   The short form of a bind has a `bind` that is empty unless it has options.
+// - `secrets` and `configs`: {source, [target], [uid], [gid], [mode]}.
+// - `depends_on`: a map of {condition, required, [restart]}. `ulimits`: a number or {soft, hard}.
+// - `devices`: {source, target, permissions}. `build`: {context, [dockerfile], ...}.
+// - `gpus` and reserved `devices`: lists of {[count], [device_ids], ...}; the count -1 is all.
+// - `external` is a boolean, with `name` beside it.
+//
+// This is the form that `docker compose config` prints, with these differences. `command` and
+// `entrypoint` stay a text or a list, and the targets of mounts stay as written. Nothing is added
+// that follows from the project's name or from other keys: names of objects, the network `default`,
+// the targets of secrets, and `depends_on` for `links`. Objects that no service uses stay, as do
+// `version` and the order of the files. A secret or config with the `environment` of an included
+// project has `content` instead, if only that project's variables have the value.
+//
+// The reader does not check that the services, networks, volumes, secrets and configs exist that a
+// service names. It only removes a dependency with `required: false` on a service that is not
+// there.
 struct Project {
   config::Node root;
+  // That of the command, else the files' `name`, else COMPOSE_PROJECT_NAME, else the folder's.
+  std::string name;
+  bool name_from_folder = false;
+  // The absolute folder that relative paths counted from.
+  std::string folder;
+  // The environment, then .env.
+  variables::Lookup lookup;
+  // All files that were read.
+  std::vector<std::string> files;
+  // They include one for each key without effect.
   std::vector<std::string> warnings;
 };
 
-// Errors begin with "file:line:column: ".
+// Errors begin with "file:line:column: " where they have a place. The code is kNotFound only if no
+// file was named and there is no usual one. Keys that the schema refuses are errors.
 Result<Project> ReadProject(const Sources& sources);
 
-// The tree as YAML.
+// Returns a Compose file that reads as the same tree.
 std::string ToYaml(const config::Node& root);
 
 }  // namespace swarm::ctl::compose

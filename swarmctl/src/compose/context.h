@@ -1,0 +1,31 @@
+// What the steps of reading a project share.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "compose/budget.h"
+#include "compose/nodes.h"
+#include "variables/interpolation.h"
+
+namespace swarm::ctl::compose {
+
+// The state of one call of ReadProject.
+struct Context {
+  Budget budget;
+  variables::Expansion expansion;
+  std::vector<std::string> warnings;
+
+  void Warn(const Place& place, const std::string& text) {
+    warnings.push_back(place.ToString() + ": " + text);
+  }
+};
+
+// The surroundings of a file. An included project has its own.
+struct Scope {
+  // The absolute folder that relative paths count from.
+  std::string folder;
+  variables::Lookup lookup;
+};
+
+}  // namespace swarm::ctl::compose

@@ -1,0 +1,45 @@
+// `extends`: a service that begins as a copy of another.
+#pragma once
+
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "compose/context.h"
+#include "compose/files.h"
+
+namespace swarm::ctl::compose {
+
+// Serves the files of one scope, and parses each file that they name once.
+class Extender {
+ public:
+  Extender(const Scope& scope, Files* files, Context* context)
+      : scope_(scope), files_(files), context_(context) {}
+
+  // Replaces `extends` in all services of a document in long form.
+  Status Apply(Node* services);
+
+ private:
+  struct Service {
+    Node* node = nullptr;
+    // The services of another file get their long form when they are needed.
+    bool in_long_form = false;
+    bool in_progress = false;
+  };
+  struct ServiceSet {
+    Scope scope;
+    std::vector<Node> documents;
+    std::unordered_map<std::string, Service> services;
+  };
+
+  Result<ServiceSet*> Load(const Node& path);
+  Status Resolve(const std::string& name, ServiceSet* set, std::size_t depth);
+
+  const Scope& scope_;
+  Files* const files_;
+  Context* const context_;
+  std::map<std::string, ServiceSet> loaded_;
+};
+
+}  // namespace swarm::ctl::compose

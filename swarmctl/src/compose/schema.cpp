@@ -1,0 +1,430 @@
+#include "compose/schema.h"
+
+#include <span>
+#include <string>
+
+namespace swarm::ctl::compose {
+namespace {
+
+// A key as the table writes it.
+struct Row : Key {
+  constexpr Row(std::string_view names, Shape form) : Key{names, form} {}
+
+  constexpr Row Path(PathKind kind = PathKind::kLocal) const { return With(&Key::path_kind, kind); }
+  constexpr Row Merges(Merging how) const { return With(&Key::merging, how); }
+  constexpr Row Words(std::string_view all) const { return With(&Key::words, all); }
+  constexpr Row Short(std::string_view key) const { return With(&Key::short_key, key); }
+  constexpr Row Like(std::string_view other) const { return With(&Key::like, other); }
+  constexpr Row OrOne() const { return With(&Key::or_one, true); }
+  constexpr Row Required() const { return With(&Key::required, true); }
+  constexpr Row Range(std::int64_t least, std::int64_t most = Key().max) const {
+    return With(&Key::min, least).With(&Key::max, most);
+  }
+  constexpr Row WithoutEffect(std::string_view why = "") const {
+    return With(&Key::fate, Fate::kWithoutEffect).With(&Key::reason, why);
+  }
+  constexpr Row Refused(std::string_view why) const {
+    return With(&Key::fate, Fate::kRefused).With(&Key::reason, why);
+  }
+
+  template <class Value>
+  constexpr Row With(Value Key::*member, Value value) const {
+    Row row = *this;
+    row.*member = value;
+    return row;
+  }
+};
+
+// Besides Compose's schema it has what swarmctl has always taken: `content` in secrets, and a
+// single text for some lists.
+std::span<const Row> Table() {
+  using enum Shape;
+  using enum Merging;
+  constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
+  constexpr std::string_view kNotEnforced =
+      "it is not enforced; services have cpus, mem_limit and pids_limit";
+  constexpr std::string_view kOwnNamespaces = "each task has namespaces of its own";
+  constexpr std::string_view kFoundByName =
+      "services on one network find each other by their names and aliases";
+  constexpr std::string_view kAssigned = "the cluster assigns addresses; use names";
+  constexpr std::string_view kNotRun = "the command is not run; put it into the entrypoint";
+  constexpr std::string_view kBuildYourself = "build the image yourself if it needs this";
+  static constexpr Row kRows[] = {
+      Row("version", kText),
+      Row("name", kText),
+      Row("include", kMaps).Short("path"),
+      Row("include.path", kTexts).Path().OrOne().Required().Merges(kWhole),
+      Row("include.env_file", kTexts).Path().OrOne().Merges(kWhole),
+      Row("include.project_directory", kText).Path(),
+
+      Row("services", kNamed),
+      Row("services.annotations", kPairs).WithoutEffect("use labels"),
+      Row("services.attach", kBoolean).WithoutEffect(),
+      Row("services.blkio_config", kMap).WithoutEffect(kNotEnforced),
+      Row("services.blkio_config.device_read_bps", kMaps),
+      Row("services.blkio_config.device_read_bps.path", kText),
+      Row("services.blkio_config.device_read_bps.rate", kSize),
+      Row("services.blkio_config.device_read_iops", kMaps)
+          .Like("services.blkio_config.device_read_bps"),
+      Row("services.blkio_config.device_write_bps", kMaps)
+          .Like("services.blkio_config.device_read_bps"),
+      Row("services.blkio_config.device_write_iops", kMaps)
+          .Like("services.blkio_config.device_read_bps"),
+      Row("services.blkio_config.weight", kInteger),
+      Row("services.blkio_config.weight_device", kMaps),
+      Row("services.blkio_config.weight_device.path", kText),
+      Row("services.blkio_config.weight_device.weight", kInteger),
+      Row("services.cap_add", kTexts).OrOne(),
+      Row("services.cap_drop", kTexts).OrOne(),
+      Row("services.cgroup", kWord).Words("host private").WithoutEffect(kOwnNamespaces),
+      Row("services.cgroup_parent", kText).WithoutEffect(kNotEnforced),
+      Row("services.command", kCommand).Merges(kWhole),
+      Row("services.configs", kMaps).Short("source").Merges(kByTarget),
+      Row("services.configs.source", kText).Required(),
+      Row("services.configs.target", kText),
+      Row("services.configs.uid", kText),
+      Row("services.configs.gid", kText),
+      Row("services.configs.mode", kMode),
+      Row("services.container_name", kText)
+          .WithoutEffect("tasks are named after their service; use a network alias"),
+      Row("services.cpu_count", kInteger).WithoutEffect(kNotEnforced),
+      Row("services.cpu_percent", kNumber).WithoutEffect(kNotEnforced),
+      Row("services.cpu_period", kInteger).WithoutEffect(kNotEnforced),
+      Row("services.cpu_quota", kInteger).Range(-1).WithoutEffect(kNotEnforced),
+      Row("services.cpu_rt_period", kText).WithoutEffect(kNotEnforced),
+      Row("services.cpu_rt_runtime", kText).WithoutEffect(kNotEnforced),
+      Row("services.cpu_shares", kInteger).WithoutEffect(kNotEnforced),
+      Row("services.cpus", kCpus),
+      Row("services.cpuset", kText).WithoutEffect(kNotEnforced),
+      Row("services.credential_spec", kMap).WithoutEffect("it is for Windows"),
+      Row("services.credential_spec.config", kText),
+      Row("services.credential_spec.file", kText),
+      Row("services.credential_spec.registry", kText),
+      Row("services.depends_on", kDependencies),
+      Row("services.depends_on.condition", kWord)
+          .Words("service_started service_healthy service_completed_successfully"),
+      Row("services.depends_on.required", kBoolean),
+      Row("services.depends_on.restart", kBoolean)
+          .WithoutEffect("a service is not restarted with those that it depends on"),
+      Row("services.develop", kMap).WithoutEffect(),
+      Row("services.develop.watch", kMaps),
+      Row("services.develop.watch.action", kWord)
+          .Words("rebuild sync restart sync+restart sync+exec")
+          .Required(),
+      Row("services.develop.watch.exec", kMap).Like("services.post_start"),
+      Row("services.develop.watch.ignore", kTexts).OrOne(),
+      Row("services.develop.watch.include", kTexts).OrOne(),
+      Row("services.develop.watch.initial_sync", kBoolean),
+      Row("services.develop.watch.path", kText).Path().Required(),
+      Row("services.develop.watch.target", kText),
+      Row("services.device_cgroup_rules", kTexts).WithoutEffect("use devices"),
+      Row("services.devices", kDevices).Merges(kByTarget),
+      Row("services.devices.source", kText).Required(),
+      Row("services.devices.target", kText),
+      Row("services.devices.permissions", kText),
+      Row("services.dns", kTexts).OrOne(),
+      Row("services.dns_opt", kTexts).OrOne(),
+      Row("services.dns_search", kTexts).OrOne(),
+      Row("services.domainname", kText).WithoutEffect("put it into hostname"),
+      Row("services.entrypoint", kCommand).Merges(kWhole),
+      Row("services.env_file", kMaps).Short("path").OrOne().Merges(kByPath),
+      Row("services.env_file.path", kText).Path().Required(),
+      Row("services.env_file.format", kWord).Words("raw"),
+      Row("services.env_file.required", kBoolean),
+      Row("services.environment", kVariables),
+      Row("services.expose", kTexts),
+      Row("services.extends", kMap).Short("service"),
+      Row("services.extends.service", kText).Required(),
+      Row("services.extends.file", kText).Path(),
+      Row("services.external_links", kTexts).WithoutEffect(kFoundByName),
+      Row("services.extra_hosts", kHosts),
+      Row("services.gpus", kGpus).Like("services.deploy.resources.reservations.devices"),
+      Row("services.group_add", kTexts).OrOne(),
+      Row("services.healthcheck", kMap),
+      Row("services.healthcheck.disable", kBoolean),
+      Row("services.healthcheck.interval", kDuration),
+      Row("services.healthcheck.retries", kInteger).Range(0, kMaxInt32),
+      Row("services.healthcheck.start_interval", kDuration),
+      Row("services.healthcheck.start_period", kDuration),
+      Row("services.healthcheck.test", kTest).Merges(kWhole),
+      Row("services.healthcheck.timeout", kDuration),
+      Row("services.hostname", kText),
+      Row("services.image", kText),
+      Row("services.init", kBoolean),
+      Row("services.ipc", kText).WithoutEffect(kOwnNamespaces),
+      Row("services.isolation", kText),
+      Row("services.label_file", kTexts).Path().OrOne(),
+      Row("services.labels", kPairs),
+      Row("services.links", kTexts).WithoutEffect(kFoundByName),
+      Row("services.logging", kMap).Merges(kLogging),
+      Row("services.logging.driver", kText),
+      Row("services.logging.options", kOptions),
+      Row("services.mac_address", kText).WithoutEffect(kAssigned),
+      Row("services.mem_limit", kSize),
+      Row("services.mem_reservation", kSize),
+      Row("services.mem_swappiness", kInteger).Range(-1),
+      Row("services.memswap_limit", kSize).Range(-1),
+      Row("services.models", kNames).Refused("run the model as a service"),
+      Row("services.models.endpoint_var", kText),
+      Row("services.models.model_var", kText),
+      Row("services.network_mode", kText),
+      Row("services.networks", kNames),
+      Row("services.networks.aliases", kTexts).OrOne(),
+      Row("services.networks.driver_opts", kOptions),
+      Row("services.networks.gw_priority", kNumber).WithoutEffect(),
+      Row("services.networks.interface_name", kText).WithoutEffect(),
+      Row("services.networks.ipv4_address", kText).WithoutEffect(kAssigned),
+      Row("services.networks.ipv6_address", kText).WithoutEffect(kAssigned),
+      Row("services.networks.link_local_ips", kTexts).WithoutEffect(kAssigned),
+      Row("services.networks.mac_address", kText).WithoutEffect(kAssigned),
+      Row("services.networks.priority", kNumber).WithoutEffect(),
+      Row("services.oom_kill_disable", kBoolean).WithoutEffect(kNotEnforced),
+      Row("services.oom_score_adj", kInteger).Range(-1000, 1000),
+      Row("services.pid", kText).WithoutEffect(kOwnNamespaces),
+      Row("services.pids_limit", kInteger).Range(-1),
+      Row("services.platform", kText),
+      Row("services.ports", kPorts).Merges(kByPort),
+      Row("services.ports.app_protocol", kText).WithoutEffect(),
+      Row("services.ports.host_ip", kText),
+      Row("services.ports.mode", kWord).Words("host ingress"),
+      Row("services.ports.name", kText),
+      Row("services.ports.protocol", kText),
+      Row("services.ports.published", kPort),
+      Row("services.ports.target", kPort).Required(),
+      Row("services.post_start", kMaps).WithoutEffect(kNotRun),
+      Row("services.post_start.command", kCommand).Merges(kWhole).Required(),
+      Row("services.post_start.environment", kPairs),
+      Row("services.post_start.privileged", kBoolean),
+      Row("services.post_start.user", kText),
+      Row("services.post_start.working_dir", kText),
+      Row("services.pre_start", kMaps)
+          .Refused("make it a service, and wait for it with service_completed_successfully"),
+      Row("services.pre_start.command", kCommand).Merges(kWhole),
+      Row("services.pre_start.environment", kPairs),
+      Row("services.pre_start.image", kText),
+      Row("services.pre_start.per_replica", kBoolean),
+      Row("services.pre_start.privileged", kBoolean),
+      Row("services.pre_start.user", kText),
+      Row("services.pre_start.working_dir", kText),
+      Row("services.pre_stop", kMaps).Like("services.post_start").WithoutEffect(kNotRun),
+      Row("services.privileged", kBoolean),
+      Row("services.profiles", kTexts),
+      Row("services.provider", kMap).Refused("it is no container; run it outside of the stack"),
+      Row("services.provider.options", kAnything),
+      Row("services.provider.type", kText),
+      Row("services.pull_policy", kText),
+      Row("services.pull_refresh_after", kText).WithoutEffect(),
+      Row("services.read_only", kBoolean),
+      Row("services.restart", kText),
+      Row("services.runtime", kText).WithoutEffect("the node's executor chooses the runtime"),
+      Row("services.scale", kInteger),
+      Row("services.secrets", kMaps).Short("source").Merges(kBySecret).Like("services.configs"),
+      Row("services.security_opt", kTexts),
+      Row("services.shm_size", kSize),
+      Row("services.stdin_open", kBoolean),
+      Row("services.stop_grace_period", kDuration),
+      Row("services.stop_signal", kText),
+      Row("services.storage_opt", kOptions).WithoutEffect(kNotEnforced),
+      Row("services.sysctls", kPairs),
+      Row("services.tmpfs", kTexts).OrOne().Merges(kByPrefix),
+      Row("services.tty", kBoolean),
+      Row("services.ulimits", kUlimits),
+      Row("services.ulimits.hard", kInteger).Range(-1).Required(),
+      Row("services.ulimits.soft", kInteger).Range(-1).Required(),
+      Row("services.use_api_socket", kBoolean),
+      Row("services.user", kText),
+      Row("services.userns_mode", kText).WithoutEffect(kOwnNamespaces),
+      Row("services.uts", kText).WithoutEffect(kOwnNamespaces),
+      Row("services.volumes", kMounts).Merges(kByTarget),
+      Row("services.volumes.bind", kMap),
+      Row("services.volumes.bind.create_host_path", kBoolean),
+      Row("services.volumes.bind.propagation", kText),
+      Row("services.volumes.bind.recursive", kWord).Words("enabled disabled writable readonly"),
+      Row("services.volumes.bind.selinux", kWord)
+          .Words("z Z")
+          .WithoutEffect("the files get no new label; use chcon on the nodes"),
+      Row("services.volumes.consistency", kText),
+      Row("services.volumes.image", kMap).Refused("copy the files into the service's image"),
+      Row("services.volumes.image.subpath", kText),
+      Row("services.volumes.read_only", kBoolean),
+      Row("services.volumes.source", kText),
+      Row("services.volumes.target", kText).Required(),
+      Row("services.volumes.tmpfs", kMap),
+      Row("services.volumes.tmpfs.mode", kMode),
+      Row("services.volumes.tmpfs.size", kSize),
+      Row("services.volumes.type", kWord).Words("bind volume tmpfs cluster npipe image"),
+      Row("services.volumes.volume", kMap),
+      Row("services.volumes.volume.labels", kPairs),
+      Row("services.volumes.volume.nocopy", kBoolean),
+      Row("services.volumes.volume.subpath", kText),
+      Row("services.volumes_from", kTexts)
+          .WithoutEffect("the volumes are not mounted; name them under volumes"),
+      Row("services.working_dir", kText),
+
+      Row("services.build", kMap).Short("context"),
+      Row("services.build.additional_contexts", kPairs).Path(PathKind::kContext),
+      Row("services.build.args", kVariables),
+      Row("services.build.cache_from", kTexts),
+      Row("services.build.cache_to", kTexts).WithoutEffect(kBuildYourself),
+      Row("services.build.context", kText).Path(PathKind::kContext),
+      Row("services.build.dockerfile", kText),
+      Row("services.build.dockerfile_inline", kText),
+      Row("services.build.entitlements", kTexts).WithoutEffect(kBuildYourself),
+      Row("services.build.extra_hosts", kHosts),
+      Row("services.build.isolation", kText).WithoutEffect(kBuildYourself),
+      Row("services.build.labels", kPairs),
+      Row("services.build.network", kText),
+      Row("services.build.no_cache", kBoolean),
+      Row("services.build.no_cache_filter", kTexts).OrOne().WithoutEffect(kBuildYourself),
+      Row("services.build.platforms", kTexts),
+      Row("services.build.privileged", kBoolean).WithoutEffect(kBuildYourself),
+      Row("services.build.provenance", kText).WithoutEffect(kBuildYourself),
+      Row("services.build.pull", kBoolean),
+      Row("services.build.sbom", kText).WithoutEffect(kBuildYourself),
+      Row("services.build.secrets", kMaps)
+          .Short("source")
+          .Merges(kBySecret)
+          .Like("services.configs"),
+      Row("services.build.shm_size", kSize).WithoutEffect(kBuildYourself),
+      Row("services.build.ssh", kSshKeys).Path().Merges(kByPrefix),
+      Row("services.build.tags", kTexts),
+      Row("services.build.target", kText),
+      Row("services.build.ulimits", kUlimits)
+          .Like("services.ulimits")
+          .WithoutEffect(kBuildYourself),
+
+      Row("services.deploy", kMap),
+      Row("services.deploy.endpoint_mode", kWord).Words("vip dnsrr"),
+      Row("services.deploy.labels", kPairs),
+      Row("services.deploy.mode", kWord).Words("replicated global replicated-job global-job"),
+      Row("services.deploy.placement", kMap),
+      Row("services.deploy.placement.constraints", kTexts).OrOne(),
+      Row("services.deploy.placement.max_replicas_per_node", kInteger),
+      Row("services.deploy.placement.preferences", kMaps),
+      Row("services.deploy.placement.preferences.spread", kText).Required(),
+      Row("services.deploy.replicas", kInteger),
+      Row("services.deploy.resources", kMap),
+      Row("services.deploy.resources.limits", kMap),
+      Row("services.deploy.resources.limits.cpus", kCpus),
+      Row("services.deploy.resources.limits.memory", kSize),
+      Row("services.deploy.resources.limits.pids", kInteger).Range(-1),
+      Row("services.deploy.resources.reservations", kMap),
+      Row("services.deploy.resources.reservations.cpus", kCpus),
+      Row("services.deploy.resources.reservations.devices", kMaps),
+      Row("services.deploy.resources.reservations.devices.capabilities", kTexts).OrOne(),
+      Row("services.deploy.resources.reservations.devices.count", kCount).Range(-1),
+      Row("services.deploy.resources.reservations.devices.device_ids", kTexts).OrOne(),
+      Row("services.deploy.resources.reservations.devices.driver", kText).WithoutEffect(),
+      Row("services.deploy.resources.reservations.devices.options", kPairs).WithoutEffect(),
+      Row("services.deploy.resources.reservations.generic_resources", kMaps),
+      Row("services.deploy.resources.reservations.generic_resources.discrete_resource_spec", kMap)
+          .Required(),
+      Row("services.deploy.resources.reservations.generic_resources.discrete_resource_spec.kind",
+          kText)
+          .Required(),
+      Row("services.deploy.resources.reservations.generic_resources.discrete_resource_spec.value",
+          kInteger),
+      Row("services.deploy.resources.reservations.memory", kSize),
+      Row("services.deploy.restart_policy", kMap),
+      Row("services.deploy.restart_policy.condition", kWord).Words("none on-failure any"),
+      Row("services.deploy.restart_policy.delay", kDuration),
+      Row("services.deploy.restart_policy.max_attempts", kInteger),
+      Row("services.deploy.restart_policy.window", kDuration),
+      Row("services.deploy.rollback_config", kMap).Like("services.deploy.update_config"),
+      Row("services.deploy.update_config", kMap),
+      Row("services.deploy.update_config.delay", kDuration),
+      Row("services.deploy.update_config.failure_action", kWord).Words("pause continue rollback"),
+      Row("services.deploy.update_config.max_failure_ratio", kNumber),
+      Row("services.deploy.update_config.monitor", kDuration),
+      Row("services.deploy.update_config.order", kWord).Words("stop-first start-first"),
+      Row("services.deploy.update_config.parallelism", kInteger),
+
+      Row("networks", kNamed),
+      Row("networks.attachable", kBoolean),
+      Row("networks.driver", kText),
+      Row("networks.driver_opts", kOptions),
+      Row("networks.enable_ipv4", kBoolean).WithoutEffect(),
+      Row("networks.enable_ipv6", kBoolean),
+      Row("networks.external", kBoolean),
+      Row("networks.internal", kBoolean),
+      Row("networks.ipam", kMap),
+      Row("networks.ipam.config", kMaps).Merges(kBySubnet),
+      Row("networks.ipam.config.aux_addresses", kOptions).WithoutEffect(),
+      Row("networks.ipam.config.gateway", kText),
+      Row("networks.ipam.config.ip_range", kText),
+      Row("networks.ipam.config.subnet", kText),
+      Row("networks.ipam.driver", kText),
+      Row("networks.ipam.options", kOptions),
+      Row("networks.labels", kPairs),
+      Row("networks.name", kText),
+
+      Row("volumes", kNamed),
+      Row("volumes.driver", kText),
+      Row("volumes.driver_opts", kOptions),
+      Row("volumes.external", kBoolean),
+      Row("volumes.labels", kPairs),
+      Row("volumes.name", kText),
+      Row("volumes.x-cluster-spec", kAnything)
+          .WithoutEffect("create the volume with swarmctl volume create"),
+
+      Row("secrets", kNamed),
+      Row("secrets.content", kText),
+      Row("secrets.driver", kText),
+      Row("secrets.driver_opts", kOptions),
+      Row("secrets.environment", kText),
+      Row("secrets.external", kBoolean),
+      Row("secrets.file", kText).Path(),
+      Row("secrets.labels", kPairs),
+      Row("secrets.name", kText),
+      Row("secrets.template_driver", kText),
+
+      Row("configs", kNamed),
+      Row("configs.content", kText),
+      Row("configs.driver_opts", kOptions).WithoutEffect(),
+      Row("configs.environment", kText),
+      Row("configs.external", kBoolean),
+      Row("configs.file", kText).Path(),
+      Row("configs.labels", kPairs),
+      Row("configs.name", kText),
+      Row("configs.template_driver", kText),
+
+      Row("models", kNamed).WithoutEffect(),
+      Row("models.context_size", kInteger),
+      Row("models.model", kText),
+      Row("models.name", kText),
+      Row("models.runtime_flags", kTexts),
+  };
+  return kRows;
+}
+
+void AddKeysBelow(Schema* schema) {
+  const std::string_view parent = schema->like.empty() ? schema->path : schema->like;
+  const std::string prefix = parent.empty() ? "" : std::string(parent) + ".";
+  for (const Row& row : Table()) {
+    if (!row.path.starts_with(prefix)) continue;
+    const std::string_view name = row.path.substr(prefix.size());
+    if (name.find('.') != std::string_view::npos) continue;
+    schema->keys.push_back({static_cast<const Key&>(row), name, {}});
+    AddKeysBelow(&schema->keys.back());
+  }
+}
+
+}  // namespace
+
+const Schema* Schema::Find(std::string_view key) const {
+  for (const Schema& candidate : keys) {
+    if (candidate.name == key) return &candidate;
+  }
+  return nullptr;
+}
+
+const Schema& FileSchema() {
+  static const Schema top = [] {
+    Schema schema;
+    AddKeysBelow(&schema);
+    return schema;
+  }();
+  return top;
+}
+
+}  // namespace swarm::ctl::compose

@@ -1,0 +1,79 @@
+// A project's tree as a Compose file.
+#include <yaml-cpp/emitter.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "compose/nodes.h"
+#include "compose/project.h"
+#include "compose/scalars.h"
+
+namespace swarm::ctl::compose {
+namespace {
+
+// Readers of YAML take many texts for numbers, dates or booleans, so only simple ones go without
+// quotes. The emitter adds quotes where the syntax needs them.
+void EmitText(const std::string& text, YAML::Emitter* out) {
+  const auto visible = [](char c) { return c >= ' ' && c <= '~'; };
+  const bool simple = (std::isalpha(static_cast<unsigned char>(text[0])) != 0 || text[0] == '/') &&
+                      std::ranges::all_of(text, visible) && !ParseBoolean(text).has_value();
+  *out << (simple ? YAML::Auto : YAML::DoubleQuoted) << text;
+}
+
+void EmitNode(const Node& node, YAML::Emitter* out) {
+  switch (node.kind) {
+    case Kind::kNull:
+      *out << YAML::Null;
+      return;
+    case Kind::kScalar:
+      if (node.quoted) return EmitText(variables::EscapeDollars(node.scalar), out);
+      *out << node.scalar;
+      return;
+    case Kind::kList:
+      *out << (node.items.empty() ? YAML::Flow : YAML::Block) << YAML::BeginSeq;
+      for (const Node& item : node.items) EmitNode(item, out);
+      *out << YAML::EndSeq;
+      return;
+    case Kind::kMap:
+      *out << (node.entries.empty() ? YAML::Flow : YAML::Block) << YAML::BeginMap;
+      for (const Entry& entry : node.entries) {
+        // Keys are not interpolated, so their dollars stay single.
+        EmitText(entry.key, &(*out << YAML::Key));
+        EmitNode(entry.value, &(*out << YAML::Value));
+      }
+      *out << YAML::EndMap;
+      return;
+  }
+}
+
+// The long form of a plain bind has an empty `bind`, whose meaning differs between versions of
+// Compose. The short form means the same to all.
+void ShortenBind(Node* mount) {
+  const Node* options = mount->Find("bind");
+  const bool read_only = ScalarOf(*mount, "read_only") == "true";
+  const std::string target = ScalarOf(*mount, "target");
+  const std::string text = ScalarOf(*mount, "source") + ":" + target;
+  const bool plain = ScalarOf(*mount, "type") == "bind" && options && options->entries.empty() &&
+                     mount->entries.size() == (read_only ? 5U : 4U);
+  if (plain && target.starts_with('/') && std::ranges::count(text, ':') == 1) {
+    *mount = TextNode(read_only ? text + ":ro" : text, mount->place);
+  }
+}
+
+}  // namespace
+
+std::string ToYaml(const Node& root) {
+  Node shown = root;
+  if (Node* services = shown.Find("services")) {
+    for (Entry& service : services->entries) {
+      Node* mounts = service.value.Find("volumes");
+      if (!mounts) continue;
+      for (Node& mount : mounts->items) ShortenBind(&mount);
+    }
+  }
+  YAML::Emitter out;
+  EmitNode(shown, &out);
+  return std::string(out.c_str(), out.size()) + "\n";
+}
+
+}  // namespace swarm::ctl::compose

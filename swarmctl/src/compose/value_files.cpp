@@ -1,0 +1,69 @@
+#include "compose/value_files.h"
+
+#include <unordered_map>
+#include <utility>
+
+namespace swarm::ctl::compose {
+namespace {
+
+Status AddMissingEntries(variables::Variables values, const Place& place, std::string_view key,
+                         Node* service, Context* context) {
+  if (values.empty()) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(context->budget.AddValues({values.size(), 0, 0}, place));
+  Node& map = SetDefault(service, key, EmptyNode(Kind::kMap, place));
+  for (const Entry& entry : map.entries) values.erase(entry.key);
+  map.entries.reserve(map.entries.size() + values.size());
+  for (auto& [name, value] : values) {
+    map.entries.push_back({name, place, TextNode(std::move(value), place)});
+  }
+  return Status::Ok();
+}
+
+Status ReadEnvFiles(const Node& list, Node* service, const Scope& scope, Files* files,
+                    Context* context) {
+  std::unordered_map<std::string, std::string> own;
+  if (const Node* environment = service->Find("environment")) {
+    for (const Entry& entry : environment->entries) {
+      if (entry.value.kind == Kind::kScalar) own.emplace(entry.key, entry.value.scalar);
+    }
+  }
+  const variables::Lookup outside = [&](const std::string& name) {
+    std::optional<std::string> value = scope.lookup(name);
+    if (const auto found = own.find(name); !value && found != own.end()) value = found->second;
+    return value;
+  };
+  variables::Variables values;
+  for (const Node& item : list.items) {
+    const Node& path = *item.Find("path");
+    if (path.scalar.empty()) return ErrorAt(path.place, "env_file names no file");
+    if (ScalarOf(item, "required") == "false" && !files->Exists(path.scalar)) continue;
+    const auto format = ScalarOf(item, "format") == "raw" ? variables::EnvFormat::kRaw
+                                                          : variables::EnvFormat::kCompose;
+    SWARM_RETURN_IF_ERROR(files->ReadVariables(path.scalar, path.place, format, outside, &values));
+  }
+  return AddMissingEntries(std::move(values), list.place, "environment", service, context);
+}
+
+Status ReadLabelFiles(const Node& list, Node* service, Files* files, Context* context) {
+  // Compose offers no variables to these files but their own.
+  const variables::Lookup nothing = [](const std::string&) { return std::nullopt; };
+  variables::Variables values;
+  for (const Node& path : list.items) {
+    if (path.scalar.empty()) return ErrorAt(path.place, "label_file names no file");
+    SWARM_RETURN_IF_ERROR(files->ReadVariables(path.scalar, path.place,
+                                               variables::EnvFormat::kCompose, nothing, &values));
+  }
+  return AddMissingEntries(std::move(values), list.place, "labels", service, context);
+}
+
+}  // namespace
+
+Status ReadValueFiles(Node* service, const Scope& scope, Files* files, Context* context) {
+  if (const auto list = TakeEntry(service, "env_file")) {
+    SWARM_RETURN_IF_ERROR(ReadEnvFiles(*list, service, scope, files, context));
+  }
+  const auto list = TakeEntry(service, "label_file");
+  return list ? ReadLabelFiles(*list, service, files, context) : Status::Ok();
+}
+
+}  // namespace swarm::ctl::compose

@@ -1,0 +1,145 @@
+#include "compose/values.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/strings.h"
+#include "base/units.h"
+#include "compose/scalars.h"
+#include "gotext/gotext.h"
+#include "services/service_flags.h"
+
+namespace swarm::ctl::compose {
+namespace {
+
+// Only a number without quotes may be octal or hexadecimal.
+std::string DecimalText(const Node& node) {
+  return node.quoted ? node.scalar : ResolvePlain(node.scalar).value_or(node.scalar);
+}
+
+void SetPlain(Node* node, std::string text) {
+  node->scalar = std::move(text);
+  node->quoted = false;
+}
+
+Status CheckInteger(Node* node, const Key& key, const std::string& what) {
+  const auto value = ParseInteger(DecimalText(*node));
+  if (value && *value >= key.min && *value <= key.max) {
+    SetPlain(node, std::to_string(*value));
+    return Status::Ok();
+  }
+  std::string wanted = key.shape == Shape::kCount ? "all or a whole number" : "a whole number";
+  if (!node->scalar.empty() && node->scalar.find_first_not_of("-0123456789") == std::string::npos) {
+    wanted += " from " + std::to_string(key.min) + " to " + std::to_string(key.max);
+  }
+  return WrongShape(*node, what, wanted);
+}
+
+// A text is octal. A number is what YAML makes of it.
+Status CheckMode(Node* node, const std::string& what, Context* context) {
+  constexpr std::int64_t kHighest = 07777;
+  const std::string written = node->scalar;
+  const auto mode = node->quoted
+                        ? ParseInteger(written.substr(written.starts_with("0o") ? 2 : 0), 8)
+                        : ParseInteger(DecimalText(*node));
+  if (!mode || *mode < 0 || *mode > kHighest) {
+    return WrongShape(*node, what, "a mode such as 0440");
+  }
+  // Tools print modes such as 256 and 292. These digits are those of people who mean octal.
+  const bool looks_octal =
+      written == "1777" || (written.size() == 3 && written[0] != '0' &&
+                            written.find_first_not_of("04567") == written.npos);
+  if (!node->quoted && looks_octal) {
+    context->Warn(node->place, what + " is the decimal number " + written + "; write 0" + written +
+                                   " for the usual octal mode");
+  }
+  SetPlain(node, std::to_string(*mode));
+  return Status::Ok();
+}
+
+Status CheckWord(const Node& node, const Key& key, const std::string& what) {
+  std::vector<std::string> words = base::Split(key.words, ' ');
+  if (std::ranges::find(words, node.scalar) != words.end()) return Status::Ok();
+  const std::string last = std::move(words.back());
+  words.pop_back();
+  return WrongShape(node, what, words.empty() ? last : base::Join(words, ", ") + " or " + last);
+}
+
+Status CheckSize(Node* node, const Key& key, const std::string& what) {
+  // Other numbers stay as written, since the shortest form of a float may have an exponent.
+  if (const auto whole = ParseInteger(DecimalText(*node))) node->scalar = std::to_string(*whole);
+  node->quoted = node->scalar != "-1";
+  if (!node->quoted && key.min < 0) return Status::Ok();
+  if (base::ParseSize(node->scalar, base::SizeSyntax::kDocker)) return Status::Ok();
+  return WrongShape(*node, what, "a size such as 512m or 1.5g");
+}
+
+// The parsers of flags put advice on a second line, but an error about a file has one line.
+Status Explained(const Status& status, const Node& node, const std::string& what) {
+  if (status.ok()) return status;
+  return ErrorAt(node.place, what + ": " + base::Join(base::Split(status.message(), '\n'), "; "));
+}
+
+}  // namespace
+
+Status WrongShape(const Node& node, const std::string& what, const std::string& wanted) {
+  std::string hint;
+  if (node.kind == Kind::kScalar && wanted.starts_with("a list")) {
+    hint = node.scalar.starts_with('-') ? "; write a space after the dash"
+                                        : "; write each item on a line that begins with \"- \"";
+  } else if (node.kind == Kind::kMap && node.entries.size() == 1 && wanted == "a text") {
+    hint = "; a text with \": \" or braces in it needs quotes";
+  }
+  return ErrorAt(node.place, what + " is " + wanted + ", not " + Describe(node) + hint);
+}
+
+Status CheckScalar(Node* node, const Key& key, const std::string& what, Context* context) {
+  switch (key.shape) {
+    case Shape::kBoolean: {
+      const auto value = ParseBoolean(node->scalar);
+      if (!value) return WrongShape(*node, what, "true or false");
+      SetPlain(node, *value ? "true" : "false");
+      return Status::Ok();
+    }
+    case Shape::kCount:
+      if (base::EqualsIgnoreCase(node->scalar, "all")) node->scalar = "-1";
+      return CheckInteger(node, key, what);
+    case Shape::kInteger:
+      return CheckInteger(node, key, what);
+    case Shape::kNumber:
+      if (!ResolvePlain(node->scalar) || ParseBoolean(node->scalar).has_value()) {
+        return WrongShape(*node, what, "a number");
+      }
+      SetPlain(node, *ResolvePlain(node->scalar));
+      return Status::Ok();
+    case Shape::kMode:
+      return CheckMode(node, what, context);
+    case Shape::kPort:
+      if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a number");
+      node->scalar = DecimalText(*node);
+      return Status::Ok();
+    case Shape::kSize:
+      return CheckSize(node, key, what);
+    default:
+      break;
+  }
+  node->quoted = true;
+  if (key.shape == Shape::kWord) return CheckWord(*node, key, what);
+  if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a text");
+  if (key.shape == Shape::kCpus)
+    return Explained(ParseNanoCpus(node->scalar).status(), *node, what);
+  if (key.shape != Shape::kDuration) return Status::Ok();
+  return Explained(gotext::ParseDuration(node->scalar).status(), *node, what);
+}
+
+void SpellAsText(Node* scalar, Context* context) {
+  std::string text = DecimalText(*scalar);
+  if (text != scalar->scalar) {
+    context->Warn(scalar->place, scalar->scalar + " is read as " + text +
+                                     ", as Docker reads it; put it in quotes to keep it");
+  }
+  scalar->scalar = std::move(text);
+  scalar->quoted = true;
+}
+
+}  // namespace swarm::ctl::compose

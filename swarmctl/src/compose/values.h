@@ -1,0 +1,22 @@
+// Checks single values against their shapes.
+#pragma once
+
+#include <string>
+
+#include "compose/context.h"
+#include "compose/schema.h"
+
+namespace swarm::ctl::compose {
+
+// "services.web.ports is a list, not "80"", with a hint for the usual slips.
+Status WrongShape(const Node& node, const std::string& what, const std::string& wanted);
+
+// Checks a value whose shape is one of those from kText to kSize, and gives it its one spelling.
+// `what` names the key in messages.
+Status CheckScalar(Node* node, const Key& key, const std::string& what, Context* context);
+
+// Turns a number or a boolean into the text that Compose passes on, and warns if that is not what
+// the file has.
+void SpellAsText(Node* scalar, Context* context);
+
+}  // namespace swarm::ctl::compose
