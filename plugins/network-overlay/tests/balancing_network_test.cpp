@@ -151,16 +151,22 @@ void ExpectNoFailure(const std::string& space, const std::string& address, std::
   const std::vector<std::vector<std::string>> turns = {{"a"}, {"a", "b"}, {"b", "c"}, {"c"}};
   change(turns[0]);
   std::atomic<bool> ending = false;
+  std::atomic<int> asked = 0;
   std::map<std::string, int> answers;
   std::thread clients([&] {
     In(space, [&] {
       while (!ending) {
         const Answer answer = Client(Protocol::kTcp, address, port).Ask();
         ++answers[answer.error == 0 ? answer.server : std::strerror(answer.error)];
+        ++asked;
+        asked.notify_one();
       }
     });
   });
-  for (std::size_t round = 0; round < 12; ++round) change(turns[round % turns.size()]);
+  for (std::size_t round = 0; round < 12; ++round) {
+    change(turns[round % turns.size()]);
+    for (int seen = asked, enough = seen + 20; seen < enough; seen = asked) asked.wait(seen);
+  }
   ending = true;
   clients.join();
   EXPECT_EQ(answers.size(), 3U) << testing::PrintToString(answers);

@@ -110,6 +110,8 @@ TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
   ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
   ExpectManager("m2", "m1");
   group_["m3"].Kill();
+  // A write that is sent to a leader which has just died has an unknown outcome, and so fails.
+  ASSERT_NE(group_.Leader(), nullptr) << group_.Logs();
   const Finished created = group_["m1"].Ctl(
       {"service", "create", "--name", "late", "--image", "none", "--replicas", "0"});
   EXPECT_EQ(created.code, 0) << created.err << group_.Logs();

@@ -68,6 +68,8 @@ void CrashLoop::Run() {
 }
 
 void CrashLoop::Load(std::chrono::milliseconds until_kill) {
+  // On a busy machine, the kill may come before any other change is answered.
+  OneChange();
   // Killed from a process of its own, so in the middle of whatever is going on.
   const double seconds = std::chrono::duration<double>(until_kill).count();
   Process killer({"sh", "-c",
