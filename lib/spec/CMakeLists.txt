@@ -3,13 +3,15 @@
 swarm_add_library(swarm_spec
   SOURCES src/defaults.cpp src/payload_version.cpp src/up_to_date.cpp src/version.cpp src/warnings.cpp
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
-          src/limits.cpp
+          src/limits.cpp src/validation.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
 target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_registry)
 # Only those who use logins get the registry's code into their programs.
 swarm_compile_alone(swarm_spec src/logins.cpp)
 # The allocator needs only this.
 swarm_compile_alone(swarm_spec src/limits.cpp)
+# Only the control API and swarmctl need this.
+swarm_compile_alone(swarm_spec src/validation.cpp)
 # Workers need only these.
 swarm_compile_apart(swarm_spec src/generic_resources.cpp src/tmpfs.cpp)
 if(SWARM_TESTS)

@@ -2,7 +2,7 @@ swarm_add_plugin(controlapi
   SOURCES
     src/admission.cpp src/backend.cpp src/cluster_redaction.cpp src/cluster_update.cpp
     src/clusters.cpp src/configs.cpp src/container_spec.cpp src/control_api.cpp src/durations.cpp src/extensions.cpp src/filters.cpp
-    src/gate.cpp src/health.cpp src/names.cpp src/network_addresses.cpp src/network_spec.cpp src/networks.cpp src/node_removal.cpp
+    src/gate.cpp src/health.cpp src/network_addresses.cpp src/networks.cpp src/node_removal.cpp
     src/nodes.cpp src/outside.cpp src/references.cpp src/registrar.cpp src/root_rotation.cpp src/resources.cpp src/secrets.cpp src/service_checks.cpp
     src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_answer.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
@@ -19,4 +19,4 @@ swarm_add_test(controlapi_test LABEL unit
 swarm_add_test(watch_test LABEL unit
   SOURCES tests/watch_selector_test.cpp tests/watch_test.cpp
   LINK controlapi_lib swarm_test_manager)
-swarm_compile_apart(controlapi_lib src/past_changes.cpp src/watch_selector.cpp src/names.cpp)
+swarm_compile_apart(controlapi_lib src/past_changes.cpp src/watch_selector.cpp)

@@ -12,7 +12,6 @@ namespace {
 struct ConfigKind {
   static constexpr const char* kWord = "config";
   static constexpr const char* kName = "Config";
-  static constexpr std::size_t kLimit = 1'024'000;  // SwarmKit's, exclusive
   using Object = pb::Config;
   using CreateRequest = pb::CreateConfigRequest;
   using GetRequest = pb::GetConfigRequest;
@@ -33,7 +32,7 @@ struct ConfigKind {
   static Ptr Shown(const Ptr& config) { return config; }
   static bool Hidden(const pb::Config&) { return false; }
   static Status CheckContent(const Backend&, const pb::ConfigSpec& spec) {
-    return PayloadMethods<ConfigKind>::CheckData(spec.data());
+    return services::CheckConfigData(spec.data());
   }
 
   static Payload Created(const Ptr& object) {

@@ -8,8 +8,8 @@
 #include "answer.h"
 #include "filters.h"
 #include "network_addresses.h"
-#include "network_spec.h"
 #include "registrar.h"
+#include "service/validation.h"
 #include "service_checks.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -46,7 +46,8 @@ Result<NetworkPtr> CreateNew(const pb::NetworkSpec& spec, const std::string& id,
 
 void CreateNetwork(Call call, std::shared_ptr<const pb::CreateNetworkRequest> request) {
   if (!request->has_spec()) return call.reply(InvalidRequest());
-  if (const Status bad = CheckNetworkSpec(request->spec()); !bad.ok()) return call.reply(bad);
+  if (const Status bad = services::CheckNetworkSpec(request->spec()); !bad.ok())
+    return call.reply(bad);
   std::string id = call.backend->NewObjectId();
   TransactObject<pb::Network>(
       std::move(call),
@@ -132,7 +133,7 @@ Status Remove(const std::string& id, Transaction& tx) {
   const auto network = tx.Get<pb::Network>(id);
   if (!network) return NotFound("network", id);
   const auto& annotations = network->spec().annotations();
-  const auto label = annotations.labels().find(kPredefinedLabel);
+  const auto label = annotations.labels().find(services::kPredefinedLabel);
   if (label != annotations.labels().end() && label->second == "true") {
     return Precondition("network " + id + " (" + annotations.name() +
                         ") is a swarm predefined network and cannot be removed");

@@ -1,5 +1,5 @@
 // The methods that secrets and configs have in common: named data that never changes, with labels
-// that may. A Kind says what differs: types, words, the limit, who uses it, what answers show.
+// that may. A Kind says what differs: types, words, valid data, who uses it, what answers show.
 #pragma once
 
 #include <openssl/crypto.h>
@@ -12,8 +12,8 @@
 
 #include "answer.h"
 #include "filters.h"
-#include "names.h"
 #include "registrar.h"
+#include "service/validation.h"
 #include "swarm/store_errors.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -33,12 +33,6 @@ struct PayloadMethods {
 
   static Status MissingId() { return Invalid(Word() + " ID must be provided"); }
 
-  static Status CheckData(const std::string& data) {
-    if (!data.empty() && data.size() < Kind::kLimit) return Status::Ok();
-    return Invalid(Word() + " data must be larger than 0 and less than " +
-                   std::to_string(Kind::kLimit) + " bytes");
-  }
-
   static Result<Ptr> CreateNew(const typename Kind::CreateRequest& request, const std::string& id,
                                Transaction& tx) {
     auto object = std::make_shared<Object>();
@@ -52,7 +46,8 @@ struct PayloadMethods {
 
   static void OnCreate(Call call, std::shared_ptr<const typename Kind::CreateRequest> request) {
     if (!request->has_spec()) return call.reply(InvalidRequest());
-    if (const Status bad = CheckSecretName(request->spec().annotations().name()); !bad.ok()) {
+    if (const Status bad = services::CheckSecretName(request->spec().annotations().name());
+        !bad.ok()) {
       return call.reply(bad);
     }
     if (const Status bad = Kind::CheckContent(*call.backend, request->spec()); !bad.ok()) {

@@ -14,7 +14,6 @@ namespace {
 struct SecretKind {
   static constexpr const char* kWord = "secret";
   static constexpr const char* kName = "Secret";
-  static constexpr std::size_t kLimit = 512'000;  // SwarmKit's, exclusive
   using Object = pb::Secret;
   using CreateRequest = pb::CreateSecretRequest;
   using GetRequest = pb::GetSecretRequest;
@@ -50,7 +49,7 @@ struct SecretKind {
   static bool Hidden(const pb::Secret& secret) { return secret.internal(); }
 
   static Status CheckContent(const Backend& backend, const pb::SecretSpec& spec) {
-    if (!spec.has_driver()) return PayloadMethods<SecretKind>::CheckData(spec.data());
+    if (!spec.has_driver()) return services::CheckSecretData(spec.data());
     if (spec.driver().name().empty()) return Invalid("secret driver must have a name");
     const Status found =
         secret_driver::SocketOf(spec.driver().name(), backend.docker_plugins()).status();

@@ -6,7 +6,7 @@
 
 #include "durations.h"
 #include "errors.h"
-#include "names.h"
+#include "service/validation.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -78,7 +78,7 @@ Status CheckEndpoint(const pb::EndpointSpec& endpoint) {
 }  // namespace
 
 Status CheckServiceSpec(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
-  SWARM_RETURN_IF_ERROR(CheckName(spec.annotations().name()));
+  SWARM_RETURN_IF_ERROR(services::CheckName(spec.annotations().name()));
   SWARM_RETURN_IF_ERROR(CheckTaskSpec(spec.task(), stored ? &stored->task() : nullptr));
   SWARM_RETURN_IF_ERROR(CheckMode(spec));
   SWARM_RETURN_IF_ERROR(CheckUpdate(spec));

@@ -81,8 +81,8 @@ Status RollBack(const Backend& backend, pb::Service* service) {
   return Status::Ok();
 }
 
-Result<ServicePtr> Change(const Backend& backend, const Request& request, const CallContext* caller,
-                          Transaction& tx) {
+Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
+                                 const CallContext* caller, Transaction& tx) {
   const auto stored = tx.Get<pb::Service>(request.service_id());
   if (!stored) return NotFound("service", request.service_id());
   SWARM_RETURN_IF_ERROR(CheckChange(stored->spec(), request.spec(), tx));
@@ -111,7 +111,7 @@ void UpdateService(Call call, std::shared_ptr<const Request> request) {
   TransactObject<pb::Service>(
       std::move(call),
       [backend, context, request = std::move(request)](Transaction& tx) {
-        return Change(*backend, *request, context.get(), tx);
+        return ChangeService(*backend, *request, context.get(), tx);
       },
       [](ServicePtr service) {
         return AnswerWith<pb::UpdateServiceResponse, pb::Service>(

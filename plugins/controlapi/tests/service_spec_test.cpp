@@ -5,11 +5,13 @@
 #include <functional>
 #include <string>
 
-#include "names.h"
+#include "service/validation.h"
 
 namespace swarm::controlapi {
 namespace {
 
+using services::CheckName;
+using services::CheckSecretName;
 using Spec = pb::ServiceSpec;
 
 Spec Good() {

@@ -1,16 +1,38 @@
-#include "network_spec.h"
+#include "service/validation.h"
 
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 #include "base/strings.h"
 #include "constraint/constraint.h"
-#include "errors.h"
-#include "names.h"
 
-namespace swarm::controlapi {
+namespace swarm::services {
 namespace {
+
+namespace pb = ::docker::swarmkit::v1;
+
+Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
+
+bool IsAlnum(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+// Letters and digits, and inside also `inner`.
+bool Fits(std::string_view name, std::string_view inner) {
+  return !name.empty() && IsAlnum(name.front()) && IsAlnum(name.back()) &&
+         std::all_of(name.begin(), name.end(), [inner](char c) {
+           return IsAlnum(c) || inner.find(c) != std::string_view::npos;
+         });
+}
+
+// SwarmKit's limits are exclusive.
+Status CheckData(std::string_view data, const std::string& word, std::size_t limit) {
+  if (!data.empty() && data.size() < limit) return Status::Ok();
+  return Invalid(word + " data must be larger than 0 and less than " + std::to_string(limit) +
+                 " bytes");
+}
 
 constexpr std::array<std::string_view, 6> kBuiltInDrivers = {"overlay", "bridge", "macvlan",
                                                              "ipvlan",  "host",   "cni"};
@@ -24,7 +46,7 @@ Status CheckDriver(const pb::NetworkSpec& spec) {
   if (!spec.has_driver_config()) return Status::Ok();
   const std::string& name = spec.driver_config().name();
   if (spec.ingress() && name != "overlay") {
-    return Unimplemented("only overlay driver is currently supported for ingress network");
+    return {Code::kUnimplemented, "only overlay driver is currently supported for ingress network"};
   }
   if (name.empty()) return NoName();
   const auto* end = kBuiltInDrivers.end();
@@ -75,6 +97,32 @@ Status CheckIpam(const pb::IPAMOptions& ipam) {
 
 }  // namespace
 
+Status CheckName(std::string_view name) {
+  constexpr std::size_t kLongest = 63;
+  if (name.empty()) return Invalid("meta: name must be provided");
+  if (!Fits(name, "-_"))
+    return Invalid(
+        "name must be valid as a DNS name component: letters, digits, \"-\" and \"_\", beginning "
+        "and ending with a letter or digit");
+  if (name.size() > kLongest) return Invalid("name must be 63 characters or fewer");
+  return Status::Ok();
+}
+
+Status CheckSecretName(std::string_view name) {
+  constexpr std::size_t kLongest = 64;
+  if (name.empty()) return Invalid("name must be provided");
+  if (name.size() > kLongest || !Fits(name, "-_.")) {
+    return Invalid(
+        "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character "
+        "must be [a-zA-Z0-9]");
+  }
+  return Status::Ok();
+}
+
+Status CheckSecretData(std::string_view data) { return CheckData(data, "secret", 512'000); }
+
+Status CheckConfigData(std::string_view data) { return CheckData(data, "config", 1'024'000); }
+
 Status CheckNetworkSpec(const pb::NetworkSpec& spec) {
   if (spec.attachable() && spec.ingress()) return Invalid("ingress network cannot be attachable");
   SWARM_RETURN_IF_ERROR(CheckName(spec.annotations().name()));
@@ -87,4 +135,4 @@ Status CheckNetworkSpec(const pb::NetworkSpec& spec) {
   return CheckIpam(spec.ipam());
 }
 
-}  // namespace swarm::controlapi
+}  // namespace swarm::services

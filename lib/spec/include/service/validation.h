@@ -1,0 +1,26 @@
+// What a manager demands of names, networks, secrets and configs. The control API applies these
+// checks, and swarmctl applies them to a whole stack before it writes anything.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string_view>
+
+#include "swarm/status.h"
+#include "swarmkit/v1/specs.pb.h"
+
+namespace swarm::services {
+
+// Networks with this label come with every engine; only the cluster itself creates them.
+inline constexpr const char* kPredefinedLabel = "com.docker.swarm.predefined";
+
+// The name of a service or network is a DNS label that may also contain "_".
+Status CheckName(std::string_view name);
+// This applies to the names of configs too.
+Status CheckSecretName(std::string_view name);
+
+Status CheckSecretData(std::string_view data);
+Status CheckConfigData(std::string_view data);
+
+Status CheckNetworkSpec(const ::docker::swarmkit::v1::NetworkSpec& spec);
+
+}  // namespace swarm::services
