@@ -37,9 +37,7 @@ Result<Node> Loader::Load(std::vector<Node> documents, const Scope& scope) {
 
 Result<Node> Loader::LoadIncluded(const Node& include, const Scope& outer) {
   const std::vector<Node>& paths = include.Find("path")->items;
-  if (paths.empty() || std::ranges::count(paths, "", &Node::scalar) > 0) {
-    return ErrorAt(include.place, "include names no file");
-  }
+  if (paths.empty()) return ErrorAt(include.place, "include names no file");
   const std::string first = CleanPath(paths[0].scalar);
   const auto again = std::ranges::find(including_, first);
   if (again != including_.end()) {
@@ -53,6 +51,10 @@ Result<Node> Loader::LoadIncluded(const Node& include, const Scope& outer) {
   }
   std::vector<Node> documents;
   for (const Node& path : paths) {
+    if (!path.scalar.starts_with('/')) {
+      return ErrorAt(path.place,
+                     path.scalar + " is not on this machine; fetch it, and include the copy");
+    }
     SWARM_ASSIGN_OR_RETURN(std::vector<Node> more, files_->ReadDocuments(path.scalar, path.place));
     if (more.empty()) more.push_back(EmptyNode(Kind::kNull, path.place));
     for (Node& document : more) documents.push_back(std::move(document));

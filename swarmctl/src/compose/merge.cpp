@@ -24,8 +24,6 @@ std::string Identity(const Node& item, const Key& key) {
     }
     case Merging::kByPath:
       return ScalarOf(item, "path");
-    case Merging::kBySubnet:
-      return item.Find("subnet") ? ScalarOf(item, "subnet") : Fingerprint(item);
     case Merging::kByPrefix:
       return item.scalar.substr(0, item.scalar.find_first_of(":="));
     default:
@@ -62,11 +60,28 @@ bool ChangesDriver(const Node& over, const Node& base) {
   return !before.empty() && !after.empty() && before != after;
 }
 
+void MergeSubnets(Node over, const Schema& key, Node* base) {
+  std::unordered_map<std::string, Node> earlier;
+  for (Node& item : base->items) {
+    std::string subnet = ScalarOf(item, "subnet");
+    earlier.emplace(std::move(subnet), std::move(item));
+  }
+  for (Node& item : over.items) {
+    auto same = earlier.extract(ScalarOf(item, "subnet"));
+    if (same.empty()) continue;
+    MergeMaps(std::exchange(item, {}), key, &same.mapped());
+    item = std::move(same.mapped());
+  }
+  *base = std::move(over);
+}
+
 void MergeValues(Node over, const Schema& key, Node* base) {
   if (over.kind == Kind::kScalar || key.merging == Merging::kWhole ||
       key.shape == Shape::kAnything ||
       (key.merging == Merging::kLogging && ChangesDriver(over, *base))) {
     *base = std::move(over);
+  } else if (key.merging == Merging::kBySubnet) {
+    MergeSubnets(std::move(over), key, base);
   } else if (over.kind == Kind::kList) {
     for (Node& item : over.items) base->items.push_back(std::move(item));
     RemoveRepeatedItems(base, key);
@@ -105,8 +120,6 @@ void RemoveRepeatedItems(Node* list, const Schema& key) {
     const auto [position, added] = positions.emplace(Identity(item, key), items.size());
     if (added) {
       items.push_back(std::move(item));
-    } else if (key.merging == Merging::kBySubnet) {
-      MergeMaps(std::move(item), key, &items[position->second]);
     } else {
       items[position->second] = std::move(item);
     }

@@ -53,7 +53,7 @@ std::span<const Row> Table() {
       Row("version", kText),
       Row("name", kText),
       Row("include", kMaps).Short("path"),
-      Row("include.path", kTexts).Path().OrOne().Required().Merges(kWhole),
+      Row("include.path", kTexts).Path(PathKind::kContext).OrOne().Required().Merges(kWhole),
       Row("include.env_file", kTexts).Path().OrOne().Merges(kWhole),
       Row("include.project_directory", kText).Path(),
 

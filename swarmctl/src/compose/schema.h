@@ -57,7 +57,7 @@ enum class Merging {
   kByTarget,  // the identity is the path in the container
   kBySecret,  // the same, with relative targets below /run/secrets
   kByPath,    // the identity is the key `path`
-  kBySubnet,  // the identity is the key `subnet`, and such items merge
+  kBySubnet,  // the list is replaced, but an item merges over the one with its `subnet`
   kByPrefix,  // the identity is the text before the first : or =
 };
 

@@ -29,6 +29,12 @@ TEST_F(ReaderTest, LaterFilesMergeByKey) {
            {"build: {context: a, target: b}", "build: c",
             "{context: /p/c, dockerfile: Dockerfile, target: b}"},
            {"x-own: {a: 1}", "x-own: {b: 2}", "{b: 2}"},
+           {"ports: ['1:2']", "ports: [{target: 2, published: 1}]",
+            "[{mode: ingress, protocol: tcp, published: 1, target: 2}]"},
+           {"extra_hosts: ['a:::1']", "extra_hosts: {a: '::1'}", "[a=::1]"},
+           {"gpus: all", "gpus: all", "[{count: -1}]"},
+           {"labels: [a=1, b=2]", "labels: {a: !reset }", "{b: 2}"},
+           {"user: a", "<<: {user: b}, user: !reset ", "(absent)"},
            {"dns: [a]", "dns: !override b", "[b]"},
            {"dns: [a]", "dns: [!reset b]", "[a]"},
            {"ports: [1]", "ports: !reset []", "(absent)"},
@@ -39,6 +45,13 @@ TEST_F(ReaderTest, LaterFilesMergeByKey) {
   }
   EXPECT_EQ(Web({"dns: [a]", "dns: !reset []", "dns: [b]"}, "dns"), "[b]");
   EXPECT_EQ(Read({"services: {a: , b: }\n---\nservices: {a: !reset }"}), "{services: {b: {}}}");
+}
+
+TEST_F(ReaderTest, ALaterFileChoosesTheSubnets) {
+  EXPECT_EQ(Read({"networks: {n: {ipam: {config: [{subnet: a}, {subnet: b, gateway: g}]}}}",
+                  "networks: {n: {ipam: {config: [{subnet: b}, {subnet: c}]}}}"},
+                 "networks.n.ipam.config"),
+            "[{gateway: g, subnet: b}, {subnet: c}]");
 }
 
 TEST_F(ReaderTest, OwnKeysCountMoreThanMergeKeys) {
@@ -121,6 +134,7 @@ TEST_F(ReaderTest, AnIncludedProjectHasItsOwnFolderAndVariables) {
                  "services.db"),
             "{build: {context: /p, dockerfile: Dockerfile}, environment: {TAG: ~}, "
             "image: db:latest, user: me}");
+  EXPECT_THAT(Read({"include: ['oci://example.com/db']"}), HasSubstr("is not on this machine"));
   environment_["TAG"] = "18";
   EXPECT_EQ(Read({"include: [sub/db.yaml]"}, "services.db.image"), "db:18");
 }
@@ -150,6 +164,22 @@ TEST_F(ReaderTest, AServiceExtendsAnother) {
   EXPECT_EQ(Web({"extends: none"}), "/p/1.yaml:2:10: there is no service none to extend");
   EXPECT_THAT(Web({"extends: web"}), HasSubstr("extend each other for ever"));
   EXPECT_THAT(Web({"extends: {file: 1.yaml, service: web}"}), HasSubstr("for ever"));
+}
+
+TEST_F(ReaderTest, TheLastServiceOfAChainCounts) {
+  EXPECT_EQ(Read({"services: {a: {environment: [A=1]}, b: {extends: a, environment: [A=2]}, "
+                  "c: {extends: b, environment: [A=1]}}"},
+                 "services.c"),
+            "{environment: {A: 1}}");
+}
+
+TEST_F(ReaderTest, ANestedIncludeCountsFromItsOwnFolder) {
+  files_ = {{"/p/sub/a.yaml", "include: [{path: b.yaml, env_file: v.env}]"},
+            {"/p/sub/b.yaml", "services: {b: {environment: {TAG: }, build: {args: [TAG]}}}"},
+            {"/p/sub/v.env", "TAG=1"}};
+  EXPECT_EQ(Read({"include: [sub/a.yaml]"}, "services.b"),
+            "{build: {args: {TAG: 1}, context: /p/sub, dockerfile: Dockerfile}, "
+            "environment: {TAG: 1}}");
 }
 
 TEST_F(ReaderTest, ProfilesChooseServices) {
