@@ -115,7 +115,8 @@ void Message(std::string_view input) {
 // Labels and permissions.
 void Privileges(std::string_view input) {
   docker::swarmkit::v1::ServiceSpec spec;
-  for (const auto label : {privileges::kDevicesLabel, privileges::kGpusLabel}) {
+  for (const auto label :
+       {privileges::kDevicesLabel, privileges::kGpusLabel, privileges::kPublishAddressLabel}) {
     (*spec.mutable_annotations()->mutable_labels())[std::string(label)] = input;
     Ignore(privileges::ReadLabels(spec));
     spec.clear_annotations();

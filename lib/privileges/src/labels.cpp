@@ -4,8 +4,8 @@
 #include <charconv>
 #include <utility>
 
-#include "base/ip_address.h"
 #include "base/strings.h"
+#include "privileges/publish_addresses.h"
 
 namespace swarm::privileges {
 namespace {
@@ -111,10 +111,7 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
       return Wrong(kGpusLabel, *value, "names no GPUs; write all, a number, or device=ID,ID");
     }
   }
-  if (const auto* value = Find(service, container, kPublishAddressLabel);
-      value && !value->empty()) {
-    if (!base::IpAddress::Parse(*value))
-      return Wrong(kPublishAddressLabel, *value, "is no IP address");
+  if (const auto* value = Find(service, container, kPublishAddressLabel)) {
     out.publish_address = *value;
   }
   return out;
@@ -125,11 +122,13 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
   SWARM_ASSIGN_OR_RETURN(Labelled out,
                          Read(service.annotations().labels(), service.task().container().labels()));
-  const auto& ports = service.endpoint().ports();
-  const bool everywhere = std::any_of(ports.begin(), ports.end(), [](const pb::PortConfig& port) {
-    return port.publish_mode() == pb::PortConfig::INGRESS;
+  if (out.publish_address.empty()) return out;
+  SWARM_ASSIGN_OR_RETURN(const auto ports,
+                         ResolveAddresses(out.publish_address, service.endpoint().ports()));
+  const bool everywhere = std::any_of(ports.begin(), ports.end(), [](const AddressedPort& one) {
+    return one.port.publish_mode() == pb::PortConfig::INGRESS && !one.addresses.empty();
   });
-  if (!out.publish_address.empty() && everywhere) {
+  if (everywhere) {
     return Wrong(kPublishAddressLabel, out.publish_address,
                  "cannot be kept, because a port is published in ingress mode, on all addresses of "
                  "all nodes; publish it with mode=host");
@@ -138,7 +137,11 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
 }
 
 Result<Labelled> ReadLabels(const pb::Task& task) {
-  return Read(task.service_annotations().labels(), task.spec().container().labels());
+  SWARM_ASSIGN_OR_RETURN(
+      Labelled out, Read(task.service_annotations().labels(), task.spec().container().labels()));
+  if (out.publish_address.empty()) return out;
+  SWARM_RETURN_IF_ERROR(ResolveAddresses(out.publish_address, task.endpoint().ports()).status());
+  return out;
 }
 
 Status CheckAsksForNothing(const pb::Task& task, bool networked) {

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "privileges/publish_addresses.h"
+
 namespace swarm::privileges {
 namespace {
 
@@ -84,6 +86,50 @@ TEST(Labels, AnAddressIsForPortsOfTheNodeAlone) {
   EXPECT_NE(ReadLabels(spec).status().message().find("mode=host"), std::string::npos);
   EXPECT_EQ(ReadLabels(With(kPublishAddressLabel, "::1"))->publish_address, "::1");
   EXPECT_FALSE(ReadLabels(With(kPublishAddressLabel, "localhost")).ok());
+}
+
+pb::ServiceSpec WithPorts(const std::string& addresses) {
+  pb::ServiceSpec spec = With(kPublishAddressLabel, addresses);
+  const auto add = [&spec](std::uint32_t published, pb::PortConfig::Protocol protocol) {
+    pb::PortConfig* port = spec.mutable_endpoint()->add_ports();
+    port->set_target_port(80);
+    port->set_published_port(published);
+    port->set_protocol(protocol);
+    port->set_publish_mode(published == 80 ? pb::PortConfig::INGRESS : pb::PortConfig::HOST);
+  };
+  for (const std::uint32_t published : {80U, 0U, 8080U, 8081U}) add(published, pb::PortConfig::TCP);
+  add(8080, pb::PortConfig::UDP);
+  return spec;
+}
+
+TEST(Labels, AListGivesEachPortItsAddresses) {
+  const std::string list = "8081=10.0.0.1,8080-8081=127.0.0.1,8080/udp=0.0.0.0,:80=::1";
+  const pb::ServiceSpec spec = WithPorts(list);
+  ASSERT_TRUE(ReadLabels(spec).ok());
+  const auto ports = ResolveAddresses(list, spec.endpoint().ports());
+  std::vector<std::vector<std::string>> addresses;
+  for (const AddressedPort& port : *ports) addresses.push_back(port.addresses);
+  EXPECT_EQ(addresses,
+            (decltype(addresses){{}, {"::1"}, {"127.0.0.1"}, {"10.0.0.1", "127.0.0.1"}, {}}));
+  EXPECT_EQ(FormatAddresses(*ports), list);
+}
+
+TEST(Labels, AListNeverOpensAPortByMistake) {
+  const auto error = [](const std::string& list) {
+    return ReadLabels(WithPorts(list)).status().message();
+  };
+  const std::string tcp = ":80=::1,8080-8081=::1";
+  EXPECT_NE(error(tcp).find("add 8080/udp=ADDRESS"), std::string::npos);
+  EXPECT_NE(error(tcp + ",8080/udp=::1,80=::1").find("mode=host"), std::string::npos);
+  for (const char* item :
+       {"", "80", "0=::1", "70000=::1", "2-1=::1", "1/ip=::1", "1x=::1", "1=a"}) {
+    EXPECT_NE(error(tcp + ",8080/udp=::1," + item).find("is no IP address"), std::string::npos)
+        << item;
+  }
+  pb::Task task;
+  *task.mutable_service_annotations() = WithPorts(tcp).annotations();
+  *task.mutable_endpoint()->mutable_ports() = WithPorts(tcp).endpoint().ports();
+  EXPECT_FALSE(ReadLabels(task).ok());
 }
 
 TEST(Labels, ExecutorsWithoutThemSayWhichTheyRefuse) {

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "create_body.h"
 #include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -131,7 +132,11 @@ json HostConfig(const pb::Task& task, const CreateContext& context) {
 
 void AddPorts(const pb::Task& task, json* body) {
   const auto labelled = privileges::ReadLabels(task);
-  for (const pb::PortConfig& port : task.endpoint().ports()) {
+  // Such a task is refused. It must never get its ports on all addresses.
+  if (!labelled.ok()) return;
+  const auto ports =
+      privileges::ResolveAddresses(labelled->publish_address, task.endpoint().ports());
+  for (const auto& [port, addresses] : *ports) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
     const char* protocol = port.protocol() == pb::PortConfig::UDP    ? "/udp"
                            : port.protocol() == pb::PortConfig::SCTP ? "/sctp"
@@ -141,10 +146,12 @@ void AddPorts(const pb::Task& task, json* body) {
     // Left empty, the engine chooses.
     json binding = {
         {"HostPort", port.published_port() == 0 ? "" : std::to_string(port.published_port())}};
-    if (labelled.ok() && !labelled->publish_address.empty()) {
-      binding["HostIp"] = labelled->publish_address;
+    json& bindings = (*body)["HostConfig"]["PortBindings"][key];
+    if (addresses.empty()) bindings.push_back(binding);
+    for (const std::string& address : addresses) {
+      binding["HostIp"] = address;
+      bindings.push_back(binding);
     }
-    (*body)["HostConfig"]["PortBindings"][key].push_back(std::move(binding));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 
 namespace swarm::network_cni {
 namespace {
@@ -36,15 +37,21 @@ std::uint32_t FreePort(pb::PortConfig::Protocol protocol) {
 
 Status PlanPorts(const pb::Task& task, std::vector<Attachment>* attachments) {
   SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
+  SWARM_ASSIGN_OR_RETURN(const auto ports, privileges::ResolveAddresses(labels.publish_address,
+                                                                        task.endpoint().ports()));
   Json mappings = Json::array();
-  for (const pb::PortConfig& port : task.endpoint().ports()) {
+  for (const auto& [port, addresses] : ports) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
     const std::uint32_t published =
         port.published_port() != 0 ? port.published_port() : FreePort(port.protocol());
-    mappings.push_back({{"hostPort", published},
-                        {"containerPort", port.target_port()},
-                        {"protocol", NameOf(port.protocol())}});
-    if (!labels.publish_address.empty()) mappings.back()["hostIP"] = labels.publish_address;
+    Json mapping = {{"hostPort", published},
+                    {"containerPort", port.target_port()},
+                    {"protocol", NameOf(port.protocol())}};
+    if (addresses.empty()) mappings.push_back(mapping);
+    for (const std::string& address : addresses) {
+      mapping["hostIP"] = address;
+      mappings.push_back(mapping);
+    }
   }
   if (mappings.empty()) return Status::Ok();
   const auto can = std::find_if(
@@ -72,7 +79,13 @@ pb::PortStatus PortsOf(const pb::Task& task, const std::vector<Attachment>& atta
       if (published != mapping->end() && published->is_number_unsigned()) {
         told.set_published_port(published->get<std::uint32_t>());
       }
-      ++mapping;
+      // A port has one mapping for each of its addresses.
+      const auto same_port = [first = *mapping](const Json& other) {
+        return first.is_object() && other.is_object() &&
+               first.value("hostPort", Json()) == other.value("hostPort", Json()) &&
+               first.value("protocol", Json()) == other.value("protocol", Json());
+      };
+      mapping = std::find_if_not(std::next(mapping), mappings->end(), same_port);
     }
   }
   return out;

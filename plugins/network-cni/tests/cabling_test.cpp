@@ -176,5 +176,27 @@ TEST_F(CablingTest, PortsNeedAPluginForThem) {
   EXPECT_EQ(cabling_->Connect(request_)->ports.ports(0).published_port(), published);
 }
 
+TEST_F(CablingTest, APortHasAMappingForEachAddress) {
+  for (const unsigned number : {80U, 81U}) {
+    auto* port = request_.task.mutable_endpoint()->add_ports();
+    port->set_publish_mode(pb::PortConfig::HOST);
+    port->set_target_port(number);
+    port->set_published_port(number);
+  }
+  (*request_.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"] =
+      "80=127.0.0.1,80=10.0.0.1,81=0.0.0.0";
+  FakePrograms::Write(place_.folder() + "/net.conf",
+                      R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
+                          "capabilities": {"portMappings": true}})");
+  const auto connected = cabling_->Connect(request_);
+  ASSERT_TRUE(connected.ok()) << connected.status();
+  ASSERT_EQ(connected->ports.ports_size(), 2);
+  EXPECT_EQ(connected->ports.ports(1).published_port(), 81U);
+  const Json mappings = place_.Inputs().back().at("runtimeConfig").at("portMappings");
+  ASSERT_EQ(mappings.size(), 3U);
+  EXPECT_EQ(mappings[1].at("hostIP"), "10.0.0.1");
+  EXPECT_FALSE(mappings[2].contains("hostIP"));
+}
+
 }  // namespace
 }  // namespace swarm::network_cni

@@ -64,7 +64,9 @@ struct PublishedTask {
 struct PublishedService {
   Protocol protocol = Protocol::kTcp;
   std::uint16_t published = 0;
-  std::string address = {};        // of this host, at which alone the port is published; empty: all
+  // The addresses of this host at which alone the port is published, with commas between them.
+  // Empty for all.
+  std::string address = {};
   bool on_this_node_only = false;  // mode `host`
   std::vector<PublishedTask> tasks = {};
 

@@ -1,5 +1,6 @@
 // What the host does for published ports: it passes them to the switch.
 #include "balancing.h"
+#include "base/strings.h"
 #include "rules_text.h"
 
 namespace swarm::network_overlay {
@@ -66,10 +67,10 @@ void AddPort(const Uplink& uplink, const PublishedService& service, Elements& el
   const std::string port =
       std::string(ProtocolName(service.protocol)) + " . " + std::to_string(service.published);
   elements.Add("ports", port);
-  if (service.address.empty()) {
-    elements.Add("everywhere", port);
-  } else if (const auto address = ValidAddress(service.address, uplink.ipv6)) {
-    elements.Add("at_address", *address + " . " + port);
+  if (service.address.empty()) elements.Add("everywhere", port);
+  for (const std::string& text : base::SplitNonEmpty(service.address, ",")) {
+    const auto address = ValidAddress(text, uplink.ipv6);
+    if (address) elements.Add("at_address", *address + " . " + port);
   }
 }
 

@@ -257,13 +257,13 @@ Status Overlay::PublishHostPorts(Task& task) {
   auto& chosen = *task.saved.mutable_host_ports();
   for (int i = 0; i < static_cast<int>(task.plan.host_ports.size()); ++i) {
     const pb::PortConfig& wanted = task.plan.host_ports[static_cast<std::size_t>(i)];
+    const std::string& address = task.plan.host_addresses[static_cast<std::size_t>(i)];
     const auto protocol = static_cast<Protocol>(wanted.protocol());
     std::uint32_t port = wanted.published_port();
     if (port == 0 && i < chosen.size()) port = chosen[i];
     SWARM_ASSIGN_OR_RETURN(
         const std::uint16_t published,
-        published_.Take(switch_->name(), protocol, static_cast<std::uint16_t>(port),
-                        task.plan.publish_address));
+        published_.Take(switch_->name(), protocol, static_cast<std::uint16_t>(port), address));
     if (i < chosen.size()) {
       chosen[i] = published;
     } else {
@@ -274,11 +274,8 @@ Status Overlay::PublishHostPorts(Task& task) {
     target.target = static_cast<std::uint16_t>(wanted.target_port());
     target.on_swarmd = true;
     target.ipv6 = task.plan.ipv6;
-    task.host_ports.push_back({protocol,
-                               static_cast<std::uint16_t>(published),
-                               task.plan.publish_address,
-                               true,
-                               {target}});
+    task.host_ports.push_back(
+        {protocol, static_cast<std::uint16_t>(published), address, true, {target}});
   }
   // The same rules lead IPv6 out of the node.
   if (!task.host_ports.empty() || task.plan.ipv6) batch_.ports_changed = true;

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/strings.h"
 #include "rules_text.h"
 
 namespace swarm::network_overlay {
@@ -88,9 +89,12 @@ PortKeeper::PortKeeper(Runtime& runtime, std::string uplink, Logger log)
 
 Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
                                        const std::string& address) {
-  if (!address.empty() && !base::IpAddress::Parse(address))
+  const std::vector<std::string> addresses = base::Split(address, ',');
+  for (const std::string& one : addresses) {
+    if (address.empty() || base::IpAddress::Parse(one)) continue;
     return Status(Code::kInvalidArgument,
-                  "cannot publish a port at \"" + address + "\", which is no IP address");
+                  "cannot publish a port at \"" + one + "\", which is no IP address");
+  }
   const auto known = kept_.find({protocol, port});
   if (known != kept_.end()) {
     const bool can_be_reserved_now = !known->second.reserved && reserved_ < most_reserved_;
@@ -112,7 +116,10 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
   // A free port for IPv4 may be in use for IPv6.
   for (int attempts = port == 0 ? 20 : 1;; --attempts) {
     Kept kept{.address = address, .reserved = reserve, .sockets = {}};
-    Result<std::uint16_t> taken = Bind(protocol, port, kept);
+    Result<std::uint16_t> taken = port;
+    for (const std::string& one : addresses) {
+      if (taken.ok()) taken = Bind(protocol, *taken, one, kept);
+    }
     if (taken.ok()) {
       if (reserve) ++reserved_;
       kept_[{protocol, *taken}] = std::move(kept);
@@ -122,8 +129,9 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
   }
 }
 
-Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Kept& kept) {
-  const bool at_ipv6 = IsIpv6(kept.address);
+Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port,
+                                       const std::string& address, Kept& kept) {
+  const bool at_ipv6 = IsIpv6(address);
   base::Fd first(MakeSocket(at_ipv6 ? AF_INET6 : AF_INET, protocol));
   // Where the kernel does not know the protocol, no program can take the port.
   if (first.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
@@ -134,21 +142,21 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port, Ke
            setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, uplink_.data(), uplink_.size()) == 0;
   };
   if (first.get() < 0 || !hide(first.get()) ||
-      !(at_ipv6 ? BindToIpv6 : BindTo)(first.get(), kept.address, port))
-    return WhyNot(protocol, port, kept.address);
+      !(at_ipv6 ? BindToIpv6 : BindTo)(first.get(), address, port))
+    return WhyNot(protocol, port, address);
   const std::uint16_t taken = BoundPort(first.get());
 
   // At one address, the port is not published for the other family.
-  base::Fd ipv6(kept.address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
+  base::Fd ipv6(address.empty() ? MakeSocket(AF_INET6, protocol) : -1);
   if (ipv6.get() >= 0) {
     // Connections that were relayed before a restart would keep the port for a minute.
     const int reuse = protocol == Protocol::kTcp ? 1 : 0;
     setsockopt(ipv6.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), "", taken))
-      return WhyNot(protocol, taken, kept.address);
+      return WhyNot(protocol, taken, address);
     if (!kept.reserved) return taken;
     if (protocol == Protocol::kTcp) {
-      if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, kept.address);
+      if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, address);
       relay_.Add(taken, ipv6.Release());
     } else {
       kept.sockets.push_back(std::move(ipv6));

@@ -46,7 +46,8 @@ class PortKeeper {
     std::vector<base::Fd> sockets;
   };
 
-  Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, Kept& kept);
+  Result<std::uint16_t> Bind(Protocol protocol, std::uint16_t port, const std::string& address,
+                             Kept& kept);
 
   const std::string uplink_;
   const Logger log_;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "base/strings.h"
 #include "links/connections.h"
 #include "links/links.h"
 
@@ -13,11 +14,15 @@ namespace swarm::network_overlay {
 Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService>& services) {
   const auto switch_end = base::IpAddress::Parse(uplink.switch_end);
   if (!switch_end) return Status::Ok();
-  // With the only address at which each is published.
-  std::map<std::uint16_t, std::optional<base::IpAddress>> ports;
+  // With the only addresses at which each is published.
+  std::map<std::uint16_t, std::set<base::IpAddress>> ports;
   for (const PublishedService& service : services) {
     if (service.protocol != Protocol::kUdp) continue;
-    ports.emplace(service.published, base::IpAddress::Parse(service.address));
+    std::set<base::IpAddress> addresses;
+    for (const std::string& text : base::Split(service.address, ',')) {
+      if (const auto address = base::IpAddress::Parse(text)) addresses.insert(*address);
+    }
+    ports.emplace(service.published, std::move(addresses));
   }
   SWARM_ASSIGN_OR_RETURN(const auto host, links::NetworkNamespace::Current());
   SWARM_ASSIGN_OR_RETURN(const links::Links interfaces, links::Links::Of(host));
@@ -32,7 +37,7 @@ Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService
     }
     const auto port = ports.find(flow.port);
     const bool published =
-        port != ports.end() && port->second.value_or(flow.destination) == flow.destination;
+        port != ports.end() && (port->second.empty() || port->second.contains(flow.destination));
     return published != (flow.reply_source == *switch_end);
   });
 }

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "addresses.h"
+#include "base/strings.h"
 #include "engine_resolver.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 #include "swarm/task.h"
 #include "switch_names.h"
 
@@ -76,19 +78,30 @@ void AddTwins(PlannedNetwork& planned) {
   endpoint.virtual_ip6 = Twin(*planned.network.ipv6_subnet, endpoint.virtual_ip);
 }
 
-// Empty: all addresses.
-Result<std::string> PublishAddress(const pb::Task& task, bool has_ipv6) {
+Status CheckPublishAddress(const base::IpAddress& address, bool has_ipv6) {
+  if (!address.ipv6() || (has_ipv6 && !address.loopback())) return Status::Ok();
+  return {Code::kInvalidArgument,
+          "cannot publish ports at " + address.ToString() +
+              (address.loopback()
+                   ? ", from where the kernel forwards nothing; publish them at 127.0.0.1"
+                   : ", because the task has no IPv6; add a network that was created with --ipv6")};
+}
+
+Status PlanHostPorts(const pb::Task& task, TaskPlan* out) {
   SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labels, privileges::ReadLabels(task));
-  const auto address = base::IpAddress::Parse(labels.publish_address);
-  if (address && address->unspecified()) return std::string();
-  if (!address || !address->ipv6() || (has_ipv6 && !address->loopback()))
-    return labels.publish_address;
-  return Status(
-      Code::kInvalidArgument,
-      "cannot publish ports at " + labels.publish_address +
-          (address->loopback()
-               ? ", from where the kernel forwards nothing; publish them at 127.0.0.1"
-               : ", because the task has no IPv6; add a network that was created with --ipv6"));
+  SWARM_ASSIGN_OR_RETURN(
+      auto ports, privileges::ResolveAddresses(labels.publish_address, task.endpoint().ports()));
+  for (auto& [port, addresses] : ports) {
+    if (port.publish_mode() != pb::PortConfig::HOST) continue;
+    std::erase_if(addresses,
+                  [](const auto& text) { return base::IpAddress::Parse(text)->unspecified(); });
+    for (const std::string& text : addresses) {
+      SWARM_RETURN_IF_ERROR(CheckPublishAddress(*base::IpAddress::Parse(text), out->ipv6));
+    }
+    out->host_ports.push_back(port);
+    out->host_addresses.push_back(base::Join(addresses, ","));
+  }
+  return Status::Ok();
 }
 
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
@@ -278,10 +291,9 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   }
   if (out.ipv6 && out.ingress) AddTwins(*out.ingress);
   for (const pb::PortConfig& port : task.endpoint().ports()) {
-    if (port.publish_mode() == pb::PortConfig::HOST) out.host_ports.push_back(port);
     out.sctp |= port.protocol() == pb::PortConfig::SCTP;
   }
-  SWARM_ASSIGN_OR_RETURN(out.publish_address, PublishAddress(task, out.ipv6));
+  SWARM_RETURN_IF_ERROR(PlanHostPorts(task, &out));
   const pb::ContainerSpec::DNSConfig& dns = task.spec().container().dns_config();
   out.name_servers.assign(dns.nameservers().begin(), dns.nameservers().end());
   // The name server would ask itself.

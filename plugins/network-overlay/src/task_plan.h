@@ -24,8 +24,9 @@ struct TaskPlan {
   std::vector<PlannedNetwork> networks;   // in order, without the ingress network
   std::optional<PlannedNetwork> ingress;  // set if ports are published for the whole cluster
   std::vector<pb::PortConfig> host_ports;
-  std::string publish_address;  // of the node, for host_ports; empty: all
-  std::string stack;            // empty: of none
+  // One for each of host_ports, as PublishedService has it.
+  std::vector<std::string> host_addresses;
+  std::string stack;  // empty: of none
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   // The name server at the gateway has to be added to `resolv_conf`, which names no other.

@@ -183,14 +183,21 @@ TEST(TaskPlanTest, PortsArePublishedOnlyWhereTheyCanAnswer) {
   ConnectRequest request = Request();
   std::string& address =
       (*request.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"];
+  pb::PortConfig& port = *request.task.mutable_endpoint()->add_ports();
+  port.set_published_port(8080);
+  port.set_publish_mode(pb::PortConfig::HOST);
+  address = "8080=127.0.0.1,8080=192.0.2.1";
+  EXPECT_THAT(PlanTask(request, "")->host_addresses, ElementsAre("127.0.0.1,192.0.2.1"));
+  address = "8081=127.0.0.1";
+  EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("add 8080=ADDRESS"));
   address = "0.0.0.0";
-  EXPECT_EQ(PlanTask(request, "")->publish_address, "");
+  EXPECT_THAT(PlanTask(request, "")->host_addresses, ElementsAre(""));
   address = "::1";
   EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("publish them at 127.0.0.1"));
   address = "2001:db8::1";
   EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("created with --ipv6"));
   request.task.mutable_networks(0)->mutable_network()->mutable_spec()->set_ipv6_enabled(true);
-  EXPECT_EQ(PlanTask(request, "")->publish_address, address);
+  EXPECT_THAT(PlanTask(request, "")->host_addresses, ElementsAre(address));
 }
 
 TEST(TaskPlanTest, WhatIsMissingIsNamed) {

@@ -43,7 +43,7 @@ struct Labelled {
   bool privileged = false;
   std::vector<Device> devices;
   std::optional<Gpus> gpus;
-  // The node's address on which ports are published; empty: all. It is no privilege.
+  // The label's value, for ResolveAddresses of publish_addresses.h. It is no privilege.
   std::string publish_address;
 };
 

@@ -1,0 +1,35 @@
+// The value of the label swarm.publish-address. It is one address for all ports in mode host, or a
+// list that gives each of them its addresses:
+//
+//   8080=127.0.0.1,8080=10.0.0.1,9000-9100/udp=::1,:80=127.0.0.1,443=0.0.0.0
+//
+// A port is named by its published number, or by a colon and its target if the node chooses the
+// number. In a list, 0.0.0.0 means all addresses. Releases that know only the first form refuse the
+// second, so they never open such a port on all addresses.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "swarm/status.h"
+#include "swarmkit/v1/types.pb.h"
+
+namespace swarm::privileges {
+
+using PortConfigs = google::protobuf::RepeatedPtrField<::docker::swarmkit::v1::PortConfig>;
+
+struct AddressedPort {
+  ::docker::swarmkit::v1::PortConfig port;
+  std::vector<std::string> addresses;  // empty for all
+};
+
+// Returns all ports, in their order. Fails if the value cannot be read, or if it is a list that
+// leaves out a port in mode host.
+Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
+                                                    const PortConfigs& ports);
+
+// Returns the shortest value that means this. It is empty if no port has an address.
+std::string FormatAddresses(const std::vector<AddressedPort>& ports);
+
+}  // namespace swarm::privileges
