@@ -50,8 +50,33 @@ Status AddTmpfs(const std::vector<std::string>& texts, pb::ContainerSpec* spec) 
   return Status::Ok();
 }
 
+// Those of mount(8) that have no field of their own.
+bool IsTmpfsOption(std::string_view option) {
+  const std::size_t equal = option.find('=');
+  if (equal == std::string_view::npos) {
+    static const std::set<std::string_view> kFlags = {
+        "exec",     "noexec",     "suid",        "dev",          "sync",
+        "async",    "atime",      "noatime",     "diratime",     "nodiratime",
+        "relatime", "norelatime", "strictatime", "nostrictatime"};
+    return kFlags.contains(option);
+  }
+  const std::string_view name = option.substr(0, equal);
+  const bool known = name == "uid" || name == "gid" || name == "nr_inodes" || name == "nr_blocks" ||
+                     name == "size";
+  return known && equal + 1 < option.size() &&
+         option.find_first_not_of("0123456789kmgKMG%", equal + 1) == std::string_view::npos;
+}
+
+// Adds to a list of lists in JSON, as Docker's managers write it and its engines read it.
+void AddTmpfsOption(std::string option, std::string* list) {
+  const std::size_t equal = option.find('=');
+  if (equal != std::string::npos) option.replace(equal, 1, "\",\"");
+  if (!list->empty()) list->back() = ',';
+  *list += (list->empty() ? "[[\"" : "[\"") + option + "\"]]";
+}
+
 Status ApplyTmpfsOption(const std::string& option, pb::Mount* mount) {
-  if (option.starts_with("size=")) {
+  if (option.starts_with("size=") && !option.ends_with('%')) {
     const auto size = ParseMemory(option.substr(5));
     if (!size.ok()) return Bad("invalid size format: " + option);
     mount->mutable_tmpfs_options()->set_size_bytes(*size);
@@ -66,12 +91,14 @@ Status ApplyTmpfsOption(const std::string& option, pb::Mount* mount) {
     mount->set_readonly(true);
   } else if (option == "rw") {
     mount->set_readonly(false);
-  } else if (option == "exec" || option == "noexec") {
-    // A list of lists in JSON, as Docker's managers write it and its engines read it.
-    mount->mutable_tmpfs_options()->set_options("[[\"" + option + "\"]]");
-  } else {
-    return Bad("unsupported flag\noptions are size=, mode=, ro, rw, exec and noexec, not " +
-               option);
+  } else if (IsTmpfsOption(option)) {
+    AddTmpfsOption(option, mount->mutable_tmpfs_options()->mutable_options());
+  } else if (option != "nosuid" && option != "nodev" && option != "defaults") {
+    // Every tmpfs has those three, and Docker Engines that are workers would refuse them.
+    return Bad(
+        "unsupported flag\noptions are size=, mode=, uid=, gid=, nr_inodes=, ro, rw, exec, "
+        "suid, dev, atime and their opposites, not " +
+        option);
   }
   return Status::Ok();
 }

@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "cli/errors.h"
-#include "compose/ports.h"
+#include "compose/long_form.h"
+#include "convert/ports.h"
 #include "output/words.h"
 #include "privileges/labels.h"
 #include "services/service_flags.h"
@@ -47,6 +48,22 @@ Status Unpublish(const std::string& text, pb::EndpointSpec* endpoint) {
   return Status::Ok();
 }
 
+// The ports that the service has already keep their addresses.
+Status AddPublished(const std::vector<privileges::AddressedPort>& added, pb::ServiceSpec* spec) {
+  const std::string name(privileges::kPublishAddressLabel);
+  auto& labels = *spec->mutable_annotations()->mutable_labels();
+  const std::string value = labels.contains(name) ? labels.at(name) : "";
+  SWARM_ASSIGN_OR_RETURN(auto all, privileges::ResolveAddresses(value, spec->endpoint().ports()));
+  all.insert(all.end(), added.begin(), added.end());
+  for (const auto& one : added) *spec->mutable_endpoint()->add_ports() = one.port;
+  // A single address also holds for new ports that name none.
+  const bool is_list = value.find('=') != std::string::npos;
+  if (!is_list && privileges::FormatAddresses(added).empty()) return Status::Ok();
+  labels[name] = privileges::FormatAddresses(all);
+  if (labels[name].empty()) labels.erase(name);
+  return Status::Ok();
+}
+
 }  // namespace
 
 Status ApplyPublished(const Flags& flags, pb::ServiceSpec* spec) {
@@ -54,21 +71,17 @@ Status ApplyPublished(const Flags& flags, pb::ServiceSpec* spec) {
     SWARM_RETURN_IF_ERROR(Unpublish(text, spec->mutable_endpoint()));
   }
   config::Node ports;
+  ports.kind = config::Node::Kind::kList;
+  ports.place.source = "--publish";
   for (const char* flag : {"publish", "publish-add"}) {
     for (const std::string& text : flags.Strings(flag)) {
       SWARM_ASSIGN_OR_RETURN(ports.items.emplace_back(), ComposePort(text));
     }
   }
   if (ports.items.empty()) return Status::Ok();
-  std::vector<std::string> warnings;
-  SWARM_ASSIGN_OR_RETURN(const compose::Ports read,
-                         compose::ReadPorts(ports, "--publish", &warnings));
-  for (const pb::PortConfig& port : read.all) *spec->mutable_endpoint()->add_ports() = port;
-  if (!read.address.empty()) {
-    const std::string label(privileges::kPublishAddressLabel);
-    (*spec->mutable_annotations()->mutable_labels())[label] = read.address;
-  }
-  return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const config::Node checked, compose::LongPorts(ports, "--publish"));
+  SWARM_ASSIGN_OR_RETURN(const auto added, convert::ToPorts(convert::Fields(checked), 0));
+  return AddPublished(added, spec);
 }
 
 }  // namespace swarm::ctl

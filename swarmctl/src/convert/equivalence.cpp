@@ -1,0 +1,199 @@
+#include "convert/equivalence.h"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "base/ip_address.h"
+#include "convert/stack.h"
+#include "output/words.h"
+#include "privileges/labels.h"
+#include "registry/reference.h"
+#include "service/defaults.h"
+#include "swarm/placement.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+using google::protobuf::util::MessageDifferencer;
+
+template <class List, class Key>
+void SortBy(List* list, Key key) {
+  std::stable_sort(list->pointer_begin(), list->pointer_end(),
+                   [&key](const auto* a, const auto* b) { return key(*a) < key(*b); });
+}
+
+template <class Texts>
+void MakeSet(Texts* texts) {
+  std::sort(texts->begin(), texts->end());
+  texts->erase(std::unique(texts->begin(), texts->end()), texts->end());
+}
+
+// For the fields of which an empty message means the same as none.
+void ClearIfEmpty(google::protobuf::Message* message, std::initializer_list<const char*> names) {
+  const auto* reflection = message->GetReflection();
+  for (const char* name : names) {
+    const auto* field = message->GetDescriptor()->FindFieldByName(name);
+    if (reflection->GetMessage(*message, field).ByteSizeLong() == 0)
+      reflection->ClearField(message, field);
+  }
+}
+
+void CanonicalizeMounts(pb::ContainerSpec* container) {
+  for (pb::Mount& mount : *container->mutable_mounts()) {
+    mount.clear_consistency();
+    if (mount.type() == pb::Mount::CLUSTER) mount.clear_volume_options();
+    // Docker's managers write this for no options.
+    if (mount.tmpfs_options().options() == "null") mount.mutable_tmpfs_options()->clear_options();
+    ClearIfEmpty(&mount, {"bind_options", "volume_options", "tmpfs_options"});
+  }
+  SortBy(container->mutable_mounts(), [](const pb::Mount& mount) { return mount.target(); });
+  SortBy(container->mutable_secrets(), [](const auto& use) { return use.file().name(); });
+  SortBy(container->mutable_configs(), [](const auto& use) { return use.file().name(); });
+}
+
+void CanonicalizeContainer(pb::ContainerSpec* container) {
+  container->set_image(FamiliarImage(container->image()));
+  // Earlier releases left out the variables that have no value.
+  auto* env = container->mutable_env();
+  env->erase(
+      std::remove_if(env->begin(), env->end(),
+                     [](const std::string& entry) { return entry.find('=') == std::string::npos; }),
+      env->end());
+  // The order counts only among the entries of one name.
+  SortBy(env, [](std::string_view entry) { return entry.substr(0, entry.find('=')); });
+  SortBy(container->mutable_hosts(),
+         [](std::string_view entry) { return entry.substr(entry.find(' ') + 1); });
+  SortBy(container->mutable_ulimits(), [](const auto& limit) { return limit.name(); });
+  MakeSet(container->mutable_groups());
+  MakeSet(container->mutable_capability_add());
+  MakeSet(container->mutable_capability_drop());
+  CanonicalizeMounts(container);
+  pb::HealthConfig* health = container->mutable_healthcheck();
+  if (health->test_size() > 0 && health->test(0) == "NONE") {
+    health->Clear();
+    health->add_test("NONE");
+  }
+  ClearIfEmpty(health, {"interval", "timeout", "start_period", "start_interval"});
+  ClearIfEmpty(container->mutable_privileges(),
+               {"credential_spec", "selinux_context", "seccomp", "apparmor"});
+  ClearIfEmpty(container, {"healthcheck", "privileges", "dns_config", "pull_options"});
+}
+
+std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view name) {
+  const auto found = spec.annotations().labels().find(std::string(name));
+  return found != spec.annotations().labels().end() ? found->second : "";
+}
+
+// A service that is in no stack has no key.
+std::string KeyInStack(const pb::ServiceSpec& spec) {
+  const std::string prefix = ServiceLabel(spec, kNamespace) + "_";
+  const std::string& name = spec.annotations().name();
+  return name.starts_with(prefix) ? name.substr(prefix.size()) : "";
+}
+
+void CanonicalizeNetworks(pb::ServiceSpec* spec) {
+  const std::string key = KeyInStack(*spec);
+  for (auto& use : *spec->mutable_task()->mutable_networks()) {
+    // Earlier releases also gave this alias on the networks that cannot have one.
+    if (!key.empty()) use.add_aliases(key);
+    MakeSet(use.mutable_aliases());
+  }
+  SortBy(spec->mutable_task()->mutable_networks(), [](const auto& use) { return use.target(); });
+  SortBy(spec->mutable_endpoint()->mutable_ports(), [](const pb::PortConfig& port) {
+    return std::tuple(port.published_port(), port.protocol(), port.target_port());
+  });
+}
+
+void CanonicalizeLabels(pb::ServiceSpec* spec) {
+  auto& labels = *spec->mutable_annotations()->mutable_labels();
+  if (const auto address =
+          base::IpAddress::Parse(ServiceLabel(*spec, privileges::kPublishAddressLabel))) {
+    labels[std::string(privileges::kPublishAddressLabel)] = address->ToString();
+  }
+  if (ServiceLabel(*spec, privileges::kDevicesLabel).empty()) return;
+  const auto labelled = privileges::ReadLabels(*spec);
+  if (!labelled.ok()) return;
+  std::set<std::string> devices;
+  for (const privileges::Device& device : labelled->devices) {
+    devices.insert(Join({device.on_host, device.in_container, device.permissions}, ":"));
+  }
+  labels[std::string(privileges::kDevicesLabel)] = Join(devices, ",");
+}
+
+// Managers replace no running task for a change of these two alone.
+pb::TaskSpec WithoutPlacementAndLogin(pb::TaskSpec task) {
+  task.clear_placement();
+  if (task.has_container()) task.mutable_container()->clear_pull_options();
+  return task;
+}
+
+// Tasks keep the labels that their service had when they were made.
+bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  const std::string_view names[] = {privileges::kPrivilegedLabel, privileges::kDevicesLabel,
+                                    privileges::kGpusLabel, privileges::kPublishAddressLabel,
+                                    kExecutorLabel};
+  return std::ranges::all_of(
+      names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
+}
+
+}  // namespace
+
+std::string FamiliarImage(std::string_view image) {
+  const auto reference = registry::ParseReference(image);
+  if (!reference.ok() || registry::IsImageId(image)) return std::string(image);
+  std::string out = reference->FamiliarName();
+  if (!reference->tag.empty()) out += ":" + reference->tag;
+  if (!reference->digest.empty()) out += "@" + reference->digest;
+  return out;
+}
+
+pb::ServiceSpec Canonical(pb::ServiceSpec spec) {
+  services::InsertServiceDefaults(&spec);
+  pb::TaskSpec* task = spec.mutable_task();
+  if (task->has_container()) CanonicalizeContainer(task->mutable_container());
+  CanonicalizeNetworks(&spec);
+  CanonicalizeLabels(&spec);
+  MakeSet(task->mutable_placement()->mutable_constraints());
+  SortBy(task->mutable_placement()->mutable_platforms(), [](const pb::Platform& platform) {
+    return std::pair(platform.os(), platform.architecture());
+  });
+  ClearIfEmpty(task->mutable_resources(), {"limits", "reservations"});
+  ClearIfEmpty(task->mutable_restart(), {"window"});
+  ClearIfEmpty(task, {"resources", "placement", "log_driver"});
+  ClearIfEmpty(spec.mutable_update(), {"delay"});
+  ClearIfEmpty(spec.mutable_rollback(), {"delay"});
+  return spec;
+}
+
+bool SameMeaning(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  return MessageDifferencer::Equals(Canonical(a), Canonical(b));
+}
+
+void AlignWithStored(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
+  wanted->mutable_task()->set_force_update(stored.task().force_update());
+  const pb::ServiceSpec before = Canonical(stored);
+  const pb::ServiceSpec after = Canonical(*wanted);
+  const bool same_ports = MessageDifferencer::Equals(before.endpoint(), after.endpoint());
+  if (same_ports && stored.has_endpoint()) *wanted->mutable_endpoint() = stored.endpoint();
+  if (!MessageDifferencer::Equals(WithoutPlacementAndLogin(before.task()),
+                                  WithoutPlacementAndLogin(after.task()))) {
+    return;
+  }
+  pb::TaskSpec task = stored.task();
+  if (!MessageDifferencer::Equals(before.task().placement(), after.task().placement())) {
+    *task.mutable_placement() = wanted->task().placement();
+  }
+  const auto& login = after.task().container().pull_options();
+  if (!MessageDifferencer::Equals(before.task().container().pull_options(), login)) {
+    *task.mutable_container()->mutable_pull_options() = login;
+  }
+  if (same_ports && !SameLabelsForNodes(before, after))
+    task.set_force_update(task.force_update() + 1);
+  *wanted->mutable_task() = std::move(task);
+}
+
+}  // namespace swarm::ctl::convert

@@ -1,0 +1,111 @@
+// The keys `networks`, `network_mode` and `ports` of a service.
+#include <algorithm>
+
+#include "convert/conversion.h"
+#include "convert/ports.h"
+#include "privileges/labels.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+void Attach(const StackNetwork& network, const Fields& options, ServiceDraft& service) {
+  const std::string& name = network.spec.annotations().name();
+  pb::NetworkAttachmentConfig* use = service.task().add_networks();
+  use->set_target(name);
+  options["aliases"].AppendTo(use->mutable_aliases());
+  // Engines refuse aliases on their predefined networks.
+  if (name != "host" && name != "bridge" && name != "none") use->add_aliases(service.key);
+  options["driver_opts"].InsertInto(use->mutable_driver_attachment_opts());
+}
+
+Status JoinNetwork(Conversion& all, const std::string& key, const Fields& options,
+                   ServiceDraft& service) {
+  const auto [network, is_new] = all.stack.networks.try_emplace(key);
+  if (is_new) {
+    const auto definition = all.networks.find(key);
+    const bool defined = definition != all.networks.end();
+    if (!defined && key != "default") {
+      return options.Error("network " + key + " is not defined under networks");
+    }
+    network->second = ToNetwork(all.stack.name, key, defined ? definition->second : Fields());
+    if (!defined) network->second.place = service.out.place;
+  }
+  Attach(network->second, options, service);
+  return Status::Ok();
+}
+
+Status ConvertNetworkMode(Conversion& all, const Fields& mode, ServiceDraft& service) {
+  const std::string path = service.Path("network_mode");
+  if (!service.fields["networks"].entries().empty()) {
+    return mode.Error(path + " cannot be combined with networks; remove one of them");
+  }
+  if (mode.text() == "none") {
+    return mode.Error(
+        path +
+        ": a service cannot be without a network; give it one of its own with internal: true");
+  }
+  if (mode.text().starts_with("service:") || mode.text().starts_with("container:")) {
+    return mode.Error(path +
+                      ": tasks cannot share their network interfaces; run both programs in one "
+                      "service, or put both services on one network");
+  }
+  // No key of a file has a colon.
+  StackNetwork& network = all.stack.networks["network_mode:" + mode.text()];
+  network.place = mode.place();
+  network.external = true;
+  network.spec.mutable_annotations()->set_name(mode.text() == "default" ? "bridge" : mode.text());
+  Attach(network, Fields(), service);
+  return Status::Ok();
+}
+
+// Overlay networks refuse a task with a port at ::1. Clients of `localhost` also try 127.0.0.1.
+bool DropSecondLoopback(std::vector<std::string>* addresses) {
+  return std::ranges::count(*addresses, "127.0.0.1") > 0 && std::erase(*addresses, "::1") > 0;
+}
+
+Status ConvertPorts(Conversion& all, ServiceDraft& service) {
+  const Fields given = service.fields["ports"];
+  if (given.items().empty()) return Status::Ok();
+  if (service.fields["network_mode"].text() == "host") {
+    all.Warn(
+        given,
+        service.Path("ports") +
+            " has no effect with network_mode: host, where the program listens on the node itself");
+    return Status::Ok();
+  }
+  SWARM_ASSIGN_OR_RETURN(auto ports, ToPorts(given, all.ports));
+  all.ports += ports.size();
+  bool dropped = false;
+  for (auto& one : ports) {
+    dropped |= DropSecondLoopback(&one.addresses);
+    *service.out.spec.mutable_endpoint()->add_ports() = one.port;
+  }
+  if (dropped) {
+    all.Warn(given, service.Path("ports") +
+                        ": a port at both 127.0.0.1 and ::1 is open only at 127.0.0.1, because the "
+                        "kernel forwards nothing from ::1");
+  }
+  const std::string addresses = privileges::FormatAddresses(ports);
+  if (!addresses.empty()) service.SetLabel(privileges::kPublishAddressLabel, addresses);
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
+  SWARM_RETURN_IF_ERROR(ConvertPorts(all, service));
+  if (const Fields mode = service.fields["network_mode"]; !mode.text().empty()) {
+    return ConvertNetworkMode(all, mode, service);
+  }
+  const auto networks = service.fields["networks"].entries();
+  if (networks.empty()) return JoinNetwork(all, "default", Fields(), service);
+  for (const config::Entry& entry : networks) {
+    SWARM_RETURN_IF_ERROR(JoinNetwork(all, entry.key, Fields(entry.value), service));
+  }
+  auto* uses = service.task().mutable_networks();
+  std::sort(uses->begin(), uses->end(),
+            [](const auto& a, const auto& b) { return a.target() < b.target(); });
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl::convert

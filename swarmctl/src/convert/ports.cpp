@@ -1,0 +1,97 @@
+#include "convert/ports.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <tuple>
+
+#include "base/ip_address.h"
+#include "base/strings.h"
+#include "manager/client.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+using privileges::AddressedPort;
+
+// A short range stands for many ports, and each takes memory before a manager can refuse it.
+constexpr std::size_t kMaxPorts = 100'000;
+
+// Without its published number.
+Result<AddressedPort> ToPort(const Fields& given) {
+  AddressedPort out;
+  out.port.set_name(given["name"].text());
+  out.port.set_target_port(static_cast<std::uint32_t>(given["target"].integer()));
+  const std::string& name = given["protocol"].text();
+  auto protocol = pb::PortConfig::TCP;
+  if (!name.empty() && !pb::PortConfig::Protocol_Parse(base::ToUpper(name), &protocol)) {
+    return given.Error(name + " is none of tcp, udp and sctp");
+  }
+  out.port.set_protocol(protocol);
+  if (const std::string& text = given["host_ip"].text(); !text.empty()) {
+    const auto address = base::IpAddress::Parse(text);
+    if (!address) return given.Error(text + " is no IP address");
+    if (!address->unspecified()) out.addresses = {address->ToString()};
+  }
+  const bool host = given["mode"].text() == "host" || !out.addresses.empty();
+  out.port.set_publish_mode(host ? pb::PortConfig::HOST : pb::PortConfig::INGRESS);
+  return out;
+}
+
+// A service has each published port once, so the addresses of one port are joined.
+Status MergePort(const Fields& given, const AddressedPort& added, AddressedPort* known) {
+  if (known->port.target_port() != added.port.target_port()) {
+    return given.Error("port " + std::to_string(added.port.published_port()) + " leads to both " +
+                       std::to_string(known->port.target_port()) + " and " +
+                       std::to_string(added.port.target_port()) +
+                       "; publish one of them under another number");
+  }
+  if (added.addresses.empty()) {
+    *known = added;
+  } else if (!known->addresses.empty() &&
+             std::ranges::count(known->addresses, added.addresses[0]) == 0) {
+    known->addresses.push_back(added.addresses[0]);
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Result<std::vector<AddressedPort>> ToPorts(const Fields& list, std::size_t earlier) {
+  std::vector<AddressedPort> out;
+  // By published port, by target if the cluster chooses that, and by protocol.
+  std::map<std::tuple<std::uint32_t, std::uint32_t, int>, std::size_t> positions;
+  std::size_t count = earlier;
+  for (const config::Node& item : list.items()) {
+    const Fields given(item);
+    SWARM_ASSIGN_OR_RETURN(AddressedPort one, ToPort(given));
+    const std::string& range = given["published"].text();
+    const auto first = static_cast<std::uint32_t>(given["published"].integer());
+    std::uint32_t last = first;
+    if (const std::size_t dash = range.find('-'); dash != std::string::npos) {
+      std::from_chars(range.data() + dash + 1, range.data() + range.size(), last);
+    }
+    count += last - first + 1;
+    // As with Docker's client, all ports of a range lead to the one target.
+    for (std::uint32_t number = first; number <= last && count <= kMaxPorts; ++number) {
+      one.port.set_published_port(number);
+      const auto [position, is_new] = positions.try_emplace(
+          {number, number == 0 ? one.port.target_port() : 0, one.port.protocol()}, out.size());
+      if (is_new) {
+        out.push_back(one);
+      } else {
+        SWARM_RETURN_IF_ERROR(MergePort(given, one, &out[position->second]));
+      }
+    }
+  }
+  if (count > kMaxPorts) {
+    return list.Error("this makes " + std::to_string(count) +
+                      " ports, and one command takes at most " + std::to_string(kMaxPorts) +
+                      "; publish smaller ranges");
+  }
+  std::ranges::stable_sort(out, {},
+                           [](const AddressedPort& one) { return one.port.published_port(); });
+  return out;
+}
+
+}  // namespace swarm::ctl::convert

@@ -1,0 +1,150 @@
+// What the containers of a service may do. What needs a permission is asked for by labels, so the
+// managers' admission policy decides.
+#include <algorithm>
+#include <set>
+
+#include "convert/conversion.h"
+#include "output/words.h"
+#include "privileges/labels.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+std::set<std::string> CapabilitiesOf(const Fields& list) {
+  std::set<std::string> out;
+  for (const config::Node& item : list.items()) {
+    const std::string name = ToUpper(Trim(item.scalar));
+    if (name == "ALL") return {name};
+    out.insert(name.starts_with("CAP_") ? name : "CAP_" + name);
+  }
+  return out;
+}
+
+// As with Docker's client, one that is added is not dropped.
+void ConvertCapabilities(const Fields& service, pb::ContainerSpec* out) {
+  const std::set<std::string> added = CapabilitiesOf(service["cap_add"]);
+  for (const std::string& name : added) out->add_capability_add(name);
+  for (const std::string& name : CapabilitiesOf(service["cap_drop"])) {
+    if (!added.contains(name)) out->add_capability_drop(name);
+  }
+}
+
+// "disable", or "type:container_t". Returns whether it is known.
+bool SetSelinuxOption(const std::string& text, pb::Privileges* out) {
+  const std::size_t colon = text.find(':');
+  const std::string part = text.substr(0, colon);
+  const std::string value = text.substr(colon + 1);
+  if (text == "disable") {
+    out->mutable_selinux_context()->set_disable(true);
+  } else if (part == "user") {
+    out->mutable_selinux_context()->set_user(value);
+  } else if (part == "role") {
+    out->mutable_selinux_context()->set_role(value);
+  } else if (part == "type") {
+    out->mutable_selinux_context()->set_type(value);
+  } else if (part == "level") {
+    out->mutable_selinux_context()->set_level(value);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Status SetSeccomp(const Conversion& all, const Fields& option, const std::string& value,
+                  pb::Privileges* out) {
+  if (value == "unconfined") {
+    out->mutable_seccomp()->set_mode(pb::Privileges::SeccompOpts::UNCONFINED);
+  } else if (value != "builtin") {
+    const auto profile =
+        all.sources.read(value.starts_with('/') ? value : all.project.folder + "/" + value);
+    if (!profile.ok()) return option.Error("seccomp profile: " + profile.status().message());
+    out->mutable_seccomp()->set_mode(pb::Privileges::SeccompOpts::CUSTOM);
+    out->mutable_seccomp()->set_profile(*profile);
+  }
+  return Status::Ok();
+}
+
+// "name=value", or the older "name:value".
+Status ConvertSecurityOption(Conversion& all, const Fields& option, ServiceDraft& service) {
+  pb::Privileges* out = service.container().mutable_privileges();
+  const std::size_t end = option.text().find_first_of("=:");
+  const std::string name = option.text().substr(0, end);
+  const std::string value = end == std::string::npos ? "" : option.text().substr(end + 1);
+  if (name == "seccomp") return SetSeccomp(all, option, value, out);
+  if (name == "no-new-privileges") {
+    const std::string word = ToLower(Trim(value));
+    out->set_no_new_privileges(word != "false" && word != "f" && word != "0");
+  } else if (name == "apparmor" && value == "unconfined") {
+    out->mutable_apparmor()->set_mode(pb::Privileges::AppArmorOpts::DISABLED);
+  } else if (name != "label" || !SetSelinuxOption(value, out)) {
+    all.Warn(option,
+             service.Path("security_opt") + ": " + option.text() +
+                 " has no effect in a swarm, so the node's default applies; a service can have "
+                 "no-new-privileges, seccomp, label and apparmor=unconfined");
+  }
+  return Status::Ok();
+}
+
+void ConvertDevices(ServiceDraft& service) {
+  std::vector<std::string> devices;
+  for (const config::Node& item : service.fields["devices"].items()) {
+    const Fields device(item);
+    std::string& text = devices.emplace_back(device["source"].text());
+    const std::string& target = device["target"].text();
+    const std::string& permissions = device["permissions"].text();
+    if (!target.empty() && target != text) text += ":" + target;
+    if (!permissions.empty() && permissions != "rwm") text += ":" + permissions;
+  }
+  if (!devices.empty()) service.SetLabel(privileges::kDevicesLabel, Join(devices, ","));
+}
+
+// The label has one request, so those of the file are added up.
+Status ConvertGpus(ServiceDraft& service) {
+  std::vector<Fields> requests;
+  for (const config::Node& item : service.fields["gpus"].items()) requests.emplace_back(item);
+  const Fields reserved = service.fields["deploy"]["resources"]["reservations"]["devices"];
+  for (const config::Node& item : reserved.items()) {
+    const Fields& request = requests.emplace_back(item);
+    if (std::ranges::count(request["capabilities"].items(), "gpu", &config::Node::scalar) == 0) {
+      return request.Error("only devices with the capability gpu can be reserved");
+    }
+  }
+  if (requests.empty()) return Status::Ok();
+  std::vector<std::string> ids;
+  std::int64_t count = 0;
+  bool every = false;
+  for (const Fields& request : requests) {
+    for (const config::Node& id : request["device_ids"].items()) ids.push_back(id.scalar);
+    if (!request["device_ids"].items().empty()) continue;
+    const std::int64_t asked = request["count"].integer(-1);
+    every |= asked < 0;
+    count += std::clamp<std::int64_t>(asked, 0, INT32_MAX);
+  }
+  if (!every && count > 0 && !ids.empty()) {
+    return requests.back().Error(
+        "a service asks for GPUs either by count or by device_ids; use one of them");
+  }
+  if (every) {
+    service.SetLabel(privileges::kGpusLabel, "all");
+  } else if (count > 0 || !ids.empty()) {
+    service.SetLabel(privileges::kGpusLabel,
+                     ids.empty() ? std::to_string(count) : "device=" + Join(ids, ","));
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status ConvertPrivileges(Conversion& all, ServiceDraft& service) {
+  // Docker's client always writes this field, and managers tell an empty one from none.
+  service.container().mutable_privileges();
+  ConvertCapabilities(service.fields, &service.container());
+  for (const config::Node& option : service.fields["security_opt"].items()) {
+    SWARM_RETURN_IF_ERROR(ConvertSecurityOption(all, Fields(option), service));
+  }
+  if (service.fields["privileged"].flag()) service.SetLabel(privileges::kPrivilegedLabel, "true");
+  ConvertDevices(service);
+  return ConvertGpus(service);
+}
+
+}  // namespace swarm::ctl::convert

@@ -1,0 +1,133 @@
+#include "convert/stack.h"
+
+#include <algorithm>
+#include <set>
+
+#include "convert/conversion.h"
+#include "output/words.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+using Drafts = std::map<std::string, ServiceDraft>;
+
+Status ConvertService(Conversion& all, ServiceDraft& service) {
+  pb::Annotations* annotations = service.out.spec.mutable_annotations();
+  annotations->set_name(all.stack.name + "_" + service.key);
+  service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
+  service.SetLabel(kNamespace, all.stack.name);
+  for (const auto part : {ConvertBuild, ConvertContainer, ConvertDeployment, ConvertNetworking,
+                          ConvertMounts, ConvertPrivileges}) {
+    SWARM_RETURN_IF_ERROR(part(all, service));
+  }
+  return Status::Ok();
+}
+
+Condition ToCondition(const std::string& text) {
+  if (text == "service_completed_successfully") return Condition::kCompleted;
+  return text == "service_healthy" ? Condition::kHealthy : Condition::kStarted;
+}
+
+Status LinkNeeds(Conversion& all, Drafts& drafts) {
+  for (auto& [key, service] : drafts) {
+    for (const config::Entry& entry : service.fields["depends_on"].entries()) {
+      const Fields given(entry.value);
+      const Need need{entry.place.ToString(), ToCondition(given["condition"].text()),
+                      given["required"].text() != "false"};
+      const auto needed = drafts.find(entry.key);
+      if (needed == drafts.end()) {
+        return {Code::kInvalidArgument, need.place + ": service " + key + " depends on " +
+                                            entry.key +
+                                            ", which is not in the stack; define it, turn its "
+                                            "profile on, or add required: false"};
+      }
+      if (need.condition == Condition::kCompleted) MakeJob(all, needed->second);
+      service.out.needs[entry.key] = need;
+    }
+  }
+  return Status::Ok();
+}
+
+// Moves a service into the stack, behind those that it needs. It does not recurse, because a chain
+// of needs can be as long as the file.
+Status AddInOrder(const std::string& first, Drafts& drafts, Stack* stack) {
+  struct Visit {
+    Drafts::iterator draft;
+    std::map<std::string, Need>::const_iterator next;
+  };
+  std::vector<Visit> path;
+  std::set<std::string> entered;
+  // Services that are in the stack already are no longer among the drafts.
+  const auto enter = [&](const std::string& key) {
+    const auto draft = drafts.find(key);
+    if (draft == drafts.end()) return true;
+    path.push_back({draft, draft->second.out.needs.begin()});
+    return entered.insert(key).second;
+  };
+  enter(first);
+  while (!path.empty()) {
+    const auto draft = path.back().draft;
+    if (path.back().next == draft->second.out.needs.end()) {
+      stack->services.emplace_back(draft->first, std::move(draft->second.out));
+      drafts.erase(draft);
+      path.pop_back();
+      continue;
+    }
+    const auto& [needed, need] = *path.back().next++;
+    if (enter(needed)) continue;
+    return {Code::kInvalidArgument, need.place + ": service " + needed + " depends on itself" +
+                                        (needed == draft->first ? "" : " through " + draft->first) +
+                                        "; remove one of the dependencies"};
+  }
+  return Status::Ok();
+}
+
+std::string AloneOnDefault(const Stack& stack) {
+  const auto network = stack.networks.find("default");
+  if (network == stack.networks.end()) return "";
+  const std::string& name = network->second.spec.annotations().name();
+  std::string out;
+  for (const auto& [key, service] : stack.services) {
+    const auto& uses = service.spec.task().networks();
+    if (std::ranges::none_of(uses, [&](const auto& use) { return use.target() == name; })) continue;
+    if (!out.empty() || uses.size() > 1) return "";
+    out = key;
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources) {
+  if (IsBlank(project.name)) {
+    return Status(Code::kInvalidArgument, "the stack has no name: add one to the command");
+  }
+  const auto entries = Fields(project.root)["services"].entries();
+  if (entries.empty()) return Status(Code::kInvalidArgument, "there are no services to deploy");
+  Conversion all{project, sources};
+  Stack& stack = all.stack;
+  stack.name = project.name;
+  stack.warnings = project.warnings;
+  DeclareObjects(all);
+  Drafts drafts;
+  for (const config::Entry& entry : entries) {
+    ServiceDraft service{entry.key, Fields(entry.value)};
+    service.out.place = entry.place.ToString();
+    SWARM_RETURN_IF_ERROR(ConvertService(all, service));
+    drafts.emplace(entry.key, std::move(service));
+  }
+  SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));
+  for (const config::Entry& entry : entries) {
+    SWARM_RETURN_IF_ERROR(AddInOrder(entry.key, drafts, &stack));
+  }
+  SWARM_RETURN_IF_ERROR(ReadContents(all));
+  if (!all.networks.contains("default")) stack.alone_on_default = AloneOnDefault(stack);
+  for (const auto& [key, definition] : all.networks) {
+    if (stack.networks.contains(key)) continue;
+    stack.unused_networks.push_back(
+        ToNetwork(stack.name, key, definition).spec.annotations().name());
+  }
+  return std::move(all.stack);
+}
+
+}  // namespace swarm::ctl::convert

@@ -1,0 +1,119 @@
+// What a Compose project asks of a cluster: networks, secrets, configs and services, with the names
+// and labels that Docker's client gives them.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "compose/project.h"
+#include "manager/client.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl::convert {
+
+inline constexpr const char* kNamespace = "com.docker.stack.namespace";
+// The service label with the image as the file spells it.
+inline constexpr const char* kImageLabel = "com.docker.stack.image";
+
+// Each `place` below is "file:line:column".
+
+struct StackNetwork {
+  std::string place;
+  bool external = false;
+  pb::NetworkSpec spec;  // only the name counts if it is external
+};
+
+// A secret or a config.
+struct StackFile {
+  std::string place;
+  bool external = false;
+  // It is neither created, looked for nor removed. No service uses it, and it is external, or only
+  // builds use it, or its content cannot be read.
+  bool skipped = false;
+  std::string name;
+  std::string data;
+  std::string driver;  // of a secret that has no data
+  std::map<std::string, std::string> driver_options;
+  std::string templating;  // "golang"
+  std::map<std::string, std::string> labels;
+};
+
+struct StackVolume {
+  std::string place;
+  bool external = false;
+  std::string name;
+  pb::Mount::VolumeOptions options;  // labels and driver, as the mounts have them
+};
+
+struct BuildSecret {
+  std::string id;    // as the Dockerfile names it
+  std::string file;  // absolute; empty if `value` has the content
+  std::string value;
+};
+
+struct Build {
+  std::string place;
+  std::string context;     // an absolute folder, or a URL
+  std::string dockerfile;  // as written, so absolute or relative to the context; may be empty
+  std::string dockerfile_inline;
+  std::string target;
+  std::string network;
+  bool no_cache = false;
+  bool pull = false;
+  std::map<std::string, std::string> args;  // without those that have no value
+  std::map<std::string, std::string> labels;
+  std::map<std::string, std::string> additional_contexts;
+  std::vector<std::string> platforms;  // build.platforms, or else the service's platform
+  std::vector<std::string> ssh;        // "id" or "id=path"
+  std::vector<std::string> cache_from;
+  std::vector<std::string> extra_hosts;  // "host=address"
+  std::vector<std::string> tags;
+  std::vector<BuildSecret> secrets;
+  // The service's `image`. If it is empty, the spec has the image "STACK-SERVICE:latest".
+  std::string image;
+  std::string pull_policy;  // the service's; may be empty
+};
+
+enum class Condition : unsigned char { kStarted, kHealthy, kCompleted };
+
+struct Need {
+  std::string place;
+  Condition condition = Condition::kStarted;
+  bool required = true;
+};
+
+struct StackService {
+  std::string place;
+  // Networks are named, and secrets and configs are known by their keys in the file.
+  pb::ServiceSpec spec;
+  // By the keys of the services, which are all in the stack. With kCompleted, that is a job.
+  std::map<std::string, Need> needs;
+  std::optional<Build> build;
+  // It is a job only because another service waits for it to complete.
+  bool implicit_job = false;
+};
+
+struct Stack {
+  std::string name;
+  // By key, like the others. Only those that services use, as with Docker's client.
+  std::map<std::string, StackNetwork> networks;
+  // The names of the networks that are declared and that no service uses.
+  std::vector<std::string> unused_networks;
+  // All that are declared.
+  std::map<std::string, StackFile> secrets;
+  std::map<std::string, StackFile> configs;
+  std::map<std::string, StackVolume> volumes;
+  std::vector<std::pair<std::string, StackService>> services;  // each after those it needs
+  // The key of the only service on the network "default", if the files do not define that network
+  // and the service has no other one.
+  std::string alone_on_default;
+  std::vector<std::string> warnings;  // with those of the project
+};
+
+// The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);
+
+}  // namespace swarm::ctl::convert

@@ -1,0 +1,118 @@
+// What concerns several services and objects: needs, builds and secrets, and equal meanings.
+#include "convert/equivalence.h"
+#include "convert_test.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+constexpr const char* kWaitsForWeb =
+    "  app: {image: x, depends_on: {web: {condition: service_completed_successfully}}}\n";
+
+TEST_F(ConvertTest, AServiceThatIsWaitedForIsAJob) {
+  const auto plain = Spec("scale: 2", kWaitsForWeb);
+  EXPECT_EQ(plain.replicated_job().total_completions(), 2U);
+  ASSERT_TRUE(plain.task().has_restart());
+  EXPECT_EQ(plain.task().restart().condition(), pb::RestartPolicy::NONE);
+  EXPECT_EQ(Spec("restart: 'on-failure:3'", kWaitsForWeb).task().restart().max_attempts(), 3U);
+  const auto global =
+      Spec("restart: always, deploy: {mode: global, update_config: {delay: 1s}}", kWaitsForWeb);
+  EXPECT_TRUE(global.has_global_job());
+  EXPECT_FALSE(global.has_update());
+  EXPECT_EQ(global.task().restart().condition(), pb::RestartPolicy::ON_FAILURE);
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("only if it fails"), HasSubstr("update_config")));
+  EXPECT_FALSE(Spec("deploy: {mode: replicated-job}", kWaitsForWeb).task().has_restart());
+}
+
+TEST_F(ConvertTest, ServicesFollowThoseThatTheyNeed) {
+  constexpr int kChain = 3000;
+  std::string text = "services:\n";
+  for (int i = 0; i < kChain; ++i) {
+    text +=
+        "  s" + std::to_string(i) + ": {image: x, depends_on: [s" + std::to_string(i + 1) + "]}\n";
+  }
+  EXPECT_THAT(ErrorOf(text), HasSubstr("depends on s3000"));
+  const Stack stack = Convert(text + "  s3000: {image: x}\n");
+  EXPECT_EQ(stack.services.front().first, "s3000");
+  EXPECT_EQ(stack.services.back().first, "s0");
+  EXPECT_THAT(ErrorOf(text + "  s3000: {image: x, depends_on: [s7]}\n"),
+              HasSubstr("s7 depends on itself through s3000"));
+}
+
+TEST_F(ConvertTest, ABuildHasItsSecretsAndTheClusterDoesNot) {
+  files_["/stack/.env"] = "TOKEN=t\n";
+  const Stack stack = Convert(R"(
+services:
+  Web: {build: {context: app, args: {A: b}, secrets: [{source: token, target: npm}]}, platform: linux/arm64}
+secrets: {token: {environment: TOKEN}, spare: {environment: TOKEN}, gone: {file: gone}}
+)");
+  const StackService& web = stack.services[0].second;
+  EXPECT_EQ(web.spec.task().container().image(), "s-web:latest");
+  EXPECT_EQ(web.build->context, "/stack/app");
+  EXPECT_EQ(web.build->args.at("A"), "b");
+  EXPECT_THAT(web.build->platforms, ElementsAre("linux/arm64"));
+  EXPECT_EQ(web.build->secrets.at(0).id + "=" + web.build->secrets.at(0).value, "npm=t");
+  EXPECT_TRUE(stack.secrets.at("token").skipped);
+  EXPECT_FALSE(stack.secrets.at("spare").skipped);
+  EXPECT_TRUE(stack.secrets.at("gone").skipped);
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("no service uses gone")));
+  EXPECT_THAT(ErrorOf(Web("secrets: [gone]", "secrets: {gone: {file: gone}}")),
+              HasSubstr("no such file"));
+  EXPECT_THAT(ErrorOf("services: {web: {user: u}}"), HasSubstr("add image or build"));
+}
+
+TEST_F(ConvertTest, ImagesAreSpelledAsByDockersClient) {
+  const std::string digest = "@sha256:" + std::string(64, 'a');
+  EXPECT_EQ(FamiliarImage("docker.io/library/nginx"), "nginx:latest");
+  EXPECT_EQ(FamiliarImage("host:5000/a/b:1" + digest), "host:5000/a/b:1" + digest);
+  EXPECT_EQ(FamiliarImage("nginx" + digest), "nginx" + digest);
+  EXPECT_EQ(FamiliarImage("No Name"), "No Name");
+}
+
+TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
+  const std::string keys =
+      "environment: {A: 1, A1: 2, UNSET}, ulimits: {nproc: 1, core: 2}, volumes: ['v:/v'], "
+      "devices: ['/dev/a:/dev/a']";
+  const std::string rest = "volumes: {v: {external: true}}";
+  pb::ServiceSpec stored = Spec(keys, rest);
+  pb::ContainerSpec& container = *stored.mutable_task()->mutable_container();
+  EXPECT_THAT(container.env(), ElementsAre("A1=2", "A=1", "UNSET"));
+  container.set_image("x");
+  container.mutable_env()->RemoveLast();
+  container.mutable_env()->SwapElements(0, 1);
+  container.mutable_ulimits()->SwapElements(0, 1);
+  container.mutable_mounts(0)->clear_volume_options();
+  (*stored.mutable_annotations()->mutable_labels())["swarm.devices"] = "/dev/a:/dev/a";
+  EXPECT_TRUE(SameMeaning(stored, Spec(keys, rest)));
+
+  pb::ServiceSpec scaled = Spec(keys + ", scale: 2", rest);
+  AlignWithStored(stored, &scaled);
+  EXPECT_FALSE(SameMeaning(stored, scaled));
+  EXPECT_EQ(scaled.task().DebugString(), stored.task().DebugString());
+}
+
+TEST_F(ConvertTest, DifferencesThatCountAreKept) {
+  const pb::ServiceSpec stored = Spec("command: [a, b]");
+  for (const char* keys :
+       {"command: [b, a]", "command: [a, b], restart: 'no'", "command: [a, b], init: false",
+        "command: [a, b], stop_grace_period: 0s", "command: [a, b], platform: linux/arm64"}) {
+    pb::ServiceSpec wanted = Spec(keys);
+    AlignWithStored(stored, &wanted);
+    EXPECT_FALSE(SameMeaning(stored, wanted)) << keys;
+  }
+}
+
+TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
+  pb::ServiceSpec stored = Spec("ports: ['10.0.0.1:80:80']");
+  stored.mutable_task()->set_force_update(4);
+  for (const auto& [address, count] : {std::pair{"10.0.0.1", 4U}, {"127.0.0.1", 5U}}) {
+    pb::ServiceSpec wanted = Spec(std::string("ports: ['") + address + ":80:80']");
+    AlignWithStored(stored, &wanted);
+    EXPECT_EQ(wanted.task().force_update(), count);
+  }
+}
+
+}  // namespace
+}  // namespace swarm::ctl::convert
