@@ -2,62 +2,25 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "cli/command.h"
+#include "image/calls.h"
 #include "output/listing.h"
-#include "swarmd/v1/images.pb.h"
 
 namespace swarm::ctl {
 namespace {
 
 namespace api = ::swarmd::v1;
 
-constexpr std::string_view kService = "/swarmd.v1.Images/";
-constexpr std::size_t kPieceBytes = 1 << 20;
-
-Result<std::shared_ptr<Channel>> Connect(const Invocation& run) {
-  return run.environment.connect(run.flags.String("socket"));
-}
-
-CallOptions OptionsOf(const Invocation& run) {
-  CallOptions out;
-  out.timeout = run.client.TimeLeft();
-  return out;
-}
-
-// Also shows the answer's warnings.
 template <class Response>
-Result<Response> Unpack(Invocation& run, const Result<Payload>& reply) {
-  if (reply.status().code() == Code::kUnimplemented) {
-    return Status(Code::kFailedPrecondition,
-                  "this node keeps no images: add {use: images} to plugins.components in its "
-                  "configuration; a new list needs {use: defaults} too\non a Docker Engine, use "
-                  "`docker image` instead");
-  }
-  SWARM_RETURN_IF_ERROR(reply.status());
-  SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<Response>());
-  for (const std::string& warning : response->warnings()) {
-    run.err += "Warning: " + OneLine(warning) + "\n";
-  }
-  return *response;
-}
-
-template <class Response, class Request>
-Result<Response> Call(Invocation& run, const char* method, Request request) {
-  SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
-  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  channel->Call(std::string(kService) + method, OptionsOf(run), Payload::Of(std::move(request)),
-                [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-  return Unpack<Response>(run, box->Take());
+void ShowWarnings(Invocation& run, const Response& response) {
+  for (const std::string& warning : response.warnings()) run.Warn(OneLine(warning));
 }
 
 // "nginx:latest" of "docker.io/library/nginx:latest".
@@ -76,29 +39,6 @@ std::string DisplayName(std::string_view name) {
 
 std::string ShortId(const std::string& id) { return OneLine(id.substr(id.find(':') + 1, 12)); }
 
-Status FileError(const std::string& path) {
-  return {Code::kInvalidArgument, "cannot read " + path + ": " + ToLower(std::strerror(errno))};
-}
-
-// Sends one piece at a time, so that memory does not grow with the file. It stops early if the
-// node has ended the call.
-Status SendArchive(std::FILE* file, const std::string& path, std::string name,
-                   ClientStream& stream) {
-  do {
-    api::LoadImagesRequest piece;
-    piece.set_name(std::exchange(name, {}));
-    std::string& data = *piece.mutable_data();
-    data.resize(kPieceBytes);
-    data.resize(std::fread(data.data(), 1, data.size(), file));
-    if (std::ferror(file) != 0) return FileError(path);
-    const auto sent = std::make_shared<Mailbox<bool>>();
-    stream.Send(Payload::Of(std::move(piece)), [sent](bool ok) { sent->Put(ok); });
-    if (!sent->Take()) break;
-  } while (std::feof(file) == 0);
-  stream.CloseSend();
-  return Status::Ok();
-}
-
 Status Load(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string path,
                          run.OneArgument("archive missing: name a file, or - for standard input",
@@ -109,20 +49,11 @@ Status Load(Invocation& run) {
   }
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> opened(
       piped ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
-  if (!piped && !opened) return FileError(path);
-  SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
-  const auto stream = channel->Open(std::string(kService) + "LoadImages", OptionsOf(run));
-  Answers answers(stream);
-  // Asked for before the upload, so that a refusal is noticed at once.
-  answers.Wait(Duration::zero());
-  SWARM_RETURN_IF_ERROR(SendArchive(piped ? stdin : opened.get(), piped ? "standard input" : path,
-                                    run.flags.String("name"), *stream));
-  const Answers::Message answer = answers.Next();
-  if (answer.ok() && !*answer) return {Code::kInternal, "the node sent no answer"};
-  SWARM_ASSIGN_OR_RETURN(
-      const auto response,
-      Unpack<api::LoadImagesResponse>(
-          run, answer.ok() ? Result<Payload>(**answer) : Result<Payload>(answer.status())));
+  if (!piped && !opened) return CannotRead(path);
+  SWARM_ASSIGN_OR_RETURN(const auto response,
+                         LoadImages(run, piped ? stdin : opened.get(),
+                                    piped ? "standard input" : path, run.flags.String("name")));
+  ShowWarnings(run, response);
   for (const api::Image& image : response.images()) {
     run.out += "Loaded image: " + (image.name().empty() ? image.id() : DisplayName(image.name()));
     run.out += "\n";
@@ -145,8 +76,8 @@ std::string NodesOf(Invocation& run, const api::Image& image) {
 Status List(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(
-      auto found, Call<api::ListImagesResponse>(run, "ListImages", api::ListImagesRequest()));
+  SWARM_ASSIGN_OR_RETURN(auto found, ListImages(run));
+  ShowWarnings(run, found);
   SortByName(found.mutable_images(),
              [](const api::Image& image) { return DisplayName(image.name()); });
   if (form == Form::kIds) {
@@ -180,6 +111,7 @@ Status List(Invocation& run) {
 }
 
 void ShowRemoved(Invocation& run, const api::RemoveImagesResponse& removed) {
+  ShowWarnings(run, removed);
   for (const std::string& name : removed.names()) {
     run.out += "Untagged: " + DisplayName(name) + "\n";
   }
@@ -188,11 +120,7 @@ void ShowRemoved(Invocation& run, const api::RemoveImagesResponse& removed) {
 
 Status Remove(Invocation& run) {
   return run.ForEach("image name or ID missing", [&run](const std::string& image) -> Status {
-    api::RemoveImageRequest request;
-    request.set_image(image);
-    request.set_force(run.flags.Bool("force"));
-    SWARM_ASSIGN_OR_RETURN(const auto removed,
-                           Call<api::RemoveImagesResponse>(run, "RemoveImage", request));
+    SWARM_ASSIGN_OR_RETURN(const auto removed, RemoveImage(run, image, run.flags.Bool("force")));
     ShowRemoved(run, removed);
     return Status::Ok();
   });
@@ -200,10 +128,7 @@ Status Remove(Invocation& run) {
 
 Status Prune(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("prune"));
-  api::PruneImagesRequest request;
-  request.set_all(run.flags.Bool("all"));
-  SWARM_ASSIGN_OR_RETURN(const auto removed,
-                         Call<api::RemoveImagesResponse>(run, "PruneImages", request));
+  SWARM_ASSIGN_OR_RETURN(const auto removed, PruneImages(run, run.flags.Bool("all")));
   ShowRemoved(run, removed);
   run.out += "Total reclaimed space: " + IecBytes(removed.freed_bytes()) + "\n";
   return Status::Ok();
@@ -234,7 +159,7 @@ Command ImageCommands() {
         {},
         "",
         "Remove unused images from all nodes",
-        {{"all", 'a', FlagKind::kBool, "", "Also remove loaded images that no service names"}},
+        {{"all", 'a', FlagKind::kBool, "", "Also remove loaded images that no service needs"}},
         {},
         Prune},
        {"remove",

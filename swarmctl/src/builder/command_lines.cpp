@@ -1,0 +1,112 @@
+#include "builder/command_lines.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/host_port.h"
+#include "base/ip_address.h"
+#include "service/logins.h"
+
+namespace swarm::ctl {
+namespace {
+
+bool IsDocker(Builder builder) { return ProgramOf(builder) == "docker"; }
+
+bool IsOnLoopback(const std::string& image) {
+  const std::string host = base::HostOf(services::RegistryOf(image));
+  const auto address = base::IpAddress::Parse(host);
+  return host == "localhost" || (address && address->loopback());
+}
+
+Program BuildCommandStart(Builder builder) {
+  if (builder == Builder::kDocker) return {{"docker", "build"}};
+  // An attestation has the time of the build, and would give unchanged sources another digest.
+  if (builder == Builder::kBuildx) {
+    return {{"docker", "buildx", "build", "--load"}, {"BUILDX_NO_DEFAULT_ATTESTATIONS=1"}};
+  }
+  // Without --layers nothing is cached, and the format oci has no place for a HEALTHCHECK.
+  return {{ProgramOf(builder), "build", "--layers", "--format=docker"}};
+}
+
+}  // namespace
+
+std::string ProgramOf(Builder builder) {
+  if (builder == Builder::kPodman) return "podman";
+  return builder == Builder::kBuildah ? "buildah" : "docker";
+}
+
+Program BuildCommand(Builder builder, const convert::Build& build, const std::string& name) {
+  Program out = BuildCommandStart(builder);
+  // With "=", no value can pass for a flag.
+  const auto add = [&out](const std::string& flag, const std::string& value) {
+    if (!value.empty()) out.command.push_back("--" + flag + "=" + value);
+  };
+  const auto add_pair = [&add](const char* flag, const std::string& key, const std::string& value) {
+    add(flag, key + "=" + value);
+  };
+  add("tag", name);
+  for (const std::string& tag : build.tags) add("tag", tag);
+  out.input = build.dockerfile_inline;
+  add("file", out.input.empty() ? build.dockerfile : "-");
+  add("target", build.target);
+  add("network", build.network);
+  if (!build.platforms.empty()) add("platform", build.platforms.front());
+  if (build.no_cache) out.command.emplace_back("--no-cache");
+  if (build.pull) out.command.emplace_back(IsDocker(builder) ? "--pull" : "--pull-always");
+  for (const auto& [key, value] : build.args) {
+    // Tokens often come from the environment, where the builder finds them too.
+    if (!value.empty() && value == EnvironmentVariable(key)) {
+      add("build-arg", key);
+    } else {
+      add_pair("build-arg", key, value);
+    }
+  }
+  for (const auto& [key, value] : build.labels) add_pair("label", key, value);
+  for (const auto& [key, value] : build.additional_contexts) add_pair("build-context", key, value);
+  for (const std::string& cache : build.cache_from) add("cache-from", cache);
+  for (const std::string& agent : build.ssh) add("ssh", agent);
+  for (std::string host : build.extra_hosts) {
+    std::ranges::replace(host, '=', ':');
+    add("add-host", host);
+  }
+  for (const convert::BuildSecret& secret : build.secrets) {
+    std::string source = "src=" + secret.file;
+    if (secret.file.empty()) {
+      const std::string variable = "SWARMCTL_SECRET_" + std::to_string(out.variables.size());
+      out.variables.push_back(variable + "=" + secret.value);
+      source = "env=" + variable;
+    }
+    add("secret", "id=" + secret.id + "," + source);
+  }
+  out.command.push_back(build.context);
+  return out;
+}
+
+Program InspectCommand(Builder builder, const std::string& name) {
+  if (builder == Builder::kBuildah) {
+    return {{"buildah", "inspect", "--type=image",
+             "--format={{.FromImageID}} {{.OCIv1.OS}} {{.OCIv1.Architecture}}", name}};
+  }
+  return {
+      {ProgramOf(builder), "image", "inspect", "--format={{.Id}} {{.Os}} {{.Architecture}}", name}};
+}
+
+Program SaveCommand(Builder builder, const std::string& id) {
+  // An engine with containerd's image store refuses the bare digits.
+  if (IsDocker(builder)) return {{"docker", "save", "sha256:" + id}};
+  if (builder == Builder::kPodman) return {{"podman", "save", "--quiet", id}};
+  return {{"buildah", "push", "--quiet", id, "docker-archive:/dev/stdout"}};
+}
+
+std::vector<Program> PushCommands(Builder builder, const std::string& id, const std::string& name) {
+  if (IsDocker(builder)) {
+    return {Program{{"docker", "tag", "sha256:" + id, name}}, Program{{"docker", "push", name}}};
+  }
+  Program push{{ProgramOf(builder), "push", "--digestfile=/dev/stdout"}};
+  // Engines and nodes also do without TLS there.
+  if (IsOnLoopback(name)) push.command.emplace_back("--tls-verify=false");
+  push.command.insert(push.command.end(), {id, "docker://" + name});
+  return {push};
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,511 @@
+#include "builder/stack_images.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "builder/build_names.h"
+#include "builder/builder.h"
+#include "builder/old_builds.h"
+#include "image/calls.h"
+#include "manager/cluster_facts.h"
+#include "output/words.h"
+#include "registry/logins.h"
+#include "registry/pinning.h"
+#include "service/logins.h"
+
+namespace swarm::ctl {
+namespace {
+
+// A value of additional_contexts with this prefix means the image of another service.
+constexpr std::string_view kServiceContext = "service:";
+
+enum class ImageSource : unsigned char {
+  kName,          // whatever its name means
+  kBuild,         // a new build
+  kEarlierBuild,  // a build that the cluster has
+};
+
+struct ServiceImage {
+  std::string subject() const { return "service " + spec->annotations().name(); }
+  const std::string& image() const { return spec->task().container().image(); }
+  bool runs_build() const {
+    return stored != nullptr && IsBuildOf(stored->task().container().image(), name);
+  }
+
+  std::string key;
+  pb::ServiceSpec* spec = nullptr;
+  const pb::ServiceSpec* stored = nullptr;  // null for a new service, and after Plan
+  const convert::Build* build = nullptr;
+  std::string name = {};  // as TaggedName returns it; empty if the file has a digest
+  bool has_platform = false;
+  ImageSource source = ImageSource::kName;
+  std::optional<ImageQuery> query = {};
+  // The service whose build it names, if it has none of its own.
+  const ServiceImage* provider = nullptr;
+
+  // The following is about a new build.
+  convert::Build prepared = {};
+  bool pushed = false;
+  bool takes_tag = false;                 // whether a push may use the file's tag
+  std::vector<ServiceImage*> bases = {};  // of its additional_contexts
+  bool begun = false;
+  bool finished = false;
+};
+
+FlagSpec ResolveImageFlag() {
+  FlagSpec out{"resolve-image", 0, FlagKind::kString, "always",
+               "When to ask registries for digests and platforms: always, changed or never"};
+  out.choices = {"always", "changed", "never"};
+  return out;
+}
+
+Status CheckImageFlags(Invocation& run) {
+  for (const FlagSpec& flag : {ResolveImageFlag(), BuilderFlag()}) {
+    const std::string value = run.flags.String(flag.name);
+    if (!run.flags.Given(flag.name) || std::ranges::count(flag.choices, value) > 0) continue;
+    return run.Misused("--" + flag.name + " is " + gotext::Quote(value) + ", but must be one of " +
+                       Join(flag.choices, ", "));
+  }
+  if (run.flags.Bool("build") && run.flags.Bool("no-build")) {
+    return run.Misused("--build and --no-build exclude each other");
+  }
+  return Status::Ok();
+}
+
+// With these values of pull_policy, a registry's image goes before any build.
+bool PrefersPull(const std::string& policy) {
+  return policy == "always" || policy == "refresh" || policy == "daily" || policy == "weekly" ||
+         policy.starts_with("every_");
+}
+
+void ReplaceImage(ServiceImage& service, const std::string& image,
+                  const std::vector<ImagePlatform>& platforms) {
+  if (!service.has_platform && service.spec->task().has_placement()) {
+    service.spec->mutable_task()->mutable_placement()->clear_platforms();
+  }
+  SetImage(image, platforms, service.spec);
+}
+
+void KeepStoredImage(ServiceImage& service) {
+  const std::string& image = service.stored->task().container().image();
+  // Beside a plain tag, platforms come from a key `platform` that the file no longer has.
+  ReplaceImage(
+      service, image,
+      DigestIn(image).empty() ? std::vector<ImagePlatform>() : PlatformsOf(*service.stored));
+}
+
+}  // namespace
+
+class StackImages::Impl {
+ public:
+  Impl(Invocation& run, convert::Stack* stack, const pb::ListServicesResponse& stored)
+      : run_(run), logins_(run), earlier_builds_(BuildsOf(stored)) {
+    std::map<std::string, const pb::ServiceSpec*> by_name;
+    for (const pb::Service& service : stored.services()) {
+      by_name[service.spec().annotations().name()] = &service.spec();
+    }
+    services_.reserve(stack->services.size());
+    for (auto& [key, wanted] : stack->services) {
+      ServiceImage& service = services_.emplace_back(ServiceImage{key, &wanted.spec});
+      service.stored = by_name[wanted.spec.annotations().name()];
+      if (wanted.build) service.build = &*wanted.build;
+      if (DigestIn(service.image()).empty()) service.name = TaggedName(service.image());
+      service.has_platform = !wanted.spec.task().placement().platforms().empty();
+      by_key_[key] = &service;
+    }
+  }
+
+  Status Plan() {
+    SWARM_RETURN_IF_ERROR(CheckImageFlags(run_));
+    for (ServiceImage& service : services_) {
+      if (service.stored != nullptr) KeepLogin(*service.stored, service.spec);
+      if (service.build != nullptr) SWARM_RETURN_IF_ERROR(About(service, PlanBuild(service)));
+    }
+    FindProviders();
+    std::set<ImageQuery> queries;
+    for (ServiceImage& service : services_) {
+      SWARM_RETURN_IF_ERROR(PlanQuery(service));
+      if (service.query) queries.insert(*service.query);
+    }
+    answers_ = LookUpImages(queries, run_.environment.registry_timeout);
+    for (ServiceImage& service : services_) {
+      if (service.source == ImageSource::kBuild) SWARM_RETURN_IF_ERROR(WeighRegistry(service));
+    }
+    FindProviders();
+    for (ServiceImage& service : services_) {
+      if (service.provider == nullptr && service.source == ImageSource::kName) Resolve(service);
+    }
+    for (ServiceImage& service : services_) {
+      if (IsToBuild(service) && service.stored != nullptr) KeepStoredImage(service);
+      service.stored = nullptr;
+    }
+    ShareImages(ImageSource::kEarlierBuild);
+    return Status::Ok();
+  }
+
+  bool IsToBuild(const std::string& key) const { return IsToBuild(*by_key_.at(key)); }
+
+  Status Build() {
+    for (ServiceImage& service : services_) SWARM_RETURN_IF_ERROR(Build(service));
+    ShareImages(ImageSource::kBuild);
+    return Status::Ok();
+  }
+
+  void RemoveOldBuilds() const {
+    const Status removed = RemoveUnusedBuilds(run_, earlier_builds_);
+    if (!removed.ok()) run_.Warn("an old build was not removed: " + OneLine(removed.message()));
+  }
+
+ private:
+  static Status About(const ServiceImage& service, const Status& status) {
+    if (status.ok()) return status;
+    return status.WithContext(service.build->place + ": " + service.subject());
+  }
+  static bool IsToBuild(const ServiceImage& service) {
+    return (service.provider != nullptr ? *service.provider : service).source ==
+           ImageSource::kBuild;
+  }
+  bool IsForced(const ServiceImage& service) const {
+    return run_.flags.Bool("build") || service.build->image.empty() ||
+           service.build->pull_policy == "build";
+  }
+  std::string ResolveMode() const {
+    return run_.flags.Given("resolve-image") ? run_.flags.String("resolve-image") : "always";
+  }
+  bool AsksRegistries() const { return run_.environment.registry_timeout > Duration::zero(); }
+
+  // --- what is asked for once, when it is needed ---
+
+  const Result<swarmd::v1::ListImagesResponse>& ClusterImages() {
+    if (!cluster_images_) cluster_images_.emplace(ListImages(run_));
+    return *cluster_images_;
+  }
+
+  // Returns the newest loaded image that `fits`, or null.
+  template <class Fits>
+  const swarmd::v1::Image* FindLoaded(const Fits& fits) {
+    if (!ClusterImages().ok()) return nullptr;
+    const swarmd::v1::Image* out = nullptr;
+    for (const swarmd::v1::Image& image : ClusterImages()->images()) {
+      if (!image.loaded() || !fits(image)) continue;
+      if (out == nullptr || ToWallTime(image.named_at()) > ToWallTime(out->named_at()))
+        out = &image;
+    }
+    return out;
+  }
+
+  // Returns the digest that the tag was loaded with, or an empty text.
+  std::string LoadedDigest(const std::string& name) {
+    if (!loaded_digests_) {
+      loaded_digests_.emplace();
+      if (!ClusterImages().ok()) return "";
+      for (const swarmd::v1::Image& image : ClusterImages()->images()) {
+        if (image.loaded()) (*loaded_digests_)[TaggedName(image.name())] = image.digest();
+      }
+    }
+    const auto found = loaded_digests_->find(name);
+    return name.empty() || found == loaded_digests_->end() ? "" : found->second;
+  }
+
+  bool NodesIgnoreImages() {
+    if (!nodes_ignore_images_) {
+      const auto nodes = ReadClusterFacts(run_.client, false).nodes;
+      nodes_ignore_images_ =
+          !nodes.empty() && std::ranges::all_of(nodes, constraint::IgnoresImages);
+    }
+    return *nodes_ignore_images_;
+  }
+
+  // --- planning ---
+
+  // Decides on the source as far as that needs no registry.
+  Status PlanBuild(ServiceImage& service) {
+    if (service.name.empty()) {
+      if (service.build->image.empty() || run_.flags.Bool("build")) {
+        return {Code::kInvalidArgument, "an image cannot be built under the name " +
+                                            service.image() + "; set `image` to a name and a tag"};
+      }
+      run_.Warn(service.subject() + ": it is not built, because its image is not a name and a tag");
+      return Status::Ok();
+    }
+    if (run_.flags.Bool("no-build")) return UseEarlierBuild(service);
+    const Status possible = PrepareService(service);
+    if (possible.ok()) {
+      service.source = ImageSource::kBuild;
+      return possible;
+    }
+    if (service.build->image.empty() || run_.flags.Bool("build") || run_.flags.Given("builder")) {
+      return possible;
+    }
+    // A file that names an image can be deployed where its sources or a builder are missing.
+    run_.Warn(service.subject() + ": " + service.name +
+              " is not built: " + Join(Split(possible.message(), '\n'), "; "));
+    return UseEarlierBuild(service);
+  }
+
+  Status PrepareService(ServiceImage& service) {
+    if (!builder_) builder_.emplace(FindBuilder(run_));
+    SWARM_RETURN_IF_ERROR(builder_->status());
+    service.pushed = NamesRegistry(service.build->image);
+    if (!service.pushed) SWARM_RETURN_IF_ERROR(ClusterImages().status());
+    SWARM_ASSIGN_OR_RETURN(service.prepared,
+                           PrepareBuild(run_, **builder_, *service.build, service.subject()));
+    if (service.pushed) service.prepared.labels[kBuiltAsLabel] = service.name;
+    for (auto& [name, context] : service.prepared.additional_contexts) {
+      if (!context.starts_with(kServiceContext)) continue;
+      const auto base = by_key_.find(context.substr(kServiceContext.size()));
+      if (base == by_key_.end()) {
+        return {Code::kInvalidArgument,
+                "the build needs " + context + ", which is not deployed; turn on its profile"};
+      }
+      service.bases.push_back(base->second);
+      const ServiceImage& other = *base->second;
+      context = "docker-image://" + (other.name.empty() ? other.image() : other.name);
+    }
+    return Status::Ok();
+  }
+
+  Status UseEarlierBuild(ServiceImage& service) {
+    const bool has_image = !service.build->image.empty();
+    const bool runs_name =
+        service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
+    if (runs_name || (has_image && PrefersPull(service.build->pull_policy))) return Status::Ok();
+    if (service.runs_build()) {
+      KeepStoredImage(service);
+    } else if (const auto* image = FindLoaded([&service](const swarmd::v1::Image& loaded) {
+                 return IsBuildOf(loaded.name(), service.name);
+               })) {
+      ReplaceImage(service, TaggedName(image->name()) + "@" + image->digest(), {});
+    } else if (has_image || !LoadedDigest(service.name).empty()) {
+      return Status::Ok();
+    } else {
+      return {Code::kFailedPrecondition,
+              "it has no `image`, and the cluster has no build of it; deploy without --no-build"};
+    }
+    service.source = ImageSource::kEarlierBuild;
+    return Status::Ok();
+  }
+
+  void FindProviders() {
+    std::map<std::string, const ServiceImage*> providers;
+    for (const ServiceImage& service : services_) {
+      if (service.source != ImageSource::kName) providers.try_emplace(service.name, &service);
+    }
+    for (ServiceImage& service : services_) {
+      const auto found = providers.find(service.name);
+      const bool follows = service.source == ImageSource::kName && found != providers.end();
+      service.provider = follows ? found->second : nullptr;
+    }
+  }
+
+  // Gives the service its login, and decides what a registry is asked about its image.
+  Status PlanQuery(ServiceImage& service) {
+    const ServiceImage& origin = service.provider != nullptr ? *service.provider : service;
+    if (origin.source == ImageSource::kName || NamesRegistry(origin.build->image)) {
+      SWARM_RETURN_IF_ERROR(logins_.Apply(service.spec));
+    }
+    if (!AsksRegistries() || service.provider != nullptr) return Status::Ok();
+    std::string login = service.spec->task().container().pull_options().registry_auth();
+    if (service.source == ImageSource::kName && ShallResolve(service)) {
+      service.query = ImageQuery{service.image(), login, ""};
+    }
+    if (service.source != ImageSource::kBuild) return Status::Ok();
+    const bool may_be_pulled = !IsForced(service) && !Continues(service) &&
+                               service.build->pull_policy != "never" && ResolveMode() != "never" &&
+                               LoadedDigest(service.name).empty();
+    if (!service.pushed && !may_be_pulled) return Status::Ok();
+    // A private image looks like a missing one to those without a login.
+    const Result<std::string> own = logins_.Find(service.name);
+    if (!own.ok()) run_.Warn(OneLine(own.status().message()));
+    if (own.ok() && !own->empty()) login = *own;
+    service.query = ImageQuery{service.name, login, service.pushed ? kBuiltAsLabel : ""};
+    return Status::Ok();
+  }
+
+  // Whether the service runs a build and is to go on doing so.
+  static bool Continues(const ServiceImage& service) {
+    return service.runs_build() && !PrefersPull(service.build->pull_policy);
+  }
+
+  bool ShallResolve(const ServiceImage& service) {
+    if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
+    const bool by_default = !run_.flags.Given("resolve-image");
+    if (service.stored != nullptr && HasSameImage(*service.stored, *service.spec)) {
+      if (ResolveMode() == "changed" || service.name.empty()) return false;
+      // Otherwise an unchanged file would restart the services that were deployed without digests.
+      if (by_default && DigestIn(service.stored->task().container().image()).empty()) return false;
+    }
+    return LoadedDigest(service.name).empty() && !(by_default && NodesIgnoreImages());
+  }
+
+  // An image that was not built here goes before a build, and is never replaced by a push.
+  Status WeighRegistry(ServiceImage& service) {
+    if (!service.query) return Status::Ok();
+    const Result<RegistryImage>& answer = answers_.at(*service.query);
+    service.takes_tag =
+        answer.ok() ? answer->label == service.name : answer.status().code() == Code::kNotFound;
+    if (IsForced(service) || Continues(service)) return Status::Ok();
+    const bool pulls = answer.ok() && PrefersPull(service.build->pull_policy);
+    // Docker Hub gives no clear answer about the many names that are not meant for it.
+    if (!pulls && (service.takes_tag || (!answer.ok() && !service.pushed))) return Status::Ok();
+    service.source = ImageSource::kName;
+    if (!pulls) {
+      run_.Warn(service.subject() + ": " + service.name + " is not built, because " +
+                (answer.ok() ? "its registry has an image of that name"
+                             : "its registry may have an image of that name (" +
+                                   answer.status().message() + ")") +
+                "; to build it, add --build or set `pull_policy: build`");
+    }
+    if (!service.pushed) SWARM_RETURN_IF_ERROR(logins_.Apply(service.spec));
+    // Those that name the image get the same answer.
+    const ImageQuery query = *service.query;
+    for (ServiceImage& other : services_) {
+      if (&other != &service && other.provider != &service) continue;
+      if (&other != &service && !service.pushed) SWARM_RETURN_IF_ERROR(logins_.Apply(other.spec));
+      other.query = ShallResolve(other) ? std::optional(query) : std::nullopt;
+    }
+    return Status::Ok();
+  }
+
+  void Resolve(ServiceImage& service) {
+    const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
+    const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
+    if (service.query) {
+      const Result<RegistryImage>& answer = answers_.at(*service.query);
+      // A registry that limits its rate tells the digest, but no platforms.
+      if (answer.ok() && (answer->digest != digest || !answer->platforms.empty())) {
+        return PinImage(*answer, service.spec);
+      }
+      if (!answer.ok() && !service.name.empty()) {
+        run_.Warn(service.subject() + ": " + services::RegistryOf(service.name) +
+                  " gave no digest for " + service.name + ": " + answer.status().message() +
+                  (digest.empty() ? "; each node finds out for itself what the tag means"
+                                  : "; the service keeps the digest that it has"));
+      }
+    }
+    if (!same) return;
+    // A tag that was loaded since then means the loaded image.
+    if (!digest.empty() && ResolveMode() == "always" && AsksRegistries()) {
+      const std::string loaded = LoadedDigest(service.name);
+      if (!loaded.empty() && loaded != digest) return;
+    }
+    KeepStoredImage(service);
+  }
+
+  // Gives the images of this source to the services that name them.
+  void ShareImages(ImageSource source) {
+    for (ServiceImage& service : services_) {
+      if (service.provider == nullptr || service.provider->source != source) continue;
+      ReplaceImage(service, service.provider->image(), PlatformsOf(*service.provider->spec));
+    }
+  }
+
+  // --- building ---
+
+  Status Build(ServiceImage& service) {
+    if (service.source != ImageSource::kBuild || service.finished) return Status::Ok();
+    if (std::exchange(service.begun, true)) {
+      return About(service, {Code::kInvalidArgument, "its additional_contexts form a cycle"});
+    }
+    for (ServiceImage* base : service.bases) SWARM_RETURN_IF_ERROR(Build(*base));
+    const auto built = BuildOnce(service);
+    SWARM_RETURN_IF_ERROR(
+        About(service, built.status().WithContext("building " + service.name + " failed")));
+    const auto image = service.pushed ? Push(service, built->id) : Load(service, built->id);
+    const std::string step = service.pushed ? "pushing " : "loading ";
+    SWARM_RETURN_IF_ERROR(
+        About(service, image.status().WithContext(step + service.name + " failed")));
+    ReplaceImage(service, *image, {built->platform});
+    service.finished = true;
+    return Status::Ok();
+  }
+
+  // Services with the same build share the image and name share the image, also with no_cache.
+  Result<BuiltImage> BuildOnce(const ServiceImage& service) {
+    const Program command = BuildCommand(**builder_, service.prepared, service.name);
+    std::vector<std::string> key = command.command;
+    key.insert(key.end(), command.variables.begin(), command.variables.end());
+    key.push_back(command.input);
+    if (const auto found = built_.find(key); found != built_.end()) return found->second;
+    run_.err +=
+        service.subject() + ": building " + service.name + " with " + ProgramOf(**builder_) + "\n";
+    SWARM_ASSIGN_OR_RETURN(const BuiltImage image,
+                           BuildImage(run_, **builder_, service.prepared, service.name));
+    return built_[key] = image;
+  }
+
+  // Load and Push return the image's name with its digest.
+  Result<std::string> Load(const ServiceImage& service, const std::string& id) {
+    const std::string name = BuildName(service.name, id);
+    const std::string build_id = BuildIdIn(name);
+    std::string& digest = digests_[id];
+    if (digest.empty()) {
+      const auto* known = FindLoaded([&build_id](const swarmd::v1::Image& image) {
+        return !image.nodes().empty() && BuildIdIn(image.name()) == build_id;
+      });
+      if (known != nullptr) digest = known->digest();
+    }
+    if (digest.empty()) {
+      SWARM_ASSIGN_OR_RETURN(digest, LoadImage(run_, **builder_, id, name));
+      run_.out += "image " + name + " loaded\n";
+    }
+    return name + "@" + digest;
+  }
+
+  Result<std::string> Push(const ServiceImage& service, const std::string& id) {
+    const std::string name = service.takes_tag ? service.name : BuildName(service.name, id);
+    std::string& digest = digests_[name + " " + id];
+    if (digest.empty()) {
+      // To podman, a name without a host need not mean Docker Hub.
+      const std::string host = NamesRegistry(name) ? "" : "docker.io/";
+      SWARM_ASSIGN_OR_RETURN(digest, PushImage(run_, **builder_, id, host + name));
+      run_.out += "image " + name + " pushed\n";
+    }
+    return name + "@" + digest;
+  }
+
+  Invocation& run_;
+  Logins logins_;
+  const std::set<std::string> earlier_builds_;
+  std::vector<ServiceImage> services_;  // in the stack's order
+  std::map<std::string, ServiceImage*> by_key_;
+  std::optional<Result<Builder>> builder_;
+  std::optional<Result<swarmd::v1::ListImagesResponse>> cluster_images_;
+  std::optional<std::map<std::string, std::string>> loaded_digests_;
+  std::optional<bool> nodes_ignore_images_;
+  ImageAnswers answers_;
+  std::map<std::vector<std::string>, BuiltImage> built_;  // by the builder's command
+  std::map<std::string, std::string> digests_;            // of what was loaded or pushed
+};
+
+std::vector<FlagSpec> StackImageFlags() {
+  return {{"build", 0, FlagKind::kBool, "",
+           "Build every service that has `build`, also if a registry has its image"},
+          {"no-build", 0, FlagKind::kBool, "", "Build nothing; services keep their last builds"},
+          BuilderFlag(),
+          ResolveImageFlag(),
+          RegistryLoginFlag()};
+}
+
+Result<StackImages> StackImages::Plan(Invocation& run, convert::Stack* stack,
+                                      const pb::ListServicesResponse& stored) {
+  auto impl = std::make_unique<Impl>(run, stack, stored);
+  SWARM_RETURN_IF_ERROR(impl->Plan());
+  return StackImages(std::move(impl));
+}
+
+StackImages::StackImages(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+StackImages::StackImages(StackImages&&) noexcept = default;
+StackImages::~StackImages() = default;
+
+bool StackImages::IsToBuild(const std::string& key) const { return impl_->IsToBuild(key); }
+
+Status StackImages::Build() { return impl_->Build(); }
+
+void StackImages::RemoveOldBuilds() const { impl_->RemoveOldBuilds(); }
+
+}  // namespace swarm::ctl

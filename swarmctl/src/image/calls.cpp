@@ -1,0 +1,108 @@
+#include "image/calls.h"
+
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+namespace api = ::swarmd::v1;
+
+constexpr std::string_view kService = "/swarmd.v1.Images/";
+constexpr std::size_t kPieceBytes = 1 << 20;
+
+Result<std::shared_ptr<Channel>> Connect(const Invocation& run) {
+  return run.environment.connect(run.flags.String("socket"));
+}
+
+CallOptions OptionsOf(const Invocation& run) {
+  CallOptions out;
+  out.timeout = run.client.TimeLeft();
+  return out;
+}
+
+template <class Response>
+Result<Response> Unpack(const Result<Payload>& reply) {
+  if (reply.status().code() == Code::kUnimplemented) {
+    return Status(Code::kFailedPrecondition,
+                  "this node keeps no images: add {use: images} to plugins.components in its "
+                  "configuration; a new list needs {use: defaults} too\non a Docker Engine, use "
+                  "`docker image` instead");
+  }
+  SWARM_RETURN_IF_ERROR(reply.status());
+  SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<Response>());
+  return *response;
+}
+
+template <class Response, class Request>
+Result<Response> Call(Invocation& run, const char* method, Request request) {
+  SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
+  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+  channel->Call(std::string(kService) + method, OptionsOf(run), Payload::Of(std::move(request)),
+                [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+  return Unpack<Response>(box->Take());
+}
+
+// Sends one piece at a time, so that memory does not grow with the file. It stops early if the
+// node has ended the call.
+Status SendArchive(std::FILE* file, const std::string& path, std::string name,
+                   ClientStream& stream) {
+  do {
+    api::LoadImagesRequest piece;
+    piece.set_name(std::exchange(name, {}));
+    std::string& data = *piece.mutable_data();
+    data.resize(kPieceBytes);
+    data.resize(std::fread(data.data(), 1, data.size(), file));
+    if (std::ferror(file) != 0) return CannotRead(path);
+    const auto sent = std::make_shared<Mailbox<bool>>();
+    stream.Send(Payload::Of(std::move(piece)), [sent](bool ok) { sent->Put(ok); });
+    if (!sent->Take()) break;
+  } while (std::feof(file) == 0);
+  stream.CloseSend();
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status CannotRead(const std::string& path) {
+  return {Code::kInvalidArgument, "cannot read " + path + ": " + ToLower(std::strerror(errno))};
+}
+
+Result<api::ListImagesResponse> ListImages(Invocation& run) {
+  return Call<api::ListImagesResponse>(run, "ListImages", api::ListImagesRequest());
+}
+
+Result<api::RemoveImagesResponse> RemoveImage(Invocation& run, const std::string& image,
+                                              bool force) {
+  api::RemoveImageRequest request;
+  request.set_image(image);
+  request.set_force(force);
+  return Call<api::RemoveImagesResponse>(run, "RemoveImage", request);
+}
+
+Result<api::RemoveImagesResponse> PruneImages(Invocation& run, bool all) {
+  api::PruneImagesRequest request;
+  request.set_all(all);
+  return Call<api::RemoveImagesResponse>(run, "PruneImages", request);
+}
+
+Result<api::LoadImagesResponse> LoadImages(Invocation& run, std::FILE* file,
+                                           const std::string& source, const std::string& name) {
+  SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
+  const auto stream = channel->Open(std::string(kService) + "LoadImages", OptionsOf(run));
+  Answers answers(stream);
+  // The answer is asked for before the upload, so that a refusal is noticed at once.
+  answers.Wait(Duration::zero());
+  SWARM_RETURN_IF_ERROR(SendArchive(file, source, name, *stream));
+  const Answers::Message answer = answers.Next();
+  if (answer.ok() && !*answer) return Status(Code::kInternal, "the node sent no answer");
+  return Unpack<api::LoadImagesResponse>(answer.ok() ? Result<Payload>(**answer)
+                                                     : Result<Payload>(answer.status()));
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,3 @@
+# Stacks whose images are built.
+swarm_add_test(stack_builds_test LABEL integration WAITS TIMEOUT 600 SOURCES builds_test.cpp
+  LINK swarm_test_cluster swarm_test_images)
