@@ -18,10 +18,10 @@ class Display {
   std::string Show(const Progress& progress);
   // In place of the progress, something else that is going on.
   std::string Note(const std::string& text);
-
- private:
+  // Replaces the block on a terminal. No lines erase it.
   std::string Draw(const std::vector<std::string>& lines);
 
+ private:
   const std::string title_;
   const int columns_;
   std::vector<std::string> block_;  // on the terminal

@@ -9,10 +9,6 @@
 namespace swarm::ctl {
 namespace {
 
-bool IsJob(const pb::ServiceSpec& spec) {
-  return spec.has_replicated_job() || spec.has_global_job();
-}
-
 bool PerNode(const pb::ServiceSpec& spec) { return spec.has_global() || spec.has_global_job(); }
 
 std::string SlotName(const pb::Service& service, const pb::Task& task) {
@@ -204,26 +200,30 @@ void Judge::ReadUpdate(const pb::Service& service, Progress* out) const {
   if (!service.has_update_status()) return;
   const Update& status = service.update_status();
   const std::string why = status.message().empty() ? "" : ": " + status.message();
+  // A rollback changes the version, so with the same one the service is still as it was asked for.
+  const bool inherited = inherited_ == service.spec_version().index();
+  const Aim aim = inherited ? Aim::kRollback : aim_;
+  const bool harmless = inherited && out->reached;
   switch (status.state()) {
     case Update::UPDATING:
       out->reached = false;
       break;
     case Update::ROLLBACK_STARTED:
       out->reached = false;
-      if (aim_ == Aim::kSpec) out->troubles.push_back("rolling back" + why);
+      if (aim == Aim::kSpec) out->troubles.push_back("rolling back" + why);
       break;
     case Update::COMPLETED:
       out->sure = out->reached;
       break;
     case Update::PAUSED:
-      GiveUp("the update is paused" + why, out);
+      if (!harmless) GiveUp("the update is paused" + why, out);
       break;
     case Update::ROLLBACK_PAUSED:
-      GiveUp("the rollback is paused" + why, out);
+      if (!harmless) GiveUp("the rollback is paused" + why, out);
       break;
     case Update::ROLLBACK_COMPLETED:
       out->sure = out->reached;
-      if (aim_ == Aim::kSpec) GiveUp("the service was rolled back" + why, out);
+      if (aim == Aim::kSpec) GiveUp("the service was rolled back" + why, out);
       break;
     default:
       break;

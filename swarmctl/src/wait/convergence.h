@@ -12,6 +12,10 @@
 
 namespace swarm::ctl {
 
+inline bool IsJob(const pb::ServiceSpec& spec) {
+  return spec.has_replicated_job() || spec.has_global_job();
+}
+
 // One look at a service.
 struct Observation {
   pb::Service service;
@@ -48,6 +52,9 @@ class Judge {
   Judge(Aim aim, std::uint64_t most_failures, bool fresh)
       : aim_(aim), most_failures_(most_failures), first_(!fresh) {}
 
+  // The command has left `service` as it was, so how an earlier update ended is not its failure.
+  void Inherit(const pb::Service& service) { inherited_ = service.spec_version().index(); }
+
   Progress Assess(const Observation& seen);
 
  private:
@@ -66,6 +73,7 @@ class Judge {
   std::set<std::string> before_;                           // those that had failed before
   std::set<std::string> noted_;                            // whose failures are known
   std::string latest_failure_;                             // "web.1: exit code 1"
+  std::optional<std::uint64_t> inherited_;                 // the version of the specification
   bool first_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <utility>
 
 #include "service/up_to_date.h"
@@ -28,7 +29,73 @@ bool WantSame(const pb::Service& a, const pb::Service& b) {
          MessageDifferencer::Equals(a.spec(), b.spec());
 }
 
+// A node that is down may be the reason why such a task does not stop.
+bool HasStoppingTask(const Observation& seen) {
+  return std::ranges::any_of(seen.tasks, [](const pb::Task& t) {
+    return t.desired_state() > pb::COMPLETE && t.status().state() <= pb::RUNNING;
+  });
+}
+
+Result<std::set<std::string>> DownNodes(Client& client) {
+  SWARM_ASSIGN_OR_RETURN(const auto nodes,
+                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  std::set<std::string> out;
+  for (const pb::Node& node : nodes.nodes()) {
+    if (node.status().state() == pb::NodeStatus::DOWN) out.insert(node.id());
+  }
+  return out;
+}
+
+Status ObserveBatch(Client& client, std::span<const std::string> ids,
+                    std::map<std::string, Observation>* out) {
+  pb::ListServicesRequest request;
+  pb::ListTasksRequest::Filters filters;
+  for (const std::string& id : ids) {
+    request.mutable_filters()->add_id_prefixes(id);
+    filters.add_service_ids(id);
+  }
+  SWARM_ASSIGN_OR_RETURN(auto found,
+                         client.Call<pb::ListServicesResponse>("ListServices", request));
+  for (pb::Service& service : *found.mutable_services()) {
+    Observation& seen = (*out)[service.id()];
+    seen.service = std::move(service);
+  }
+  filters.set_up_to_date(true);
+  SWARM_ASSIGN_OR_RETURN(const auto current, ListTasks(client, filters));
+  for (const pb::Task& task : current) {
+    const auto seen = out->find(task.service_id());
+    if (seen != out->end()) seen->second.up_to_date.insert(task.id());
+  }
+  filters.set_up_to_date(false);
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  for (pb::Task& task : tasks) {
+    const auto seen = out->find(task.service_id());
+    if (seen != out->end()) seen->second.tasks.push_back(std::move(task));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
+
+Result<std::map<std::string, Observation>> ObserveAll(Client& client,
+                                                      const std::vector<std::string>& ids) {
+  // A manager compares each object that it finds with each ID of the filter.
+  constexpr std::size_t kBatch = 100;
+  std::map<std::string, Observation> out;
+  for (std::size_t at = 0; at < ids.size(); at += kBatch) {
+    const auto batch = std::span(ids).subspan(at, std::min(kBatch, ids.size() - at));
+    SWARM_RETURN_IF_ERROR(ObserveBatch(client, batch, &out));
+  }
+  std::optional<std::set<std::string>> down;
+  for (auto& [id, seen] : out) {
+    if (!HasStoppingTask(seen)) continue;
+    if (!down) {
+      SWARM_ASSIGN_OR_RETURN(down, DownNodes(client));
+    }
+    seen.down_nodes = *down;
+  }
+  return out;
+}
 
 Observer::Observer(Client& client, std::function<SteadyTime()> clock, std::string service_id,
                    bool removed)
@@ -115,19 +182,13 @@ Status Observer::AskForAll() {
 
 // Asked for only when there may be tasks that no node stops.
 Status Observer::AskForDownNodes() {
-  const bool any = std::ranges::any_of(seen_.tasks, [](const pb::Task& t) {
-    return t.desired_state() > pb::COMPLETE && t.status().state() <= pb::RUNNING;
-  });
+  const bool any = HasStoppingTask(seen_);
   const SteadyTime now = clock_();
   if (any && listens() && nodes_asked_ && now - *nodes_asked_ < kAskNodesAgain) return Status::Ok();
   seen_.down_nodes.clear();
   if (!any) return Status::Ok();
   nodes_asked_ = now;
-  SWARM_ASSIGN_OR_RETURN(const auto nodes,
-                         client_.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
-  for (const pb::Node& node : nodes.nodes()) {
-    if (node.status().state() == pb::NodeStatus::DOWN) seen_.down_nodes.insert(node.id());
-  }
+  SWARM_ASSIGN_OR_RETURN(seen_.down_nodes, DownNodes(client_));
   return Status::Ok();
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "manager/client.h"
 #include "manager/feed.h"
@@ -47,5 +48,10 @@ class Observer {
   std::map<std::string, std::optional<pb::Node>> nodes_;  // those asked for
   std::optional<SteadyTime> nodes_asked_;                 // when it was last asked which are down
 };
+
+// Asks for many services and their tasks, with a few calls for each hundred. The result is keyed by
+// ID, and lacks the services that are gone.
+Result<std::map<std::string, Observation>> ObserveAll(Client& client,
+                                                      const std::vector<std::string>& ids);
 
 }  // namespace swarm::ctl

@@ -13,6 +13,8 @@ namespace swarm::ctl {
 std::vector<FlagSpec> WaitFlags();
 // Whether --wait was given.
 bool ShallWait(const Invocation& run);
+// What --max-failures says.
+std::uint64_t MostFailures(const Flags& flags);
 
 // Shows the progress on standard error. An error when the service cannot get there, when the
 // command's time is over, or when the user interrupts. `fresh`: it has just been created.

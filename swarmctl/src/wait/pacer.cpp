@@ -1,0 +1,38 @@
+#include "wait/pacer.h"
+
+#include <algorithm>
+
+namespace swarm::ctl {
+
+Status Pacer::Rest(Duration least, Duration look_took) {
+  // A look at many tasks takes long, and the manager has other things to do.
+  constexpr int kRestPerLook = 4;
+  Duration rest = std::max(least, look_took * kRestPerLook);
+  if (const auto left = run_.client.TimeLeft()) rest = std::min(rest, *left);
+  return Pause(rest);
+}
+
+Status Pacer::Tolerate(const Status& error) {
+  // The managers may be electing a leader, or one may be restarting.
+  constexpr Duration kMostSilence = std::chrono::minutes(1);
+  SWARM_RETURN_IF_ERROR(CheckTimeout());
+  if (error.code() != Code::kUnavailable) return error;
+  const SteadyTime now = run_.environment.steady();
+  if (!silent_since_) silent_since_ = now;
+  return now - *silent_since_ > kMostSilence ? error : Status::Ok();
+}
+
+Status Pacer::Pause(Duration duration) {
+  if (run_.environment.pause(duration)) return CheckTimeout();
+  return {Code::kCancelled,
+          "no longer waiting for service " + service_ + ", which goes on by itself: " + progress_};
+}
+
+Status Pacer::CheckTimeout() const {
+  const auto left = run_.client.TimeLeft();
+  if (!left || *left > Duration::zero()) return Status::Ok();
+  return {Code::kDeadlineExceeded, "service " + service_ + " is not there yet" +
+                                       (progress_.empty() ? "" : ": " + progress_)};
+}
+
+}  // namespace swarm::ctl

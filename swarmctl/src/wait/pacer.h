@@ -1,0 +1,46 @@
+// Paces a loop that asks a manager again and again, and ends it on a timeout or an interrupt.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cli/command.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+inline constexpr Duration kPollInterval = std::chrono::milliseconds(200);
+inline constexpr const char* kNoManagerNote = "waiting for a manager to answer";
+
+// Threading: one thread, on which it blocks.
+class Pacer {
+ public:
+  explicit Pacer(Invocation& run) : run_(run) {}
+
+  // Errors name this service, and say how far it is.
+  void Describe(std::string service, std::string progress) {
+    service_ = std::move(service);
+    progress_ = std::move(progress);
+  }
+  // From this call on, an interrupt ends only the wait.
+  Status Begin() { return Pause(Duration::zero()); }
+  // Pauses for at least `least`, and longer after a look that kept the manager busy.
+  Status Rest(Duration least, Duration look_took);
+
+  // Returns OK if the manager may come back, so that the loop should go on after this error.
+  Status Tolerate(const Status& error);
+  void Answered() { silent_since_.reset(); }
+
+ private:
+  Status Pause(Duration duration);
+  Status CheckTimeout() const;
+
+  Invocation& run_;
+  std::string service_;
+  std::string progress_;
+  std::optional<SteadyTime> silent_since_;
+};
+
+}  // namespace swarm::ctl
