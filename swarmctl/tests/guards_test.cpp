@@ -238,8 +238,9 @@ TEST_F(GuardsTest, NoViewPrintsALoginAndUpdatesKeepIt) {
   AnswerAll("x");
   const std::string spec =
       R"({ container { image: "i" pull_options { registry_auth: "LOGIN" } } })";
-  const std::string service = R"({ id: "x" spec { annotations { name: "s_web" } task )" + spec +
-                              " replicated {} } previous_spec { task " + spec + " } }";
+  const std::string service = R"({ id: "x" spec { annotations { name: "s_web"
+      labels { key: "com.docker.stack.namespace" value: "s" } } task )" +
+                              spec + " replicated {} } previous_spec { task " + spec + " } }";
   Answer("GetService", Make<pb::GetServiceResponse>("service " + service));
   Answer("ListServices", Make<pb::ListServicesResponse>("services " + service));
   Answer("GetTask", Make<pb::GetTaskResponse>("task { spec " + spec + " }"));

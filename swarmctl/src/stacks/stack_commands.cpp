@@ -1,24 +1,23 @@
 // swarmctl stack: config, deploy, ls, ps, remove, services.
+#include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <map>
+#include <utility>
 
+#include "base/json.h"
 #include "cli/command.h"
-#include "compose/stack.h"
+#include "compose/project.h"
+#include "convert/stack.h"
 #include "output/listing.h"
 #include "output/table.h"
-#include "services/registry_login.h"
 #include "services/service_table.h"
-#include "stacks/stack_deploy.h"
+#include "stacks/cluster_state.h"
+#include "stacks/deploy.h"
+#include "stacks/remove.h"
 #include "tasks/task_table.h"
-#include "wait/wait.h"
 
 namespace swarm::ctl {
 namespace {
-
-// Where no file is named, the first of these that is there.
-constexpr const char* kUsualFiles[] = {"compose.yaml", "compose.yml", "docker-compose.yaml",
-                                       "docker-compose.yml"};
 
 std::vector<FlagSpec> FileFlags() {
   return {{"compose-file",
@@ -40,16 +39,13 @@ std::vector<FlagSpec> FileFlags() {
           {"profile", 0, FlagKind::kStrings, "", "Also services that have this profile"}};
 }
 
-std::vector<FlagSpec> DeployFlags() {
+std::vector<FlagSpec> FileAndDeployFlags() {
   std::vector<FlagSpec> out = FileFlags();
-  out.push_back(
-      {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"});
-  out.push_back(RegistryLoginFlag());
-  for (FlagSpec& flag : WaitFlags()) out.push_back(std::move(flag));
+  for (FlagSpec& flag : DeployFlags()) out.push_back(std::move(flag));
   return out;
 }
 
-Result<compose::Sources> SourcesOf(Invocation& run) {
+compose::Sources SourcesOf(Invocation& run) {
   compose::Sources out;
   out.files = run.flags.Strings("compose-file");
   out.variable_files = run.flags.Strings("env-file");
@@ -62,23 +58,26 @@ Result<compose::Sources> SourcesOf(Invocation& run) {
   for (std::string& file : out.files) {
     if (file == "-") file.clear();
   }
-  for (const char* file : kUsualFiles) {
-    if (out.files.empty() && std::filesystem::exists(file)) out.files.emplace_back(file);
-  }
-  if (!out.files.empty()) return out;
-  return run.Misused("there is no compose.yaml here; name a file with -c");
+  if (!run.arguments.empty()) out.name = run.arguments[0];
+  return out;
 }
 
-// Reads the files and prints their warnings. `name`: empty for that in the files.
-Result<compose::Stack> ReadStack(Invocation& run, const std::string& name,
-                                 compose::Project* project) {
-  SWARM_ASSIGN_OR_RETURN(const compose::Sources sources, SourcesOf(run));
-  auto stack = [&]() -> Result<compose::Stack> {
-    SWARM_ASSIGN_OR_RETURN(*project, compose::ReadProject(sources));
-    return compose::ToStack(*project, name, sources);
-  }();
-  // These errors have one line, so a line end in them is from the file.
-  if (!stack.ok()) return Status(stack.status().code(), Escaped(stack.status().message()));
+// The readers' errors have one line, so a line end in them is from a file.
+Status InOneLine(const Status& error) { return {error.code(), Escaped(error.message())}; }
+
+// Reads the files and prints their warnings. `fallback` is the name if not even the folder gives
+// one.
+Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, compose::Project* project) {
+  const compose::Sources sources = SourcesOf(run);
+  auto read = compose::ReadProject(sources);
+  if (read.status().code() == Code::kNotFound) {
+    return run.Misused("there is no compose.yaml here; name a file with -c");
+  }
+  if (!read.ok()) return InOneLine(read.status());
+  *project = std::move(*read);
+  if (project->name.empty()) project->name = fallback;
+  auto stack = convert::ToStack(*project, sources);
+  if (!stack.ok()) return InOneLine(stack.status());
   for (const std::string& warning : stack->warnings) run.Warn(warning);
   return stack;
 }
@@ -94,25 +93,44 @@ Status Config(Invocation& run) {
 
 Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
-  const std::string name = run.arguments.empty() ? "" : run.arguments[0];
   compose::Project project;
-  SWARM_ASSIGN_OR_RETURN(const compose::Stack stack, ReadStack(run, name, &project));
-  return DeployStack(run, stack, run.flags.Bool("prune"));
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", &project));
+  if (project.name_from_folder) {
+    run.err += Escaped("The stack is named " + stack.name + ", after its folder") + "\n";
+  }
+  return DeployStack(run, std::move(stack));
 }
 
 Status ListStacks(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(const auto found, AllServices(run.client));
-  std::map<std::string, int> stacks;
-  for (const pb::Service& service : found.services()) {
-    const auto& labels = service.spec().annotations().labels();
-    const auto stack = labels.find(compose::kNamespace);
-    if (stack != labels.end()) ++stacks[stack->second];
+  std::map<std::string, int> sizes;
+  for (const pb::Service& service : found.services()) ++sizes[StackOf(service)];
+  sizes.erase("");
+  std::vector<std::pair<std::string, int>> stacks(sizes.begin(), sizes.end());
+  std::ranges::stable_sort(stacks, Precedes, &std::pair<std::string, int>::first);
+  if (form == Form::kJson) {
+    auto list = nlohmann::json::array();
+    for (const auto& [name, size] : stacks) list.push_back({{"name", name}, {"services", size}});
+    run.out += base::WriteJson(list, 2) + "\n";
+    return Status::Ok();
   }
-  Table table = ListTable();
-  table.Header({"Name", "Services"});
-  for (const auto& [name, services] : stacks) table.Row({name, std::to_string(services)});
-  run.out += table.Text();
+  const std::vector<Column> columns = {"Name", "Services"};
+  std::vector<std::vector<std::string>> rows;
+  rows.reserve(stacks.size());
+  for (const auto& [name, size] : stacks) rows.push_back({name, std::to_string(size)});
+  if (form == Form::kIds) {
+    for (const auto& row : rows) run.out += Escaped(row[0]) + "\n";
+  } else if (form == Form::kTemplate) {
+    RowTemplate shown(run, columns);
+    if (std::ranges::all_of(rows, [&shown](const auto& row) { return shown.Add(row); }))
+      shown.End();
+  } else {
+    Table table = ListTable();
+    FillTable(run, columns, rows, &table);
+    run.out += table.Text();
+  }
   return Status::Ok();
 }
 
@@ -148,9 +166,9 @@ Status RemoveStacks(Invocation& run) {
 constexpr const char* kDeployAbout =
     "For example:\n"
     "  swarmctl stack deploy -c compose.yaml shop --wait\n"
-    "Services that have not changed go on as they are. If the content of a secret or config has\n"
-    "changed, it gets a new name, and the services that use it are updated. Docker's own client\n"
-    "can work with the stack as well.";
+    "The whole stack is checked before anything is written. Services that have not changed go on\n"
+    "as they are. If the content of a secret or config has changed, it gets a new name, and the\n"
+    "services that use it are updated. Docker's own client can work with the stack as well.";
 
 }  // namespace
 
@@ -166,12 +184,12 @@ Command StackCommands() {
         {},
         "[stack]",
         "Create or update a stack",
-        DeployFlags(),
+        FileAndDeployFlags(),
         {},
         Deploy,
         Completes::kNothing,
         kDeployAbout},
-       {"ls", {"list"}, "", "List stacks", {}, {}, ListStacks},
+       {"ls", {"list"}, "", "List stacks", ListFlags(""), {}, ListStacks},
        {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
        {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, RemoveStacks},
        {"services",

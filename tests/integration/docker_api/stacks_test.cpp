@@ -85,13 +85,13 @@ TEST_F(StacksTest, BothWaysLeadToTheSameServices) {
     manager_.GoodDocker({"stack", "deploy", "-c", path, "one"});
     const Json theirs = Services();
     const std::set<std::string> tasks = Tasks();
-    EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "-c", path, "one"}),
+    EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "one"}),
                 Not(HasSubstr("updated")));
     EXPECT_EQ(Json::diff(theirs, Services()), Json::array());
     EXPECT_EQ(Tasks(), tasks);
     EXPECT_THAT(manager_.GoodCtl({"stack", "rm", "one"}), HasSubstr("service one_"));
 
-    manager_.GoodCtl({"stack", "deploy", "-c", path, "two"});
+    manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "two"});
     const std::set<std::string> ours = Tasks();
     manager_.GoodDocker({"stack", "deploy", "-c", path, "two"});
     EXPECT_EQ(Tasks(), ours);
@@ -119,7 +119,8 @@ TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   EXPECT_NE(Tasks(), tasks);
   EXPECT_EQ(deploy("first"), "shop_pw");
   // Both clients mean the same.
-  EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "-c", folder / "compose.yaml", "shop"}),
+  EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c",
+                                folder / "compose.yaml", "shop"}),
               HasSubstr("service shop_db unchanged"));
   manager_.GoodDocker({"stack", "rm", "shop"});
   EXPECT_THAT(manager_.GoodCtl({"secret", "ls", "-q"}), testing::IsEmpty());
@@ -139,7 +140,7 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
               "    deploy: {replicas: \"${REPLICAS}\"}\n"
               "  web:\n"
               "    image: web:${TAG:-1}\n"
-              "    build: .\n"
+              "    container_name: web\n"
               "    ports: [\"127.0.0.1:8080:80\"]\n"
               "    depends_on: {db: {condition: service_healthy}}\n"
               "  debug: {image: tools:1, profiles: [debug]}\n"
@@ -147,11 +148,12 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
               "configs: {settings: {content: \"user=${USER_NAME:-me}\"}}\n");
     setenv("PASSWORD", password.c_str(), 1);
   };
-  const Words deploy = {"stack", "deploy", "--prune", "-c", folder / "compose.yaml"};
+  const Words deploy = {"stack",   "deploy", "--resolve-image=never",
+                        "--prune", "-c",     folder / "compose.yaml"};
   write("first", "2");
   const Finished done = manager_.Ctl(deploy);
   ASSERT_EQ(done.code, 0) << done.err;
-  EXPECT_THAT(done.err, HasSubstr("compose.yaml:10:5: services.web.build has no effect"));
+  EXPECT_THAT(done.err, HasSubstr("compose.yaml:10:5: services.web.container_name has no effect"));
   EXPECT_THAT(manager_.GoodCtl({"stack", "ls"}), HasSubstr("shop  2"));
   EXPECT_TRUE(Eventually([this] {
     return manager_.GoodCtl({"stack", "services", "shop"}).find("2/2") != std::string::npos;

@@ -1,0 +1,87 @@
+#include "stacks/cluster_state.h"
+
+#include <map>
+#include <utility>
+
+#include "manager/cluster_facts.h"
+#include "manager/payloads.h"
+#include "swarm/store_errors.h"
+#include "wait/observer.h"
+
+namespace swarm::ctl {
+namespace {
+
+// Managers never reveal the content of a secret. But they refuse an update with other content
+// before they look at its version.
+Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState* state) {
+  std::map<std::string, const convert::StackFile*> declared;
+  for (const auto& [key, file] : stack.secrets) {
+    if (!file.external && !file.skipped) declared[file.name] = &file;
+  }
+  for (const pb::Secret& stored : state->secrets) {
+    const auto file = declared.find(NameOf(stored));
+    if (file == declared.end()) continue;
+    pb::Secret probe = stored;
+    probe.mutable_meta()->mutable_version()->set_index(kImpossibleVersion);
+    probe.mutable_spec()->set_data(file->second->data);
+    Status answer = Secrets::Update(client, probe, probe.spec());
+    if (answer.code() == Code::kInvalidArgument) continue;
+    if (!answer.ok() && !IsVersionConflict(answer)) return answer;
+    state->same_secrets.insert(stored.id());
+  }
+  return Status::Ok();
+}
+
+Status FindFailedJobs(Client& client, const std::string& stack, ClusterState* state) {
+  std::vector<std::string> jobs;
+  for (const pb::Service& service : state->services.services()) {
+    if (IsJob(service.spec()) && StackOf(service) == stack) jobs.push_back(service.id());
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, jobs));
+  for (const auto& [id, seen] : all) {
+    if (!Judge(Aim::kSpec, 0, false).Assess(seen).stuck.empty()) state->failed_jobs.insert(id);
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack) {
+  ClusterState out;
+  SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
+  SWARM_ASSIGN_OR_RETURN(out.networks, client.Call<pb::ListNetworksResponse>(
+                                           "ListNetworks", pb::ListNetworksRequest()));
+  if (!stack.secrets.empty()) {
+    SWARM_ASSIGN_OR_RETURN(out.secrets, Secrets::List(client));
+  }
+  if (!stack.configs.empty()) {
+    SWARM_ASSIGN_OR_RETURN(out.configs, Configs::List(client));
+  }
+  SWARM_RETURN_IF_ERROR(CompareSecrets(client, stack, &out));
+  SWARM_RETURN_IF_ERROR(FindFailedJobs(client, stack.name, &out));
+  out.facts = ReadClusterFacts(client, false);
+  return out;
+}
+
+Result<pb::ListServicesResponse> AllServices(Client& client) {
+  return client.Call<pb::ListServicesResponse>("ListServices", pb::ListServicesRequest());
+}
+
+Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack) {
+  SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
+  pb::ListServicesRequest request;
+  (*request.mutable_filters()->mutable_labels())[convert::kNamespace] = stack;
+  return client.Call<pb::ListServicesResponse>("ListServices", request);
+}
+
+bool IsVersionConflict(const Status& status) {
+  return status.message().ends_with(store_errors::kSequenceConflict);
+}
+
+bool IsUnanswered(const Status& status) {
+  return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
+         status.code() == Code::kCancelled || store_errors::Is(status, store_errors::kLostLeader) ||
+         store_errors::Is(status, store_errors::kStopped);
+}
+
+}  // namespace swarm::ctl

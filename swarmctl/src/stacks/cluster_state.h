@@ -1,0 +1,62 @@
+// What a deployment reads of the cluster before it plans.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "convert/stack.h"
+#include "manager/client.h"
+#include "service/placement.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// No object has this version, so a manager checks an update with it and then refuses to store it.
+inline constexpr std::uint64_t kImpossibleVersion = std::numeric_limits<std::uint64_t>::max();
+
+struct ClusterState {
+  pb::ListServicesResponse services;  // of all stacks and of none
+  pb::ListNetworksResponse networks;
+  std::vector<pb::Secret> secrets;  // empty if the stack declares none, and so are the configs
+  std::vector<pb::Config> configs;
+  // The IDs of the secrets that have the name and the content of a secret in the files.
+  std::set<std::string> same_secrets;
+  // The IDs of the stack's jobs that have failed and that their restart policy does not run again.
+  std::set<std::string> failed_jobs;
+  services::ClusterFacts facts;
+};
+
+// Stores nothing.
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack);
+
+Result<pb::ListServicesResponse> AllServices(Client& client);
+// A blank name is an error, because a manager takes a label without a value for any value.
+Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack);
+
+bool IsVersionConflict(const Status& status);
+// Whether the error says nothing about the request, because no manager answered in time.
+bool IsUnanswered(const Status& status);
+
+template <class Object>
+const std::string& NameOf(const Object& object) {
+  return object.spec().annotations().name();
+}
+
+// Returns "" for an object that belongs to no stack.
+template <class Object>
+std::string StackOf(const Object& object) {
+  const auto& labels = object.spec().annotations().labels();
+  const auto found = labels.find(convert::kNamespace);
+  return found == labels.end() ? "" : found->second;
+}
+
+template <class Object>
+std::string OwnerText(const Object& object) {
+  const std::string stack = StackOf(object);
+  return stack.empty() ? "no stack" : "the stack " + stack;
+}
+
+}  // namespace swarm::ctl

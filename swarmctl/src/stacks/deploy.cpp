@@ -1,0 +1,90 @@
+#include "stacks/deploy.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "builder/stack_images.h"
+#include "stacks/apply.h"
+#include "stacks/cluster_state.h"
+#include "stacks/plan.h"
+#include "stacks/print.h"
+#include "stacks/validate.h"
+#include "wait/wait.h"
+
+namespace swarm::ctl {
+namespace {
+
+Result<bool> WantsToWait(Invocation& run) {
+  if (!run.flags.Given("detach")) return ShallWait(run);
+  const bool detach = run.flags.Bool("detach");
+  if (detach && ShallWait(run)) return run.Misused("--detach and --wait exclude each other");
+  return !detach;
+}
+
+// Complains of the plan's errors and of the manager's.
+Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan) {
+  constexpr std::size_t kMostErrors = 20;
+  // The manager would repeat the errors that are known, or their consequences.
+  if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
+    SWARM_RETURN_IF_ERROR(ValidateServices(run.client, plan));
+  }
+  const std::size_t count = plan->errors.size();
+  if (count == 0) return Status::Ok();
+  for (std::size_t i = 0; i < std::min(count, kMostErrors); ++i) {
+    run.Complain({Code::kInvalidArgument, Escaped(plan->errors[i])});
+  }
+  return {Code::kInvalidArgument,
+          absl::StrCat("stack ", Escaped(stack), " was not changed",
+                       count > kMostErrors ? absl::StrCat("; there are ", count, " errors") : "")};
+}
+
+}  // namespace
+
+std::vector<FlagSpec> DeployFlags() {
+  std::vector<FlagSpec> out = {
+      {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"},
+      {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
+      {"no-validate", 0, FlagKind::kBool, "",
+       "Do not have the manager check all services before the first one is written"},
+      {"detach", 'd', FlagKind::kBool, "", "As for Docker's client: --detach=false is --wait",
+       "Waiting"}};
+  for (FlagSpec& flag : StackImageFlags()) out.push_back(std::move(flag));
+  for (FlagSpec& flag : WaitFlags()) out.push_back(std::move(flag));
+  return out;
+}
+
+Status DeployStack(Invocation& run, convert::Stack stack) {
+  SWARM_ASSIGN_OR_RETURN(const bool wait, WantsToWait(run));
+  const bool prune = run.flags.Bool("prune");
+  SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
+  SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
+  std::set<std::string> to_build;
+  for (const auto& [key, service] : stack.services) {
+    if (images.IsToBuild(key)) to_build.insert(key);
+  }
+  SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack));
+  Plan plan = MakePlan(stack, state, prune, run.now);
+  for (const std::string& warning : plan.warnings) run.Warn(warning);
+  SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+  if (run.flags.Bool("dry-run")) {
+    run.out += PlanText(plan, to_build);
+    return Status::Ok();
+  }
+  run.Flush();
+  SWARM_RETURN_IF_ERROR(images.Build());
+  if (!to_build.empty()) {
+    // The images are new, and the cluster may have changed during the builds.
+    SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack));
+    plan = MakePlan(stack, state, prune, run.environment.now());
+    SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+  }
+  SWARM_RETURN_IF_ERROR(ApplyPlan(run, plan, wait));
+  images.RemoveOldBuilds();
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,291 @@
+#include "stacks/plan.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "constraint/needs.h"
+#include "constraint/nodes.h"
+#include "convert/equivalence.h"
+#include "output/words.h"
+#include "service/payload_version.h"
+#include "service/validation.h"
+#include "service/warnings.h"
+#include "stacks/payload_planner.h"
+#include "wait/convergence.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::string ModeName(const pb::ServiceSpec& spec) {
+  if (spec.has_replicated_job()) return "replicated-job";
+  if (spec.has_global_job()) return "global-job";
+  return spec.has_global() ? "global" : "replicated";
+}
+
+// A node pulls with a new login the next time, so the login alone replaces no task.
+bool ConcernsTasks(const FieldChange& change) {
+  return (change.field.starts_with("task.") || change.field.starts_with("endpoint.")) &&
+         !change.field.starts_with("task.container.pull_options.");
+}
+
+// The options with which a node creates the volume, without those of one mount.
+pb::Mount::VolumeOptions CreationOptions(const pb::Mount::VolumeOptions& all) {
+  pb::Mount::VolumeOptions out;
+  *out.mutable_labels() = all.labels();
+  *out.mutable_driver_config() = all.driver_config();
+  if (out.driver_config().name().empty()) out.mutable_driver_config()->set_name("local");
+  return out;
+}
+
+class Planner {
+ public:
+  Planner(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now)
+      : stack_(stack),
+        state_(state),
+        facts_(state.facts),
+        secrets_(stack.name, state.secrets, state.same_secrets, now, &plan_),
+        configs_(stack.name, state.configs, state.same_secrets, now, &plan_) {
+    plan_.prune = prune;
+  }
+
+  Plan Make() && {
+    PlanNetworks();
+    for (const auto& [key, file] : stack_.secrets) secrets_.Add(key, file, &plan_.secrets);
+    for (const auto& [key, file] : stack_.configs) configs_.Add(key, file, &plan_.configs);
+    WarnOfVolumes();
+    PlanServices();
+    PlanPorts(state_, &plan_);
+    const std::set<std::string> used = PayloadsUsedAfterwards();
+    plan_.secrets.obsolete = secrets_.Obsolete(used);
+    plan_.configs.obsolete = configs_.Obsolete(used);
+    return std::move(plan_);
+  }
+
+ private:
+  void Refuse(const std::string& where, const std::string& text) {
+    plan_.errors.push_back(absl::StrCat(where, ": ", text));
+  }
+  void Warn(const std::string& where, const std::string& text) {
+    plan_.warnings.push_back(absl::StrCat(where, ": ", text));
+  }
+
+  void PlanNetworks() {
+    // Managers compare names without regard to case.
+    std::map<std::string, const pb::Network*> stored;
+    for (const pb::Network& network : state_.networks.networks()) {
+      stored[ToLower(NameOf(network))] = &network;
+      network_names_[network.id()] = NameOf(network);
+      facts_.network_drivers[network.id()] = constraint::DriverOf(network);
+    }
+    for (const auto& [key, network] : stack_.networks) {
+      const std::string& name = network.spec.annotations().name();
+      const std::string where = absl::StrCat(network.place, ": networks.", key);
+      const auto found = stored.find(ToLower(name));
+      if (found != stored.end()) {
+        network_ids_[name] = found->second->id();
+        if (!network.external) CompareNetwork(where, *found->second, network.spec);
+      } else if (network.external) {
+        Refuse(where, "network " + name + " is external and does not exist; create it first");
+      }
+    }
+    for (const auto& [key, network] : stack_.networks) {
+      if (network.external || network_ids_.contains(network.spec.annotations().name())) continue;
+      AddNetwork(absl::StrCat(network.place, ": networks.", key), network.spec);
+    }
+  }
+
+  void AddNetwork(const std::string& where, const pb::NetworkSpec& spec) {
+    const std::string& name = spec.annotations().name();
+    pb::Network network;
+    *network.mutable_spec() = spec;
+    const std::string id = PlaceholderId("network", name);
+    const std::string driver = constraint::DriverOf(network);
+    network_ids_[name] = id;
+    network_names_[id] = name;
+    facts_.network_drivers[id] = driver;
+    // A manager that is a Docker Engine accepts the drivers that engines have as plugins.
+    const auto has_driver = [&driver](const pb::Node& node) {
+      return constraint::HasPlugin(node, "Network", driver);
+    };
+    if (std::ranges::any_of(facts_.nodes, has_driver))
+      network.mutable_spec()->clear_driver_config();
+    if (spec.has_ipam()) network.mutable_spec()->mutable_ipam()->clear_driver();
+    if (const Status bad = services::CheckNetworkSpec(network.spec()); !bad.ok()) {
+      Refuse(where, absl::StrCat("network ", name, ": ", bad.message()));
+    }
+    plan_.networks.push_back({where, spec});
+  }
+
+  void CompareNetwork(const std::string& where, const pb::Network& stored,
+                      const pb::NetworkSpec& wanted) {
+    if (StackOf(stored) != stack_.name) {
+      return Warn(where, absl::StrCat("network ", NameOf(stored), " belongs to ", OwnerText(stored),
+                                      ", and is used as it is; mark it with `external: true`"));
+    }
+    const auto changes = DiffNetworks(stored.spec(), wanted);
+    if (changes.empty()) return;
+    Warn(where,
+         absl::StrCat("network ", NameOf(stored), " stays as it is, because a network cannot ",
+                      "be changed (", ChangesText(changes), "); give it another `name`, or ",
+                      "remove the stack and deploy it again"));
+  }
+
+  void WarnOfVolumes() {
+    std::map<std::string, const pb::Mount*> stored;
+    for (const pb::Service& service : state_.services.services()) {
+      if (StackOf(service) != stack_.name) continue;
+      for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+        if (mount.type() == pb::Mount::VOLUME) stored.emplace(mount.source(), &mount);
+      }
+    }
+    for (const auto& [key, volume] : stack_.volumes) {
+      const auto mount = stored.find(volume.name);
+      if (volume.external || mount == stored.end()) continue;
+      const auto changes = DiffMessages(CreationOptions(mount->second->volume_options()),
+                                        CreationOptions(volume.options));
+      if (changes.empty()) continue;
+      Warn(absl::StrCat(volume.place, ": volumes.", key),
+           absl::StrCat("nodes that have the volume ", volume.name,
+                        " keep it with its old options (", ChangesText(changes),
+                        "); give it another `name` to get a new, empty one"));
+    }
+  }
+
+  void PlanServices() {
+    std::map<std::string, const pb::Service*> stored;
+    for (const pb::Service& service : state_.services.services()) {
+      stored[ToLower(NameOf(service))] = &service;
+    }
+    std::map<std::string, std::size_t> steps;  // by key
+    std::set<std::string> names;
+    plan_.services.reserve(stack_.services.size());
+    for (const auto& [key, service] : stack_.services) {
+      steps[key] = plan_.services.size();
+      ServiceStep& step = plan_.services.emplace_back();
+      step.key = key;
+      step.where = absl::StrCat(service.place, ": services.", key);
+      step.spec = service.spec;
+      for (const auto& [needed, need] : service.needs) {
+        step.needs.push_back(
+            {steps.at(needed), need.condition != convert::Condition::kStarted, need.required});
+      }
+      const std::string name = ToLower(step.name());
+      if (const Status bad = services::CheckName(step.name()); !bad.ok()) {
+        Refuse(step.where, absl::StrCat("service ", step.name(), ": ", bad.message()));
+      } else if (!names.insert(name).second) {
+        Refuse(step.where, "another service has the same name in other letter case; rename one");
+      }
+      if (const auto found = stored.extract(name)) step.stored = found.mapped();
+      Link(&step);
+      ChooseAction(&step);
+      WarnOfService(step);
+    }
+    for (const auto& [name, service] : stored) {
+      if (StackOf(*service) == stack_.name) plan_.orphans.push_back(service);
+    }
+  }
+
+  // Replaces the names of networks, secrets and configs by IDs.
+  void Link(ServiceStep* step) {
+    pb::ServiceSpec& spec = step->spec;
+    for (auto& use : *spec.mutable_task()->mutable_networks()) {
+      const auto id = network_ids_.find(use.target());
+      if (id != network_ids_.end()) use.set_target(id->second);
+    }
+    secrets_.Link(&spec);
+    configs_.Link(&spec);
+    // Nobody has asked for that network, and no other service is on it. So it must not keep the
+    // service from the only nodes that could run it.
+    if (step->key == stack_.alone_on_default && services::RunsOnlyWithoutOverlay(spec, facts_)) {
+      spec.mutable_task()->clear_networks();
+      Warn("service " + step->name(),
+           "it runs without the stack's default network, because its nodes have no overlay "
+           "networks. Its tasks cannot find each other by name");
+    }
+  }
+
+  void ChooseAction(ServiceStep* step) {
+    step->action = Action::kCreate;
+    if (step->stored == nullptr) return;
+    const pb::ServiceSpec& stored = step->stored->spec();
+    if (StackOf(*step->stored) != stack_.name || NameOf(*step->stored) != step->name()) {
+      return Refuse(step->where,
+                    absl::StrCat("service ", NameOf(*step->stored), " exists and belongs to ",
+                                 OwnerText(*step->stored), "; remove it, or choose another name"));
+    }
+    if (stored.mode_case() != step->spec.mode_case()) return ChangeMode(step);
+    convert::AlignWithStored(stored, &step->spec);
+    if (!convert::SameMeaning(stored, step->spec)) {
+      step->action = Action::kUpdate;
+      step->changes = DiffServices(stored, step->spec, network_names_);
+      step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks);
+      return;
+    }
+    // A job with a schedule runs only at its times.
+    const bool scheduled = stored.annotations().labels().contains("swarm.schedule");
+    const bool failed = state_.failed_jobs.contains(step->stored->id());
+    step->action = failed && !scheduled ? Action::kRerun : Action::kNone;
+  }
+
+  void ChangeMode(ServiceStep* step) {
+    const pb::ServiceSpec& stored = step->stored->spec();
+    const std::string change = absl::StrCat("the mode of service ", step->name(), " changes from ",
+                                            ModeName(stored), " to ", ModeName(step->spec));
+    // Nobody expects a deployment to take a running service away for a moment.
+    if (!IsJob(stored) && !IsJob(step->spec)) {
+      return Refuse(step->where,
+                    absl::StrCat(change, ", which an update cannot do; remove it first with ",
+                                 "`swarmctl service remove ", step->name(), "`"));
+    }
+    step->action = Action::kReplace;
+    Warn(step->where, change + ", so the service is removed and created again");
+  }
+
+  void WarnOfService(const ServiceStep& step) {
+    const pb::ServiceSpec* before = step.stored == nullptr ? nullptr : &step.stored->spec();
+    for (const std::string& text : services::PlacementWarnings(step.spec, before, facts_)) {
+      Warn("service " + step.name(), text);
+    }
+    if (const std::string text = services::WarningAbout(step.spec); !text.empty()) {
+      Warn(step.where, text);
+    }
+  }
+
+  std::set<std::string> PayloadsUsedAfterwards() const {
+    google::protobuf::RepeatedPtrField<pb::Service> after;
+    if (state_.secrets.empty() && state_.configs.empty()) return {};
+    std::set<const pb::Service*> gone;
+    if (plan_.prune) gone.insert(plan_.orphans.begin(), plan_.orphans.end());
+    for (const ServiceStep& step : plan_.services) {
+      if (step.action == Action::kNone) continue;
+      gone.insert(step.stored);
+      pb::Service& service = *after.Add();
+      *service.mutable_spec() = step.spec;
+      if (step.action == Action::kUpdate) *service.mutable_previous_spec() = step.stored->spec();
+    }
+    for (const pb::Service& service : state_.services.services()) {
+      if (!gone.contains(&service)) *after.Add() = service;
+    }
+    return services::PayloadsInUse(after);
+  }
+
+  const convert::Stack& stack_;
+  const ClusterState& state_;
+  services::ClusterFacts facts_;  // with the networks that are to be created
+  Plan plan_;
+  PayloadPlanner<Secrets> secrets_;
+  PayloadPlanner<Configs> configs_;
+  std::map<std::string, std::string> network_ids_;    // of the stack's networks, by name
+  std::map<std::string, std::string> network_names_;  // by ID
+};
+
+}  // namespace
+
+Plan MakePlan(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now) {
+  return Planner(stack, state, prune, now).Make();
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,136 @@
+// Published ports: their conflicts, and the order in which services hand them over.
+#include <absl/strings/str_cat.h>
+
+#include <map>
+#include <utility>
+
+#include "stacks/plan.h"
+
+namespace swarm::ctl {
+namespace {
+
+using PortKey = std::pair<std::uint32_t, int>;  // the number and the protocol
+
+PortKey KeyOfPort(const pb::PortConfig& port) { return {port.published_port(), port.protocol()}; }
+
+bool IsIngressPort(const pb::PortConfig& port) {
+  return port.publish_mode() == pb::PortConfig::INGRESS;
+}
+
+struct PortHolder {
+  const pb::Service* service;
+  bool ingress;
+  bool assigned;  // the manager chose the number, so no update gives it up
+};
+
+std::multimap<PortKey, PortHolder> PortHolders(const ClusterState& state) {
+  std::multimap<PortKey, PortHolder> out;
+  for (const pb::Service& service : state.services.services()) {
+    std::set<PortKey> own;
+    for (const auto* ports : {&service.spec().endpoint().ports(), &service.endpoint().ports()}) {
+      const bool assigned = ports == &service.endpoint().ports();
+      for (const pb::PortConfig& port : *ports) {
+        if (port.published_port() == 0 || !own.insert(KeyOfPort(port)).second) continue;
+        out.emplace(KeyOfPort(port), PortHolder{&service, IsIngressPort(port), assigned});
+      }
+    }
+  }
+  return out;
+}
+
+// Services may share a port in mode host, because their tasks can go to different nodes.
+void CheckPortsWithinStack(Plan* plan) {
+  std::map<PortKey, std::pair<const ServiceStep*, bool>>
+      first;  // and whether it is in mode ingress
+  for (const ServiceStep& step : plan->services) {
+    for (const pb::PortConfig& port : step.spec.endpoint().ports()) {
+      if (port.published_port() == 0) continue;
+      const auto [other, ingress] =
+          first.try_emplace(KeyOfPort(port), &step, IsIngressPort(port)).first->second;
+      if (other == &step || (!ingress && !IsIngressPort(port))) continue;
+      plan->errors.push_back(absl::StrCat(step.where, ": port ", port.published_port(),
+                                          " is also published by service ", other->key,
+                                          "; choose another port for one of them"));
+      break;
+    }
+  }
+}
+
+// Returns for each step whether it waits for itself, or for a step that does.
+std::vector<bool> BlockedSteps(const std::vector<ServiceStep>& steps) {
+  std::vector<std::vector<std::size_t>> dependants(steps.size());
+  std::vector<std::size_t> missing(steps.size());
+  std::vector<std::size_t> ready;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    for (const ServiceStep::Need& need : steps[i].needs) dependants[need.step].push_back(i);
+    missing[i] = steps[i].needs.size();
+    if (missing[i] == 0) ready.push_back(i);
+  }
+  std::vector<bool> blocked(steps.size(), true);
+  while (!ready.empty()) {
+    const std::size_t next = ready.back();
+    ready.pop_back();
+    blocked[next] = false;
+    for (const std::size_t dependant : dependants[next]) {
+      if (--missing[dependant] == 0) ready.push_back(dependant);
+    }
+  }
+  return blocked;
+}
+
+// The files have no cycles, so a cycle comes from a port that is handed over.
+void CheckHandOvers(Plan* plan) {
+  const std::vector<bool> blocked = BlockedSteps(plan->services);
+  for (std::size_t i = 0; i < blocked.size(); ++i) {
+    const ServiceStep& step = plan->services[i];
+    for (const ServiceStep::Need& need : step.needs) {
+      if (!blocked[i] || !blocked[need.step] || need.step < i) continue;
+      plan->errors.push_back(absl::StrCat(
+          step.where, ": it takes a port from service ", plan->services[need.step].key,
+          ", which cannot be updated first; deploy once without that port, and then with it"));
+      break;
+    }
+  }
+}
+
+}  // namespace
+
+void PlanPorts(const ClusterState& state, Plan* plan) {
+  CheckPortsWithinStack(plan);
+  const auto holders = PortHolders(state);
+  const std::set<const pb::Service*> orphans(plan->orphans.begin(), plan->orphans.end());
+  std::map<const pb::Service*, std::size_t> steps;
+  for (std::size_t i = 0; i < plan->services.size(); ++i) steps[plan->services[i].stored] = i;
+  for (ServiceStep& step : plan->services) {
+    if (step.action == Action::kNone) continue;
+    std::set<const pb::Service*> handled;
+    for (const pb::PortConfig& port : step.spec.endpoint().ports()) {
+      const auto [begin, end] = holders.equal_range(KeyOfPort(port));
+      for (auto it = begin; it != end; ++it) {
+        const PortHolder& holder = it->second;
+        const bool orphan = orphans.contains(holder.service);
+        const bool own = holder.service == step.stored;
+        if (orphan && plan->prune) {
+          // Even in mode host, where the new tasks would wait for the old ones.
+          step.displaces.insert(holder.service);
+        } else if (own || (!holder.ingress && !IsIngressPort(port))) {
+          if (!own || step.action != Action::kReplace) continue;
+        } else if (!handled.insert(holder.service).second) {
+          // One need or one error is enough for a range of ports.
+        } else if (steps.contains(holder.service) && !holder.assigned) {
+          step.needs.push_back({steps.at(holder.service), false, true});
+        } else {
+          plan->errors.push_back(
+              absl::StrCat(step.where, ": port ", port.published_port(),
+                           " is already in use by service ", NameOf(*holder.service),
+                           orphan ? ", which is no longer in the files; add --prune to remove it"
+                                  : "; choose another port"));
+        }
+        step.taken_ports.insert(port.published_port());
+      }
+    }
+  }
+  if (plan->errors.empty()) CheckHandOvers(plan);
+}
+
+}  // namespace swarm::ctl

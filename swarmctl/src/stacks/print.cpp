@@ -1,0 +1,85 @@
+#include "stacks/print.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "manager/payloads.h"
+#include "output/output.h"
+#include "wait/convergence.h"
+
+namespace swarm::ctl {
+namespace {
+
+class PlanPrinter {
+ public:
+  void Line(const std::string& kind, const std::string& name, const std::string& fate) {
+    absl::StrAppend(&text_, Escaped(absl::StrCat(kind, " ", name, " ", fate)), "\n");
+  }
+  void Detail(const std::string& text) { absl::StrAppend(&text_, "  ", Escaped(text), "\n"); }
+
+  template <class Kind, class Payloads>
+  void Writes(const Payloads& payloads) {
+    for (const auto& write : payloads.writes) {
+      const pb::Annotations& wanted = write.spec.annotations();
+      if (write.stored == nullptr) {
+        Line(Kind::kWord, wanted.name(), "would be created");
+        continue;
+      }
+      Line(Kind::kWord, wanted.name(), "would be updated");
+      for (const FieldChange& change : DiffMessages(write.stored->spec().annotations(), wanted)) {
+        Detail(change.Text());
+      }
+    }
+  }
+
+  const std::string& text() const { return text_; }
+
+ private:
+  std::string text_;
+};
+
+std::string FateOf(const ServiceStep& step, bool built) {
+  switch (step.action) {
+    case Action::kNone:
+      return built ? "would be updated if its image changes" : "unchanged";
+    case Action::kCreate:
+      return "would be created";
+    case Action::kReplace:
+      return "would be removed and created again";
+    case Action::kRerun:
+      return "would run again, because its last run failed";
+    case Action::kUpdate:
+      break;
+  }
+  if (IsJob(step.spec)) return "would be updated, and run again";
+  if (step.replaces_tasks) return "would be updated, and its tasks replaced";
+  return built ? "would be updated, and its tasks replaced if its image changes"
+               : "would be updated, and keep its tasks";
+}
+
+}  // namespace
+
+std::string PlanText(const Plan& plan, const std::set<std::string>& to_build) {
+  PlanPrinter out;
+  for (const NetworkStep& network : plan.networks) {
+    out.Line("network", network.spec.annotations().name(), "would be created");
+  }
+  out.Writes<Secrets>(plan.secrets);
+  out.Writes<Configs>(plan.configs);
+  for (const ServiceStep& step : plan.services) {
+    const bool built = to_build.contains(step.key);
+    out.Line("service", step.name(), FateOf(step, built));
+    if (built) out.Detail("its image would be built");
+    for (const FieldChange& change : step.changes) out.Detail(change.Text());
+  }
+  for (const pb::Service* orphan : plan.orphans) {
+    out.Line("service", NameOf(*orphan),
+             plan.prune ? "would be removed" : "is not in the files, and stays without --prune");
+  }
+  for (const auto* old : plan.secrets.obsolete)
+    out.Line("secret", NameOf(*old), "would be removed");
+  for (const auto* old : plan.configs.obsolete)
+    out.Line("config", NameOf(*old), "would be removed");
+  return out.text();
+}
+
+}  // namespace swarm::ctl

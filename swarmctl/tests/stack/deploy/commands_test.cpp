@@ -1,0 +1,253 @@
+// The stack commands against a manager that conflicts, fails or is slow, in virtual time.
+#include <gmock/gmock.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "../../fake_manager.h"
+#include "../../objects.h"
+#include "base/json.h"
+#include "stacks/cluster_state.h"
+
+namespace swarm::ctl {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+
+// A service's ID is its name, and it has one task.
+class StackCommandTest : public CommandTest {
+ protected:
+  StackCommandTest() {
+    Answer("ListNetworks", Make<pb::ListNetworksResponse>(R"(networks { id: "n1" spec {
+        annotations { name: "s_default" labels { key: "com.docker.stack.namespace" value: "s" } }
+    } })"));
+    Answer("ListSecrets", pb::ListSecretsResponse());
+    Answer("ListConfigs", pb::ListConfigsResponse());
+    Serve("ListServices", &StackCommandTest::ListServices);
+    Serve("ListTasks", &StackCommandTest::ListTasks);
+    Serve("GetService", &StackCommandTest::GetService);
+    Serve("CreateService", &StackCommandTest::CreateService);
+    Serve("UpdateService", &StackCommandTest::UpdateService);
+  }
+
+  Outcome Deploy(const std::string& file, std::vector<std::string> flags = {}) {
+    files_["/c.yaml"] = file;
+    flags.insert(flags.begin(), {"stack", "deploy", "-c", "/c.yaml", "s"});
+    written_.clear();
+    return Run(std::move(flags));
+  }
+
+  std::map<std::string, pb::Service> services_;
+  std::map<std::string, pb::TaskState> states_;  // of tasks that do not simply run
+  std::vector<std::string> written_;
+  std::string fatal_;  // the manager dies when this service is written
+  int conflicts_ = 0;  // the number of writes before which somebody else updates the service
+
+ private:
+  template <class Request>
+  void Serve(const std::string& method,
+             Result<Payload> (StackCommandTest::*answer)(const Request&)) {
+    manager_->answers[method] = [this, answer](const Payload& request) {
+      return (this->*answer)(**request.As<Request>());
+    };
+  }
+
+  Result<Payload> ListServices(const pb::ListServicesRequest& request) {
+    pb::ListServicesResponse out;
+    for (const std::string& id : request.filters().id_prefixes()) {
+      *out.add_services() = services_.at(id);
+    }
+    if (!out.services().empty()) return Payload::Of(std::move(out));
+    for (const auto& [id, service] : services_) *out.add_services() = service;
+    return Payload::Of(std::move(out));
+  }
+
+  Result<Payload> ListTasks(const pb::ListTasksRequest& request) {
+    pb::ListTasksResponse out;
+    for (const std::string& id : request.filters().service_ids()) {
+      pb::Task& task = *out.add_tasks();
+      task.set_id(id);
+      task.set_service_id(id);
+      const pb::TaskState state = states_.contains(id) ? states_.at(id) : pb::RUNNING;
+      task.set_desired_state(state == pb::FAILED ? pb::SHUTDOWN : pb::RUNNING);
+      task.mutable_status()->set_state(state);
+      if (state == pb::FAILED) task.mutable_status()->mutable_container()->set_exit_code(3);
+    }
+    return Payload::Of(std::move(out));
+  }
+
+  Result<Payload> GetService(const pb::GetServiceRequest& request) {
+    pb::GetServiceResponse out;
+    *out.mutable_service() = services_.at(request.service_id());
+    return Payload::Of(std::move(out));
+  }
+
+  template <class Response>
+  Result<Payload> Keep(const pb::ServiceSpec& spec) {
+    const std::string& name = spec.annotations().name();
+    if (name == fatal_) return Status(Code::kUnavailable, "the manager is stopping");
+    pb::Service& service = services_[name];
+    service.set_id(name);
+    *service.mutable_spec() = spec;
+    written_.push_back(name);
+    Response out;
+    *out.mutable_service() = service;
+    return Payload::Of(std::move(out));
+  }
+
+  Result<Payload> CreateService(const pb::CreateServiceRequest& request) {
+    const pb::ContainerSpec& container = request.spec().task().container();
+    if (container.user() == "root") return Status(Code::kPermissionDenied, "not as root");
+    if (!container.secrets().empty()) return Status(Code::kInvalidArgument, "secret not found: x");
+    return Keep<pb::CreateServiceResponse>(request.spec());
+  }
+
+  Result<Payload> UpdateService(const pb::UpdateServiceRequest& request) {
+    pb::Version& version = *services_.at(request.service_id()).mutable_meta()->mutable_version();
+    if (request.service_version().index() == version.index() && conflicts_-- > 0) {
+      version.set_index(version.index() + 1);
+    }
+    if (request.service_version().index() == version.index()) {
+      return Keep<pb::UpdateServiceResponse>(request.spec());
+    }
+    return Status(Code::kUnknown, "update out of sequence");
+  }
+};
+
+constexpr const char* kMigration = R"(services:
+  migrate: {image: i}
+  web: {image: i, depends_on: {migrate: {condition: service_completed_successfully}}}
+  proxy: {image: i, depends_on: [web]}
+  other: {image: i}
+)";
+
+TEST_F(StackCommandTest, ARefusalOfTheLastServiceStopsTheFirst) {
+  const std::string file = "services:\n  a: {image: i}\n  b: {image: i, user: root}\n";
+  const Outcome outcome = Deploy(file);
+  EXPECT_EQ(outcome.exit_code, kFailure);
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("c.yaml:3:"), HasSubstr("services.b: not as root")));
+  EXPECT_THAT(written_, IsEmpty());
+  EXPECT_EQ(Deploy(file, {"--no-validate"}).exit_code, kFailure);
+  EXPECT_THAT(written_, ElementsAre("s_a"));
+}
+
+TEST_F(StackCommandTest, AServiceGoesOutWhenItsOwnNeedsAreMet) {
+  paused_ = [this] {
+    EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other"));
+    states_["s_migrate"] = pb::COMPLETE;
+    return true;
+  };
+  EXPECT_EQ(Deploy(kMigration).exit_code, 0);
+  EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other", "s_web", "s_proxy"));
+  EXPECT_EQ(Deploy(kMigration).exit_code, 0);
+  EXPECT_THAT(written_, IsEmpty());
+}
+
+TEST_F(StackCommandTest, AFailedJobKeepsItsDependantsUntouchedAndRunsAgain) {
+  states_["s_migrate"] = pb::FAILED;
+  const Outcome outcome = Deploy(kMigration);
+  EXPECT_EQ(outcome.exit_code, kFailure);
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("job s_migrate failed with exit code 3"),
+                                 HasSubstr("swarmctl service logs s_migrate"),
+                                 HasSubstr("not deployed: s_web, s_proxy")));
+  EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other"));
+  EXPECT_THAT(Deploy(kMigration).out, HasSubstr("service s_migrate runs again"));
+  EXPECT_THAT(written_, ElementsAre("s_migrate"));
+}
+
+TEST_F(StackCommandTest, AJobThatIsNotRequiredMayFail) {
+  states_["s_seed"] = pb::FAILED;
+  const Outcome outcome = Deploy(R"(services:
+  seed: {image: i}
+  web: {image: i, depends_on: {seed: {condition: service_completed_successfully, required: false}}}
+)");
+  EXPECT_EQ(outcome.exit_code, 0);
+  EXPECT_THAT(outcome.err, HasSubstr("Warning: job s_seed failed with exit code 3"));
+  EXPECT_THAT(written_, ElementsAre("s_seed", "s_web"));
+}
+
+TEST_F(StackCommandTest, TheSameCommandFinishesAfterAManagerHasDied) {
+  const std::string file = "services: {a: {image: i}, b: {image: i}}";
+  fatal_ = "s_b";
+  EXPECT_EQ(Deploy(file).exit_code, kFailure);
+  fatal_.clear();
+  EXPECT_EQ(Deploy(file).out, "service s_a unchanged\nservice s_b created\n");
+}
+
+TEST_F(StackCommandTest, AVersionConflictIsRetried) {
+  Deploy("services: {a: {image: i}}");
+  conflicts_ = 3;
+  EXPECT_EQ(Deploy("services: {a: {image: j}}").out, "service s_a updated\n");
+  conflicts_ = 1000;
+  EXPECT_EQ(Deploy("services: {a: {image: k}}").exit_code, kFailure);
+}
+
+TEST_F(StackCommandTest, AnEarlierRollbackOrPauseDoesNotFailAServiceThatIsAsWanted) {
+  const std::string file = "services: {a: {image: i}}";
+  Deploy(file);
+  for (const auto state : {pb::UpdateStatus::ROLLBACK_COMPLETED, pb::UpdateStatus::PAUSED}) {
+    services_["s_a"].mutable_update_status()->set_state(state);
+    EXPECT_EQ(Deploy(file, {"--wait"}).exit_code, 0) << state;
+  }
+  states_["s_a"] = pb::PENDING;
+  EXPECT_THAT(Deploy(file, {"--wait"}).err, HasSubstr("the update is paused"));
+
+  // The update of an earlier command is rolled back while this one waits.
+  services_["s_a"].mutable_update_status()->set_state(pb::UpdateStatus::UPDATING);
+  paused_ = [this] {
+    services_["s_a"].mutable_update_status()->set_state(pb::UpdateStatus::ROLLBACK_COMPLETED);
+    services_["s_a"].mutable_spec_version()->set_index(7);
+    return true;
+  };
+  EXPECT_THAT(Deploy(file, {"--wait"}).err, HasSubstr("the service was rolled back"));
+}
+
+TEST_F(StackCommandTest, DetachIsTheOppositeOfWait) {
+  states_["s_a"] = pb::PENDING;
+  const std::string file = "services: {a: {image: i}}";
+  EXPECT_EQ(Deploy(file, {"-d"}).exit_code, 0);
+  EXPECT_THAT(Deploy(file, {"--detach=false", "--timeout=9s"}).err,
+              HasSubstr("service s_a is not there yet: 0/1 running, 1 pending"));
+  EXPECT_THAT(Deploy(file, {"--detach", "--wait"}).err, HasSubstr("exclude each other"));
+}
+
+TEST_F(StackCommandTest, ManyServicesAreWaitedForTogether) {
+  std::string file = "services:\n";
+  for (int i = 0; i < 500; ++i) file += "  s" + std::to_string(i) + ": {image: i}\n";
+  columns_ = 80;
+  const Outcome outcome = Deploy(file, {"--wait"});
+  EXPECT_EQ(outcome.exit_code, 0);
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("and 490 more"), HasSubstr("s_s499: converged")));
+  EXPECT_LT(steady_.time_since_epoch(), std::chrono::seconds(3));
+  EXPECT_LT(manager_->calls["ListTasks"], 150);
+}
+
+TEST_F(StackCommandTest, StacksAreListedInEveryFormat) {
+  Deploy("services: {a: {image: i}, b: {image: i}}");
+  EXPECT_EQ(Run({"stack", "ls", "--format", "{{.Name}}={{.Services}}"}).out, "s=2\n");
+  EXPECT_EQ(Run({"stack", "ls", "-q"}).out, "s\n");
+  EXPECT_EQ(base::ParseJson(Run({"stack", "ls", "--format", "json"}).out),
+            base::ParseJson(R"([{"name": "s", "services": 2}])"));
+}
+
+TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {
+  Refuse("RemoveNetwork", {Code::kFailedPrecondition, "network n1 is in use by task t"});
+  EXPECT_THAT(Run({"stack", "rm", "s"}).err,
+              AllOf(HasSubstr("network s_default: waiting for tasks to leave it"),
+                    HasSubstr("network s_default is in use by task t")));
+  Deploy("services: {a: {image: i}}");
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  const Outcome used = Run({"stack", "rm", "s"});
+  EXPECT_EQ(used.exit_code, kFailure);
+  EXPECT_THAT(used.err, AllOf(HasSubstr("network s_default is in use by service s_a"),
+                              Not(HasSubstr("waiting"))));
+}
+
+}  // namespace
+}  // namespace swarm::ctl

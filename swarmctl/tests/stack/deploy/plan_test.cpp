@@ -1,0 +1,238 @@
+// Plans for Compose files against given states of a cluster, without a manager.
+#include "stacks/plan.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "service/payload_version.h"
+#include "stacks/print.h"
+
+namespace swarm::ctl {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+
+class PlanTest : public testing::Test {
+ protected:
+  Plan PlanFor(const std::string& file, bool prune = false, const std::string& name = "s") {
+    compose::Sources sources;
+    sources.files = {"/c.yaml"};
+    sources.name = name;
+    sources.environment = [](const std::string&) { return std::optional<std::string>(); };
+    sources.read = [&file](const std::string& path) -> Result<std::string> {
+      if (path == "/c.yaml") return file;
+      return Status(Code::kNotFound, "no such file");
+    };
+    const auto project = compose::ReadProject(sources);
+    const auto stack = project.ok() ? convert::ToStack(*project, sources)
+                                    : Result<convert::Stack>(project.status());
+    EXPECT_TRUE(stack.ok()) << stack.status();
+    return stack.ok() ? MakePlan(*stack, state_, prune, WallTime()) : Plan();
+  }
+  std::string Text(const std::string& file, bool prune = false) {
+    const Plan plan = PlanFor(file, prune);
+    EXPECT_THAT(plan.errors, IsEmpty());
+    return PlanText(plan, {});
+  }
+
+  // Adds what the file creates or updates to the state, as a manager would.
+  void Store(const std::string& file, const std::string& name = "s") {
+    const Plan plan = PlanFor(file, false, name);
+    ASSERT_THAT(plan.errors, IsEmpty());
+    ClusterState next = state_;
+    for (const NetworkStep& step : plan.networks) {
+      pb::Network& network = *next.networks.add_networks();
+      *network.mutable_spec() = step.spec;
+      network.set_id(PlaceholderId("network", NameOf(network)));
+    }
+    for (const auto& write : plan.configs.writes) {
+      if (write.stored != nullptr) continue;
+      pb::Config& config = next.configs.emplace_back();
+      *config.mutable_spec() = write.spec;
+      config.set_id(PlaceholderId("config", NameOf(config)));
+    }
+    for (const ServiceStep& step : plan.services) {
+      if (step.action == Action::kNone) continue;
+      auto* all = next.services.mutable_services();
+      const auto found = std::ranges::find(*all, step.name(), &pb::Service::id);
+      pb::Service& service = found == all->end() ? *all->Add() : *found;
+      service.set_id(step.name());
+      *service.mutable_previous_spec() = service.spec();
+      *service.mutable_spec() = step.spec;
+    }
+    state_ = next;
+  }
+
+  static std::string Web(const std::string& keys) {
+    return "services: {web: {image: i, " + keys + "}}\n";
+  }
+  static std::string WithConfig(const std::string& content) {
+    return Web("configs: [c]") + "configs: {c: {content: " + content + "}}";
+  }
+
+  ClusterState state_;
+};
+
+TEST_F(PlanTest, ANewStackIsCreatedOnce) {
+  const std::string file = Web("") + "configs: {unused: {content: x}}";
+  EXPECT_EQ(Text(file),
+            "network s_default would be created\nconfig s_unused would be created\n"
+            "service s_web would be created\n");
+  Store(file);
+  EXPECT_EQ(Text(file, true), "service s_web unchanged\n");
+  EXPECT_THAT(PlanFor(file).warnings, IsEmpty());
+}
+
+TEST_F(PlanTest, ChangesAreShownByFieldWithoutTheValuesOfVariables) {
+  Store(Web("environment: {A: first, SAME: x, OLD: first}"));
+  EXPECT_EQ(Text(Web("environment: {A: second, SAME: x}, user: \"me\\e[2J\"")),
+            "service s_web would be updated, and its tasks replaced\n"
+            "  task.container.env[A]: (hidden) -> (hidden)\n"
+            "  task.container.env[OLD]: (hidden) -> (none)\n"
+            "  task.container.user: (none) -> \"me\\033[2J\"\n");
+  EXPECT_EQ(Text(Web("environment: {A: first, SAME: x, OLD: first}, scale: 0")),
+            "service s_web would be updated, and keep its tasks\n"
+            "  replicated.replicas: 1 -> 0\n");
+}
+
+TEST_F(PlanTest, ZeroIsAChangeWhereTheDefaultIsNotZero) {
+  Store(Web(""));
+  EXPECT_THAT(Text(Web("deploy: {restart_policy: {condition: none}}")),
+              HasSubstr("task.restart.condition: ANY -> NONE"));
+  EXPECT_THAT(Text(Web("stop_grace_period: 0s")), HasSubstr("stop_grace_period: 10s -> 0s"));
+}
+
+TEST_F(PlanTest, LoginsAndOptionsOfDriversAreHidden) {
+  pb::ServiceSpec after;
+  after.mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth("LOGIN");
+  (*after.mutable_task()->mutable_log_driver()->mutable_options())["token"] = "LOGIN";
+  EXPECT_THAT(ChangesText(DiffServices({}, after, {})),
+              AllOf(HasSubstr("registry_auth: (none) -> (hidden)"),
+                    HasSubstr("options[token]: (none) -> (hidden)"), Not(HasSubstr("LOGIN"))));
+}
+
+TEST_F(PlanTest, AllErrorsAreFoundWithTheirLines) {
+  const Plan plan = PlanFor(
+      "services:\n"
+      "  a.b: {image: i, networks: [far, odd], secrets: [gone]}\n"
+      "  one: {image: i, networks: [odd], ports: ['80:80']}\n"
+      "  two: {image: i, networks: [odd], ports: ['80:81']}\n"
+      "networks:\n"
+      "  far: {external: true}\n"
+      "  odd: {driver: nothing}\n"
+      "secrets:\n"
+      "  gone: {external: true}\n"
+      "configs:\n"
+      "  big: {content: " +
+      std::string(1'024'000, 'x') + "}\n");
+  const auto error = [](const std::string& line, const std::string& text) {
+    return AllOf(HasSubstr("c.yaml:" + line + ":"), HasSubstr(text));
+  };
+  EXPECT_THAT(plan.errors,
+              ElementsAre(error("6", "network far is external and does not exist"),
+                          error("7", "plugin nothing not supported"),
+                          error("9", "secret gone is external and does not exist"),
+                          error("11", "less than 1024000 bytes"),
+                          error("2", "services.a.b: service s_a.b: name must be valid"),
+                          error("4", "port 80 is also published by service one")));
+}
+
+TEST_F(PlanTest, ObjectsOfOthersAreNotTakenOver) {
+  const std::string shared = "networks: {default: {name: net}}\nconfigs: {c: {name: c, content: ";
+  Store("services: {b: {image: i}}\n" + shared + "x}}", "s_a");
+  EXPECT_THAT(PlanFor("services: {a_b: {image: i}}").errors,
+              ElementsAre(HasSubstr("service s_a_b exists and belongs to the stack s_a")));
+  const Plan same = PlanFor(Web("") + shared + "x}}");
+  EXPECT_THAT(same.warnings, ElementsAre(HasSubstr("network net belongs to the stack s_a"),
+                                         HasSubstr("config c belongs to the stack s_a")));
+  EXPECT_EQ(PlanText(same, {}), "service s_web would be created\n");
+  EXPECT_THAT(PlanFor(Web("") + shared + "y}}").errors,
+              ElementsAre(HasSubstr("config c exists with other content")));
+}
+
+TEST_F(PlanTest, ChangesOfNetworksAndVolumesAreReported) {
+  Store(Web("volumes: ['v:/v']") + "volumes: {v: {driver_opts: {device: /a}}}");
+  const Plan plan = PlanFor(Web("volumes: ['v:/v']") + "volumes: {v: {driver_opts: {device: /b}}}" +
+                            "\nnetworks: {default: {internal: true}}");
+  EXPECT_THAT(
+      plan.warnings,
+      ElementsAre(AllOf(HasSubstr("network s_default"), HasSubstr("internal: false -> true")),
+                  AllOf(HasSubstr("volume s_v"), HasSubstr("options[device]"))));
+}
+
+TEST_F(PlanTest, AGatewayThatTheManagerChoseIsNoChange) {
+  const std::string file =
+      Web("") + "networks: {default: {ipam: {config: [{subnet: 10.9.0.0/24}]}}}";
+  Store(file);
+  auto* ipam = state_.networks.mutable_networks(0)->mutable_spec()->mutable_ipam();
+  ipam->mutable_configs(0)->set_gateway("10.9.0.1");
+  EXPECT_THAT(PlanFor(file).warnings, IsEmpty());
+}
+
+TEST_F(PlanTest, OnlyVersionsThatNobodyCanReturnToAreRemoved) {
+  Store(WithConfig("one"));
+  EXPECT_THAT(Text(WithConfig("two")), Not(HasSubstr("removed")));
+  Store(WithConfig("two"));
+  EXPECT_THAT(Text(WithConfig("three")), HasSubstr("config s_c would be removed"));
+  EXPECT_THAT(Text(WithConfig("one")), Not(HasSubstr("removed")));
+  EXPECT_THAT(Text(Web(""), true), Not(HasSubstr("removed")));
+}
+
+TEST_F(PlanTest, AnExternalNameStandsForItsLatestVersion) {
+  Store(WithConfig("one"));
+  Store(WithConfig("two"));
+  const Plan plan =
+      PlanFor(Web("configs: [c]") + "configs: {c: {name: s_c, external: true}}", false, "other");
+  EXPECT_EQ(plan.services.at(0).spec.task().container().configs(0).config_name(),
+            services::NameOfVersion("s_c", "two"));
+}
+
+TEST_F(PlanTest, APortGoesToAnotherServiceOnlyAfterItIsFree) {
+  Store("services: {a: {image: i, ports: ['1:80']}, b: {image: i, ports: ['2:80']}}");
+  const std::string renamed = "services: {c: {image: i, ports: ['1:80']}}";
+  EXPECT_THAT(PlanFor(renamed).errors, ElementsAre(HasSubstr("add --prune")));
+  EXPECT_THAT(PlanFor(renamed, true, "other").errors,
+              ElementsAre(HasSubstr("port 1 is already in use by service s_a")));
+  EXPECT_THAT(PlanFor(renamed, true).services.at(0).displaces,
+              ElementsAre(&state_.services.services(0)));
+
+  const Plan moved = PlanFor("services: {a: {image: i, ports: ['2:80']}, b: {image: i}}");
+  EXPECT_THAT(moved.errors, IsEmpty());
+  EXPECT_EQ(moved.services.at(0).needs.at(0).step, 1U);
+  EXPECT_THAT(
+      PlanFor("services: {a: {image: i, ports: ['2:80']}, b: {image: i, ports: ['1:80']}}").errors,
+      ElementsAre(HasSubstr("deploy once without that port")));
+}
+
+TEST_F(PlanTest, OnlyJobsAreReplacedForAnotherMode) {
+  Store(Web(""));
+  EXPECT_THAT(PlanFor(Web("deploy: {mode: global}")).errors,
+              ElementsAre(HasSubstr("swarmctl service remove s_web")));
+  const Plan plan = PlanFor(Web("deploy: {mode: replicated-job}"));
+  EXPECT_EQ(plan.services.at(0).action, Action::kReplace);
+  EXPECT_THAT(plan.warnings, ElementsAre(HasSubstr("from replicated to replicated-job")));
+}
+
+TEST_F(PlanTest, AFailedJobRunsAgainUnlessItHasASchedule) {
+  const std::string file =
+      "services:\n  a: {image: i, deploy: {mode: replicated-job}}\n"
+      "  b: {image: i, deploy: {mode: replicated-job}}\n"
+      "  c: {image: i, deploy: {mode: replicated-job, labels: {swarm.schedule: '@daily'}}}";
+  Store(file);
+  state_.failed_jobs = {"s_a", "s_c"};
+  EXPECT_EQ(Text(file),
+            "service s_a would run again, because its last run failed\n"
+            "service s_b unchanged\nservice s_c unchanged\n");
+}
+
+}  // namespace
+}  // namespace swarm::ctl
