@@ -10,6 +10,14 @@ namespace {
 struct Row : Key {
   constexpr Row(std::string_view names, Shape form) : Key{names, form} {}
 
+  // clang needs this before the functions that use it.
+  template <class Value>
+  constexpr Row With(Value Key::*member, Value value) const {
+    Row row = *this;
+    row.*member = value;
+    return row;
+  }
+
   constexpr Row Path(PathKind kind = PathKind::kLocal) const { return With(&Key::path_kind, kind); }
   constexpr Row Merges(Merging how) const { return With(&Key::merging, how); }
   constexpr Row Words(std::string_view all) const { return With(&Key::words, all); }
@@ -25,13 +33,6 @@ struct Row : Key {
   }
   constexpr Row Refused(std::string_view why) const {
     return With(&Key::fate, Fate::kRefused).With(&Key::reason, why);
-  }
-
-  template <class Value>
-  constexpr Row With(Value Key::*member, Value value) const {
-    Row row = *this;
-    row.*member = value;
-    return row;
   }
 };
 
