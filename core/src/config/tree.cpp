@@ -251,6 +251,13 @@ class TreeBuilder final : public YAML::EventHandler {
 Result<std::vector<Node>> Parse(std::string_view bytes, std::string_view file, Aliases aliases,
                                 bool several) {
   SWARM_ASSIGN_OR_RETURN(const std::string text, DecodeText(bytes, file));
+  // The parser may hold all that is between two brackets before it tells of the first value.
+  const auto separates = [](char c) { return c == ',' || c == '[' || c == '{'; };
+  if (static_cast<std::size_t>(std::ranges::count_if(text, separates)) > kMaxExtent.nodes) {
+    return Status(Code::kInvalidArgument, std::string(file) + ": a file has at most " +
+                                              std::to_string(kMaxExtent.nodes) +
+                                              " commas and opening brackets");
+  }
   TreeBuilder builder(text, file, aliases);
   try {
     std::istringstream in{text};
