@@ -1,4 +1,6 @@
 // What the host does for published ports: it passes them to the switch.
+#include <algorithm>
+
 #include "balancing.h"
 #include "base/strings.h"
 #include "rules_text.h"
@@ -68,7 +70,11 @@ void AddPort(const Uplink& uplink, const PublishedService& service, Elements& el
       std::string(ProtocolName(service.protocol)) + " . " + std::to_string(service.published);
   elements.Add("ports", port);
   if (service.address.empty()) elements.Add("everywhere", port);
-  for (const std::string& text : base::SplitNonEmpty(service.address, ",")) {
+  const std::vector<std::string> texts = base::Split(service.address, ',');
+  if (!std::ranges::all_of(
+          texts, [](const auto& text) { return base::IpAddress::Parse(text).has_value(); }))
+    return;
+  for (const std::string& text : texts) {
     const auto address = ValidAddress(text, uplink.ipv6);
     if (address) elements.Add("at_address", *address + " . " + port);
   }
