@@ -32,6 +32,8 @@ class Driver {
 
   // Returns after Quit, when all that was posted before has run.
   void Run();
+  // Returns like Run, or earlier when `busy` returns false. It may then be called again.
+  void RunWhile(Function<bool()> busy);
   // [any]
   void Quit();
   // [blocking] Quits, and waits for the driver's own thread. May be called twice.

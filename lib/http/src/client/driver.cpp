@@ -128,8 +128,17 @@ int Driver::WaitMilliseconds() const {
 }
 
 void Driver::Run() {
+  RunWhile([] { return true; });
+}
+
+void Driver::RunWhile(Function<bool()> busy) {
   epoll_event events[64];
-  for (;;) {
+  RunPosted();
+  while (busy()) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (stopping_ && posted_.empty()) return;
+    }
     const int count = epoll_wait(epoll_, events, 64, WaitMilliseconds());
     SWARM_CHECK(count >= 0 || errno == EINTR, "epoll waits for what it was given");
     for (int i = 0; i < count; ++i) {
@@ -145,8 +154,6 @@ void Driver::Run() {
     RunTimers();
     ReportEnds();
     RunPosted();
-    const std::lock_guard lock(mutex_);
-    if (stopping_ && posted_.empty()) return;
   }
 }
 

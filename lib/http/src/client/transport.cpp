@@ -1,5 +1,6 @@
 #include "http/transport.h"
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -27,7 +28,10 @@ class DriverTransport final : public Transport {
   DriverTransport(Runtime& runtime, Options options)
       : runtime_(runtime), options_(std::move(options)) {}
   ~DriverTransport() override {
-    if (driver_) driver_->Stop();
+    if (!driver_) return;
+    driver_->Quit();
+    loop_->Stop();
+    driver_->Stop();
   }
 
   void Send(Request request, Function<void(Result<Reply>)> done) override {
@@ -38,6 +42,12 @@ class DriverTransport final : public Transport {
       Queue& queue = queues_[call->server];
       queue.waiting.push_back(std::move(call));
       BeginWaiting();
+    });
+    if (run_posted_.exchange(true)) return;
+    // The driver gives the loop back when it is idle, since a simulation has one thread for all.
+    loop_->Post([this] {
+      run_posted_ = false;
+      driver_->RunWhile([this] { return !queues_.empty(); });
     });
   }
 
@@ -128,7 +138,8 @@ class DriverTransport final : public Transport {
   Result<Driver*> StartedDriver() {
     const std::lock_guard lock(mutex_);
     if (!driver_) {
-      SWARM_ASSIGN_OR_RETURN(driver_, Driver::Start(runtime_, options_.name));
+      SWARM_ASSIGN_OR_RETURN(driver_, Driver::Make(runtime_.clock()));
+      loop_ = runtime_.NewLoop(options_.name, LoopKind::kThread);
     }
     return driver_.get();
   }
@@ -156,7 +167,10 @@ class DriverTransport final : public Transport {
   Runtime& runtime_;
   const Options options_;
   std::mutex mutex_;
-  std::shared_ptr<Driver> driver_;  // guarded by mutex_ until it is set
+  // These two are guarded by mutex_ until they are set.
+  std::shared_ptr<Driver> driver_;
+  std::unique_ptr<Loop> loop_;
+  std::atomic<bool> run_posted_ = false;
   // These belong to the driver's thread.
   std::map<std::string, Queue> queues_;  // by server
   std::map<Call*, std::unique_ptr<Call>> running_;
