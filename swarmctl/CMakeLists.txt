@@ -1,16 +1,19 @@
 # swarmctl: a library of commands, so that tests run them in their own process, and the program.
 add_library(swarm_ctl STATIC src/run.cpp)
 # Each folder is compiled as one unit, so only its own sources must differ in their local names.
-foreach(folder cli cluster compose image manager monitoring networks nodes output services stacks storage
-    tasks wait)
-  file(GLOB sources CONFIGURE_DEPENDS src/${folder}/*.cpp)
+file(GLOB folders CONFIGURE_DEPENDS src/*/*.cpp)
+list(TRANSFORM folders REPLACE "/[^/]*$" "")
+list(REMOVE_DUPLICATES folders)
+foreach(folder ${folders})
+  file(GLOB sources ${folder}/*.cpp)
   target_sources(swarm_ctl PRIVATE ${sources})
   swarm_compile_apart(swarm_ctl ${sources})
 endforeach()
 target_include_directories(swarm_ctl PUBLIC src)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
   swarm_spec swarm_template
-  PRIVATE swarm_core_internal swarm_privileges yaml-cpp swarm_warnings)
+  PRIVATE swarm_core_internal swarm_privileges swarm_registry PkgConfig::absl_strings yaml-cpp
+          swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 swarm_without_descriptor(swarm_ctl)
 swarm_precompile(swarm_ctl)
@@ -26,3 +29,14 @@ swarm_add_test(swarmctl_test LABEL unit
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp
           tests/guards_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
+
+# One suite for each step from Compose files to a running stack.
+file(GLOB folders CONFIGURE_DEPENDS tests/stack/*/*.cpp)
+list(TRANSFORM folders REPLACE "/[^/]*$" "")
+list(REMOVE_DUPLICATES folders)
+foreach(folder ${folders})
+  cmake_path(GET folder FILENAME step)
+  file(GLOB sources ${folder}/*.cpp)
+  swarm_add_test(swarmctl_${step}_test LABEL unit SOURCES ${sources}
+    LINK swarm_ctl swarm_core_internal swarm_spec_fields swarm_test_registry)
+endforeach()

@@ -11,7 +11,6 @@
 #include "builder/builder.h"
 #include "builder/old_builds.h"
 #include "image/calls.h"
-#include "manager/cluster_facts.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "registry/pinning.h"
@@ -57,7 +56,7 @@ struct ServiceImage {
 };
 
 FlagSpec ResolveImageFlag() {
-  FlagSpec out{"resolve-image", 0, FlagKind::kString, "always",
+  FlagSpec out{"resolve-image", 0, FlagKind::kString, "",
                "When to ask registries for digests and platforms: always, changed or never"};
   out.choices = {"always", "changed", "never"};
   return out;
@@ -173,9 +172,8 @@ class StackImages::Impl {
     return run_.flags.Bool("build") || service.build->image.empty() ||
            service.build->pull_policy == "build";
   }
-  std::string ResolveMode() const {
-    return run_.flags.Given("resolve-image") ? run_.flags.String("resolve-image") : "always";
-  }
+  // Returns an empty text without the flag.
+  std::string ResolveMode() const { return run_.flags.String("resolve-image"); }
   bool AsksRegistries() const { return run_.environment.registry_timeout > Duration::zero(); }
 
   // --- what is asked for once, when it is needed ---
@@ -209,15 +207,6 @@ class StackImages::Impl {
     }
     const auto found = loaded_digests_->find(name);
     return name.empty() || found == loaded_digests_->end() ? "" : found->second;
-  }
-
-  bool NodesIgnoreImages() {
-    if (!nodes_ignore_images_) {
-      const auto nodes = ReadClusterFacts(run_.client, false).nodes;
-      nodes_ignore_images_ =
-          !nodes.empty() && std::ranges::all_of(nodes, constraint::IgnoresImages);
-    }
-    return *nodes_ignore_images_;
   }
 
   // --- planning ---
@@ -333,13 +322,11 @@ class StackImages::Impl {
 
   bool ShallResolve(const ServiceImage& service) {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
-    const bool by_default = !run_.flags.Given("resolve-image");
-    if (service.stored != nullptr && HasSameImage(*service.stored, *service.spec)) {
-      if (ResolveMode() == "changed" || service.name.empty()) return false;
-      // Otherwise an unchanged file would restart the services that were deployed without digests.
-      if (by_default && DigestIn(service.stored->task().container().image()).empty()) return false;
-    }
-    return LoadedDigest(service.name).empty() && !(by_default && NodesIgnoreImages());
+    const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
+    if (same && (ResolveMode() == "changed" || service.name.empty())) return false;
+    // Without the flag a tag stays a tag, but one that has a digest must not stay at it for ever.
+    const bool pinned = same && !DigestIn(service.stored->task().container().image()).empty();
+    return (pinned || !ResolveMode().empty()) && LoadedDigest(service.name).empty();
   }
 
   // An image that was not built here goes before a build, and is never replaced by a push.
@@ -389,7 +376,8 @@ class StackImages::Impl {
     }
     if (!same) return;
     // A tag that was loaded since then means the loaded image.
-    if (!digest.empty() && ResolveMode() == "always" && AsksRegistries()) {
+    const bool follows_tag = ResolveMode().empty() || ResolveMode() == "always";
+    if (!digest.empty() && follows_tag && AsksRegistries()) {
       const std::string loaded = LoadedDigest(service.name);
       if (!loaded.empty() && loaded != digest) return;
     }
@@ -476,7 +464,6 @@ class StackImages::Impl {
   std::optional<Result<Builder>> builder_;
   std::optional<Result<swarmd::v1::ListImagesResponse>> cluster_images_;
   std::optional<std::map<std::string, std::string>> loaded_digests_;
-  std::optional<bool> nodes_ignore_images_;
   ImageAnswers answers_;
   std::map<std::vector<std::string>, BuiltImage> built_;  // by the builder's command
   std::map<std::string, std::string> digests_;            // of what was loaded or pushed

@@ -164,11 +164,12 @@ TEST_F(StackImagesTest, ATagFollowsItsRegistryOnlyWithAlways) {
   EXPECT_THAT(Deploy({"--resolve-image", "yes"}), HasSubstr("one of always, changed, never"));
 }
 
-TEST_F(StackImagesTest, AStoredOrLoadedTagIsNotPinnedUnasked) {
+TEST_F(StackImagesTest, ATagIsNotPinnedUnasked) {
   const std::string digest = Publish("app:1");
   Add("web", Remote("app:1"));
   Add("db", Remote("db:1"));
   AddLoaded(Remote("db:1"), kOtherDigest);
+  EXPECT_EQ(Deploy(), "");
   EXPECT_EQ(Deploy({"--resolve-image", "never"}), "");
   EXPECT_EQ(Deploy(), "");
   EXPECT_THAT(server_.requests(), testing::IsEmpty());
@@ -186,7 +187,7 @@ TEST_F(StackImagesTest, ASilentRegistryGivesWarnings) {
   registry_timeout_ = std::chrono::milliseconds(200);
   Add("web", Remote("app:1"));
   Add("db", Remote("db:1"));
-  const std::string warnings = Deploy();
+  const std::string warnings = Deploy({"--resolve-image", "always"});
   end.set_value();
   EXPECT_THAT(warnings, HasSubstr("Warning: service s_web: " + server_.host() + " gave no digest"));
   EXPECT_THAT(warnings, HasSubstr("Warning: service s_db: "));
@@ -273,6 +274,8 @@ TEST_F(StackImagesTest, AnImageIsDeployedWithoutABuilder) {
   AddBuilt("web", Remote("app:1"));
   EXPECT_THAT(Deploy(), testing::StartsWith("Warning: service s_web: " + Remote("app:1") +
                                             " is not built: there is no builder"));
+  EXPECT_EQ(StoredImage(), Remote("app:1"));
+  Deploy({"--resolve-image", "always"});
   EXPECT_EQ(StoredImage(), Remote("app:1@") + digest);
   EXPECT_THAT(Deploy({"--build"}), testing::StartsWith("Error: "));
 }
@@ -283,7 +286,8 @@ TEST_F(StackImagesTest, APushReplacesOnlyWhatWasBuiltHere) {
   const std::string foreign = Publish("app:1");
   AddBuilt("web", name);
   Add("worker", name);
-  EXPECT_THAT(Deploy(), HasSubstr("is not built, because its registry has an image of that name"));
+  EXPECT_THAT(Deploy({"--resolve-image", "always"}),
+              HasSubstr("is not built, because its registry has an image of that name"));
   EXPECT_EQ(StoredImage(0), name + "@" + foreign);
   EXPECT_EQ(StoredImage(1), StoredImage(0));
   server_.Fail(503);
