@@ -16,7 +16,7 @@ from pathlib import Path
 import normal_form
 from generator import Counters, Project
 
-USUAL_RUNS, SOAK_RUNS = 150, 3000
+USUAL_RUNS, SOAK_RUNS = 220, 4000
 ROOT = Path(__file__).resolve().parents[2]
 SWARMCTL = Path(os.environ["SWARM_BUILD_DIR"]).resolve() / "bin/swarmctl"
 OUR_OPTIONS = {"file": "--compose-file"}

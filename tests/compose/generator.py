@@ -94,7 +94,7 @@ class Project:
         self.files, self.options, self.fault = {}, [], ""
         self.environment = {"HOME": "/home/user", "SET": "set", "EMPTY": "", "WITH_DOLLAR": "a$SET"}
         self._numbers = 0
-        self._main()
+        self._main(seed)
 
     def number(self):
         self._numbers += 1
@@ -224,13 +224,16 @@ class Project:
                 "env_file": {"path": paths[0], "env_file": f"{name}/part.env"},
                 "project_directory": {"path": paths[0], "project_directory": f"{name}/root"}}[form]
 
-    def _break(self, content, folder):
-        self.fault = self._choose("fault", *FAULTS)
-        content["services"]["broken"] = {"image": "any", **self.random.choice(FAULTS[self.fault])}
+    def _break(self, content, folder, turn):
+        """Adds an invalid service. The faults take turns, so that a short run has all of them."""
+        faults = [(kind, keys) for kind in FAULTS for keys in FAULTS[kind]]
+        self.fault, keys = faults[turn % len(faults)]
+        self.count.update(["broken", f"fault: {self.fault}"])
+        content["services"]["broken"] = {"image": "any", **keys}
         self.write(f"{folder}/quote.env", 'A="never closed\n')
         self.write(f"{folder}/name.env", "two words=1\n")
 
-    def _main(self):
+    def _main(self, seed):
         scope = Scope(self)
         layout = self._choose("files", "usual name", "override file", "options", "other folder",
                               "COMPOSE_FILE", "documents")
@@ -242,8 +245,9 @@ class Project:
             documents[0]["include"] = [self._include(folder) for _ in range(self.random.randint(1, 2))]
         if self._chance("name", 0.3):
             self.random.choice(documents)["name"] = "named"
-        if self._chance("broken", 0.15):
-            self._break(self.random.choice(documents), folder)
+        self.count.update({f"fault: {kind}": 0 for kind in FAULTS})
+        if seed % 4 == 0:
+            self._break(self.random.choice(documents), folder, seed // 4)
 
         texts = [document(content, self.random) for content in documents]
         if layout == "documents":
