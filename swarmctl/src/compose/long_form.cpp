@@ -210,7 +210,7 @@ class Shaper {
       Node& value = entry.value;
       if (entry.key.empty()) return ErrorAt(entry.place, what + " has an entry without a name");
       if (value.kind == Kind::kScalar) {
-        SpellAsText(&value, context_);
+        KeepAsText(&value, context_);
         SWARM_RETURN_IF_ERROR(Path(&value, key));
       } else if (value.kind != Kind::kNull) {
         return WrongShape(value, Below(what, entry.key), "a text");

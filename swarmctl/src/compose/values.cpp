@@ -132,13 +132,12 @@ Status CheckScalar(Node* node, const Key& key, const std::string& what, Context*
   return Explained(gotext::ParseDuration(node->scalar).status(), *node, what);
 }
 
-void SpellAsText(Node* scalar, Context* context) {
-  std::string text = DecimalText(*scalar);
-  if (text != scalar->scalar) {
-    context->Warn(scalar->place, scalar->scalar + " is read as " + text +
-                                     ", as Docker reads it; put it in quotes to keep it");
+void KeepAsText(Node* scalar, Context* context) {
+  const std::string dockers = DecimalText(*scalar);
+  if (dockers != scalar->scalar) {
+    context->Warn(scalar->place, scalar->scalar + " stays as written, but Docker reads it as " +
+                                     dockers + "; put it in quotes");
   }
-  scalar->scalar = std::move(text);
   scalar->quoted = true;
 }
 

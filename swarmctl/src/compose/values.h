@@ -15,8 +15,8 @@ Status WrongShape(const Node& node, const std::string& what, const std::string& 
 // `what` names the key in messages.
 Status CheckScalar(Node* node, const Key& key, const std::string& what, Context* context);
 
-// Turns a number or a boolean into the text that Compose passes on, and warns if that is not what
-// the file has.
-void SpellAsText(Node* scalar, Context* context);
+// Marks a number or a boolean as text, since 0123 may be a password and 1.10 a version. Warns if
+// Compose would pass on another spelling.
+void KeepAsText(Node* scalar, Context* context);
 
 }  // namespace swarm::ctl::compose

@@ -76,13 +76,23 @@ TEST_F(ReaderTest, AModeIsAYamlNumberOrAnOctalText) {
   EXPECT_THAT(project_.warnings, ElementsAre(HasSubstr("decimal number 440; write 0440")));
 }
 
-TEST_F(ReaderTest, ANumberThatChangesItsSpellingIsReported) {
+TEST_F(ReaderTest, ANumberThatDockerSpellsOtherwiseIsKeptAndReported) {
   EXPECT_EQ(
       Web({"labels: {a: 1.10, b: '1.10', c: !!str 010, d: 5, e: yes, f: 2001-01-01}"}, "labels"),
-      "{a: 1.1, b: 1.10, c: 010, d: 5, e: yes, f: 2001-01-01}");
-  EXPECT_THAT(project_.warnings, ElementsAre(HasSubstr("1.yaml:2:13: 1.10 is read as 1.1")));
-  EXPECT_EQ(Web({"labels: {a: 010, b: True, c: 1_000, d: 089, e: 1e6, f: -0b11}"}, "labels"),
-            "{a: 8, b: true, c: 1000, d: 89, e: 1e+06, f: -3}");
+      "{a: 1.10, b: 1.10, c: 010, d: 5, e: yes, f: 2001-01-01}");
+  EXPECT_THAT(
+      project_.warnings,
+      ElementsAre(HasSubstr("1.yaml:2:13: 1.10 stays as written, but Docker reads it as 1.1;")));
+  for (const auto& [written, dockers] : Cases{{"010", "8"},
+                                              {"True", "true"},
+                                              {"1_000", "1000"},
+                                              {"089", "89"},
+                                              {"1e6", "1e+06"},
+                                              {"-0b11", "-3"}}) {
+    const std::string labels = std::string("{a: ") + written + "}";
+    EXPECT_EQ(Web({"labels: " + labels}, "labels"), labels);
+    EXPECT_THAT(project_.warnings, ElementsAre(HasSubstr(std::string("it as ") + dockers + ";")));
+  }
 }
 
 TEST_F(ReaderTest, ErrorsSayWhereAndWhat) {
