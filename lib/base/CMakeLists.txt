@@ -13,6 +13,7 @@ swarm_add_library(swarm_base
           src/gotext/runes.cpp src/text/json.cpp src/text/messages.cpp src/text/utf8.cpp src/json.cpp
           src/connection_limit.cpp src/open_files.cpp
   LINK swarm_basics nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
+swarm_optimise(swarm_base)
 # Only those who read or write JSON get its parser into their programs.
 swarm_compile_alone(swarm_base src/json.cpp)
 swarm_compile_apart(swarm_base src/connection_limit.cpp src/open_files.cpp)

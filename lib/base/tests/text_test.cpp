@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "swarmkit/v1/control.pb.h"
+#include "text/json.h"
 #include "text/utf8.h"
 
 namespace swarm::text {
@@ -30,6 +31,20 @@ pb::CreateServiceRequest Request() {
   container.set_image("caf\xc3\xa9");
   container.add_env("A=1");
   return request;
+}
+
+TEST(TextTest, JsonStringsEscapeAndRepairBetweenPlainText) {
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {"", ""},
+      {"plain", "plain"},
+      {"\"a\"\nb<", "\\\"a\\\"\\nb\\u003c"},
+      {"caf\xc3\xa9 \xe2\x80\x8b.", "caf\xc3\xa9 \\u200b."},
+      {"x\xff\xfey\xe2\x82z\xff\t", "x\xef\xbf\xbdy\xef\xbf\xbdz\xef\xbf\xbd\\t"}};
+  for (const auto& [text, json] : cases) {
+    std::string out;
+    AppendString(text, out);
+    EXPECT_EQ(out, '"' + std::string(json) + '"');
+  }
 }
 
 TEST(TextTest, ARefusalNamesTheFieldAndTheText) {

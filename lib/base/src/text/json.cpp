@@ -1,6 +1,7 @@
 #include "text/json.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdio>
 
@@ -12,8 +13,20 @@ namespace {
 
 constexpr std::int32_t kNanosPerSecond = 1'000'000'000;
 
-bool IsPlain(char c) {
-  return c >= ' ' && c < 0x7f && c != '"' && c != '\\' && c != '<' && c != '>';
+// Says of each byte whether it is written as it is. Long lists spend most of their time on this.
+constexpr auto kPlain = [] {
+  std::array<bool, 256> plain{};
+  for (std::size_t c = ' '; c < 0x7f; ++c) plain[c] = c != '"' && c != '\\' && c != '<' && c != '>';
+  return plain;
+}();
+
+// Removes the bytes from the start of `text` that are all plain, or all not, and returns them.
+std::string_view TakeRun(std::string_view& text, bool plain) {
+  std::size_t size = 0;
+  while (size < text.size() && kPlain[static_cast<unsigned char>(text[size])] == plain) ++size;
+  const std::string_view run = text.substr(0, size);
+  text.remove_prefix(size);
+  return run;
 }
 
 // Characters that are invisible or steer the text around them.
@@ -83,10 +96,8 @@ void AppendFraction(std::int32_t nanos, std::string& out) {
 
 void AppendString(std::string_view text, std::string& out) {
   out += '"';
-  if (std::ranges::all_of(text, IsPlain)) {
-    out += text;
-  } else {
-    const std::string repaired = Repaired(text);
+  for (out += TakeRun(text, true); !text.empty(); out += TakeRun(text, true)) {
+    const std::string repaired = Repaired(TakeRun(text, false));
     for (std::string_view rest = repaired; !rest.empty();) {
       const std::string_view rune = gotext::FirstRune(rest);
       AppendRune(rune, out);
