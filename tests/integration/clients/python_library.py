@@ -104,6 +104,8 @@ def networks():
     pool = types.IPAMPool(subnet="10.66.0.0/24", gateway="10.66.0.1")
     show("create_network", lambda: api.create_network(
         "back", driver="overlay", attachable=True, ipam=types.IPAMConfig(pool_configs=[pool]))["Id"])
+    # An engine names the driver only once its allocator has seen the network.
+    until(lambda: api.inspect_network("back")["Driver"])
     show("inspect_network", lambda: pick(api.inspect_network("back"), "Driver", "Scope", "Attachable"))
     for scope in ("swarm", "local"):
         show(f"scope {scope}", lambda: api.inspect_network("back", scope=scope)["Name"])
