@@ -1,29 +1,22 @@
 # All generated protocol code, once, in one shared library: a second copy of a generated file in
 # a process makes protobuf abort.
-set(protos
-  swarmkit/v1/access.proto swarmkit/v1/ca.proto swarmkit/v1/control.proto
-  swarmkit/v1/dispatcher.proto swarmkit/v1/health.proto swarmkit/v1/logbroker.proto
-  swarmkit/v1/objects.proto swarmkit/v1/raft.proto swarmkit/v1/resource.proto
-  swarmkit/v1/snapshot.proto swarmkit/v1/specs.proto swarmkit/v1/types.proto
-  swarmkit/v1/watch.proto etcd/raftpb.proto etcd/walpb.proto swarmd/v1/engine_hosts.proto
-  swarmd/v1/membership.proto
-  swarmd/v1/managers.proto swarmd/v1/images.proto)
+file(GLOB protos CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/proto
+  proto/etcd/*.proto proto/*/v1/*.proto)
 
+# One command for each file, so that a change compiles only the sources that use that file.
 set(generated)
-set(headers)
 foreach(proto ${protos})
-  string(REGEX REPLACE "\\.proto$" "" stem ${proto})
-  list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.cc)
-  list(APPEND headers ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.h)
-  list(APPEND inputs ${CMAKE_CURRENT_SOURCE_DIR}/proto/${proto})
+  string(REGEX REPLACE "\\.proto$" "" stem ${CMAKE_CURRENT_BINARY_DIR}/${proto})
+  list(APPEND generated ${stem}.pb.cc)
+  add_custom_command(
+    OUTPUT ${stem}.pb.cc ${stem}.pb.h
+    COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
+            --cpp_out=dllexport_decl=SWARM_API_EXPORT:${CMAKE_CURRENT_BINARY_DIR}
+            --dependency_out=${stem}.d ${CMAKE_CURRENT_SOURCE_DIR}/proto/${proto}
+    DEPENDS proto/${proto}
+    DEPFILE ${stem}.d
+    COMMENT "Generating the code of ${proto}")
 endforeach()
-
-add_custom_command(
-  OUTPUT ${generated} ${headers}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
-          --cpp_out=dllexport_decl=SWARM_API_EXPORT:${CMAKE_CURRENT_BINARY_DIR} ${inputs}
-  DEPENDS ${inputs}
-  COMMENT "Generating protocol code")
 
 add_library(swarm_api SHARED ${generated} src/any_text.cpp)
 add_library(swarm::api ALIAS swarm_api)
