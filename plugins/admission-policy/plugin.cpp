@@ -12,11 +12,12 @@ constexpr SettingDescriptor kSettings[] = {
      "may have what any rule permits. Empty: nobody gets more than Docker Swarm gives."},
     {"restrict", SettingType::kStringList, "[]",
      "What Docker Swarm gives to every service but needs a rule here: capability, mount, "
-     "host-network."},
+     "host-network, security-profile, executor, driver."},
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::admission_policy::AdmissionPolicy>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::admission_policy::SharedPolicy>(swarm::Scope::kNode),
 };
 
 }  // namespace

@@ -69,7 +69,8 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
   const std::string_view privileged = label(privileges::kPrivilegedLabel);
   needs_swarmd_ =
       (!privileged.empty() && privileged != "false") || !label(privileges::kDevicesLabel).empty() ||
-      !label(privileges::kGpusLabel).empty() || !label(privileges::kPublishAddressLabel).empty();
+      !label(privileges::kGpusLabel).empty() || !label(privileges::kPublishAddressLabel).empty() ||
+      !label(privileges::kDockerSocketLabel).empty();
   has_command_ = !container.command().empty() || !container.args().empty();
   needs_images_ = spec.has_container() && name_.empty() && (images_required || !has_command_);
 }
@@ -97,7 +98,7 @@ std::string ExecutorNeed::Advice(Lack lack) const {
   }
   if (name_.empty()) {
     return "a node that runs swarmd (Docker Engines would ignore the service's privileges, "
-           "devices or publish address)";
+           "devices, publish address or limit on Docker's socket)";
   }
   return "executor " + ShownName(name_) +
          " (add it to plugins.executor in the node's YAML file, or change the label "

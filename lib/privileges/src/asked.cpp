@@ -1,9 +1,13 @@
 // What a service asks for: by its labels, and by what Docker Swarm knows itself.
 #include <algorithm>
+#include <array>
 
+#include "base/cluster_name.h"
 #include "base/strings.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
+#include "swarm/config_version.h"
+#include "swarm/placement.h"
 #include "swarm/store.h"
 
 namespace swarm::privileges {
@@ -11,46 +15,88 @@ namespace {
 
 class List {
  public:
-  void Add(Kind kind, const std::string& what = "", bool open = false) {
-    Asked asked{kind, open ? "" : what, open};
+  void Add(Asked asked) {
     if (std::find(all_.begin(), all_.end(), asked) == all_.end()) all_.push_back(std::move(asked));
   }
+  void Add(Kind kind, const std::string& what = "") { Add({kind, what}); }
   std::vector<Asked> Take() && { return std::move(all_); }
 
  private:
   std::vector<Asked> all_;
 };
 
-// Engines take "CAP_NET_ADMIN", "net_admin" and "NET_ADMIN".
-void AddCapability(std::string_view text, List* out) {
-  std::string name = base::ToUpper(text);
-  if (name.starts_with("CAP_")) name.erase(0, 4);
-  // "ALL" is no name that a pattern should meet by chance.
-  out->Add(Kind::kCapability, name, name == "ALL");
+// Only the permission for all folders fits it.
+Asked AnyFolder() { return {Kind::kMount, "", true}; }
+
+bool HasTemplate(std::string_view text) { return text.find("{{") != std::string_view::npos; }
+
+// With these options of mount(8), the type of file system does not count.
+bool MayBind(std::string_view options) {
+  const auto binds = [](const std::string& option) {
+    return option == "bind" || option == "rbind" || option == "remount" || option == "move";
+  };
+  return HasTemplate(options) || std::ranges::any_of(base::Split(options, ','), binds);
 }
 
-// The folder as the node will see it. A template is expanded there, and ".." leads elsewhere.
-void AddFolder(std::string path, List* out) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  const bool open = path.find("{{") != path.npos || path.find("/../") != path.npos ||
-                    path.ends_with("/..") || path.find("//") != path.npos ||
-                    path.find("/./") != path.npos;
-  out->Add(Kind::kMount, path, open);
+// File systems whose content is not the node's.
+bool IsRemoteOrMemory(std::string_view type) {
+  constexpr std::array<std::string_view, 6> kTypes = {"nfs",  "nfs4", "cifs",
+                                                      "smb3", "ceph", "tmpfs"};
+  return std::ranges::find(kTypes, type) != kTypes.end();
 }
 
-void AddMount(const pb::Mount& mount, List* out) {
-  if (mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::NPIPE) {
-    return AddFolder(mount.source(), out);
+// File systems that show nothing but the block device that they are given.
+bool IsOnDisk(std::string_view type) {
+  constexpr std::array<std::string_view, 7> kTypes = {"ext2",  "ext3", "ext4", "xfs",
+                                                      "btrfs", "vfat", "exfat"};
+  return std::ranges::find(kTypes, type) != kTypes.end();
+}
+
+void AddMount(const pb::Mount& mount, const Labelled& labelled, List* out) {
+  if (mount.type() == pb::Mount::BIND && labelled.viewer_socket && IsDockerSocket(mount.source())) {
+    out->Add(Kind::kViewerSocket, mount.source());
+  } else if (mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::NPIPE) {
+    out->Add(AskedByFolder(mount.source()));
+  } else if (mount.type() == pb::Mount::TMPFS) {
+    // The options are JSON, which can spell a word in many ways.
+    const std::string& options = mount.tmpfs_options().options();
+    if (options.find("bind") != std::string::npos || options.find('\\') != std::string::npos)
+      out->Add(AnyFolder());
+  } else if (auto asked = AskedByVolume(mount.volume_options().driver_config())) {
+    out->Add(*std::move(asked));
   }
-  if (mount.type() != pb::Mount::VOLUME) return;
-  // The engine's own driver also mounts folders and disks of the node.
-  const auto& driver = mount.volume_options().driver_config();
-  if (!driver.name().empty() && driver.name() != "local") return;
-  const auto device = driver.options().find("device");
-  if (device == driver.options().end()) return;
-  const bool local =
-      device->second.starts_with('/') || device->second.find("{{") != std::string::npos;
-  if (local) AddFolder(device->second, out);
+}
+
+bool ChangesProfile(const pb::Privileges& privileges) {
+  const pb::Privileges::SELinuxContext& selinux = privileges.selinux_context();
+  return privileges.seccomp().mode() != pb::Privileges::SeccompOpts::DEFAULT ||
+         privileges.apparmor().mode() != pb::Privileges::AppArmorOpts::DEFAULT ||
+         selinux.disable() || !selinux.user().empty() || !selinux.role().empty() ||
+         !selinux.type().empty() || !selinux.level().empty();
+}
+
+// Whether a command without the label swarm.executor may be placed where it runs as a process.
+bool AllowsUnlabelledProcesses(const Reader* objects) {
+  if (objects == nullptr) return false;
+  const auto clusters = objects->Find<pb::Cluster>(By::Name(base::kClusterName));
+  if (!clusters.ok() || clusters->empty()) return true;
+  const auto& labels = clusters->front()->spec().annotations().labels();
+  const auto version = labels.find(std::string(kConfigVersionLabel));
+  return version == labels.end() || version->second != "2";
+}
+
+// Returns the executor that may run the tasks outside of a container, or "".
+std::string UnconfinedExecutor(const pb::ServiceSpec& spec, const Reader* objects) {
+  // Docker Engines install such a task as a plugin of their own.
+  if (spec.task().has_generic()) return "plugin";
+  const pb::ContainerSpec& container = spec.task().container();
+  const std::string key(kExecutorLabel);
+  const auto& labels =
+      spec.annotations().labels().contains(key) ? spec.annotations().labels() : container.labels();
+  const std::string name = labels.contains(key) ? labels.at(key) : "";
+  if (name == "oci" || name == "docker" || name == "sim") return "";
+  const bool has_command = !container.command().empty() || !container.args().empty();
+  return name.empty() && has_command && AllowsUnlabelledProcesses(objects) ? "process" : name;
 }
 
 bool IsHostNetwork(const std::string& target, const Reader* objects) {
@@ -66,15 +112,59 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   for (const Device& device : labelled.devices) out.Add(Kind::kDevice, device.on_host);
   if (labelled.gpus) out.Add(Kind::kGpus);
   const pb::ContainerSpec& container = spec.task().container();
-  for (const std::string& name : container.capability_add()) AddCapability(name, &out);
-  for (const pb::Mount& mount : container.mounts()) AddMount(mount, &out);
+  for (const std::string& name : container.capability_add()) out.Add(AskedByCapability(name));
+  for (const pb::Mount& mount : container.mounts()) AddMount(mount, labelled, &out);
   for (const auto& network : spec.task().networks()) {
     if (IsHostNetwork(network.target(), objects)) out.Add(Kind::kHostNetwork);
   }
+  if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
+  if (const std::string executor = UnconfinedExecutor(spec, objects); !executor.empty())
+    out.Add(Kind::kExecutor, executor);
+  // The options of other log drivers name sockets and files of the node.
+  const pb::Driver& log = spec.task().log_driver();
+  if (!log.options().empty() && !log.name().empty() && log.name() != "json-file" &&
+      log.name() != "local" && log.name() != "journald")
+    out.Add(Kind::kDriver, log.name());
   return std::move(out).Take();
 }
 
 }  // namespace
+
+// Engines take "CAP_NET_ADMIN", "net_admin" and "NET_ADMIN".
+Asked AskedByCapability(std::string_view name) {
+  std::string upper = base::ToUpper(name);
+  if (upper.starts_with("CAP_")) upper.erase(0, 4);
+  // "ALL" is no name that a pattern should meet by chance.
+  return upper == "ALL" ? Asked{Kind::kCapability, "", true} : Asked{Kind::kCapability, upper};
+}
+
+// The folder as the node will see it. A template is expanded there, and ".." leads elsewhere.
+Asked AskedByFolder(std::string path) {
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  const bool open = HasTemplate(path) || path.find("/../") != path.npos || path.ends_with("/..") ||
+                    path.find("//") != path.npos || path.find("/./") != path.npos;
+  return open ? AnyFolder() : Asked{Kind::kMount, std::move(path)};
+}
+
+// The driver `local` hands its options to mount(2), so most of them reach the node's files.
+std::optional<Asked> AskedByVolume(const pb::Driver& driver) {
+  if (driver.options().empty()) return std::nullopt;
+  if (!driver.name().empty() && driver.name() != "local") {
+    return HasTemplate(driver.name()) ? AnyFolder() : Asked{Kind::kDriver, driver.name()};
+  }
+  const auto option = [&driver](const std::string& key) {
+    return driver.options().contains(key) ? driver.options().at(key) : std::string();
+  };
+  const std::string type = option("type");
+  const std::string device = option("device");
+  const std::string options = option("o");
+  // Only `size` is left, which is a quota.
+  if (type.empty() && device.empty() && options.empty()) return std::nullopt;
+  const bool binds = MayBind(options);
+  if (!binds && IsRemoteOrMemory(type)) return std::nullopt;
+  const bool shows_device = !HasTemplate(options) && (binds || IsOnDisk(type));
+  return shows_device && device.starts_with('/') ? AskedByFolder(device) : AnyFolder();
+}
 
 Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* objects) {
   SWARM_ASSIGN_OR_RETURN(const Labelled labelled, ReadLabels(spec));

@@ -114,6 +114,14 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   if (const auto* value = Find(service, container, kPublishAddressLabel)) {
     out.publish_address = *value;
   }
+  if (const auto* value = Find(service, container, kDockerSocketLabel)) {
+    if (*value != "viewer") {
+      return Wrong(
+          kDockerSocketLabel, *value,
+          "is no role for the socket; write viewer, or leave the label out for all rights");
+    }
+    out.viewer_socket = true;
+  }
   return out;
 }
 
@@ -150,6 +158,7 @@ Status CheckAsksForNothing(const pb::Task& task, bool networked) {
       {labelled.privileged, kPrivilegedLabel},
       {!labelled.devices.empty(), kDevicesLabel},
       {labelled.gpus.has_value(), kGpusLabel},
+      {labelled.viewer_socket, kDockerSocketLabel},
       {!labelled.publish_address.empty() && !networked, kPublishAddressLabel}};
   for (const auto& [asked, label] : all) {
     if (!asked) continue;

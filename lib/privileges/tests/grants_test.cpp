@@ -95,8 +95,47 @@ TEST(Asked, FindsFoldersBehindVolumes) {
   (*driver->mutable_options())["o"] = "bind";
   (*driver->mutable_options())["device"] = "/etc";
   EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{"mount:/etc"});
-  (*driver->mutable_options())["device"] = ":/export";
+  driver->clear_options();
+  driver->mutable_options()->insert({{"type", "nfs"}, {"o", "addr=nas"}, {"device", ":/export"}});
   EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{}) << "of an NFS server";
+}
+
+TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
+  const auto asked = [](const char* type, const char* device, const char* options) {
+    pb::Driver driver;
+    driver.mutable_options()->insert({{"type", type}, {"device", device}, {"o", options}});
+    const auto one = AskedByVolume(driver);
+    return one ? one->ToString() : "";
+  };
+  EXPECT_EQ(asked("none", "etc", "bind"), "mount");
+  EXPECT_EQ(asked("overlay", "/srv/a", "lowerdir=/etc:/opt"), "mount");
+  EXPECT_EQ(asked("devtmpfs", "/srv/a", ""), "mount");
+  EXPECT_EQ(asked("proc", "proc", ""), "mount");
+  EXPECT_EQ(asked("nfs", "/etc", "ro,rbind"), "mount:/etc");
+  EXPECT_EQ(asked("nfs", "/etc", "{{.Service.Labels.o}}"), "mount");
+  EXPECT_EQ(asked("ext4", "/dev/sdb1", "noatime"), "mount:/dev/sdb1");
+  EXPECT_EQ(asked("cifs", "//nas/share", "username=a"), "");
+  EXPECT_EQ(asked("tmpfs", "tmpfs", "size=1m"), "");
+}
+
+TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
+  pb::ServiceSpec spec = Plain();
+  auto& privileges = *spec.mutable_task()->mutable_container()->mutable_privileges();
+  privileges.set_no_new_privileges(true);
+  SetLabel(&spec, "swarm.executor", "oci");
+  EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{});
+  privileges.mutable_seccomp()->set_mode(pb::Privileges::SeccompOpts::UNCONFINED);
+  SetLabel(&spec, "swarm.executor", "process");
+  SetLabel(&spec, "swarm.docker-socket", "viewer");
+  AddBind(&spec, "/var/run/docker.sock");
+  pb::Driver& log = *spec.mutable_task()->mutable_log_driver();
+  log.set_name("syslog");
+  (*log.mutable_options())["syslog-address"] = "unix:///run/any";
+  const auto asked = AskedBy(spec, nullptr);
+  ASSERT_EQ(Texts(asked),
+            (Strings{"viewer-socket", "security-profile", "executor:process", "driver:syslog"}));
+  EXPECT_TRUE(ParseGrant("mount:/var/run/docker.sock")->Permits(asked->front()));
+  EXPECT_FALSE(ParseGrant("mount:/srv/*")->Permits(asked->front()));
 }
 
 TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {

@@ -1,4 +1,4 @@
-// The plugin's instance: the policy of the YAML file.
+// The plugin's instances: the policy of the YAML file.
 #pragma once
 
 #include <memory>
@@ -23,6 +23,22 @@ class AdmissionPolicy final : public Provides<Admission> {
 
  private:
   const Policy policy_;
+};
+
+// Offers the same rules to other plugins.
+class SharedPolicy final : public Instance {
+ public:
+  static constexpr const char* kProvidedRole = privileges::Policy::kRole;
+
+  static Result<std::unique_ptr<SharedPolicy>> Create(InstanceContext& context);
+  explicit SharedPolicy(Policy policy) : policy_(std::move(policy)) {}
+
+  void* role() noexcept override { return static_cast<privileges::Policy*>(&policy_); }
+  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+
+ private:
+  Policy policy_;
 };
 
 }  // namespace swarm::admission_policy

@@ -3,7 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/caller.h"
+
 namespace swarm::admission_policy {
+namespace {
+
+privileges::Asker AskerOf(const CallContext* call) {
+  using Kind = access::Caller::Kind;
+  if (call == nullptr) return {};
+  const access::Caller caller = access::CallerOf(*call);
+  privileges::Asker asker;
+  asker.at_socket = caller.kind == Kind::kSocket;
+  if (caller.kind == Kind::kGrant) asker.grant = caller.name;
+  if (caller.kind == Kind::kCertificate) asker.certificate = caller.name;
+  // The clients of a gateway come with the identity of its node, but are not that node.
+  if (asker.at_socket || caller.kind == Kind::kNode) asker.node = call->caller();
+  return asker;
+}
+
+}  // namespace
 
 Result<Policy> Policy::Parse(const std::vector<std::string>& rules,
                              const std::vector<std::string>& restricted) {
@@ -14,32 +32,60 @@ Result<Policy> Policy::Parse(const std::vector<std::string>& rules,
   }
   for (const std::string& name : restricted) {
     const auto kind = privileges::KindOf(name);
-    if (!kind || privileges::IsBeyondSwarm(*kind)) {
+    if (!kind || privileges::IsBeyondSwarm(*kind) || privileges::IsObject(*kind)) {
+      const bool always = kind && privileges::IsBeyondSwarm(*kind);
       return Status(Code::kInvalidArgument,
-                    "restrict: \"" + name + "\" is not one of capability, mount and host-network" +
-                        (kind ? "; it always needs a rule" : ""));
+                    "restrict: \"" + name +
+                        "\" is not one of capability, mount, host-network, security-profile, "
+                        "executor and driver" +
+                        (always ? "; it always needs a rule" : ""));
     }
+    // That socket is a file of the node too.
+    if (*kind == privileges::Kind::kMount)
+      policy.restricted_.insert(privileges::Kind::kViewerSocket);
     policy.restricted_.insert(*kind);
   }
   return policy;
 }
 
 Status Policy::Check(const ServiceRequest& request) const {
-  auto asked = privileges::NewlyAskedBy(request.spec, request.stored, request.objects);
-  if (!asked.ok()) return asked.status();
+  SWARM_ASSIGN_OR_RETURN(std::vector<privileges::Asked> asked,
+                         privileges::NewlyAskedBy(request.spec, request.stored, request.objects));
+  if (asked.empty()) return {};
+  return CheckAsked("service", request.spec.annotations(), std::move(asked),
+                    AskerOf(request.caller));
+}
+
+Status Policy::CheckContainer(const pb::Annotations& container,
+                              std::vector<privileges::Asked> asked,
+                              const privileges::Asker& asker) const {
+  return CheckAsked("container", container, std::move(asked), asker);
+}
+
+bool Policy::PermitsGrant(const std::string& grant, const pb::Annotations* service,
+                          const privileges::Asked& asked) const {
+  return std::ranges::any_of(rules_, [&](const Rule& rule) {
+    return rule.NamesGrant(grant) && rule.Permits(asked) &&
+           (service == nullptr || rule.ConcernsService(*service));
+  });
+}
+
+Status Policy::CheckAsked(std::string_view noun, const pb::Annotations& object,
+                          std::vector<privileges::Asked> asked,
+                          const privileges::Asker& asker) const {
   const Rule* for_others = nullptr;
-  std::erase_if(*asked, [&](const privileges::Asked& one) {
+  std::erase_if(asked, [&](const privileges::Asked& one) {
     return !NeedsRule(one.kind) || std::any_of(rules_.begin(), rules_.end(), [&](const Rule& rule) {
-      if (!rule.Permits(one) || !rule.ConcernsService(request.spec)) return false;
-      if (rule.ConcernsCaller(request.caller)) return true;
+      if (!rule.Permits(one) || !rule.ConcernsService(object)) return false;
+      if (rule.ConcernsCaller(asker)) return true;
       for_others = &rule;
       return false;
     });
   });
-  if (asked->empty()) return Status::Ok();
+  if (asked.empty()) return Status::Ok();
   std::string why = "no rule of the plugin admission-policy permits it";
   if (for_others) why += " to this caller, only \"" + for_others->text() + "\" to others";
-  return privileges::Refusal(request.spec.annotations().name(), *asked, why);
+  return privileges::Refusal(object.name(), asked, why, asker.grant, noun);
 }
 
 }  // namespace swarm::admission_policy

@@ -13,15 +13,21 @@
 namespace swarm::admission_policy {
 
 // Threading: [any]; nothing in it changes.
-class Policy {
+class Policy final : public privileges::Policy {
  public:
   // `restricted`: kinds that Docker Swarm gives to everybody, but which need a rule here.
   static Result<Policy> Parse(const std::vector<std::string>& rules,
                               const std::vector<std::string>& restricted);
 
   Status Check(const ServiceRequest& request) const;
+  Status CheckContainer(const pb::Annotations& container, std::vector<privileges::Asked> asked,
+                        const privileges::Asker& asker) const override;
+  bool PermitsGrant(const std::string& grant, const pb::Annotations* service,
+                    const privileges::Asked& asked) const override;
 
  private:
+  Status CheckAsked(std::string_view noun, const pb::Annotations& object,
+                    std::vector<privileges::Asked> asked, const privileges::Asker& asker) const;
   bool NeedsRule(privileges::Kind kind) const {
     return privileges::IsBeyondSwarm(kind) || restricted_.contains(kind);
   }

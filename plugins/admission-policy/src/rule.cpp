@@ -5,8 +5,6 @@
 namespace swarm::admission_policy {
 namespace {
 
-constexpr std::string_view kManagerRole = "swarm-manager";
-
 Status Wrong(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 // The text up to the separator, which is taken away with it.
@@ -19,15 +17,6 @@ std::string_view Next(std::string_view* rest, char separator) {
 
 bool HasRole(const Identity& identity, std::string_view role) {
   return std::find(identity.roles.begin(), identity.roles.end(), role) != identity.roles.end();
-}
-
-// Whether somebody calls on a manager's local socket. Another manager says so when it passes the
-// call on, and managers are believed.
-bool IsAtSocket(const CallContext& call) {
-  if (call.listener() == Listener::kLocal) return true;
-  if (!call.caller() || !HasRole(*call.caller(), kManagerRole)) return false;
-  const auto redirect = call.metadata().find("redirect");
-  return redirect != call.metadata().end() && redirect->second == "@";
 }
 
 }  // namespace
@@ -49,6 +38,10 @@ Result<Rule> Rule::Parse(std::string_view text) {
   }
   if (rule.grants_.empty()) {
     return in_rule(Wrong("it permits nothing; add for example allow=privileged"));
+  }
+  const auto is_object = [](const auto& grant) { return grant.kind && IsObject(*grant.kind); };
+  if (rule.from_ != From::kGrant && std::ranges::any_of(rule.grants_, is_object)) {
+    return in_rule(Wrong("only deployers need a permission for an object; add from=grant:NAME"));
   }
   return rule;
 }
@@ -79,9 +72,14 @@ Status Rule::TakeFrom(std::string_view value) {
     from_ = From::kNode;
   } else if (kind == "role" && !who_.empty()) {
     from_ = From::kRole;
+  } else if (kind == "grant" && !who_.empty()) {
+    from_ = From::kGrant;
+  } else if (kind == "certificate" && !who_.empty()) {
+    from_ = From::kCertificate;
   } else {
     return Wrong("from=" + std::string(value) +
-                 " names no caller; write from=socket, from=node:ID or from=role:swarm-manager");
+                 " names no caller; write from=socket, from=grant:NAME, from=certificate:NAME, "
+                 "from=node:ID or from=role:swarm-manager");
   }
   return {};
 }
@@ -94,22 +92,31 @@ Status Rule::TakeGrants(std::string_view value) {
   return {};
 }
 
-bool Rule::ConcernsService(const pb::ServiceSpec& spec) const {
-  if (!privileges::Fits(service_, spec.annotations().name())) return false;
-  const auto& labels = spec.annotations().labels();
+bool Rule::ConcernsService(const pb::Annotations& service) const {
+  if (!privileges::Fits(service_, service.name())) return false;
+  const auto& labels = service.labels();
   return std::all_of(labels_.begin(), labels_.end(), [&labels](const auto& wanted) {
     const auto found = labels.find(wanted.first);
     return found != labels.end() && privileges::Fits(wanted.second, found->second);
   });
 }
 
-bool Rule::ConcernsCaller(const CallContext* caller) const {
-  if (from_ == From::kAnybody) return true;
-  if (caller == nullptr) return false;
-  if (from_ == From::kSocket) return IsAtSocket(*caller);
-  const auto& identity = caller->caller();
-  if (!identity) return false;
-  return from_ == From::kNode ? identity->node_id == who_ : HasRole(*identity, who_);
+bool Rule::ConcernsCaller(const privileges::Asker& asker) const {
+  switch (from_) {
+    case From::kAnybody:
+      return true;
+    case From::kSocket:
+      return asker.at_socket;
+    case From::kNode:
+      return asker.node && asker.node->node_id == who_;
+    case From::kRole:
+      return asker.node && HasRole(*asker.node, who_);
+    case From::kGrant:
+      return NamesGrant(asker.grant);
+    case From::kCertificate:
+      return asker.certificate == who_;
+  }
+  return false;
 }
 
 bool Rule::Permits(const privileges::Asked& asked) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "privileges/grant.h"
+#include "privileges/policy.h"
 #include "swarm/admission.h"
 #include "swarm/status.h"
 
@@ -20,12 +21,13 @@ class Rule {
   static Result<Rule> Parse(std::string_view text);
 
   const std::string& text() const { return text_; }
-  bool ConcernsService(const pb::ServiceSpec& spec) const;
-  bool ConcernsCaller(const CallContext* caller) const;
+  bool ConcernsService(const pb::Annotations& service) const;
+  bool ConcernsCaller(const privileges::Asker& asker) const;
+  bool NamesGrant(std::string_view name) const { return from_ == From::kGrant && who_ == name; }
   bool Permits(const privileges::Asked& asked) const;
 
  private:
-  enum class From : unsigned char { kAnybody, kSocket, kNode, kRole };
+  enum class From : unsigned char { kAnybody, kSocket, kNode, kRole, kGrant, kCertificate };
 
   Status Take(std::string_view key, std::string_view value);
   Status TakeFrom(std::string_view value);
@@ -35,7 +37,7 @@ class Rule {
   std::string service_ = "*";
   std::vector<std::pair<std::string, std::string>> labels_;  // name, pattern; all are needed
   From from_ = From::kAnybody;
-  std::string who_;  // the node's id, or the role
+  std::string who_;  // the node's id, the role or the name
   std::vector<privileges::Grant> grants_;
 };
 

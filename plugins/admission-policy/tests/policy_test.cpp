@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "access/caller.h"
 #include "fakes/instance_context.h"
 #include "policy.h"
 #include "swarm/plugin.h"
@@ -121,6 +122,44 @@ TEST(Policy, RulesNameCallers) {
             std::string::npos);
 }
 
+TEST(Policy, TheClientsOfAGatewayAreNotItsNode) {
+  const pb::ServiceSpec spec = Asking("web", "swarm.privileged", "true");
+  Call certificate;
+  access::NameCaller({access::Caller::Kind::kCertificate, "ci", "10.0.0.9:1"}, &certificate.values);
+  Call grant;
+  access::NameCaller({access::Caller::Kind::kGrant, "ci", "10.0.0.9:1"}, &grant.values);
+  const Policy nodes = Parsed(
+      {"from=socket allow=all", "from=node:leader allow=all", "from=role:swarm-manager allow=all"});
+  EXPECT_FALSE(Check(nodes, spec, certificate).ok());
+  EXPECT_FALSE(Check(nodes, spec, grant).ok());
+  EXPECT_TRUE(Check(Parsed({"from=certificate:ci allow=all"}), spec, certificate).ok());
+  EXPECT_FALSE(Check(Parsed({"from=certificate:ci allow=all"}), spec, grant).ok());
+  EXPECT_TRUE(Check(Parsed({"from=grant:ci allow=all"}), spec, grant).ok());
+  EXPECT_FALSE(Check(Parsed({"from=grant:ci allow=all"}), spec, certificate).ok());
+}
+
+TEST(Policy, OnlyARuleThatNamesAGrantHelpsADeployer) {
+  const Policy policy = Parsed({"allow=all", "from=grant:ops allow=all",
+                                "service=shop_* from=grant:ci allow=network:proxy"});
+  const privileges::Asked root{privileges::Kind::kPrivileged, ""};
+  const privileges::Asked proxy{privileges::Kind::kNetwork, "proxy"};
+  EXPECT_FALSE(policy.PermitsGrant("ci", nullptr, root));
+  EXPECT_TRUE(policy.PermitsGrant("ops", nullptr, root));
+  EXPECT_FALSE(policy.PermitsGrant("ops", nullptr, proxy));
+  EXPECT_TRUE(policy.PermitsGrant("ci", nullptr, proxy));
+  EXPECT_TRUE(policy.PermitsGrant("ci", &Asking("shop_web", "a", "b").annotations(), proxy));
+  EXPECT_FALSE(policy.PermitsGrant("ci", &Asking("blog_web", "a", "b").annotations(), proxy));
+  EXPECT_FALSE(Policy::Parse({"allow=network:proxy"}, {}).ok());
+}
+
+TEST(Policy, AContainerWithoutANameGetsARuleThatWorks) {
+  const std::vector<privileges::Asked> asked = {{privileges::Kind::kPrivileged, ""}};
+  EXPECT_EQ(Parsed({}).CheckContainer({}, asked, {}).message(),
+            "this container may not have privileged: no rule of the plugin admission-policy "
+            "permits it; a rule that permits it: \"allow=privileged\"");
+  EXPECT_TRUE(Parsed({"allow=privileged"}).CheckContainer({}, asked, {}).ok());
+}
+
 TEST(Policy, WhatDockerSwarmGivesCanBeRestricted) {
   const Policy policy = Parsed({"service=db allow=mount:/srv/*,capability:SYS_NICE"},
                                {"mount", "capability", "host-network"});
@@ -158,8 +197,8 @@ TEST(Policy, FaultsInTheFileAreNamed) {
   EXPECT_NE(fault("from=me allow=all").find("from=socket"), std::string::npos);
   EXPECT_NE(fault("allow=root").find("\"root\" is no permission"), std::string::npos);
   EXPECT_EQ(Policy::Parse({}, {"gpus"}).status().message(),
-            "restrict: \"gpus\" is not one of capability, mount and host-network; it always needs "
-            "a rule");
+            "restrict: \"gpus\" is not one of capability, mount, host-network, security-profile, "
+            "executor and driver; it always needs a rule");
 }
 
 TEST(Plugin, TakesItsRulesFromTheFile) {

@@ -5,8 +5,16 @@
 #include <string>
 
 #include "swarm/plugin.h"
+#include "swarm/status.h"
+#include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::privileges {
+
+// Absolute paths. An empty one is not offered.
+struct SocketPaths {
+  std::string full;    // if it is empty, tasks get the file that they name
+  std::string viewer;  // for tasks with the label swarm.docker-socket=viewer
+};
 
 // Threading: [any].
 class DockerSocket {
@@ -14,20 +22,20 @@ class DockerSocket {
   static constexpr const char* kRole = "docker-socket/1";
 
   virtual ~DockerSocket() = default;
-  // Returns the absolute path of the socket, or nothing if tasks get the file that they name.
-  virtual std::string PathForTasks() const = 0;
+  virtual SocketPaths PathsForTasks() const = 0;
 };
 
-// Returns DockerSocket::PathForTasks, or nothing on a node without that role.
-inline std::string DockerSocketForTasks(InstanceContext& context) {
+// Returns DockerSocket::PathsForTasks, or no paths on a node without that role.
+inline SocketPaths DockerSocketForTasks(InstanceContext& context) {
   const auto* socket = context.Find<DockerSocket>();
-  return socket != nullptr ? socket->PathForTasks() : std::string();
+  return socket != nullptr ? socket->PathsForTasks() : SocketPaths();
 }
 
-// Returns the path on the node that a bind mount of `source` gets.
-inline std::string BindSource(const std::string& source, const std::string& socket_for_tasks) {
-  const bool standard = source == "/var/run/docker.sock" || source == "/run/docker.sock";
-  return standard && !socket_for_tasks.empty() ? socket_for_tasks : source;
-}
+// Returns the socket that the task's mounts of Docker's socket get; "" for the machine's file.
+// FailedPrecondition if the task asks for a viewer's socket and the node has none.
+Result<std::string> SocketOfTask(const docker::swarmkit::v1::Task& task, const SocketPaths& paths);
+
+// Returns the path on the node that a bind mount of `source` gets. `socket`: of SocketOfTask.
+std::string BindSource(const std::string& source, const std::string& socket);
 
 }  // namespace swarm::privileges

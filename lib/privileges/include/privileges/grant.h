@@ -1,9 +1,10 @@
 // Permissions, as configuration files write them, and what needs one.
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
+//   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
 //
 // In a pattern, `*` stands for any characters and `?` for one. A word without a pattern permits all
-// of its kind, and `all` permits everything.
+// of its kind, and `all` permits everything but the objects of others.
 #pragma once
 
 #include <optional>
@@ -29,10 +30,20 @@ enum class Kind : unsigned char {
   kCapability,
   kMount,
   kHostNetwork,
+  kSecurityProfile,  // seccomp, AppArmor or SELinux is turned off or replaced
+  kExecutor,         // the task may run outside of a container
+  kDriver,           // a volume or log driver gets options whose effect on the node is unknown
+  kViewerSocket,     // Docker's socket with a viewer's rights
+  // Objects of other stacks, by name. Only deployers ask for these.
+  kNetwork,
+  kSecret,
+  kConfig,
+  kVolume,
 };
 
 // Docker Swarm gives the others to everybody.
 constexpr bool IsBeyondSwarm(Kind kind) { return kind <= Kind::kGpus; }
+constexpr bool IsObject(Kind kind) { return kind >= Kind::kNetwork; }
 // "device", as in a grant.
 std::string_view KindName(Kind kind);
 std::optional<Kind> KindOf(std::string_view name);
@@ -40,7 +51,7 @@ std::optional<Kind> KindOf(std::string_view name);
 // One thing that a service asks for.
 struct Asked {
   Kind kind;
-  std::string what;  // the device's path on the node, the capability, the folder; else ""
+  std::string what;  // the device's path on the node, the capability, the folder, a name; else ""
   // What the value may become on a node is not known here, so only a grant of all its kind fits.
   bool open = false;
 
@@ -59,8 +70,14 @@ struct Grant {
 // InvalidArgument says which words there are.
 Result<Grant> ParseGrant(std::string_view text);
 
+// These return what one capability, one path of the node and one volume ask for.
+Asked AskedByCapability(std::string_view name);
+Asked AskedByFolder(std::string path);
+std::optional<Asked> AskedByVolume(const pb::Driver& driver);
+
 // Everything that a service asks for, each thing once. `objects` tells which networks are the
-// node's own; null: none. InvalidArgument if a label cannot be read.
+// node's own, and whether the cluster runs commands as processes; null: neither. InvalidArgument if
+// a label cannot be read.
 Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* objects);
 
 // What of it needs a permission anew: all, or if the containers run the same program as those of
@@ -69,11 +86,12 @@ Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::S
                                         const Reader* objects);
 
 // PermissionDenied: says what the service may not have, `why`, and which rule of the plugin
-// admission-policy would permit it.
-Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why);
+// admission-policy would permit it. That rule names `grant`, if there is one.
+Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
+               std::string_view grant = "", std::string_view noun = "service");
 
 // Whether a permission for the containers of one holds for those of the other: they run the same
-// image and command, with the same surroundings. Limits, checks and labels do not count.
+// image and command, with the same surroundings. Limits and labels do not count.
 bool IsSameProgram(const pb::TaskSpec& a, const pb::TaskSpec& b);
 
 // Whether all of the text fits the pattern.

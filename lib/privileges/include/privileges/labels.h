@@ -4,6 +4,7 @@
 //   swarm.devices=/dev/ttyUSB0:/dev/tty0:rwm,/dev/net/tun
 //   swarm.gpus=all                                            or "2", or "device=0,GPU-3faa8c"
 //   swarm.publish-address=127.0.0.1                           for ports in host mode
+//   swarm.docker-socket=viewer                                for a mount of Docker's socket
 //
 // A label of the service counts before one of its containers.
 #pragma once
@@ -25,6 +26,7 @@ inline constexpr std::string_view kPrivilegedLabel = "swarm.privileged";
 inline constexpr std::string_view kDevicesLabel = "swarm.devices";
 inline constexpr std::string_view kGpusLabel = "swarm.gpus";
 inline constexpr std::string_view kPublishAddressLabel = "swarm.publish-address";
+inline constexpr std::string_view kDockerSocketLabel = "swarm.docker-socket";
 
 struct Device {
   std::string on_host;
@@ -45,7 +47,14 @@ struct Labelled {
   std::optional<Gpus> gpus;
   // The label's value, for ResolveAddresses of publish_addresses.h. It is no privilege.
   std::string publish_address;
+  // A mount of Docker's socket has a viewer's rights only.
+  bool viewer_socket = false;
 };
+
+// Whether a bind mount of this path is meant to get Docker's API.
+inline bool IsDockerSocket(std::string_view path) {
+  return path == "/var/run/docker.sock" || path == "/run/docker.sock";
+}
 
 // InvalidArgument names the label and shows how it is written, or says that a port is published in
 // ingress mode, which knows no address.
