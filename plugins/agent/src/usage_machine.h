@@ -1,0 +1,24 @@
+// What the whole machine uses, from /proc.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "swarm/files.h"
+
+namespace swarm::agent {
+
+// A figure is absent if /proc does not tell it.
+struct MachineSample {
+  std::optional<std::uint64_t> cpu_nanos;  // since the machine started
+  std::optional<std::uint64_t> memory_bytes;
+};
+
+// `stat` and `meminfo` are the beginnings of these files.
+MachineSample ParseMachineSample(std::string_view stat, std::string_view meminfo,
+                                 std::uint64_t ticks_per_second);
+// The kernel answers from memory, so this may run on a shared loop.
+MachineSample SampleMachine(FileSystem& files);
+
+}  // namespace swarm::agent

@@ -1,0 +1,162 @@
+#include "usage_reporter.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "swarm/bind.h"
+#include "swarmd/v1/usage.pb.h"
+#include "usage_machine.h"
+
+namespace swarm::agent {
+namespace {
+
+constexpr Duration kShortestUsageInterval = std::chrono::milliseconds(100);
+
+void SetCounters(const TaskUsage& sample, ::swarmd::v1::UsageCounters* out) {
+  out->set_cpu_nanoseconds(sample.cpu_nanos);
+  out->set_processes(sample.processes);
+  if (sample.network_received_bytes)
+    out->set_network_received_bytes(*sample.network_received_bytes);
+  if (sample.network_sent_bytes) out->set_network_sent_bytes(*sample.network_sent_bytes);
+  if (sample.disk_read_bytes) out->set_disk_read_bytes(*sample.disk_read_bytes);
+  if (sample.disk_written_bytes) out->set_disk_written_bytes(*sample.disk_written_bytes);
+}
+
+}  // namespace
+
+void UsageReporter::CpuMeter::Add(std::uint64_t total_nanos, SteadyTime now) {
+  // The kernel counts in ticks, so a very short time gives no useful rate.
+  if (time && now - *time < kShortestUsageInterval / 2) return;
+  cpus.reset();
+  if (time && total_nanos >= nanos) {
+    cpus = static_cast<double>(total_nanos - nanos) / static_cast<double>((now - *time).count());
+  }
+  time = now;
+  nanos = total_nanos;
+}
+
+void UsageReporter::Begin(std::shared_ptr<Channel> channel) {
+  End();
+  channel_ = std::move(channel);
+  backoff_.Reset();
+  Open();
+}
+
+void UsageReporter::End() {
+  CloseStream();
+  channel_.reset();
+}
+
+void UsageReporter::CloseStream() {
+  ++streams_;
+  timer_.reset();
+  if (stream_) std::exchange(stream_, nullptr)->Cancel();
+  sending_ = false;
+  interval_ = Duration::zero();
+  idle_until_ = SteadyTime::min();
+}
+
+void UsageReporter::Open() {
+  stream_ = channel_->Open("/swarmd.v1.UsageReports/Report", {});
+  ReadSchedule();
+}
+
+void UsageReporter::ReadSchedule() {
+  stream_->Read(Bind(parts_.weak_loop, weak_from_this(),
+                     [this, stream = streams_](const Result<std::optional<Payload>>& message) {
+                       if (stream == streams_) OnSchedule(message);
+                     }));
+}
+
+void UsageReporter::OnSchedule(const Result<std::optional<Payload>>& message) {
+  Result<std::shared_ptr<const ::swarmd::v1::UsageSchedule>> schedule =
+      message.ok() ? Status(Code::kUnavailable, "the stream has ended") : message.status();
+  if (message.ok() && *message) schedule = (*message)->As<::swarmd::v1::UsageSchedule>();
+  if (!schedule.ok()) {
+    parts_.log.Debug("The leader takes no usage reports",
+                     {{"error", schedule.status().ToString()}});
+    CloseStream();
+    timer_ = parts_.loop.After(backoff_.Next(), [this] { Open(); });
+    return;
+  }
+  backoff_.Reset();
+  const bool first = interval_ == Duration::zero();
+  interval_ = std::max<Duration>(std::chrono::milliseconds((*schedule)->interval_milliseconds()),
+                                 kShortestUsageInterval);
+  idle_interval_ = std::chrono::milliseconds((*schedule)->idle_interval_milliseconds());
+  ReadSchedule();
+  if (first) BeginRound();
+}
+
+void UsageReporter::BeginRound() {
+  timer_ = parts_.loop.After(interval_, [this] { BeginRound(); });
+  // An executor that does not answer must not hide the figures of the other tasks.
+  if (std::exchange(awaited_, 0) > 0) Send();
+  ++round_;
+  const bool was_idle = tasks_.empty();
+  for (const auto& [id, source] : parts_.sources()) {
+    Measured& task = tasks_[id];
+    task.round = round_;
+    if (std::exchange(task.asked, true)) {
+      task.sample.reset();
+      continue;
+    }
+    ++awaited_;
+    source->Usage(Bind(parts_.weak_loop, weak_from_this(),
+                       [this, id = id, round = round_](const Result<TaskUsage>& sample) {
+                         OnSample(id, round, sample);
+                       }));
+  }
+  std::erase_if(tasks_, [this](const auto& task) { return task.second.round != round_; });
+  const bool idle = was_idle && tasks_.empty();
+  if (idle && parts_.runtime.clock().SteadyNow() < idle_until_) return;
+  if (awaited_ == 0) Send();
+}
+
+void UsageReporter::OnSample(const std::string& id, std::uint64_t round,
+                             const Result<TaskUsage>& sample) {
+  if (const auto found = tasks_.find(id); found != tasks_.end()) {
+    Measured& task = found->second;
+    task.asked = false;
+    task.sample.reset();
+    if (sample.ok()) {
+      task.sample = *sample;
+      task.meter.Add(sample->cpu_nanos, parts_.runtime.clock().SteadyNow());
+    }
+  }
+  if (round == round_ && --awaited_ == 0) Send();
+}
+
+void UsageReporter::Send() {
+  // Reports are not queued for a slow leader, because the next one replaces this one.
+  if (interval_ == Duration::zero() || std::exchange(sending_, true)) return;
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  idle_until_ = now + idle_interval_;
+  ::swarmd::v1::UsageReport report;
+  const MachineSample machine =
+      parts_.own_machine ? SampleMachine(parts_.runtime.files()) : MachineSample();
+  if (machine.memory_bytes) report.mutable_machine()->set_memory_bytes(*machine.memory_bytes);
+  if (machine.cpu_nanos) {
+    machine_.Add(*machine.cpu_nanos, now);
+    if (machine_.cpus) {
+      report.mutable_machine()->set_cpus(*machine_.cpus);
+    } else {
+      // A rate takes two samples, so even an idle node reports again in the next round.
+      idle_until_ = now;
+    }
+  }
+  for (const auto& [id, task] : tasks_) {
+    if (!task.sample) continue;
+    auto* out = report.add_tasks();
+    out->set_id(id);
+    if (task.meter.cpus) out->mutable_usage()->set_cpus(*task.meter.cpus);
+    out->mutable_usage()->set_memory_bytes(task.sample->memory_bytes);
+    SetCounters(*task.sample, out->mutable_counters());
+  }
+  stream_->Send(Payload::Of(std::move(report)),
+                Bind(parts_.weak_loop, weak_from_this(), [this, stream = streams_](bool) {
+                  if (stream == streams_) sending_ = false;
+                }));
+}
+
+}  // namespace swarm::agent

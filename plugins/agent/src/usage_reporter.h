@@ -1,0 +1,85 @@
+// Tells the leader what this node's tasks and its machine use. It has a stream of its own, and
+// measures nothing until the leader has asked for reports.
+// Threading: [loop].
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/backoff.h"
+#include "swarm/log.h"
+#include "swarm/rpc.h"
+#include "swarm/runtime.h"
+#include "swarm/task_access.h"
+
+namespace swarm::agent {
+
+// The running tasks that can be measured, with their IDs.
+using UsageSources = std::vector<std::pair<std::string, UsageSource*>>;
+
+class UsageReporter : public std::enable_shared_from_this<UsageReporter> {
+ public:
+  struct Parts {
+    Loop& loop;
+    std::weak_ptr<Loop> weak_loop;
+    Runtime& runtime;
+    Logger log;
+    // False if the tasks run on another machine than this process, as those of a guest do.
+    bool own_machine = false;
+    // The result is used at once, and not kept.
+    Function<UsageSources()> sources;
+  };
+  explicit UsageReporter(Parts parts) : parts_(std::move(parts)) {}
+
+  // A session is there. Reports go over its channel until End, and their failure does not end it.
+  void Begin(std::shared_ptr<Channel> channel);
+  void End();
+
+ private:
+  // Turns a count of processor time into the number of busy processors.
+  struct CpuMeter {
+    void Add(std::uint64_t total_nanos, SteadyTime now);
+
+    std::optional<double> cpus;
+    std::optional<SteadyTime> time;
+    std::uint64_t nanos = 0;
+  };
+  struct Measured {
+    std::uint64_t round = 0;  // the last one in which the task ran
+    bool asked = false;       // its executor has not answered yet
+    std::optional<TaskUsage> sample;
+    CpuMeter meter;
+  };
+
+  void Open();
+  void ReadSchedule();
+  void OnSchedule(const Result<std::optional<Payload>>& message);
+  void CloseStream();
+  void BeginRound();
+  void OnSample(const std::string& id, std::uint64_t round, const Result<TaskUsage>& sample);
+  void Send();
+
+  Parts parts_;
+  std::shared_ptr<Channel> channel_;  // null: no session
+  std::shared_ptr<ClientStream> stream_;
+  std::uint64_t streams_ = 0;  // tells the callbacks of an earlier stream from those of this one
+  bool sending_ = false;
+  // A leader that takes no reports may be one that is still starting, so it is asked again.
+  base::Backoff backoff_{std::chrono::seconds(1), std::chrono::minutes(10)};
+  std::unique_ptr<Timer> timer_;  // for the next round, or the next attempt to open the stream
+
+  Duration interval_{};  // zero: the leader has sent no schedule
+  Duration idle_interval_{};
+  SteadyTime idle_until_;  // a node without tasks does not report before this time
+  std::uint64_t round_ = 0;
+  std::size_t awaited_ = 0;  // samples of this round
+  std::unordered_map<std::string, Measured> tasks_;
+  CpuMeter machine_;
+};
+
+}  // namespace swarm::agent

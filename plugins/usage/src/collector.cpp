@@ -1,0 +1,140 @@
+#include "collector.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <utility>
+
+#include "query.h"
+#include "swarm/bind.h"
+
+namespace swarm::usage {
+namespace {
+
+// A node without tasks reports this many times less often.
+constexpr int kIdleFactor = 6;
+// Figures are unknown after so many reports have not come.
+constexpr int kMissedReports = 3;
+// Even with a very short interval, a busy node or leader may be this late.
+constexpr Duration kAllowedDelay = std::chrono::seconds(2);
+constexpr Duration kLongestInterval = std::chrono::hours(1);
+
+std::uint32_t Milliseconds(Duration time) {
+  return static_cast<std::uint32_t>(time / std::chrono::milliseconds(1));
+}
+
+}  // namespace
+
+Collector::Collector(const std::shared_ptr<Loop>& loop, const Clock& clock, Store& store,
+                     Metrics& metrics, const Options& options)
+    : loop_(loop),
+      clock_(clock),
+      store_(store),
+      metrics_(metrics),
+      options_(options),
+      interval_(options.interval) {}
+
+Collector::~Collector() {
+  for (const auto& [id, reporter] : reporters_) {
+    reporter.stream->Finish({Code::kUnavailable, "this manager does not lead any more"});
+  }
+}
+
+void Collector::Begin() {
+  if (metrics_.shown()) {
+    auto [view, subscription] = store_.ReadAndWatch(
+        {{Table::kService, Table::kTask}}, *loop_,
+        [this](const CommitPtr& commit) { published_->OnCommit(*commit, clock_.SteadyNow()); });
+    subscription_ = std::move(subscription);
+    published_ = std::make_unique<UsageMetrics>(metrics_, *view, options_.named_metrics);
+  }
+  Tick();
+}
+
+Payload Collector::Schedule() const {
+  api::UsageSchedule schedule;
+  schedule.set_interval_milliseconds(Milliseconds(interval_));
+  schedule.set_idle_interval_milliseconds(Milliseconds(interval_ * kIdleFactor));
+  return Payload::Of(std::move(schedule));
+}
+
+void Collector::Open(ServerStreamPtr stream) {
+  const std::optional<Identity>& caller = stream->context()->caller();
+  if (!caller) return stream->Finish({Code::kPermissionDenied, "only nodes report their usage"});
+  const std::string node_id = caller->node_id;
+  Reporter& reporter = reporters_[node_id];
+  if (reporter.stream) {
+    reporter.stream->Finish({Code::kAborted, "node " + node_id + " reports on a newer stream"});
+  }
+  reporter.stream = std::move(stream);
+  reporter.serial = ++serials_;
+  reporter.stream->Send(Schedule(), [](bool) {});
+  Read(node_id, reporter);
+}
+
+void Collector::Read(const std::string& node_id, const Reporter& reporter) {
+  reporter.stream->Read(
+      Bind(loop_, weak_from_this(),
+           [this, node_id, serial = reporter.serial](const std::optional<Payload>& message) {
+             OnReport(node_id, serial, message);
+           }));
+}
+
+void Collector::OnReport(const std::string& node_id, std::uint64_t serial,
+                         const std::optional<Payload>& message) {
+  const auto found = reporters_.find(node_id);
+  if (found == reporters_.end() || found->second.serial != serial) return;
+  Reporter& reporter = found->second;
+  const auto end = [&](Status status) {
+    reporter.stream->Finish(std::move(status));
+    reporters_.erase(found);
+  };
+  if (!message) return end(Status::Ok());
+  if (const SteadyTime now = clock_.SteadyNow(); now >= reporter.accepted_from) {
+    reporter.accepted_from = now + options_.interval / 4;
+    const auto report = message->As<api::UsageReport>();
+    if (!report.ok()) return end(report.status());
+    reports_.Take(*store_.Read(), node_id, **report, now, clock_.Now());
+  }
+  Read(node_id, reporter);
+}
+
+void Collector::Tick() {
+  timer_ = loop_->After(options_.interval, [this] { Tick(); });
+  const SteadyTime now = clock_.SteadyNow();
+  const ViewPtr view = store_.Read();
+  reports_.DropStale(now, interval_ * kMissedReports + kAllowedDelay,
+                     interval_ * kIdleFactor * kMissedReports + kAllowedDelay);
+  reports_.ExtendHistories(*view, clock_.Now());
+  if (published_) published_->Publish(*view, reports_, now);
+  AdaptInterval();
+}
+
+void Collector::AdaptInterval() {
+  const double per_interval = static_cast<double>(options_.tasks_per_second) *
+                              std::chrono::duration<double>(options_.interval).count();
+  const double needed = static_cast<double>(reports_.task_count()) / per_interval;
+  const auto present = static_cast<double>(interval_ / options_.interval);
+  // The interval shrinks late, so that a count near a threshold does not change it back and forth.
+  if (needed <= present && needed > present / 2) return;
+  const auto most = static_cast<double>(kLongestInterval / options_.interval);
+  const double factor = std::clamp(std::ceil(needed), 1.0, most);
+  const Duration interval = options_.interval * static_cast<std::int64_t>(factor);
+  if (std::exchange(interval_, interval) == interval) return;
+  const Payload schedule = Schedule();
+  for (const auto& [id, reporter] : reporters_) reporter.stream->Send(schedule, [](bool) {});
+}
+
+api::GetUsageResponse Collector::Answer(const api::GetUsageRequest& request) const {
+  const ViewPtr view = store_.Read();
+  api::GetUsageResponse response = Query(*view, reports_).Answer(request, options_.interval);
+  response.set_interval_milliseconds(Milliseconds(interval_));
+  return response;
+}
+
+std::vector<TaskSample> Collector::SamplesOf(const std::string& service_id) const {
+  const ViewPtr view = store_.Read();
+  return Query(*view, reports_).SamplesOf(service_id);
+}
+
+}  // namespace swarm::usage

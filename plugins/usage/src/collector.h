@@ -1,0 +1,65 @@
+// Keeps the agents' report streams, and answers from what they have reported.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "reports.h"
+#include "swarm/metrics.h"
+#include "swarm/rpc.h"
+#include "usage/reader.h"
+#include "usage_metrics.h"
+
+namespace swarm::usage {
+
+struct Options {
+  Duration interval{};
+  std::uint64_t tasks_per_second = 1;
+  std::size_t named_metrics = 0;
+};
+
+// Threading: [loop], but the destructor runs elsewhere, after the loop has stopped.
+class Collector : public std::enable_shared_from_this<Collector> {
+ public:
+  Collector(const std::shared_ptr<Loop>& loop, const Clock& clock, Store& store, Metrics& metrics,
+            const Options& options);
+  ~Collector();
+
+  void Begin();
+  // Replaces an earlier stream of the same node.
+  void Open(ServerStreamPtr stream);
+  api::GetUsageResponse Answer(const api::GetUsageRequest& request) const;
+  std::vector<TaskSample> SamplesOf(const std::string& service_id) const;
+
+ private:
+  struct Reporter {
+    ServerStreamPtr stream;
+    std::uint64_t serial = 0;
+    SteadyTime accepted_from = SteadyTime::min();  // earlier reports are dropped unread
+  };
+
+  void Read(const std::string& node_id, const Reporter& reporter);
+  void OnReport(const std::string& node_id, std::uint64_t serial,
+                const std::optional<Payload>& message);
+  Payload Schedule() const;
+  void Tick();
+  void AdaptInterval();
+
+  const std::shared_ptr<Loop> loop_;
+  const Clock& clock_;
+  Store& store_;
+  Metrics& metrics_;
+  const Options options_;
+  Duration interval_;  // a multiple of that in the options
+  Reports reports_;
+  std::unordered_map<std::string, Reporter> reporters_;  // by node
+  std::uint64_t serials_ = 0;
+  std::unique_ptr<UsageMetrics> published_;  // null: nobody reads metrics
+  std::unique_ptr<Subscription> subscription_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::usage

@@ -1,0 +1,124 @@
+#include "reports.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace swarm::usage {
+namespace {
+
+using FiguresById = std::unordered_map<std::string_view, Figures>;
+using Histories = std::unordered_map<std::string, History>;
+
+// Values that no machine can have are unknown, so that one node cannot spoil or overflow a sum.
+Figures Plausible(const api::UsageFigures& reported) {
+  constexpr double kMostCpus = 100'000;
+  constexpr std::uint64_t kMostBytes = std::uint64_t{1} << 47;
+  Figures out;
+  if (reported.has_cpus() && reported.cpus() >= 0 && reported.cpus() <= kMostCpus) {
+    out.cpus = reported.cpus();
+  }
+  if (reported.has_memory_bytes() && reported.memory_bytes() <= kMostBytes) {
+    out.memory_bytes = reported.memory_bytes();
+  }
+  return out;
+}
+
+std::optional<std::uint64_t> ValueIf(bool present, std::uint64_t value) {
+  return present ? std::optional(value) : std::nullopt;
+}
+
+const std::string& IdOf(const TaskReport& report) { return report.task->id; }
+
+template <class Map>
+const typename Map::mapped_type* FindIn(const Map& map, const std::string& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? nullptr : &found->second;
+}
+
+void Extend(const View& view, Table table, FiguresById present, std::size_t most,
+            Histories* histories) {
+  for (auto it = histories->begin(); it != histories->end();) {
+    const auto figures = present.extract(it->first);
+    it->second.Add(figures ? figures.mapped() : Figures());
+    const bool gone = !figures && (it->second.blank() || !view.GetMessage(table, it->first));
+    it = gone ? histories->erase(it) : std::next(it);
+  }
+  for (const auto& [id, figures] : present) {
+    if (histories->size() >= most) break;
+    (*histories)[std::string(id)].Add(figures);
+  }
+}
+
+}  // namespace
+
+const TaskReport* NodeReport::Find(const std::string& task_id) const {
+  const auto found = std::ranges::lower_bound(tasks, task_id, {}, IdOf);
+  return found != tasks.end() && IdOf(*found) == task_id ? &*found : nullptr;
+}
+
+Figures NodeReport::SumOfTasks() const {
+  Figures sum;
+  for (const TaskReport& task : tasks) sum.Add(task.figures);
+  return sum;
+}
+
+void Reports::Take(const View& view, const std::string& node_id, const api::UsageReport& report,
+                   SteadyTime now, WallTime wall_now) {
+  if (!view.GetMessage(Table::kNode, node_id)) return;
+  std::vector<TaskReport> tasks;
+  tasks.reserve(static_cast<std::size_t>(report.tasks_size()));
+  for (const api::UsageReport::Task& reported : report.tasks()) {
+    TaskPtr task = view.GetTask(reported.id());
+    if (!task || task->node_id != node_id || task->status.state != pb::RUNNING) continue;
+    const Figures figures = Plausible(reported.usage());
+    if (!figures.known()) continue;
+    const api::UsageCounters& c = reported.counters();
+    tasks.push_back({std::move(task), figures, c.cpu_nanoseconds(), c.processes(),
+                     ValueIf(c.has_network_received_bytes(), c.network_received_bytes()),
+                     ValueIf(c.has_network_sent_bytes(), c.network_sent_bytes()),
+                     ValueIf(c.has_disk_read_bytes(), c.disk_read_bytes()),
+                     ValueIf(c.has_disk_written_bytes(), c.disk_written_bytes())});
+  }
+  std::ranges::sort(tasks, {}, IdOf);
+  tasks.erase(std::ranges::unique(tasks, {}, IdOf).begin(), tasks.end());
+  tasks.shrink_to_fit();
+  nodes_[node_id] = {now, wall_now, Plausible(report.machine()), std::move(tasks)};
+}
+
+void Reports::DropStale(SteadyTime now, Duration max_age, Duration max_idle_age) {
+  std::erase_if(nodes_, [&](const auto& node) {
+    return now - node.second.time > (node.second.tasks.empty() ? max_idle_age : max_age);
+  });
+}
+
+void Reports::ExtendHistories(const View& view, WallTime now) {
+  history_end_ = now;
+  FiguresById nodes;
+  FiguresById services;
+  for (const auto& [id, node] : nodes_) {
+    nodes[id] = node.machine.known() ? node.machine : node.SumOfTasks();
+    for (const TaskReport& task : node.tasks) services[task.task->service_id].Add(task.figures);
+  }
+  Extend(view, Table::kNode, std::move(nodes), view.Count(Table::kNode), &node_histories_);
+  Extend(view, Table::kService, std::move(services), kMostServiceHistories, &service_histories_);
+}
+
+const NodeReport* Reports::OfNode(const std::string& node_id) const {
+  return FindIn(nodes_, node_id);
+}
+
+const History* Reports::HistoryOfNode(const std::string& node_id) const {
+  return FindIn(node_histories_, node_id);
+}
+
+const History* Reports::HistoryOfService(const std::string& service_id) const {
+  return FindIn(service_histories_, service_id);
+}
+
+std::size_t Reports::task_count() const {
+  std::size_t count = 0;
+  for (const auto& [id, node] : nodes_) count += node.tasks.size();
+  return count;
+}
+
+}  // namespace swarm::usage

@@ -1,0 +1,85 @@
+#include "service_health.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace swarm::usage {
+namespace {
+
+bool HasFailed(const Task& task) {
+  return task.status.state == pb::FAILED || task.status.state == pb::REJECTED;
+}
+
+std::uint64_t MissingTasks(const View& view, const pb::Service& service) {
+  const pb::ServiceSpec& spec = service.spec();
+  if (!spec.has_replicated() && !spec.has_global()) return 0;
+  // A task that has completed and is not to be restarted has done what was wanted.
+  const bool may_complete =
+      spec.task().has_restart() && spec.task().restart().condition() != pb::RestartPolicy::ANY;
+  std::unordered_set<std::uint64_t> served_slots;
+  std::uint64_t waiting = 0;
+  (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    const bool wanted = task->desired_state <= pb::RUNNING;
+    if ((wanted && task->status.state == pb::RUNNING) ||
+        (may_complete && task->status.state == pb::COMPLETE)) {
+      served_slots.insert(task->slot);
+    } else if (wanted) {
+      ++waiting;
+    }
+    return true;
+  });
+  if (spec.has_global()) return waiting;
+  const std::uint64_t replicas = spec.replicated().replicas();
+  return replicas - std::min<std::uint64_t>(replicas, served_slots.size());
+}
+
+}  // namespace
+
+ServiceHealth::ServiceHealth(const View& view) {
+  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& service) {
+    changed_.insert(static_cast<const pb::Service&>(*service).id());
+    return true;
+  });
+}
+
+std::uint64_t ServiceHealth::OnCommit(const Commit& commit, SteadyTime now) {
+  std::uint64_t failed = 0;
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kService) {
+      changed_.insert(static_cast<const pb::Service&>(*event.object).id());
+    }
+    if (event.table != Table::kTask || event.task->service_id.empty()) continue;
+    changed_.insert(event.task->service_id);
+    if (event.change != Change::kUpdate || !event.old_task) continue;
+    // A task that is killed because it was told to stop has not failed by itself.
+    if (!HasFailed(*event.task) || HasFailed(*event.old_task) ||
+        event.old_task->desired_state > pb::COMPLETE) {
+      continue;
+    }
+    ++failed;
+    std::deque<SteadyTime>& times = failures_[event.task->service_id];
+    times.push_back(now);
+    if (times.size() > kFailuresOfALoop) times.pop_front();
+  }
+  return failed;
+}
+
+void ServiceHealth::Refresh(const View& view, SteadyTime now) {
+  for (const std::string& id : std::exchange(changed_, {})) {
+    const auto service = view.Get<pb::Service>(id);
+    if (!service) failures_.erase(id);
+    if (const std::uint64_t count = service ? MissingTasks(view, *service) : 0; count > 0) {
+      missing_[id] = count;
+    } else {
+      missing_.erase(id);
+    }
+  }
+  const SteadyTime oldest = now - kFailureWindow;
+  std::erase_if(failures_, [oldest](const auto& entry) { return entry.second.back() < oldest; });
+  failing_.clear();
+  for (const auto& [id, times] : failures_) {
+    if (times.size() == kFailuresOfALoop && times.front() >= oldest) failing_.insert(id);
+  }
+}
+
+}  // namespace swarm::usage

@@ -1,0 +1,114 @@
+#include "usage_metrics.h"
+
+#include "query.h"
+
+namespace swarm::usage {
+namespace {
+
+// The first `count` objects by ID. That choice changes only when objects come or go.
+template <class Object>
+std::vector<std::shared_ptr<const Object>> FirstObjects(const View& view, std::size_t count) {
+  std::vector<std::shared_ptr<const Object>> out;
+  (void)view.FindMessages(TableOf<Object>::value, By::All(), [&](const MessagePtr& object) {
+    if (out.size() == count) return false;
+    out.push_back(std::static_pointer_cast<const Object>(object));
+    return true;
+  });
+  return out;
+}
+
+}  // namespace
+
+UsageMetrics::UsageMetrics(Metrics& metrics, const View& view, std::size_t named)
+    : metrics_(metrics),
+      named_(named),
+      health_(view),
+      failures_(metrics.GetCounter({"swarm_task_failures_total",
+                                    "Tasks that failed or were rejected while this node led"})) {}
+
+void UsageMetrics::OnCommit(const Commit& commit, SteadyTime now) {
+  failures_->Add(health_.OnCommit(commit, now));
+}
+
+void UsageMetrics::Set(MetricName name, double value) {
+  std::pair<std::string, std::string> key(name.name, "");
+  for (const auto& [label, text] : name.labels) key.second += text + " ";
+  auto held = previous_.extract(key);
+  std::shared_ptr<Gauge> gauge =
+      held ? std::move(held.mapped()) : metrics_.GetGauge(std::move(name));
+  gauge->Set(value);
+  gauges_[std::move(key)] = std::move(gauge);
+}
+
+void UsageMetrics::Publish(const View& view, const Reports& reports, SteadyTime now) {
+  health_.Refresh(view, now);
+  previous_ = std::exchange(gauges_, {});
+  PublishTotals(reports);
+  PublishNamed(view, reports);
+  previous_.clear();
+}
+
+void UsageMetrics::PublishTotals(const Reports& reports) {
+  double missing = 0;
+  for (const auto& [id, count] : health_.missing()) missing += static_cast<double>(count);
+  Set({"swarm_services_lacking_tasks", "Services with fewer running tasks than they should have"},
+      static_cast<double>(health_.missing().size()));
+  Set({"swarm_tasks_missing", "Tasks that services should have running, but do not"}, missing);
+  Set({"swarm_services_failing", "Services with three failed tasks in the last ten minutes"},
+      static_cast<double>(health_.failing().size()));
+
+  Figures tasks;
+  Figures machines;
+  for (const auto& [id, node] : reports.nodes()) {
+    tasks.Add(node.SumOfTasks());
+    machines.Add(node.machine);
+  }
+  Set({"swarm_usage_measured_tasks", "Tasks whose usage the leader knows"},
+      static_cast<double>(reports.task_count()));
+  Set({"swarm_usage_tasks_cpus", "Processors that all measured tasks keep busy"},
+      tasks.cpus.value_or(0));
+  Set({"swarm_usage_tasks_memory_bytes", "Memory that all measured tasks use"},
+      static_cast<double>(tasks.memory_bytes.value_or(0)));
+  Set({"swarm_usage_machines_cpus", "Busy processors of all machines that report"},
+      machines.cpus.value_or(0));
+  Set({"swarm_usage_machines_memory_bytes", "Used memory of all machines that report"},
+      static_cast<double>(machines.memory_bytes.value_or(0)));
+}
+
+void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
+  Query query(view, reports);
+  for (const auto& service : FirstObjects<pb::Service>(view, named_)) {
+    const decltype(MetricName::labels) labels = {{"service", service->spec().annotations().name()}};
+    const TaskTotal total = query.Total(By::Service(service->id()));
+    const auto missing = health_.missing().find(service->id());
+    Set({"swarm_service_running_tasks", "Tasks of the service that run", labels}, total.running);
+    Set({"swarm_service_missing_tasks", "Tasks that the service lacks", labels},
+        missing == health_.missing().end() ? 0 : static_cast<double>(missing->second));
+    Set({"swarm_service_failing", "1 if three of its tasks have failed in ten minutes", labels},
+        health_.failing().contains(service->id()) ? 1 : 0);
+    if (total.figures.cpus) {
+      Set({"swarm_service_cpus", "Processors that the service keeps busy", labels},
+          *total.figures.cpus);
+    }
+    if (total.figures.memory_bytes) {
+      Set({"swarm_service_memory_bytes", "Memory that the service uses", labels},
+          static_cast<double>(*total.figures.memory_bytes));
+    }
+  }
+  for (const auto& node : FirstObjects<pb::Node>(view, named_)) {
+    const NodeReport* report = reports.OfNode(node->id());
+    if (report == nullptr) continue;
+    const decltype(MetricName::labels) labels = {{"node_id", node->id()},
+                                                 {"node", node->description().hostname()}};
+    if (report->machine.cpus) {
+      Set({"swarm_node_cpus", "Busy processors of the node's machine", labels},
+          *report->machine.cpus);
+    }
+    if (report->machine.memory_bytes) {
+      Set({"swarm_node_memory_bytes", "Used memory of the node's machine", labels},
+          static_cast<double>(*report->machine.memory_bytes));
+    }
+  }
+}
+
+}  // namespace swarm::usage
