@@ -1,0 +1,30 @@
+// The descriptor of `audit`.
+#include "swarm/plugin.h"
+
+#include <iterator>
+
+#include "units.h"
+
+namespace {
+
+constexpr swarm::SettingDescriptor kSettings[] = {
+    {"max_size", swarm::SettingType::kBytes, "64MiB",
+     "Size of all files of the audit log together. The oldest records are removed first.",
+     std::int64_t{1} << 20, std::int64_t{1} << 34},
+    {"folder", swarm::SettingType::kString, "",
+     "Folder of the files. Empty: the folder audit in the node's state folder."},
+};
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    {swarm::audit::Recorder::kRole, swarm::Scope::kNode, "", "", &swarm::audit::CreateNodeUnit},
+    {"component/1", swarm::Scope::kManager, "store/1,consensus/1", "",
+     &swarm::audit::CreateManagerUnit},
+};
+
+}  // namespace
+
+SWARM_PLUGIN(audit) = {SWARM_PLUGIN_HEADER,      "audit",
+                       swarm::kSdkVersion,       "Records who changed what, and who was refused",
+                       swarm::Maturity::kStable, kSettings,
+                       std::size(kSettings),     kUnits,
+                       std::size(kUnits)};

@@ -1,0 +1,252 @@
+#include "audit_log.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "lines.h"
+#include "swarm/times.h"
+
+namespace swarm::audit {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* kSeriesNames[] = {"changes", "refusals"};
+// Under load, the entries of this time share one write and one change of threads.
+constexpr Duration kBatchTime = 20ms;
+constexpr Duration kLossLineInterval = 1s;
+constexpr std::size_t kMostQueuedBytes = std::size_t{64} << 20;
+constexpr int kMostSearches = 32;
+// Docker's clients read the cluster object all the time, if only to show its ID.
+constexpr Duration kTokenReadInterval = 1h;
+constexpr std::size_t kMostTokenReaders = 1000;
+
+bool WasDone(const AuditLog::Entry& entry) {
+  if (const auto* call = std::get_if<FinishedCall>(&entry)) return call->status.ok();
+  const auto* record = std::get_if<api::AuditRecord>(&entry);
+  return record == nullptr || record->outcome() == kOk;
+}
+
+// An estimate: an answer is about as large as its request.
+std::size_t BytesOf(const AuditLog::Entry& entry) {
+  const auto* call = std::get_if<FinishedCall>(&entry);
+  return 1024 + (call != nullptr ? 2 * call->request.ByteSize() : 0);
+}
+
+std::optional<api::AuditRecord> RecordOfEntry(const AuditLog::Entry& entry) {
+  if (const auto* call = std::get_if<FinishedCall>(&entry)) return RecordOf(*call);
+  if (const auto* change = std::get_if<AutomaticChange>(&entry)) return RecordOf(*change);
+  return std::get<api::AuditRecord>(entry);
+}
+
+}  // namespace
+
+bool TokenBucket::Take(SteadyTime now) {
+  const std::chrono::duration<double> passed = now - std::min(now, std::exchange(last_, now));
+  tokens_ = std::min(burst_, tokens_ + passed.count() * per_second_);
+  if (tokens_ < 1) return false;
+  tokens_ -= 1;
+  return true;
+}
+
+AuditLog::AuditLog(Runtime& runtime, Logger logger, Metrics& metrics, Options options)
+    : runtime_(runtime),
+      logger_(std::move(logger)),
+      options_(std::move(options)),
+      written_(
+          metrics.GetCounter({"swarm_audit_records_total", "Records in this node's audit log"})),
+      lost_(metrics.GetCounter(
+          {"swarm_audit_lost_records_total", "Records that the audit log could not take"})),
+      disk_(runtime.NewLoop("audit", LoopKind::kBlocking)),
+      background_(runtime.NewLoop("audit-search", LoopKind::kBlocking)),
+      outputs_{Output{{runtime.files(), options_.folder, kSeriesNames[kDone],
+                       options_.max_bytes / 4 * 3}},
+               Output{{runtime.files(), options_.folder, kSeriesNames[kRejected],
+                       options_.max_bytes / 4}}} {}
+
+AuditLog::~AuditLog() { Stop(); }
+
+void AuditLog::Add(Entry entry) {
+  const Series series = WasDone(entry) ? kDone : kRejected;
+  const std::size_t bytes = BytesOf(entry);
+  const Clock& clock = runtime_.clock();
+  {
+    const std::lock_guard lock(mutex_);
+    if (stopped_) return;
+    Queue& queue = queues_[series];
+    if (queue.bytes + bytes > kMostQueuedBytes ||
+        (series == kRejected && !rejections_.Take(clock.SteadyNow()))) {
+      ++queue.lost;
+    } else {
+      queue.bytes += bytes;
+      queue.entries.push_back({clock.Now(), std::move(entry)});
+    }
+    if (std::exchange(writer_awake_, true)) return;
+  }
+  disk_->Post([this] { WriteAndPause(); });
+}
+
+void AuditLog::WriteAndPause() {
+  Duration pause = kBatchTime;
+  if (!WriteQueued(false)) {
+    const std::lock_guard lock(mutex_);
+    writer_awake_ = std::ranges::any_of(
+        queues_, [](const Queue& queue) { return !queue.entries.empty() || queue.lost > 0; });
+    const bool untold = outputs_[kDone].lost > 0 || outputs_[kRejected].lost > 0;
+    if (!writer_awake_ && !untold) return;
+    if (!writer_awake_) pause = kLossLineInterval;
+  }
+  pause_ = disk_->After(pause, [this] { WriteAndPause(); });
+}
+
+bool AuditLog::WriteQueued(bool all_losses) {
+  std::array<Queue, kSeriesCount> taken;
+  {
+    const std::lock_guard lock(mutex_);
+    taken.swap(queues_);
+  }
+  bool any = false;
+  for (const Series series : {kDone, kRejected}) {
+    any |= !taken[series].entries.empty() || taken[series].lost > 0;
+    outputs_[series].lost += taken[series].lost;
+    lost_->Add(taken[series].lost);
+    WriteSeries(outputs_[series], taken[series].entries, all_losses);
+  }
+  return any;
+}
+
+void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, bool all_losses) {
+  std::string lines;
+  const auto append = [&](api::AuditRecord& record, WallTime time) {
+    SetTimestamp(time, record.mutable_time());
+    record.set_node(options_.node);
+    AppendLine(record, &lines);
+  };
+  std::uint64_t count = 0;
+  for (const Queued& queued : entries) {
+    std::optional<api::AuditRecord> record = RecordOfEntry(queued.entry);
+    const auto* call = std::get_if<FinishedCall>(&queued.entry);
+    if (!record || (call != nullptr && IsRepeatedTokenRead(*call))) continue;
+    append(*record, queued.time);
+    ++count;
+    if (record->outcome() == kOk) LogLine(*record);
+  }
+  const SteadyTime now = runtime_.clock().SteadyNow();
+  const bool tells_loss = output.lost > 0 && (all_losses || now >= output.next_loss_line);
+  if (tells_loss) {
+    output.next_loss_line = now + kLossLineInterval;
+    api::AuditRecord loss;
+    loss.set_method("RecordsLost");
+    loss.set_outcome(kLost);
+    loss.set_message(std::to_string(output.lost) + " records of " +
+                     kSeriesNames[&output - outputs_.data()] +
+                     " are missing: they came too fast, or the disk did not take them");
+    append(loss, runtime_.clock().Now());
+  }
+  if (lines.empty()) return;
+
+  std::string_view rest = lines;
+  const Status status = output.files.Append(&rest);
+  if (!status.ok() && !output.failing) {
+    logger_.Error("the audit log cannot be written; calls go on, and their records are lost",
+                  {{"error", status.message()}});
+  }
+  output.failing = !status.ok();
+  // The line about the loss is the last, so it is among those that an error has left.
+  const auto left = static_cast<std::uint64_t>(std::ranges::count(rest, '\n'));
+  const std::uint64_t unwritten = left - (tells_loss && left > 0 ? 1 : 0);
+  output.lost = (tells_loss && status.ok() ? 0 : output.lost) + unwritten;
+  lost_->Add(unwritten);
+  written_->Add(count - unwritten);
+}
+
+bool AuditLog::IsRepeatedTokenRead(const FinishedCall& call) {
+  if (!call.status.ok() || call.rule == nullptr || !ReadsTokens(*call.rule)) return false;
+  if (token_readers_.size() >= kMostTokenReaders) token_readers_.clear();
+  const std::string& address = call.caller.address;
+  const SteadyTime now = runtime_.clock().SteadyNow();
+  const auto [reader, fresh] = token_readers_.try_emplace(
+      call.caller.Text() + " " + address.substr(0, address.rfind(':')), now);
+  if (!fresh && now - reader->second < kTokenReadInterval) return true;
+  reader->second = now;
+  return false;
+}
+
+void AuditLog::LogLine(const api::AuditRecord& record) {
+  constexpr std::size_t kLongestField = 128;
+  if (!log_lines_.Take(runtime_.clock().SteadyNow())) {
+    ++unlogged_;
+    return;
+  }
+  std::vector<LogField> fields;
+  const auto add = [&fields](const char* key, const std::string& value) {
+    if (!value.empty()) fields.push_back({key, value.substr(0, kLongestField)});
+  };
+  add("method", record.method());
+  add("kind", record.kind());
+  add("name", record.name());
+  add("id", record.id());
+  add("user", record.user_kind() + (record.user().empty() ? "" : ":") + record.user());
+  add("from", record.from());
+  if (unlogged_ > 0) add("lines_left_out", std::to_string(std::exchange(unlogged_, 0)));
+  logger_.Info("recorded in the audit log", std::move(fields));
+}
+
+void AuditLog::Search(api::ListRecordsRequest request, Found done) {
+  bool busy = false;
+  {
+    const std::lock_guard lock(mutex_);
+    busy = searches_ >= kMostSearches;
+    if (!busy) ++searches_;
+  }
+  if (busy) {
+    return done(Status(Code::kResourceExhausted,
+                       "too many searches of the audit log are under way; try again later"));
+  }
+  disk_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
+    WriteQueued(true);
+    background_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
+      auto found = ReadMatching(request);
+      {
+        const std::lock_guard lock(mutex_);
+        --searches_;
+      }
+      done(std::move(found));
+    });
+  });
+}
+
+Result<std::vector<api::AuditRecord>> AuditLog::ReadMatching(
+    const api::ListRecordsRequest& request) {
+  const LineFilter filter(request);
+  const auto since = std::pair(request.since().seconds(), request.since().nanos());
+  std::vector<api::AuditRecord> out;
+  for (const Series series : {kDone, kRejected}) {
+    if (series == kDone ? request.refused() : request.changes()) continue;
+    const std::size_t enough = out.size() + request.limit();
+    SWARM_RETURN_IF_ERROR(ReadBackwards(
+        runtime_.files(), options_.folder, kSeriesNames[series], [&](std::string_view line) {
+          auto record = filter.Matches(line) ? ParseLine(line) : std::nullopt;
+          if (record && std::pair(record->time().seconds(), record->time().nanos()) >= since) {
+            out.push_back(*std::move(record));
+          }
+          return out.size() < enough;
+        }));
+  }
+  return out;
+}
+
+void AuditLog::Stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(stopped_, true)) return;
+  }
+  disk_->Stop();
+  background_->Stop();
+  pause_.reset();
+  WriteQueued(true);
+  for (Output& output : outputs_) (void)output.files.Sync();
+}
+
+}  // namespace swarm::audit

@@ -1,0 +1,108 @@
+// The audit log of one node. Callers only put an entry into a bounded queue. A loop of its own
+// makes records of the entries and writes them, and another one searches the files.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <unordered_map>
+#include <variant>
+#include <vector>
+
+#include "file_series.h"
+#include "methods.h"
+#include "swarm/log.h"
+#include "swarm/metrics.h"
+
+namespace swarm::audit {
+
+// Allows `burst` events at once, and `per_second` in the long run.
+class TokenBucket {
+ public:
+  TokenBucket(double per_second, double burst)
+      : per_second_(per_second), burst_(burst), tokens_(burst) {}
+  bool Take(SteadyTime now);
+
+ private:
+  double per_second_;
+  double burst_;
+  double tokens_;
+  SteadyTime last_;
+};
+
+// Threading: [any]. No function but Stop blocks.
+class AuditLog {
+ public:
+  struct Options {
+    std::string folder;
+    std::uint64_t max_bytes = 0;
+    std::string node;  // its host name
+  };
+  using Entry = std::variant<FinishedCall, AutomaticChange, api::AuditRecord>;
+  using Found = Function<void(Result<std::vector<api::AuditRecord>>)>;
+
+  AuditLog(Runtime& runtime, Logger logger, Metrics& metrics, Options options);
+  ~AuditLog();
+
+  void Add(Entry entry);
+  // Finds at least the newest `request.limit()` records that match. Of two with the same time, the
+  // later one comes first. The search includes what
+  // was added before this call. `done` runs on any thread, and not after Stop.
+  void Search(api::ListRecordsRequest request, Found done);
+  // [blocking] Writes what is queued. Later entries are dropped.
+  void Stop();
+
+ private:
+  // What was done has files of its own, so that no flood of refusals can push it out.
+  enum Series : unsigned char { kDone, kRejected, kSeriesCount };
+  struct Queued {
+    WallTime time;
+    Entry entry;
+  };
+  struct Queue {
+    std::vector<Queued> entries;
+    std::size_t bytes = 0;
+    std::uint64_t lost = 0;
+  };
+  struct Output {
+    FileSeries files;
+    std::uint64_t lost = 0;  // records that no line tells of yet
+    SteadyTime next_loss_line = SteadyTime::min();
+    bool failing = false;
+  };
+
+  // [disk]
+  void WriteAndPause();
+  // Returns whether there was something to write.
+  bool WriteQueued(bool all_losses);
+  void WriteSeries(Output& output, const std::vector<Queued>& entries, bool all_losses);
+  bool IsRepeatedTokenRead(const FinishedCall& call);
+  void LogLine(const api::AuditRecord& record);
+  // [background]
+  Result<std::vector<api::AuditRecord>> ReadMatching(const api::ListRecordsRequest& request);
+
+  Runtime& runtime_;
+  const Logger logger_;
+  const Options options_;
+  const std::shared_ptr<Counter> written_;
+  const std::shared_ptr<Counter> lost_;
+  const std::unique_ptr<Loop> disk_;
+  const std::unique_ptr<Loop> background_;
+
+  std::mutex mutex_;  // guards the members down to the next empty line
+  std::array<Queue, kSeriesCount> queues_;
+  TokenBucket rejections_{100, 1000};
+  bool writer_awake_ = false;
+  bool stopped_ = false;
+  int searches_ = 0;
+
+  std::array<Output, kSeriesCount> outputs_;
+  std::unordered_map<std::string, SteadyTime> token_readers_;  // when each was last recorded
+  TokenBucket log_lines_{10, 100};
+  std::uint64_t unlogged_ = 0;
+  std::unique_ptr<Timer> pause_;
+};
+
+}  // namespace swarm::audit

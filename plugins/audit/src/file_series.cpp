@@ -1,0 +1,147 @@
+#include "file_series.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "lines.h"
+
+namespace swarm::audit {
+namespace {
+
+constexpr std::string_view kExtension = ".jsonl";
+constexpr std::uint64_t kFilesOfASeries = 8;
+
+std::string PathOf(const std::string& folder, const std::string& name, std::uint64_t number) {
+  return absl::StrCat(folder, "/", name, "-", absl::Dec(number, absl::kZeroPad8),
+                      std::string(kExtension));
+}
+
+// The newest first.
+Result<std::vector<std::uint64_t>> FileNumbers(FileSystem& files, const std::string& folder,
+                                               const std::string& name) {
+  std::vector<std::uint64_t> out;
+  if (!files.Exists(folder)) return out;
+  SWARM_ASSIGN_OR_RETURN(const auto entries, files.List(folder));
+  for (const std::string& entry : entries) {
+    if (!entry.starts_with(name + "-") || !entry.ends_with(kExtension)) continue;
+    const std::size_t begin = name.size() + 1;
+    std::uint64_t number = 0;
+    if (absl::SimpleAtoi(entry.substr(begin, entry.size() - kExtension.size() - begin), &number)) {
+      out.push_back(number);
+    }
+  }
+  std::ranges::sort(out, std::greater());
+  return out;
+}
+
+// Returns whether `visit` wants more.
+Result<bool> VisitBackwards(File& file, Function<bool(std::string_view)>& visit) {
+  constexpr std::uint64_t kPiece = 16 * kLongestLine;
+  SWARM_ASSIGN_OR_RETURN(std::uint64_t end, file.Size());
+  while (end > 0) {
+    const std::uint64_t begin = end - std::min(end, kPiece);
+    SWARM_ASSIGN_OR_RETURN(const std::string piece, file.Read(begin, end - begin));
+    // What follows the last line end is being written, or is damaged.
+    std::string_view rest = std::string_view(piece).substr(0, piece.rfind('\n') + 1);
+    while (!rest.empty()) {
+      const std::size_t start = rest.substr(0, rest.size() - 1).rfind('\n') + 1;
+      if (start == 0 && begin > 0) break;  // the line may begin before this piece
+      if (!visit(rest.substr(start, rest.size() - 1 - start))) return false;
+      rest = rest.substr(0, start);
+    }
+    end = begin + (rest.size() < end - begin ? rest.size() : 0);
+  }
+  return true;
+}
+
+}  // namespace
+
+FileSeries::FileSeries(FileSystem& files, std::string folder, std::string name,
+                       std::uint64_t max_bytes)
+    : files_(files),
+      folder_(std::move(folder)),
+      name_(std::move(name)),
+      max_bytes_(max_bytes),
+      file_bytes_(std::max<std::uint64_t>(max_bytes / kFilesOfASeries, kLongestLine)) {}
+
+Status FileSeries::OpenNewest() {
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
+  SWARM_ASSIGN_OR_RETURN(const auto numbers, FileNumbers(files_, folder_, name_));
+  return BeginFile(numbers.empty() ? 1 : numbers.front());
+}
+
+// Also removes the oldest files, so that the series stays within its size when this one is full.
+Status FileSeries::BeginFile(std::uint64_t number) {
+  file_.reset();
+  SWARM_ASSIGN_OR_RETURN(const auto numbers, FileNumbers(files_, folder_, name_));
+  std::uint64_t total = file_bytes_;
+  for (const std::uint64_t older : numbers) {
+    if (older >= number) continue;
+    const std::string path = PathOf(folder_, name_, older);
+    SWARM_ASSIGN_OR_RETURN(const auto file, files_.Open(path, {}));
+    SWARM_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
+    total += size;
+    if (total > max_bytes_) SWARM_RETURN_IF_ERROR(files_.Remove(path));
+  }
+  SWARM_ASSIGN_OR_RETURN(
+      auto file, files_.Open(PathOf(folder_, name_, number), {OpenMode::kCreate, 0600, false}));
+  SWARM_ASSIGN_OR_RETURN(size_, file->Size());
+  if (size_ > 0) {
+    // A crash may have left half a line, which must not spoil the next one.
+    SWARM_ASSIGN_OR_RETURN(const std::string last, file->Read(size_ - 1, 1));
+    if (last != "\n") SWARM_RETURN_IF_ERROR(file->Write(size_++, "\n"));
+  }
+  file_ = std::move(file);
+  number_ = number;
+  return Status::Ok();
+}
+
+Status FileSeries::Append(std::string_view* lines) {
+  // An operator may have removed the file, and what is written to it then is lost in silence.
+  if (!file_ || !files_.Exists(PathOf(folder_, name_, number_))) {
+    SWARM_RETURN_IF_ERROR(OpenNewest());
+  }
+  while (!lines->empty()) {
+    const std::string_view fitting = lines->substr(0, file_bytes_ - std::min(size_, file_bytes_));
+    const std::string_view whole = fitting.substr(0, fitting.rfind('\n') + 1);
+    if (whole.empty() && size_ == 0) return {Code::kInternal, "a line is longer than a file"};
+    if (whole.empty()) {
+      SWARM_RETURN_IF_ERROR(BeginFile(number_ + 1));
+      continue;
+    }
+    if (Status written = file_->Write(size_, whole); !written.ok()) {
+      (void)file_->Truncate(size_);
+      file_.reset();
+      return written;
+    }
+    size_ += whole.size();
+    lines->remove_prefix(whole.size());
+  }
+  return Status::Ok();
+}
+
+Status FileSeries::Sync() {
+  if (!file_) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(file_->Sync());
+  return files_.SyncDirectory(folder_);
+}
+
+Status ReadBackwards(FileSystem& files, const std::string& folder, const std::string& name,
+                     Function<bool(std::string_view line)> visit) {
+  SWARM_ASSIGN_OR_RETURN(const auto numbers, FileNumbers(files, folder, name));
+  for (const std::uint64_t number : numbers) {
+    const auto file = files.Open(PathOf(folder, name, number), {});
+    if (file.status().code() == Code::kNotFound) continue;  // it has just been removed
+    SWARM_RETURN_IF_ERROR(file.status());
+    SWARM_ASSIGN_OR_RETURN(const bool more, VisitBackwards(**file, visit));
+    if (!more) break;
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::audit

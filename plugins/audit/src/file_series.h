@@ -1,0 +1,44 @@
+// Lines in numbered files of bounded total size: NAME-00000001.jsonl, NAME-00000002.jsonl ...
+// Threading: [blocking].
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "swarm/files.h"
+#include "swarm/function.h"
+
+namespace swarm::audit {
+
+// One user at a time. It touches no file before the first Append.
+class FileSeries {
+ public:
+  FileSeries(FileSystem& files, std::string folder, std::string name, std::uint64_t max_bytes);
+
+  // Removes the lines that it has written from the front of `lines`. After an error the rest is
+  // still there, and no part of it is in a file.
+  Status Append(std::string_view* lines);
+  Status Sync();
+
+ private:
+  Status OpenNewest();
+  Status BeginFile(std::uint64_t number);
+
+  FileSystem& files_;
+  const std::string folder_;
+  const std::string name_;
+  const std::uint64_t max_bytes_;
+  const std::uint64_t file_bytes_;
+  std::unique_ptr<File> file_;  // null: it must be opened
+  std::uint64_t number_ = 0;
+  std::uint64_t size_ = 0;
+};
+
+// Calls `visit` with each complete line of a series, the newest first, until it returns false. It
+// may run beside Append.
+Status ReadBackwards(FileSystem& files, const std::string& folder, const std::string& name,
+                     Function<bool(std::string_view line)> visit);
+
+}  // namespace swarm::audit

@@ -1,0 +1,156 @@
+#include "lines.h"
+
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+
+#include "access/caller.h"
+#include "text/json.h"
+
+namespace swarm::audit {
+namespace {
+
+// A byte takes at most six when it is escaped. These sizes keep a line below kLongestLine.
+constexpr std::size_t kLongestName = 128;
+constexpr std::size_t kLongestValue = 256;
+constexpr std::size_t kLongestMessage = 512;
+constexpr std::size_t kRoomForChanges = 4096;
+constexpr std::size_t kWholeSeconds = std::string_view("2030-01-31T12:00:00").size();
+
+void AppendCut(std::string_view value, std::size_t longest, std::string* out) {
+  if (value.size() <= longest) return text::AppendString(value, *out);
+  while (longest > 0 && (static_cast<unsigned char>(value[longest]) & 0xc0) == 0x80) --longest;
+  text::AppendString(std::string(value.substr(0, longest)) + "...", *out);
+}
+
+// `key` is written as `,"name":`. An empty value is left out.
+void AppendField(std::string_view key, std::string_view value, std::size_t longest,
+                 std::string* out) {
+  if (value.empty()) return;
+  out->append(key);
+  AppendCut(value, longest, out);
+}
+
+// Returns how many there was no room for.
+int AppendChanges(const api::AuditRecord& record, std::string* out) {
+  const std::size_t limit = out->size() + kRoomForChanges;
+  int written = 0;
+  for (const api::FieldChange& change : record.changes()) {
+    const std::size_t size = out->size();
+    out->append(written == 0 ? R"(,"changes":[{"field":)" : R"(,{"field":)");
+    AppendCut(change.field(), kLongestName, out);
+    AppendField(R"(,"old_value":)", change.old_value(), kLongestValue, out);
+    AppendField(R"(,"new_value":)", change.new_value(), kLongestValue, out);
+    out->push_back('}');
+    if (out->size() > limit) {
+      out->resize(size);
+      break;
+    }
+    ++written;
+  }
+  if (written > 0) out->push_back(']');
+  return record.changes_size() - written;
+}
+
+// The text between the quotes, still escaped. `key` is written as `"name":"`. It cannot occur
+// inside a value, where quotes are escaped.
+std::string_view RawValue(std::string_view line, std::string_view key) {
+  const std::size_t at = line.find(key);
+  if (at == std::string_view::npos) return {};
+  line.remove_prefix(at + key.size());
+  std::size_t end = 0;
+  while (end < line.size() && line[end] != '"') end += line[end] == '\\' ? 2 : 1;
+  return line.substr(0, end);
+}
+
+void EscapeInPlace(std::string* value) {
+  std::string quoted;
+  AppendCut(*value, kLongestName, &quoted);
+  *value = quoted.substr(1, quoted.size() - 2);
+}
+
+}  // namespace
+
+void AppendLine(const api::AuditRecord& record, std::string* out) {
+  out->append(R"({"time":)");
+  if (!text::AppendTime(record.time().seconds(), record.time().nanos(), *out)) out->append("null");
+  AppendField(R"(,"node":)", record.node(), kLongestName, out);
+  AppendField(R"(,"user_kind":)", record.user_kind(), kLongestName, out);
+  AppendField(R"(,"user":)", record.user(), kLongestName, out);
+  AppendField(R"(,"from":)", record.from(), kLongestName, out);
+  AppendField(R"(,"via":)", record.via(), kLongestName, out);
+  AppendField(R"(,"method":)", record.method(), kLongestName, out);
+  AppendField(R"(,"kind":)", record.kind(), kLongestName, out);
+  AppendField(R"(,"id":)", record.id(), kLongestName, out);
+  AppendField(R"(,"name":)", record.name(), kLongestName, out);
+  AppendField(R"(,"stack":)", record.stack(), kLongestName, out);
+  AppendField(R"(,"outcome":)", record.outcome(), kLongestName, out);
+  AppendField(R"(,"message":)", record.message(), kLongestMessage, out);
+  if (const int more = AppendChanges(record, out); more > 0) {
+    out->append(R"(,"more_changes":)").append(std::to_string(more));
+  }
+  out->append("}\n");
+}
+
+std::optional<api::AuditRecord> ParseLine(std::string_view line) {
+  google::protobuf::util::JsonParseOptions options;
+  options.ignore_unknown_fields = true;
+  api::AuditRecord record;
+  if (line.size() > kLongestLine ||
+      !google::protobuf::util::JsonStringToMessage({line.data(), line.size()}, &record, options)
+           .ok()) {
+    return std::nullopt;
+  }
+  return record;
+}
+
+LineFilter::LineFilter(const api::ListRecordsRequest& request) : wanted_(request) {
+  for (std::string* value : {wanted_.mutable_user(), wanted_.mutable_stack(),
+                             wanted_.mutable_object(), wanted_.mutable_kind()}) {
+    EscapeInPlace(value);
+  }
+  if (request.has_since() && text::AppendTime(request.since().seconds(), 0, since_)) {
+    since_ = since_.substr(1, kWholeSeconds);
+  }
+}
+
+bool LineFilter::MatchesUser(std::string_view line) const {
+  const std::string_view kind = RawValue(line, R"("user_kind":")");
+  const std::string_view name = RawValue(line, R"("user":")");
+  const std::string_view wanted = wanted_.user();
+  return wanted == name || wanted == kind ||
+         (wanted.size() == kind.size() + 1 + name.size() && wanted.starts_with(kind) &&
+          wanted[kind.size()] == ':' && wanted.ends_with(name));
+}
+
+bool LineFilter::MatchesObject(std::string_view line) const {
+  constexpr std::size_t kShortestPrefix = 4;
+  const std::string_view wanted = wanted_.object();
+  if (line.find(wanted) == std::string_view::npos) return false;
+  const std::string_view id = RawValue(line, R"("id":")");
+  const std::string_view name = RawValue(line, R"("name":")");
+  return name == wanted || id == wanted ||
+         (wanted.size() >= kShortestPrefix && id.starts_with(wanted)) ||
+         (RawValue(line, R"("kind":")") == "task" && name.substr(0, name.rfind('.')) == wanted);
+}
+
+bool LineFilter::Matches(std::string_view line) const {
+  if (!since_.empty() && RawValue(line, R"("time":")").substr(0, kWholeSeconds) < since_) {
+    return false;
+  }
+  if (!wanted_.object().empty() && !MatchesObject(line)) return false;
+  if (!wanted_.user().empty() && !MatchesUser(line)) return false;
+  if (!wanted_.kind().empty() && RawValue(line, R"("kind":")") != wanted_.kind()) return false;
+  const std::string_view outcome = RawValue(line, R"("outcome":")");
+  if (wanted_.refused() && outcome != "refused" && outcome != kLost) return false;
+  if (wanted_.changes() && outcome != "ok") return false;
+  const std::string_view stack = RawValue(line, R"("stack":")");
+  if (!wanted_.stack().empty() && stack != wanted_.stack()) return false;
+  return wanted_.visible_stacks().empty() ||
+         (!stack.empty() &&
+          std::ranges::any_of(wanted_.visible_stacks(), [stack](const std::string& pattern) {
+            return access::MatchesStack(pattern, stack);
+          }));
+}
+
+}  // namespace swarm::audit

@@ -1,0 +1,41 @@
+// Records as lines of JSON, and the search for some of them.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "swarmd/v1/audit.pb.h"
+
+namespace swarm::audit {
+
+namespace api = ::swarmd::v1;
+
+inline constexpr std::size_t kLongestLine = std::size_t{16} * 1024;
+inline constexpr char kLost[] = "lost";
+
+// Appends one line with its end, of at most kLongestLine bytes. Long texts are cut, and changes
+// that do not fit are counted.
+void AppendLine(const api::AuditRecord& record, std::string* out);
+// Nothing if the line is damaged.
+std::optional<api::AuditRecord> ParseLine(std::string_view line);
+
+// The conditions of a request. It reads lines as AppendLine writes them without parsing them,
+// because a search may go through all files.
+class LineFilter {
+ public:
+  explicit LineFilter(const api::ListRecordsRequest& request);
+  // It compares `since` in whole seconds only.
+  bool Matches(std::string_view line) const;
+
+ private:
+  bool MatchesUser(std::string_view line) const;
+  bool MatchesObject(std::string_view line) const;
+
+  api::ListRecordsRequest wanted_;  // its texts are written as in a line
+  std::string since_;
+};
+
+}  // namespace swarm::audit

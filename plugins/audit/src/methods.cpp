@@ -1,0 +1,451 @@
+#include "methods.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <google/protobuf/descriptor.h>
+
+#include <algorithm>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "access/checks.h"
+#include "field_changes.h"
+#include "swarmd/v1/grants.pb.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/plugins.pb.h"
+#include "swarmd/v1/task_streams.pb.h"
+#include "swarmkit/v1/ca.pb.h"
+#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/raft.pb.h"
+
+namespace swarm::audit {
+
+using google::protobuf::Message;
+
+// A call with its messages parsed. Either is null if it is absent or broken.
+struct ParsedCall {
+  const FinishedCall& call;
+  const Message* request;
+  const Message* response;
+};
+
+struct MethodRule {
+  using Parser = MessagePtr (*)(const Payload& payload);
+  // Adds the object and its changes. Returns false if the call needs no record.
+  using Describer = bool (*)(const ParsedCall& parsed, api::AuditRecord* record);
+
+  std::string kind;
+  Describer describe = nullptr;
+  Parser request = nullptr;
+  Parser response = nullptr;
+  std::optional<Table> table = std::nullopt;  // in which the object is before the call
+};
+
+namespace {
+
+template <class M>
+MessagePtr Parse(const Payload& payload) {
+  auto message = payload.As<M>();
+  return message.ok() ? MessagePtr(*std::move(message)) : nullptr;
+}
+
+// The messages of the control API have the same shape for all kinds of objects, so their fields are
+// found by name. These functions take null, and give null or an empty text for what is absent.
+const Message* Child(const Message* parent, const std::string& name) {
+  const auto* field = parent != nullptr ? parent->GetDescriptor()->FindFieldByName(name) : nullptr;
+  if (field == nullptr || !parent->GetReflection()->HasField(*parent, field)) return nullptr;
+  return &parent->GetReflection()->GetMessage(*parent, field);
+}
+
+std::string TextField(const Message* parent, const std::string& name) {
+  const auto* field = parent != nullptr ? parent->GetDescriptor()->FindFieldByName(name) : nullptr;
+  return field != nullptr ? parent->GetReflection()->GetString(*parent, field) : std::string();
+}
+
+// Of an object, or of a request that creates or updates one.
+const pb::Annotations* AnnotationsOf(const Message* holder) {
+  const Message* spec = Child(holder, "spec");
+  return static_cast<const pb::Annotations*>(Child(spec != nullptr ? spec : holder, "annotations"));
+}
+
+void SetNameAndStack(const pb::Annotations* annotations, api::AuditRecord* record) {
+  static const std::string kLabel = access::kStackLabel;
+  if (annotations == nullptr) return;
+  record->set_name(annotations->name());
+  const auto stack = annotations->labels().find(kLabel);
+  if (stack != annotations->labels().end()) record->set_stack(stack->second);
+}
+
+void SetObject(const Message* object, api::AuditRecord* record) {
+  if (object == nullptr) return;
+  record->set_id(TextField(object, "id"));
+  SetNameAndStack(AnnotationsOf(object), record);
+  if (record->kind() == "node" && record->name().empty()) {
+    record->set_name(TextField(Child(object, "description"), "hostname"));
+  }
+  if (record->kind() == "resource") record->set_message("kind " + TextField(object, "kind"));
+}
+
+void SetTask(const FinishedCall& call, const std::string& id, api::AuditRecord* record) {
+  record->set_id(id);
+  const TaskPtr task = call.view ? call.view->GetTask(id) : nullptr;
+  if (!task) return;
+  SetNameAndStack(task->service_annotations.get(), record);
+  record->set_name(absl::StrCat(record->name(), ".",
+                                task->slot != 0 ? absl::StrCat(task->slot) : task->node_id));
+}
+
+// Sets the object that the request names, and returns it as it was before the call, if it is known.
+MessagePtr SetStoredObject(const ParsedCall& parsed, api::AuditRecord* record) {
+  const FinishedCall& call = parsed.call;
+  record->set_id(TextField(parsed.request, record->kind() + "_id"));
+  record->set_name(TextField(parsed.request, "name"));
+  if (!call.view) return nullptr;
+  MessagePtr stored = call.view->GetMessage(*call.rule->table, record->id());
+  if (record->id().empty() && !record->name().empty()) {
+    (void)call.view->FindMessages(*call.rule->table, By::Name(record->name()),
+                                  [&stored](const MessagePtr& found) {
+                                    stored = found;
+                                    return false;
+                                  });
+  }
+  SetObject(stored.get(), record);
+  return stored;
+}
+
+// What decides most about what a new service can do. All its fields would make creating slower.
+void AddEssentials(const pb::ContainerSpec& container, api::AuditRecord* record) {
+  if (!container.image().empty()) {
+    api::FieldChange* image = record->add_changes();
+    image->set_field("task.container.image");
+    image->set_new_value(container.image());
+  }
+  if (container.mounts().empty() && container.capability_add().empty() &&
+      container.secrets().empty()) {
+    return;
+  }
+  pb::ContainerSpec essentials;
+  *essentials.mutable_mounts() = container.mounts();
+  *essentials.mutable_capability_add() = container.capability_add();
+  for (const pb::SecretReference& secret : container.secrets()) {
+    essentials.add_secrets()->set_secret_name(secret.secret_name());
+  }
+  AddChanges(nullptr, essentials, "task.container.", record);
+}
+
+bool Created(const ParsedCall& parsed, api::AuditRecord* record) {
+  const Message* made = Child(parsed.response, record->kind());
+  const Message* holder = made != nullptr ? made : parsed.request;
+  SetObject(holder, record);
+  if (const auto* spec = dynamic_cast<const pb::ServiceSpec*>(Child(holder, "spec"))) {
+    AddEssentials(spec->task().container(), record);
+  }
+  return true;
+}
+
+bool Removed(const ParsedCall& parsed, api::AuditRecord* record) {
+  SetStoredObject(parsed, record);
+  return true;
+}
+
+bool TaskRemoved(const ParsedCall& parsed, api::AuditRecord* record) {
+  SetTask(parsed.call, TextField(parsed.request, "task_id"), record);
+  return true;
+}
+
+// Compares the field `part` of the stored object with that of the answer. A call that has failed
+// shows what it asked for.
+void AddUpdate(const ParsedCall& parsed, const std::string& part, api::AuditRecord* record) {
+  const MessagePtr stored = SetStoredObject(parsed, record);
+  const Message* updated = Child(parsed.response, record->kind());
+  SetObject(updated, record);
+  const Message* result = updated != nullptr ? updated : parsed.request;
+  const bool whole = part == "spec";
+  const Message* before = whole ? Child(stored.get(), part) : AnnotationsOf(stored.get());
+  const Message* after = whole ? Child(result, part) : AnnotationsOf(result);
+  // This manager may not have had the version that the client changed.
+  if (const auto* service = dynamic_cast<const pb::Service*>(updated);
+      service != nullptr && service->has_previous_spec() &&
+      (!stored || static_cast<const pb::Service&>(*stored).meta().version().index() !=
+                      static_cast<const pb::UpdateServiceRequest*>(parsed.request)
+                          ->service_version()
+                          .index())) {
+    before = &service->previous_spec();
+  }
+  if (before != nullptr && after != nullptr)
+    AddChanges(before, *after, whole ? "" : part + ".", record);
+}
+
+bool SpecUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request == nullptr) return true;
+  AddUpdate(parsed, "spec", record);
+  const auto* service = dynamic_cast<const pb::UpdateServiceRequest*>(parsed.request);
+  if (service != nullptr && service->rollback() == pb::UpdateServiceRequest::PREVIOUS) {
+    record->set_message("rollback");
+  }
+  return true;
+}
+
+// For objects whose content is secret.
+bool LabelsUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
+  AddUpdate(parsed, "annotations", record);
+  return true;
+}
+
+bool ClusterUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
+  const auto* request = static_cast<const pb::UpdateClusterRequest*>(parsed.request);
+  if (request == nullptr) return true;
+  AddUpdate(parsed, "spec", record);
+  // Clients never see the authority's key and certificate, so their absence changes nothing.
+  auto& changes = *record->mutable_changes();
+  changes.erase(std::remove_if(changes.begin(), changes.end(),
+                               [](const api::FieldChange& change) {
+                                 return change.field().starts_with("ca_config.signing_ca_");
+                               }),
+                changes.end());
+  pb::CAConfig authority;
+  authority.set_signing_ca_cert(request->spec().ca_config().signing_ca_cert());
+  authority.set_signing_ca_key(request->spec().ca_config().signing_ca_key());
+  AddChanges(nullptr, authority, "ca_config.", record);
+  AddChanges(nullptr, request->rotation(), "rotation.", record);
+  return true;
+}
+
+bool TokensRead(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (!parsed.call.status.ok()) return IsRefusal(parsed.call.status);
+  const auto* list = dynamic_cast<const pb::ListClustersResponse*>(parsed.response);
+  const auto* cluster = list != nullptr && !list->clusters().empty()
+                            ? &list->clusters(0)
+                            : static_cast<const pb::Cluster*>(Child(parsed.response, "cluster"));
+  if (cluster == nullptr || !cluster->root_ca().join_tokens().worker().starts_with("SWMTKN")) {
+    return false;
+  }
+  SetObject(cluster, record);
+  record->set_message("the answer has the join tokens");
+  return true;
+}
+
+// Managers ask for the key whenever they start and whenever it changes.
+bool UnlockKeyRead(const ParsedCall& parsed, api::AuditRecord*) {
+  const auto* response = static_cast<const pb::GetUnlockKeyResponse*>(parsed.response);
+  return IsRefusal(parsed.call.status) || (response != nullptr && !response->unlock_key().empty());
+}
+
+bool CertificateIssued(const ParsedCall& parsed, api::AuditRecord* record) {
+  const Status& status = parsed.call.status;
+  const bool renewal = parsed.call.caller.kind != access::Caller::Kind::kNobody &&
+                       TextField(parsed.request, "token").empty();
+  if (renewal || status.code() == Code::kUnavailable) return IsRefusal(status);
+  record->set_id(TextField(parsed.response, "node_id"));
+  record->set_message("a node asks to join");
+  if (status.code() == Code::kInvalidArgument) record->set_outcome(kRefused);
+  return true;
+}
+
+bool ManagerJoined(const ParsedCall& parsed, api::AuditRecord* record) {
+  record->set_id(parsed.call.caller.name);
+  return true;
+}
+
+bool ManagerLeft(const ParsedCall& parsed, api::AuditRecord* record) {
+  record->set_id(TextField(Child(parsed.request, "node"), "node_id"));
+  return true;
+}
+
+bool TaskEntered(const ParsedCall& parsed, api::AuditRecord* record) {
+  const auto* request = static_cast<const api::TaskStreamRequest*>(parsed.request);
+  if (request == nullptr) return true;
+  SetTask(parsed.call, request->task_id(), record);
+  // A command's arguments often hold passwords.
+  if (const auto& exec = request->exec(); !exec.command().empty()) {
+    record->set_message(
+        absl::StrCat("program ", exec.command(0), exec.user().empty() ? "" : " as ", exec.user()));
+  }
+  if (request->has_copy_in()) record->set_message("path " + request->copy_in().path());
+  if (request->has_copy_out()) record->set_message("path " + request->copy_out().path());
+  if (request->has_forward()) record->set_message(absl::StrCat("port ", request->forward().port()));
+  return true;
+}
+
+bool Named(const ParsedCall& parsed, api::AuditRecord* record) {
+  record->set_name(TextField(parsed.request, record->kind() == "image" ? "image" : "name"));
+  return true;
+}
+
+bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request == nullptr) return true;
+  api::CreateGrantRequest rights = static_cast<const api::CreateGrantRequest&>(*parsed.request);
+  record->set_name(rights.name());
+  rights.clear_name();
+  rights.clear_csr();
+  AddChanges(nullptr, rights, "", record);
+  return true;
+}
+
+bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
+  const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
+  if (response == nullptr) return true;
+  for (const api::Image& image : response->images()) {
+    if (record->name().empty()) record->set_name(image.name());
+    api::FieldChange* change = record->add_changes();
+    change->set_field(image.name());
+    change->set_new_value(image.id());
+  }
+  return true;
+}
+
+using Rules = std::unordered_map<std::string_view, MethodRule>;
+
+template <class Request, class Response>
+MethodRule Rule(const char* kind, MethodRule::Describer describe,
+                std::optional<Table> table = std::nullopt) {
+  return {kind, describe, &Parse<Request>, &Parse<Response>, table};
+}
+
+#define SWARM_CONTROL_RULE(method, ...)                              \
+  {                                                                  \
+    "/docker.swarmkit.v1.Control/" #method,                          \
+        Rule<pb::method##Request, pb::method##Response>(__VA_ARGS__) \
+  }
+
+Rules MakeRules() {
+  const MethodRule task_stream{"task", TaskEntered, &Parse<api::TaskStreamRequest>, nullptr,
+                               Table::kTask};
+  return {
+      SWARM_CONTROL_RULE(CreateService, "service", Created),
+      SWARM_CONTROL_RULE(UpdateService, "service", SpecUpdated, Table::kService),
+      SWARM_CONTROL_RULE(RemoveService, "service", Removed, Table::kService),
+      SWARM_CONTROL_RULE(RemoveTask, "task", TaskRemoved, Table::kTask),
+      SWARM_CONTROL_RULE(UpdateNode, "node", SpecUpdated, Table::kNode),
+      SWARM_CONTROL_RULE(RemoveNode, "node", Removed, Table::kNode),
+      SWARM_CONTROL_RULE(CreateNetwork, "network", Created),
+      SWARM_CONTROL_RULE(RemoveNetwork, "network", Removed, Table::kNetwork),
+      SWARM_CONTROL_RULE(CreateSecret, "secret", Created),
+      SWARM_CONTROL_RULE(UpdateSecret, "secret", LabelsUpdated, Table::kSecret),
+      SWARM_CONTROL_RULE(RemoveSecret, "secret", Removed, Table::kSecret),
+      SWARM_CONTROL_RULE(CreateConfig, "config", Created),
+      SWARM_CONTROL_RULE(UpdateConfig, "config", LabelsUpdated, Table::kConfig),
+      SWARM_CONTROL_RULE(RemoveConfig, "config", Removed, Table::kConfig),
+      SWARM_CONTROL_RULE(CreateVolume, "volume", Created),
+      SWARM_CONTROL_RULE(UpdateVolume, "volume", SpecUpdated, Table::kVolume),
+      SWARM_CONTROL_RULE(RemoveVolume, "volume", Removed, Table::kVolume),
+      SWARM_CONTROL_RULE(CreateExtension, "extension", Created),
+      SWARM_CONTROL_RULE(RemoveExtension, "extension", Removed, Table::kExtension),
+      SWARM_CONTROL_RULE(CreateResource, "resource", Created),
+      SWARM_CONTROL_RULE(UpdateResource, "resource", LabelsUpdated, Table::kResource),
+      SWARM_CONTROL_RULE(RemoveResource, "resource", Removed, Table::kResource),
+      SWARM_CONTROL_RULE(UpdateCluster, "cluster", ClusterUpdated, Table::kCluster),
+      SWARM_CONTROL_RULE(GetCluster, "cluster", TokensRead),
+      SWARM_CONTROL_RULE(ListClusters, "cluster", TokensRead),
+      {"/docker.swarmkit.v1.CA/GetUnlockKey",
+       {"cluster", UnlockKeyRead, nullptr, &Parse<pb::GetUnlockKeyResponse>}},
+      {"/docker.swarmkit.v1.NodeCA/IssueNodeCertificate",
+       Rule<pb::IssueNodeCertificateRequest, pb::IssueNodeCertificateResponse>("node",
+                                                                               CertificateIssued)},
+      {"/docker.swarmkit.v1.RaftMembership/Join", {"node", ManagerJoined}},
+      {"/docker.swarmkit.v1.RaftMembership/Leave", {"node", ManagerLeft, &Parse<pb::LeaveRequest>}},
+      {"/swarmd.v1.TaskStreams/Exec", task_stream},
+      {"/swarmd.v1.TaskStreams/CopyIn", task_stream},
+      {"/swarmd.v1.TaskStreams/CopyOut", task_stream},
+      {"/swarmd.v1.TaskStreams/Forward", task_stream},
+      {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
+      {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},
+      {"/swarmd.v1.Images/LoadImages",
+       {"image", ImagesLoaded, nullptr, &Parse<api::LoadImagesResponse>}},
+      {"/swarmd.v1.Images/RemoveImage", {"image", Named, &Parse<api::RemoveImageRequest>}},
+      {"/swarmd.v1.Images/PruneImages", {"image"}},
+      {"/swarmd.v1.Plugins/RestartPlugin", {"plugin", Named, &Parse<api::RestartPluginRequest>}},
+      {"/swarmd.v1.Backups/CreateBackup", {"cluster"}},
+      {"/swarmd.v1.Backups/CreateLocalBackup", {"cluster"}},
+      {"/swarmd.v1.WebView/GetLink", {"web-token"}},
+  };
+}
+
+#undef SWARM_CONTROL_RULE
+
+// An error about a request's content may quote it in any form, so it is left out if the request has
+// secret values. Other errors at most repeat a value as it is.
+std::string ErrorText(const Status& status, const Message* request) {
+  const std::vector<std::string> secrets =
+      request != nullptr ? SecretValues(*request) : std::vector<std::string>();
+  const Code code = status.code();
+  const bool about_content = code == Code::kInvalidArgument || code == Code::kUnknown ||
+                             code == Code::kFailedPrecondition || code == Code::kInternal;
+  if (about_content && !secrets.empty() && status.message() != "update out of sequence") {
+    return std::string(CodeName(code)) + " (the text is left out: it may quote a secret value)";
+  }
+  constexpr std::size_t kEnough = 4096;
+  constexpr std::size_t kShortestSecret = 4;  // shorter values occur in any text
+  std::string text = status.message().substr(0, kEnough);
+  for (const std::string& secret : secrets) {
+    if (secret.size() < kShortestSecret || text.size() > 2 * kEnough) continue;
+    absl::StrReplaceAll({{secret, std::string(kHiddenValue)}}, &text);
+  }
+  return text.size() > 2 * kEnough ? std::string(CodeName(code)) : text;
+}
+
+}  // namespace
+
+const MethodRule* FindRule(std::string_view method) {
+  static const Rules rules = MakeRules();
+  const auto found = rules.find(method);
+  return found == rules.end() ? nullptr : &found->second;
+}
+
+bool NeedsView(const MethodRule& rule) { return rule.table.has_value(); }
+
+bool ReadsTokens(const MethodRule& rule) { return rule.describe == TokensRead; }
+
+bool IsRefusal(const Status& status) {
+  return status.code() == Code::kPermissionDenied || status.code() == Code::kUnauthenticated;
+}
+
+void SetUser(std::string_view caller, api::AuditRecord* record) {
+  const std::size_t colon = std::min(caller.find(':'), caller.size());
+  record->set_user_kind(std::string(caller.substr(0, colon)));
+  record->set_user(std::string(caller.substr(std::min(colon + 1, caller.size()))));
+}
+
+std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
+  const bool ok = call.status.ok();
+  const bool refused = IsRefusal(call.status);
+  if (!ok && !refused && access::IsCheck(call.method, call.request)) return std::nullopt;
+  api::AuditRecord record;
+  SetUser(call.caller.Text(), &record);
+  if (call.caller.address != "@") record.set_from(call.caller.address);
+  record.set_method(call.method.substr(call.method.rfind('/') + 1));
+  record.set_outcome(ok ? kOk : refused ? kRefused : kFailed);
+  MessagePtr request;
+  if (const MethodRule* rule = call.rule) {
+    record.set_kind(rule->kind);
+    const MessagePtr response = ok && rule->response ? rule->response(call.response) : nullptr;
+    // The answer says all about a new object, and parsing is most of the cost of a record.
+    const bool needed = !response || rule->describe != Created;
+    if (needed && rule->request) request = rule->request(call.request);
+    if (rule->describe && !rule->describe({call, request.get(), response.get()}, &record)) {
+      return std::nullopt;
+    }
+  }
+  if (!ok) {
+    absl::StrAppend(record.mutable_message(), record.message().empty() ? "" : ": ",
+                    ErrorText(call.status, request.get()));
+  }
+  return record;
+}
+
+api::AuditRecord RecordOf(const AutomaticChange& change) {
+  api::AuditRecord record;
+  record.set_user_kind("automation");
+  record.set_user(change.plugin);
+  record.set_method(change.action);
+  record.set_kind("service");
+  SetObject(change.after.get(), &record);
+  AddChanges(&change.before->spec(), change.after->spec(), "", &record);
+  record.set_outcome(kOk);
+  record.set_message(change.reason);
+  return record;
+}
+
+}  // namespace swarm::audit

@@ -1,0 +1,52 @@
+// Which methods are recorded, and how a call of one becomes a record.
+// Threading: [any].
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "access/caller.h"
+#include "audit/recorder.h"
+#include "swarm/rpc.h"
+#include "swarm/store.h"
+#include "swarmd/v1/audit.pb.h"
+
+namespace swarm::audit {
+
+namespace api = ::swarmd::v1;
+
+inline constexpr char kOk[] = "ok";
+inline constexpr char kRefused[] = "refused";
+inline constexpr char kFailed[] = "failed";
+
+struct MethodRule;
+
+// What the filter keeps of a call. The work of making a record of it is done later, elsewhere.
+struct FinishedCall {
+  const MethodRule* rule =
+      nullptr;         // null: a call of this method is recorded only if it is refused
+  std::string method;  // the full name
+  access::Caller caller;
+  ViewPtr view;      // the state before the call; may be null
+  Payload request;   // of a stream, the first
+  Payload response;  // the same
+  Status status;
+};
+
+// Null for a method whose calls are recorded only if they are refused.
+const MethodRule* FindRule(std::string_view method);
+// Whether a record needs the state before the call.
+bool NeedsView(const MethodRule& rule);
+// Whether the method only reads the cluster object, with its join tokens.
+bool ReadsTokens(const MethodRule& rule);
+bool IsRefusal(const Status& status);
+
+// Nothing if this call is not worth a record, as a node's renewal of its certificate. The record
+// has neither time nor node.
+std::optional<api::AuditRecord> RecordOf(const FinishedCall& call);
+api::AuditRecord RecordOf(const AutomaticChange& change);
+// Sets `user_kind` and `user` from a text such as "grant:alice".
+void SetUser(std::string_view caller, api::AuditRecord* record);
+
+}  // namespace swarm::audit

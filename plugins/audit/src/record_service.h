@@ -1,0 +1,47 @@
+// Answers searches of the audit log, from this node's files and from the other managers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "audit_log.h"
+#include "manager_link.h"
+#include "swarm/network.h"
+
+namespace swarm::audit {
+
+// Threading: [loop], but the destructor runs elsewhere, after the loop has stopped.
+class RecordService : public std::enable_shared_from_this<RecordService> {
+ public:
+  RecordService(const std::shared_ptr<Loop>& loop, Network& network, AuditLog& log,
+                const ManagerLink& manager)
+      : loop_(loop), network_(network), log_(log), manager_(manager) {}
+
+  void List(api::ListRecordsRequest request, bool ask_others, UnaryReply reply);
+
+ private:
+  struct Search {
+    std::size_t limit = 0;
+    UnaryReply reply;
+    std::size_t awaited = 1;
+    Status own_error;
+    std::vector<api::AuditRecord> records;  // the newest of each node first
+    api::ListRecordsResponse response;
+    std::vector<std::shared_ptr<Channel>> channels;
+  };
+
+  void AskManager(std::uint64_t id, const Member& member, const api::ListRecordsRequest& request);
+  void AddUnread(Search& search, const std::string& node_id, const Status& why) const;
+  void OnPart(std::uint64_t id);
+
+  const std::shared_ptr<Loop> loop_;
+  Network& network_;
+  AuditLog& log_;
+  const ManagerLink& manager_;
+  std::map<std::uint64_t, Search> searches_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace swarm::audit

@@ -1,0 +1,142 @@
+#include "recording_filter.h"
+
+#include <atomic>
+#include <mutex>
+#include <utility>
+
+namespace swarm::audit {
+namespace {
+
+// A stream gets one record: when its first answer is sent, or when it ends without one. So a shell
+// is in the log while it is open.
+class StreamRecord {
+ public:
+  StreamRecord(std::shared_ptr<AuditLog> log, FinishedCall call)
+      : log_(std::move(log)), call_(std::move(call)) {}
+
+  bool waits_for_request() const { return waits_for_request_; }
+
+  void OnRequest(const Payload& request) {
+    const std::lock_guard lock(mutex_);
+    if (waits_for_request_.exchange(false)) call_.request = request;
+  }
+
+  void Record(const Status& status, const Payload& response) {
+    if (recorded_.exchange(true)) return;
+    FinishedCall call;
+    {
+      const std::lock_guard lock(mutex_);
+      waits_for_request_ = false;
+      call = std::move(call_);
+    }
+    if (call.rule == nullptr && !IsRefusal(status)) return;
+    call.status = status;
+    call.response = response;
+    log_->Add(std::move(call));
+  }
+
+ private:
+  const std::shared_ptr<AuditLog> log_;
+  std::atomic<bool> waits_for_request_ = true;
+  std::atomic<bool> recorded_ = false;
+  std::mutex mutex_;  // guards `call_`
+  FinishedCall call_;
+};
+
+class RecordedStream final : public ServerStream {
+ public:
+  RecordedStream(ServerStreamPtr inner, std::shared_ptr<StreamRecord> record)
+      : inner_(std::move(inner)), record_(std::move(record)) {}
+  ~RecordedStream() override {
+    record_->Record({Code::kCancelled, "the call ended before it had an answer"}, {});
+  }
+
+  const CallContextPtr& context() const noexcept override { return inner_->context(); }
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override {
+    if (!record_->waits_for_request()) return inner_->Read(std::move(done));
+    inner_->Read(
+        [record = record_, done = std::move(done)](std::optional<Payload> request) mutable {
+          if (request) record->OnRequest(*request);
+          done(std::move(request));
+        });
+  }
+  void Send(Payload message, Function<void(bool)> done) noexcept override {
+    record_->Record(Status::Ok(), message);
+    inner_->Send(std::move(message), std::move(done));
+  }
+  void Finish(Status status) noexcept override {
+    record_->Record(status, {});
+    inner_->Finish(std::move(status));
+  }
+
+ private:
+  const ServerStreamPtr inner_;
+  const std::shared_ptr<StreamRecord> record_;
+};
+
+class RecordingFilter final : public CallFilter {
+ public:
+  RecordingFilter(std::shared_ptr<AuditLog> log, std::shared_ptr<const ManagerLink> manager)
+      : log_(std::move(log)), manager_(std::move(manager)) {}
+
+  bool Wants(std::string_view method) const noexcept override {
+    return FindRule(method) != nullptr;
+  }
+
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> next) noexcept override {
+    FinishedCall call = Begin(*context);
+    if (call.rule != nullptr) call.request = request;
+    // The entry is queued before the answer leaves, so the client's next search finds it.
+    next->Handle(std::move(context), std::move(request),
+                 [log = log_, call = std::move(call),
+                  reply = std::move(reply)](Result<Payload> answer) mutable {
+                   const bool reads =
+                       call.rule == nullptr || (ReadsTokens(*call.rule) && !answer.ok());
+                   if (!reads || IsRefusal(answer.status())) {
+                     call.status = answer.status();
+                     if (answer.ok()) call.response = *answer;
+                     log->Add(std::move(call));
+                   }
+                   reply(std::move(answer));
+                 });
+  }
+
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
+    auto record = std::make_shared<StreamRecord>(log_, Begin(*stream->context()));
+    next->Open(std::make_shared<RecordedStream>(std::move(stream), std::move(record)));
+  }
+
+  void OnRefused(const CallContext& context, const Status& why) noexcept override {
+    FinishedCall call;
+    call.method = context.method();
+    // The table has not believed this caller, so what its metadata claims does not count.
+    const std::optional<Identity>& peer = context.caller();
+    call.caller = {peer ? access::Caller::Kind::kCertificate : access::Caller::Kind::kNobody,
+                   peer ? peer->node_id : "", context.remote_address()};
+    call.status = why;
+    log_->Add(std::move(call));
+  }
+
+ private:
+  FinishedCall Begin(const CallContext& context) const {
+    FinishedCall call;
+    call.rule = FindRule(context.method());
+    call.method = context.method();
+    call.caller = access::CallerOf(context);
+    if (call.rule != nullptr && NeedsView(*call.rule)) call.view = manager_->Read();
+    return call;
+  }
+
+  const std::shared_ptr<AuditLog> log_;
+  const std::shared_ptr<const ManagerLink> manager_;
+};
+
+}  // namespace
+
+std::shared_ptr<CallFilter> MakeRecordingFilter(std::shared_ptr<AuditLog> log,
+                                                std::shared_ptr<const ManagerLink> manager) {
+  return std::make_shared<RecordingFilter>(std::move(log), std::move(manager));
+}
+
+}  // namespace swarm::audit

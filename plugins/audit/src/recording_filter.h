@@ -1,0 +1,15 @@
+// Stands in the path of calls, and hands those that are to be recorded to the audit log.
+#pragma once
+
+#include <memory>
+
+#include "audit_log.h"
+#include "manager_link.h"
+#include "swarm/call_filter.h"
+
+namespace swarm::audit {
+
+std::shared_ptr<CallFilter> MakeRecordingFilter(std::shared_ptr<AuditLog> log,
+                                                std::shared_ptr<const ManagerLink> manager);
+
+}  // namespace swarm::audit

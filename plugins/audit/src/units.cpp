@@ -1,0 +1,122 @@
+#include "units.h"
+
+#include <utility>
+#include <vector>
+
+#include "record_service.h"
+#include "recording_filter.h"
+#include "swarm/bind.h"
+#include "swarm/provides.h"
+#include "swarm/rpc_typed.h"
+
+namespace swarm::audit {
+namespace {
+
+AuditLog::Options LogOptionsOf(const InstanceContext& context) {
+  const std::string& folder = context.settings().GetString("folder");
+  return {folder.empty() ? context.node().state_dir + "/audit" : folder,
+          static_cast<std::uint64_t>(context.settings().GetInteger("max_size")),
+          context.node().hostname};
+}
+
+class NodeUnit final : public Provides<Recorder> {
+ public:
+  explicit NodeUnit(InstanceContext& context)
+      : context_(context),
+        log_(std::make_shared<AuditLog>(context.runtime(), context.logger(), FindMetrics(context),
+                                        LogOptionsOf(context))),
+        // Merging the largest answers takes too long for a shared loop.
+        loop_(context.runtime().NewLoop("audit-service", LoopKind::kBlocking)) {}
+  ~NodeUnit() override {
+    Stop([] {});
+  }
+
+  void Start(Function<void(Status)> done) noexcept override { done(Register()); }
+  void Stop(Function<void()> done) noexcept override {
+    registrations_.clear();
+    loop_->Stop();
+    log_->Stop();
+    service_.reset();
+    done();
+  }
+
+  void Record(api::AuditRecord record) noexcept override {
+    if (record.user_kind().empty()) SetUser(std::string(record.user()), &record);
+    if (record.from() == "@") record.clear_from();
+    log_->Add(std::move(record));
+  }
+  void RecordChange(AutomaticChange change) noexcept override { log_->Add(std::move(change)); }
+
+  ManagerLink& manager() { return *manager_; }
+
+ private:
+  Status Register() {
+    service_ = std::make_shared<RecordService>(loop_, context_.network(), *log_, *manager_);
+    SWARM_ASSIGN_OR_RETURN(auto filter,
+                           AddCallFilter(context_.router(), MakeRecordingFilter(log_, manager_)));
+    registrations_.push_back(std::move(filter));
+    SWARM_RETURN_IF_ERROR(Serve("/swarmd.v1.Audit/ListRecords", true));
+    return Serve("/swarmd.v1.AuditPeers/ReadRecords", false);
+  }
+
+  Status Serve(std::string_view method, bool ask_others) {
+    auto list = Bind(
+        loop_, std::weak_ptr(service_),
+        [service = service_.get(), ask_others](
+            const CallContextPtr&, const std::shared_ptr<const api::ListRecordsRequest>& request,
+            UnaryReply reply) { service->List(*request, ask_others, std::move(reply)); });
+    SWARM_ASSIGN_OR_RETURN(
+        auto registration,
+        context_.router().Register(method, MakeUnaryHandler<api::ListRecordsRequest>(list)));
+    registrations_.push_back(std::move(registration));
+    return Status::Ok();
+  }
+
+  InstanceContext& context_;
+  // Calls under way keep these two after the unit has gone.
+  const std::shared_ptr<AuditLog> log_;
+  const std::shared_ptr<ManagerLink> manager_ = std::make_shared<ManagerLink>();
+  const std::shared_ptr<Loop> loop_;
+  std::shared_ptr<RecordService> service_;
+  std::vector<std::unique_ptr<Registration>> registrations_;
+};
+
+class ManagerUnit final : public Provides<void> {
+ public:
+  ManagerUnit(ManagerLink& link, Store& store, Consensus& consensus)
+      : link_(link), store_(store), consensus_(consensus) {}
+
+  void Start(Function<void(Status)> done) noexcept override {
+    link_.Set(&store_, &consensus_);
+    done(Status::Ok());
+  }
+  void Stop(Function<void()> done) noexcept override {
+    link_.Set(nullptr, nullptr);
+    done();
+  }
+
+ private:
+  ManagerLink& link_;
+  Store& store_;
+  Consensus& consensus_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Instance>> CreateNodeUnit(InstanceContext& context) {
+  return std::unique_ptr<Instance>(std::make_unique<NodeUnit>(context));
+}
+
+Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(Store * store, context.Require<Store>());
+  SWARM_ASSIGN_OR_RETURN(Consensus * consensus, context.Require<Consensus>());
+  for (void* provider : context.FindAll(Recorder::kRole)) {
+    if (auto* node = dynamic_cast<NodeUnit*>(static_cast<Recorder*>(provider))) {
+      return std::unique_ptr<Instance>(
+          std::make_unique<ManagerUnit>(node->manager(), *store, *consensus));
+    }
+  }
+  return Status(Code::kFailedPrecondition, "the node's unit of the plugin audit does not run");
+}
+
+}  // namespace swarm::audit

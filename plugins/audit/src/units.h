@@ -1,0 +1,16 @@
+// The plugin's instances.
+#pragma once
+
+#include <memory>
+
+#include "audit/recorder.h"
+#include "swarm/plugin.h"
+
+namespace swarm::audit {
+
+// Keeps the log, stands in the path of calls, and serves searches. It provides Recorder.
+Result<std::unique_ptr<Instance>> CreateNodeUnit(InstanceContext& context);
+// Lends the store and the list of managers to the node's unit.
+Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context);
+
+}  // namespace swarm::audit

@@ -1,0 +1,232 @@
+// What a call's record says, and what it must not say.
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <random>
+#include <set>
+
+#include "access/checks.h"
+#include "fakes/world.h"
+#include "field_changes.h"
+#include "lines.h"
+#include "methods.h"
+#include "rpc/method_table.h"
+#include "swarmd/v1/task_streams.pb.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::audit {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+using testing::UnorderedElementsAre;
+
+template <class M>
+M FromText(const std::string& text) {
+  M message;
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
+  return message;
+}
+
+std::string LineOf(const api::AuditRecord& record) {
+  std::string line;
+  AppendLine(record, &line);
+  return line;
+}
+
+std::vector<std::string> ChangesOf(const api::AuditRecord& record) {
+  std::vector<std::string> out;
+  for (const api::FieldChange& change : record.changes()) {
+    out.push_back(change.field() + " " + change.old_value() + " > " + change.new_value());
+  }
+  return out;
+}
+
+class RecordsTest : public testing::Test {
+ protected:
+  template <class Request>
+  std::optional<api::AuditRecord> Of(const std::string& method, const std::string& request,
+                                     Status status = {}, Payload response = {}) {
+    FinishedCall call;
+    call.method = method.starts_with('/') ? method : "/docker.swarmkit.v1.Control/" + method;
+    call.rule = FindRule(call.method);
+    call.caller = {access::Caller::Kind::kGrant, "ci", "10.0.0.7:5"};
+    call.view = world_.view();
+    call.request = Payload::Of(FromText<Request>(request));
+    call.response = std::move(response);
+    call.status = std::move(status);
+    return RecordOf(call);
+  }
+
+  fakes::World world_;
+};
+
+TEST_F(RecordsTest, ChangesHaveOldAndNewValues) {
+  const auto before = FromText<pb::ServiceSpec>(R"(
+    annotations { labels { key: "a" value: "1" } } replicated { replicas: 3 }
+    task { container { image: "x:1" args: "a" env: "SAME=1" env: "MODE=old" env: "GONE=1" } })");
+  const auto after = FromText<pb::ServiceSpec>(R"(
+    annotations { labels { key: "a" value: "2" } } replicated { } update { delay { seconds: 90 } }
+    task { container { image: "x:2" args: "a" args: "b c" env: "MODE=new" env: "SAME=1"
+                       mounts { type: VOLUME source: "v" target: "/v" } } })");
+  api::AuditRecord record;
+  AddChanges(&before, after, "", &record);
+  EXPECT_THAT(ChangesOf(record),
+              UnorderedElementsAre("annotations.labels.a 1 > 2", "replicated.replicas 3 > 0",
+                                   "update.delay  > 1m30s", "task.container.image x:1 > x:2",
+                                   "task.container.args a > a \"b c\"",
+                                   "task.container.env.MODE (hidden) > (hidden)",
+                                   "task.container.env.GONE (hidden) > ",
+                                   "task.container.mounts  > type=VOLUME source=v target=/v"));
+}
+
+TEST_F(RecordsTest, NoSecretValueIsRecordedWhateverTheOutcome) {
+  world_.AddService("web", 1);
+  world_.AddCluster();
+  const std::string cluster = world_.view()->Find<pb::Cluster>(By::All()).value().at(0)->id();
+  const std::string options = R"(options { key: "o" value: "s3cret" })";
+  const std::string spec =
+      R"(spec { annotations { name: "web" } task { log_driver { )" + options +
+      R"( } container { env: "A=s3cret" pull_options { registry_auth: "s3cret" }
+                           mounts { volume_options { driver_config { )" +
+      options + " } } } } } }";
+  for (const Status& status : {Status(), Status(Code::kInvalidArgument, "bad: \"A=s3cr\\x65t\""),
+                               Status(Code::kPermissionDenied, "not allowed: s3cret")}) {
+    for (const auto& record : {
+             Of<pb::CreateServiceRequest>("CreateService", spec, status),
+             Of<pb::UpdateServiceRequest>("UpdateService", "service_id: 'web' " + spec, status),
+             Of<pb::CreateSecretRequest>("CreateSecret", "spec { data: 's3cret' }", status),
+             Of<pb::UpdateConfigRequest>("UpdateConfig", "spec { data: 's3cret' }", status),
+             Of<pb::CreateResourceRequest>("CreateResource", "payload { value: 's3cret' }", status),
+             Of<pb::UpdateClusterRequest>(
+                 "UpdateCluster",
+                 "cluster_id: '" + cluster + "' spec { ca_config { signing_ca_key: 's3cret' " +
+                     "external_cas { url: 'https://u:s3cret@ca' " + options + " } } }",
+                 status),
+             Of<api::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec",
+                                        "exec { command: ['db', '-ps3cret'] env: 'A=s3cret' }",
+                                        status),
+         }) {
+      ASSERT_TRUE(record);
+      EXPECT_THAT(LineOf(*record), Not(HasSubstr("s3cr")));
+    }
+  }
+}
+
+TEST_F(RecordsTest, ARemovalNamesTheObjectAsItWas) {
+  world_.AddService("id1", 1, [](pb::Service& service) {
+    pb::Annotations& annotations = *service.mutable_spec()->mutable_annotations();
+    annotations.set_name("shop_web");
+    (*annotations.mutable_labels())[access::kStackLabel] = "shop";
+  });
+  EXPECT_THAT(LineOf(*Of<pb::RemoveServiceRequest>("RemoveService", "service_id: 'id1'")),
+              HasSubstr(R"("user_kind":"grant","user":"ci","from":"10.0.0.7:5",)"
+                        R"("method":"RemoveService","kind":"service","id":"id1",)"
+                        R"("name":"shop_web","stack":"shop","outcome":"ok"})"));
+  const auto outcome = [this](Code code) {
+    return Of<pb::RemoveServiceRequest>("RemoveService", "service_id: 'id1'", {code, "no"})
+        ->outcome();
+  };
+  EXPECT_EQ(outcome(Code::kPermissionDenied), "refused");
+  EXPECT_EQ(outcome(Code::kUnavailable), "failed");
+}
+
+TEST_F(RecordsTest, AManagerThatLagsTakesTheOldValuesFromTheAnswer) {
+  const auto answer = FromText<pb::UpdateServiceResponse>(
+      "service { spec { replicated { replicas: 5 } } previous_spec { replicated { replicas: 4 } } "
+      "}");
+  EXPECT_THAT(ChangesOf(*Of<pb::UpdateServiceRequest>("UpdateService", "service_id: 'new'", {},
+                                                      Payload::Of(answer))),
+              UnorderedElementsAre("replicated.replicas 4 > 5"));
+}
+
+TEST_F(RecordsTest, ChecksAndReadsWithoutTokensAreLeftOut) {
+  const std::string check =
+      "service_version { index: " + std::to_string(access::kCheckVersion) + "}";
+  EXPECT_FALSE(Of<pb::UpdateServiceRequest>("UpdateService", check, {Code::kUnknown, "x"}));
+  EXPECT_TRUE(Of<pb::UpdateServiceRequest>("UpdateService", check, {Code::kPermissionDenied, "x"}));
+  const auto read = [this](const std::string& answer) {
+    return Of<pb::ListClustersRequest>("ListClusters", "", {},
+                                       Payload::Of(FromText<pb::ListClustersResponse>(answer)));
+  };
+  EXPECT_FALSE(read("clusters { }"));
+  const auto tokens = read("clusters { root_ca { join_tokens { worker: 'SWMTKN-1' } } }");
+  ASSERT_TRUE(tokens);
+  EXPECT_THAT(LineOf(*tokens), Not(HasSubstr("SWMTKN")));
+}
+
+// Whoever adds a method decides here whether it is recorded.
+TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
+  const std::set<std::string> between_nodes = {
+      "AuditPeers", "Dispatcher",       "EngineHosts", "ImageCache",
+      "LogBroker",  "Managers",         "Raft",        "ResourceAllocator",
+      "SharedLog",  "TaskStreamBroker", "UsageReports"};
+  const std::set<std::string> reads = {"Check", "NodeCertificateStatus", "StatPath",
+                                       "SubscribeLogs", "Watch"};
+  for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+    const std::string& name = method.short_name;
+    EXPECT_TRUE(FindRule(method.name) != nullptr || name.starts_with("Get") ||
+                name.starts_with("List") || reads.contains(name) ||
+                between_nodes.contains(method.service.substr(method.service.rfind('.') + 1)))
+        << method.name << " needs a rule in plugins/audit/src/methods.cpp, or a place in this test";
+  }
+}
+
+TEST(LinesTest, AnyRecordIsOneBoundedLineThatCanBeReadAndFound) {
+  std::mt19937 random(1);
+  const auto text = [&random] {
+    static const std::string kParts[] = {"\"",   "\\",       "\n", "\x01",
+                                         "\xff", "\xc3\xa4", "a",  "\"stack\":\"x"};
+    std::string out = "a";
+    for (auto count = random() % (random() % 2 == 0 ? 5 : 700); count > 0; --count) {
+      out += kParts[random() % std::size(kParts)];
+    }
+    return out;
+  };
+  for (int i = 0; i < 100; ++i) {
+    api::AuditRecord record;
+    for (std::string* field : {record.mutable_user(), record.mutable_name(), record.mutable_id(),
+                               record.mutable_method(), record.mutable_message()}) {
+      *field = text();
+    }
+    for (auto count = random() % 30; count > 0; --count) {
+      record.add_changes()->set_new_value(text());
+    }
+    std::string line = LineOf(record);
+    ASSERT_LE(line.size(), kLongestLine);
+    ASSERT_EQ(line.find('\n'), line.size() - 1);
+    const auto parsed = ParseLine(line);
+    ASSERT_TRUE(parsed) << line;
+    EXPECT_EQ(parsed->changes_size() + static_cast<int>(parsed->more_changes()),
+              record.changes_size());
+    api::ListRecordsRequest request;
+    request.set_object(record.name());
+    request.set_user(record.user());
+    EXPECT_TRUE(LineFilter(request).Matches(line));
+    request.add_visible_stacks("*");
+    EXPECT_FALSE(LineFilter(request).Matches(line)) << "no text can pass for a stack";
+    line.resize(random() % (line.size() - 1));
+    EXPECT_FALSE(LineFilter(request).Matches(line));
+    EXPECT_FALSE(line.size() > 1 && ParseLine(line)) << line;
+  }
+}
+
+TEST(LinesTest, EachConditionSelects) {
+  const std::string line = LineOf(FromText<api::AuditRecord>(R"(time { seconds: 100 }
+    user_kind: "grant" user: "ci" kind: "task" id: "abcdef" name: "shop_web.1" stack: "shop"
+    outcome: "ok")"));
+  for (const char* match : {"user: 'ci'", "user: 'grant:ci'", "user: 'grant'", "object: 'abcd'",
+                            "object: 'shop_web'", "stack: 'shop'", "visible_stacks: ['x', 'sh*']",
+                            "changes: true", "kind: 'task'", "since { seconds: 100 }"}) {
+    EXPECT_TRUE(LineFilter(FromText<api::ListRecordsRequest>(match)).Matches(line)) << match;
+  }
+  for (const char* other :
+       {"user: 'c'", "user: 'node:ci'", "object: 'abc'", "object: 'shop'", "stack: 'sho'",
+        "visible_stacks: 'shop2*'", "refused: true", "kind: 'service'", "since { seconds: 101 }"}) {
+    EXPECT_FALSE(LineFilter(FromText<api::ListRecordsRequest>(other)).Matches(line)) << other;
+  }
+}
+
+}  // namespace
+}  // namespace swarm::audit
