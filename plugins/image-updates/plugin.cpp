@@ -42,12 +42,12 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       swarm::registry::ReadAuthorities(host.runtime().files(), options.tls_ca, host.logger());
   return swarm::MakeComponent(
       host, {"image-updates", {swarm::Table::kService}},
-      [&host, options = std::move(options),
+      [&host, author = swarm::audit::Author(host, "image-updates"), options = std::move(options),
        authorities = std::move(authorities)](swarm::ComponentContext& context) {
         auto transport =
             swarm::registry::MakeTransport(host.runtime(), kRegistryTimeout, authorities);
         return std::make_unique<image_updates::ImageUpdates>(context, host.runtime().clock(),
-                                                             options, std::move(transport));
+                                                             options, std::move(transport), author);
       });
 }
 

@@ -10,8 +10,8 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       host,
       {"orchestrator",
        {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask}},
-      [](swarm::ComponentContext& context) {
-        return std::make_unique<swarm::orchestrator::Orchestrator>(context);
+      [author = swarm::audit::Author(host, "orchestrator")](swarm::ComponentContext& context) {
+        return std::make_unique<swarm::orchestrator::Orchestrator>(context, author);
       });
 }
 

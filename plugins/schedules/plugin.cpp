@@ -30,8 +30,10 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
   const auto zone = swarm::cron::Zone::Find(options.zone);
   if (!zone.ok()) return zone.status().WithContext("setting zone");
   return swarm::MakeComponent(
-      host, {"schedules", {swarm::Table::kService}}, [options](swarm::ComponentContext& context) {
-        return std::make_unique<swarm::schedules::Schedules>(context, options);
+      host, {"schedules", {swarm::Table::kService}},
+      [options,
+       author = swarm::audit::Author(host, "schedules")](swarm::ComponentContext& context) {
+        return std::make_unique<swarm::schedules::Schedules>(context, options, author);
       });
 }
 

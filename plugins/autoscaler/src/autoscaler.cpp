@@ -39,8 +39,13 @@ Present PresentOf(const Reader& reader, const pb::Service& service, WallTime old
 }  // namespace
 
 Autoscaler::Autoscaler(ComponentContext& context, Options options,
-                       std::unique_ptr<MetricsServer> server)
-    : context_(context), options_(std::move(options)), server_(std::move(server)) {}
+                       std::unique_ptr<MetricsServer> server, usage::UsageReader* reports,
+                       audit::Author author)
+    : context_(context),
+      options_(std::move(options)),
+      server_(std::move(server)),
+      reports_(reports),
+      author_(std::move(author)) {}
 
 void Autoscaler::Begin(const ViewPtr&) { Later(); }
 
@@ -86,31 +91,61 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
     return false;
   }
   Question question{service_id, **std::move(scaling)};
-  std::vector<std::string> queries;
-  queries.reserve(question.scaling.metrics.size());
-  for (const Metric& metric : question.scaling.metrics) queries.push_back(metric.query);
-  server_->Ask(std::move(queries),
-               context_.Bind([this, slow, question = std::move(question)](
-                                 const Result<MetricsServer::Answers>& answers) {
-                 pending_.erase(question.service_id);
-                 if (slow) --slow_under_way_;
-                 Answered(question, answers);
-                 AskSlow();
-               }));
+  if (std::ranges::none_of(question.scaling.metrics,
+                           [this](const Metric& metric) { return IsReported(metric); })) {
+    AskServer(std::move(question), slow);
+    return true;
+  }
+  reports_->ReadService(service_id,
+                        context_.Bind([this, slow, question = std::move(question)](
+                                          const std::vector<usage::TaskSample>& samples) {
+                          known_[question.service_id].usage.Add(samples, options_.defaults.window);
+                          AskServer(question, slow);
+                        }));
   return true;
 }
 
+bool Autoscaler::IsReported(const Metric& metric) const {
+  return reports_ != nullptr && metric.resource != Resource::kNone;
+}
+
+void Autoscaler::AskServer(Question question, bool slow) {
+  std::vector<std::string> queries;
+  for (const Metric& metric : question.scaling.metrics) {
+    if (!IsReported(metric)) queries.push_back(metric.query);
+  }
+  auto done = context_.Bind(
+      [this, slow, question = std::move(question)](const Result<MetricsServer::Answers>& answers) {
+        pending_.erase(question.service_id);
+        if (slow) --slow_under_way_;
+        Answered(question, answers);
+        AskSlow();
+      });
+  if (server_ && !queries.empty()) return server_->Ask(std::move(queries), std::move(done));
+  const Status no_server(Code::kFailedPrecondition, kNeedsServer);
+  done(Result<MetricsServer::Answers>(MetricsServer::Answers(queries.size(), no_server)));
+}
+
+// `answers`: one for each metric that the server was asked for.
 void Autoscaler::Answered(const Question& question, const Result<MetricsServer::Answers>& answers) {
-  Status& unanswered = known_[question.service_id].unanswered;
+  Known& known = known_[question.service_id];
   // The texts of timeouts differ each time, and the log is to get only the first.
-  if (answers.ok() || unanswered.ok()) unanswered = answers.status();
-  if (answers.ok()) return Consider(question, (*answers).data());
-  const MetricsServer::Answers none(question.scaling.metrics.size(), Result<Answer>(unanswered));
-  Consider(question, none.data());
+  if (answers.ok() || known.unanswered.ok()) known.unanswered = answers.status();
+  MetricsServer::Answers all;
+  all.reserve(question.scaling.metrics.size());
+  std::size_t next = 0;
+  for (const Metric& metric : question.scaling.metrics) {
+    if (IsReported(metric)) {
+      all.push_back(known.usage.Average(metric.resource, context_.Now()));
+    } else {
+      all.push_back(answers.ok() ? (*answers)[next++] : Result<Answer>(known.unanswered));
+    }
+  }
+  Consider(question, all);
 }
 
 // `answers`: one for each metric.
-void Autoscaler::Consider(const Question& question, const Result<Answer>* answers) {
+void Autoscaler::Consider(const Question& question, const MetricsServer::Answers& answers) {
   const ViewPtr view = context_.Read();
   const auto service = view->Get<pb::Service>(question.service_id);
   if (!service || !service->spec().has_replicated()) return;
@@ -118,8 +153,10 @@ void Autoscaler::Consider(const Question& question, const Result<Answer>* answer
   const Present present = PresentOf(*view, *service, oldest);
   std::optional<Wish> highest;
   std::string complaint;
+  std::string decisive;  // the label whose metric needs most
+  std::size_t next = 0;
   for (const Metric& metric : question.scaling.metrics) {
-    const Result<Answer>& answer = *answers++;
+    const Result<Answer>& answer = answers[next++];
     Result<Wish> wish = answer.ok() ? WishOf(metric, *answer, present, options_.tolerance)
                                     : answer.status().WithContext(metric.label);
     if (wish.ok() && (*answer).time < oldest) {
@@ -131,6 +168,7 @@ void Autoscaler::Consider(const Question& question, const Result<Answer>* answer
       complaint = wish.status().message();
     } else if (!highest || highest->replicas < wish->replicas) {
       highest = Wish{wish->replicas, wish->complete && (!highest || highest->complete)};
+      decisive = metric.label;
     } else {
       highest->complete &= wish->complete;
     }
@@ -144,14 +182,16 @@ void Autoscaler::Consider(const Question& question, const Result<Answer>* answer
       memory.Decide(question.scaling, present, wish, context_.SteadyNow());
   const bool free = UpdateStateOf(*service, context_.Now()) == UpdateState::kNone;
   if (!highest || !free || replicas == present.replicas) return;
-  Scale(question, present.replicas, replicas);
+  Scale(question, present.replicas, replicas, std::move(decisive));
 }
 
 // Only the number changes, not the version: the tasks that are there stay as they are, and a
 // rollback leads to the version that a user had before.
-void Autoscaler::Scale(const Question& question, std::uint64_t from, std::uint64_t to) {
+void Autoscaler::Scale(const Question& question, std::uint64_t from, std::uint64_t to,
+                       std::string label) {
   auto changed = std::make_shared<bool>(false);
-  context_.Update(
+  author_.Update(
+      context_, {question.service_id, "Scale", std::move(label)},
       [changed, id = question.service_id, from, to, now = context_.Now()](Transaction& tx) {
         *changed = false;
         const auto service = tx.Get<pb::Service>(id);

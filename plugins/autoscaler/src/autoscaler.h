@@ -1,5 +1,5 @@
-// Gives services as many replicas as their load needs: asks the metrics server at regular times,
-// and changes services that need another number.
+// Gives services as many replicas as their load needs: looks at their usage or asks the metrics
+// server at regular times, and changes services that need another number.
 #pragma once
 
 #include <deque>
@@ -9,12 +9,18 @@
 #include <string>
 #include <vector>
 
+#include "audit/author.h"
 #include "decision.h"
 #include "metrics_server.h"
 #include "scaling.h"
 #include "swarm/component.h"
+#include "usage/reader.h"
+#include "usage_window.h"
 
 namespace swarm::autoscaler {
+
+inline constexpr char kNeedsServer[] =
+    "a query needs Prometheus; give the autoscaler the setting server on all managers";
 
 struct Options {
   Duration interval{};
@@ -26,7 +32,10 @@ struct Options {
 // Threading: [loop].
 class Autoscaler final : public ComponentLogic {
  public:
-  Autoscaler(ComponentContext& context, Options options, std::unique_ptr<MetricsServer> server);
+  // Without a `server`, queries have no answer. Without `reports`, the server is also asked for CPU
+  // and memory. `reports` outlives this object.
+  Autoscaler(ComponentContext& context, Options options, std::unique_ptr<MetricsServer> server,
+             usage::UsageReader* reports = nullptr, audit::Author author = {});
 
   void Begin(const ViewPtr& view) override;
   // It looks at all services before each question.
@@ -41,6 +50,7 @@ class Autoscaler final : public ComponentLogic {
   // What is remembered of one.
   struct Known {
     Memory memory;
+    UsageWindow usage;
     std::string complaint;
     Status unanswered;  // why its questions have had no answer, since the first of them
   };
@@ -50,14 +60,18 @@ class Autoscaler final : public ComponentLogic {
   void AskSlow();
   // Returns whether there was something to ask.
   bool Ask(const std::string& service_id, bool slow);
+  void AskServer(Question question, bool slow);
+  bool IsReported(const Metric& metric) const;
   void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);
-  void Consider(const Question& question, const Result<Answer>* answers);
-  void Scale(const Question& question, std::uint64_t from, std::uint64_t to);
+  void Consider(const Question& question, const MetricsServer::Answers& answers);
+  void Scale(const Question& question, std::uint64_t from, std::uint64_t to, std::string label);
   void Complain(const std::string& service_id, const std::string& what);
 
   ComponentContext& context_;
   const Options options_;
   const std::unique_ptr<MetricsServer> server_;
+  usage::UsageReader* const reports_;
+  const audit::Author author_;
   std::map<std::string, Known> known_;
   std::set<std::string> pending_;  // services whose question waits or is under way
   // Services that had no answer last time wait here, so that they cannot take all connections.

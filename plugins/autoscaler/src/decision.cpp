@@ -14,7 +14,8 @@ Status NoNumbers(const Metric& metric) {
     return {Code::kNotFound,
             metric.label +
                 ": Prometheus has no recent numbers of the service's tasks; run cAdvisor on each "
-                "node, and let Prometheus scrape it"};
+                "node, and let Prometheus scrape it, or give the autoscaler the setting "
+                "usage_from: nodes"};
   }
   return {
       Code::kNotFound,

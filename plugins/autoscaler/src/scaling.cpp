@@ -105,7 +105,8 @@ class Reader {
                      "CPU limit or reservation, such as 70%");
       return;
     }
-    AddByTask("cpu", "rate(" + Series("container_cpu_usage_seconds_total", spec_, defaults_) + ")",
+    AddByTask("cpu", Resource::kCpu,
+              "rate(" + Series("container_cpu_usage_seconds_total", spec_, defaults_) + ")",
               *target);
   }
 
@@ -125,7 +126,7 @@ class Reader {
       return;
     }
     AddByTask(
-        "memory",
+        "memory", Resource::kMemory,
         "avg_over_time(" + Series("container_memory_working_set_bytes", spec_, defaults_) + ")",
         *target);
   }
@@ -140,8 +141,9 @@ class Reader {
     }
   }
 
-  void AddByTask(std::string_view name, const std::string& expression, double target) {
-    scaling_.metrics.push_back({labels_.NameOf(name), ByTask(expression), target, true});
+  void AddByTask(std::string_view name, Resource resource, const std::string& expression,
+                 double target) {
+    scaling_.metrics.push_back({labels_.NameOf(name), ByTask(expression), target, true, resource});
   }
 
   Status CheckWhole() const {

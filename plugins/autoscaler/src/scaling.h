@@ -17,12 +17,15 @@ namespace pb = ::docker::swarmkit::v1;
 
 inline constexpr std::string_view kPrefix = "swarm.autoscale";
 
+enum class Resource : unsigned char { kNone, kCpu, kMemory };
+
 // A number that grows with the load. The service needs number / target replicas.
 struct Metric {
   std::string label;  // that asks for it
   std::string query;
   double target = 1;
-  bool by_task = false;  // one number for each task, and the sum counts
+  bool by_task = false;                 // one number for each task, and the sum counts
+  Resource resource = Resource::kNone;  // kNone: the user has written the query
 };
 
 struct Scaling {

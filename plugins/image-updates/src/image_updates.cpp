@@ -29,9 +29,10 @@ std::string RegistryOf(const Image& image) {
 }  // namespace
 
 ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-                           std::unique_ptr<http::Transport> transport)
+                           std::unique_ptr<http::Transport> transport, audit::Author author)
     : context_(context),
       options_(std::move(options)),
+      author_(std::move(author)),
       client_(http::Bound(std::move(transport),
                           [&context](auto done) { return context.Bind(std::move(done)); }),
               clock, options_.client) {}
@@ -205,7 +206,8 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   }
   // Each in a transaction of its own, so that one that cannot be written holds up no other.
   for (const std::string& id : due) {
-    context_.Update(
+    author_.Update(
+        context_, {id, "UpdateImage", "the tag " + image.name + " has moved"},
         [id, image, digest](Transaction& tx) {
           const auto stored = tx.Get<pb::Service>(id);
           // Somebody else may have changed it.

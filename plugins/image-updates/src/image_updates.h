@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/author.h"
 #include "options.h"
 #include "registry/client.h"
 #include "rollout.h"
@@ -18,7 +19,7 @@ namespace swarm::image_updates {
 class ImageUpdates final : public ComponentLogic {
  public:
   ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-               std::unique_ptr<http::Transport> transport);
+               std::unique_ptr<http::Transport> transport, audit::Author author = {});
 
   void Begin(const ViewPtr& view) override;
   void OnCommit(const Commit& commit) override;
@@ -54,6 +55,7 @@ class ImageUpdates final : public ComponentLogic {
 
   ComponentContext& context_;
   const Options options_;
+  const audit::Author author_;
   registry::Client client_;
   std::map<Image, Watched> images_;
   std::map<std::string, Image> followed_;    // by service

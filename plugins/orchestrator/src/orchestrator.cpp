@@ -32,14 +32,15 @@ Predecessor PredecessorOf(const View& view, const Task& next, Mode mode) {
 
 }  // namespace
 
-Orchestrator::Orchestrator(ComponentContext& context)
+Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
     : context_(context),
       restarts_(context, parts_,
                 [this](const std::string& service_id, const std::string& task_id) {
                   QueueRestart(service_id, task_id);
                 }),
       updates_(UpdateTools{context, parts_, restarts_, queue_,
-                           [this](const std::string& service_id) { QueueReconcile(service_id); }}),
+                           [this](const std::string& service_id) { QueueReconcile(service_id); },
+                           std::move(author)}),
       writes_(context),
       tools_{context, parts_, queue_, restarts_, updates_, writes_, nullptr},
       replicated_(tools_),

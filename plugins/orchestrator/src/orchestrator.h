@@ -23,7 +23,7 @@ namespace swarm::orchestrator {
 // Threading: [loop].
 class Orchestrator final : public ComponentLogic {
  public:
-  explicit Orchestrator(ComponentContext& context);
+  explicit Orchestrator(ComponentContext& context, audit::Author author = {});
 
   void Begin(const ViewPtr& view) override;
   void OnCommit(const Commit& commit) override;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/author.h"
 #include "restart_supervisor.h"
 #include "service_queue.h"
 #include "swarm/component.h"
@@ -33,6 +34,7 @@ struct UpdateTools {
   RestartSupervisor& restarts;
   ServiceQueue& queue;
   std::function<void(const std::string& service_id)> reconcile;
+  audit::Author author;
 };
 
 // Threading: [loop].
@@ -105,9 +107,10 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void TellWhoWaits();
   void WritePaused(pb::UpdateStatus::UpdateState state, std::string message);
   void WriteRollback(const std::string& reason);
-  void WriteOwn(Function<Status(pb::Service&)> edit);
-  // Queues a change of the service object; skipped when it is gone.
-  void WriteService(Function<Status(pb::Service&)> edit);
+  void WriteOwn(Function<Status(pb::Service&)> edit, std::string rollback_reason = {});
+  // Queues a change of the service object; skipped when it is gone. A change with a
+  // `rollback_reason` goes into the audit log.
+  void WriteService(Function<Status(pb::Service&)> edit, std::string rollback_reason = {});
 
   const UpdateTools tools_;
   const ServicePtr service_;

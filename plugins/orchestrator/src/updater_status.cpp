@@ -17,9 +17,11 @@ constexpr const char* kWaiting = "; waiting for a node for ";
 
 }  // namespace
 
-void Updater::WriteService(Function<Status(pb::Service&)> edit) {
+void Updater::WriteService(Function<Status(pb::Service&)> edit, std::string rollback_reason) {
   auto shared = std::make_shared<Function<Status(pb::Service&)>>(std::move(edit));
-  tools_.context.Update(
+  const audit::Author author = rollback_reason.empty() ? audit::Author() : tools_.author;
+  author.Update(
+      tools_.context, {id_, "Rollback", std::move(rollback_reason)},
       [id = id_, shared](Transaction& tx) {
         const ServicePtr current = tx.Get<pb::Service>(id);
         if (!current) return Status::Ok();
@@ -38,11 +40,13 @@ void Updater::WriteService(Function<Status(pb::Service&)> edit) {
 
 // Only while the status is the one this update stands for: a user may have changed the service, or
 // asked for the previous version, just before.
-void Updater::WriteOwn(Function<Status(pb::Service&)> edit) {
-  WriteService([expected = status_, edit = std::move(edit)](pb::Service& service) mutable {
-    const bool own = service.has_update_status() && service.update_status().state() == expected;
-    return own ? edit(service) : Status::Ok();
-  });
+void Updater::WriteOwn(Function<Status(pb::Service&)> edit, std::string rollback_reason) {
+  WriteService(
+      [expected = status_, edit = std::move(edit)](pb::Service& service) mutable {
+        const bool own = service.has_update_status() && service.update_status().state() == expected;
+        return own ? edit(service) : Status::Ok();
+      },
+      std::move(rollback_reason));
 }
 
 void Updater::WriteStarted() {
@@ -102,25 +106,27 @@ void Updater::WritePaused(pb::UpdateStatus::UpdateState state, std::string messa
 }
 
 void Updater::WriteRollback(const std::string& reason) {
-  WriteOwn([reason](pb::Service& service) {
-    auto& status = *service.mutable_update_status();
-    if (!service.has_previous_spec()) {
-      status.set_state(UpdateState::PAUSED);
-      status.set_message("update paused" + reason + "; there is no version to roll back to");
-      return Status::Ok();
-    }
-    status.set_state(UpdateState::ROLLBACK_STARTED);
-    status.set_message("update rolled back" + reason);
-    service.mutable_spec()->Swap(service.mutable_previous_spec());
-    service.clear_previous_spec();
-    if (service.has_previous_spec_version()) {
-      *service.mutable_spec_version() = service.previous_spec_version();
-    } else {
-      service.clear_spec_version();
-    }
-    service.clear_previous_spec_version();
-    return Status::Ok();
-  });
+  WriteOwn(
+      [reason](pb::Service& service) {
+        auto& status = *service.mutable_update_status();
+        if (!service.has_previous_spec()) {
+          status.set_state(UpdateState::PAUSED);
+          status.set_message("update paused" + reason + "; there is no version to roll back to");
+          return Status::Ok();
+        }
+        status.set_state(UpdateState::ROLLBACK_STARTED);
+        status.set_message("update rolled back" + reason);
+        service.mutable_spec()->Swap(service.mutable_previous_spec());
+        service.clear_previous_spec();
+        if (service.has_previous_spec_version()) {
+          *service.mutable_spec_version() = service.previous_spec_version();
+        } else {
+          service.clear_spec_version();
+        }
+        service.clear_previous_spec_version();
+        return Status::Ok();
+      },
+      "update rolled back" + reason);
 }
 
 }  // namespace swarm::orchestrator

@@ -46,8 +46,8 @@ std::string_view TextOf(Action action) {
 
 }  // namespace
 
-Schedules::Schedules(ComponentContext& context, Options options)
-    : context_(context), options_(std::move(options)) {}
+Schedules::Schedules(ComponentContext& context, Options options, audit::Author author)
+    : context_(context), options_(std::move(options)), author_(std::move(author)) {}
 
 void Schedules::Begin(const ViewPtr& view) {
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
@@ -111,7 +111,8 @@ void Schedules::VisitDue() {
 void Schedules::Visit(const std::string& service_id, bool too_large) {
   changed_.erase(service_id);
   auto outcome = std::make_shared<Outcome>();
-  context_.Update(
+  author_.Update(
+      context_, {service_id, "ScheduledRun"},
       [outcome, service_id, too_large, now = context_.Now(), options = options_](Transaction& tx) {
         auto made = VisitService(tx, service_id, now, options, too_large);
         if (!made.ok()) return made.status();

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "audit/author.h"
 #include "swarm/component.h"
 #include "visit.h"
 
@@ -15,7 +16,7 @@ namespace swarm::schedules {
 // Threading: [loop].
 class Schedules final : public ComponentLogic {
  public:
-  Schedules(ComponentContext& context, Options options);
+  Schedules(ComponentContext& context, Options options, audit::Author author);
 
   void Begin(const ViewPtr& view) override;
   void OnCommit(const Commit& commit) override;
@@ -31,6 +32,7 @@ class Schedules final : public ComponentLogic {
 
   ComponentContext& context_;
   const Options options_;
+  const audit::Author author_;
   // When to look at each service again, both ways round.
   std::map<std::string, cron::Time> times_;
   std::set<std::pair<cron::Time, std::string>> due_;

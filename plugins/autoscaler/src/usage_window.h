@@ -1,0 +1,33 @@
+// The average CPU and memory of a service's tasks, from what their nodes report.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "metrics_server.h"
+#include "scaling.h"
+#include "usage/reader.h"
+
+namespace swarm::autoscaler {
+
+// Threading: one user at a time.
+class UsageWindow {
+ public:
+  // `samples` are the newest of all measured tasks. Other tasks are forgotten, and so are samples
+  // that the last `window` does not need.
+  void Add(const std::vector<usage::TaskSample>& samples, Duration window);
+  // One number for each task. NotFound if there is none.
+  Result<Answer> Average(Resource resource, WallTime now) const;
+
+ private:
+  struct Point {
+    SteadyTime time;
+    double cpu_seconds = 0;
+    double memory_bytes = 0;
+  };
+
+  std::map<std::string, std::vector<Point>> tasks_;  // the oldest first; never empty
+};
+
+}  // namespace swarm::autoscaler
