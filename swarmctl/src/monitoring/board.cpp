@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdio>
 
+#include "monitoring/usage.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "services/service_summary.h"
@@ -80,6 +81,41 @@ void Board::Apply(const Feed::News& news) {
   }
 }
 
+Board::Row Board::UsageCells(const ::swarmd::v1::UsageFigures& usage, bool partial) {
+  // The highest comes first, and what is unknown last.
+  constexpr std::int64_t kTop = std::int64_t{1} << 62;
+  const auto order = [](bool known, double value) {
+    return Padded(known ? kTop - 1 - static_cast<std::int64_t>(std::clamp(value, 0.0, 1e18))
+                        : kTop);
+  };
+  return {{CpuUsageText(usage, partial), order(usage.has_cpus(), usage.cpus() * 1e6)},
+          {MemoryUsageText(usage, partial),
+           order(usage.has_memory_bytes(), static_cast<double>(usage.memory_bytes()))}};
+}
+
+void Board::SetUsage(const ::swarmd::v1::GetUsageResponse& usage) {
+  auto& cells = usage_.emplace();
+  for (const auto& row : usage.nodes()) cells[row.node_id()] = UsageCells(row.machine(), false);
+  for (const auto& row : usage.services()) {
+    cells[row.service_id()] = UsageCells(row.usage(), IsPartial(row));
+  }
+  for (const auto& row : usage.tasks()) cells[row.task_id()] = UsageCells(row.usage(), false);
+}
+
+Board::Row Board::WithUsage(Row row, const std::string& id) const {
+  if (!usage_) return row;
+  const auto found = usage_->find(id);
+  const Row cells = found != usage_->end() ? found->second : UsageCells({}, false);
+  row.insert(row.end() - 1, cells.begin(), cells.end());
+  return row;
+}
+
+std::vector<std::string> Board::Titles(std::size_t view) const {
+  std::vector<std::string> titles = TitlesOf(view);
+  if (usage_) titles.insert(titles.end() - 1, {"CPU", "Memory"});
+  return titles;
+}
+
 bool Board::Type(const std::string& keys) {
   for (std::string rest = keys; !rest.empty();) {
     if (!TypeOne(TakeKey(rest))) return false;
@@ -101,7 +137,7 @@ bool Board::TypeOne(const std::string& key) {
   if (key >= "1" && key <= "3") Switch(static_cast<std::size_t>(key[0] - '1'));
   if (key == "\t" || key == "\x1b[C") Switch(view + 1);
   if (key == "\x1b[Z" || key == "\x1b[D") Switch(view + kViews - 1);
-  if (key == "s") sort_ = (sort_ + 1) % TitlesOf(view).size();
+  if (key == "s") sort_ = (sort_ + 1) % Titles(view).size();
   if (key == "r") reversed_ = !reversed_;
   if (key == "a") all_ = !all_;
   if (key == "j" || key == "\x1b[B" || key == "\x1bOB") ++first_;
@@ -135,15 +171,16 @@ std::vector<Board::Row> Board::NodeRows() {
   for (const auto& [id, node] : nodes_) {
     const pb::ManagerStatus& manager = node.manager_status();
     const int count = IsUp(id) ? running[id] : 0;
-    out.push_back({NameOf(node),
-                   pb::NodeStatus::State_Name(node.status().state()),
-                   pb::NodeSpec::Availability_Name(node.spec().availability()),
-                   !node.has_manager_status() ? std::string()
-                   : manager.leader()
-                       ? "LEADER"
-                       : pb::RaftMemberStatus::Reachability_Name(manager.reachability()),
-                   {std::to_string(count), Padded(count)},
-                   node.status().addr()});
+    out.push_back(WithUsage(
+        {NameOf(node),
+         pb::NodeStatus::State_Name(node.status().state()),
+         pb::NodeSpec::Availability_Name(node.spec().availability()),
+         !node.has_manager_status() ? std::string()
+         : manager.leader()         ? "LEADER"
+                            : pb::RaftMemberStatus::Reachability_Name(manager.reachability()),
+         {std::to_string(count), Padded(count)},
+         node.status().addr()},
+        id));
   }
   return out;
 }
@@ -165,9 +202,10 @@ std::vector<Board::Row> Board::ServiceRows() {
   for (const auto& [id, service] : services_) {
     const pb::UpdateStatus& update = service.update_status();
     const std::string state = pb::UpdateStatus::UpdateState_Name(update.state());
-    out.push_back({service.spec().annotations().name(), ReplicasText(service, counts[id]),
-                   service.has_update_status() ? state : std::string(),
-                   service.spec().task().container().image(), problems[id]});
+    out.push_back(WithUsage({service.spec().annotations().name(), ReplicasText(service, counts[id]),
+                             service.has_update_status() ? state : std::string(),
+                             service.spec().task().container().image(), problems[id]},
+                            id));
   }
   return out;
 }
@@ -183,11 +221,13 @@ std::vector<Board::Row> Board::TaskRows(WallTime now) {
     const std::string place = task->slot() != 0 ? std::to_string(task->slot()) : node_name;
     const auto reason = reasons.find(task->id());
     const WallTime since = ReportedAt(*task);
-    out.push_back({task->service_annotations().name() + "." + place,
+    out.push_back(
+        WithUsage({task->service_annotations().name() + "." + place,
                    {pb::TaskState_Name(task->status().state()), Padded(task->status().state())},
                    {RelativeTime(since, now), Padded((now - since).count())},
                    node_name,
-                   reason == reasons.end() ? std::string() : reason->second});
+                   reason == reasons.end() ? std::string() : reason->second},
+                  task->id()));
   }
   return out;
 }
@@ -225,7 +265,7 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
   const std::vector<Row> rows = Rows(view_, now);
   page_ = std::max(size.rows, kAround + 1) - kAround;
   first_ = std::min(first_, rows.size() - std::min(rows.size(), page_));
-  std::vector<std::string> titles = TitlesOf(view);
+  std::vector<std::string> titles = Titles(view);
   titles[sort_] += reversed_ ? " ^" : " v";
   Table table = ListTable();
   table.Header(titles);
@@ -256,7 +296,7 @@ std::string Board::Listing(std::size_t width, WallTime now) {
   std::string out;
   for (std::size_t view = 0; view < kViews; ++view) {
     Table table = ListTable();
-    table.Header(TitlesOf(view));
+    table.Header(Titles(view));
     for (const Row& row : Rows(static_cast<View>(view), now)) {
       std::vector<std::string> cells;
       for (const Cell& cell : row) cells.push_back(OneLine(cell.text));

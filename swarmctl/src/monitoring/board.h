@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,12 +11,19 @@
 #include "output/full_screen.h"
 #include "swarm/runtime.h"
 
+namespace swarmd::v1 {
+class GetUsageResponse;
+class UsageFigures;
+}  // namespace swarmd::v1
+
 namespace swarm::ctl {
 
 // Threading: one thread.
 class Board {
  public:
   void Apply(const Feed::News& news);
+  // From the first call on there are columns for CPU and memory.
+  void SetUsage(const ::swarmd::v1::GetUsageResponse& usage);
   // What was typed, perhaps several keys. False: the user wants to leave.
   bool Type(const std::string& keys);
   // `note`: shown in place of the summary.
@@ -35,6 +43,10 @@ class Board {
   };
   using Row = std::vector<Cell>;
 
+  static Row UsageCells(const ::swarmd::v1::UsageFigures& usage, bool partial);
+  // Puts the usage of an object before the last cell of its row.
+  Row WithUsage(Row row, const std::string& id) const;
+  std::vector<std::string> Titles(std::size_t view) const;
   bool TypeOne(const std::string& key);
   void Switch(std::size_t view);
   std::vector<Row> Rows(View view, WallTime now);
@@ -48,6 +60,7 @@ class Board {
   std::map<std::string, pb::Node> nodes_;
   std::map<std::string, pb::Service> services_;
   std::map<std::string, pb::Task> tasks_;
+  std::optional<std::map<std::string, Row>> usage_;  // by the ID of any object
 
   View view_ = View::kTasks;
   std::size_t sort_ = 0;  // column

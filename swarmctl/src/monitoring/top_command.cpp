@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "manager/feed.h"
 #include "monitoring/board.h"
+#include "monitoring/usage.h"
 #include "output/listing.h"
 
 namespace swarm::ctl {
@@ -18,6 +19,34 @@ constexpr Duration kPollInterval = 2s;
 // A look at a large cluster takes long; the manager has other things to do than answering us.
 constexpr int kRestPerLook = 4;
 
+// Gives the board the newest usage, as often as nodes report it.
+class UsagePoller {
+ public:
+  UsagePoller(Invocation& run, Board& board) : run_(run), board_(board) {}
+
+  void Poll() {
+    const SteadyTime now = run_.environment.steady();
+    if (now < next_) return;
+    ::swarmd::v1::GetUsageRequest all;
+    all.set_nodes(true);
+    all.set_services(true);
+    all.set_tasks(true);
+    const auto usage = GetUsage(run_.client, all);
+    // Figures that cannot be renewed are unknown.
+    if (usage.ok() || shown_)
+      board_.SetUsage(usage.ok() ? *usage : ::swarmd::v1::GetUsageResponse());
+    shown_ |= usage.ok();
+    const std::chrono::milliseconds interval(usage.ok() ? usage->interval_milliseconds() : 0);
+    next_ = now + std::max<Duration>(interval / 2, kPollInterval);
+  }
+
+ private:
+  Invocation& run_;
+  Board& board_;
+  SteadyTime next_ = SteadyTime::min();
+  bool shown_ = false;
+};
+
 Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("top"));
   const auto steady = [&run] { return run.environment.steady(); };
@@ -26,6 +55,8 @@ Status Top(Invocation& run) {
   SteadyTime began = steady();
   SWARM_ASSIGN_OR_RETURN(const Feed::News first, feed.Take());
   board.Apply(first);
+  UsagePoller usage(run, board);
+  usage.Poll();
   const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
   if (!screen) {
     run.out += board.Listing(run.Width(), run.now);
@@ -46,6 +77,7 @@ Status Top(Invocation& run) {
     const auto news = feed.Take();
     if (news.ok()) {
       board.Apply(*news);
+      usage.Poll();
     } else if (news.status().code() != Code::kUnavailable) {
       return news.status();
     }
@@ -59,7 +91,8 @@ constexpr const char* kAboutTop =
     "Keys: Tab or 1, 2 and 3 switch between nodes, services and tasks; s sorts by the next "
     "column,\n"
     "and r the other way round; a shows ended tasks too; arrows, Page Up and Page Down scroll; q\n"
-    "quits. If the output is no terminal, it prints everything once.";
+    "quits. If the output is no terminal, it prints everything once.\n"
+    "CPU and memory are those of `stats`. They are left out if the leader collects none.";
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <map>
 
+#include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "manager/cluster_facts.h"
@@ -316,6 +317,7 @@ Command ServiceCommands() {
             Completes::kNothing,
             kCreateAbout,
             1},
+           ServiceHistoryCommand(),
            {"inspect",
             {},
             "<service ID>",

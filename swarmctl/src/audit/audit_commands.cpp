@@ -1,0 +1,196 @@
+#include "audit/audit_commands.h"
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "manager/resolve.h"
+#include "output/listing.h"
+#include "swarmd/v1/audit.pb.h"
+#include "tasks/logs.h"
+
+namespace swarm::ctl {
+namespace {
+
+namespace api = ::swarmd::v1;
+
+constexpr std::uint64_t kMostRecords = 10'000;
+
+FlagSpec LimitFlag(const char* count) {
+  return {"limit", 'n', FlagKind::kUint, count, "Show the newest so many records"};
+}
+
+// Warns of the managers whose records are missing.
+Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRequest request) {
+  const std::uint64_t limit = run.flags.Uint("limit");
+  if (limit == 0 || limit > kMostRecords) return run.Misused("--limit must be from 1 to 10000");
+  request.set_limit(static_cast<std::uint32_t>(limit));
+  auto found =
+      run.client.CallService<api::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", request);
+  if (found.status().code() == Code::kUnimplemented) {
+    return Status(Code::kFailedPrecondition,
+                  "this manager keeps no audit log: it is a Docker Engine or an earlier release, "
+                  "or plugins.components in its configuration lacks {use: audit}\nask another "
+                  "manager");
+  }
+  SWARM_RETURN_IF_ERROR(found.status());
+  for (const api::UnreadManager& manager : found->unread()) {
+    run.Warn("the records of manager " +
+             (manager.hostname().empty() ? manager.node_id() : manager.hostname()) +
+             " are missing: " + OneLine(manager.reason()));
+  }
+  return found;
+}
+
+std::string TimeOf(const api::AuditRecord& record) {
+  google::protobuf::Timestamp whole_seconds;
+  whole_seconds.set_seconds(record.time().seconds());
+  return AbsoluteTime(whole_seconds);
+}
+
+std::string UserOf(const api::AuditRecord& record) {
+  return record.user_kind() + (record.user().empty() ? "" : ":") + record.user();
+}
+
+// The message, and each change as "field: old -> new".
+std::vector<std::string> DetailsOf(const api::AuditRecord& record) {
+  std::vector<std::string> out;
+  if (!record.message().empty()) out.push_back(OneLine(record.message()));
+  for (const api::FieldChange& change : record.changes()) {
+    const std::string& before = change.old_value();
+    const std::string& after = change.new_value();
+    out.push_back(change.field() + ": " +
+                  (before.empty()  ? after
+                   : after.empty() ? before + " removed"
+                                   : before + " -> " + after));
+  }
+  if (record.more_changes() > 0) {
+    out.push_back("and " + std::to_string(record.more_changes()) + " more changes");
+  }
+  return out;
+}
+
+// Each record is a row, with its details on indented lines below it, so that none is ever cut.
+void ShowRecords(Invocation& run, Form form, const api::ListRecordsResponse& found,
+                 std::vector<Column> columns,
+                 const std::function<std::vector<std::string>(const api::AuditRecord&)>& cells_of) {
+  if (form != Form::kText) {
+    columns.emplace_back("Details", Column::Use::kField);
+    return ShowObjects(run, form, found.records(), ListTable(), columns,
+                       [&cells_of](const api::AuditRecord& record) {
+                         std::vector<std::string> cells = cells_of(record);
+                         cells.push_back(Join(DetailsOf(record), "; "));
+                         return cells;
+                       });
+  }
+  std::vector<std::vector<std::string>> rows;
+  rows.reserve(static_cast<std::size_t>(found.records_size()));
+  for (const api::AuditRecord& record : found.records()) rows.push_back(cells_of(record));
+  Table table = ListTable();
+  FillTable(run, columns, rows, &table);
+  const std::vector<std::string> lines = Split(table.Text(), '\n');
+  constexpr std::size_t kHeaderLines = 2;
+  for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
+    run.out += lines[i] + "\n";
+    if (i < kHeaderLines) continue;
+    for (const std::string& detail : DetailsOf(found.records(static_cast<int>(i - kHeaderLines)))) {
+      run.out += "    " + Escaped(detail) + "\n";
+    }
+  }
+}
+
+Status Audit(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("audit"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
+  api::ListRecordsRequest request;
+  if (run.flags.Given("since")) {
+    const auto since = ParseSince(run.flags.String("since"), run.now, "--since");
+    if (!since.ok()) return run.Misused(since.status().message());
+    *request.mutable_since() = *since;
+  }
+  request.set_user(run.flags.String("user"));
+  request.set_stack(run.flags.String("stack"));
+  request.set_object(run.flags.String("object"));
+  request.set_refused(run.flags.Bool("refused"));
+  SWARM_ASSIGN_OR_RETURN(const auto found, ListRecords(run, std::move(request)));
+  ShowRecords(run, form, found,
+              {"Time",
+               {"Node", Column::Use::kExpendable},
+               "User",
+               {"From", Column::Use::kExpendable},
+               "Method",
+               "Object",
+               "Outcome"},
+              [](const api::AuditRecord& record) {
+                const std::string& name = record.name().empty() ? record.id() : record.name();
+                return std::vector<std::string>{
+                    TimeOf(record),  record.node(),   UserOf(record),
+                    record.from(),   record.method(), name.empty() ? record.kind() : name,
+                    record.outcome()};
+              });
+  return Status::Ok();
+}
+
+Status History(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const std::string name,
+                         run.OneArgument("service ID missing", "history takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
+  // A service that is gone has a history too, and so has one in a cluster without a leader.
+  const Result<pb::Service> service = FindService(run.client, name);
+  const Code code = service.status().code();
+  if (!service.ok() && code != Code::kNotFound && code != Code::kUnavailable) {
+    return service.status();
+  }
+  api::ListRecordsRequest request;
+  request.set_kind("service");
+  request.set_object(service.ok() ? service->id() : name);
+  request.set_changes(true);
+  SWARM_ASSIGN_OR_RETURN(const auto found, ListRecords(run, std::move(request)));
+  if (found.records().empty()) {
+    SWARM_RETURN_IF_ERROR(service.status());
+    run.Warn("the audit log has no change of this service; older records may have been removed");
+  }
+  ShowRecords(run, form, found, {"Time", "User", {"From", Column::Use::kExpendable}, "Method"},
+              [](const api::AuditRecord& record) {
+                return std::vector<std::string>{TimeOf(record), UserOf(record), record.from(),
+                                                record.method()};
+              });
+  return Status::Ok();
+}
+
+}  // namespace
+
+Command AuditCommand() {
+  return {"audit",
+          {},
+          "",
+          "Show who changed what, who entered tasks, and who was refused",
+          {{"since", 0, FlagKind::kString, "",
+            "Show only records since a time, such as 2h or 2030-01-31T12:00:00Z"},
+           {"user", 0, FlagKind::kString, "",
+            "Show only one user, such as alice, grant:alice or socket"},
+           {"stack", 0, FlagKind::kString, "", "Show only the objects of this stack"},
+           {"object", 0, FlagKind::kString, "", "Show only the object with this name or ID"},
+           {"refused", 0, FlagKind::kBool, "", "Show only calls that were refused"},
+           LimitFlag("50"),
+           FormatFlag(),
+           WholeTextFlag()},
+          {},
+          Audit,
+          Completes::kNothing,
+          "It merges the records of all managers, the newest last. Times are in UTC."};
+}
+
+Command ServiceHistoryCommand() {
+  return {"history",
+          {},
+          "<service ID>",
+          "Show the last changes of a service, and who made them",
+          {LimitFlag("20"), FormatFlag(), WholeTextFlag()},
+          {},
+          History,
+          Completes::kServices};
+}
+
+}  // namespace swarm::ctl

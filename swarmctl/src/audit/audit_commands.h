@@ -1,0 +1,12 @@
+// The commands that read the audit log.
+#pragma once
+
+#include "cli/command.h"
+
+namespace swarm::ctl {
+
+Command AuditCommand();
+// `service history`.
+Command ServiceHistoryCommand();
+
+}  // namespace swarm::ctl

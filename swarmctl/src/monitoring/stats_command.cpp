@@ -1,0 +1,179 @@
+// swarmctl stats.
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "manager/resolve.h"
+#include "monitoring/usage.h"
+#include "output/listing.h"
+
+namespace swarm::ctl {
+namespace {
+
+namespace api = ::swarmd::v1;
+
+using Cells = std::vector<std::string>;
+
+std::string PercentText(double cpus, const char* format) {
+  char text[64];
+  std::snprintf(text, sizeof text, format, cpus * 100);
+  return text;
+}
+
+std::string CpuLimitText(double cpus) { return cpus > 0 ? PercentText(cpus, "%.6g%%") : ""; }
+std::string MemoryLimitText(std::uint64_t bytes) { return bytes > 0 ? IecBytes(bytes) : ""; }
+
+template <class Rows, class CellsOf>
+void ShowUsage(Invocation& run, Form form, const Rows& rows, const std::vector<Column>& columns,
+               const CellsOf& cells_of) {
+  if (form == Form::kJson) return ShowJson(run, rows);
+  std::vector<Cells> cells;
+  cells.reserve(static_cast<std::size_t>(rows.size()));
+  for (const auto& row : rows) cells.push_back(cells_of(row));
+  if (form == Form::kTemplate) {
+    RowTemplate lines(run, columns);
+    for (const Cells& row : cells) {
+      if (!lines.Add(row)) return;
+    }
+    return lines.End();
+  }
+  Table table = ListTable();
+  FillTable(run, columns, cells, &table);
+  run.out += table.Text();
+}
+
+void ShowServiceUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
+  SortByName(usage.mutable_services(), [](const api::ServiceUsage& row) { return row.name(); });
+  ShowUsage(run, form, usage.services(),
+            {"Service", "Tasks", "CPU", "Memory", {"ID", Column::Use::kField}},
+            [](const api::ServiceUsage& row) {
+              return Cells{row.name(), std::to_string(row.running_tasks()),
+                           CpuUsageText(row.usage(), IsPartial(row)),
+                           MemoryUsageText(row.usage(), IsPartial(row)), row.service_id()};
+            });
+}
+
+void ShowTaskUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
+  SortByName(usage.mutable_tasks(), [](const api::TaskUsage& row) { return row.name(); });
+  ShowUsage(run, form, usage.tasks(),
+            {"Task",
+             "Node",
+             "CPU",
+             {"CPU Limit", Column::Use::kExpendable},
+             "Memory",
+             {"Memory Limit", Column::Use::kExpendable},
+             {"Processes", Column::Use::kExpendable},
+             {"ID", Column::Use::kField}},
+            [&run](const api::TaskUsage& row) {
+              const std::string node = run.client.NodeName(row.node_id());
+              std::string name = row.name();
+              // The tasks of a global service are named after their nodes.
+              if (name.ends_with("." + row.node_id()))
+                name.replace(name.rfind('.') + 1, name.npos, node);
+              return Cells{name,
+                           node,
+                           CpuUsageText(row.usage()),
+                           CpuLimitText(row.cpu_limit()),
+                           MemoryUsageText(row.usage()),
+                           MemoryLimitText(row.memory_limit_bytes()),
+                           row.has_counters() ? std::to_string(row.counters().processes()) : "-",
+                           row.task_id()};
+            });
+}
+
+void ShowNodeUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
+  SortByName(usage.mutable_nodes(), [](const api::NodeUsage& row) { return row.hostname(); });
+  ShowUsage(run, form, usage.nodes(),
+            {"Node",
+             "CPU",
+             {"CPU Total", Column::Use::kExpendable},
+             "Memory",
+             {"Memory Total", Column::Use::kExpendable},
+             "Tasks",
+             "Task CPU",
+             "Task Memory",
+             {"ID", Column::Use::kField}},
+            [](const api::NodeUsage& row) {
+              return Cells{row.hostname().empty() ? row.node_id() : row.hostname(),
+                           CpuUsageText(row.machine()),
+                           CpuLimitText(row.cpus()),
+                           MemoryUsageText(row.machine()),
+                           MemoryLimitText(row.memory_bytes()),
+                           std::to_string(row.running_tasks()),
+                           CpuUsageText(row.tasks(), IsPartial(row)),
+                           MemoryUsageText(row.tasks(), IsPartial(row)),
+                           row.node_id()};
+            });
+}
+
+void WarnOfUnmeasured(Invocation& run, const api::GetUsageResponse& usage) {
+  std::uint64_t count = 0;
+  for (const auto& row : usage.services()) count += row.running_tasks() - row.measured_tasks();
+  for (const auto& row : usage.nodes()) count += row.running_tasks() - row.measured_tasks();
+  for (const auto& row : usage.tasks()) count += row.has_counters() ? 0 : 1;
+  if (count == 0) return;
+  run.Warn(std::to_string(count) + (count == 1 ? " task is" : " tasks are") +
+           " not measured. New tasks take a few seconds; Docker Engines that joined by themselves "
+           "and earlier releases report nothing");
+}
+
+Status Stats(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
+  api::GetUsageRequest request;
+  request.set_stack(run.flags.String("stack"));
+  request.set_nodes(run.flags.Bool("nodes"));
+  request.set_tasks(run.flags.Bool("tasks") || !run.arguments.empty());
+  request.set_services(!request.nodes() && !request.tasks());
+  if (request.nodes() && (request.tasks() || !request.stack().empty())) {
+    return run.Misused("--nodes shows whole nodes, so it takes no service, --tasks or --stack");
+  }
+  for (const std::string& name : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, name));
+    request.add_service_ids(service.id());
+  }
+  SWARM_ASSIGN_OR_RETURN(api::GetUsageResponse usage, GetUsage(run.client, request));
+  if (request.services()) ShowServiceUsage(run, form, usage);
+  if (request.tasks()) ShowTaskUsage(run, form, usage);
+  if (request.nodes()) ShowNodeUsage(run, form, usage);
+  if (form == Form::kText) WarnOfUnmeasured(run, usage);
+  return Status::Ok();
+}
+
+}  // namespace
+
+Result<api::GetUsageResponse> GetUsage(Client& client, const api::GetUsageRequest& request) {
+  auto usage = client.CallService<api::GetUsageResponse>("/swarmd.v1.Usage/GetUsage", request);
+  if (usage.status().code() != Code::kUnimplemented) return usage;
+  return Status(Code::kFailedPrecondition,
+                "the leader, or the manager that was asked, collects no usage: it is a Docker "
+                "Engine or an earlier release, or plugins.components in its configuration lacks "
+                "{use: usage}\n`swarmctl node ls` shows which manager leads; on a Docker Engine, "
+                "`docker stats` shows its own containers");
+}
+
+std::string CpuUsageText(const api::UsageFigures& usage, bool partial) {
+  return usage.has_cpus() ? (partial ? ">=" : "") + PercentText(usage.cpus(), "%.1f%%") : "-";
+}
+
+std::string MemoryUsageText(const api::UsageFigures& usage, bool partial) {
+  return usage.has_memory_bytes() ? (partial ? ">=" : "") + IecBytes(usage.memory_bytes()) : "-";
+}
+
+Command StatsCommand() {
+  return {"stats",
+          {},
+          "[service...]",
+          "Show the CPU and memory that services, tasks or nodes use",
+          {{"nodes", 0, FlagKind::kBool, "", "Show nodes"},
+           {"tasks", 0, FlagKind::kBool, "", "Show the tasks of all services"},
+           {"stack", 0, FlagKind::kString, "", "Show only the services or tasks of this stack"},
+           FormatFlag(),
+           WholeTextFlag()},
+          {},
+          Stats,
+          Completes::kServices,
+          "Without arguments it shows all services, and with services their tasks.\n"
+          "100% is one processor. \"-\" is unknown, and \">=\" is a sum that lacks some tasks."};
+}
+
+}  // namespace swarm::ctl
