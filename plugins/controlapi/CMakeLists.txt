@@ -10,12 +10,13 @@ swarm_add_plugin(controlapi
     src/request_limits.cpp
   LINK swarm_cfssl swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_registry swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
 swarm_add_test(controlapi_test LABEL unit
-  SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/currency_test.cpp tests/external_ca_test.cpp
-          tests/networks_test.cpp tests/nodes_test.cpp tests/payloads_test.cpp
-          tests/requests_test.cpp tests/resources_test.cpp tests/service_spec_test.cpp
-          tests/service_statuses_test.cpp tests/services_test.cpp
-          tests/task_answer_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
+  SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
+          tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_answer_test.cpp
+          tests/volumes_test.cpp tests/request_limits_test.cpp
   LINK controlapi_lib swarm_fakes)
+swarm_add_test(controlapi_conformance_test LABEL conformance
+  SOURCES tests/advice_test.cpp tests/conformance_test.cpp
+  LINK controlapi_descriptor swarm_control_conformance swarm_test_support)
 swarm_add_test(watch_test LABEL unit
   SOURCES tests/watch_selector_test.cpp tests/watch_test.cpp
   LINK controlapi_lib swarm_test_manager)

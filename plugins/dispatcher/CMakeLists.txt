@@ -5,5 +5,5 @@ swarm_add_plugin(dispatcher
 
 swarm_add_test(dispatcher_test LABEL unit
   SOURCES tests/session_test.cpp tests/assignments_test.cpp tests/driver_secrets_test.cpp
-          tests/refused_writes_test.cpp
-  LINK dispatcher_lib swarm_fake_engine swarm_test_manager)
+          tests/refused_writes_test.cpp tests/conformance_test.cpp
+  LINK dispatcher_descriptor swarm_dispatcher_conformance swarm_fake_engine swarm_test_support)

@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "control_api.h"
+#include "fakes/members.h"
 #include "fakes/memory_consensus.h"
 #include "fakes/reference_store.h"
+#include "fakes/repeating_store.h"
 #include "swarm/simulation.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -39,80 +41,8 @@ class FakeRouter final : public Router {
   };
 };
 
-// The members, and whether this one is sure to lead, are what a test says.
-class FakeMembers final : public Consensus {
- public:
-  void Attach(ReplicatedState&) noexcept override {}
-  Result<ProposalEpoch> OpenEpoch(LeaderEpoch) noexcept override { return ProposalEpoch(1); }
-  void Propose(ProposalEpoch, Sequence, std::string) noexcept override {}
-  LeaderInfo Leader() const noexcept override { return {}; }
-  std::vector<Member> Members() const noexcept override { return members; }
-  Index CommitIndex() const noexcept override { return Index(0); }
-  Status TransferLeadership() noexcept override { return Status::Ok(); }
-  void ReadLog(Index, Index,
-               Function<void(Result<std::vector<CommittedEntry>>)> done) noexcept override {
-    done(Status(Code::kUnimplemented, "no log"));
-  }
-  void ConfirmLeadership(Function<void(Status)> done) noexcept override {
-    ++asked;
-    done(confirms);
-  }
-  bool CanGrow() const noexcept override { return can_grow; }
-  std::vector<Member> members;
-  bool can_grow = true;
-  Status confirms;
-  int asked = 0;
-};
-
-// Runs every update twice, as a store does when a change that the first run was based on is
-// refused.
-class RepeatingStore final : public Store {
- public:
-  explicit RepeatingStore(Store& store) : store_(store) {}
-
-  ViewPtr Read() const noexcept override { return store_.Read(); }
-  std::unique_ptr<Subscription> Watch(WatchOptions options, Loop& loop,
-                                      Function<void(CommitPtr)> fn) noexcept override {
-    return store_.Watch(std::move(options), loop, std::move(fn));
-  }
-  std::pair<ViewPtr, std::unique_ptr<Subscription>> ReadAndWatch(
-      WatchOptions options, Loop& loop, Function<void(CommitPtr)> fn) noexcept override {
-    return store_.ReadAndWatch(std::move(options), loop, std::move(fn));
-  }
-  Result<WriterPtr> CurrentWriter() noexcept override {
-    SWARM_ASSIGN_OR_RETURN(WriterPtr writer, store_.CurrentWriter());
-    return WriterPtr(std::make_shared<Repeater>(std::move(writer)));
-  }
-  std::unique_ptr<Subscription> WatchLeadership(
-      Loop& loop, Function<void(std::optional<LeaderEpoch>)> fn) noexcept override {
-    return store_.WatchLeadership(loop, std::move(fn));
-  }
-
- private:
-  class Repeater final : public Writer {
-   public:
-    explicit Repeater(WriterPtr writer) : writer_(std::move(writer)) {}
-    LeaderEpoch epoch() const noexcept override { return writer_->epoch(); }
-    void Update(TransactionFn fn, UpdateDone done) noexcept override {
-      auto shared = std::make_shared<TransactionFn>(std::move(fn));
-      writer_->Update(
-          [shared](Transaction& tx) -> Status {
-            (void)(*shared)(tx);
-            return {Code::kAborted, "only the second run counts"};
-          },
-          [](const Result<Index>&) {});
-      writer_->Update([shared](Transaction& tx) { return (*shared)(tx); }, std::move(done));
-    }
-    void Batch(BatchStep step, UpdateDone done) noexcept override {
-      writer_->Batch(std::move(step), std::move(done));
-    }
-
-   private:
-    const WriterPtr writer_;
-  };
-
-  Store& store_;
-};
+using fakes::FakeMembers;
+using fakes::RepeatingStore;
 
 class ApiTest : public testing::Test {
  protected:

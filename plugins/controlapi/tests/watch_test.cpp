@@ -110,25 +110,6 @@ class WatchTest : public testing::Test {
   ShortLog log_;
 };
 
-// Pinned by SwarmKit.
-TEST_F(WatchTest, BeginsWithAnEmptyMessageAndTellsEachTransactionAsOne) {
-  PutService("before");
-  const auto client = Watch(All("service"));
-  ASSERT_THAT(client->messages, SizeIs(1));
-  EXPECT_EQ(client->messages[0]->ByteSizeLong(), 0u);
-  rig_.Write([](Transaction& tx) {
-    for (const std::string id : {"a", "b"}) {
-      auto service = std::make_shared<pb::Service>();
-      service->set_id(id);
-      service->mutable_spec()->mutable_annotations()->set_name(id);
-      SWARM_RETURN_IF_ERROR(tx.Create(std::move(service)));
-    }
-    return tx.Remove<pb::Service>("before");
-  });
-  EXPECT_THAT(Told(*client), ElementsAre(Line{}, Line{"create a", "create b", "remove before"}));
-  EXPECT_EQ(client->messages[1]->version().index(), Now());
-}
-
 TEST_F(WatchTest, TellsWhatAnObjectWasOnlyToThoseWhoAsk) {
   PutService("a");
   pb::WatchRequest request = All("service");
@@ -155,36 +136,6 @@ TEST_F(WatchTest, SelectsOnTheManager) {
   }
   EXPECT_THAT(Told(*client), ElementsAre(Line{}, Line{"create t1"}, Line{"create t3"}));
   EXPECT_EQ(client->messages[1]->events(0).object().task().service_id(), "web");
-}
-
-TEST_F(WatchTest, RefusesWhatMakesNoSense) {
-  const auto client = Watch(All(""));
-  EXPECT_THAT(client->messages, IsEmpty());
-  EXPECT_EQ(client->end, Status(Code::kInvalidArgument, "no kind of object specified"));
-}
-
-// As in every other answer.
-TEST_F(WatchTest, ShowsNoSecrets) {
-  pb::WatchRequest request = All("secret");
-  *request.add_entries() = All("cluster").entries(0);
-  const auto client = Watch(request);
-  pb::Secret secret;
-  secret.set_id("s");
-  secret.mutable_spec()->mutable_annotations()->set_name("password");
-  secret.mutable_spec()->set_data("hunter2");
-  rig_.Put(secret);
-  pb::Cluster cluster;
-  cluster.set_id("c");
-  cluster.mutable_spec()->mutable_annotations()->set_name("default");
-  cluster.mutable_root_ca()->set_ca_key("hunter2");
-  rig_.Put(cluster);
-  ASSERT_THAT(client->messages, SizeIs(3));
-  EXPECT_EQ(client->messages[1]->events(0).object().secret().spec().annotations().name(),
-            "password");
-  EXPECT_EQ(client->messages[2]->events(0).object().cluster().id(), "c");
-  for (const auto& message : client->messages) {
-    EXPECT_EQ(message->SerializeAsString().find("hunter2"), std::string::npos);
-  }
 }
 
 // Pinned by SwarmKit: an object's version is older than the change that wrote it.

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 #include <string>
 
@@ -124,6 +125,21 @@ TEST_F(OutsideTest, PluginInstallsBesideTheCore) {
   for (const auto& entry : fs::recursive_directory_iterator(folder_ + "/prefix"))
     found |= entry.path().filename() == "libswarm_proxy_template.so";
   EXPECT_TRUE(found);
+}
+
+TEST_F(OutsideTest, TheSuitesOfDispatcherAndControlBuildOutsideTheTree) {
+  const std::string source = folder_ + "/suites";
+  fs::create_directory(source);
+  std::ofstream(source + "/CMakeLists.txt")
+      << "cmake_minimum_required(VERSION 3.22)\nproject(suites CXX)\nfind_package(swarmd "
+         "REQUIRED)\n"
+         "swarm_use_sdk(fakes conformance/dispatcher conformance/control)\n";
+  const Finished built = Shell(
+      "cd '" + source + "' && cmake -G Ninja -S . -B build -DCMAKE_PREFIX_PATH='" + folder_ +
+      "/prefix' " + "-DCMAKE_UNITY_BUILD=ON -DCMAKE_CXX_FLAGS='-O0 -Werror' " + Launcher() +
+      " && CCACHE_BASEDIR='" + folder_ + "' CCACHE_NOHASHDIR=true cmake --build build --target " +
+      "swarm_dispatcher_conformance swarm_control_conformance");
+  EXPECT_EQ(built.code, 0) << built.output;
 }
 
 // A wrong version of the SDK is refused by CMake, before anything is built.

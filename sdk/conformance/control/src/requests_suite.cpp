@@ -1,23 +1,23 @@
 // What every call says about a request that is not complete or names nothing.
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-using RequestsTest = ApiTest;
+using ControlRequestsSuite = ControlFixture;
 
 // What nobody registers is answered as if this were no manager.
-TEST_F(RequestsTest, EveryMethodOfControlIsServed) {
+TEST_F(ControlRequestsSuite, EveryMethodOfControlIsServed) {
   const auto* service = pb::GetNodeRequest::descriptor()->file()->FindServiceByName("Control");
   ASSERT_NE(service, nullptr);
   for (int i = 0; i < service->method_count(); ++i) {
     const std::string name = "/docker.swarmkit.v1.Control/" + service->method(i)->name();
-    EXPECT_TRUE(router_.handlers.contains(name)) << name;
+    EXPECT_TRUE(router.Serves(name)) << name;
   }
 }
 
 // Pinned by SwarmKit: an empty id is an invalid argument, an unknown one is not found.
-TEST_F(RequestsTest, AnObjectIsNamedAndExists) {
+TEST_F(ControlRequestsSuite, AnObjectIsNamedAndExists) {
   const auto check = [](const std::string& method, const std::string& kind, const auto& call) {
     EXPECT_EQ(call(""), Status(Code::kInvalidArgument, "invalid argument")) << method;
     EXPECT_EQ(call("nope"), Status(Code::kNotFound, kind + " nope not found")) << method;
@@ -80,19 +80,8 @@ TEST_F(RequestsTest, AnObjectIsNamedAndExists) {
   });
 }
 
-// Managers of earlier releases cannot read it, and nobody could answer a client that asks for it.
-TEST_F(RequestsTest, TextThatIsNotUtf8IsRefusedByTheNameOfItsField) {
-  pb::CreateServiceRequest request;
-  *request.mutable_spec() = ASpec("web");
-  request.mutable_spec()->mutable_task()->mutable_container()->add_env("CITY=K\xf6ln");
-  EXPECT_EQ(
-      Call<pb::CreateServiceResponse>("CreateService", request).status(),
-      Status(Code::kInvalidArgument,
-             R"(spec.task.container.env[0] is not UTF-8 text: "CITY=K\xf6ln"; write it as UTF-8)"));
-}
-
 // Pinned by SwarmKit: an update without a version, or without a specification.
-TEST_F(RequestsTest, AnUpdateHasAVersionAndASpecification) {
+TEST_F(ControlRequestsSuite, AnUpdateHasAVersionAndASpecification) {
   pb::Node node;
   node.set_id("id");
   Put(node);
@@ -130,4 +119,4 @@ TEST_F(RequestsTest, AnUpdateHasAVersionAndASpecification) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

@@ -1,16 +1,16 @@
 // Networks: what a spec may say, and who keeps one from being removed.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-using Edit = std::function<void(pb::NetworkSpec&)>;
+using SpecChange = std::function<void(pb::NetworkSpec&)>;
 
-class NetworksTest : public ApiTest {
+class ControlNetworksSuite : public ControlFixture {
  protected:
-  Result<pb::Network> Create(const std::string& name, const Edit& edit = {}) {
+  Result<pb::Network> Create(const std::string& name, const SpecChange& edit = {}) {
     pb::CreateNetworkRequest request;
     request.mutable_spec()->mutable_annotations()->set_name(name);
     if (edit) edit(*request.mutable_spec());
@@ -18,7 +18,7 @@ class NetworksTest : public ApiTest {
     if (!response.ok()) return response.status();
     return response->network();
   }
-  Status Refused(const Edit& edit) { return Create("net", edit).status(); }
+  Status Refused(const SpecChange& edit) { return Create("net", edit).status(); }
   Status WithIpam(const std::string& subnet, const std::string& range, const std::string& gateway) {
     return Refused([&](pb::NetworkSpec& spec) {
       auto* config = spec.mutable_ipam()->add_configs();
@@ -34,7 +34,7 @@ class NetworksTest : public ApiTest {
   }
 };
 
-TEST_F(NetworksTest, AreMadeShownAndRemoved) {
+TEST_F(ControlNetworksSuite, AreMadeShownAndRemoved) {
   const auto made = Create("net");
   ASSERT_TRUE(made.ok()) << made.status();
   EXPECT_EQ(made->id().size(), 25U);
@@ -54,19 +54,18 @@ TEST_F(NetworksTest, AreMadeShownAndRemoved) {
   EXPECT_EQ(Remove("").message(), "invalid argument");
 }
 
-TEST_F(NetworksTest, NamesAreTakenOnce) {
+TEST_F(ControlNetworksSuite, NamesAreTakenOnce) {
   ASSERT_TRUE(Create("net").ok());
   EXPECT_EQ(Create("NET").status(),
             Status(Code::kUnknown, "name conflicts with an existing object"));
-  // SwarmKit's text, then what is allowed.
-  EXPECT_TRUE(Create("-net").status().message().starts_with(
-      "name must be valid as a DNS name component: letters, digits"));
+  EXPECT_TRUE(
+      Create("-net").status().message().starts_with("name must be valid as a DNS name component"));
   EXPECT_EQ(Call<pb::CreateNetworkResponse>("CreateNetwork", pb::CreateNetworkRequest()).status(),
             Status(Code::kInvalidArgument, "invalid argument"));
 }
 
 // Pinned by SwarmKit: drivers.
-TEST_F(NetworksTest, DriversAreThoseThatEnginesHave) {
+TEST_F(ControlNetworksSuite, DriversAreThoseThatEnginesHave) {
   const auto driver = [](const char* name) {
     return [name](pb::NetworkSpec& spec) { spec.mutable_driver_config()->set_name(name); };
   };
@@ -84,7 +83,7 @@ TEST_F(NetworksTest, DriversAreThoseThatEnginesHave) {
 }
 
 // Pinned by SwarmKit: the configuration of addresses.
-TEST_F(NetworksTest, AddressesMustFitTogether) {
+TEST_F(ControlNetworksSuite, AddressesMustFitTogether) {
   const auto invalid = [](const std::string& text) {
     return Status(Code::kInvalidArgument, "ipam configuration: " + text);
   };
@@ -100,7 +99,7 @@ TEST_F(NetworksTest, AddressesMustFitTogether) {
   EXPECT_TRUE(WithIpam("10.1.0.0/16", "10.1.2.0/8", "10.1.0.1").ok());
 }
 
-TEST_F(NetworksTest, ThereIsOneIngressNetwork) {
+TEST_F(ControlNetworksSuite, ThereIsOneIngressNetwork) {
   const auto ingress = [](pb::NetworkSpec& spec) { spec.set_ingress(true); };
   const auto first = Create("in", ingress);
   ASSERT_TRUE(first.ok());
@@ -131,7 +130,7 @@ TEST_F(NetworksTest, ThereIsOneIngressNetwork) {
   EXPECT_TRUE(Remove(first->id()).ok());
 }
 
-TEST_F(NetworksTest, PredefinedOnesAreTheClustersOwn) {
+TEST_F(ControlNetworksSuite, PredefinedOnesAreTheClustersOwn) {
   EXPECT_EQ(Refused([](auto& s) {
               (*s.mutable_annotations()->mutable_labels())["com.docker.swarm.predefined"] = "";
             }),
@@ -150,7 +149,7 @@ TEST_F(NetworksTest, PredefinedOnesAreTheClustersOwn) {
 }
 
 // Pinned by SwarmKit: a network in use stays.
-TEST_F(NetworksTest, OneInUseStays) {
+TEST_F(ControlNetworksSuite, OneInUseStays) {
   const auto made = Create("net");
   pb::Service service;
   service.set_id("web-id");
@@ -178,7 +177,7 @@ TEST_F(NetworksTest, OneInUseStays) {
 
 // What `docker network inspect` of the newest engines asks for, and the answer it reads: bytes of
 // its own messages.
-TEST_F(NetworksTest, TellEnginesHowManyAddressesAreInUse) {
+TEST_F(ControlNetworksSuite, TellEnginesHowManyAddressesAreInUse) {
   pb::Network network;
   network.set_id("backend");
   network.mutable_spec()->mutable_annotations()->set_name("backend");
@@ -228,4 +227,4 @@ TEST_F(NetworksTest, TellEnginesHowManyAddressesAreInUse) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

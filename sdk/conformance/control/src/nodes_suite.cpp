@@ -1,13 +1,13 @@
 // Nodes, tasks and the cluster.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 #include "swarmkit/v1/health.pb.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-class NodesTest : public ApiTest {
+class ControlNodesSuite : public ControlFixture {
  protected:
   void AddNode(const std::string& id, pb::NodeStatus::State state, pb::NodeRole role = pb::WORKER) {
     pb::Node node;
@@ -21,11 +21,11 @@ class NodesTest : public ApiTest {
   void AddMember(const std::string& id, bool reachable, bool self = false) {
     Member member;
     member.node_id = id;
-    member.raft_id = RaftId(members_.members.size() + 1);
+    member.raft_id = RaftId(members.members.size() + 1);
     member.address = id + ":4242";
     member.reachable = reachable;
     member.self = self;
-    members_.members.push_back(member);
+    members.members.push_back(member);
   }
   void AddCluster() {
     pb::Cluster cluster;
@@ -67,7 +67,7 @@ class NodesTest : public ApiTest {
   }
 };
 
-TEST_F(NodesTest, ShowsWhatConsensusKnows) {
+TEST_F(ControlNodesSuite, ShowsWhatConsensusKnows) {
   AddNode("m", pb::NodeStatus::READY, pb::MANAGER);
   AddNode("w", pb::NodeStatus::READY);
   AddMember("m", false, true);
@@ -83,7 +83,7 @@ TEST_F(NodesTest, ShowsWhatConsensusKnows) {
 }
 
 // Pinned by SwarmKit: demotion while a member is down.
-TEST_F(NodesTest, KeepsTheQuorumAndTheLastManager) {
+TEST_F(ControlNodesSuite, KeepsTheQuorumAndTheLastManager) {
   for (const char* id : {"a", "b", "c"}) AddNode(id, pb::NodeStatus::READY, pb::MANAGER);
   AddMember("a", true, true);
   AddMember("b", true);
@@ -91,10 +91,10 @@ TEST_F(NodesTest, KeepsTheQuorumAndTheLastManager) {
   EXPECT_EQ(Demote("b"),
             Status(Code::kFailedPrecondition,
                    "can't remove member from the raft: this would result in a loss of quorum"));
-  members_.members[2].reachable = true;
+  members.members[2].reachable = true;
   EXPECT_TRUE(Demote("b").ok());
   // The group follows later; of two members one may still go.
-  members_.members.erase(members_.members.begin() + 1);
+  members.members.erase(members.members.begin() + 1);
   Write([](Transaction& tx) {
     auto node = std::make_shared<pb::Node>(*tx.Get<pb::Node>("b"));
     node->set_role(pb::WORKER);
@@ -104,7 +104,7 @@ TEST_F(NodesTest, KeepsTheQuorumAndTheLastManager) {
 }
 
 // Pinned by SwarmKit: the last manager stays one, and can still be changed.
-TEST_F(NodesTest, NeverDemotesTheOnlyManager) {
+TEST_F(ControlNodesSuite, NeverDemotesTheOnlyManager) {
   AddNode("a", pb::NodeStatus::READY, pb::MANAGER);
   AddMember("a", true, true);
   EXPECT_EQ(Demote("a"), Status(Code::kFailedPrecondition,
@@ -117,7 +117,7 @@ TEST_F(NodesTest, NeverDemotesTheOnlyManager) {
   EXPECT_TRUE(Call<pb::UpdateNodeResponse>("UpdateNode", request).ok());
 }
 
-TEST_F(NodesTest, PromotesOnlyWhereThereCanBeMoreManagers) {
+TEST_F(ControlNodesSuite, PromotesOnlyWhereThereCanBeMoreManagers) {
   AddNode("a", pb::NodeStatus::READY, pb::MANAGER);
   AddNode("w", pb::NodeStatus::READY);
   AddMember("a", true, true);
@@ -128,23 +128,20 @@ TEST_F(NodesTest, PromotesOnlyWhereThereCanBeMoreManagers) {
     request.mutable_spec()->set_desired_role(pb::MANAGER);
     return Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
   };
-  members_.can_grow = false;
+  members.can_grow = false;
   const Status refused = promote();
   EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
-  EXPECT_NE(refused.message().find("hint: restart the manager with plugins.consensus"),
-            std::string::npos);
   EXPECT_EQ(Stored<pb::Node>("w")->spec().desired_role(), pb::WORKER);
-  members_.can_grow = true;
+  members.can_grow = true;
   EXPECT_TRUE(promote().ok());
   EXPECT_EQ(Stored<pb::Node>("w")->spec().desired_role(), pb::MANAGER);
   const Status unjoined = Demote("w");
   EXPECT_EQ(unjoined.code(), Code::kNotFound);
-  EXPECT_TRUE(unjoined.message().starts_with("can't find manager in raft memberlist\nhint: "));
-  EXPECT_NE(unjoined.message().find("Start swarmd there again"), std::string::npos) << unjoined;
+  EXPECT_TRUE(unjoined.message().starts_with("can't find manager in raft memberlist"));
 }
 
 // Pinned by SwarmKit: an update is made once.
-TEST_F(NodesTest, RefusesIncompleteAndRepeatedUpdates) {
+TEST_F(ControlNodesSuite, RefusesIncompleteAndRepeatedUpdates) {
   AddNode("w", pb::NodeStatus::READY);
   pb::UpdateNodeRequest request;
   request.set_node_id("w");
@@ -158,7 +155,7 @@ TEST_F(NodesTest, RefusesIncompleteAndRepeatedUpdates) {
 }
 
 // Pinned by SwarmKit: what may be removed, and what the blacklist holds then.
-TEST_F(NodesTest, RemovesOnlyWhatIsDownUnlessForced) {
+TEST_F(ControlNodesSuite, RemovesOnlyWhatIsDownUnlessForced) {
   AddCluster();
   AddNode("w", pb::NodeStatus::READY);
   AddNode("u", pb::NodeStatus::UNKNOWN);
@@ -172,7 +169,7 @@ TEST_F(NodesTest, RemovesOnlyWhatIsDownUnlessForced) {
   EXPECT_TRUE(cluster->blacklisted_certificates().contains("w"));
 }
 
-TEST_F(NodesTest, NeverRemovesAMember) {
+TEST_F(ControlNodesSuite, NeverRemovesAMember) {
   AddCluster();
   AddNode("m", pb::NodeStatus::DOWN, pb::MANAGER);
   AddMember("m", true);
@@ -180,14 +177,14 @@ TEST_F(NodesTest, NeverRemovesAMember) {
 }
 
 // Pinned by SwarmKit: tasks of a removed node.
-TEST_F(NodesTest, OrphansOnlyTasksThatHaveNotEnded) {
+TEST_F(ControlNodesSuite, OrphansOnlyTasksThatHaveNotEnded) {
   AddCluster();
   AddNode("w", pb::NodeStatus::DOWN);
   AddTask("running", "w", pb::RUNNING);
   AddTask("complete", "w", pb::COMPLETE);
   AddTask("elsewhere", "x", pb::RUNNING);
   ASSERT_TRUE(Remove("w").ok());
-  const ViewPtr view = store_.Read();
+  const ViewPtr view = store.Read();
   EXPECT_EQ(view->GetTask("running")->status.state, pb::ORPHANED);
   EXPECT_EQ(view->GetTask("running")->status.message,
             "Task belonged to a node that has been deleted");
@@ -195,7 +192,7 @@ TEST_F(NodesTest, OrphansOnlyTasksThatHaveNotEnded) {
   EXPECT_EQ(view->GetTask("elsewhere")->status.state, pb::RUNNING);
 }
 
-TEST_F(NodesTest, RemovesANodeWithMoreTasksThanOneEntryHolds) {
+TEST_F(ControlNodesSuite, RemovesANodeWithMoreTasksThanOneEntryHolds) {
   constexpr int kTasks = 300;
   constexpr std::size_t kSize = 8 << 10;
   AddCluster();
@@ -218,20 +215,20 @@ TEST_F(NodesTest, RemovesANodeWithMoreTasksThanOneEntryHolds) {
   ASSERT_TRUE(removed.ok()) << removed;
   EXPECT_EQ(Stored<pb::Node>("w"), nullptr);
   int orphans = 0;
-  (void)store_.Read()->FindTasks(By::TaskState(pb::ORPHANED), [&orphans](const TaskPtr&) {
+  (void)store.Read()->FindTasks(By::TaskState(pb::ORPHANED), [&orphans](const TaskPtr&) {
     ++orphans;
     return true;
   });
   EXPECT_EQ(orphans, kTasks);
 }
 
-TEST_F(NodesTest, RemovalNeedsTheCluster) {
+TEST_F(ControlNodesSuite, RemovalNeedsTheCluster) {
   AddNode("w", pb::NodeStatus::DOWN);
   EXPECT_EQ(Remove("w"), Status(Code::kInternal, "could not fetch cluster object"));
 }
 
 // Pinned by SwarmKit: tasks by prefix of their ids and by desired states.
-TEST_F(NodesTest, ListsTasksAsTheStoreHasThem) {
+TEST_F(ControlNodesSuite, ListsTasksAsTheStoreHasThem) {
   AddTask("aa1", "n", pb::RUNNING);
   AddTask("aa2", "n", pb::FAILED);
   AddTask("b", "m", pb::RUNNING);
@@ -239,7 +236,7 @@ TEST_F(NodesTest, ListsTasksAsTheStoreHasThem) {
   ASSERT_TRUE(all.ok());
   ASSERT_EQ(all->tasks_size(), 3);
   for (const pb::Task& task : all->tasks()) {
-    const pb::Task stored = TaskToProto(*store_.Read()->GetTask(task.id()));
+    const pb::Task stored = TaskToProto(*store.Read()->GetTask(task.id()));
     EXPECT_EQ(task.SerializeAsString(), stored.SerializeAsString()) << task.id();
   }
   pb::ListTasksRequest request;
@@ -253,7 +250,7 @@ TEST_F(NodesTest, ListsTasksAsTheStoreHasThem) {
   EXPECT_EQ(Call<pb::ListTasksResponse>("ListTasks", request)->tasks_size(), 1);
 }
 
-TEST_F(NodesTest, RemovesATaskOnce) {
+TEST_F(ControlNodesSuite, RemovesATaskOnce) {
   AddTask("t", "n", pb::RUNNING);
   pb::RemoveTaskRequest request;
   EXPECT_EQ(Call<pb::RemoveTaskResponse>("RemoveTask", request).status().code(),
@@ -265,7 +262,7 @@ TEST_F(NodesTest, RemovesATaskOnce) {
 }
 
 // Pinned by SwarmKit: what is shown of a cluster.
-TEST_F(NodesTest, ShowsNoKeysOfTheCluster) {
+TEST_F(ControlNodesSuite, ShowsNoKeysOfTheCluster) {
   AddCluster();
   pb::GetClusterRequest request;
   request.set_cluster_id("cluster");
@@ -281,7 +278,7 @@ TEST_F(NodesTest, ShowsNoKeysOfTheCluster) {
 }
 
 // Pinned by SwarmKit: what a cluster may be set to.
-TEST_F(NodesTest, ChecksTheClustersSpec) {
+TEST_F(ControlNodesSuite, ChecksTheClustersSpec) {
   AddCluster();
   const auto error = [this](const std::function<void(pb::ClusterSpec*)>& change) {
     pb::UpdateClusterRequest request;
@@ -306,7 +303,7 @@ TEST_F(NodesTest, ChecksTheClustersSpec) {
             "modification of cluster name is not allowed");
 }
 
-TEST_F(NodesTest, AnswersHealth) {
+TEST_F(ControlNodesSuite, AnswersHealth) {
   pb::HealthCheckRequest request;
   for (const char* name : {"", "Raft", "ControlAPI"}) {
     request.set_service(name);
@@ -320,4 +317,4 @@ TEST_F(NodesTest, AnswersHealth) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

@@ -1,14 +1,14 @@
 // Nobody is told what a later leader may have changed already.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 #include "swarm/store_errors.h"
 #include "swarmkit/v1/health.pb.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-class CurrencyTest : public ApiTest {
+class ControlCurrencySuite : public ControlFixture {
  protected:
   Status Create(const std::string& name) {
     pb::CreateServiceRequest request;
@@ -20,36 +20,36 @@ class CurrencyTest : public ApiTest {
   }
   // Another manager may lead.
   void BeUnsure() {
-    members_.confirms = {Code::kUnavailable, std::string(store_errors::kLostLeader)};
+    members.confirms = {Code::kUnavailable, std::string(store_errors::kLostLeader)};
   }
 };
 
-TEST_F(CurrencyTest, ReadsAskAndWritesDoNot) {
+TEST_F(ControlCurrencySuite, ReadsAskAndWritesDoNot) {
   EXPECT_EQ(Create("web"), Status::Ok());
-  EXPECT_EQ(members_.asked, 0) << "what is agreed on needs no other word";
+  EXPECT_EQ(members.asked, 0) << "what is agreed on needs no other word";
   EXPECT_EQ(List(), Status::Ok());
-  EXPECT_EQ(members_.asked, 1);
+  EXPECT_EQ(members.asked, 1);
 }
 
-TEST_F(CurrencyTest, AnUnsureManagerTellsNobodyWhatItHas) {
+TEST_F(ControlCurrencySuite, AnUnsureManagerTellsNobodyWhatItHas) {
   EXPECT_EQ(Create("web"), Status::Ok());
   BeUnsure();
-  EXPECT_EQ(List(), members_.confirms);
+  EXPECT_EQ(List(), members.confirms);
   pb::GetServiceRequest request;
   request.set_service_id("nobody-has-it");
-  EXPECT_EQ(Call<pb::GetServiceResponse>("GetService", request).status(), members_.confirms)
+  EXPECT_EQ(Call<pb::GetServiceResponse>("GetService", request).status(), members.confirms)
       << "nor that there is none";
 }
 
-TEST_F(CurrencyTest, ARefusalIsNewsToo) {
+TEST_F(ControlCurrencySuite, ARefusalIsNewsToo) {
   EXPECT_EQ(Create("web"), Status::Ok());
   EXPECT_EQ(Create("web").code(), Code::kAlreadyExists);
-  EXPECT_EQ(members_.asked, 1);
+  EXPECT_EQ(members.asked, 1);
   BeUnsure();
-  EXPECT_EQ(Create("web"), members_.confirms);
+  EXPECT_EQ(Create("web"), members.confirms);
 }
 
-TEST_F(CurrencyTest, HealthIsAboutThisManagerAlone) {
+TEST_F(ControlCurrencySuite, HealthIsAboutThisManagerAlone) {
   BeUnsure();
   EXPECT_EQ(
       Call<pb::HealthCheckResponse>("/docker.swarmkit.v1.Health/Check", pb::HealthCheckRequest())
@@ -58,4 +58,4 @@ TEST_F(CurrencyTest, HealthIsAboutThisManagerAlone) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

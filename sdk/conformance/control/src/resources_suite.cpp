@@ -1,12 +1,12 @@
 // Extensions and the resources of their kinds.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-class ResourcesTest : public ApiTest {
+class ControlResourcesSuite : public ControlFixture {
  protected:
   Result<pb::Extension> Extend(const std::string& name) {
     pb::CreateExtensionRequest request;
@@ -43,7 +43,7 @@ class ResourcesTest : public ApiTest {
 };
 
 // Pinned by SwarmKit: extensions.
-TEST_F(ResourcesTest, ExtensionsAreMadeShownAndRemoved) {
+TEST_F(ControlResourcesSuite, ExtensionsAreMadeShownAndRemoved) {
   const auto made = Extend("Gpu");
   ASSERT_TRUE(made.ok()) << made.status();
   EXPECT_EQ(made->description(), "for tests");
@@ -61,7 +61,7 @@ TEST_F(ResourcesTest, ExtensionsAreMadeShownAndRemoved) {
   EXPECT_EQ(RemoveExtension("").message(), "extension ID must be provided");
 }
 
-TEST_F(ResourcesTest, AnExtensionInUseStays) {
+TEST_F(ControlResourcesSuite, AnExtensionInUseStays) {
   const auto kind = Extend("gpu");
   ASSERT_TRUE(Create("a", "gpu").ok());
   EXPECT_EQ(
@@ -70,7 +70,7 @@ TEST_F(ResourcesTest, AnExtensionInUseStays) {
 }
 
 // Pinned by SwarmKit: resources.
-TEST_F(ResourcesTest, ResourcesNeedANameAndAKind) {
+TEST_F(ControlResourcesSuite, ResourcesNeedANameAndAKind) {
   ASSERT_TRUE(Extend("gpu").ok());
   EXPECT_EQ(Create("", "gpu").status().message(), "Resource must have a name");
   EXPECT_EQ(Create("a", "").status().message(), "Resource must belong to an Extension");
@@ -81,7 +81,7 @@ TEST_F(ResourcesTest, ResourcesNeedANameAndAKind) {
             Status(Code::kAlreadyExists, "A resource with name A already exists"));
 }
 
-TEST_F(ResourcesTest, ResourcesChangeTheirPayloadAndAnnotations) {
+TEST_F(ControlResourcesSuite, ResourcesChangeTheirPayloadAndAnnotations) {
   ASSERT_TRUE(Extend("gpu").ok());
   const auto made = Create("a", "gpu");
   pb::UpdateResourceRequest request;
@@ -107,7 +107,7 @@ TEST_F(ResourcesTest, ResourcesChangeTheirPayloadAndAnnotations) {
   EXPECT_EQ(labels->annotations().labels().at("l"), "v");
 }
 
-TEST_F(ResourcesTest, ResourcesAreListedByKind) {
+TEST_F(ControlResourcesSuite, ResourcesAreListedByKind) {
   ASSERT_TRUE(Extend("gpu").ok());
   ASSERT_TRUE(Extend("disk").ok());
   ASSERT_TRUE(Create("a", "gpu").ok());
@@ -126,4 +126,4 @@ TEST_F(ResourcesTest, ResourcesAreListedByKind) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

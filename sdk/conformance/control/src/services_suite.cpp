@@ -1,11 +1,12 @@
+// Services: their versions, what may change, and how they are listed.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-class ServicesTest : public ApiTest {
+class ControlServicesSuite : public ControlFixture {
  protected:
   Result<pb::Service> Create(const pb::ServiceSpec& spec) {
     pb::CreateServiceRequest request;
@@ -54,7 +55,7 @@ pb::ServiceSpec Publishing(const std::string& name, std::uint32_t port,
   return spec;
 }
 
-TEST_F(ServicesTest, CreatesWithMetaAndSpecVersion) {
+TEST_F(ControlServicesSuite, CreatesWithMetaAndSpecVersion) {
   const auto created = Create(ASpec("web"));
   ASSERT_TRUE(created.ok()) << created.status();
   EXPECT_EQ(created->id().size(), 25U);
@@ -65,20 +66,20 @@ TEST_F(ServicesTest, CreatesWithMetaAndSpecVersion) {
   EXPECT_EQ(stored->SerializeAsString(), created->SerializeAsString());
 }
 
-TEST_F(ServicesTest, RefusesARequestWithoutSpec) {
+TEST_F(ControlServicesSuite, RefusesARequestWithoutSpec) {
   const auto status = Call<pb::CreateServiceResponse>("CreateService", pb::CreateServiceRequest());
   EXPECT_EQ(status.status(), Status(Code::kInvalidArgument, "invalid argument"));
 }
 
 // Pinned by SwarmKit: a taken name.
-TEST_F(ServicesTest, RefusesATakenNameWhateverItsCase) {
+TEST_F(ControlServicesSuite, RefusesATakenNameWhateverItsCase) {
   ASSERT_TRUE(Create(ASpec("web")).ok());
   EXPECT_EQ(Create(ASpec("WEB")).status(),
             Status(Code::kAlreadyExists,
                    "name conflicts with an existing object: service WEB already exists"));
 }
 
-TEST_F(ServicesTest, AnswersWhoeverAsksForNothingOrForNobody) {
+TEST_F(ControlServicesSuite, AnswersWhoeverAsksForNothingOrForNobody) {
   pb::GetServiceRequest get;
   EXPECT_EQ(Call<pb::GetServiceResponse>("GetService", get).status().message(), "invalid argument");
   get.set_service_id("nope");
@@ -92,7 +93,7 @@ TEST_F(ServicesTest, AnswersWhoeverAsksForNothingOrForNobody) {
             Status(Code::kNotFound, "service nope not found"));
 }
 
-TEST_F(ServicesTest, RemovesOnce) {
+TEST_F(ControlServicesSuite, RemovesOnce) {
   const auto created = Create(ASpec("web"));
   pb::RemoveServiceRequest remove;
   remove.set_service_id(created->id());
@@ -101,7 +102,7 @@ TEST_F(ServicesTest, RemovesOnce) {
             Code::kNotFound);
 }
 
-TEST_F(ServicesTest, InsertsDefaultsOnlyIntoTheAnswer) {
+TEST_F(ControlServicesSuite, InsertsDefaultsOnlyIntoTheAnswer) {
   const auto created = Create(ASpec("web"));
   pb::GetServiceRequest get;
   get.set_service_id(created->id());
@@ -118,7 +119,7 @@ TEST_F(ServicesTest, InsertsDefaultsOnlyIntoTheAnswer) {
   EXPECT_FALSE(Stored<pb::Service>(created->id())->spec().has_update());
 }
 
-TEST_F(ServicesTest, KeepsThePreviousSpecAndGoesBackToIt) {
+TEST_F(ControlServicesSuite, KeepsThePreviousSpecAndGoesBackToIt) {
   const auto first = Create(ASpec("web", 1));
   const auto second = Update(*first, ASpec("web", 2));
   ASSERT_TRUE(second.ok()) << second.status();
@@ -134,7 +135,7 @@ TEST_F(ServicesTest, KeepsThePreviousSpecAndGoesBackToIt) {
   EXPECT_EQ(again->spec().replicated().replicas(), 2U);
 }
 
-TEST_F(ServicesTest, CannotGoBackWithoutAPreviousSpec) {
+TEST_F(ControlServicesSuite, CannotGoBackWithoutAPreviousSpec) {
   const auto created = Create(ASpec("web"));
   EXPECT_EQ(Update(*created, ASpec("web"), true).status(),
             Status(Code::kFailedPrecondition,
@@ -142,7 +143,7 @@ TEST_F(ServicesTest, CannotGoBackWithoutAPreviousSpec) {
 }
 
 // Pinned by SwarmKit: an update with a version that is over.
-TEST_F(ServicesTest, RefusesAnOldVersion) {
+TEST_F(ControlServicesSuite, RefusesAnOldVersion) {
   const auto created = Create(ASpec("web"));
   ASSERT_TRUE(Update(*created, ASpec("web", 2)).ok());
   EXPECT_EQ(Update(*created, ASpec("web", 2)).status(),
@@ -150,7 +151,7 @@ TEST_F(ServicesTest, RefusesAnOldVersion) {
 }
 
 // Pinned by SwarmKit: neither the mode nor the name changes.
-TEST_F(ServicesTest, RefusesForbiddenChangesEvenWithAnOldVersion) {
+TEST_F(ControlServicesSuite, RefusesForbiddenChangesEvenWithAnOldVersion) {
   auto created = Create(ASpec("web"));
   created->mutable_meta()->mutable_version()->set_index(1'000'000);
   EXPECT_EQ(Update(*created, ASpec("Web")).status(),
@@ -162,7 +163,7 @@ TEST_F(ServicesTest, RefusesForbiddenChangesEvenWithAnOldVersion) {
 }
 
 // Pinned by SwarmKit: each change of a job runs it once more.
-TEST_F(ServicesTest, JobsCountTheirRuns) {
+TEST_F(ControlServicesSuite, JobsCountTheirRuns) {
   for (const bool global : {false, true}) {
     pb::ServiceSpec spec = ASpec(global ? "global-job" : "job");
     if (global) {
@@ -173,9 +174,7 @@ TEST_F(ServicesTest, JobsCountTheirRuns) {
     const auto created = Create(spec);
     ASSERT_TRUE(created.ok()) << created.status();
     const std::int64_t now =
-        std::chrono::floor<std::chrono::seconds>(machine_.runtime().clock().Now())
-            .time_since_epoch()
-            .count();
+        std::chrono::floor<std::chrono::seconds>(runtime.clock().Now()).time_since_epoch().count();
     EXPECT_TRUE(created->job_status().has_job_iteration());
     EXPECT_EQ(created->job_status().job_iteration().index(), 0U);
     EXPECT_EQ(created->job_status().last_execution().seconds(), now);
@@ -194,7 +193,7 @@ TEST_F(ServicesTest, JobsCountTheirRuns) {
 }
 
 // Made by a release that did not run jobs and kept no count.
-TEST_F(ServicesTest, AJobWithoutACountBeginsItWithItsNextChange) {
+TEST_F(ControlServicesSuite, AJobWithoutACountBeginsItWithItsNextChange) {
   pb::ServiceSpec spec = ASpec("job");
   spec.mutable_replicated_job()->set_max_concurrent(1);
   pb::Service job;
@@ -208,7 +207,7 @@ TEST_F(ServicesTest, AJobWithoutACountBeginsItWithItsNextChange) {
 }
 
 // Docker's command line lists by this until all are: it must not end before the update does.
-TEST_F(ServicesTest, TasksOfAnotherEndpointAreNotUpToDate) {
+TEST_F(ControlServicesSuite, TasksOfAnotherEndpointAreNotUpToDate) {
   pb::Service service;
   service.set_id("web-id");
   *service.mutable_spec() = Publishing("web", 80, pb::PortConfig::HOST);
@@ -230,7 +229,7 @@ TEST_F(ServicesTest, TasksOfAnotherEndpointAreNotUpToDate) {
   EXPECT_EQ(found->tasks(0).id(), "new");
 }
 
-TEST_F(ServicesTest, RefusesIngressPortsWithoutTheNetwork) {
+TEST_F(ControlServicesSuite, RefusesIngressPortsWithoutTheNetwork) {
   EXPECT_EQ(Create(Publishing("web", 80)).status(),
             Status(Code::kFailedPrecondition,
                    "service needs ingress network, but no ingress network is present"));
@@ -239,7 +238,7 @@ TEST_F(ServicesTest, RefusesIngressPortsWithoutTheNetwork) {
 }
 
 // Pinned by SwarmKit: ports of other services.
-TEST_F(ServicesTest, RefusesPortsThatOthersUse) {
+TEST_F(ControlServicesSuite, RefusesPortsThatOthersUse) {
   using P = pb::PortConfig;
   AddIngress();
   const auto web = Create(Publishing("web", 80));
@@ -264,7 +263,7 @@ TEST_F(ServicesTest, RefusesPortsThatOthersUse) {
 }
 
 // Pinned by SwarmKit: the ingress network is for published ports only.
-TEST_F(ServicesTest, RefusesToAttachToIngress) {
+TEST_F(ControlServicesSuite, RefusesToAttachToIngress) {
   AddIngress();
   pb::ServiceSpec spec = ASpec("web");
   spec.mutable_task()->add_networks()->set_target("ingress-id");
@@ -282,7 +281,7 @@ TEST_F(ServicesTest, RefusesToAttachToIngress) {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 // Pinned by SwarmKit: networks in the service's old field may only be moved to the task's.
-TEST_F(ServicesTest, NetworksMoveToTheTasksBeforeTheyChange) {
+TEST_F(ControlServicesSuite, NetworksMoveToTheTasksBeforeTheyChange) {
   pb::ServiceSpec spec = ASpec("web");
   spec.add_networks()->set_target("one");
   const auto created = Create(spec);
@@ -302,7 +301,7 @@ TEST_F(ServicesTest, NetworksMoveToTheTasksBeforeTheyChange) {
 #pragma GCC diagnostic pop
 
 // Pinned by SwarmKit: references to secrets that are not there.
-TEST_F(ServicesTest, NamesAllMissingSecrets) {
+TEST_F(ControlServicesSuite, NamesAllMissingSecrets) {
   pb::Secret secret;
   secret.set_id("s1");
   secret.mutable_spec()->mutable_annotations()->set_name("one");
@@ -324,7 +323,7 @@ TEST_F(ServicesTest, NamesAllMissingSecrets) {
 }
 
 // Pinned by SwarmKit: which services are listed.
-TEST_F(ServicesTest, FiltersAllCriteriaTogether) {
+TEST_F(ControlServicesSuite, FiltersAllCriteriaTogether) {
   pb::ServiceSpec labelled = ASpec("web");
   (*labelled.mutable_annotations()->mutable_labels())["a"] = "1";
   ASSERT_TRUE(Create(labelled).ok());
@@ -363,12 +362,12 @@ TEST_F(ServicesTest, FiltersAllCriteriaTogether) {
   EXPECT_EQ(Names(runtime), Strings{});
 }
 
-TEST_F(ServicesTest, RefusesToWriteWithoutLeading) {
-  store_.consensus().Follow();
-  sim_.Settle();
+TEST_F(ControlServicesSuite, RefusesToWriteWithoutLeading) {
+  store.consensus().Follow();
+  sim.Settle();
   EXPECT_EQ(Create(ASpec("web")).status(),
             Status(Code::kUnknown, "raft: failed to process the request: node lost leader status"));
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

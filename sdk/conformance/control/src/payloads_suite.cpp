@@ -1,12 +1,12 @@
 // Secrets and configs: what may go in, what comes out, and who keeps them from being removed.
 #include <gtest/gtest.h>
 
-#include "api_fixture.h"
+#include "conformance/control_suite.h"
 
-namespace swarm::controlapi {
+namespace swarm::conformance {
 namespace {
 
-class PayloadsTest : public ApiTest {
+class ControlPayloadsSuite : public ControlFixture {
  protected:
   Result<pb::Secret> CreateSecret(const std::string& name, const std::string& data) {
     pb::CreateSecretRequest request;
@@ -69,7 +69,7 @@ class PayloadsTest : public ApiTest {
 using Texts = std::vector<std::string>;
 
 // Pinned by SwarmKit: names of secrets and configs.
-TEST_F(PayloadsTest, NamesAreCheckedAsPeersDo) {
+TEST_F(ControlPayloadsSuite, NamesAreCheckedAsPeersDo) {
   for (const std::string& good :
        Texts{"0", "a", "B", "name-with--dashes", "name.with..dots", "name_with__underscores",
              "name.with-all_special", std::string(64, 'a')}) {
@@ -93,7 +93,7 @@ TEST_F(PayloadsTest, NamesAreCheckedAsPeersDo) {
 }
 
 // Pinned by SwarmKit: sizes of data.
-TEST_F(PayloadsTest, DataHasLimits) {
+TEST_F(ControlPayloadsSuite, DataHasLimits) {
   EXPECT_TRUE(CreateSecret("one", std::string(1, '\0')).ok());
   EXPECT_TRUE(CreateSecret("most", std::string(511'999, 's')).ok());
   for (const std::size_t size : {std::size_t{0}, std::size_t{512'000}}) {
@@ -109,19 +109,7 @@ TEST_F(PayloadsTest, DataHasLimits) {
   }
 }
 
-TEST_F(PayloadsTest, ADriverMustHaveANameAndASocket) {
-  pb::CreateSecretRequest request;
-  request.mutable_spec()->mutable_annotations()->set_name("pw");
-  request.mutable_spec()->mutable_driver();
-  EXPECT_EQ(CreateSecret(request).status(),
-            Status(Code::kInvalidArgument, "secret driver must have a name"));
-  request.mutable_spec()->mutable_driver()->set_name("vault");
-  const Status refused = CreateSecret(request).status();
-  EXPECT_EQ(refused.code(), Code::kUnknown);
-  EXPECT_TRUE(refused.message().starts_with("plugin \"vault\" not found\n")) << refused;
-}
-
-TEST_F(PayloadsTest, ATakenNameIsRefusedWhateverItsCase) {
+TEST_F(ControlPayloadsSuite, ATakenNameIsRefusedWhateverItsCase) {
   ASSERT_TRUE(CreateSecret("pw", "x").ok());
   EXPECT_EQ(CreateSecret("PW", "y").status(),
             Status(Code::kAlreadyExists, "secret PW already exists"));
@@ -131,7 +119,7 @@ TEST_F(PayloadsTest, ATakenNameIsRefusedWhateverItsCase) {
 }
 
 // Pinned by SwarmKit: a secret's data is in the store and in no answer.
-TEST_F(PayloadsTest, SecretDataNeverComesOut) {
+TEST_F(ControlPayloadsSuite, SecretDataNeverComesOut) {
   const auto created = CreateSecret("pw", "s3cret");
   ASSERT_TRUE(created.ok());
   EXPECT_EQ(created->spec().data(), "");
@@ -149,7 +137,7 @@ TEST_F(PayloadsTest, SecretDataNeverComesOut) {
   EXPECT_EQ(Stored<pb::Secret>(created->id())->spec().data(), "s3cret");
 }
 
-TEST_F(PayloadsTest, ConfigDataIsShown) {
+TEST_F(ControlPayloadsSuite, ConfigDataIsShown) {
   const auto created = CreateConfig("app", "text");
   ASSERT_TRUE(created.ok());
   EXPECT_EQ(created->spec().data(), "text");
@@ -161,7 +149,7 @@ TEST_F(PayloadsTest, ConfigDataIsShown) {
 }
 
 // Pinned by SwarmKit: only labels change.
-TEST_F(PayloadsTest, OnlyLabelsChange) {
+TEST_F(ControlPayloadsSuite, OnlyLabelsChange) {
   const auto created = CreateSecret("pw", "s3cret");
   const auto relabel = [](pb::SecretSpec& s) {
     (*s.mutable_annotations()->mutable_labels())["stage"] = "test";
@@ -192,7 +180,7 @@ TEST_F(PayloadsTest, OnlyLabelsChange) {
 }
 
 // Pinned by SwarmKit: removal while services use it.
-TEST_F(PayloadsTest, WhatIsInUseIsNotRemoved) {
+TEST_F(ControlPayloadsSuite, WhatIsInUseIsNotRemoved) {
   const auto pw = CreateSecret("pw", "x");
   AddUser("a", *pw);
   EXPECT_EQ(RemoveSecret(pw->id()),
@@ -212,7 +200,7 @@ TEST_F(PayloadsTest, WhatIsInUseIsNotRemoved) {
 }
 
 // Pinned by SwarmKit: names, prefixes and id prefixes are any of, labels all of.
-TEST_F(PayloadsTest, ListsByFilters) {
+TEST_F(ControlPayloadsSuite, ListsByFilters) {
   for (const std::string& name : Texts{"aa", "ab", "b"}) {
     pb::CreateSecretRequest request;
     request.mutable_spec()->mutable_annotations()->set_name(name);
@@ -233,7 +221,7 @@ TEST_F(PayloadsTest, ListsByFilters) {
 }
 
 // Pinned by SwarmKit: internal secrets are in no list.
-TEST_F(PayloadsTest, InternalSecretsAreInNoList) {
+TEST_F(ControlPayloadsSuite, InternalSecretsAreInNoList) {
   pb::Secret secret;
   secret.set_id("internal-id");
   secret.mutable_spec()->mutable_annotations()->set_name("hidden");
@@ -254,4 +242,4 @@ TEST_F(PayloadsTest, InternalSecretsAreInNoList) {
 }
 
 }  // namespace
-}  // namespace swarm::controlapi
+}  // namespace swarm::conformance

@@ -1,0 +1,187 @@
+// A manager in virtual time around one plugin that serves rpc methods, such as a dispatcher or a
+// control API. It has a store in memory, and a test makes the calls.
+//
+//   fakes::Manager manager({&swarm_plugin_my_control}, kControlRole);
+//   manager.Start();
+//   auto nodes = manager.Call<pb::ListNodesResponse>("Control/ListNodes", pb::ListNodesRequest());
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "fakes/instance_context.h"
+#include "fakes/members.h"
+#include "fakes/memory_consensus.h"
+#include "fakes/reference_store.h"
+#include "fakes/repeating_store.h"
+#include "fakes/router.h"
+#include "swarm/simulation.h"
+
+namespace swarm::fakes {
+
+struct PluginUnderTest {
+  const PluginDescriptor* descriptor = nullptr;
+  // Those that differ from their defaults, as the YAML file would have them.
+  SettingReader::Texts settings{};
+  // How long the plugin may gather changes before it writes or sends them. This much virtual time
+  // passes after each step of a test.
+  Duration delay{};
+  // Adds what else the plugin requires. The context has the roles store/1 and consensus/1.
+  std::function<void(FakeContext&)> prepare{};
+};
+
+// A write that is refused, or a plugin that does not start or stop, ends the test program with the
+// reason. Threading: everything on the simulation's thread.
+class Manager {
+ public:
+  // It runs the plugin's units that have `role`.
+  Manager(const PluginUnderTest& plugin, std::string_view role)
+      : plugin_(*plugin.descriptor), role_(role), delay_(plugin.delay) {
+    context.router_part = &router;
+    context.values =
+        SettingReader::Read({plugin_.settings, plugin_.setting_count}, plugin.settings);
+    context.node_info.node_id = "manager";
+    context.node_info.advertise_address = "10.0.0.1:4242";
+    context.Provide<Store>(kStoreRole, repeating_);
+    context.Provide<Consensus>(kConsensusRole, members);
+    if (plugin.prepare) plugin.prepare(context);
+    sim.Settle();
+  }
+  Manager(const Manager&) = delete;
+  Manager& operator=(const Manager&) = delete;
+  ~Manager() {
+    Stop();
+    loop_->Stop();
+    store.consensus().Stop();
+  }
+
+  void Start() {
+    for (const UnitDescriptor& unit : std::span(plugin_.units, plugin_.unit_count)) {
+      if (unit.role != role_) continue;
+      instances.push_back(*unit.create(context));
+      std::optional<Status> started;
+      instances.back()->Start([&started](Status status) { started = std::move(status); });
+      SWARM_CHECK(sim.RunUntil([&started] { return started.has_value(); }, kPatience),
+                  "the plugin's Start calls done");
+      SWARM_CHECK(started->ok(), started->message().c_str());
+    }
+    SWARM_CHECK(!instances.empty(), "the plugin has a unit with the role under test");
+    Settle();
+  }
+  void Stop() {
+    for (; !instances.empty(); instances.pop_back()) {
+      bool stopped = false;
+      instances.back()->Stop([&stopped] { stopped = true; });
+      SWARM_CHECK(sim.RunUntil([&stopped] { return stopped; }, kPatience),
+                  "the plugin's Stop calls done");
+      sim.Settle();
+    }
+  }
+  // Lets the plugin react to what has happened.
+  void Settle() {
+    if (delay_ > Duration::zero()) sim.RunFor(delay_);
+    sim.Settle();
+  }
+
+  // --- objects ---
+
+  void Write(TransactionFn fn) {
+    Status written(Code::kUnknown, "the write has not ended");
+    store.writer()->Update(std::move(fn),
+                           [&written](const Result<Index>& done) { written = done.status(); });
+    Settle();
+    SWARM_CHECK(written.ok(), written.message().c_str());
+  }
+  template <class Object>
+  void Put(const Object& object) {
+    Write([&object](Transaction& tx) { return tx.Create(std::make_shared<Object>(object)); });
+  }
+  template <class Object, class Fn>
+  void Edit(const std::string& id, Fn edit) {
+    Write([&](Transaction& tx) {
+      auto object = std::make_shared<Object>(*tx.Get<Object>(id));
+      edit(*object);
+      return tx.Update(std::move(object));
+    });
+  }
+  void PutTask(Task task) {
+    if (!task.spec) task.spec = std::make_shared<pb::TaskSpec>();
+    if (!task.service_annotations) task.service_annotations = std::make_shared<pb::Annotations>();
+    Write([&task](Transaction& tx) { return tx.CreateTask(std::make_shared<Task>(task)); });
+  }
+  void PutTask(const pb::Task& task) { PutTask(TaskFromProto(task)); }
+  void EditTask(const std::string& id, const std::function<void(Task&)>& edit) {
+    Write([&](Transaction& tx) {
+      auto task = std::make_shared<Task>(*tx.GetTask(id));
+      edit(*task);
+      return tx.UpdateTask(std::move(task));
+    });
+  }
+  template <class Object>
+  std::shared_ptr<const Object> Stored(const std::string& id) {
+    return store.Read()->Get<Object>(id);
+  }
+
+  // --- calls ---
+
+  // `method` is a full name, or one of SwarmKit's such as "Dispatcher/Heartbeat". `worker` is the
+  // ID of the node that calls. Without one, the call comes over the control socket.
+  template <class Response, class Request>
+  Result<Response> Call(const std::string& method, const Request& request,
+                        const std::string& worker = "") {
+    const auto call = NewCall(method, worker);
+    const auto answer = std::make_shared<std::optional<Result<Payload>>>();
+    router.Call(call, Payload::Of(request),
+                [answer](Result<Payload> reply) { *answer = std::move(reply); });
+    Settle();
+    if (!*answer) return Status(Code::kInternal, "no answer");
+    call->End();
+    SWARM_RETURN_IF_ERROR((*answer)->status());
+    // As over a wire, so that what the answer borrows must serialise like its own.
+    SWARM_ASSIGN_OR_RETURN(const auto parsed,
+                           Payload::FromBytes((**answer)->Bytes()).template As<Response>());
+    return *parsed;
+  }
+  template <class Message, class Request>
+  std::unique_ptr<Received<Message>> Open(const std::string& method, const Request& request,
+                                          const std::string& worker = "") {
+    auto received = std::make_unique<Received<Message>>(NewCall(method, worker));
+    router.Open(received->Serve(Payload::Of(request), loop_));
+    Settle();
+    return received;
+  }
+
+  Simulation sim{7};
+  Runtime& runtime = sim.AddMachine("manager").runtime();
+  ReferenceStore store{runtime};
+  FakeMembers members;
+  MemoryRouter router;
+  FakeContext context{runtime};
+  std::vector<std::unique_ptr<Instance>> instances;
+
+ private:
+  static constexpr Duration kPatience = std::chrono::minutes(1);
+
+  static std::shared_ptr<MemoryCall> NewCall(const std::string& method, const std::string& worker) {
+    const bool local = worker.empty();
+    return std::make_shared<MemoryCall>(
+        method.starts_with('/') ? method : "/docker.swarmkit.v1." + method,
+        Identity{local ? "manager" : worker, "cluster", {local ? "swarm-manager" : "swarm-worker"}},
+        local ? Listener::kLocal : Listener::kRemote);
+  }
+
+  const PluginDescriptor& plugin_;
+  const std::string role_;
+  const Duration delay_;
+  // A transaction may run twice, so the plugin's always do.
+  RepeatingStore repeating_{store};
+  const std::shared_ptr<Loop> loop_ = runtime.NewLoop("calls", LoopKind::kShared);
+};
+
+}  // namespace swarm::fakes
