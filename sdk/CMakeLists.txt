@@ -1,4 +1,6 @@
-# add_subdirectory(...) one line a folder
+# The command swarm-executor-conformance needs GoogleTest in a build without tests too.
+find_package(GTest)
+
 if(SWARM_TESTS)
   add_subdirectory(fakes)
 else()
@@ -6,10 +8,15 @@ else()
 endif()
 add_subdirectory(conformance/store)
 add_subdirectory(conformance/consensus)
+add_subdirectory(conformance/control)
+add_subdirectory(conformance/dispatcher)
 add_subdirectory(conformance/executor)
 add_subdirectory(conformance/network)
 add_subdirectory(conformance/placement)
 add_subdirectory(conformance/proxy)
+if(TARGET GTest::gmock)
+  add_subdirectory(program-conformance)
+endif()
 add_subdirectory(templates)
 add_subdirectory(compatibility)
 add_subdirectory(package)

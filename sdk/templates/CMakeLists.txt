@@ -16,3 +16,21 @@ if(SWARM_TESTS)
          swarm_executor_conformance swarm_network_conformance swarm_placement_conformance
          swarm_proxy_conformance)
 endif()
+
+# The executor in Python needs no compiler, so it is installed with swarmd itself. Tests run the copy
+# in the build folder, which has the generated code.
+set(protocol ${CMAKE_SOURCE_DIR}/plugins/executor-external/proto)
+set(python ${CMAKE_BINARY_DIR}/templates/executor-python)
+set(sources README.md executor.py supervisor.py)
+list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/executor-python/)
+add_custom_command(OUTPUT ${python}/swarm_executor_pb2.py
+  COMMAND ${CMAKE_COMMAND} -E make_directory ${python}
+  COMMAND ${CMAKE_COMMAND} -E copy ${sources} ${protocol}/swarm_executor.proto ${python}
+  COMMAND protobuf::protoc --proto_path=${python} --python_out=${python} --pyi_out=${python}
+          ${python}/swarm_executor.proto
+  DEPENDS ${sources} ${protocol}/swarm_executor.proto
+  COMMENT "Assembling the template executor-python")
+add_custom_target(swarm_template_python ALL DEPENDS ${python}/swarm_executor_pb2.py)
+install(PROGRAMS ${python}/executor.py DESTINATION share/swarmd/templates/executor-python)
+install(DIRECTORY ${python} DESTINATION share/swarmd/templates
+  PATTERN executor.py EXCLUDE PATTERN __pycache__ EXCLUDE)

@@ -1,0 +1,127 @@
+#include "child.h"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <utility>
+
+#include "base/child_process.h"
+#include "base/strings.h"
+#include "text/utf8.h"
+
+namespace swarm::executor_external {
+namespace {
+
+constexpr std::size_t kLongestLine = 2000;
+constexpr std::size_t kBytesPerPoll = 65536;  // what a pipe holds
+constexpr Duration kOutputPeriod = std::chrono::seconds(10);
+constexpr std::int64_t kLinesPerPeriod = 500;
+
+struct Pipe {
+  base::Fd read;
+  base::Fd write;
+};
+
+Result<Pipe> MakePipe() {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) {
+    return Status(Code::kUnavailable, std::string("cannot make a pipe: ") + std::strerror(errno));
+  }
+  return Pipe{base::Fd(ends[0]), base::Fd(ends[1])};
+}
+
+// The kernel signals the owner of a pipe's reading end when the last writer has closed it. So the
+// group ends with swarmd even if swarmd is killed and the program hangs. PR_SET_PDEATHSIG would
+// reach only the first process, which may be a wrapper script.
+bool KillGroupWhenClosed(const base::Fd& reading_end, pid_t group) {
+  const int fd = reading_end.get();
+  return fcntl(fd, F_SETOWN, -group) == 0 && fcntl(fd, F_SETSIG, SIGKILL) == 0 &&
+         fcntl(fd, F_SETFL, O_ASYNC) == 0;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Child>> Child::Start(std::vector<std::string> command,
+                                            std::vector<std::string> environment, Logger log) {
+  SWARM_ASSIGN_OR_RETURN(Pipe input, MakePipe());
+  SWARM_ASSIGN_OR_RETURN(Pipe output, MakePipe());
+  fcntl(output.read.get(), F_SETFL, O_NONBLOCK);
+  const std::string program = command.front();
+  const pid_t pid =
+      base::Spawn({.command = std::move(command),
+                   .environment = std::move(environment),
+                   .descriptors = {input.read.get(), output.write.get(), output.write.get()},
+                   .search_path = true,
+                   .own_process_group = true});
+  if (pid < 0) {
+    return Status(Code::kUnavailable, "cannot start " + program + ": " + std::strerror(errno) +
+                                          "; check the file, and the executor's setting command");
+  }
+  if (!KillGroupWhenClosed(input.read, pid)) {
+    log.Warn("The executor's program will keep running if swarmd is killed",
+             {{"error", std::strerror(errno)}});
+  }
+  return std::make_unique<Child>(pid, std::move(output.read), std::move(input.write),
+                                 std::move(log));
+}
+
+Child::Child(pid_t pid, base::Fd output, base::Fd input, Logger log)
+    : pid_(pid), output_(std::move(output)), input_(std::move(input)), log_(std::move(log)) {}
+
+Child::~Child() { SignalGroup(SIGKILL); }
+
+void Child::SignalGroup(int signal) const {
+  // Until the program is reaped, no other process or group can get its number.
+  if (reaped_) return;
+  kill(-pid_, signal);
+  if (getpgid(pid_) != pid_) kill(pid_, signal);
+}
+
+std::optional<int> Child::Poll(SteadyTime now) {
+  if (now - period_began_ >= kOutputPeriod) {
+    ReportDropped();
+    period_began_ = now;
+  }
+  siginfo_t ended{};
+  const bool runs =
+      waitid(P_PID, pid_, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid == 0;
+  ReadOutput();
+  if (runs) return std::nullopt;
+  EndLine();
+  ReportDropped();
+  SignalGroup(SIGKILL);
+  reaped_ = true;
+  return base::WaitForChild(pid_);
+}
+
+void Child::ReadOutput() {
+  const std::string bytes = base::ReadAll(output_.get(), kBytesPerPoll);
+  for (const char c : bytes) {
+    if (c == '\n') {
+      EndLine();
+    } else if (line_.size() < kLongestLine) {
+      line_ += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+    }
+  }
+}
+
+void Child::EndLine() {
+  const std::string line = std::exchange(line_, {});
+  if (base::Trim(line).empty()) return;
+  last_line_ = text::Repaired(line);
+  if (++lines_in_period_ > kLinesPerPeriod) return;
+  log_.Info("The executor's program says", {{"line", last_line_}});
+}
+
+void Child::ReportDropped() {
+  const std::int64_t dropped = std::exchange(lines_in_period_, 0) - kLinesPerPeriod;
+  if (dropped <= 0) return;
+  log_.Warn("The executor's program writes too much, so lines were left out",
+            {{"lines", std::to_string(dropped)}});
+}
+
+}  // namespace swarm::executor_external

@@ -1,0 +1,54 @@
+// One run of the executor's program, as a process group that cannot outlive swarmd.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/fd.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::executor_external {
+
+// Threading: [blocking], one user at a time.
+class Child {
+ public:
+  // `environment` has entries "NAME=value". The program's output goes to `log`.
+  static Result<std::unique_ptr<Child>> Start(std::vector<std::string> command,
+                                              std::vector<std::string> environment, Logger log);
+  Child(pid_t pid, base::Fd output, base::Fd input, Logger log);
+  ~Child();
+
+  // Logs a bounded part of the waiting output. If the program has ended, this kills what is left of
+  // its group and returns its status as waitpid does. Do not call it again after that.
+  std::optional<int> Poll(SteadyTime now);
+  void SignalGroup(int signal) const;
+
+  pid_t pid() const { return pid_; }
+  // The last line of output that was not empty. It often says why a program has ended.
+  const std::string& last_line() const { return last_line_; }
+
+ private:
+  void ReadOutput();
+  void EndLine();
+  void ReportDropped();
+
+  const pid_t pid_;
+  const base::Fd output_;
+  const base::Fd input_;
+  const Logger log_;
+  bool reaped_ = false;
+  std::string line_;
+  std::string last_line_;
+  SteadyTime period_began_;
+  std::int64_t lines_in_period_ = 0;
+};
+
+}  // namespace swarm::executor_external

@@ -1,0 +1,248 @@
+#include "external_controller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gotext/gotext.h"
+#include "log_stream.h"
+
+namespace swarm::executor_external {
+namespace {
+
+constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+
+wire::TaskRequest RequestFor(const std::string& id) {
+  wire::TaskRequest request;
+  request.set_id(id);
+  return request;
+}
+
+wire::SignalRequest SignalFor(const std::string& id, int signal) {
+  wire::SignalRequest request;
+  request.set_id(id);
+  request.set_signal(signal);
+  return request;
+}
+
+}  // namespace
+
+ExternalController::ExternalController(std::shared_ptr<Program> program,
+                                       std::shared_ptr<KnownTasks> tasks, TaskPlan plan,
+                                       std::shared_ptr<const Dependencies> dependencies, Logger log)
+    : ControllerBase(program->loop()),
+      program_(std::move(program)),
+      tasks_(std::move(tasks)),
+      dependencies_(std::move(dependencies)),
+      log_(std::move(log)),
+      request_(RequestFor(plan.message.id())),
+      memory_limit_(std::max<std::int64_t>(plan.message.memory_limit(), 0)),
+      plan_(std::move(plan)) {}
+
+Status ExternalController::Update(const pb::Task& task) noexcept {
+  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, PlanOf(task));
+  Post([this, plan = std::move(plan)]() mutable { plan_ = std::move(plan); });
+  return Status::Ok();
+}
+
+Result<wire::Task> ExternalController::MessageToSend() const {
+  SWARM_RETURN_IF_ERROR(program_->readiness());
+  return MessageFor(program_->description(), plan_, dependencies_.get());
+}
+
+void ExternalController::EndWithError(const std::string& method, const Status& error) {
+  if (error.code() == Code::kUnavailable) return End(StepResult::Retry(error));
+  if (error.code() == Code::kDeadlineExceeded) {
+    return End(StepResult::Failed(
+        {error.code(), "the executor's program did not end " + method + " within " +
+                           gotext::FormatDuration(program_->options().start_timeout) +
+                           "; raise the executor's start_timeout if it needs more time"}));
+  }
+  if (!error.message().empty()) return End(StepResult::Failed(error));
+  End(StepResult::Failed({error.code(), "the executor's program answered " + method + " with " +
+                                            std::string(CodeName(error.code()))}));
+}
+
+void ExternalController::OnPrepare() {
+  if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
+  const auto task = MessageToSend();
+  if (!task.ok()) return EndWithError("Prepare", task.status());
+  call_ =
+      program_->Call<wire::Empty>("Prepare", *task, program_->options().start_timeout,
+                                  Resume([this](const Result<wire::Empty>& done) {
+                                    if (done.ok() || done.status().code() == Code::kUnimplemented)
+                                      return End(StepResult::Ok());
+                                    EndWithError("Prepare", done.status());
+                                  }));
+}
+
+void ExternalController::OnStart() {
+  const auto task = MessageToSend();
+  if (!task.ok()) {
+    ShowStatus();
+    // A task that was started stays, even if its secrets are gone or the program has changed.
+    if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
+    return EndWithError("Start", task.status());
+  }
+  auto resume = Resume([this](const Status& started) {
+    ShowStatus();
+    if (started.ok()) return End(StepResult::Ok());
+    if (started.code() != Code::kUnavailable) {
+      // The task counts as failed, so it must not run, however far the program has got.
+      program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), SIGKILL),
+                                  program_->options().timeout, [](const Result<wire::Empty>&) {});
+    }
+    EndWithError("Start", started);
+  });
+  ++starting_->calls;
+  program_->Call<wire::TaskStatus>("Start", *task, program_->options().start_timeout,
+                                   [tasks = tasks_, starting = starting_, id = request_.id(),
+                                    resume](const Result<wire::TaskStatus>& status) mutable {
+                                     if (status.ok()) tasks->Set(id, *status);
+                                     resume(status.status());
+                                     if (--starting->calls == 0 && starting->then)
+                                       std::exchange(starting->then, nullptr)();
+                                   });
+}
+
+void ExternalController::AfterStart(Function<void()> fn) {
+  if (starting_->calls == 0) return fn();
+  starting_->then = Resume(std::move(fn));
+}
+
+void ExternalController::OnWait() {
+  ShowStatus();
+  call_ = program_->Call<wire::TaskStatus>(
+      "Wait", request_, std::nullopt,
+      Resume([this](const Result<wire::TaskStatus>& status) { OnWaited(status); }));
+}
+
+void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
+  const Code code = status.status().code();
+  if (code == Code::kNotFound) {
+    tasks_->Forget(request_.id());
+    ShowStatus();
+    return End(StepResult::Failed({code, "the executor's program does not have the task"}));
+  }
+  if (!status.ok() && code != Code::kUnavailable && !std::exchange(warned_, true)) {
+    log_.Warn("The executor's program fails at Wait, and will be asked again",
+              {{"error", status.status().ToString()}});
+  }
+  // An error says nothing about the task, which may well run.
+  if (!status.ok() || !status->has_exit_code()) return SetTimer(kAskAgain, [this] { OnWait(); });
+  tasks_->Set(request_.id(), *status);
+  ShowStatus();
+  StepResult result;
+  result.exit_code = status->exit_code();
+  result.container = ContainerStatus();
+  if (status->exit_code() != 0) {
+    result.status = {Code::kUnknown,
+                     "task: non-zero exit (" + std::to_string(status->exit_code()) + ")"};
+  }
+  End(std::move(result));
+}
+
+void ExternalController::OnShutdown() {
+  AfterStart([this] { StopWith(plan_.stop_signal, plan_.grace); });
+}
+
+void ExternalController::OnTerminate() {
+  AfterStart([this] { StopWith(SIGKILL, program_->options().timeout); });
+}
+
+void ExternalController::StopWith(int signal, Duration patience) {
+  call_ = program_->Call<wire::Empty>(
+      "Signal", SignalFor(request_.id(), signal), program_->options().timeout,
+      Resume([this, signal, patience](const Result<wire::Empty>& sent) {
+        if (!sent.ok()) return EndStop(sent.status());
+        AwaitStop(signal, program_->now() + patience);
+      }));
+}
+
+void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
+  const Duration left = deadline - program_->now();
+  if (left <= Duration::zero()) {
+    if (signal != SIGKILL) return StopWith(SIGKILL, program_->options().timeout);
+    return EndStop({Code::kDeadlineExceeded, "the task has not ended after signal 9"});
+  }
+  call_ = program_->Call<wire::TaskStatus>(
+      "Wait", request_, left,
+      Resume([this, signal, deadline](const Result<wire::TaskStatus>& status) {
+        if (status.status().code() == Code::kNotFound) return EndStop(status.status());
+        if (status.ok() && status->has_exit_code()) {
+          tasks_->Set(request_.id(), *status);
+          return EndStop(Status::Ok());
+        }
+        // The grace period goes on across a change of the program.
+        SetTimer(std::min(kAskAgain, deadline - program_->now()),
+                 [this, signal, deadline] { AwaitStop(signal, deadline); });
+      }));
+}
+
+// The task may still run after an error, so the agent has to try again.
+void ExternalController::EndStop(const Status& error) {
+  if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
+  ShowStatus();
+  End(error.ok() || error.code() == Code::kNotFound ? StepResult::Ok() : StepResult::Retry(error));
+}
+
+void ExternalController::OnRemove() {
+  AfterStart([this] {
+    // If the agent gives up, the task is removed when the next program lists it.
+    tasks_->Release(request_.id());
+    call_ = program_->Call<wire::Empty>("Remove", request_, program_->options().timeout,
+                                        Resume([this](const Result<wire::Empty>& removed) {
+                                          if (removed.ok()) tasks_->Forget(request_.id());
+                                          EndStop(removed.status());
+                                        }));
+  });
+}
+
+void ExternalController::OnInterrupt() {
+  if (call_) std::exchange(call_, nullptr)->Cancel();
+}
+
+void ExternalController::ShowStatus() {
+  const wire::TaskStatus* known = tasks_->Find(request_.id());
+  if (known == nullptr) return SetStatus(std::nullopt);
+  pb::ContainerStatus container;
+  container.set_container_id(request_.id());
+  container.set_pid(known->has_exit_code() ? 0 : known->pid());
+  container.set_exit_code(known->exit_code());
+  SetStatus(std::move(container), plan_.ports);
+}
+
+std::shared_ptr<void> ExternalController::Logs(bool follow, std::int64_t tail,
+                                               std::int64_t since_unix_nanos,
+                                               Function<void(LogLine)> line,
+                                               Function<void(Status)> done) noexcept {
+  return ReadLogs(program_, request_.id(), follow, tail, since_unix_nanos, std::move(line),
+                  std::move(done));
+}
+
+void ExternalController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {
+  auto answered = [limit = memory_limit_,
+                   done = std::move(done)](const Result<wire::TaskUsage>& answer) mutable {
+    const Code code = answer.status().code();
+    if (code == Code::kUnimplemented) {
+      return done(Status(code, "the executor's program does not report what its tasks use"));
+    }
+    if (code == Code::kNotFound) {
+      return done(Status(Code::kFailedPrecondition, "the task does not run"));
+    }
+    if (!answer.ok()) return done(answer.status());
+    TaskUsage usage;
+    usage.cpu_nanos = answer->cpu_nanos();
+    usage.memory_bytes = answer->memory_bytes();
+    usage.memory_limit_bytes = limit;
+    usage.processes = answer->processes();
+    done(usage);
+  };
+  // The answer may come after the controller was closed.
+  program_->loop()->Post(
+      [program = program_, request = request_, answered = std::move(answered)]() mutable {
+        program->Call<wire::TaskUsage>("Usage", request, program->options().timeout,
+                                       std::move(answered));
+      });
+}
+
+}  // namespace swarm::executor_external

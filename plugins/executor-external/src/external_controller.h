@@ -1,0 +1,64 @@
+// Leads one task through the calls of the protocol.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "known_tasks.h"
+#include "program.h"
+#include "swarm/controller_base.h"
+#include "swarm/task_access.h"
+#include "task_message.h"
+
+namespace swarm::executor_external {
+
+// No operation fails for good because the program is away: the agent repeats it, and Wait repeats
+// its own call.
+class ExternalController final : public ControllerBase, public LogSource, public UsageSource {
+ public:
+  ExternalController(std::shared_ptr<Program> program, std::shared_ptr<KnownTasks> tasks,
+                     TaskPlan plan, std::shared_ptr<const Dependencies> dependencies, Logger log);
+
+  Status Update(const pb::Task& task) noexcept override;
+  std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since_unix_nanos,
+                             Function<void(LogLine)> line,
+                             Function<void(Status)> done) noexcept override;
+  void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
+
+ private:
+  // A call of Start is never cancelled: the task could begin after it was stopped or removed.
+  struct Starting {
+    int calls = 0;
+    Function<void()> then;
+  };
+
+  void OnPrepare() override;
+  void OnStart() override;
+  void OnWait() override;
+  void OnShutdown() override;
+  void OnTerminate() override;
+  void OnRemove() override;
+  void OnInterrupt() override;
+
+  Result<wire::Task> MessageToSend() const;
+  void EndWithError(const std::string& method, const Status& error);
+  void AfterStart(Function<void()> fn);
+  void OnWaited(const Result<wire::TaskStatus>& status);
+  void StopWith(int signal, Duration patience);
+  void AwaitStop(int signal, SteadyTime deadline);
+  void EndStop(const Status& error);
+  void ShowStatus();
+
+  const std::shared_ptr<Program> program_;
+  const std::shared_ptr<KnownTasks> tasks_;
+  const std::shared_ptr<const Dependencies> dependencies_;
+  const Logger log_;
+  const wire::TaskRequest request_;
+  const std::uint64_t memory_limit_;
+  const std::shared_ptr<Starting> starting_ = std::make_shared<Starting>();
+  TaskPlan plan_;
+  std::shared_ptr<PendingCall> call_;
+  bool warned_ = false;
+};
+
+}  // namespace swarm::executor_external

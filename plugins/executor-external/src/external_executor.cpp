@@ -1,0 +1,132 @@
+#include "external_executor.h"
+
+#include <sys/un.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "external_controller.h"
+#include "plugins_service.h"
+#include "supervisor/machine.h"
+
+namespace swarm::executor_external {
+namespace {
+
+// The node names an executor's folder after the executor, and tells it its name in no other way.
+std::string NameIn(const std::string& state_dir) {
+  constexpr std::string_view kPrefix = "/executor-";
+  const std::size_t at = state_dir.rfind(kPrefix);
+  return at == std::string::npos ? "external" : state_dir.substr(at + kPrefix.size());
+}
+
+// The rest of swarmd's environment may hold tokens, or speak to its service manager.
+std::vector<std::string> ProgramEnvironment(std::map<std::string, std::string> variables) {
+  for (const char* name : {"PATH", "HOME", "LANG", "TMPDIR"}) {
+    if (const char* value = std::getenv(name)) variables.emplace(name, value);
+  }
+  std::vector<std::string> entries;
+  entries.reserve(variables.size());
+  for (const auto& [name, value] : variables) entries.push_back((name + "=").append(value));
+  return entries;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ExternalExecutor>> ExternalExecutor::Create(InstanceContext& context) {
+  const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
+  if (given == nullptr) return Status(Code::kFailedPrecondition, "it has no parameters");
+  const Settings& settings = context.settings();
+  ProgramOptions options;
+  options.name = NameIn(given->state_dir);
+  options.command = settings.GetStringList("command");
+  if (options.command.empty() || options.command.front().empty()) {
+    return Status(Code::kInvalidArgument,
+                  "setting command is empty; name the program, as in [/usr/local/bin/my-executor]");
+  }
+  options.environment = ProgramEnvironment(settings.GetStringMap("environment"));
+  options.timeout = settings.GetDuration("timeout");
+  options.start_timeout = settings.GetDuration("start_timeout");
+  const std::string& folder = settings.GetString("state_dir");
+  std::error_code error;
+  options.folder = std::filesystem::absolute(folder.empty() ? given->state_dir : folder, error);
+  if (error) return Status(Code::kInvalidArgument, "its state folder: " + error.message());
+  if (options.socket().size() >= sizeof(sockaddr_un::sun_path)) {
+    return Status(Code::kInvalidArgument,
+                  "the path " + options.socket() +
+                      " is too long for a socket; set the executor's state_dir to a shorter one");
+  }
+  return std::make_unique<ExternalExecutor>(context, std::move(options), given->hostname);
+}
+
+ExternalExecutor::ExternalExecutor(InstanceContext& context, ProgramOptions options,
+                                   std::string hostname)
+    : context_(context),
+      hostname_(std::move(hostname)),
+      log_(context.logger().ForModule("executor-external").With("executor", options.name)),
+      program_(std::make_shared<Program>(context.runtime(), context.network(), log_,
+                                         std::move(options))),
+      tasks_(std::make_shared<KnownTasks>(program_, log_)) {}
+
+ExternalExecutor::~ExternalExecutor() { program_->loop()->Stop(); }
+
+void ExternalExecutor::Start(Function<void(Status)> done) noexcept {
+  program_->loop()->Post(
+      [this] { program_->Start([this](const wire::TaskList& list) { tasks_->Replace(list); }); });
+  for (void* programs : context_.FindAll(Programs::kRole)) {
+    static_cast<Programs*>(programs)->Add(program_);
+  }
+  done(Status::Ok());
+}
+
+void ExternalExecutor::Stop(Function<void()> done) noexcept {
+  program_->loop()->Post(
+      [this, done = std::move(done)]() mutable { program_->Stop(std::move(done)); });
+}
+
+void ExternalExecutor::Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept {
+  auto answer = [this, done = std::move(done)]() mutable {
+    if (!program_->readiness().ok()) return done(Status(Code::kUnavailable, program_->reason()));
+    done(DescribeNode());
+  };
+  program_->loop()->Post([this, answer = std::move(answer)]() mutable {
+    program_->AfterFirstAttempt(std::move(answer));
+  });
+}
+
+pb::NodeDescription ExternalExecutor::DescribeNode() const {
+  const Settings& settings = context_.settings();
+  pb::NodeDescription node = supervisor::DescribeMachine(hostname_, settings.GetInteger("cpus"),
+                                                         settings.GetInteger("memory"));
+  pb::EngineDescription* engine = node.mutable_engine();
+  engine->set_engine_version("external");
+  const auto& labels = settings.GetStringMap("labels");
+  engine->mutable_labels()->insert(labels.begin(), labels.end());
+  if (!Applies(program_->description(), "image")) {
+    (*engine->mutable_labels())["swarm.images"] = "ignored";
+  }
+  for (const auto& [type, name] : {std::pair{"Log", "json-file"},
+                                   {"Log", "local"},
+                                   {"Network", "host"},
+                                   {"Volume", "local"}}) {
+    pb::PluginDescription* plugin = engine->add_plugins();
+    plugin->set_type(type);
+    plugin->set_name(name);
+  }
+  return node;
+}
+
+Result<std::unique_ptr<Controller>> ExternalExecutor::NewController(
+    const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
+  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, PlanOf(task));
+  program_->loop()->Post([this, id = task.id()] { tasks_->Claim(id); });
+  return std::unique_ptr<Controller>(std::make_unique<ExternalController>(
+      program_, tasks_, std::move(plan), std::move(dependencies), log_.With("task.id", task.id())));
+}
+
+void ExternalExecutor::Retain(std::vector<std::string> task_ids) noexcept {
+  program_->loop()->Post([this, ids = std::move(task_ids)] { tasks_->Retain(ids); });
+}
+
+}  // namespace swarm::executor_external

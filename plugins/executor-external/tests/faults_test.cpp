@@ -1,0 +1,224 @@
+// Programs that crash, hang and talk nonsense.
+#include <gmock/gmock.h>
+
+#include <csignal>
+
+#include "program_rig.h"
+#include "support/process.h"
+#include "swarm/task_access.h"
+
+namespace swarm::executor_external {
+namespace {
+
+using namespace std::chrono_literals;
+using conformance::Output;
+using conformance::ProgramRig;
+using conformance::ProgramSetup;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+// The file that tells faulty.py its fault.
+std::string FaultFile() {
+  static const test::TemporaryFolder folder;
+  return folder / "fault";
+}
+
+void SetFault(const std::string& fault) { test::WriteText(FaultFile(), fault); }
+
+ProgramSetup Faulty(const std::string& fault) {
+  SetFault(fault);
+  return {.command = {"/usr/bin/python3",
+                      test::SourceDirectory() + "/plugins/executor-external/tests/faulty.py",
+                      test::BuildDirectory() + "/templates/executor-python", FaultFile()}};
+}
+
+std::string WhyNotReady(const ProgramSetup& setup) {
+  const Status status = ProgramRig(setup).Describe().status();
+  EXPECT_EQ(status.code(), Code::kUnavailable);
+  return status.message();
+}
+
+TEST(FirstStartTest, SaysWhyAProgramIsNotReady) {
+  EXPECT_THAT(WhyNotReady({.command = {"/no/such/program"}}),
+              HasSubstr("cannot start /no/such/program: No such file"));
+  EXPECT_EQ(WhyNotReady({.command = {"sleep", "3600"}, .timeout = 100ms}),
+            "its program did not listen on SWARM_EXECUTOR_SOCKET within 100ms");
+  EXPECT_EQ(WhyNotReady(Faulty("exit")),
+            "its program ended with exit code 1 after the line: the database is away");
+  EXPECT_THAT(WhyNotReady(Faulty("version 2")), HasSubstr("speaks version 2 of the protocol"));
+  EXPECT_THAT(WhyNotReady(Faulty("huge list")), HasSubstr("failed at List: ResourceExhausted"));
+}
+
+TEST(FirstStartTest, AProgramThatSpeaksNoGrpcAndIgnoresItsStopIsKilled) {
+  ProgramSetup setup = Faulty("garbage");
+  setup.timeout = 1s;
+  // On a busy machine it does not even listen in time.
+  EXPECT_THAT(WhyNotReady(setup), HasSubstr("within 1s"));
+}
+
+TEST(FirstStartTest, AProgramThatFailsIsTriedUntilItWorks) {
+  ProgramRig rig(Faulty("exit"));
+  ASSERT_TRUE(ProgramRig::Eventually([&rig] { return rig.State().restarts() >= 2; }));
+  EXPECT_THAT(rig.State().error(), HasSubstr("the database is away"));
+  SetFault("");
+  EXPECT_TRUE(ProgramRig::Eventually([&rig] { return rig.Describe().ok(); }));
+  EXPECT_EQ(rig.State().version(), "faulty");
+}
+
+class FaultsTest : public conformance::ExecutorSuite {
+ protected:
+  void TearDown() override {
+    SetFault("");
+    EXPECT_TRUE(ProgramRig::Eventually([this] { return program().State().ready(); }));
+  }
+  ProgramRig& program() { return static_cast<ProgramRig&>(rig()); }
+  Controller& Script(const std::string& script) {
+    return Control(TaskOf([&](auto& container) { program().Shell(container, script); }));
+  }
+  Controller& Launched() {
+    Controller& task = Script("exec sleep 3600");
+    Launch(task);
+    return task;
+  }
+  // Shows that the wait has lasted until now, and still works.
+  void ExpectEndByTermination(Controller& task, const Pending& wait) {
+    ASSERT_EQ(kill(task.ContainerStatus()->pid(), SIGTERM), 0);
+    EXPECT_EQ(Await(wait).exit_code, 128 + SIGTERM);
+  }
+};
+
+TEST_P(FaultsTest, ACrashDuringAStartDoesNotStartTheTaskTwice) {
+  Controller& task = Script("echo once");
+  SetFault("crash after start");
+  const StepResult cut_off = Run(task, &Controller::Start);
+  EXPECT_EQ(cut_off.status.code(), Code::kUnavailable) << cut_off.status;
+  EXPECT_TRUE(cut_off.temporary);
+  ASSERT_TRUE(ProgramRig::Eventually([&] { return Run(task, &Controller::Start).status.ok(); }));
+  EXPECT_EQ(Run(task, &Controller::Wait).exit_code, 0);
+  EXPECT_THAT(program().ReadAll(task).texts(), ElementsAre("once\n"));
+}
+
+TEST_P(FaultsTest, AReplacementThatFailsSaysWhyAndFailsNoTask) {
+  Controller& task = Launched();
+  const Pending wait = Begin(task, &Controller::Wait);
+  SetFault("exit");
+  EXPECT_THAT(program().Replace().message(), HasSubstr("the database is away"));
+  Controller& other = Script("true");
+  for (const Method method : {&Controller::Prepare, &Controller::Start, &Controller::Shutdown}) {
+    const StepResult result = Run(other, method);
+    EXPECT_TRUE(result.temporary);
+    EXPECT_THAT(result.status.message(), HasSubstr("executor tested: its program ended"));
+  }
+  SetFault("");
+  ASSERT_EQ(program().Replace(), Status::Ok());
+  ExpectEndByTermination(task, wait);
+}
+
+TEST_P(FaultsTest, NonsenseFromWaitDoesNotEndATask) {
+  Controller& task = Launched();
+  // The program goes through three wrong answers, and then empties the file.
+  SetFault("unreadable");
+  const Pending wait = Begin(task, &Controller::Wait);
+  ASSERT_TRUE(ProgramRig::Eventually([] { return test::ReadText(FaultFile()).empty(); }));
+  ExpectEndByTermination(task, wait);
+}
+
+TEST_P(FaultsTest, ATaskThatTheProgramHasLostFails) {
+  Controller& task = Launched();
+  SetFault("forgetful");
+  const StepResult end = Run(task, &Controller::Wait);
+  EXPECT_EQ(end.status.message(), "the executor's program does not have the task");
+  EXPECT_FALSE(end.temporary);
+}
+
+TEST_P(FaultsTest, AShutdownWaitsForAStartThatWasCancelled) {
+  Controller& task = Script("exec sleep 3600");
+  SetFault("slow start");
+  const Pending start = Begin(task, &Controller::Start);
+  task.Cancel();
+  EXPECT_EQ(Await(start).status.code(), Code::kCancelled);
+  const Pending shutdown = Begin(task, &Controller::Shutdown);
+  SetFault("");
+  EXPECT_EQ(Await(shutdown).status, Status::Ok());
+  EXPECT_EQ(Run(task, &Controller::Wait).exit_code, 128 + SIGTERM);
+}
+
+TEST_P(FaultsTest, StrangeTasksAndEndlessOutputDisturbNoTask) {
+  Controller& task = Launched();
+  const Pending wait = Begin(task, &Controller::Wait);
+  dynamic_cast<TaskKeeper&>(rig().executor()).Retain({});
+  for (const char* fault : {"strange tasks", "endless output"}) {
+    SetFault(fault);
+    ASSERT_EQ(program().Replace(), Status::Ok()) << fault;
+  }
+  ExpectEndByTermination(task, wait);
+}
+
+TEST_P(FaultsTest, EndlessLogsComeInPiecesAndInOrderUntilTheReaderLeaves) {
+  Controller& task = Launched();
+  SetFault("endless logs");
+  const auto output = std::make_shared<Output>();
+  auto reading = program().Read(task, false, 0, 0, output);
+  ASSERT_TRUE(rig().Until([&output] { return output->lines.size() >= 20; }));
+  reading.reset();
+  rig().Note([&output] {
+    EXPECT_TRUE(std::ranges::is_sorted(output->lines, {}, &LogLine::unix_nanos));
+    for (const LogLine& line : output->lines) EXPECT_LE(line.data.size(), 65536U);
+  });
+}
+
+TEST_P(FaultsTest, UsageComesFromTheProgram) {
+  const auto usage_of = [this](Controller& task) {
+    const auto usage = std::make_shared<std::optional<Result<TaskUsage>>>();
+    dynamic_cast<UsageSource&>(task).Usage([this, usage](Result<TaskUsage> result) {
+      rig().Note([&] { *usage = std::move(result); });
+    });
+    EXPECT_TRUE(rig().Until([&usage] { return usage->has_value(); }));
+    return usage->value();
+  };
+  const Result<TaskUsage> usage = usage_of(Launched());
+  ASSERT_TRUE(usage.ok()) << usage.status();
+  EXPECT_EQ(usage->cpu_nanos, 1U);
+  EXPECT_EQ(usage->memory_bytes, 2U);
+  EXPECT_EQ(usage->processes, 3U);
+  EXPECT_EQ(usage_of(Script("true")).status().code(), Code::kFailedPrecondition);
+}
+
+class ShortLimitsTest : public FaultsTest {};
+
+TEST_P(ShortLimitsTest, AProgramThatHangsIsReplaced) {
+  Controller& task = Script("exec sleep 3600");
+  Launch(task);
+  const Pending wait = Begin(task, &Controller::Wait);
+  ASSERT_TRUE(program().SignalAndAwaitNext(SIGSTOP));
+  ExpectEndByTermination(task, wait);
+}
+
+class SlowStartTest : public FaultsTest {};
+
+TEST_P(SlowStartTest, FailsTheTask) {
+  SetFault("slow start");
+  const StepResult start = Run(Script("true"), &Controller::Start);
+  EXPECT_EQ(start.status.code(), Code::kDeadlineExceeded);
+  EXPECT_THAT(start.status.message(), HasSubstr("raise the executor's start_timeout"));
+  EXPECT_FALSE(start.temporary);
+  EXPECT_EQ(program().State().restarts(), 0U);
+}
+
+conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout) {
+  return {"faulty", [timeout, start_timeout] {
+            ProgramSetup setup = Faulty("");
+            setup.timeout = timeout;
+            setup.start_timeout = start_timeout;
+            auto rig = std::make_unique<ProgramRig>(setup);
+            EXPECT_TRUE(ProgramRig::Eventually([&rig] { return rig->Describe().ok(); }));
+            return rig;
+          }};
+}
+
+INSTANTIATE_TEST_SUITE_P(, FaultsTest, testing::Values(WithLimits(30s, 1min)));
+INSTANTIATE_TEST_SUITE_P(, ShortLimitsTest, testing::Values(WithLimits(5s, 1min)));
+INSTANTIATE_TEST_SUITE_P(, SlowStartTest, testing::Values(WithLimits(30s, 100ms)));
+
+}  // namespace
+}  // namespace swarm::executor_external

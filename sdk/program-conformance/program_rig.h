@@ -1,0 +1,82 @@
+// The plugin executor-external around one program, without a node.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "conformance/executor_suite.h"
+#include "fakes/instance_context.h"
+#include "fakes/router.h"
+#include "swarmd/v1/plugins.pb.h"
+
+namespace swarm::conformance {
+
+struct ProgramSetup {
+  std::vector<std::string> command{};
+  std::string image{};  // of all tasks; it needs `sh` and `sleep`
+  Duration timeout = std::chrono::seconds(20);
+  Duration start_timeout = std::chrono::minutes(10);
+  Logger log{};
+};
+
+// What a task has written so far.
+struct Output {
+  std::vector<LogLine> lines;
+  std::optional<Status> end;
+
+  std::vector<std::string> texts() const;
+};
+
+// It does not wait for the program unless told to.
+class ProgramRig final : public ThreadedRig {
+ public:
+  explicit ProgramRig(ProgramSetup setup);
+  ~ProgramRig() override;
+
+  Executor& executor() override { return *static_cast<Executor*>(executor_->role()); }
+  bool Restart() override;
+  void RunForever(pb::ContainerSpec& container) override { Shell(container, "exec sleep 3600"); }
+  void ExitWith(pb::ContainerSpec& container, int code) override;
+  void IgnoreStop(pb::ContainerSpec& container) override;
+  void FailToStart(pb::ContainerSpec& container) override;
+  void Shell(pb::ContainerSpec& container, const std::string& script) const;
+
+  // Waits for the first program. An error says why it does not answer.
+  Result<pb::NodeDescription> Describe();
+  // As `swarmctl plugin ls` and `swarmctl plugin restart`.
+  swarmd::v1::Plugin State();
+  Status Replace();
+  // Sends the signal to the program's process group, and waits until another program answers.
+  bool SignalAndAwaitNext(int signal);
+  // Checks the condition again and again, for at most a minute.
+  static bool Eventually(const std::function<bool()>& condition);
+
+  // Reads into `output`, which belongs to Until, for as long as the result exists.
+  std::shared_ptr<void> Read(Controller& task, bool follow, std::int64_t tail, std::int64_t since,
+                             const std::shared_ptr<Output>& output);
+  Output ReadAll(Controller& task, std::int64_t tail = 0, std::int64_t since = 0);
+
+ private:
+  void Open();
+  void Close();
+  Result<Payload> CallPlugins(const std::string& method, Payload request);
+
+  const ProgramSetup setup_;
+  const std::unique_ptr<Runtime> runtime_;
+  const std::unique_ptr<Network> network_;
+  std::string folder_;
+  fakes::MemoryRouter router_;
+  ExecutorParameters parameters_;
+  fakes::FakeContext context_;
+  std::unique_ptr<Instance> service_;
+  std::unique_ptr<Instance> executor_;
+};
+
+// A rig whose program answers, for ExecutorSuite.
+ExecutorFactory FactoryOf(const ProgramSetup& setup);
+
+}  // namespace swarm::conformance

@@ -1,0 +1,186 @@
+// An executor in Python as its author meets it: the installed template and conformance command, and
+// real nodes. The steps are those of docs/plugin-author.md.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <csignal>
+#include <filesystem>
+#include <map>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class ExternalExecutorTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    Good(Execute({"cmake", "--install", BuildDirectory(), "--component", "libraries", "--prefix",
+                  folder_ / "usr"}));
+    Good(Execute({"cmake", "--install", BuildDirectory() + "/sdk", "--component", "swarmd",
+                  "--prefix", folder_ / "usr"}));
+    std::filesystem::copy(folder_ / "usr/share/swarmd/templates/executor-python", folder_ / "mine");
+  }
+  std::string Program() const { return folder_ / "mine/executor.py"; }
+  std::string Entry(const std::string& name) const {
+    return "{use: external, name: " + name + ", command: [" + Program() + "]}";
+  }
+  void EditProgram(const std::string& from, const std::string& to) const {
+    std::string text = ReadText(Program());
+    ASSERT_THAT(text, HasSubstr(from));
+    WriteText(Program(), text.replace(text.find(from), from.size(), to));
+  }
+  Finished Conformance(const Words& arguments) const {
+    // Its cases are not those of this suite.
+    return Execute(Words{folder_ / "usr/bin/swarm-executor-conformance", "--gtest_output="} +
+                   arguments);
+  }
+
+  // 0 unless the program is ready.
+  static int ProgramPid(const Member& node, const std::string& name) {
+    const std::string rows =
+        node.Ctl({"plugin", "ls", "--format", "{{.Name}} {{.State}} {{.PID}}"}).out;
+    const std::string start = name + " READY ";
+    const std::size_t at = rows.find(start);
+    return at == std::string::npos ? 0 : std::stoi(rows.substr(at + start.size()));
+  }
+  // The state and process ID of each task that the service has ever had.
+  static std::map<std::string, std::string> TasksOf(const Member& node,
+                                                    const std::string& service) {
+    std::map<std::string, std::string> out;
+    for (const TaskRow& task : Tasks(node, service)) {
+      out[task.id] = task.state + " " + TaskField(node, task.id, "Pid");
+    }
+    return out;
+  }
+  static bool Runs(int pid) {
+    const std::string stat = ReadText("/proc/" + std::to_string(pid) + "/stat");
+    return !stat.empty() && stat.find(") Z ") == std::string::npos;
+  }
+
+  TemporaryFolder folder_;
+};
+
+TEST_F(ExternalExecutorTest, TheTemplatePassesTheConformanceCommand) {
+  // Each part has the time limit of one command.
+  for (const char* part : {"ExecutorSuite.A*", "ExecutorSuite.*-*.A*", "ProgramSuite.*"}) {
+    const Finished run = Conformance({std::string("--gtest_filter=") + part, Program()});
+    EXPECT_EQ(run.code, 0) << run.out << run.err;
+    EXPECT_THAT(run.out, HasSubstr("[       OK ]"));
+    EXPECT_THAT(run.out, Not(HasSubstr("SKIPPED")));
+  }
+}
+
+TEST_F(ExternalExecutorTest, WrongProgramsFailTheConformanceCommand) {
+  const std::map<std::string, std::string> cases = {
+      {"wrong exit code", "ExecutorSuite.TellsTheExitCode/0"},
+      {"no tail", "ProgramSuite.LogsHaveATailAndABeginning/0"}};
+  for (const auto& [fault, name] : cases) {
+    WriteText(folder_ / "fault", fault);
+    const Finished run =
+        Conformance({"--gtest_filter=" + name, "/usr/bin/python3",
+                     SourceDirectory() + "/plugins/executor-external/tests/faulty.py",
+                     folder_ / "mine", folder_ / "fault"});
+    EXPECT_EQ(run.code, 1);
+    EXPECT_THAT(run.out, HasSubstr("[  FAILED  ] " + name));
+  }
+  const Finished silent = Conformance({"false"});
+  EXPECT_EQ(silent.code, 1);
+  EXPECT_THAT(silent.err, HasSubstr("cannot be tested: its program ended with exit code 1"));
+  EXPECT_EQ(Conformance({}).code, 2);
+}
+
+TEST_F(ExternalExecutorTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
+  TestCluster cluster({.executor = Entry("python")});
+  ASSERT_TRUE(cluster.StartNode("m"));
+  TestNode& node = cluster["m"];
+  node.GoodCtl({"service", "create", "--name", "clock", "--replicas", "2", "--image", "none",
+                "--env", "SLOT={{.Task.Slot}}", "--args",
+                "sh,-c,echo slot $SLOT; exec sleep 3600"});
+  ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "clock") == 2; }, 60s));
+  const auto tasks = TasksOf(node, "clock");
+  const auto expect_same_tasks = [&] {
+    EXPECT_TRUE(Eventually(
+        [&] {
+          const std::string logs = node.Ctl({"service", "logs", "clock"}).out;
+          return logs.find("slot 1") != std::string::npos &&
+                 logs.find("slot 2") != std::string::npos;
+        },
+        60s));
+    EXPECT_EQ(TasksOf(node, "clock"), tasks);
+    for (const auto& [id, row] : tasks) EXPECT_TRUE(Runs(std::stoi(row.substr(row.rfind(' ')))));
+  };
+  expect_same_tasks();
+
+  const int first = ProgramPid(node, "python");
+  ASSERT_GT(first, 0);
+  ASSERT_EQ(kill(first, SIGKILL), 0);
+  ASSERT_TRUE(Eventually(
+      [&] {
+        const int pid = ProgramPid(node, "python");
+        return pid != 0 && pid != first;
+      },
+      60s));
+  expect_same_tasks();
+
+  EditProgram("VERSION = \"1\"", "VERSION = two");
+  const Finished broken = node.Ctl({"plugin", "restart", "python"});
+  EXPECT_NE(broken.code, 0);
+  EXPECT_THAT(broken.err, HasSubstr("NameError: name 'two' is not defined"));
+  EXPECT_THAT(node.log(), HasSubstr("Traceback"));
+  EditProgram("VERSION = two", "VERSION = \"2\"");
+  EXPECT_THAT(node.GoodCtl({"plugin", "restart", "python"}), HasSubstr("is ready: version 2"));
+  expect_same_tasks();
+
+  // Not even a program that hangs outlives its node.
+  const int last = ProgramPid(node, "python");
+  ASSERT_GT(last, 0);
+  ASSERT_EQ(kill(last, SIGSTOP), 0);
+  node.Kill();
+  EXPECT_TRUE(Eventually([&] { return !Runs(last); }, 60s));
+  ASSERT_TRUE(node.StartAsEntered());
+  expect_same_tasks();
+
+  node.GoodCtl({"service", "rm", "clock"});
+  for (const auto& [id, row] : tasks) {
+    const int pid = std::stoi(row.substr(row.rfind(' ')));
+    EXPECT_TRUE(Eventually([pid] { return !Runs(pid); }, 60s));
+  }
+}
+
+TEST_F(ExternalExecutorTest, AWorkerHasSeveralAndSaysWhichIsNotReady) {
+  TestCluster cluster({.executor = "{use: sim}"});
+  ASSERT_TRUE(cluster.StartNode("m"));
+  TestNode& manager = cluster["m"];
+  cluster.defaults().executor = "{use: sim}, " + Entry("one") + ", " + Entry("two") +
+                                ", {use: external, name: broken, command: [/no/such/program]}";
+  ASSERT_TRUE(cluster.StartNode("w", "worker"));
+  TestNode& worker = cluster["w"];
+  manager.GoodCtl({"service", "create", "--name", "nap", "--label", "swarm.executor=two", "--image",
+                   "none", "--args", "sleep,3600"});
+  ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "nap") == 1; }, 60s));
+  const std::string task = Tasks(manager, "nap").at(0).id;
+  EXPECT_TRUE(std::filesystem::exists(worker.state() + "/executor-two/state/" + task));
+
+  ASSERT_TRUE(Eventually([&] { return ProgramPid(worker, "one") != 0; }, 60s));
+  const int one = ProgramPid(worker, "one");
+  const int two = ProgramPid(worker, "two");
+  worker.GoodCtl({"plugin", "restart", "two"});
+  EXPECT_EQ(ProgramPid(worker, "one"), one);
+  EXPECT_NE(ProgramPid(worker, "two"), two);
+  EXPECT_THAT(worker.Ctl({"plugin", "restart", "three"}).err,
+              HasSubstr("this node can restart broken, one, two"));
+  EXPECT_THAT(manager.Ctl({"plugin", "ls"}).err, HasSubstr("{use: external}"));
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return manager.Ctl({"node", "inspect", "w"}).out.find("cannot start /no/such/program") !=
+               std::string::npos;
+      },
+      60s));
+}
+
+}  // namespace
+}  // namespace swarm::test
