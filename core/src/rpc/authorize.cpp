@@ -4,6 +4,8 @@
 #include <span>
 #include <vector>
 
+#include "swarm/call_filter.h"
+
 namespace swarm::rpc {
 namespace {
 
@@ -139,6 +141,19 @@ Result<Effective> Authorize(const Method& method, const Policy& policy,
   auto caller = ForwardedIdentity(metadata);
   SWARM_RETURN_IF_ERROR(CheckForwarded(caller, method.roles, policy));
   return ForwardedCall(std::move(caller), peer_address, metadata);
+}
+
+bool IsRestricted(const CallContext& call, const Policy& policy) {
+  if (call.listener() == Listener::kLocal) return call.metadata().contains(kRestrictedKey);
+  const auto& peer = call.caller();
+  return peer &&
+         std::find(peer->roles.begin(), peer->roles.end(), kGrantUnit) != peer->roles.end() &&
+         !policy.organization.empty() && peer->organization == policy.organization;
+}
+
+bool WasFiltered(const CallContext& call) {
+  return call.listener() == Listener::kRemote && call.metadata().contains(forwarding::kFiltered) &&
+         call.caller() && Intersect(call.caller()->roles, ManagerOnly());
 }
 
 }  // namespace swarm::rpc

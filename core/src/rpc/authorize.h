@@ -23,6 +23,8 @@ inline constexpr std::string_view kCommonName = "forwarded_cert_cn";
 inline constexpr std::string_view kOrganization = "forwarded_cert_org";
 inline constexpr std::string_view kOrganizationalUnit = "forwarded_cert_ou";
 inline constexpr std::string_view kRemoteAddress = "remote_addr";
+// The forwarding manager has run its call filters. A Docker Engine has none, and does not say this.
+inline constexpr std::string_view kFiltered = "swarm-filtered";
 }  // namespace forwarding
 
 // Whether a node was removed from the cluster. Called for every call, on any thread.
@@ -46,5 +48,10 @@ struct Effective {
 SWARM_EXPORT Result<Effective> Authorize(const Method& method, const Policy& policy,
                                          const std::optional<Identity>& peer,
                                          const std::string& peer_address, const Metadata& metadata);
+
+// Whether the filters decide about the call in place of Authorize: see swarm/call_filter.h.
+bool IsRestricted(const CallContext& call, const Policy& policy);
+// Whether another manager has forwarded the call after its filters. Ask of the transport's view.
+bool WasFiltered(const CallContext& call);
 
 }  // namespace swarm::rpc

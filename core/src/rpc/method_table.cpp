@@ -2,38 +2,25 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include "swarmd/v1/engine_hosts.pb.h"
-#include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/managers.pb.h"
-#include "swarmkit/v1/ca.pb.h"
-#include "swarmkit/v1/control.pb.h"
-#include "swarmkit/v1/dispatcher.pb.h"
-#include "swarmkit/v1/health.pb.h"
-#include "swarmkit/v1/logbroker.pb.h"
-#include "swarmkit/v1/raft.pb.h"
-#include "swarmkit/v1/resource.pb.h"
-#include "swarmkit/v1/watch.pb.h"
+#include <array>
+
+#include "swarm/check.h"
+#include "swarmkit/v1/access.pb.h"
 
 namespace swarm::rpc {
 namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// A message of each file with services: asking for its descriptor links and loads the file, which
-// looking it up by name would not.
-std::vector<const google::protobuf::FileDescriptor*> ServiceFiles() {
-  return {pb::IssueNodeCertificateRequest::descriptor()->file(),
-          pb::GetNodeRequest::descriptor()->file(),
-          pb::SessionRequest::descriptor()->file(),
-          pb::HealthCheckRequest::descriptor()->file(),
-          pb::SubscribeLogsRequest::descriptor()->file(),
-          pb::JoinRequest::descriptor()->file(),
-          pb::AttachNetworkRequest::descriptor()->file(),
-          pb::WatchRequest::descriptor()->file(),
-          swarmd::v1::AttendRequest::descriptor()->file(),
-          swarmd::v1::GetTimingRequest::descriptor()->file(),
-          swarmd::v1::Image::descriptor()->file()};
-}
+// The library swarm_api registers every file when it is loaded.
+constexpr std::array kServiceFiles = {
+    "swarmkit/v1/ca.proto",       "swarmkit/v1/control.proto",    "swarmkit/v1/dispatcher.proto",
+    "swarmkit/v1/health.proto",   "swarmkit/v1/logbroker.proto",  "swarmkit/v1/raft.proto",
+    "swarmkit/v1/resource.proto", "swarmkit/v1/watch.proto",      "swarmd/v1/audit.proto",
+    "swarmd/v1/backup.proto",     "swarmd/v1/engine_hosts.proto", "swarmd/v1/grants.proto",
+    "swarmd/v1/images.proto",     "swarmd/v1/managers.proto",     "swarmd/v1/task_streams.proto",
+    "swarmd/v1/usage.proto",      "swarmd/v1/plugins.proto",      "swarmd/v1/webview.proto",
+    "swarmd/v1/shared_log.proto"};
 
 Method Describe(const google::protobuf::MethodDescriptor& from) {
   const pb::Access& access = from.options().GetExtension(pb::access);
@@ -58,7 +45,9 @@ const MethodTable& MethodTable::Get() {
 }
 
 MethodTable::MethodTable() {
-  for (const auto* file : ServiceFiles()) {
+  for (const char* name : kServiceFiles) {
+    const auto* file = google::protobuf::DescriptorPool::generated_pool()->FindFileByName(name);
+    SWARM_CHECK(file != nullptr, "swarm_api has every file with services");
     for (int s = 0; s < file->service_count(); ++s) {
       const auto* service = file->service(s);
       for (int m = 0; m < service->method_count(); ++m) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "rpc/call_meter.h"
+#include "rpc/filter_chain.h"
 
 namespace swarm::rpc {
 namespace {
@@ -17,14 +18,16 @@ struct Service {
 // The call as its handler sees it when that differs from the transport's view.
 class EffectiveContext final : public CallContext {
  public:
-  EffectiveContext(CallContextPtr inner, std::shared_ptr<const std::optional<Identity>> caller,
+  EffectiveContext(CallContextPtr inner, Listener listener,
+                   std::shared_ptr<const std::optional<Identity>> caller,
                    std::optional<std::string> remote_address)
       : inner_(std::move(inner)),
+        listener_(listener),
         caller_(std::move(caller)),
         remote_address_(std::move(remote_address)) {}
 
   const std::string& method() const noexcept override { return inner_->method(); }
-  Listener listener() const noexcept override { return inner_->listener(); }
+  Listener listener() const noexcept override { return listener_; }
   const std::optional<Identity>& caller() const noexcept override { return *caller_; }
   const std::string& remote_address() const noexcept override {
     return remote_address_ ? *remote_address_ : inner_->remote_address();
@@ -36,9 +39,17 @@ class EffectiveContext final : public CallContext {
 
  private:
   const CallContextPtr inner_;
+  const Listener listener_;
   const std::shared_ptr<const std::optional<Identity>> caller_;
   const std::optional<std::string> remote_address_;
 };
+
+// The call as one of this node itself.
+CallContextPtr AsLocal(CallContextPtr context,
+                       std::shared_ptr<const std::optional<Identity>> self) {
+  return std::make_shared<EffectiveContext>(std::move(context), Listener::kLocal, std::move(self),
+                                            std::nullopt);
+}
 
 // A stream whose context was replaced.
 class EffectiveStream final : public ServerStream {
@@ -139,6 +150,39 @@ struct RouterImpl::Entry {
 struct RouterImpl::Self {
   std::shared_ptr<const std::optional<Identity>> identity;
   Policy policy;
+  std::shared_ptr<const FilterChain> filters;  // never null
+};
+
+// Takes the calls that have passed all filters.
+class RouterImpl::AfterFilters final : public CallTarget {
+ public:
+  AfterFilters(const RouterImpl& router, bool as_local) : router_(router), as_local_(as_local) {}
+
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    const auto entry = Prepare(&context);
+    if (!entry.ok()) return reply(entry.status());
+    router_.Serve(**entry, std::move(context), std::move(request), std::move(reply));
+  }
+
+  void Stream(ServerStreamPtr stream) noexcept override {
+    CallContextPtr context = stream->context();
+    const auto entry = Prepare(&context);
+    if (!entry.ok()) return stream->Finish(entry.status());
+    if (as_local_)
+      stream = std::make_shared<EffectiveStream>(std::move(stream), std::move(context));
+    router_.Serve(**entry, std::move(stream));
+  }
+
+ private:
+  Result<const Entry*> Prepare(CallContextPtr* context) const {
+    if (as_local_) *context = AsLocal(std::move(*context), router_.self()->identity);
+    SWARM_ASSIGN_OR_RETURN(const Entry* entry, router_.Find(**context));
+    SWARM_RETURN_IF_ERROR(CheckServed(*entry, (*context)->listener()));
+    return entry;
+  }
+
+  const RouterImpl& router_;
+  const bool as_local_;
 };
 
 // A proxy and the calls inside of it: the last one to let go says so.
@@ -157,9 +201,12 @@ class RouterImpl::ProxyUse {
   std::promise<void> unused_;
 };
 
-RouterImpl::RouterImpl() {
+RouterImpl::RouterImpl()
+    : after_filters_(std::make_unique<AfterFilters>(*this, false)),
+      after_decision_(std::make_unique<AfterFilters>(*this, true)) {
   auto self = std::make_shared<Self>();
   self->identity = std::make_shared<const std::optional<Identity>>();
+  self->filters = std::make_shared<const FilterChain>();
   self_ = std::move(self);
   std::map<std::string_view, std::shared_ptr<Service>> services;
   for (const Method& method : MethodTable::Get().methods()) {
@@ -230,6 +277,7 @@ void RouterImpl::SetSelf(Identity self) noexcept {
   next->identity = std::make_shared<const std::optional<Identity>>(std::move(self));
   std::lock_guard lock(mutex_);
   next->policy.removed = self_->policy.removed;
+  next->filters = self_->filters;
   self_ = std::move(next);
 }
 
@@ -270,71 +318,126 @@ void RouterImpl::SetProxy(Proxy* proxy) noexcept {
   unused.wait();
 }
 
+std::unique_ptr<Registration> RouterImpl::AddFilter(std::shared_ptr<CallFilter> filter) noexcept {
+  // Filters are asked and destroyed outside of the lock.
+  const auto change = [this](const auto& changed) {
+    for (;;) {
+      const auto before = self();
+      auto next = std::make_shared<Self>(*before);
+      next->filters = changed(*before->filters);
+      std::lock_guard lock(mutex_);
+      if (self_ != before) continue;
+      self_ = std::move(next);
+      return;
+    }
+  };
+  change([&filter](const FilterChain& chain) { return chain.With(filter); });
+  return std::make_unique<RegistrationImpl>([change, filter = std::move(filter)] {
+    change([&filter](const FilterChain& chain) { return chain.Without(filter.get()); });
+  });
+}
+
 Result<const RouterImpl::Entry*> RouterImpl::Find(const CallContext& context) const {
   const MethodTable& table = MethodTable::Get();
   const Method* method = table.Find(context.method());
   if (method == nullptr) return table.Unknown(context.method());
-  const Entry& entry = entries_[method->index];
-  entry.slot->calls.fetch_add(1, std::memory_order_relaxed);
-  const Answer answer = method->answer(context.listener());
-  const bool declared = entry.slot->service->declared.load(std::memory_order_relaxed);
-  // The leader may well serve what this build does not.
-  if (answer == Answer::LEADER || (answer == Answer::HERE && declared)) return &entry;
-  entry.slot->refused.fetch_add(1, std::memory_order_relaxed);
-  return MethodTable::UnknownService(method->service);
+  return &entries_[method->index];
 }
 
-Result<CallContextPtr> RouterImpl::Admit(const Entry& entry, CallContextPtr context) const {
-  const auto self = this->self();
-  if (context->listener() == Listener::kLocal) {
-    return CallContextPtr(
-        std::make_shared<EffectiveContext>(std::move(context), self->identity, std::nullopt));
-  }
-  auto effective = Authorize(entry.slot->method, self->policy, context->caller(),
+Status RouterImpl::CheckServed(const Entry& entry, Listener listener) {
+  const Answer answer = entry.slot->method.answer(listener);
+  const bool declared = entry.slot->service->declared.load(std::memory_order_relaxed);
+  // The leader may well serve what this build does not.
+  if (answer == Answer::LEADER || (answer == Answer::HERE && declared)) return Status::Ok();
+  entry.slot->refused.fetch_add(1, std::memory_order_relaxed);
+  return MethodTable::UnknownService(entry.slot->method.service);
+}
+
+Result<CallContextPtr> RouterImpl::Admit(const Entry& entry, const Self& self,
+                                         CallContextPtr context) const {
+  if (context->listener() == Listener::kLocal) return AsLocal(std::move(context), self.identity);
+  auto effective = Authorize(entry.slot->method, self.policy, context->caller(),
                              context->remote_address(), context->metadata());
   if (!effective.ok()) {
     entry.slot->refused.fetch_add(1, std::memory_order_relaxed);
     if (refused_) refused_(*context, effective.status());
+    self.filters->OnRefused(*context, effective.status());
     return effective.status();
   }
   if (!effective->changed) return context;
   auto caller = std::make_shared<const std::optional<Identity>>(std::move(effective->caller));
-  return CallContextPtr(std::make_shared<EffectiveContext>(std::move(context), std::move(caller),
+  return CallContextPtr(std::make_shared<EffectiveContext>(std::move(context), Listener::kRemote,
+                                                           std::move(caller),
                                                            std::move(effective->remote_address)));
 }
 
 void RouterImpl::Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept {
-  const auto entry = Find(*context);
-  if (!entry.ok()) return reply(entry.status());
-  if (CallMeter* meter = (*entry)->slot->meter.get()) reply = meter->Watch(std::move(reply));
-  const auto& here = (*entry)->here_unary;
-  const Method& method = (*entry)->slot->method;
-  auto admitted = Admit(**entry, std::move(context));
-  if (!admitted.ok()) return reply(admitted.status());
-  if (method.answer((*admitted)->listener()) == Answer::LEADER) {
-    if (const auto use = proxy()) {
-      return use->proxy().Unary(std::move(*admitted), std::move(request), std::move(reply), here);
-    }
+  const auto found = Find(*context);
+  if (!found.ok()) return reply(found.status());
+  const Entry& entry = **found;
+  const Method& method = entry.slot->method;
+  entry.slot->calls.fetch_add(1, std::memory_order_relaxed);
+  const auto self = this->self();
+  const bool restricted = IsRestricted(*context, self->policy);
+  if (!restricted) {
+    if (Status served = CheckServed(entry, context->listener()); !served.ok()) return reply(served);
   }
-  here->Handle(std::move(*admitted), std::move(request), std::move(reply));
+  if (CallMeter* meter = entry.slot->meter.get()) reply = meter->Watch(std::move(reply));
+  if (restricted) {
+    return self->filters->ForUnary(method, true, *after_decision_)
+        ->Handle(std::move(context), std::move(request), std::move(reply));
+  }
+  const bool filtered = self->filters->Wants(method) && !WasFiltered(*context);
+  auto admitted = Admit(entry, *self, std::move(context));
+  if (!admitted.ok()) return reply(admitted.status());
+  if (!filtered) return Serve(entry, std::move(*admitted), std::move(request), std::move(reply));
+  self->filters->ForUnary(method, false, *after_filters_)
+      ->Handle(std::move(*admitted), std::move(request), std::move(reply));
 }
 
 void RouterImpl::Stream(ServerStreamPtr stream) noexcept {
-  const auto entry = Find(*stream->context());
-  if (!entry.ok()) return stream->Finish(entry.status());
-  if (CallMeter* meter = (*entry)->slot->meter.get()) stream = meter->Watch(std::move(stream));
-  const auto& here = (*entry)->here_stream;
-  const Method& method = (*entry)->slot->method;
-  auto admitted = Admit(**entry, stream->context());
+  const CallContextPtr context = stream->context();
+  const auto found = Find(*context);
+  if (!found.ok()) return stream->Finish(found.status());
+  const Entry& entry = **found;
+  const Method& method = entry.slot->method;
+  entry.slot->calls.fetch_add(1, std::memory_order_relaxed);
+  const auto self = this->self();
+  const bool restricted = IsRestricted(*context, self->policy);
+  if (!restricted) {
+    const Status served = CheckServed(entry, context->listener());
+    if (!served.ok()) return stream->Finish(served);
+  }
+  if (CallMeter* meter = entry.slot->meter.get()) stream = meter->Watch(std::move(stream));
+  if (restricted) {
+    return self->filters->ForStream(method, true, *after_decision_)->Open(std::move(stream));
+  }
+  auto admitted = Admit(entry, *self, context);
   if (!admitted.ok()) return stream->Finish(admitted.status());
-  const Listener listener = (*admitted)->listener();
-  if (*admitted != stream->context()) {
+  if (*admitted != context) {
     stream = std::make_shared<EffectiveStream>(std::move(stream), std::move(*admitted));
   }
-  if (method.answer(listener) == Answer::LEADER) {
-    if (const auto use = proxy()) return use->proxy().Stream(std::move(stream), here);
+  if (!self->filters->Wants(method) || WasFiltered(*context))
+    return Serve(entry, std::move(stream));
+  self->filters->ForStream(method, false, *after_filters_)->Open(std::move(stream));
+}
+
+void RouterImpl::Serve(const Entry& entry, CallContextPtr context, Payload request,
+                       UnaryReply reply) const {
+  if (entry.slot->method.answer(context->listener()) == Answer::LEADER) {
+    if (const auto use = proxy()) {
+      return use->proxy().Unary(std::move(context), std::move(request), std::move(reply),
+                                entry.here_unary);
+    }
   }
-  here->Open(std::move(stream));
+  entry.here_unary->Handle(std::move(context), std::move(request), std::move(reply));
+}
+
+void RouterImpl::Serve(const Entry& entry, ServerStreamPtr stream) const {
+  if (entry.slot->method.answer(stream->context()->listener()) == Answer::LEADER) {
+    if (const auto use = proxy()) return use->proxy().Stream(std::move(stream), entry.here_stream);
+  }
+  entry.here_stream->Open(std::move(stream));
 }
 
 std::vector<MethodCounts> RouterImpl::Counts() const {

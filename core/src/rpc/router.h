@@ -14,6 +14,7 @@
 #include "rpc/authorize.h"
 #include "rpc/call_target.h"
 #include "rpc/method_table.h"
+#include "swarm/call_filter.h"
 #include "swarm/export.h"
 #include "swarm/metrics.h"
 #include "swarm/proxy.h"
@@ -34,7 +35,7 @@ struct MethodCounts {
 // A method nobody has registered answers Unimplemented as long as its service was never declared
 // or registered, as with a build that lacks it; afterwards Unavailable, since it comes and goes
 // with this node's role and leadership.
-class SWARM_EXPORT RouterImpl final : public Router, public CallTarget {
+class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public CallTarget {
  public:
   RouterImpl();
   ~RouterImpl() override;
@@ -43,6 +44,7 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallTarget {
       std::string_view method, std::shared_ptr<UnaryHandler> handler) noexcept override;
   Result<std::unique_ptr<Registration>> Register(
       std::string_view method, std::shared_ptr<StreamHandler> handler) noexcept override;
+  std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept override;
 
   void Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept override;
   void Stream(ServerStreamPtr stream) noexcept override;
@@ -73,6 +75,7 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallTarget {
   class ProxyUse;
   class HereUnary;
   class HereStream;
+  class AfterFilters;
 
   template <class Handler>
   Result<std::unique_ptr<Registration>> RegisterIn(std::string_view method,
@@ -80,12 +83,19 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallTarget {
                                                    std::shared_ptr<Handler> Slot::*where);
   std::shared_ptr<const Self> self() const;
   std::shared_ptr<ProxyUse> proxy() const;
-  // Counts the call; Unimplemented when the method is not served on the context's listener.
+  // Unimplemented when no .proto file describes the method.
   Result<const Entry*> Find(const CallContext& context) const;
+  // Unimplemented when the method is not served on the listener.
+  static Status CheckServed(const Entry& entry, Listener listener);
   // The context as handlers are to see it, or why the caller may not call.
-  Result<CallContextPtr> Admit(const Entry& entry, CallContextPtr context) const;
+  Result<CallContextPtr> Admit(const Entry& entry, const Self& self, CallContextPtr context) const;
+  // Pass an admitted call to its handler, or to the leader.
+  void Serve(const Entry& entry, CallContextPtr context, Payload request, UnaryReply reply) const;
+  void Serve(const Entry& entry, ServerStreamPtr stream) const;
 
   std::function<void(const CallContext&, const Status&)> refused_;
+  const std::unique_ptr<AfterFilters> after_filters_;
+  const std::unique_ptr<AfterFilters> after_decision_;  // for restricted calls
   std::vector<Entry> entries_;  // by method index; constant after construction
   mutable std::mutex mutex_;    // guards the two pointers, never held in a call
   std::shared_ptr<const Self> self_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "rpc/authorize.h"
+#include "swarm/call_filter.h"
 
 namespace swarm::rpc {
 namespace {
@@ -15,8 +16,15 @@ constexpr char kSecondHop[] = "more than one redirect to leader from: ";
 Metadata MetadataForLeader(const CallContext& call) {
   Metadata metadata;
   metadata.emplace(kRedirect, call.remote_address());
-  // A call from the local socket is this manager's own.
-  if (call.listener() == Listener::kLocal) return metadata;
+  metadata.emplace(forwarding::kFiltered, "true");
+  // A local call is this manager's own, so a Docker Engine accepts it. Our managers also learn for
+  // whom it is made.
+  if (call.listener() == Listener::kLocal) {
+    for (const auto& entry : call.metadata()) {
+      if (entry.first.starts_with(kCallerKeyPrefix)) metadata.insert(entry);
+    }
+    return metadata;
+  }
   // A caller without a certificate is named too, or the leader would take this manager for it.
   const Identity nobody;
   const Identity& caller = call.caller() ? *call.caller() : nobody;

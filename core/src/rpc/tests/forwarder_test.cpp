@@ -137,10 +137,13 @@ TEST_F(ForwarderTest, TellsTheLeaderWhoCalls) {
   Call();
   ASSERT_TRUE(Answered(5s));
   EXPECT_EQ(Answer(), "hello");
-  const Metadata expected = {
-      {"redirect", "10.0.0.9:5555"},         {"forwarded_cert", "true"},
-      {"forwarded_cert_cn", "worker"},       {"forwarded_cert_org", "cluster"},
-      {"forwarded_cert_ou", "swarm-worker"}, {"remote_addr", "10.0.0.9:5555"}};
+  const Metadata expected = {{"redirect", "10.0.0.9:5555"},
+                             {"forwarded_cert", "true"},
+                             {"forwarded_cert_cn", "worker"},
+                             {"forwarded_cert_org", "cluster"},
+                             {"forwarded_cert_ou", "swarm-worker"},
+                             {"remote_addr", "10.0.0.9:5555"},
+                             {"swarm-filtered", "true"}};
   EXPECT_EQ(leaders_["m2"].metadata, expected);
 }
 
@@ -150,7 +153,19 @@ TEST_F(ForwarderTest, ACallOfTheLocalSocketIsThisManagersOwn) {
   call_.address = "@";
   Call();
   ASSERT_TRUE(Answered(5s));
-  EXPECT_EQ(leaders_["m2"].metadata, (Metadata{{"redirect", "@"}}));
+  EXPECT_EQ(leaders_["m2"].metadata, (Metadata{{"redirect", "@"}, {"swarm-filtered", "true"}}));
+}
+
+TEST_F(ForwarderTest, OnlyALocalCallNamesItsOwnCaller) {
+  Elect("m2");
+  call_.metadata = {{"swarm-caller-name", "ci"}};
+  Call();
+  ASSERT_TRUE(Answered(5s));
+  EXPECT_FALSE(leaders_["m2"].metadata.contains("swarm-caller-name"));
+  call_.listener = Listener::kLocal;
+  Call();
+  ASSERT_TRUE(Answered(5s));
+  EXPECT_TRUE(leaders_["m2"].metadata.contains("swarm-caller-name"));
 }
 
 TEST_F(ForwarderTest, WhatWasForwardedIsNotForwardedAgain) {

@@ -1,0 +1,41 @@
+// The filters that plugins have put into the path of calls (swarm/call_filter.h).
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "rpc/call_target.h"
+#include "rpc/method_table.h"
+#include "swarm/call_filter.h"
+
+namespace swarm::rpc {
+
+// Immutable, so that a call keeps the filters that it began with. Threading: [any].
+class FilterChain : public std::enable_shared_from_this<FilterChain> {
+ public:
+  std::shared_ptr<const FilterChain> With(std::shared_ptr<CallFilter> filter) const;
+  std::shared_ptr<const FilterChain> Without(const CallFilter* filter) const;
+
+  // Whether a filter wants calls of this method that are not restricted.
+  bool Wants(const Method& method) const;
+  // Both pass a call through the filters, and then to `end`, which outlives the call. A restricted
+  // call reaches `end` only through a filter that decides.
+  std::shared_ptr<UnaryHandler> ForUnary(const Method& method, bool restricted,
+                                         CallTarget& end) const;
+  std::shared_ptr<StreamHandler> ForStream(const Method& method, bool restricted,
+                                           CallTarget& end) const;
+  void OnRefused(const CallContext& context, const Status& why) const;
+
+ private:
+  class Step;
+  struct Link {
+    std::shared_ptr<CallFilter> filter;
+    bool decides = false;
+    std::vector<bool> wants;  // by method index
+  };
+
+  std::vector<Link> links_;  // those that decide come last
+};
+
+}  // namespace swarm::rpc
