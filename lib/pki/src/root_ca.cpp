@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ip_address.h"
 #include "csr.h"
 #include "openssl.h"
 #include "pki/text_keys.h"
@@ -38,10 +39,20 @@ Status CheckSigner(const Certificate& signer, const std::vector<Certificate>& in
   return issuer.ok() ? Status() : issuer.status().WithContext("signing CA certificate");
 }
 
-Status AddNodeParts(X509* certificate, const Certificate& signer, const NodeSubject& subject) {
+// A certificate that signs no others. `purposes` and `names` are in OpenSSL's notation.
+struct Leaf {
+  NodeSubject subject;
+  std::string purposes;
+  std::string names;
+};
+
+Status AddLeafParts(X509* certificate, const Certificate& signer, const Leaf& leaf) {
+  const NodeSubject& subject = leaf.subject;
   X509_NAME* name = X509_get_subject_name(certificate);
-  SWARM_RETURN_IF_ERROR(AddName(name, NID_organizationName, subject.organization));
-  SWARM_RETURN_IF_ERROR(AddName(name, NID_organizationalUnitName, subject.unit));
+  if (!subject.unit.empty()) {
+    SWARM_RETURN_IF_ERROR(AddName(name, NID_organizationName, subject.organization));
+    SWARM_RETURN_IF_ERROR(AddName(name, NID_organizationalUnitName, subject.unit));
+  }
   SWARM_RETURN_IF_ERROR(AddName(name, NID_commonName, subject.node_id));
   if (X509_set_issuer_name(certificate, X509_get_subject_name(signer.native())) != 1) {
     return OpensslError(Code::kInternal, "cannot name the issuer");
@@ -50,15 +61,31 @@ Status AddNodeParts(X509* certificate, const Certificate& signer, const NodeSubj
     return AddExtension(certificate, signer.native(), extension, value);
   };
   SWARM_RETURN_IF_ERROR(add(NID_key_usage, "critical,digitalSignature,keyEncipherment"));
-  SWARM_RETURN_IF_ERROR(add(NID_ext_key_usage, "serverAuth,clientAuth"));
+  SWARM_RETURN_IF_ERROR(add(NID_ext_key_usage, leaf.purposes));
   SWARM_RETURN_IF_ERROR(add(NID_basic_constraints, "critical,CA:FALSE"));
   SWARM_RETURN_IF_ERROR(add(NID_subject_key_identifier, "hash"));
   if (X509_get0_subject_key_id(signer.native()) != nullptr) {
     SWARM_RETURN_IF_ERROR(add(NID_authority_key_identifier, "keyid:always"));
   }
-  std::string names = "DNS:" + subject.unit + ",DNS:" + subject.node_id;
-  if (subject.unit == kManagerUnit) names += ",DNS:" + std::string(kCaName);
-  return add(NID_subject_alt_name, names);
+  return leaf.names.empty() ? Status::Ok() : add(NID_subject_alt_name, leaf.names);
+}
+
+Result<std::string> SignLeaf(std::string_view csr_pem, const Leaf& leaf, WallTime now,
+                             WallTime not_after, const Certificate& signer,
+                             const PrivateKey& signer_key) {
+  SWARM_ASSIGN_OR_RETURN(const KeyPtr key, PublicKeyOfCsr(csr_pem));
+  SWARM_ASSIGN_OR_RETURN(CertPtr certificate,
+                         NewCertificate(key.get(), RoundToMinute(now) - kNodeBackdate, not_after));
+  SWARM_RETURN_IF_ERROR(AddLeafParts(certificate.get(), signer, leaf));
+  SWARM_ASSIGN_OR_RETURN(const Certificate made, Sign(std::move(certificate), signer_key));
+  return made.Pem();
+}
+
+bool IsHostName(std::string_view name) {
+  return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+           c == '.' || c == '_' || c == '*';
+  });
 }
 
 }  // namespace
@@ -140,14 +167,37 @@ std::string RootCa::Digest() const { return Sha256Digest(roots_pem_); }
 Result<std::string> RootCa::SignNode(std::string_view csr_pem, const NodeSubject& subject,
                                      Duration expiry, WallTime now) const {
   if (!key_) return Status(Code::kFailedPrecondition, "no valid signer found");
-  SWARM_ASSIGN_OR_RETURN(const KeyPtr key, PublicKeyOfCsr(csr_pem));
   if (expiry < kMinNodeCertificateExpiry) expiry = kDefaultNodeCertificateExpiry;
-  const WallTime rounded = RoundToMinute(now);
-  SWARM_ASSIGN_OR_RETURN(CertPtr certificate,
-                         NewCertificate(key.get(), rounded - kNodeBackdate, rounded + expiry));
-  SWARM_RETURN_IF_ERROR(AddNodeParts(certificate.get(), signer_.front(), subject));
-  SWARM_ASSIGN_OR_RETURN(const Certificate leaf, Sign(std::move(certificate), *key_));
-  return leaf.Pem() + intermediates_pem_;
+  Leaf leaf{subject, "serverAuth,clientAuth", "DNS:" + subject.unit + ",DNS:" + subject.node_id};
+  if (subject.unit == kManagerUnit) leaf.names += ",DNS:" + std::string(kCaName);
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string pem,
+      SignLeaf(csr_pem, leaf, now, RoundToMinute(now) + expiry, signer_.front(), *key_));
+  return pem + intermediates_pem_;
+}
+
+Result<std::string> RootCa::SignClient(std::string_view csr_pem, const NodeSubject& subject,
+                                       WallTime not_after, WallTime now) const {
+  if (!key_) return Status(Code::kFailedPrecondition, "no valid signer found");
+  SWARM_ASSIGN_OR_RETURN(const std::string pem, SignLeaf(csr_pem, {subject, "clientAuth", ""}, now,
+                                                         not_after, signer_.front(), *key_));
+  return pem + intermediates_pem_;
+}
+
+Result<std::string> RootCa::SignServer(std::string_view csr_pem,
+                                       const std::vector<std::string>& names, WallTime not_after,
+                                       WallTime now) const {
+  if (!key_) return Status(Code::kFailedPrecondition, "no valid signer found");
+  Leaf leaf{{"swarm-gateway", "", ""}, "serverAuth", ""};
+  for (const std::string& name : names) {
+    const bool address = base::IpAddress::Parse(name).has_value();
+    if (!address && !IsHostName(name)) continue;
+    if (!leaf.names.empty()) leaf.names += ',';
+    leaf.names += (address ? "IP:" : "DNS:") + name;
+  }
+  SWARM_ASSIGN_OR_RETURN(const std::string pem,
+                         SignLeaf(csr_pem, leaf, now, not_after, signer_.front(), *key_));
+  return pem + intermediates_pem_;
 }
 
 }  // namespace swarm::pki

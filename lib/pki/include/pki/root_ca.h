@@ -60,6 +60,13 @@ class RootCa {
   // InvalidArgument "CSR Decode failed ..." when the request is none.
   Result<std::string> SignNode(std::string_view csr_pem, const NodeSubject& subject,
                                Duration expiry, WallTime now) const;
+  // The same for a client that is no node: it has no server names, and cannot serve.
+  Result<std::string> SignClient(std::string_view csr_pem, const NodeSubject& subject,
+                                 WallTime not_after, WallTime now) const;
+  // The same for a server that is no node: it has no unit, and cannot be a client. `names` are host
+  // names and IP addresses; those that a certificate cannot hold are left out.
+  Result<std::string> SignServer(std::string_view csr_pem, const std::vector<std::string>& names,
+                                 WallTime not_after, WallTime now) const;
 
  private:
   RootCa() = default;

@@ -1,0 +1,26 @@
+// The descriptor of the plugin access.
+#include <iterator>
+
+#include "instances.h"
+
+namespace {
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    {swarm::access::Authenticator::kRole, swarm::Scope::kNode, "", "",
+     &swarm::access::CreateForNode},
+    // After audit, so that no grant is served without a record.
+    {"component/1", swarm::Scope::kManager, "store/1,access/1", "audit,controlapi",
+     &swarm::access::CreateForManager},
+};
+
+}  // namespace
+
+SWARM_PLUGIN(access) = {SWARM_PLUGIN_HEADER,
+                        "access",
+                        swarm::kSdkVersion,
+                        "Lets people and jobs use the cluster with the rights of their grants",
+                        swarm::Maturity::kAlpha,
+                        nullptr,
+                        0,
+                        kUnits,
+                        std::size(kUnits)};

@@ -1,0 +1,71 @@
+// A restricted call as its handler gets it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "access/caller.h"
+#include "swarm/rpc.h"
+
+namespace swarm::access {
+
+// Names the caller with its rights, whatever the client has sent. Threading: [any].
+class AdmittedContext final : public CallContext {
+ public:
+  AdmittedContext(CallContextPtr inner, const Caller& caller);
+
+  const std::string& method() const noexcept override { return inner_->method(); }
+  Listener listener() const noexcept override { return inner_->listener(); }
+  const std::optional<Identity>& caller() const noexcept override { return inner_->caller(); }
+  const std::string& remote_address() const noexcept override { return inner_->remote_address(); }
+  const Metadata& metadata() const noexcept override { return metadata_; }
+  std::optional<SteadyTime> deadline() const noexcept override { return inner_->deadline(); }
+  void OnCancel(Function<void()> fn) noexcept override;
+  bool cancelled() const noexcept override { return inner_->cancelled() || aborted(); }
+
+  // Ends the stream, and tells its handler that the caller has gone.
+  void Abort(ServerStream& stream, Status why);
+  bool aborted() const;
+
+ private:
+  class Callback;
+
+  const CallContextPtr inner_;
+  Metadata metadata_;
+  mutable std::mutex mutex_;  // guards the rest
+  bool aborted_ = false;
+  std::vector<std::weak_ptr<Callback>> callbacks_;  // `inner_` keeps them until the call ends
+};
+
+// Threading: [any], but the public members are set before the handler gets the stream.
+class AdmittedStream final : public ServerStream,
+                             public std::enable_shared_from_this<AdmittedStream> {
+ public:
+  // `loop` runs the callbacks that the inner stream does not.
+  AdmittedStream(ServerStreamPtr inner, const Caller& caller, std::shared_ptr<Loop> loop);
+
+  const CallContextPtr& context() const noexcept override { return context_; }
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override;
+  void Send(Payload message, Function<void(bool)> done) noexcept override;
+  void Finish(Status status) noexcept override { inner_->Finish(std::move(status)); }
+
+  // Ends the call for both sides.
+  void Abort(Status why);
+
+  std::optional<Payload> first;  // was read for the check, and is read again
+  Status (*check_later)(Payload* message) = nullptr;
+  std::function<Result<std::optional<Payload>>(const Payload&)> filter;
+  std::unique_ptr<Registration> until_revoked;
+
+ private:
+  const ServerStreamPtr inner_;
+  const std::shared_ptr<AdmittedContext> admitted_;
+  const CallContextPtr context_;  // the same
+  const std::shared_ptr<Loop> loop_;
+};
+
+}  // namespace swarm::access

@@ -1,0 +1,299 @@
+#include "grant_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <span>
+#include <utility>
+
+#include "base/encoding.h"
+#include "pki/text_keys.h"
+#include "swarm/bind.h"
+#include "swarm/call_filter.h"
+#include "swarm/rpc_typed.h"
+#include "swarm/times.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::access {
+namespace {
+
+// A certificate's common name has room for 64 characters, and holds the serial too.
+constexpr std::size_t kMaxNameSize = 40;
+constexpr std::size_t kSerialBytes = 10;
+constexpr std::size_t kSecretBytes = 24;
+constexpr int kMaxPatterns = 32;
+constexpr std::size_t kMaxPatternSize = 63;
+constexpr std::size_t kMaxCsrSize = 16 << 10;
+constexpr std::size_t kMaxGrants = 10'000;
+constexpr Duration kDefaultLifetime = std::chrono::days(90);
+constexpr Duration kMaxLifetime = std::chrono::days(3650);
+// The certificate outlives its grant, so that a client gets a sentence instead of a TLS alert.
+constexpr Duration kCertificateMargin = std::chrono::days(365);
+constexpr Duration kWriteTimeout = std::chrono::seconds(30);
+constexpr Duration kStorePoll = std::chrono::milliseconds(10);
+constexpr int kMaxStorePolls = 500;
+
+Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
+
+bool IsLowerOrDigit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
+
+Status CheckGrantName(const std::string& name) {
+  const auto fits = [](char c) { return IsLowerOrDigit(c) || c == '-' || c == '_' || c == '.'; };
+  if (!name.empty() && name.size() <= kMaxNameSize && IsLowerOrDigit(name.front()) &&
+      std::ranges::all_of(name, fits)) {
+    return Status::Ok();
+  }
+  return Invalid(
+      "a grant's name has up to 40 lower-case letters, digits and the characters - _ . and begins "
+      "with a letter or a digit");
+}
+
+Status CheckStacks(const api::CreateGrantRequest& request) {
+  if (request.role() == api::Grant::DEPLOYER && request.stacks().empty()) {
+    return Invalid("a deployer needs its stacks\nhint: add --stack NAME, or --stack 'team-*'");
+  }
+  if (request.role() == api::Grant::ADMIN && !request.stacks().empty()) {
+    return Invalid(
+        "an admin cannot be limited to stacks\nhint: leave out --stack, or use --role deployer");
+  }
+  if (request.stacks_size() > kMaxPatterns) return Invalid("a grant has at most 32 stack patterns");
+  const auto fits = [](char c) {
+    return IsLowerOrDigit(c) || (c >= 'A' && c <= 'Z') || c == '-' || c == '_' || c == '.' ||
+           c == '*';
+  };
+  for (const std::string& pattern : request.stacks()) {
+    if (pattern.empty() || pattern.size() > kMaxPatternSize ||
+        !std::ranges::all_of(pattern, fits)) {
+      return Invalid(
+          "a stack pattern has 1 to 63 letters, digits and the characters - _ . and *, which "
+          "stands for any text");
+    }
+  }
+  return Status::Ok();
+}
+
+// Returns the grant's lifetime.
+Result<Duration> CheckRequest(const api::CreateGrantRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
+  if (request.role() == api::Grant::UNKNOWN || !api::Grant::Role_IsValid(request.role())) {
+    return Invalid("a grant's role is viewer, deployer or admin");
+  }
+  SWARM_RETURN_IF_ERROR(CheckStacks(request));
+  if (request.csr().size() > kMaxCsrSize) return Invalid("the certificate request is over 16 KiB");
+  const Duration lifetime =
+      request.has_lifetime() ? ToDuration(request.lifetime()) : kDefaultLifetime;
+  if (lifetime < std::chrono::seconds(1) || lifetime > kMaxLifetime) {
+    return Invalid("a grant lasts between 1 second and 3650 days");
+  }
+  return lifetime;
+}
+
+Status Exists(const std::string& name) {
+  return {Code::kAlreadyExists, "the grant " + name +
+                                    " exists already\nhint: to replace it, first run `swarmctl "
+                                    "access revoke " +
+                                    name + "`"};
+}
+
+Status Missing(const std::string& name) {
+  return {Code::kNotFound, "there is no grant " + name + "\nhint: `swarmctl access ls` lists them"};
+}
+
+api::Grant WithoutDigests(api::Grant grant) {
+  grant.clear_token_digest();
+  grant.clear_root_digest();
+  return grant;
+}
+
+}  // namespace
+
+GrantService::GrantService(Runtime& runtime, std::shared_ptr<Loop> loop,
+                           std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
+    : clock_(runtime.clock()),
+      random_(runtime.NewRandom()),
+      loop_(std::move(loop)),
+      table_(std::move(table)),
+      own_(std::move(own)) {}
+
+template <class Request>
+Status GrantService::Serve(Router& router, const std::string& method,
+                           Status (GrantService::*serve)(const CallPtr&, const Request&)) {
+  const auto handle = [this, serve](const CallContextPtr& context,
+                                    const std::shared_ptr<const Request>& request,
+                                    UnaryReply reply) {
+    const auto call = std::make_shared<Call>(Call{CallerOf(*context), std::move(reply)});
+    if (const Status bad = (this->*serve)(call, *request); !bad.ok()) call->reply(bad);
+  };
+  SWARM_ASSIGN_OR_RETURN(
+      auto registration,
+      router.Register("/swarmd.v1.Grants/" + method,
+                      MakeUnaryHandler<Request>(Bind(loop_, weak_from_this(), handle))));
+  registrations_.push_back(std::move(registration));
+  return Status::Ok();
+}
+
+Status GrantService::Register(Router& router) {
+  SWARM_RETURN_IF_ERROR(Serve(router, "CreateGrant", &GrantService::Create));
+  SWARM_RETURN_IF_ERROR(Serve(router, "ListGrants", &GrantService::List));
+  return Serve(router, "RevokeGrant", &GrantService::Revoke);
+}
+
+void GrantService::Stop() {
+  registrations_.clear();
+  timers_.clear();
+  own_.reset();
+}
+
+Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(const Duration lifetime, CheckRequest(request));
+  SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
+  const auto cluster = ClusterOf(*view);
+  if (!cluster)
+    return {Code::kUnavailable, "this manager is still starting: try again in a moment"};
+  if (cluster->root_ca().has_root_rotation()) {
+    return {Code::kFailedPrecondition,
+            "the cluster's root certificate is being rotated, which ends all grants\nhint: make "
+            "the grant once `swarmctl cluster inspect` no longer shows the rotation"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto all, view->Find<pb::Resource>(By::OfKind(kGrantKind)));
+  if (all.size() >= kMaxGrants) {
+    return {Code::kResourceExhausted,
+            "the cluster has 10000 grants\nhint: revoke those that ended"};
+  }
+  const WallTime now = std::chrono::floor<std::chrono::seconds>(clock_.Now());
+  SWARM_ASSIGN_OR_RETURN(const pki::RootCa signer, SignerOf(*cluster, clock_.Now()));
+
+  api::CreateGrantResponse response;
+  response.set_token(std::string(kTokenPrefix) + request.name() + "-" + RandomHex(kSecretBytes));
+  response.set_roots(signer.roots_pem());
+  api::Grant grant;
+  grant.set_name(request.name());
+  grant.set_role(request.role());
+  *grant.mutable_stacks() = request.stacks();
+  SetTimestamp(now, grant.mutable_created_at());
+  SetTimestamp(std::chrono::ceil<std::chrono::seconds>(clock_.Now() + lifetime),
+               grant.mutable_expires_at());
+  grant.set_created_by(call->caller.Text());
+  grant.set_serial(RandomHex(kSerialBytes));
+  grant.set_token_digest(pki::Sha256Digest(response.token()));
+  grant.set_root_digest(signer.Digest());
+  const pki::NodeSubject subject{grant.name() + ":" + grant.serial(), std::string(kGrantUnit),
+                                 cluster->id()};
+  SWARM_ASSIGN_OR_RETURN(
+      std::string certificate,
+      signer.SignClient(request.csr(), subject, now + lifetime + kCertificateMargin, now));
+  response.set_certificate(std::move(certificate));
+  *response.mutable_grant() = WithoutDigests(grant);
+  const Payload answer = Payload::Of(std::move(response));
+
+  SWARM_ASSIGN_OR_RETURN(const auto kinds, view->Find<pb::Extension>(By::Name(kGrantKind)));
+  if (!kinds.empty()) {
+    Save(call, grant, answer);
+    return Status::Ok();
+  }
+  pb::CreateExtensionRequest extension;
+  extension.mutable_annotations()->set_name(kGrantKind);
+  extension.set_description("Access for people and jobs: see `swarmctl access`.");
+  Ask(call, "CreateExtension", Payload::Of(std::move(extension)),
+      [this, call, grant, answer](const Result<Payload>& made) {
+        if (!made.ok() && made.status().code() != Code::kAlreadyExists) return call->reply(made);
+        Save(call, grant, answer);
+      });
+  return Status::Ok();
+}
+
+void GrantService::Save(const CallPtr& call, const api::Grant& grant, const Payload& answer) {
+  pb::CreateResourceRequest request;
+  request.mutable_annotations()->set_name(ResourceName(grant.name()));
+  request.set_kind(kGrantKind);
+  request.mutable_payload()->PackFrom(grant);
+  Ask(call, "CreateResource", Payload::Of(std::move(request)),
+      [this, call, name = grant.name(), answer](const Result<Payload>& made) {
+        if (made.status().code() == Code::kAlreadyExists) return call->reply(Exists(name));
+        if (!made.ok()) return call->reply(made);
+        AnswerWhenStored(call, name, true, answer);
+      });
+}
+
+Status GrantService::List(const CallPtr& call, const api::ListGrantsRequest& /*request*/) {
+  pb::ListResourcesRequest list;
+  list.mutable_filters()->set_kind(kGrantKind);
+  const auto answer = [this](const Result<Payload>& listed) -> Result<Payload> {
+    SWARM_RETURN_IF_ERROR(listed.status());
+    SWARM_ASSIGN_OR_RETURN(const auto found, listed->As<pb::ListResourcesResponse>());
+    SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
+    const auto cluster = ClusterOf(*view);
+    api::ListGrantsResponse response;
+    for (const pb::Resource& resource : found->resources()) {
+      auto grant = GrantIn(resource);
+      if (!grant) continue;
+      if (cluster) grant->set_state(StateOf(*grant, *cluster, clock_.Now()));
+      *response.add_grants() = WithoutDigests(*std::move(grant));
+    }
+    return Payload::Of(std::move(response));
+  };
+  Ask(call, "ListResources", Payload::Of(std::move(list)),
+      [call, answer](const Result<Payload>& listed) { call->reply(answer(listed)); });
+  return Status::Ok();
+}
+
+// The leader is asked for the resource, because this manager may not have heard of it yet.
+Status GrantService::Revoke(const CallPtr& call, const api::RevokeGrantRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
+  pb::ListResourcesRequest list;
+  list.mutable_filters()->add_names(ResourceName(request.name()));
+  Ask(call, "ListResources", Payload::Of(std::move(list)),
+      [this, call, name = request.name()](const Result<Payload>& listed) {
+        if (!listed.ok()) return call->reply(listed);
+        const auto found = listed->As<pb::ListResourcesResponse>();
+        if (!found.ok()) return call->reply(found.status());
+        for (const pb::Resource& resource : (*found)->resources()) {
+          if (resource.kind() == kGrantKind) return Remove(call, resource, name);
+        }
+        call->reply(Missing(name));
+      });
+  return Status::Ok();
+}
+
+void GrantService::Remove(const CallPtr& call, const pb::Resource& resource,
+                          const std::string& name) {
+  pb::RemoveResourceRequest request;
+  request.set_resource_id(resource.id());
+  Ask(call, "RemoveResource", Payload::Of(std::move(request)),
+      [this, call, name](const Result<Payload>& removed) {
+        if (removed.status().code() == Code::kNotFound) return call->reply(Missing(name));
+        if (!removed.ok()) return call->reply(removed);
+        AnswerWhenStored(call, name, false, Payload::Of(api::RevokeGrantResponse()));
+      });
+}
+
+void GrantService::Ask(const CallPtr& call, const std::string& method, Payload request,
+                       Function<void(Result<Payload>)> done) {
+  CallOptions options;
+  options.timeout = kWriteTimeout;
+  NameCaller(call->caller, &options.metadata);
+  own_->Call("/docker.swarmkit.v1.Control/" + method, std::move(options), std::move(request),
+             Bind(loop_, weak_from_this(), std::move(done)));
+}
+
+// A follower's store has the change a moment after the leader's. The client's next call must not
+// overtake it.
+void GrantService::AnswerWhenStored(const CallPtr& call, const std::string& name, bool present,
+                                    const Payload& answer, int attempt) {
+  const auto view = table_->Read();
+  if (view.ok() && FindGrant(**view, name).has_value() != present && attempt < kMaxStorePolls) {
+    timers_[call.get()] = loop_->After(kStorePoll, [this, call, name, present, answer, attempt] {
+      AnswerWhenStored(call, name, present, answer, attempt + 1);
+    });
+    return;
+  }
+  call->reply(answer);
+  timers_.erase(call.get());
+}
+
+std::string GrantService::RandomHex(std::size_t bytes) {
+  std::string raw(bytes, '\0');
+  random_->Fill(std::as_writable_bytes(std::span(raw)));
+  return base::EncodeHex(raw);
+}
+
+}  // namespace swarm::access

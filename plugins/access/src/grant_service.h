@@ -1,0 +1,58 @@
+// Serves swarmd.v1.Grants. It signs here and writes through the control API, so it also works while
+// a Docker Engine leads.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "grant_table.h"
+#include "swarm/rpc.h"
+
+namespace swarm::access {
+
+// Threading: [loop], but Register and Stop are [main].
+class GrantService : public std::enable_shared_from_this<GrantService> {
+ public:
+  // `own` calls this node.
+  GrantService(Runtime& runtime, std::shared_ptr<Loop> loop, std::shared_ptr<GrantTable> table,
+               std::shared_ptr<Channel> own);
+
+  Status Register(Router& router);
+  // Call it after the loop has stopped.
+  void Stop();
+
+ private:
+  struct Call {
+    Caller caller;
+    UnaryReply reply;
+  };
+  using CallPtr = std::shared_ptr<Call>;
+
+  template <class Request>
+  Status Serve(Router& router, const std::string& method,
+               Status (GrantService::*serve)(const CallPtr&, const Request&));
+  // These answer the call, unless they return an error.
+  Status Create(const CallPtr& call, const api::CreateGrantRequest& request);
+  Status List(const CallPtr& call, const api::ListGrantsRequest& request);
+  Status Revoke(const CallPtr& call, const api::RevokeGrantRequest& request);
+
+  void Save(const CallPtr& call, const api::Grant& grant, const Payload& answer);
+  void Remove(const CallPtr& call, const pb::Resource& resource, const std::string& name);
+  // Calls a method of the control API in the name of the caller. `done` runs on the loop.
+  void Ask(const CallPtr& call, const std::string& method, Payload request,
+           Function<void(Result<Payload>)> done);
+  void AnswerWhenStored(const CallPtr& call, const std::string& name, bool present,
+                        const Payload& answer, int attempt = 0);
+  std::string RandomHex(std::size_t bytes);
+
+  const Clock& clock_;
+  const std::unique_ptr<Random> random_;
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<GrantTable> table_;
+  std::shared_ptr<Channel> own_;
+  std::map<const Call*, std::unique_ptr<Timer>> timers_;
+  std::vector<std::unique_ptr<Registration>> registrations_;
+};
+
+}  // namespace swarm::access

@@ -1,0 +1,93 @@
+// The grants in this manager's store, and who waits for one of them to end.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/authenticator.h"
+#include "pki/root_ca.h"
+#include "swarm/runtime.h"
+#include "swarm/store.h"
+#include "swarmd/v1/grants.pb.h"
+
+namespace swarm::access {
+
+namespace api = ::swarmd::v1;
+
+// The kind of the Resources that hold grants.
+inline constexpr char kGrantKind[] = "swarm-grant";
+// A login token is this, the grant's name, a hyphen and a secret.
+inline constexpr std::string_view kTokenPrefix = "SWMGRT-1-";
+
+std::string ResourceName(std::string_view grant);
+// Nothing if the resource holds no grant.
+std::optional<api::Grant> GrantIn(const pb::Resource& resource);
+std::optional<api::Grant> FindGrant(const Reader& objects, std::string_view name);
+// Null until the cluster has been founded.
+std::shared_ptr<const pb::Cluster> ClusterOf(const Reader& objects);
+api::Grant::State StateOf(const api::Grant& grant, const pb::Cluster& cluster, WallTime now);
+// The cluster's root with its key. FailedPrecondition if an external authority has the key.
+Result<pki::RootCa> SignerOf(const pb::Cluster& cluster, WallTime now);
+
+// It keeps no copy of the grants, so a revocation counts as soon as the store has it.
+// Threading: [any].
+class GrantTable final : public Authenticator, public std::enable_shared_from_this<GrantTable> {
+ public:
+  explicit GrantTable(Runtime& runtime);
+
+  // [main] The store is used from Attach until Detach, which ends all that waits in OnEnd.
+  void Attach(Store& store);
+  void Detach();
+  // [main]
+  void Stop() { loop_->Stop(); }
+
+  // Unavailable while no store is attached.
+  Result<ViewPtr> Read() const;
+  // Returns the caller with the rights that its grant has in `objects`.
+  Result<Caller> WithRights(Caller caller, const Reader& objects) const;
+
+  Result<Caller> FromCertificate(std::string_view certificate_pem) noexcept override;
+  Result<Caller> FromToken(std::string_view token) noexcept override;
+  Status Check(const Caller& caller) noexcept override;
+  std::unique_ptr<Registration> OnEnd(const Caller& caller,
+                                      Function<void(Status)> ended) noexcept override;
+  Result<std::shared_ptr<const Credentials>> ServerCredentials(
+      const std::vector<std::string>& names) noexcept override;
+
+ private:
+  class Waiting;
+  struct Waiter {
+    Caller caller;
+    Function<void(Status)> ended;
+  };
+  struct ServerCertificate {
+    std::shared_ptr<const Credentials> credentials;
+    WallTime renew_at;
+  };
+
+  void EndWaiters();
+  void Tick();
+
+  const Clock& clock_;
+  const std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Subscription> subscription_;  // [main]
+  std::unique_ptr<Timer> timer_;                // [loop]
+
+  mutable std::shared_mutex store_mutex_;  // held while a view is taken, so that Detach waits
+  Store* store_ = nullptr;
+
+  std::mutex mutex_;  // guards the rest, and is held across no call
+  std::uint64_t next_waiter_ = 0;
+  std::map<std::uint64_t, Waiter> waiters_;
+  bool ticking_ = false;
+  std::map<std::vector<std::string>, ServerCertificate> servers_;  // by their names
+};
+
+}  // namespace swarm::access

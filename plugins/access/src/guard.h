@@ -1,0 +1,48 @@
+// Decides about the calls of grants, and of tasks with a viewer's socket.
+#pragma once
+
+#include <memory>
+
+#include "grant_table.h"
+#include "rules.h"
+#include "swarm/call_filter.h"
+
+namespace swarm::access {
+
+// Checks and long answers take time, so they run on `loop`. Calls are dropped once it has stopped.
+// Threading: [any].
+class Guard final : public CallFilter, public std::enable_shared_from_this<Guard> {
+ public:
+  // `own` calls this node. `policy` may be null.
+  Guard(std::shared_ptr<Loop> loop, std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own,
+        const privileges::Policy* policy);
+
+  bool Decides() const noexcept override { return true; }
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> next) noexcept override;
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override;
+
+  // [main] Call it after the loop has stopped.
+  void Stop() { own_.reset(); }
+
+ private:
+  // What holds for a caller and a method.
+  struct Permit {
+    Caller caller;
+    Rule rule;  // without the parts that are not for this caller
+  };
+  struct Inspection;
+
+  Result<Permit> Admit(const CallContext& context) const;
+  Result<std::optional<Payload>> Filter(const Permit& permit, const Payload& answer) const;
+  // [loop] `done` gets the request that is to be passed on, on the loop.
+  void Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done);
+  void Continue(const std::shared_ptr<Inspection>& inspection);
+
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<GrantTable> table_;
+  std::shared_ptr<Channel> own_;  // [loop]
+  const privileges::Policy* const policy_;
+};
+
+}  // namespace swarm::access

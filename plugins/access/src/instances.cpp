@@ -1,0 +1,87 @@
+#include "instances.h"
+
+#include <utility>
+
+#include "grant_service.h"
+#include "guard.h"
+#include "swarm/gateway.h"
+
+namespace swarm::access {
+namespace {
+
+class NodeInstance final : public Instance {
+ public:
+  explicit NodeInstance(Runtime& runtime) : table_(std::make_shared<GrantTable>(runtime)) {}
+  ~NodeInstance() override { table_->Stop(); }
+
+  void* role() noexcept override { return static_cast<Authenticator*>(table_.get()); }
+  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Stop(Function<void()> done) noexcept override {
+    table_->Stop();
+    done();
+  }
+
+ private:
+  const std::shared_ptr<GrantTable> table_;
+};
+
+class ManagerInstance final : public Instance {
+ public:
+  ManagerInstance(InstanceContext& context, Store& store, std::shared_ptr<GrantTable> table,
+                  const std::shared_ptr<Channel>& own)
+      : router_(context.router()),
+        store_(store),
+        table_(std::move(table)),
+        loop_(context.runtime().NewLoop("access", LoopKind::kBlocking)),
+        guard_(std::make_shared<Guard>(loop_, table_, own, context.Find<privileges::Policy>())),
+        service_(std::make_shared<GrantService>(context.runtime(), loop_, table_, own)) {}
+  ~ManagerInstance() override { loop_->Stop(); }
+
+  void* role() noexcept override { return nullptr; }
+  void Start(Function<void(Status)> done) noexcept override { done(Begin()); }
+  void Stop(Function<void()> done) noexcept override {
+    filter_.reset();
+    table_->Detach();
+    loop_->Stop();
+    service_->Stop();
+    guard_->Stop();
+    done();
+  }
+
+ private:
+  Status Begin() {
+    table_->Attach(store_);
+    SWARM_RETURN_IF_ERROR(service_->Register(router_));
+    SWARM_ASSIGN_OR_RETURN(filter_, AddCallFilter(router_, guard_));
+    return Status::Ok();
+  }
+
+  Router& router_;
+  Store& store_;
+  const std::shared_ptr<GrantTable> table_;
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<Guard> guard_;
+  const std::shared_ptr<GrantService> service_;
+  std::unique_ptr<Registration> filter_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Instance>> CreateForNode(InstanceContext& context) {
+  return std::unique_ptr<Instance>(std::make_unique<NodeInstance>(context.runtime()));
+}
+
+Result<std::unique_ptr<Instance>> CreateForManager(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(Store * store, context.Require<Store>());
+  SWARM_ASSIGN_OR_RETURN(Authenticator * authenticator, context.Require<Authenticator>());
+  auto* table = dynamic_cast<GrantTable*>(authenticator);
+  if (table == nullptr)
+    return Status(Code::kFailedPrecondition, "another plugin provides access/1");
+  Gateway* gateway = FindGateway(context);
+  const auto own = gateway != nullptr ? gateway->OpenChannel() : nullptr;
+  if (!own) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
+  return std::unique_ptr<Instance>(
+      std::make_unique<ManagerInstance>(context, *store, table->shared_from_this(), own));
+}
+
+}  // namespace swarm::access

@@ -1,0 +1,16 @@
+// The plugin's two instances.
+#pragma once
+
+#include <memory>
+
+#include "access/authenticator.h"
+#include "swarm/plugin.h"
+
+namespace swarm::access {
+
+// Provides the Authenticator, in the scope kNode, where gateways live.
+Result<std::unique_ptr<Instance>> CreateForNode(InstanceContext& context);
+// Gives it the store, guards the rpc table and serves swarmd.v1.Grants, in the scope kManager.
+Result<std::unique_ptr<Instance>> CreateForManager(InstanceContext& context);
+
+}  // namespace swarm::access

@@ -1,0 +1,66 @@
+// The objects that the check of one request needs. A follower's store may lack the newest, so a
+// check says what it misses, and runs again once the leader has answered.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "visibility.h"
+
+namespace swarm::access {
+
+using ObjectKey = std::pair<Table, std::string>;
+
+class Lookups {
+ public:
+  explicit Lookups(Viewpoint viewpoint) : from(std::move(viewpoint)) {}
+
+  // The object as the leader has it. Null if there is none, and also until the leader was asked: a
+  // check's result only counts if it left nothing `missing`.
+  template <class Object>
+  std::shared_ptr<const Object> Current(const std::string& id) {
+    if (id.empty()) return nullptr;
+    ObjectKey key{TableFor<Object>(), id};
+    const auto found = fetched.find(key);
+    if (found != fetched.end()) return std::static_pointer_cast<const Object>(found->second);
+    missing.insert(std::move(key));
+    return nullptr;
+  }
+
+  // The same, but this manager's copy is good enough if it has one.
+  template <class Object>
+  std::shared_ptr<const Object> Find(const std::string& id) {
+    if constexpr (std::is_same_v<Object, pb::Task>) {
+      if (const TaskPtr task = from.view->GetTask(id)) {
+        return std::make_shared<const pb::Task>(TaskToProto(*task));
+      }
+    } else if (auto object = from.view->Get<Object>(id)) {
+      return object;
+    }
+    return Current<Object>(id);
+  }
+
+  const Viewpoint from;
+  std::set<ObjectKey> missing;
+  std::map<ObjectKey, MessagePtr> fetched;  // null: the leader has none
+
+ private:
+  template <class Object>
+  static constexpr Table TableFor() {
+    if constexpr (std::is_same_v<Object, pb::Task>) {
+      return Table::kTask;
+    } else {
+      return TableOf<Object>::value;
+    }
+  }
+};
+
+// Asks the leader for a service, task, network, secret or config. `done` gets null if there is
+// none.
+void Fetch(Channel& own, const ObjectKey& key, Function<void(Result<MessagePtr>)> done);
+
+}  // namespace swarm::access

@@ -1,0 +1,298 @@
+#include "request_checks.h"
+
+#include <string>
+#include <utility>
+
+#include "access/checks.h"
+#include "base/strings.h"
+#include "ownership.h"
+#include "service_limits.h"
+#include "swarm/store_errors.h"
+#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_streams.pb.h"
+#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/logbroker.pb.h"
+
+namespace swarm::access {
+namespace {
+
+Status Denied(std::string text) { return {Code::kPermissionDenied, std::move(text)}; }
+
+std::string StacksText(const Lookups& lookups) {
+  const Caller& caller = lookups.from.caller;
+  return "the stacks of the grant " + caller.name + " (" + base::Join(caller.stacks, ", ") + ")";
+}
+
+// `object` may be null.
+template <class Object>
+Status CheckOwned(const Lookups& lookups, const std::string& kind, const std::string& id,
+                  const std::shared_ptr<const Object>& object) {
+  if (!object) return {Code::kNotFound, kind + " " + id + " not found"};
+  bool owned = false;
+  if constexpr (std::is_same_v<Object, pb::Task>) {
+    owned = lookups.from.Owns(*object);
+  } else {
+    owned = lookups.from.Owns(object->spec().annotations());
+  }
+  return owned ? Status::Ok() : Denied(kind + " " + id + " is in none of " + StacksText(lookups));
+}
+
+Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annotations& object) {
+  const std::string subject = kind + " " + object.name();
+  const std::string& stack = StackOf(object);
+  if (!lookups.from.Owns(object)) {
+    return Denied(subject + " would be in none of " + StacksText(lookups) +
+                  "\nhint: use `stack deploy` with such a stack, or add the label " + kStackLabel +
+                  "=STACK and begin the name with STACK_");
+  }
+  if (!object.name().starts_with(stack + "_")) {
+    return Denied(subject + ": a deployer's names begin with that of their stack\nhint: name it " +
+                  stack + "_" + object.name() + "; in a Compose file, leave out `name:`");
+  }
+  const std::string rival = Ownership(lookups.from).RivalFor(object.name(), stack.size());
+  if (rival.empty()) return Status::Ok();
+  return Denied(subject + ": names that begin with " + rival +
+                "_ belong to another stack\nhint: choose another name");
+}
+
+Status CheckStays(const std::string& kind, const pb::Annotations& from, const pb::Annotations& to) {
+  if (StackOf(from) == StackOf(to) && from.name() == to.name()) return Status::Ok();
+  return Denied(kind + " " + from.name() + ": a deployer cannot change its name or its label " +
+                kStackLabel);
+}
+
+// `stored` may be null. `writes` is false for a request that only checks.
+Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
+                        const pb::ServiceSpec* stored, bool writes) {
+  // Tools tell the stack of a container by this label.
+  const auto& labels = spec.task().container().labels();
+  const auto label = labels.find(kStackLabel);
+  if (label != labels.end() && !lookups.from.caller.Sees(label->second)) {
+    return Denied("service " + spec.annotations().name() + ": the label " + kStackLabel +
+                  " of its containers names none of " + StacksText(lookups));
+  }
+  SWARM_RETURN_IF_ERROR(CheckReach(lookups, spec, stored));
+  // Managers store a service without looking for its networks. A check may name one that is only
+  // planned.
+  for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
+    if (writes && !lookups.Find<pb::Network>(attachment->target())) {
+      return {Code::kNotFound, "network " + attachment->target() + " not found"};
+    }
+  }
+  return CheckAliases(lookups, spec, stored);
+}
+
+Status Check(Lookups& lookups, const pb::CreateServiceRequest& request, Payload* payload) {
+  SWARM_RETURN_IF_ERROR(CheckNew(lookups, "service", request.spec().annotations()));
+  return CheckServiceSpec(lookups, request.spec(), nullptr,
+                          !IsCheck("/docker.swarmkit.v1.Control/CreateService", *payload));
+}
+
+Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload* /*payload*/) {
+  const auto service = lookups.Current<pb::Service>(request.service_id());
+  SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "service", request.service_id(), service));
+  // The leader compares the version again, so it replaces exactly what is checked here.
+  const std::uint64_t version = request.service_version().index();
+  if (version != kCheckVersion && version != service->meta().version().index()) {
+    return {Code::kUnknown, std::string(store_errors::kSequenceConflict)};
+  }
+  const bool back = request.rollback() == pb::UpdateServiceRequest::PREVIOUS;
+  if (back && !service->has_previous_spec()) return Status::Ok();  // the leader refuses it
+  const pb::ServiceSpec& spec = back ? service->previous_spec() : request.spec();
+  SWARM_RETURN_IF_ERROR(CheckStays("service", service->spec().annotations(), spec.annotations()));
+  return CheckServiceSpec(lookups, spec, &service->spec(), version != kCheckVersion);
+}
+
+Status Check(Lookups& lookups, const pb::RemoveServiceRequest& request, Payload* /*payload*/) {
+  const std::string& id = request.service_id();
+  return CheckOwned(lookups, "service", id, lookups.Current<pb::Service>(id));
+}
+
+Status Check(Lookups& lookups, const pb::ListServiceStatusesRequest& request, Payload* payload) {
+  pb::ListServiceStatusesRequest own;
+  for (const std::string& id : request.services()) {
+    const auto service = lookups.Find<pb::Service>(id);
+    if (service && lookups.from.Owns(service->spec().annotations())) own.add_services(id);
+  }
+  *payload = Payload::Of(std::move(own));
+  return Status::Ok();
+}
+
+Status Check(Lookups& lookups, const pb::RemoveTaskRequest& request, Payload* /*payload*/) {
+  return CheckOwned(lookups, "task", request.task_id(), lookups.Find<pb::Task>(request.task_id()));
+}
+
+// Other drivers join the node's own networks, and a chosen VXLAN ID joins that of another stack.
+Status Check(Lookups& lookups, const pb::CreateNetworkRequest& request, Payload* /*payload*/) {
+  const pb::NetworkSpec& spec = request.spec();
+  SWARM_RETURN_IF_ERROR(CheckNew(lookups, "network", spec.annotations()));
+  const auto refuse = [&spec](const std::string& what) {
+    return Denied("network " + spec.annotations().name() + ": a deployer's network cannot have " +
+                  what +
+                  "\nhint: use a plain overlay network, or ask an administrator to create "
+                  "this one with the label of your stack");
+  };
+  const std::string& driver = spec.driver_config().name();
+  if (!driver.empty() && driver != "overlay") return refuse("the driver " + driver);
+  if (spec.ingress()) return refuse("the role of the ingress network");
+  if (!spec.network().empty()) return refuse("the configuration of another network");
+  const pb::Driver& ipam = spec.ipam().driver();
+  if ((!ipam.name().empty() && ipam.name() != "default") || !ipam.options().empty()) {
+    return refuse("an IPAM driver or its options");
+  }
+  for (const auto& [option, value] : spec.driver_config().options()) {
+    if (option != "encrypted" && option != "com.docker.network.driver.mtu") {
+      return refuse("the option " + option);
+    }
+  }
+  for (const auto& [label, value] : spec.annotations().labels()) {
+    if (label.starts_with("com.docker.swarm.")) return refuse("the label " + label);
+  }
+  return Status::Ok();
+}
+
+Status Check(Lookups& lookups, const pb::RemoveNetworkRequest& request, Payload* payload) {
+  pb::RemoveNetworkRequest by_id;
+  by_id.set_network_id(request.network_id());
+  *payload = Payload::Of(std::move(by_id));
+  const std::string& id = request.network_id();
+  return CheckOwned(lookups, "network", id, lookups.Current<pb::Network>(id));
+}
+
+Status Check(Lookups& lookups, const pb::CreateSecretRequest& request, Payload* /*payload*/) {
+  SWARM_RETURN_IF_ERROR(CheckNew(lookups, "secret", request.spec().annotations()));
+  if (!request.spec().has_driver()) return Status::Ok();
+  return Denied("secret " + request.spec().annotations().name() +
+                ": a deployer's secret cannot have a driver, which could read the secrets of "
+                "others\nhint: ask an administrator to create it with the label of your stack");
+}
+
+Status Check(Lookups& lookups, const pb::UpdateSecretRequest& request, Payload* /*payload*/) {
+  const auto secret = lookups.Current<pb::Secret>(request.secret_id());
+  SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "secret", request.secret_id(), secret));
+  // A driver is told the labels, and chooses the value by them.
+  if (secret->spec().has_driver() && request.secret_version().index() != kCheckVersion) {
+    return Denied("secret " + secret->spec().annotations().name() +
+                  " has a driver, so only an administrator can change it");
+  }
+  return CheckStays("secret", secret->spec().annotations(), request.spec().annotations());
+}
+
+Status Check(Lookups& lookups, const pb::RemoveSecretRequest& request, Payload* /*payload*/) {
+  const std::string& id = request.secret_id();
+  return CheckOwned(lookups, "secret", id, lookups.Current<pb::Secret>(id));
+}
+
+Status Check(Lookups& lookups, const pb::CreateConfigRequest& request, Payload* /*payload*/) {
+  return CheckNew(lookups, "config", request.spec().annotations());
+}
+
+Status Check(Lookups& lookups, const pb::UpdateConfigRequest& request, Payload* /*payload*/) {
+  const auto config = lookups.Current<pb::Config>(request.config_id());
+  SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "config", request.config_id(), config));
+  return CheckStays("config", config->spec().annotations(), request.spec().annotations());
+}
+
+Status Check(Lookups& lookups, const pb::RemoveConfigRequest& request, Payload* /*payload*/) {
+  const std::string& id = request.config_id();
+  return CheckOwned(lookups, "config", id, lookups.Current<pb::Config>(id));
+}
+
+Status Check(Lookups& lookups, const pb::SubscribeLogsRequest& request, Payload* /*payload*/) {
+  const pb::LogSelector& selector = request.selector();
+  if (!selector.node_ids().empty() ||
+      (selector.service_ids().empty() && selector.task_ids().empty())) {
+    return Denied("the logs of a whole node are not limited to " + StacksText(lookups) +
+                  "\nhint: name services or tasks");
+  }
+  for (const std::string& id : selector.service_ids()) {
+    SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "service", id, lookups.Find<pb::Service>(id)));
+  }
+  for (const std::string& id : selector.task_ids()) {
+    SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "task", id, lookups.Find<pb::Task>(id)));
+  }
+  return Status::Ok();
+}
+
+// Whoever enters a task has all that the task has, so it is checked like a new service.
+Status Check(Lookups& lookups, const swarmd::v1::TaskStreamRequest& request, Payload* /*payload*/) {
+  const auto task = lookups.Find<pb::Task>(request.task_id());
+  SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "task", request.task_id(), task));
+  pb::ServiceSpec spec;
+  *spec.mutable_annotations() = task->service_annotations();
+  *spec.mutable_task() = task->spec();
+  // They include those of the service's older field for networks.
+  for (const pb::NetworkAttachment& attachment : task->networks()) {
+    if (attachment.network().spec().ingress()) continue;
+    spec.mutable_task()->add_networks()->set_target(attachment.network().id());
+  }
+  const Status reach = CheckReach(lookups, spec, nullptr);
+  return reach.ok() ? reach : reach.WithContext("a deployer cannot enter task " + task->id());
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::ListRecordsRequest& request, Payload* payload) {
+  swarmd::v1::ListRecordsRequest own = request;
+  const auto& stacks = lookups.from.caller.stacks;
+  own.mutable_visible_stacks()->Assign(stacks.begin(), stacks.end());
+  *payload = Payload::Of(std::move(own));
+  return Status::Ok();
+}
+
+// A loaded name takes precedence over a registry's, for every service of the cluster.
+Status CheckImageName(const Lookups& lookups, const std::string& name) {
+  if (Ownership(lookups.from).OwnsImage(name)) return Status::Ok();
+  return Denied((name.empty() ? "an archive's own names do" : "the image " + name + " does") +
+                " not belong to " + StacksText(lookups) +
+                "\nhint: name the image STACK-NAME or STACK_NAME, with --name or `image:`, and let "
+                "no other stack run it; or push it to a registry");
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::LoadImagesRequest& request, Payload* /*payload*/) {
+  return CheckImageName(lookups, request.name());
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request,
+             Payload* /*payload*/) {
+  return CheckImageName(lookups, request.image());
+}
+
+}  // namespace
+
+template <class Request>
+Status WithinStacks(Lookups& lookups, Payload* request) {
+  SWARM_ASSIGN_OR_RETURN(const auto parsed, request->As<Request>());
+  // The leader gets the message as it was read here, whatever its own parser would have made of the
+  // bytes.
+  *request = Payload::FromMessage(parsed);
+  return Check(lookups, *parsed, request);
+}
+
+Status CheckLaterPiece(Payload* piece) {
+  SWARM_ASSIGN_OR_RETURN(const auto parsed, piece->As<swarmd::v1::LoadImagesRequest>());
+  if (!parsed->name().empty())
+    return Denied("only the first piece of an archive may name its image");
+  *piece = Payload::FromMessage(parsed);
+  return Status::Ok();
+}
+
+template Status WithinStacks<pb::CreateServiceRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::UpdateServiceRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::RemoveServiceRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::ListServiceStatusesRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::RemoveTaskRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::CreateNetworkRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::RemoveNetworkRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::CreateSecretRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::UpdateSecretRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::RemoveSecretRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::CreateConfigRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::UpdateConfigRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::RemoveConfigRequest>(Lookups&, Payload*);
+template Status WithinStacks<pb::SubscribeLogsRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::TaskStreamRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::ListRecordsRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::LoadImagesRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::RemoveImageRequest>(Lookups&, Payload*);
+
+}  // namespace swarm::access

@@ -1,0 +1,133 @@
+#include "rules.h"
+
+#include <algorithm>
+
+#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_streams.pb.h"
+#include "swarmd/v1/usage.pb.h"
+#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/logbroker.pb.h"
+#include "swarmkit/v1/watch.pb.h"
+
+namespace swarm::access {
+namespace {
+
+constexpr Role kViewer = Role::kViewer;
+constexpr Role kDeployer = Role::kDeployer;
+constexpr Role kAdmin = Role::kAdmin;
+
+constexpr Rule kRules[] = {
+    // Reading.
+    {"docker.swarmkit.v1.Control/GetCluster", kViewer, nullptr, Visible<pb::GetClusterResponse>},
+    {"docker.swarmkit.v1.Control/ListClusters", kViewer, nullptr,
+     Visible<pb::ListClustersResponse>},
+    {"docker.swarmkit.v1.Control/GetConfig", kViewer, nullptr, Visible<pb::GetConfigResponse>},
+    {"docker.swarmkit.v1.Control/ListConfigs", kViewer, nullptr, Visible<pb::ListConfigsResponse>},
+    {"docker.swarmkit.v1.Control/GetNetwork", kViewer, nullptr, Visible<pb::GetNetworkResponse>},
+    {"docker.swarmkit.v1.Control/ListNetworks", kViewer, nullptr,
+     Visible<pb::ListNetworksResponse>},
+    {"docker.swarmkit.v1.Control/GetNode", kViewer, nullptr, Visible<pb::GetNodeResponse>},
+    {"docker.swarmkit.v1.Control/ListNodes", kViewer, nullptr, Visible<pb::ListNodesResponse>},
+    {"docker.swarmkit.v1.Control/GetSecret", kViewer, nullptr, Visible<pb::GetSecretResponse>},
+    {"docker.swarmkit.v1.Control/ListSecrets", kViewer, nullptr, Visible<pb::ListSecretsResponse>},
+    {"docker.swarmkit.v1.Control/GetService", kViewer, nullptr, Visible<pb::GetServiceResponse>},
+    {"docker.swarmkit.v1.Control/ListServices", kViewer, nullptr,
+     Visible<pb::ListServicesResponse>},
+    {"docker.swarmkit.v1.Control/GetTask", kViewer, nullptr, Visible<pb::GetTaskResponse>},
+    {"docker.swarmkit.v1.Control/ListTasks", kViewer, nullptr, Visible<pb::ListTasksResponse>},
+    {"docker.swarmkit.v1.Control/GetVolume", kViewer, nullptr, Visible<pb::GetVolumeResponse>},
+    {"docker.swarmkit.v1.Control/ListVolumes", kViewer, nullptr, Visible<pb::ListVolumesResponse>},
+    {"docker.swarmkit.v1.Control/ListServiceStatuses", kViewer,
+     WithinStacks<pb::ListServiceStatusesRequest>},
+    {"docker.swarmkit.v1.Watch/Watch", kViewer, nullptr, Visible<pb::WatchMessage>},
+    {"docker.swarmkit.v1.Logs/SubscribeLogs", kViewer, WithinStacks<pb::SubscribeLogsRequest>,
+     Visible<pb::SubscribeLogsMessage>},
+    {"docker.swarmkit.v1.Health/Check", kViewer},
+    {"docker.swarmkit.v1.CA/GetRootCACertificate", kViewer},
+    {"swarmd.v1.Usage/GetUsage", kViewer, nullptr, Visible<swarmd::v1::GetUsageResponse>},
+    {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
+     Visible<swarmd::v1::ListRecordsResponse>},
+    {"swarmd.v1.Images/ListImages", kViewer, nullptr, Visible<swarmd::v1::ListImagesResponse>},
+
+    // Changing a stack, and entering its tasks.
+    {"docker.swarmkit.v1.Control/CreateService", kDeployer, WithinStacks<pb::CreateServiceRequest>},
+    {"docker.swarmkit.v1.Control/UpdateService", kDeployer, WithinStacks<pb::UpdateServiceRequest>,
+     Visible<pb::UpdateServiceResponse>},
+    {"docker.swarmkit.v1.Control/RemoveService", kDeployer, WithinStacks<pb::RemoveServiceRequest>},
+    {"docker.swarmkit.v1.Control/RemoveTask", kDeployer, WithinStacks<pb::RemoveTaskRequest>},
+    {"docker.swarmkit.v1.Control/CreateNetwork", kDeployer, WithinStacks<pb::CreateNetworkRequest>},
+    {"docker.swarmkit.v1.Control/RemoveNetwork", kDeployer, WithinStacks<pb::RemoveNetworkRequest>},
+    {"docker.swarmkit.v1.Control/CreateSecret", kDeployer, WithinStacks<pb::CreateSecretRequest>},
+    {"docker.swarmkit.v1.Control/UpdateSecret", kDeployer, WithinStacks<pb::UpdateSecretRequest>},
+    {"docker.swarmkit.v1.Control/RemoveSecret", kDeployer, WithinStacks<pb::RemoveSecretRequest>},
+    {"docker.swarmkit.v1.Control/CreateConfig", kDeployer, WithinStacks<pb::CreateConfigRequest>},
+    {"docker.swarmkit.v1.Control/UpdateConfig", kDeployer, WithinStacks<pb::UpdateConfigRequest>},
+    {"docker.swarmkit.v1.Control/RemoveConfig", kDeployer, WithinStacks<pb::RemoveConfigRequest>},
+    {"swarmd.v1.TaskStreams/Exec", kDeployer, WithinStacks<swarmd::v1::TaskStreamRequest>},
+    {"swarmd.v1.TaskStreams/StatPath", kDeployer, WithinStacks<swarmd::v1::TaskStreamRequest>},
+    {"swarmd.v1.TaskStreams/CopyIn", kDeployer, WithinStacks<swarmd::v1::TaskStreamRequest>},
+    {"swarmd.v1.TaskStreams/CopyOut", kDeployer, WithinStacks<swarmd::v1::TaskStreamRequest>},
+    {"swarmd.v1.TaskStreams/Forward", kDeployer, WithinStacks<swarmd::v1::TaskStreamRequest>},
+    {"swarmd.v1.Images/LoadImages", kDeployer, WithinStacks<swarmd::v1::LoadImagesRequest>, nullptr,
+     CheckLaterPiece},
+    {"swarmd.v1.Images/RemoveImage", kDeployer, WithinStacks<swarmd::v1::RemoveImageRequest>},
+
+    // The cluster itself.
+    {"docker.swarmkit.v1.Control/UpdateCluster", kAdmin},
+    {"docker.swarmkit.v1.Control/UpdateNode", kAdmin},
+    {"docker.swarmkit.v1.Control/RemoveNode", kAdmin},
+    {"docker.swarmkit.v1.Control/CreateVolume", kAdmin},
+    {"docker.swarmkit.v1.Control/UpdateVolume", kAdmin},
+    {"docker.swarmkit.v1.Control/RemoveVolume", kAdmin},
+    {"docker.swarmkit.v1.Control/GetExtension", kAdmin},
+    {"docker.swarmkit.v1.Control/CreateExtension", kAdmin},
+    {"docker.swarmkit.v1.Control/RemoveExtension", kAdmin},
+    {"docker.swarmkit.v1.Control/GetResource", kAdmin},
+    {"docker.swarmkit.v1.Control/ListResources", kAdmin},
+    {"docker.swarmkit.v1.Control/CreateResource", kAdmin},
+    {"docker.swarmkit.v1.Control/UpdateResource", kAdmin},
+    {"docker.swarmkit.v1.Control/RemoveResource", kAdmin},
+    {"docker.swarmkit.v1.CA/GetUnlockKey", kAdmin},
+    {"swarmd.v1.Backups/CreateBackup", kAdmin},
+    {"swarmd.v1.Backups/CreateLocalBackup", kAdmin},
+    {"swarmd.v1.Grants/CreateGrant", kAdmin},
+    {"swarmd.v1.Grants/ListGrants", kAdmin},
+    {"swarmd.v1.Grants/RevokeGrant", kAdmin},
+    {"swarmd.v1.Images/PruneImages", kAdmin},
+    {"swarmd.v1.Plugins/ListPlugins", kAdmin},
+    {"swarmd.v1.Plugins/RestartPlugin", kAdmin},
+
+    // The link holds a token that would outlive the grant.
+    {"swarmd.v1.WebView/GetLink"},
+
+    // Calls between nodes.
+    {"docker.swarmkit.v1.Dispatcher/"},
+    {"docker.swarmkit.v1.LogBroker/"},
+    {"docker.swarmkit.v1.NodeCA/"},
+    {"docker.swarmkit.v1.Raft/"},
+    {"docker.swarmkit.v1.RaftMembership/"},
+    {"docker.swarmkit.v1.ResourceAllocator/"},
+    {"swarmd.v1.AuditPeers/"},
+    {"swarmd.v1.EngineHosts/"},
+    {"swarmd.v1.ImageCache/"},
+    {"swarmd.v1.Managers/"},
+    {"swarmd.v1.SharedLog/"},
+    {"swarmd.v1.TaskStreamBroker/"},
+    {"swarmd.v1.UsageReports/"},
+};
+
+}  // namespace
+
+const Rule* RuleFor(std::string_view method) {
+  if (!method.starts_with('/')) return nullptr;
+  method.remove_prefix(1);
+  const std::string_view service = method.substr(0, method.find('/') + 1);
+  const Rule* found = std::ranges::find_if(
+      kRules, [&](const Rule& rule) { return rule.method == method || rule.method == service; });
+  return found == std::end(kRules) ? nullptr : found;
+}
+
+std::span<const Rule> AllRules() { return kRules; }
+
+}  // namespace swarm::access

@@ -1,0 +1,157 @@
+#include "service_limits.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ownership.h"
+#include "privileges/grant.h"
+
+namespace swarm::access {
+namespace {
+
+using privileges::Asked;
+using privileges::Kind;
+
+constexpr std::string_view kGroupPrefix = "group:";
+
+// Collects what a service uses of other stacks, or of none.
+class ForeignUses {
+ public:
+  ForeignUses(Lookups& lookups, const Ownership& names, const pb::ServiceSpec* stored)
+      : lookups_(lookups), names_(names), stored_(stored) {}
+
+  std::vector<Asked> Of(const pb::ServiceSpec& spec) {
+    for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
+      const auto network = lookups_.Find<pb::Network>(attachment->target());
+      // The node's own network has a permission of its own.
+      if (network && !IsHostNetwork(*network)) Add(Kind::kNetwork, network->spec().annotations());
+    }
+    const pb::ContainerSpec& container = spec.task().container();
+    for (const auto& use : container.secrets())
+      AddPayload<pb::Secret>(Kind::kSecret, use.secret_id());
+    for (const auto& use : container.configs())
+      AddPayload<pb::Config>(Kind::kConfig, use.config_id());
+    // The dispatcher sends these to the node too.
+    for (const pb::ResourceReference& use : spec.task().resource_references()) {
+      if (use.resource_type() == pb::SECRET)
+        AddPayload<pb::Secret>(Kind::kSecret, use.resource_id());
+      if (use.resource_type() == pb::CONFIG)
+        AddPayload<pb::Config>(Kind::kConfig, use.resource_id());
+    }
+    for (const pb::Mount& mount : container.mounts()) {
+      if (mount.type() == pb::Mount::VOLUME && !mount.source().empty()) AddVolume(mount.source());
+      if (mount.type() == pb::Mount::CLUSTER) AddClusterVolumes(mount.source());
+    }
+    return std::exchange(found_, {});
+  }
+
+ private:
+  void Add(Asked asked) {
+    if (std::ranges::count(found_, asked) == 0) found_.push_back(std::move(asked));
+  }
+
+  void Add(Kind kind, const pb::Annotations& object) {
+    if (!lookups_.from.Owns(object)) Add({kind, object.name()});
+  }
+
+  // The leader refuses a reference to one that does not exist.
+  template <class Object>
+  void AddPayload(Kind kind, const std::string& id) {
+    if (const auto object = lookups_.Find<Object>(id)) Add(kind, object->spec().annotations());
+  }
+
+  void AddVolume(const std::string& name) {
+    // Others may have been given a volume that the service had first, for example for backups.
+    const auto same = [&name](const pb::Mount& mount) { return mount.source() == name; };
+    const bool had =
+        stored_ != nullptr && std::ranges::any_of(stored_->task().container().mounts(), same);
+    if (names_.OwnsVolume(name) && (had || !names_.OthersMount(name))) return;
+    Add({Kind::kVolume, name, name.find("{{") != std::string::npos});
+  }
+
+  // A cluster volume is an object, so its label counts before its name.
+  void AddClusterVolumes(const std::string& source) {
+    const bool group = source.starts_with(kGroupPrefix);
+    const std::string name = group ? source.substr(kGroupPrefix.size()) : source;
+    const auto volumes =
+        lookups_.from.view->Find<pb::Volume>(group ? By::VolumeGroup(name) : By::Name(name));
+    const bool known = volumes.ok() && !volumes->empty();
+    // A group may get further volumes later.
+    if (group || !known) AddVolume(name);
+    if (!known) return;
+    for (const auto& volume : *volumes) {
+      const pb::Annotations& annotations = volume->spec().annotations();
+      if (StackOf(annotations).empty()) {
+        AddVolume(annotations.name());
+      } else {
+        Add(Kind::kVolume, annotations);
+      }
+    }
+  }
+
+  Lookups& lookups_;
+  const Ownership& names_;
+  const pb::ServiceSpec* const stored_;
+  std::vector<Asked> found_;
+};
+
+bool HasAlias(const pb::ServiceSpec* spec, const std::string& network_id,
+              const std::string& alias) {
+  if (spec == nullptr) return false;
+  return std::ranges::any_of(AttachmentsOf(*spec), [&](const pb::NetworkAttachmentConfig* one) {
+    return one->target() == network_id && (std::ranges::count(one->aliases(), alias) > 0 ||
+                                           alias == spec->task().container().hostname());
+  });
+}
+
+}  // namespace
+
+Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
+  const Viewpoint& from = lookups.from;
+  SWARM_RETURN_IF_ERROR(
+      privileges::CheckDeployer(from.policy, from.caller.name, spec, stored, *from.view));
+  const Ownership names(from);
+  ForeignUses uses(lookups, names, stored);
+  std::vector<Asked> foreign = uses.Of(spec);
+  std::erase_if(foreign, [&](const Asked& one) { return from.Permits(one, &spec.annotations()); });
+  if (!foreign.empty() && stored != nullptr &&
+      privileges::IsSameProgram(stored->task(), spec.task())) {
+    const std::vector<Asked> kept = uses.Of(*stored);
+    std::erase_if(foreign, [&kept](const Asked& one) { return std::ranges::count(kept, one) > 0; });
+  }
+  if (foreign.empty()) return Status::Ok();
+  return privileges::Refusal(spec.annotations().name(), foreign,
+                             "that does not belong to the stacks of the grant " + from.caller.name,
+                             from.caller.name);
+}
+
+Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
+  const Ownership names(lookups.from);
+  for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
+    const auto network = lookups.Find<pb::Network>(attachment->target());
+    if (!network) continue;
+    const bool shared = !lookups.from.Owns(network->spec().annotations());
+    std::vector<std::string> aliases(attachment->aliases().begin(), attachment->aliases().end());
+    // Docker Engines also answer to a container's hostname.
+    const std::string& hostname = spec.task().container().hostname();
+    if (!hostname.empty() && !IsHostNetwork(*network)) aliases.push_back(hostname);
+    for (const std::string& alias : aliases) {
+      if (HasAlias(stored, network->id(), alias)) continue;
+      // With a dot it could stand for "tasks.NAME", or for a host outside of the cluster.
+      const bool reserved =
+          alias.find_first_of(".{") != std::string::npos || !names.RivalFor(alias, 0).empty();
+      if (!(shared && reserved) && !names.OthersAnswerTo(alias, network->id())) continue;
+      return {Code::kPermissionDenied,
+              "service " + spec.annotations().name() + " may not have the name " + alias +
+                  " on the network " + network->spec().annotations().name() +
+                  ", because it could get the traffic of other stacks\nhint: give it an alias, a "
+                  "hostname or a key in the Compose file that only your stack uses, without dots "
+                  "or templates"};
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::access

@@ -1,0 +1,291 @@
+#include "visibility.h"
+
+#include <set>
+#include <utility>
+
+#include "access/redaction.h"
+#include "ownership.h"
+#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/usage.pb.h"
+#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/logbroker.pb.h"
+#include "swarmkit/v1/watch.pb.h"
+
+namespace swarm::access {
+namespace {
+
+namespace v1 = ::swarmd::v1;
+
+bool IsViewer(const Viewpoint& from) { return from.caller.role == Role::kViewer; }
+
+bool OwnsOrMayUse(const Viewpoint& from, const pb::Annotations& object, privileges::Kind kind) {
+  return from.Owns(object) || from.Permits({kind, object.name()}, nullptr);
+}
+
+// Each Show copies what the caller may see of an object. It returns false, and leaves `out` alone,
+// if that is nothing.
+
+bool Show(const Viewpoint& from, const pb::Node& node, pb::Node* out) {
+  *out = node;
+  if (from.caller.stacks.empty()) return true;
+  // They hold the networks of all stacks.
+  out->clear_attachments();
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  out->clear_attachment();
+#pragma GCC diagnostic pop
+  return true;
+}
+
+// It lists what is shown, so that a field which is added later stays hidden.
+bool Show(const Viewpoint& /*from*/, const pb::Cluster& cluster, pb::Cluster* out) {
+  out->set_id(cluster.id());
+  *out->mutable_meta() = cluster.meta();
+  pb::ClusterSpec& spec = *out->mutable_spec();
+  *spec.mutable_annotations() = cluster.spec().annotations();
+  *spec.mutable_orchestration() = cluster.spec().orchestration();
+  *spec.mutable_raft() = cluster.spec().raft();
+  *spec.mutable_dispatcher() = cluster.spec().dispatcher();
+  *spec.mutable_encryption_config() = cluster.spec().encryption_config();
+  *spec.mutable_ca_config()->mutable_node_cert_expiry() =
+      cluster.spec().ca_config().node_cert_expiry();
+  if (cluster.spec().task_defaults().has_log_driver()) {
+    *spec.mutable_task_defaults() = cluster.spec().task_defaults();
+    HideValues(spec.mutable_task_defaults()->mutable_log_driver());
+  }
+  pb::RootCA& root = *out->mutable_root_ca();
+  root.set_ca_cert(cluster.root_ca().ca_cert());
+  root.set_ca_cert_hash(cluster.root_ca().ca_cert_hash());
+  if (cluster.root_ca().has_root_rotation()) {
+    root.mutable_root_rotation()->set_ca_cert(cluster.root_ca().root_rotation().ca_cert());
+  }
+  *out->mutable_defaultaddresspool() = cluster.defaultaddresspool();
+  out->set_subnetsize(cluster.subnetsize());
+  out->set_vxlanudpport(cluster.vxlanudpport());
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Service& service, pb::Service* out) {
+  if (!from.Owns(service.spec().annotations())) return false;
+  *out = service;
+  // An administrator may have moved the service here from another stack.
+  if (!from.Owns(service.previous_spec().annotations())) out->clear_previous_spec();
+  if (!IsViewer(from)) return true;
+  HideValues(out->mutable_spec()->mutable_task());
+  if (out->has_previous_spec()) HideValues(out->mutable_previous_spec()->mutable_task());
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Task& task, pb::Task* out) {
+  if (!from.Owns(task)) return false;
+  *out = task;
+  // It may be the cluster's default, which belongs to no stack.
+  if (out->has_log_driver()) HideValues(out->mutable_log_driver());
+  if (IsViewer(from) && out->has_spec()) HideValues(out->mutable_spec());
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Network& network, pb::Network* out) {
+  // Clients look for these two, and a deployer is to hear why it cannot have the second.
+  const bool shared = network.spec().ingress() || IsHostNetwork(network);
+  if (!shared && !OwnsOrMayUse(from, network.spec().annotations(), privileges::Kind::kNetwork)) {
+    return false;
+  }
+  *out = network;
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Secret& secret, pb::Secret* out) {
+  if (!OwnsOrMayUse(from, secret.spec().annotations(), privileges::Kind::kSecret)) return false;
+  *out = secret;
+  out->mutable_spec()->clear_data();
+  if (out->spec().has_driver()) HideValues(out->mutable_spec()->mutable_driver());
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Config& config, pb::Config* out) {
+  if (!OwnsOrMayUse(from, config.spec().annotations(), privileges::Kind::kConfig)) return false;
+  *out = config;
+  if (IsViewer(from)) out->mutable_spec()->clear_data();
+  return true;
+}
+
+bool Show(const Viewpoint& from, const pb::Volume& volume, pb::Volume* out) {
+  if (!OwnsOrMayUse(from, volume.spec().annotations(), privileges::Kind::kVolume)) return false;
+  *out = volume;
+  // Storage plugins keep addresses and logins in these.
+  if (out->spec().has_driver()) HideValues(out->mutable_spec()->mutable_driver());
+  if (out->has_volume_info()) out->mutable_volume_info()->clear_volume_context();
+  for (auto& status : *out->mutable_publish_status()) status.clear_publish_context();
+  return true;
+}
+
+// Resources hold keys and grants, so they and their extensions are for admins.
+bool Show(const Viewpoint& from, const pb::Object& object, pb::Object* out) {
+  if (object.has_node()) return Show(from, object.node(), out->mutable_node());
+  if (object.has_cluster()) return Show(from, object.cluster(), out->mutable_cluster());
+  if (object.has_service()) return Show(from, object.service(), out->mutable_service());
+  if (object.has_task()) return Show(from, object.task(), out->mutable_task());
+  if (object.has_network()) return Show(from, object.network(), out->mutable_network());
+  if (object.has_secret()) return Show(from, object.secret(), out->mutable_secret());
+  if (object.has_config()) return Show(from, object.config(), out->mutable_config());
+  return object.has_volume() && Show(from, object.volume(), out->mutable_volume());
+}
+
+bool Show(const Viewpoint& from, const pb::WatchMessage::Event& event,
+          pb::WatchMessage::Event* out) {
+  pb::Object object;
+  if (!Show(from, event.object(), &object)) return false;
+  out->set_action(event.action());
+  *out->mutable_object() = std::move(object);
+  if (!Show(from, event.old_object(), out->mutable_old_object())) out->clear_old_object();
+  return true;
+}
+
+template <class Row>
+requires requires(const Row& row) { row.stack(); }
+bool Show(const Viewpoint& from, const Row& row, Row* out) {
+  if (!from.caller.Sees(row.stack())) return false;
+  *out = row;
+  return true;
+}
+
+template <class List>
+void ShowAll(const Viewpoint& from, const List& objects, List* out) {
+  for (const auto& object : objects) {
+    if (!Show(from, object, out->Add())) out->RemoveLast();
+  }
+}
+
+// An object of another stack looks like one that does not exist.
+template <class Object>
+Status ShowOne(const Viewpoint& from, const char* kind, const Object& object, Object* out) {
+  if (Show(from, object, out)) return Status::Ok();
+  return {Code::kNotFound, std::string(kind) + " " + object.id() + " not found"};
+}
+
+// Each Fill copies what the caller may see of a response.
+
+#define SWARM_FILL_FOR(Type, one, many)                                   \
+  Status Fill(const Viewpoint& from, const pb::Get##Type##Response& in,   \
+              pb::Get##Type##Response* out) {                             \
+    return ShowOne(from, #one, in.one(), out->mutable_##one());           \
+  }                                                                       \
+  Status Fill(const Viewpoint& from, const pb::List##Type##sResponse& in, \
+              pb::List##Type##sResponse* out) {                           \
+    ShowAll(from, in.many(), out->mutable_##many());                      \
+    return Status::Ok();                                                  \
+  }
+SWARM_FILL_FOR(Cluster, cluster, clusters)
+SWARM_FILL_FOR(Config, config, configs)
+SWARM_FILL_FOR(Network, network, networks)
+SWARM_FILL_FOR(Node, node, nodes)
+SWARM_FILL_FOR(Secret, secret, secrets)
+SWARM_FILL_FOR(Service, service, services)
+SWARM_FILL_FOR(Task, task, tasks)
+SWARM_FILL_FOR(Volume, volume, volumes)
+#undef SWARM_FILL_FOR
+
+Status Fill(const Viewpoint& from, const pb::UpdateServiceResponse& in,
+            pb::UpdateServiceResponse* out) {
+  return ShowOne(from, "service", in.service(), out->mutable_service());
+}
+
+Status Fill(const Viewpoint& from, const pb::WatchMessage& in, pb::WatchMessage* out) {
+  ShowAll(from, in.events(), out->mutable_events());
+  if (in.has_version()) *out->mutable_version() = in.version();
+  return Status::Ok();
+}
+
+// A log driver can be told to add the values of variables to each line.
+Status Fill(const Viewpoint& from, const pb::SubscribeLogsMessage& in,
+            pb::SubscribeLogsMessage* out) {
+  *out = in;
+  if (!IsViewer(from)) return Status::Ok();
+  for (pb::LogMessage& message : *out->mutable_messages()) message.clear_attrs();
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::GetUsageResponse& in, v1::GetUsageResponse* out) {
+  ShowAll(from, in.services(), out->mutable_services());
+  ShowAll(from, in.tasks(), out->mutable_tasks());
+  *out->mutable_nodes() = in.nodes();
+  out->set_interval_milliseconds(in.interval_milliseconds());
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::ListRecordsResponse& in,
+            v1::ListRecordsResponse* out) {
+  ShowAll(from, in.records(), out->mutable_records());
+  *out->mutable_unread() = in.unread();
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListImagesResponse* out) {
+  *out->mutable_warnings() = in.warnings();
+  const Ownership names(from);
+  for (const v1::Image& image : in.images()) {
+    if (from.caller.stacks.empty() || names.SeesImage(image.name())) *out->add_images() = image;
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+const std::string& StackOf(const pb::Annotations& annotations) {
+  static const std::string none;
+  const auto label = annotations.labels().find(kStackLabel);
+  return label == annotations.labels().end() ? none : label->second;
+}
+
+bool Viewpoint::Owns(const pb::Task& task) const {
+  if (caller.stacks.empty()) return true;
+  const auto service = view->Get<pb::Service>(task.service_id());
+  return Owns(service ? service->spec().annotations() : task.service_annotations());
+}
+
+bool Viewpoint::Permits(const privileges::Asked& asked, const pb::Annotations* service) const {
+  return policy != nullptr && caller.role == Role::kDeployer &&
+         policy->PermitsGrant(caller.name, service, asked);
+}
+
+template <class Response>
+Result<std::optional<Payload>> Visible(const Viewpoint& from, const Payload& answer) {
+  SWARM_ASSIGN_OR_RETURN(const auto whole, answer.As<Response>());
+  Response part;
+  SWARM_RETURN_IF_ERROR(Fill(from, *whole, &part));
+  // To a watcher, a message without events means that the past is over.
+  if constexpr (std::is_same_v<Response, pb::WatchMessage>) {
+    if (part.events().empty() && !whole->events().empty()) return std::optional<Payload>();
+  }
+  return std::optional(Payload::Of(std::move(part)));
+}
+
+#define SWARM_VISIBLE(Response) \
+  template Result<std::optional<Payload>> Visible<Response>(const Viewpoint&, const Payload&)
+SWARM_VISIBLE(pb::GetClusterResponse);
+SWARM_VISIBLE(pb::ListClustersResponse);
+SWARM_VISIBLE(pb::GetConfigResponse);
+SWARM_VISIBLE(pb::ListConfigsResponse);
+SWARM_VISIBLE(pb::GetNetworkResponse);
+SWARM_VISIBLE(pb::ListNetworksResponse);
+SWARM_VISIBLE(pb::GetNodeResponse);
+SWARM_VISIBLE(pb::ListNodesResponse);
+SWARM_VISIBLE(pb::GetSecretResponse);
+SWARM_VISIBLE(pb::ListSecretsResponse);
+SWARM_VISIBLE(pb::GetServiceResponse);
+SWARM_VISIBLE(pb::ListServicesResponse);
+SWARM_VISIBLE(pb::GetTaskResponse);
+SWARM_VISIBLE(pb::ListTasksResponse);
+SWARM_VISIBLE(pb::GetVolumeResponse);
+SWARM_VISIBLE(pb::ListVolumesResponse);
+SWARM_VISIBLE(pb::UpdateServiceResponse);
+SWARM_VISIBLE(pb::WatchMessage);
+SWARM_VISIBLE(pb::SubscribeLogsMessage);
+SWARM_VISIBLE(v1::GetUsageResponse);
+SWARM_VISIBLE(v1::ListRecordsResponse);
+SWARM_VISIBLE(v1::ListImagesResponse);
+#undef SWARM_VISIBLE
+
+}  // namespace swarm::access

@@ -1,0 +1,200 @@
+// What keeps a deployer inside its stacks.
+#include <gmock/gmock.h>
+
+#include "access/checks.h"
+#include "guard_fixture.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::access {
+namespace {
+
+// `task` and `container` are further fields of the two.
+std::string SpecText(const std::string& name, const std::string& stack,
+                     const std::string& task = "", const std::string& container = "",
+                     const std::string& image = "busybox") {
+  return "{ annotations " + Annotated(name, stack) + " task { " + task + " container { image: '" +
+         image + "' " + container + "} } }";
+}
+
+std::string Volume(const std::string& source, const std::string& type = "VOLUME") {
+  return "mounts { type: " + type + " source: '" + source + "' target: '/data' }";
+}
+
+constexpr const char* kBindMount = "mounts { type: BIND source: '/etc' target: '/data' }";
+
+class DeployerTest : public GuardTest {
+ protected:
+  DeployerTest() {
+    Grant("ci", api::Grant::DEPLOYER, {"shop"});
+    Grant("eu", api::Grant::DEPLOYER, {"shop_eu"});
+    Put(Parsed<pb::Network>("id: 'proxy-id' spec { annotations { name: 'proxy' } }"));
+    Put(Parsed<pb::Network>("id: 'blog-net' spec { annotations " + Annotated("blog_net", "blog") +
+                            "}"));
+    Put(Parsed<pb::Secret>("id: 'blog-key' spec { annotations " + Annotated("blog_key", "blog") +
+                           "}"));
+    Put(Parsed<pb::Config>("id: 'blog-conf' spec { annotations " + Annotated("blog_conf", "blog") +
+                           "}"));
+    Put(Parsed<pb::Volume>(
+        "id: 'csi' spec { group: 'shop_all' driver { name: 'csi' } annotations " +
+        Annotated("shop_csi", "blog") + "}"));
+    Put(Parsed<pb::Service>("id: 'blog-web' spec " +
+                            SpecText("blog_web", "blog",
+                                     "networks { target: 'proxy-id' aliases: 'web' }",
+                                     Volume("shop_lent"), "shop-base:2")));
+  }
+
+  // Returns "allowed" or the error.
+  template <class Request>
+  std::string Send(const std::string& method, const std::string& text) {
+    const std::string name =
+        method.starts_with('/') ? method : "/docker.swarmkit.v1.Control/" + method;
+    const Outcome outcome = Call(*ci_, name, Payload::Of(Parsed<Request>(text)));
+    return outcome.reached ? "allowed" : outcome.status.message();
+  }
+  std::string Create(const std::string& task, const std::string& container = "") {
+    return Send<pb::CreateServiceRequest>("CreateService",
+                                          "spec " + SpecText("shop_web", "shop", task, container));
+  }
+  std::string Update(const std::string& spec, const std::string& more = "",
+                     std::uint64_t ahead = 0) {
+    const auto version = store_.Read()->Get<pb::Service>("web")->meta().version().index() + ahead;
+    return Send<pb::UpdateServiceRequest>(
+        "UpdateService", "service_id: 'web' service_version { index: " + std::to_string(version) +
+                             "} spec " + spec + more);
+  }
+
+  const std::shared_ptr<Channel> ci_ = As("ci");
+};
+
+auto Says(const std::string& text) { return testing::HasSubstr(text); }
+
+TEST_F(DeployerTest, NewNamesBeginWithTheStackAndShadowNoOther) {
+  const auto create = [this](const std::string& name, const std::string& stack) {
+    return Send<pb::CreateServiceRequest>("CreateService", "spec " + SpecText(name, stack));
+  };
+  EXPECT_EQ(create("shop_my_web", "shop"), "allowed");
+  EXPECT_THAT(create("shop_web", ""), Says("none of the stacks of the grant ci (shop)"));
+  EXPECT_THAT(create("blog_db", "shop"), Says("names begin with that of their stack"));
+  EXPECT_THAT(create("shop_EU_web", "shop"), Says("shop_eu_ belong to another stack"));
+  EXPECT_THAT(Create("", std::string("labels { key: '") + kStackLabel + "' value: 'blog' }"),
+              Says("of its containers"));
+}
+
+TEST_F(DeployerTest, RefersToNothingOfOthers) {
+  EXPECT_THAT(Create("networks { target: 'blog-net' }"), Says("network:blog_net"));
+  EXPECT_THAT(Create("networks { target: 'blog_net' }"), Says("network blog_net not found"));
+  EXPECT_THAT(Create("", "secrets { secret_id: 'blog-key' secret_name: 'shop_key' }"),
+              Says("secret:blog_key"));
+  EXPECT_THAT(Create("", "configs { config_id: 'blog-conf' }"), Says("config:blog_conf"));
+  EXPECT_THAT(Create("resource_references { resource_id: 'blog-key' resource_type: SECRET }"),
+              Says("secret:blog_key"));
+  EXPECT_THAT(
+      Send<pb::CreateServiceRequest>("CreateService", "spec { networks { target: 'blog-net' } " +
+                                                          SpecText("shop_web", "shop").substr(1)),
+      Says("network:blog_net"));
+  for (const char* name : {"blog_data", "data", "shop_eu_data", "shop_lent", "shop_{{.Task.Slot}}",
+                           "shop_le{{.Task.Slot}}", "{{.Service.Name}}", "shop_/../x"}) {
+    EXPECT_THAT(Create("", Volume(name)), Says("allow=volume")) << name;
+  }
+  for (const char* name : {"", "shop_data", "shop_data-{{.Task.Slot}}"}) {
+    EXPECT_EQ(Create("", Volume(name)), "allowed") << name;
+  }
+  EXPECT_THAT(Create("", Volume("shop_csi", "CLUSTER")), Says("volume:shop_csi"));
+  EXPECT_THAT(Create("", Volume("group:shop_all", "CLUSTER")), Says("volume:shop_csi"));
+}
+
+TEST_F(DeployerTest, AsksTheLeaderForWhatThisManagerLacks) {
+  for (const std::string stack : {"shop", "blog"}) {
+    known_.push_back(std::make_shared<pb::Secret>(Parsed<pb::Secret>(
+        "id: '" + stack + "-new' spec { annotations " + Annotated(stack + "_new", stack) + "}")));
+  }
+  EXPECT_EQ(Create("", "secrets { secret_id: 'shop-new' }"), "allowed");
+  EXPECT_THAT(Create("", "secrets { secret_id: 'blog-new' }"), Says("secret:blog_new"));
+  std::string many;
+  for (int i = 0; i < 201; ++i) many += "secrets { secret_id: 'none" + std::to_string(i) + "' }";
+  EXPECT_THAT(Create("", many), Says("more than 200"));
+}
+
+TEST_F(DeployerTest, ACheckMayNamePlannedNetworks) {
+  EXPECT_EQ(Create("networks { target: 'planned' }",
+                   std::string("secrets { secret_id: '") + kCheckSecretId + "' }"),
+            "allowed");
+}
+
+TEST_F(DeployerTest, APermittedNetworkIsListedAndItsNamesAreProtected) {
+  const std::string listed = Call(*ci_, "/docker.swarmkit.v1.Control/ListNetworks", {}).answer;
+  EXPECT_THAT(listed, Says("proxy"));
+  EXPECT_THAT(listed, testing::Not(Says("blog")));
+  EXPECT_EQ(Create("networks { target: 'proxy-id' aliases: 'storefront' }"), "allowed");
+  for (const std::string alias : {"WEB", "blog_web", "blog_db", "tasks.blog_web", "example.com"}) {
+    EXPECT_THAT(Create("networks { target: 'proxy-id' aliases: '" + alias + "' }"),
+                Says("may not have the name " + alias));
+  }
+  EXPECT_THAT(Create("networks { target: 'proxy-id' }", "hostname: 'web'"),
+              Says("may not have the name web"));
+}
+
+TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
+  const std::string key = "secrets { secret_id: 'blog-key' }";
+  Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", key) +
+                          " previous_spec " + SpecText("shop_web", "shop", "", kBindMount)));
+  EXPECT_EQ(Update(SpecText("shop_web", "shop", "force_update: 1", key)), "allowed");
+  EXPECT_THAT(Update(SpecText("shop_web", "shop", "", key, "other")), Says("secret:blog_key"));
+  EXPECT_EQ(Update(SpecText("shop_web", "shop", "", "", "other")), "allowed");
+  // The spec in a rollback's request is not the one that counts.
+  EXPECT_THAT(Update(SpecText("shop_web", "shop"), " rollback: PREVIOUS"), Says("mount:/etc"));
+  EXPECT_THAT(Update(SpecText("shop_web", "blog")), Says("cannot change its name or its label"));
+  EXPECT_EQ(Update(SpecText("shop_web", "shop"), "", 1), "update out of sequence");
+
+  for (const std::string& given : {key, std::string(kBindMount)}) {
+    const std::string id = "task" + std::to_string(given.size());
+    Put(Parsed<pb::Task>("id: '" + id + "' service_id: 'web' spec { container { image: 'busybox' " +
+                         given + "} } service_annotations " + Annotated("shop_web", "shop")));
+    EXPECT_THAT(
+        Send<swarmd::v1::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec", "task_id: '" + id + "'"),
+        Says("a deployer cannot enter task"));
+  }
+}
+
+TEST_F(DeployerTest, MakesOnlyPlainNetworksAndSecrets) {
+  const auto network = [this](const std::string& fields) {
+    return Send<pb::CreateNetworkRequest>(
+        "CreateNetwork", "spec { annotations " + Annotated("shop_net", "shop") + fields + "}");
+  };
+  EXPECT_EQ(
+      network("attachable: true driver_config { name: 'overlay' options { key: 'encrypted' } }"),
+      "allowed");
+  for (const char* fields :
+       {"driver_config { name: 'host' }", "driver_config { name: 'macvlan' }", "ingress: true",
+        "network: 'lan'", "ipam { driver { name: 'dhcp' } }",
+        "driver_config { options { key: 'com.docker.network.driver.overlay.vxlanid_list' } }"}) {
+    EXPECT_THAT(network(fields), Says("a deployer's network cannot have")) << fields;
+  }
+  EXPECT_THAT(
+      Send<pb::CreateSecretRequest>("CreateSecret", "spec { driver { name: 'vault' } annotations " +
+                                                        Annotated("shop_key", "shop") + "}"),
+      Says("cannot have a driver"));
+}
+
+TEST_F(DeployerTest, LoadsImagesOnlyUnderNamesThatNoOtherStackRuns) {
+  const auto load = [this](const std::string& name) {
+    return Send<swarmd::v1::LoadImagesRequest>("/swarmd.v1.Images/LoadImages",
+                                               "name: '" + name + "'");
+  };
+  for (const char* name :
+       {"", "nginx", "shop", "shop-base:3", "shop_eu-web", "shop-x/app", "blog-web"}) {
+    EXPECT_THAT(load(name), Says("not belong to the stacks")) << name;
+  }
+  ASSERT_EQ(load("shop-web:build-1"), "allowed");
+  bool ended = false;
+  served_->Read([&ended](const std::optional<Payload>& piece) { ended = !piece; });
+  streams_.back()->Send(Payload::Of(Parsed<swarmd::v1::LoadImagesRequest>("name: 'nginx'")),
+                        [](bool) {});
+  sim_.Settle();
+  EXPECT_TRUE(ended);
+  EXPECT_TRUE(served_->context()->cancelled());
+}
+
+}  // namespace
+}  // namespace swarm::access
