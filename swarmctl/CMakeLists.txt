@@ -10,10 +10,11 @@ foreach(folder ${folders})
   swarm_compile_apart(swarm_ctl ${sources})
 endforeach()
 target_include_directories(swarm_ctl PUBLIC src)
+pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
-  swarm_spec swarm_template
-  PRIVATE swarm_core_internal swarm_privileges swarm_registry PkgConfig::absl_strings yaml-cpp
-          swarm_warnings)
+  swarm_access_roles swarm_spec swarm_template
+  PRIVATE swarm_backup_file swarm_core_internal swarm_privileges swarm_registry
+          PkgConfig::absl_strings PkgConfig::archive yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 swarm_without_descriptor(swarm_ctl)
 swarm_precompile(swarm_ctl)
@@ -29,6 +30,8 @@ swarm_add_test(swarmctl_test LABEL unit
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp
           tests/guards_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
+
+swarm_add_folders(tests/*)
 
 # One suite for each step from Compose files to a running stack.
 file(GLOB folders CONFIGURE_DEPENDS tests/stack/*/*.cpp)

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "output/terminal_screen.h"
@@ -97,6 +98,8 @@ int main(int argc, char** argv) {
   swarm::ctl::Environment environment;
   environment.program = argv[0];
   environment.default_socket = DefaultSocket();
+  if (const char* folder = std::getenv("SWARM_CREDENTIALS"))
+    environment.default_credentials = folder;
   environment.now = [] { return swarm::WallTime(std::chrono::system_clock::now()); };
   environment.steady = [] {
     return swarm::SteadyTime(std::chrono::steady_clock::now().time_since_epoch());
@@ -113,6 +116,15 @@ int main(int argc, char** argv) {
   environment.connect = [&network](const std::string& socket) {
     if (!network) network = swarm::rpc::MakeNetwork({});
     return network->Dial("unix://" + socket, {});
+  };
+  environment.connect_remote = [&network](const std::string& address,
+                                          swarm::Credentials credentials) {
+    if (!network) network = swarm::rpc::MakeNetwork({});
+    swarm::DialOptions options;
+    // Only the certificates of managers have this name.
+    options.server_name = "swarm-manager";
+    options.credentials = std::make_shared<const swarm::Credentials>(std::move(credentials));
+    return network->Dial(address, std::move(options));
   };
   const auto outcome =
       swarm::ctl::RunCtl(std::vector<std::string>(argv + 1, argv + argc), environment);

@@ -4,11 +4,18 @@
 #include <chrono>
 #include <utility>
 
+#include "access/access_commands.h"
+#include "access/remote.h"
+#include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/completion.h"
 #include "cli/errors.h"
 #include "cluster/membership_commands.h"
+#include "monitoring/usage.h"
 #include "output/words.h"
+#include "plugins/plugin_commands.h"
+#include "streams/stream_commands.h"
+#include "web/web_command.h"
 
 namespace swarm::ctl {
 namespace {
@@ -16,13 +23,23 @@ namespace {
 // Clocks count nanoseconds in 64 bits, so a deadline cannot be much later.
 constexpr Duration kMaxTimeout = std::chrono::years(100);
 
-std::vector<FlagSpec> GlobalFlags(const std::string& socket) {
+std::vector<FlagSpec> GlobalFlags(const Environment& environment) {
   std::vector<FlagSpec> out = {
-      {"socket", 's', FlagKind::kString, socket, "Control socket of the manager"},
+      {"socket", 's', FlagKind::kString, environment.default_socket,
+       "Control socket of the manager, or tcp://HOST:PORT"},
+      {"credentials", 0, FlagKind::kString, environment.default_credentials,
+       "Folder of a grant, for tcp://"},
       {"no-resolve", 'n', FlagKind::kBool, "", "Show IDs instead of names"},
       {"timeout", 0, FlagKind::kDuration, "", "Give up after this long, e.g. 30s (0s = never)"}};
   out[0].completes = Completes::kFiles;
+  out[1].completes = Completes::kFiles;
+  out[1].may_be_empty = true;
   return out;
+}
+
+std::string Explained(const Status& status, const std::string& socket) {
+  const auto remote = RemoteErrorText(status, socket);
+  return remote ? *remote : ErrorText(status, socket);
 }
 
 // One run from beginning to end.
@@ -30,7 +47,7 @@ class Session {
  public:
   Session(std::vector<std::string> arguments, const Environment& environment)
       : environment_(environment),
-        global_(GlobalFlags(environment.default_socket)),
+        global_(GlobalFlags(environment)),
         root_(RootCommand(environment.program)),
         arguments_(std::move(arguments)) {}
 
@@ -80,7 +97,8 @@ class Session {
 
   Outcome Complete() const {
     const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
-    return {0, CompleteWords(root_, global_, words, environment_), ""};
+    const Environment environment = WithCredentials(environment_, environment_.default_credentials);
+    return {0, CompleteWords(root_, global_, words, environment), ""};
   }
 
   Outcome Fail(const std::string& text, bool usage) const {
@@ -101,18 +119,19 @@ class Session {
   Outcome Execute(Flags flags) {
     const std::string socket = flags.String("socket");
     const std::string timeout = flags.String("timeout");
-    Client client([&] { return environment_.connect(socket); }, Options(flags));
-    Invocation run(client, environment_, std::move(flags), arguments_);
+    const Environment environment = WithCredentials(environment_, flags.String("credentials"));
+    Client client([&] { return environment.connect(socket); }, Options(flags));
+    Invocation run(client, environment, std::move(flags), arguments_);
     Status status = path_.back()->run(run);
     for (const Status& complaint : run.complaints) {
       if (status.ok() && &complaint == &run.complaints.back()) {
         status = complaint;
       } else {
-        run.err += "Error: " + ErrorText(complaint, socket) + "\n";
+        run.err += "Error: " + Explained(complaint, socket) + "\n";
       }
     }
     if (status.ok()) return {run.exit_code, run.out.Take(), run.err.Take()};
-    std::string text = ErrorText(status, socket);
+    std::string text = Explained(status, socket);
     if (status.code() == Code::kDeadlineExceeded && !timeout.empty()) {
       text += "\ngave up after " + timeout + ", as --timeout says";
     }
@@ -138,17 +157,26 @@ Command RootCommand(const std::string& program) {
                "",
                "Control a swarm cluster",
                {},
-               {ClusterCommands(),    CompletionCommands(), ConfigCommands(),
-                EngineCommands(),     EventsCommand(),      help,
-                ImageCommands(),      InfoCommand(),        InitCommand(),
-                JoinClusterCommand(), LeaveCommand(),       NetworkCommands(),
-                NodeCommands(),       SecretCommands(),     ServiceCommands(),
-                StackCommands(),      TaskCommands(),       TopCommand(),
-                UnlockCommand(),      VersionCommand(),     VolumeCommands()},
+               {AccessCommands(),     AuditCommand(),
+                ClusterCommands(),    CompletionCommands(),
+                ConfigCommands(),     CopyCommand(),
+                EngineCommands(),     EventsCommand(),
+                ExecCommand(),        help,
+                ImageCommands(),      InfoCommand(),
+                InitCommand(),        JoinClusterCommand(),
+                LeaveCommand(),       NetworkCommands(),
+                NodeCommands(),       PluginCommands(),
+                PortForwardCommand(), SecretCommands(),
+                ServiceCommands(),    StackCommands(),
+                StatsCommand(),       TaskCommands(),
+                TopCommand(),         UnlockCommand(),
+                VersionCommand(),     VolumeCommands(),
+                WebCommand()},
                nullptr};
   root.about =
       "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
       "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
+      "From another machine, use -s tcp://HOST:4242 with --credentials or SWARM_CREDENTIALS.\n"
       "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
   return root;
 }

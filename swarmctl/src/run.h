@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "output/full_screen.h"
+#include "swarm/network.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -37,6 +38,12 @@ struct Environment {
   bool runs_programs = false;
   // How long a registry may take to answer. Zero: no registry is asked.
   Duration registry_timeout{};
+  // The folder of a grant, if --credentials names none.
+  std::string default_credentials{};
+  // Connects to a manager at "host:port", and verifies it. Null: only sockets can be reached.
+  std::function<Result<std::shared_ptr<Channel>>(const std::string& address,
+                                                 Credentials credentials)>
+      connect_remote{};
 };
 
 struct Outcome {

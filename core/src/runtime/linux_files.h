@@ -3,10 +3,11 @@
 
 #include <memory>
 
+#include "swarm/export.h"
 #include "swarm/files.h"
 
 namespace swarm::runtime {
 
-std::unique_ptr<FileSystem> MakeLinuxFileSystem();
+SWARM_EXPORT std::unique_ptr<FileSystem> MakeLinuxFileSystem();
 
 }  // namespace swarm::runtime

@@ -6,7 +6,9 @@
 namespace swarm::ctl {
 namespace {
 
-constexpr const char* kPackage = "/docker.swarmkit.v1.";
+std::string FullName(const std::string& method) {
+  return method.starts_with('/') ? method : "/docker.swarmkit.v1." + method;
+}
 
 std::optional<SteadyTime> Deadline(const ClientOptions& options) {
   if (!options.timeout) return std::nullopt;
@@ -52,7 +54,7 @@ CallOptions Client::Options() const {
 Result<Payload> Client::Wait(const std::string& method, Payload request) {
   SWARM_RETURN_IF_ERROR(Reach());
   const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  const auto call = channel_->Call(kPackage + method, Options(), std::move(request),
+  const auto call = channel_->Call(FullName(method), Options(), std::move(request),
                                    [box](Result<Payload> reply) { box->Put(std::move(reply)); });
   return box->Take();
 }
@@ -61,10 +63,15 @@ Result<Answers> Client::Open(const std::string& method, Payload request, Metadat
   SWARM_RETURN_IF_ERROR(Reach());
   CallOptions options = Options();
   options.metadata = std::move(metadata);
-  auto stream = channel_->Open(kPackage + method, std::move(options));
+  auto stream = channel_->Open(FullName(method), std::move(options));
   stream->Send(std::move(request), [](bool) {});
   stream->CloseSend();
   return Answers(std::move(stream));
+}
+
+Result<std::shared_ptr<ClientStream>> Client::OpenStream(const std::string& method) {
+  SWARM_RETURN_IF_ERROR(Reach());
+  return channel_->Open(method, Options());
 }
 
 std::string Client::NodeName(const std::string& id) {

@@ -87,7 +87,7 @@ class Client {
   Result<Response> Call(std::string_view method, const Request& request) {
     return CallService<Response>("Control/" + std::string(method), request);
   }
-  // `method`: "Service/Method" of docker.swarmkit.v1.
+  // `method`: "Service/Method" of docker.swarmkit.v1, or a full name that begins with "/".
   template <class Response, class Request>
   Result<Response> CallService(const std::string& method, const Request& request) {
     SWARM_ASSIGN_OR_RETURN(const Payload reply, Wait(method, Payload::Of(Request(request))));
@@ -110,6 +110,8 @@ class Client {
   }
   // Sends the only request of a call with many answers.
   Result<Answers> Open(const std::string& method, Payload request, Metadata metadata = {});
+  // Opens a call in both directions. `method` is the full name, "/package.Service/Method".
+  Result<std::shared_ptr<ClientStream>> OpenStream(const std::string& method);
 
   // Names for ids, for showing; the id itself when it has none. Each is asked for once.
   std::string NodeName(const std::string& id);

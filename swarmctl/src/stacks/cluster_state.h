@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "access/checks.h"
 #include "convert/stack.h"
 #include "manager/client.h"
 #include "service/placement.h"
@@ -15,7 +15,7 @@
 namespace swarm::ctl {
 
 // No object has this version, so a manager checks an update with it and then refuses to store it.
-inline constexpr std::uint64_t kImpossibleVersion = std::numeric_limits<std::uint64_t>::max();
+inline constexpr std::uint64_t kImpossibleVersion = access::kCheckVersion;
 
 struct ClusterState {
   pb::ListServicesResponse services;  // of all stacks and of none

@@ -24,7 +24,7 @@ Status ProbeCreation(Client& client, pb::ServiceSpec spec) {
     secrets->Add()->set_secret_name(spec.annotations().name());
     secrets->at(0).mutable_file()->set_name(spec.annotations().name());
   }
-  secrets->at(0).set_secret_id("no such secret");
+  secrets->at(0).set_secret_id(access::kCheckSecretId);
   pb::CreateServiceRequest request;
   *request.mutable_spec() = std::move(spec);
   const Status answer = client.Call<pb::CreateServiceResponse>("CreateService", request).status();

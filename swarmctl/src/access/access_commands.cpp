@@ -1,0 +1,193 @@
+#include "access/access_commands.h"
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "access/grant_folder.h"
+#include "access/remote.h"
+#include "base/units.h"
+#include "cli/errors.h"
+#include "output/listing.h"
+#include "pki/root_ca.h"
+#include "swarmd/v1/grants.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+using ::swarmd::v1::Grant;
+
+template <class Response, class Request>
+Result<Response> CallGrants(Invocation& run, const std::string& method, const Request& request) {
+  auto answer = run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
+  if (answer.status().code() != Code::kUnimplemented) return answer;
+  return Status(Code::kFailedPrecondition,
+                "this node keeps no grants\nrun the command on a swarmd manager whose "
+                "plugins.components has {use: access} or {use: defaults}");
+}
+
+Result<Duration> ParseLifetime(const std::string& text) {
+  constexpr std::uint64_t kMaxDays = 100'000;
+  if (text.ends_with('d')) {
+    const auto days = ParseUint(std::string_view(text).substr(0, text.size() - 1), 10, 32);
+    if (days.ok()) return Duration(std::chrono::days(std::min(*days, kMaxDays)));
+  } else if (const auto duration = base::ParseDuration(text, base::DurationSyntax::kGo)) {
+    return *duration;
+  }
+  return Bad("--expires is " + gotext::Quote(text) + ": write days or hours, such as 90d or 12h");
+}
+
+Result<swarmd::v1::CreateGrantRequest> RequestOfFlags(Invocation& run) {
+  swarmd::v1::CreateGrantRequest request;
+  SWARM_ASSIGN_OR_RETURN(
+      *request.mutable_name(),
+      run.OneArgument("the grant's name is missing", "grant takes exactly 1 argument"));
+  Grant::Role role = Grant::UNKNOWN;
+  if (!Grant::Role_Parse(ToUpper(run.flags.String("role")), &role) || role == Grant::UNKNOWN) {
+    return run.Misused("--role must be viewer, deployer or admin");
+  }
+  request.set_role(role);
+  if (!run.flags.Given("out"))
+    return run.Misused("--out must name a new folder for the grant's files");
+  for (const std::string& pattern : run.flags.Strings("stack")) request.add_stacks(pattern);
+  if (run.flags.Given("expires")) {
+    SWARM_ASSIGN_OR_RETURN(const Duration lifetime, ParseLifetime(run.flags.String("expires")));
+    SetDuration(lifetime, request.mutable_lifetime());
+  }
+  return request;
+}
+
+std::string RoleText(const Grant& grant) { return ToLower(Grant::Role_Name(grant.role())); }
+
+Status CreateGrant(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(auto request, RequestOfFlags(run));
+  SWARM_ASSIGN_OR_RETURN(const pki::PrivateKey key, pki::PrivateKey::Generate());
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_csr(), pki::MakeCsr(key));
+  // The key is written first, so that no grant is made for a folder that cannot be written.
+  const std::string path = run.flags.String("out");
+  GrantFolder folder(path);
+  SWARM_RETURN_IF_ERROR(folder.Create());
+  SWARM_RETURN_IF_ERROR(folder.Write(kKeyFile, key.Pkcs8Pem()));
+  SWARM_ASSIGN_OR_RETURN(const auto made,
+                         CallGrants<swarmd::v1::CreateGrantResponse>(run, "CreateGrant", request));
+  Status written = folder.Write(kCertificateFile, made.certificate());
+  if (written.ok()) written = folder.Write(kRootsFile, made.roots());
+  if (written.ok()) written = folder.Write(kTokenFile, made.token() + "\n");
+  if (!written.ok()) {
+    return Bad(written.message() +
+               "\nthe grant exists without its files: run `swarmctl access revoke " +
+               request.name() + "`, and grant it again");
+  }
+  folder.Keep();
+  const Grant& grant = made.grant();
+  run.out += "granted " + grant.name() + ": " + RoleText(grant) +
+             (grant.stacks().empty() ? "" : " of " + Join(grant.stacks(), ", ")) + ", until " +
+             AbsoluteTime(grant.expires_at()) + "\n";
+  run.out +=
+      "Give the folder " + Escaped(path) + " to its holder, and keep no copy. It is used so:\n";
+  run.out += "  swarmctl -s tcp://MANAGER:4242 --credentials " + Escaped(path) + " service ls\n";
+  run.out += "It is also a DOCKER_CERT_PATH, and its file `token` logs in to the web view.\n";
+  return Status::Ok();
+}
+
+std::vector<std::string> GrantRow(const Invocation& run, const Grant& grant) {
+  std::string state = "valid";
+  if (grant.state() == Grant::EXPIRED) state = "expired";
+  if (grant.state() == Grant::ROOT_ROTATED) state = "ended by root rotation";
+  return {grant.name(),
+          RoleText(grant),
+          grant.stacks().empty() ? "all" : Join(grant.stacks(), ","),
+          state,
+          RelativeTime(grant.expires_at(), run.now),
+          RelativeTime(grant.created_at(), run.now),
+          grant.created_by()};
+}
+
+Status ListGrants(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  SWARM_ASSIGN_OR_RETURN(auto found, CallGrants<swarmd::v1::ListGrantsResponse>(
+                                         run, "ListGrants", swarmd::v1::ListGrantsRequest()));
+  SortByName(found.mutable_grants(), [](const Grant& grant) { return grant.name(); });
+  const std::vector<Column> columns = {"Name",
+                                       "Role",
+                                       "Stacks",
+                                       "State",
+                                       "Expires",
+                                       {"Created", Column::Use::kExpendable},
+                                       {"By", Column::Use::kExpendable}};
+  if (form == Form::kJson) {
+    ShowJson(run, found.grants());
+  } else if (form == Form::kIds) {
+    for (const Grant& grant : found.grants()) run.out += Escaped(grant.name()) + "\n";
+  } else if (form == Form::kTemplate) {
+    RowTemplate rows(run, columns);
+    for (const Grant& grant : found.grants()) {
+      if (!rows.Add(GrantRow(run, grant))) return Status::Ok();
+    }
+    rows.End();
+  } else {
+    std::vector<std::vector<std::string>> rows;
+    rows.reserve(found.grants().size());
+    for (const Grant& grant : found.grants()) rows.push_back(GrantRow(run, grant));
+    Table table = ListTable();
+    FillTable(run, columns, rows, &table);
+    run.out += table.Text();
+  }
+  return Status::Ok();
+}
+
+Status RevokeGrants(Invocation& run) {
+  return run.ForEach("the grant's name is missing", [&run](const std::string& name) -> Status {
+    swarmd::v1::RevokeGrantRequest request;
+    request.set_name(name);
+    SWARM_RETURN_IF_ERROR(
+        CallGrants<swarmd::v1::RevokeGrantResponse>(run, "RevokeGrant", request).status());
+    run.out += name + "\n";
+    return Status::Ok();
+  });
+}
+
+std::vector<FlagSpec> GrantFlags() {
+  FlagSpec role{"role", 0, FlagKind::kString, "", "viewer, deployer or admin"};
+  role.choices = {"viewer", "deployer", "admin"};
+  FlagSpec out{"out", 0, FlagKind::kString, "", "New or empty folder for the grant's files"};
+  out.completes = Completes::kFiles;
+  return {role,
+          {"stack", 0, FlagKind::kStrings, "", "Limit it to these stacks; * stands for any text"},
+          {"expires", 0, FlagKind::kString, "90d", "How long it lasts, e.g. 30d or 12h"},
+          out};
+}
+
+}  // namespace
+
+Command AccessCommands() {
+  return {"access",
+          {},
+          "",
+          "Give people and jobs access to the cluster",
+          {},
+          {{"grant",
+            {},
+            "<name>",
+            "Make a grant, and write its credentials",
+            GrantFlags(),
+            {},
+            CreateGrant,
+            Completes::kNothing,
+            "A viewer changes nothing, and sees no secret values. A deployer sees and changes its\n"
+            "stacks only, and cannot become root on a node. An admin may do everything."},
+           {"ls", {}, "", "List grants", ListFlags(""), {}, ListGrants},
+           {"revoke",
+            {"rm"},
+            "<name>...",
+            "End grants at once, and their open streams",
+            {},
+            {},
+            RevokeGrants}},
+          nullptr};
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,35 @@
+// The folder to which the files of a new grant are written.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/fd.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// What it has made is removed with it, unless Keep was called.
+class GrantFolder {
+ public:
+  explicit GrantFolder(std::string path) : path_(std::move(path)) {}
+  ~GrantFolder();
+  GrantFolder(const GrantFolder&) = delete;
+  GrantFolder& operator=(const GrantFolder&) = delete;
+
+  // Makes the folder, or takes an empty one. Only its owner can enter it afterwards.
+  Status Create();
+  Status Write(const char* name, std::string_view content);
+  void Keep() { kept_ = true; }
+
+ private:
+  const std::string path_;
+  base::Fd folder_;
+  std::vector<std::string> files_;
+  bool made_ = false;
+  bool kept_ = false;
+};
+
+}  // namespace swarm::ctl

@@ -1,0 +1,91 @@
+#include "access/remote.h"
+
+#include <absl/strings/match.h>
+
+#include <string_view>
+#include <utility>
+
+#include "base/host_port.h"
+#include "cli/errors.h"
+#include "pki/certificate.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr std::string_view kTcp = "tcp://";
+
+std::string AddressOf(const std::string& socket) {
+  auto address = base::HostPort::Split(std::string_view(socket).substr(kTcp.size()));
+  if (address.port.empty()) address.port = "4242";
+  return address.ToString();
+}
+
+Result<Credentials> ReadCredentials(const Environment& environment, const std::string& folder) {
+  const auto read = [&](const char* file) -> Result<std::string> {
+    auto text = environment.read(folder + "/" + file);
+    if (text.ok()) return text;
+    return Bad(text.status().message() +
+               "\n--credentials names the folder that `swarmctl access grant` has written");
+  };
+  Credentials credentials;
+  SWARM_ASSIGN_OR_RETURN(credentials.certificate_pem, read(kCertificateFile));
+  SWARM_ASSIGN_OR_RETURN(credentials.key_pem, read(kKeyFile));
+  SWARM_ASSIGN_OR_RETURN(credentials.roots_pem, read(kRootsFile));
+  const auto chain = pki::ParseCertificates(credentials.certificate_pem);
+  if (!chain.ok()) return chain.status().WithContext(folder + "/" + kCertificateFile);
+  if (chain->front().not_after() < environment.now()) {
+    return Bad("the grant in " + folder + " has expired\nask an administrator for a new one");
+  }
+  return credentials;
+}
+
+}  // namespace
+
+Environment WithCredentials(const Environment& environment, const std::string& folder) {
+  Environment out = environment;
+  out.connect = [&environment,
+                 folder](const std::string& socket) -> Result<std::shared_ptr<Channel>> {
+    if (!socket.starts_with(kTcp)) {
+      if (folder.empty()) return environment.connect(socket);
+      // Whoever names a grant does not expect the rights of the socket.
+      return Bad("credentials are for a manager's address, but " + socket +
+                 " is a local socket\nadd -s tcp://HOST:4242, or leave out --credentials and "
+                 "SWARM_CREDENTIALS");
+    }
+    if (folder.empty() || !environment.connect_remote) {
+      return Bad(socket +
+                 " needs the folder of a grant\nname it with --credentials or in "
+                 "SWARM_CREDENTIALS; `swarmctl access grant` on a manager makes one");
+    }
+    SWARM_ASSIGN_OR_RETURN(Credentials credentials, ReadCredentials(environment, folder));
+    return environment.connect_remote(AddressOf(socket), std::move(credentials));
+  };
+  return out;
+}
+
+std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket) {
+  if (!socket.starts_with(kTcp)) return std::nullopt;
+  const std::string& text = status.message();
+  const auto has = [&text](const std::string& part) { return absl::StrContains(text, part); };
+  if (status.code() == Code::kPermissionDenied && has("remote certificate not part of OUs")) {
+    return text + "\nthe manager at " + socket +
+           " knows no grants: it is a Docker Engine or an older swarmd; name another manager";
+  }
+  if (status.code() == Code::kUnimplemented && has("swarmd.v1.Membership")) {
+    return "this command works only on the node's own socket, not through " + socket;
+  }
+  const std::string address = AddressOf(socket);
+  if (!has("failed to connect to " + address) && !has("the connection to " + address))
+    return std::nullopt;
+  if (has("unknown authority") || has("unknown ca")) {
+    return text +
+           "\nit is no manager of the grant's cluster, or the cluster's root certificate was "
+           "rotated, which ends all grants: check the address, or ask an administrator for a new "
+           "grant";
+  }
+  return text +
+         "\nis a manager listening there? name its address and port, 4242 by default, with "
+         "-s tcp://HOST:PORT, or try another manager";
+}
+
+}  // namespace swarm::ctl
