@@ -45,9 +45,13 @@ class TlsNetwork final : public Network {
 
   Result<std::shared_ptr<Channel>> Dial(std::string_view address,
                                         DialOptions options) noexcept override {
+    // Plaintext over TCP is for foreign servers, and only if their address says so too.
+    constexpr std::string_view kHttp = "http://";
+    const bool http = options.plaintext && address.starts_with(kHttp);
+    if (http) address.remove_prefix(kHttp.size());
     tls::ForwarderOptions forwarding;
     SWARM_ASSIGN_OR_RETURN(forwarding.target, tls::ParseTarget(address));
-    if (options.plaintext && !forwarding.target.is_unix()) {
+    if (options.plaintext && !http && !forwarding.target.is_unix()) {
       return Status(Code::kInvalidArgument, "plaintext to " + std::string(address) +
                                                 ": only unix sockets are reached in plaintext");
     }

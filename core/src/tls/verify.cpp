@@ -112,8 +112,10 @@ Status CheckCertificate(X509* leaf, const Certificates& intermediates, const Cer
     return Refused(std::string("its certificate is not made for ") +
                    (purpose == Purpose::kServer ? "servers" : "clients"));
   }
-  if (server_name && X509_check_host(leaf, server_name->data(), server_name->size(),
-                                     X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) != 1) {
+  if (server_name &&
+      X509_check_host(leaf, server_name->data(), server_name->size(),
+                      X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) != 1 &&
+      X509_check_ip_asc(leaf, server_name->c_str(), 0) != 1) {
     ERR_clear_error();
     return Refused("its certificate is not valid for the name " + *server_name);
   }
