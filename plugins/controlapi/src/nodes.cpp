@@ -1,4 +1,5 @@
 // Reading and changing nodes.
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -7,6 +8,8 @@
 #include "filters.h"
 #include "node_methods.h"
 #include "registrar.h"
+#include "swarm/external_log.h"
+#include "swarm/placement.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -105,7 +108,12 @@ Status CheckQuorumWithout(const std::string& id, const Members& members) {
   return reachable < (members.size() - 1) / 2 + 1 ? LossOfQuorum() : Status::Ok();
 }
 
-Status CheckDemotion(const pb::Node& node, const Members& members, const Reader& reader) {
+bool HasExternalLog(const Backend& backend) {
+  return dynamic_cast<const ExternalLog*>(backend.consensus()) != nullptr;
+}
+
+Status CheckDemotion(const pb::Node& node, const Backend& backend, const Members& members,
+                     const Reader& reader) {
   std::size_t managers = 0;
   bool among = false;
   SWARM_RETURN_IF_ERROR(
@@ -117,11 +125,26 @@ Status CheckDemotion(const pb::Node& node, const Members& members, const Reader&
   if (managers == 1 && among) {
     return Precondition("attempting to demote the last manager of the swarm");
   }
-  return CheckQuorumWithout(node.id(), members);
+  if (!HasExternalLog(backend)) return CheckQuorumWithout(node.id(), members);
+  // One manager is enough to go on.
+  const bool successor = std::ranges::any_of(members, [&node](const Member& member) {
+    return member.node_id != node.id() && member.reachable;
+  });
+  if (successor) return Status::Ok();
+  return Precondition("no other manager is reachable that could take over from node " + node.id());
 }
 
 // A node that could never join the managers would be a manager of nothing.
-Status CheckPromotion(const Backend& backend) {
+Status CheckPromotion(const pb::Node& node, const Backend& backend) {
+  // Docker Engines list no executors.
+  const bool engine = node.description().has_engine() &&
+                      node.description().engine().labels().count(std::string(kExecutorsLabel)) == 0;
+  if (engine && HasExternalLog(backend)) {
+    return Precondition("node " + node.id() +
+                        " is a Docker Engine, which can be a manager only with raft; this cluster "
+                        "keeps its log in a service outside the managers\nhint: leave it a worker, "
+                        "or promote a node that runs swarmd");
+  }
   if (!backend.consensus() || backend.consensus()->CanGrow()) return Status::Ok();
   return Precondition(
       "this cluster's consensus has one manager only, and takes no further ones\nhint: restart the "
@@ -132,8 +155,8 @@ Status CheckPromotion(const Backend& backend) {
 Status CheckRole(const pb::Node& stored, const pb::NodeSpec& spec, const Backend& backend,
                  const Members& members, const Reader& reader) {
   if (stored.spec().desired_role() == spec.desired_role()) return Status::Ok();
-  return spec.desired_role() == pb::MANAGER ? CheckPromotion(backend)
-                                            : CheckDemotion(stored, members, reader);
+  return spec.desired_role() == pb::MANAGER ? CheckPromotion(stored, backend)
+                                            : CheckDemotion(stored, backend, members, reader);
 }
 
 Result<NodePtr> Change(const pb::UpdateNodeRequest& request, const Backend& backend,

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "swarm/external_log.h"
+
 namespace swarm::proxy_raft {
 namespace {
 
@@ -49,6 +51,18 @@ Route NobodyLeads(std::vector<Member> members) {
                    : Route::Nowhere({Code::kUnknown, std::move(text)});
 }
 
+// Any manager that reaches the service can lead, so the others do not matter.
+Route NobodyLeads(const ExternalLog& log, std::int64_t leaderless_ms) {
+  const std::string text = "The swarm does not have a leader.\n";
+  const Status available = log.Availability();
+  if (available.ok()) {
+    return Route::Later({Code::kUnknown, text + "an election is under way; try again"});
+  }
+  Status why(Code::kUnknown, text + available.message());
+  return leaderless_ms < kGoneAfterMs ? Route::Later(std::move(why))
+                                      : Route::Nowhere(std::move(why));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<LeaderRoutes>> LeaderRoutes::Create(InstanceContext& context) {
@@ -59,8 +73,12 @@ Result<std::unique_ptr<LeaderRoutes>> LeaderRoutes::Create(InstanceContext& cont
 Route LeaderRoutes::Find(const CallContext&) noexcept {
   LeaderInfo leader = consensus_.Leader();
   if (leader.self) return Route::Here();
-  if (leader.node_id.empty()) return NobodyLeads(consensus_.Members());
-  return Route::To(std::move(leader.node_id), std::move(leader.address));
+  if (!leader.node_id.empty()) {
+    return Route::To(std::move(leader.node_id), std::move(leader.address));
+  }
+  const auto* external = dynamic_cast<const ExternalLog*>(&consensus_);
+  return external != nullptr ? NobodyLeads(*external, leader.leaderless_ms)
+                             : NobodyLeads(consensus_.Members());
 }
 
 }  // namespace swarm::proxy_raft

@@ -1,3 +1,5 @@
+#include <atomic>
+#include <string>
 #include <utility>
 
 #include "conformance/consensus_suite.h"
@@ -13,7 +15,9 @@ constexpr Duration kPatience = std::chrono::minutes(5);  // of virtual time
 ConsensusRig::ConsensusRig(const ConsensusFactory& factory, std::uint64_t seed)
     : factory_(factory), simulation_(seed), machine_(simulation_.AddMachine("member")) {
   setup.node.node_id = "node-1";
-  setup.node.cluster_id = "cluster-1";
+  // A consensus whose log lies outside the machine tells the rigs apart by this.
+  static std::atomic<int> rigs = 0;
+  setup.node.cluster_id = "cluster-" + std::to_string(++rigs);
   setup.node.hostname = "member";
   setup.node.state_dir = kStateFolder;
   setup.node.advertise_address = "127.0.0.1:4242";

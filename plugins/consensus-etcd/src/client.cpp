@@ -1,0 +1,331 @@
+#include "client.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/host_port.h"
+#include "layout.h"
+#include "swarm/files.h"
+#include "text/utf8.h"
+
+namespace swarm::etcd {
+namespace {
+
+constexpr std::size_t kLongestError = 500;
+constexpr std::size_t kLargestResponse = std::size_t{1} << 30;
+
+bool Mentions(const Status& status, std::string_view text) {
+  return status.message().find(text) != std::string::npos;
+}
+
+// A token ends when it expires, when its member restarts, and when users or roles change.
+bool IsAboutToken(const Status& error) {
+  return error.code() == Code::kUnauthenticated || Mentions(error, "user name is empty") ||
+         Mentions(error, "revision of auth store is old") ||
+         Mentions(error, "revision in header is old");
+}
+
+bool MayPass(const Status& error) {
+  switch (error.code()) {
+    case Code::kUnavailable:
+    case Code::kDeadlineExceeded:
+    case Code::kCancelled:
+    case Code::kUnknown:
+    case Code::kInternal:
+      return true;
+    default:
+      return Mentions(error, "too many requests") || Mentions(error, "not supported for learner");
+  }
+}
+
+std::string HintFor(const Status& error, const Options& options) {
+  if (Mentions(error, "database space exceeded")) {
+    return "etcd has reached its quota. Make room with `etcdctl compact --physical REVISION` and `etcdctl "
+           "defrag --cluster`, or raise its --quota-backend-bytes; then run `etcdctl alarm disarm`";
+  }
+  if (Mentions(error, "request is too large") || Mentions(error, "larger than max")) {
+    return "set plugins.consensus.max_request_bytes to the --max-request-bytes of etcd";
+  }
+  if (IsAboutToken(error) || Mentions(error, "authentication failed")) {
+    return "set user and password_file under plugins.consensus to those of a user of etcd";
+  }
+  if (error.code() == Code::kPermissionDenied) {
+    return "give etcd's user a role with `etcdctl role grant-permission ROLE --prefix readwrite " +
+           Layout(options.prefix).root() + "`";
+  }
+  if (Mentions(error, "certificate")) {
+    return "check ca_file, cert_file and key_file under plugins.consensus";
+  }
+  return "";
+}
+
+template <class Message>
+Function<void(Result<Payload>)> Parsed(OnReply<Message> done) {
+  return [done = std::move(done)](const Result<Payload>& reply) mutable {
+    done(reply.ok() ? reply->As<Message>() : Reply<Message>(reply.status()));
+  };
+}
+
+Function<void(Result<Payload>)> OnlyStatus(Function<void(Status)> done) {
+  return [done = std::move(done)](const Result<Payload>& reply) mutable { done(reply.status()); };
+}
+
+Payload LeaseRequestFor(std::int64_t lease) {
+  api::LeaseRequest request;
+  request.set_id(lease);
+  return Payload::Of(std::move(request));
+}
+
+Result<Payload> MessageOf(const Result<std::optional<Payload>>& read) {
+  if (!read.ok()) return read.status();
+  if (!read->has_value()) return Status(Code::kUnavailable, "the stream has ended");
+  return **read;
+}
+
+Result<std::string> ReadSetting(Runtime& runtime, const char* key, const std::string& path) {
+  if (path.empty()) return std::string();
+  Result<std::string> text = ReadFile(runtime.files(), path);
+  if (text.ok()) return text;
+  return Status(Code::kFailedPrecondition,
+                std::string("plugins.consensus.") + key + ": " + text.status().message());
+}
+
+}  // namespace
+
+Client::Client(Runtime& runtime, Network& network, const Options& options,
+               std::shared_ptr<Loop> loop, Logger log)
+    : runtime_(runtime),
+      network_(network),
+      options_(options),
+      loop_(std::move(loop)),
+      log_(std::move(log)),
+      needs_token_(!options.user.empty()) {}
+
+void Client::Range(const std::string& first, const std::string& end, std::int64_t limit,
+                   OnReply<api::RangeResponse> done) {
+  api::RangeRequest request;
+  request.set_key(first);
+  request.set_range_end(end);
+  request.set_limit(limit);
+  const CallPtr call = NewCall("/etcdserverpb.KV/Range", Payload::Of(std::move(request)),
+                               Parsed<api::RangeResponse>(std::move(done)));
+  call->attempts = options_.endpoints.size();
+  Send(call);
+}
+
+void Client::Compact(std::int64_t revision, Function<void(Status)> done) {
+  api::CompactionRequest request;
+  request.set_revision(revision);
+  const CallPtr call = NewCall("/etcdserverpb.KV/Compact", Payload::Of(std::move(request)),
+                               OnlyStatus(std::move(done)));
+  call->attempts = options_.endpoints.size();
+  Send(call);
+}
+
+void Client::Txn(Payload txn, OnReply<api::TxnResponse> done) {
+  Send(NewCall("/etcdserverpb.KV/Txn", std::move(txn), Parsed<api::TxnResponse>(std::move(done))));
+}
+
+void Client::GrantLease(OnReply<api::LeaseResponse> done) {
+  api::LeaseGrantRequest request;
+  request.set_ttl(options_.lease_ttl / std::chrono::seconds(1));
+  Send(NewLeaseCall("/etcdserverpb.Lease/LeaseGrant", Payload::Of(std::move(request)),
+                    Parsed<api::LeaseResponse>(std::move(done))));
+}
+
+void Client::KeepAlive(std::int64_t lease, OnReply<api::LeaseResponse> done) {
+  const CallPtr call = NewLeaseCall("/etcdserverpb.Lease/LeaseKeepAlive", LeaseRequestFor(lease),
+                                    Parsed<api::LeaseResponse>(std::move(done)));
+  call->streaming = true;
+  Send(call);
+}
+
+void Client::RevokeLease(std::int64_t lease, Function<void(Status)> done) {
+  Send(NewLeaseCall("/etcdserverpb.Lease/LeaseRevoke", LeaseRequestFor(lease),
+                    OnlyStatus(std::move(done))));
+}
+
+Client::CallPtr Client::NewCall(std::string_view method, Payload request,
+                                Function<void(Result<Payload>)> done) {
+  auto call = std::make_shared<Call>();
+  call->method = method;
+  call->request = std::move(request);
+  call->timeout = options_.request_timeout;
+  call->done = std::move(done);
+  return call;
+}
+
+// The short timeout finds a frozen member while there is time to renew the lease at another one.
+Client::CallPtr Client::NewLeaseCall(std::string_view method, Payload request,
+                                     Function<void(Result<Payload>)> done) {
+  CallPtr call = NewCall(method, std::move(request), std::move(done));
+  call->timeout = options_.lease_ttl / 3;
+  return call;
+}
+
+void Client::Send(const CallPtr& call) {
+  if (const Status connected = Connect(); !connected.ok()) {
+    return loop_->Post(callbacks_.Wrap([call, connected] { call->done(connected); }));
+  }
+  if (needs_token_) {
+    awaiting_token_.push_back(call);
+    if (awaiting_token_.size() == 1) Authenticate();
+    return;
+  }
+  auto answered = callbacks_.Wrap(
+      loop_, [this, call, connection = connection_, token = token_](const Result<Payload>& reply) {
+        call->stream.reset();
+        if (reply.ok()) return call->done(reply);
+        const bool renew = !options_.user.empty() && IsAboutToken(reply.status());
+        if (!renew || std::exchange(call->token_renewed, true)) {
+          return Fail(call, Diagnose(connection, reply.status()));
+        }
+        if (token == token_) needs_token_ = true;
+        Send(call);
+      });
+  CallOptions options = OptionsOfCall();
+  options.timeout = call->timeout;
+  if (!call->streaming) {
+    channel_->Call(call->method, std::move(options), call->request, std::move(answered));
+    return;
+  }
+  call->stream = channel_->Open(call->method, std::move(options));
+  call->stream->Send(call->request, [](bool) {});
+  call->stream->CloseSend();
+  call->stream->Read(
+      [answered = std::move(answered)](const Result<std::optional<Payload>>& read) mutable {
+        answered(MessageOf(read));
+      });
+}
+
+void Client::Fail(const CallPtr& call, const Status& why) {
+  if (!IsTransient(why) || --call->attempts == 0) return call->done(why);
+  call->token_renewed = false;
+  Send(call);
+}
+
+// The file is read each time, so that a new password needs no restart.
+void Client::Authenticate() {
+  auto answered =
+      callbacks_.Wrap(loop_, [this, connection = connection_](const Result<Payload>& reply) {
+        OnAuthenticated(connection, reply);
+      });
+  Result<std::string> password = ReadSetting(runtime_, "password_file", options_.password_file);
+  if (!password.ok()) return answered(Result<Payload>(password.status()));
+  while (password->ends_with('\n') || password->ends_with('\r')) password->pop_back();
+  api::AuthenticateRequest request;
+  request.set_name(options_.user);
+  request.set_password(*password);
+  token_.clear();
+  CallOptions options = OptionsOfCall();
+  // Checking a password takes etcd much longer than renewing a lease.
+  options.timeout = options_.lease_ttl;
+  channel_->Call("/etcdserverpb.Auth/Authenticate", std::move(options),
+                 Payload::Of(std::move(request)), std::move(answered));
+}
+
+void Client::OnAuthenticated(std::uint64_t connection, const Result<Payload>& reply) {
+  const auto response = reply.ok() ? reply->As<api::AuthenticateResponse>()
+                                   : Reply<api::AuthenticateResponse>(reply.status());
+  Status outcome;
+  if (response.ok()) {
+    token_ = (*response)->token();
+  } else if (Mentions(response.status(), "authentication is not enabled")) {
+    log_.Warn("etcd has no authentication enabled, so the user is not used",
+              {{"user", options_.user}});
+  } else {
+    outcome = Diagnose(connection, response.status());
+  }
+  needs_token_ = !outcome.ok();
+  for (const CallPtr& call : std::exchange(awaiting_token_, {})) {
+    outcome.ok() ? Send(call) : Fail(call, outcome);
+  }
+}
+
+void Client::Watch(const std::string& first, const std::string& end, std::int64_t revision,
+                   OnReply<api::WatchResponse> report) {
+  CancelWatch();
+  const auto shared = std::make_shared<OnReply<api::WatchResponse>>(std::move(report));
+  if (const Status connected = Connect(); !connected.ok()) {
+    return loop_->Post(watch_callbacks_.Wrap([shared, connected] { (*shared)(connected); }));
+  }
+  api::WatchRequest request;
+  request.mutable_create_request()->set_key(first);
+  request.mutable_create_request()->set_range_end(end);
+  request.mutable_create_request()->set_start_revision(revision);
+  watch_ = channel_->Open("/etcdserverpb.Watch/Watch", OptionsOfCall());
+  watch_->Send(Payload::Of(std::move(request)), [](bool) {});
+  ReadWatch(shared);
+}
+
+void Client::ReadWatch(const WatchReport& report) {
+  watch_->Read(watch_callbacks_.Wrap(
+      loop_, [this, report, connection = connection_](const Result<std::optional<Payload>>& read) {
+        const Result<Payload> message = MessageOf(read);
+        if (!message.ok()) return (*report)(Diagnose(connection, message.status()));
+        if (connection != connection_) {
+          return (*report)(Status(Code::kUnavailable, "the connection to etcd was dropped"));
+        }
+        ReadWatch(report);
+        (*report)(message->As<api::WatchResponse>());
+      }));
+}
+
+void Client::CancelWatch() {
+  watch_callbacks_.Cancel();
+  watch_.reset();
+}
+
+// The files are read for each connection, so that new certificates need no restart.
+Status Client::Connect() {
+  if (channel_) return Status::Ok();
+  std::string_view address = EndpointOf(connection_);
+  DialOptions dial;
+  dial.max_receive_bytes = kLargestResponse;
+  dial.plaintext = address.starts_with("http://");
+  if (!dial.plaintext) {
+    address.remove_prefix(std::string_view("https://").size());
+    auto own = std::make_shared<Credentials>();
+    SWARM_ASSIGN_OR_RETURN(own->roots_pem, ReadSetting(runtime_, "ca_file", options_.ca_file));
+    SWARM_ASSIGN_OR_RETURN(own->certificate_pem,
+                           ReadSetting(runtime_, "cert_file", options_.cert_file));
+    SWARM_ASSIGN_OR_RETURN(own->key_pem, ReadSetting(runtime_, "key_file", options_.key_file));
+    dial.credentials = std::move(own);
+    dial.server_name = base::HostOf(address);
+  }
+  Result<std::shared_ptr<Channel>> channel = network_.Dial(address, std::move(dial));
+  if (!channel.ok()) return Diagnose(connection_, channel.status());
+  channel_ = *std::move(channel);
+  return Status::Ok();
+}
+
+CallOptions Client::OptionsOfCall() const {
+  CallOptions options;
+  // A member that is cut off from its majority then refuses calls and ends watches.
+  options.metadata.emplace("hasleader", "true");
+  if (!token_.empty()) options.metadata.emplace("token", token_);
+  return options;
+}
+
+Status Client::Diagnose(std::uint64_t connection, const Status& error) {
+  const std::string said = error.code() == Code::kCancelled
+                               ? "no answer"
+                               : text::Repaired(error.message().substr(0, kLongestError));
+  std::string message = "etcd at " + EndpointOf(connection) + ": " + said;
+  if (const std::string hint = HintFor(error, options_); !hint.empty()) {
+    message += "\nhint: " + hint;
+  }
+  if (!MayPass(error)) return {error.code(), std::move(message)};
+  if (connection == connection_) {
+    log_.Debug("Leaves an endpoint of etcd", {{"error", message}});
+    ++connection_;
+    channel_.reset();
+  }
+  return {Code::kUnavailable, std::move(message)};
+}
+
+const std::string& Client::EndpointOf(std::uint64_t connection) const {
+  return options_.endpoints[connection % options_.endpoints.size()];
+}
+
+}  // namespace swarm::etcd

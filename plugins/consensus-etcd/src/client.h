@@ -1,0 +1,96 @@
+// Calls to an etcd cluster: one endpoint at a time, with TLS and a token.
+//
+// Unavailable means that another attempt may succeed, and that a write may have taken effect. The
+// client then drops its connection, which ends all other calls and watches in the same way, and
+// uses the next endpoint. Other errors are etcd's answer, with what to do about it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "callbacks.h"
+#include "etcd_api.pb.h"
+#include "options.h"
+#include "swarm/log.h"
+#include "swarm/network.h"
+
+namespace swarm::etcd {
+
+template <class Message>
+using Reply = Result<std::shared_ptr<const Message>>;
+template <class Message>
+using OnReply = Function<void(Reply<Message>)>;
+
+inline bool IsTransient(const Status& status) { return status.code() == Code::kUnavailable; }
+// The pause before a call is repeated.
+inline constexpr Duration kRetryPause = std::chrono::milliseconds(100);
+
+// Threading: [loop], which may block. Callbacks come on it, never within the call.
+class Client {
+ public:
+  Client(Runtime& runtime, Network& network, const Options& options, std::shared_ptr<Loop> loop,
+         Logger log);
+
+  // These try each endpoint before they fail. An empty `end` reads one key; `limit` 0 is none.
+  void Range(const std::string& first, const std::string& end, std::int64_t limit,
+             OnReply<api::RangeResponse> done);
+  void Compact(std::int64_t revision, Function<void(Status)> done);
+  // These make one attempt. `txn` holds an api::TxnRequest.
+  void Txn(Payload txn, OnReply<api::TxnResponse> done);
+  void GrantLease(OnReply<api::LeaseResponse> done);
+  void KeepAlive(std::int64_t lease, OnReply<api::LeaseResponse> done);
+  void RevokeLease(std::int64_t lease, Function<void(Status)> done);
+
+  // Reports the changes of [first, end) from `revision` on, until an error or CancelWatch. There is
+  // one watch at a time. Call it after a read has succeeded, which makes connection and token.
+  void Watch(const std::string& first, const std::string& end, std::int64_t revision,
+             OnReply<api::WatchResponse> report);
+  void CancelWatch();
+
+ private:
+  struct Call {
+    std::string_view method;
+    Payload request;
+    Duration timeout{};
+    std::size_t attempts = 1;
+    Function<void(Result<Payload>)> done;
+    bool streaming = false;
+    bool token_renewed = false;
+    std::shared_ptr<ClientStream> stream;
+  };
+  using CallPtr = std::shared_ptr<Call>;
+  using WatchReport = std::shared_ptr<OnReply<api::WatchResponse>>;
+
+  CallPtr NewCall(std::string_view method, Payload request, Function<void(Result<Payload>)> done);
+  CallPtr NewLeaseCall(std::string_view method, Payload request,
+                       Function<void(Result<Payload>)> done);
+  void Send(const CallPtr& call);
+  void Fail(const CallPtr& call, const Status& why);
+  void Authenticate();
+  void OnAuthenticated(std::uint64_t connection, const Result<Payload>& reply);
+  void ReadWatch(const WatchReport& report);
+  Status Connect();
+  CallOptions OptionsOfCall() const;
+  // Explains an error of that connection, and leaves the endpoint if the error is transient.
+  Status Diagnose(std::uint64_t connection, const Status& error);
+  const std::string& EndpointOf(std::uint64_t connection) const;
+
+  Runtime& runtime_;
+  Network& network_;
+  const Options& options_;
+  const std::shared_ptr<Loop> loop_;
+  const Logger log_;
+  std::uint64_t connection_ = 0;  // counts the connections that were dropped
+  std::shared_ptr<Channel> channel_;
+  std::string token_;
+  bool needs_token_;
+  std::vector<CallPtr> awaiting_token_;
+  std::shared_ptr<ClientStream> watch_;
+  Callbacks watch_callbacks_;
+  Callbacks callbacks_;
+};
+
+}  // namespace swarm::etcd

@@ -1,0 +1,62 @@
+// The keys of one cluster in etcd. Their order matters, because it lets one range cover what is
+// read or watched together.
+//
+//   blob/log/LAST/ID/N    pieces of a large batch
+//   blob/snapshot/ID/N    pieces of a snapshot
+//   log/LAST              a Blob with the Batch whose last entry is LAST
+//   position              the Position, which every write of a batch compares and replaces
+//   state/alive/MEMBER    exists while that manager has a lease
+//   state/group           the SealedGroup
+//   state/leader          the leader's member id; ends with its lease
+//   state/snapshot        the Snapshot
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/encoding.h"
+#include "etcd_api.pb.h"
+
+namespace swarm::etcd {
+
+// Numbers in keys have a fixed width, so that they sort as numbers.
+inline std::string Sortable(std::uint64_t number) { return base::FormatHex(number, 16); }
+
+class Layout {
+ public:
+  // The version also keeps apart two clusters of which one has the other's prefix in its own.
+  explicit Layout(const std::string& prefix)
+      : root_(prefix + (prefix.ends_with('/') ? "v1/" : "/v1/")) {}
+
+  const std::string& root() const { return root_; }
+  std::string blobs() const { return root_ + "blob/"; }
+  std::string Piece(const std::string& blob, std::uint32_t number) const {
+    return blobs() + blob + "/" + Sortable(number);
+  }
+  std::string log() const { return root_ + "log/"; }
+  std::string Batch(std::uint64_t last_index) const { return log() + Sortable(last_index); }
+  std::string position() const { return root_ + "position"; }
+  std::string state() const { return root_ + "state/"; }
+  std::string alive() const { return state() + "alive/"; }
+  std::string group() const { return state() + "group"; }
+  std::string leader() const { return state() + "leader"; }
+  std::string snapshot() const { return state() + "snapshot"; }
+  // The first key after all of the above.
+  std::string end() const { return root_ + "state0"; }
+
+ private:
+  std::string root_;
+};
+
+// What the names of blobs begin with.
+inline constexpr char kLogBlobs[] = "log/";
+inline constexpr char kSnapshotBlobs[] = "snapshot/";
+
+// The transaction takes effect only if `key` was last written at `revision`; 0: if it is absent.
+void AddCompare(api::TxnRequest& txn, const std::string& key, std::int64_t revision);
+void AddPut(api::TxnRequest& txn, const std::string& key, std::string value,
+            std::int64_t lease = 0);
+// Deletes the keys in [first, end), or only `first` if `end` is empty.
+void AddDelete(api::TxnRequest& txn, const std::string& first, const std::string& end = "");
+
+}  // namespace swarm::etcd

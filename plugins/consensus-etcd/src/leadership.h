@@ -1,0 +1,84 @@
+// What a manager writes while it leads: batches of proposals, changes of the group, and snapshots.
+//
+// One batch or change is under way at a time, and the proposals that come meanwhile share the next
+// transaction. A snapshot is written beside them.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+
+#include "consensus/proposals.h"
+#include "context.h"
+#include "fenced_writer.h"
+#include "replica.h"
+#include "snapshotter.h"
+#include "swarm/metrics.h"
+
+namespace swarm::etcd {
+
+// Threading: [loop].
+class Leadership {
+ public:
+  // Changes a copy of the group, and returns whether that is to be written. `last_index` is the end
+  // of the log.
+  using GroupEdit = Function<Result<bool>(records::Group& group, std::uint64_t last_index)>;
+
+  struct Parts {
+    Context& context;
+    Replica& replica;
+    ReplicatedState& store;
+    consensus::Proposals& proposals;
+    Metrics& metrics;
+  };
+
+  // `position`: as the election has written it, together with the leader's key. `lost` must call
+  // Close, and must not destroy this object yet.
+  Leadership(const Parts& parts, const Stored<records::Position>& position,
+             Function<void()> group_changed, Function<void(Status)> lost);
+
+  std::int64_t leader_revision() const { return leader_revision_; }
+  // Begins the next write, unless one is under way.
+  void Pump();
+  void ChangeGroup(GroupEdit edit, Function<void(Status)> done);
+  void Confirm(Function<void(Status)> done) { writer_.Confirm(std::move(done)); }
+  // Answers all that wait with the loss of leadership. Nothing is written or reported afterwards.
+  void Close();
+
+ private:
+  struct Change {
+    GroupEdit edit;
+    Function<void(Status)> done;
+  };
+
+  void WriteGroup();
+  void EndChange(const Status& outcome);
+  void WriteBatch();
+  void Append(const records::Blob& blob, const records::Position& position);
+  void Commit();
+  void EndBatch(const Status& outcome);
+  void TakeSnapshot();
+  void EndSnapshot(const Status& outcome);
+
+  const Parts parts_;
+  Context& context_;
+  const std::int64_t leader_revision_;
+  Function<void()> group_changed_;
+  FencedWriter writer_;
+  Snapshotter snapshotter_;
+  const std::shared_ptr<Histogram> write_times_;
+  const std::shared_ptr<Histogram> snapshot_times_;
+  Stored<records::Position> position_;
+  Stored<records::Group> group_;
+  std::unique_ptr<wal::Sealer> sealer_;
+  std::deque<Change> changes_;  // the first may be under way
+  consensus::Batch batch_;      // under way
+  SteadyTime batch_begun_;
+  bool writing_ = false;
+  bool refusing_ = false;  // etcd has refused the last batch
+  bool snapshotting_ = false;
+  bool closed_ = false;
+  std::unique_ptr<Timer> snapshot_pause_;
+};
+
+}  // namespace swarm::etcd

@@ -1,0 +1,53 @@
+// How a manager gets its place in a log: it continues, founds a log, joins one, or forces the
+// others out. Each way ends with the local file.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "callbacks.h"
+#include "context.h"
+#include "fenced_writer.h"
+#include "reader.h"
+#include "swarm/consensus.h"
+
+namespace swarm::etcd {
+
+// For one call of Open or Restore. Destroying it cancels that call. Threading: [loop].
+class Opening {
+ public:
+  using Done = Function<void(Result<records::LocalState>)>;
+
+  explicit Opening(Context& context);
+
+  // A manager that is a member already succeeds while etcd is unavailable.
+  void Open(Done done);
+  // Founds a log that begins with `image`.
+  void Restore(const StoreImage& image, Done done);
+
+ private:
+  void Continue(const State& state);
+  void Enter(const State& state);
+  void Found(const StoreImage* image);
+  void Create(const records::Group& group, const records::Snapshot* snapshot);
+  void Force(const State& state);
+  void Join(const std::string& log_id);
+  void OnJoined(const std::string& log_id, const Result<Payload>& reply);
+  FencedWriter& NewWriter();
+  void Save(const records::Group& group, std::uint64_t index);
+  void Finish(Result<records::LocalState> outcome);
+
+  Context& context_;
+  Reader reader_;
+  std::optional<FencedWriter> writer_;
+  std::optional<records::LocalState> local_;
+  bool replaces_folder_ = false;
+  std::shared_ptr<Channel> manager_;
+  SteadyTime give_up_at_;
+  std::unique_ptr<Timer> timer_;
+  Done done_;
+  Callbacks callbacks_;
+};
+
+}  // namespace swarm::etcd

@@ -1,0 +1,45 @@
+// Reads the state, the snapshot and the entries of a log in etcd.
+//
+// No read is tied to a revision, so a compaction cannot disturb it. Instead a read fails with
+// NotFound if a newer snapshot has replaced what it needs.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "callbacks.h"
+#include "context.h"
+#include "encryption.h"
+#include "state.h"
+#include "swarm/consensus.h"
+
+namespace swarm::etcd {
+
+// Threading: [loop]. Several reads may be under way.
+class Reader {
+ public:
+  explicit Reader(Context& context) : context_(context) {}
+
+  void ReadState(Function<void(Result<State>)> done);
+  void ReadImage(const records::Group& group, const records::Snapshot& snapshot,
+                 Function<void(Result<StoreImage>)> done);
+  // Passes the batches with the entries in (from, to] to `take`, in order, until it returns an
+  // error. The first and the last may hold more than that.
+  void ReadBatches(const records::Group& group, std::uint64_t from, std::uint64_t to,
+                   Function<Status(records::Batch)> take, Function<void(Status)> done);
+  // No callback of the reads under way comes afterwards.
+  void Cancel() { callbacks_.Cancel(); }
+
+ private:
+  struct Scan;
+  using ScanPtr = std::shared_ptr<Scan>;
+
+  void ReadPieces(records::Blob blob, std::uint32_t next, Function<void(Result<std::string>)> done);
+  void Continue(const ScanPtr& scan);
+
+  Context& context_;
+  Callbacks callbacks_;
+};
+
+}  // namespace swarm::etcd

@@ -1,0 +1,46 @@
+// The small keys of a cluster as one read has found them, and whether a manager may go on with
+// them.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "context.h"
+#include "etcd_records.pb.h"
+
+namespace swarm::etcd {
+
+template <class T>
+struct Stored {
+  T value{};
+  std::int64_t revision = 0;  // of the last write; 0: the key is absent
+
+  bool exists() const { return revision != 0; }
+};
+
+struct State {
+  std::int64_t revision = 0;  // of etcd, at the read
+  Stored<records::Position> position;
+  Stored<records::SealedGroup> group;
+  Stored<records::Snapshot> snapshot;
+  Stored<std::uint64_t> leader;
+  std::set<std::uint64_t> alive;
+};
+
+// DataLoss if a value is not what its key should hold.
+Result<State> ParseState(const Layout& layout, const api::RangeResponse& response);
+
+// Returns the group if the prefix holds the log that `local` belongs to, at least as far as `local`
+// has seen it. NotFound if the group has removed this manager. Other errors say what to do.
+Result<records::Group> CheckState(const Context& context, const State& state,
+                                  const records::LocalState& local,
+                                  const std::vector<std::string>& log_keys);
+
+// The refusals of a prefix, each with what to do.
+Status PrefixInUse(const Context& context, const State& state);
+Status PrefixDamaged(const Context& context, const std::string& what);
+Status PrefixOlder(const Context& context, const std::string& evidence);
+
+}  // namespace swarm::etcd
