@@ -15,15 +15,18 @@ namespace {
 
 namespace api = ::swarmd::v1;
 
+constexpr std::uint64_t kDefaultRecords = 50;
 constexpr std::uint64_t kMostRecords = 10'000;
 
-FlagSpec LimitFlag(const char* count) {
-  return {"limit", 'n', FlagKind::kUint, count, "Show the newest so many records"};
+// It has no short form, because -n is a flag of all commands.
+FlagSpec LimitFlag() {
+  return {"limit", 0, FlagKind::kUint, std::to_string(kDefaultRecords),
+          "Show the newest so many records"};
 }
 
 // Warns of the managers whose records are missing.
 Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRequest request) {
-  const std::uint64_t limit = run.flags.Uint("limit");
+  const std::uint64_t limit = run.flags.Given("limit") ? run.flags.Uint("limit") : kDefaultRecords;
   if (limit == 0 || limit > kMostRecords) return run.Misused("--limit must be from 1 to 10000");
   request.set_limit(static_cast<std::uint32_t>(limit));
   auto found =
@@ -173,7 +176,7 @@ Command AuditCommand() {
            {"stack", 0, FlagKind::kString, "", "Show only the objects of this stack"},
            {"object", 0, FlagKind::kString, "", "Show only the object with this name or ID"},
            {"refused", 0, FlagKind::kBool, "", "Show only calls that were refused"},
-           LimitFlag("50"),
+           LimitFlag(),
            FormatFlag(),
            WholeTextFlag()},
           {},
@@ -187,7 +190,7 @@ Command ServiceHistoryCommand() {
           {},
           "<service ID>",
           "Show the last changes of a service, and who made them",
-          {LimitFlag("20"), FormatFlag(), WholeTextFlag()},
+          {LimitFlag(), FormatFlag(), WholeTextFlag()},
           {},
           History,
           Completes::kServices};

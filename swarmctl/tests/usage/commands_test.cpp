@@ -39,7 +39,7 @@ TEST_F(UsageCommandsTest, AManagerWithoutThePluginsIsExplained) {
   EXPECT_THAT(Run({"stats"}).err, HasSubstr("collects no usage: it is a Docker Engine"));
   EXPECT_THAT(Run({"audit"}).err, HasSubstr("keeps no audit log: it is a Docker Engine"));
   EXPECT_THAT(Run({"stats", "--nodes", "web"}).err, HasSubstr("--nodes shows whole nodes"));
-  EXPECT_THAT(Run({"audit", "-n", "0"}).err, HasSubstr("--limit must be from 1 to 10000"));
+  EXPECT_THAT(Run({"audit", "--limit", "0"}).err, HasSubstr("--limit must be from 1 to 10000"));
 }
 
 TEST_F(UsageCommandsTest, AuditShowsChangesAsTextAndNamesMissingManagers) {
@@ -49,7 +49,8 @@ TEST_F(UsageCommandsTest, AuditShowsChangesAsTextAndNamesMissingManagers) {
               changes { field: "image" old_value: "a" new_value: "b\x1b[2J" } }
     records { user_kind: "socket" kind: "cluster" method: "CreateBackup" outcome: "ok" }
     unread { hostname: "n2" reason: "it does not answer" })");
-  const Outcome shown = Run({"audit", "--since", "100s", "--user", "ci", "--refused", "-n", "7"});
+  const Outcome shown =
+      Run({"audit", "--since", "100s", "--user", "ci", "--refused", "--limit", "7"});
   EXPECT_THAT(shown.out,
               HasSubstr("1970-01-01T00:01:00Z  n1    grant:ci  10.0.0.7:5  UpdateService"));
   EXPECT_THAT(shown.out, HasSubstr("ok\n    image: a -> b\\x1b[2J\n    and 2 more changes\n1970"));
