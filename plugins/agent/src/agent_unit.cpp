@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core.h"
+#include "swarm/gateway.h"
+#include "swarm/network.h"
 
 namespace swarm::agent {
 
@@ -28,10 +30,17 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       loop_(context.runtime().NewLoop("agent", LoopKind::kShared)) {
   // Agents without networks speak for other machines, or can connect no container.
   auto* observer = parameters.networks ? context.Find<attachment::TaskObserver>() : nullptr;
-  core_ = std::make_shared<Core>(Core::Parts{*loop_, loop_, context_.runtime(),
-                                             context_.logger().With("node.id", parameters.node_id),
-                                             Options::From(context_.settings()), parameters_,
-                                             std::move(plugins), FindMetrics(context), observer});
+  const auto dial = [&context](const Peer& manager) {
+    DialOptions options;
+    options.server_name = "swarm-manager";
+    return context.network().Dial(manager.address, std::move(options));
+  };
+  Gateway* const gateway = FindGateway(context);
+  const bool own_machine = gateway != nullptr && gateway->guests() != nullptr;
+  core_ = std::make_shared<Core>(Core::Parts{
+      *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
+      Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
+      observer, dial, own_machine});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

@@ -47,6 +47,8 @@ void Core::OnRegistered() {
   // A new manager may have missed what the last one was told.
   worker_->ReportAll();
   logs_->Begin(session_->channel());
+  streams_->Begin(session_->channel());
+  usage_->Begin(session_->channel());
   if (parts_.parameters.events) parts_.parameters.events->OnSession();
   OfferAnew();
 }
@@ -57,6 +59,8 @@ void Core::OnSessionEnd(const Status& why) {
   reporter_->End();
   volume_reports_->End();
   logs_->End();
+  streams_->End();
+  usage_->End();
   if (auto session = std::exchange(session_, nullptr)) {
     parts_.parameters.managers->Report(session->channel(), false);
     // The session is still on the stack.
@@ -97,6 +101,8 @@ void Core::OfferAnew() {
   reporter_->End();
   volume_reports_->End();
   logs_->End();
+  streams_->End();
+  usage_->End();
   if (auto session = std::exchange(session_, nullptr)) {
     session->Close();
     // The session may be still on the stack.
@@ -125,6 +131,7 @@ void Core::OnManagers(const pb::SessionMessage& message) {
     parts_.parameters.networks->SetManagers(addresses);
   }
   parts_.parameters.managers->SetManagers(std::move(managers));
+  streams_->OnManagersChanged();
 }
 
 void Core::OnNode(const pb::SessionMessage& message) {

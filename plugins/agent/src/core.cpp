@@ -70,6 +70,13 @@ void Core::Start(Function<void(Status)> done) {
       parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}), parts_.observer});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, p.node_id, *worker_});
+  streams_ = std::make_shared<StreamListener>(
+      StreamListener::Parts{parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
+                            std::move(parts_.dial),
+                            [this](const std::string& id) { return worker_->FindController(id); }});
+  usage_ = std::make_shared<UsageReporter>(
+      UsageReporter::Parts{parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log,
+                           parts_.own_machine, [this] { return worker_->UsageSourcesOfTasks(); }});
   // Tasks that were here before need the description for their templates.
   Describe([weak = weak_from_this(), done = std::move(done)]() mutable {
     auto self = weak.lock();
@@ -231,6 +238,8 @@ void Core::Stop(Function<void()> done) {
   reporter_->End();
   volume_reports_->End();
   logs_->End();
+  streams_->Close();
+  usage_->End();
   if (session_) session_->Close();
   session_.reset();
   EndLeaving({Code::kCancelled, "agent: closed"});

@@ -14,11 +14,13 @@
 #include "options.h"
 #include "reporter.h"
 #include "session.h"
+#include "stream_listener.h"
 #include "swarm/agent.h"
 #include "swarm/bind.h"
 #include "swarm/log.h"
 #include "swarm/metrics.h"
 #include "swarm/runtime.h"
+#include "usage_reporter.h"
 #include "volume_reports.h"
 #include "volumes.h"
 #include "worker.h"
@@ -37,6 +39,8 @@ class Core : public std::enable_shared_from_this<Core> {
     CsiPlugins::ByName csi_plugins;
     Metrics& metrics = NoMetrics();
     attachment::TaskObserver* observer = nullptr;
+    Function<Result<std::shared_ptr<Channel>>(const Peer&)> dial = nullptr;
+    bool own_machine = false;  // false for a guest, whose tasks run elsewhere
   };
   explicit Core(Parts parts);
 
@@ -83,6 +87,8 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<Volumes> volumes_;
   std::shared_ptr<Worker> worker_;
   std::shared_ptr<LogSubscriptions> logs_;
+  std::shared_ptr<StreamListener> streams_;
+  std::shared_ptr<UsageReporter> usage_;
 
   std::shared_ptr<const pb::NodeDescription> description_;  // never null
   std::shared_ptr<const pb::NodeDescription> offered_;      // when the session was opened

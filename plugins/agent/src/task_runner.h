@@ -52,6 +52,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   const pb::TaskStatus& status() const { return status_; }
   // Null when the task's output cannot be read. Not to be used any more once Close was called.
   LogSource* log_source() const { return dynamic_cast<LogSource*>(controller_.get()); }
+  // For its other optional interfaces, under the same rule.
+  Controller* controller() const { return controller_.get(); }
   pb::TaskState desired() const { return desired_; }
 
  private:

@@ -305,6 +305,32 @@ std::optional<LogTask> Worker::FindTask(const std::string& id) const {
                  entry.runner ? entry.runner->log_source() : nullptr};
 }
 
+Result<Controller*> Worker::FindController(const std::string& id) const {
+  const auto found = tasks_.find(id);
+  if (found == tasks_.end()) {
+    return Status(Code::kFailedPrecondition,
+                  "task " + id + " is not running: its node does not have it");
+  }
+  const Entry& entry = found->second;
+  const pb::TaskState state = entry.status.state();
+  if (state < pb::STARTING || IsTerminal(state)) {
+    return Status(Code::kFailedPrecondition,
+                  "task " + id + " is not running: its state is " + pb::TaskState_Name(state));
+  }
+  if (entry.runner && entry.runner->controller()) return entry.runner->controller();
+  return Status(Code::kFailedPrecondition, "task " + id + " is run by no executor of its node");
+}
+
+UsageSources Worker::UsageSourcesOfTasks() const {
+  UsageSources sources;
+  for (const auto& [id, entry] : tasks_) {
+    if (!entry.runner || entry.status.state() != pb::RUNNING) continue;
+    if (auto* source = dynamic_cast<UsageSource*>(entry.runner->controller()))
+      sources.emplace_back(id, source);
+  }
+  return sources;
+}
+
 void Worker::ReportAll() {
   for (const auto& [id, entry] : tasks_) parts_.report(id, entry.status);
 }

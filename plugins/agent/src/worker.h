@@ -21,6 +21,7 @@
 #include "swarm/runtime.h"
 #include "task_runner.h"
 #include "task_writer.h"
+#include "usage_reporter.h"
 #include "volumes.h"
 
 namespace swarm::agent {
@@ -67,6 +68,11 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void Close(Function<void()> done);
 
   std::size_t task_count() const { return tasks_.size(); }
+
+  // Of a task that is starting or running; else the error says why there is none. Do not keep it.
+  Result<Controller*> FindController(const std::string& id) const;
+  // Of the tasks that run and can tell what they use. Do not keep them.
+  UsageSources UsageSourcesOfTasks() const;
 
   std::vector<std::string> TaskIds() const override;
   std::optional<LogTask> FindTask(const std::string& id) const override;

@@ -74,7 +74,7 @@ class FakeExecutor final : public Executor, public TaskKeeper {
   }
 };
 
-class FakeController final : public Controller, public LogSource, public ProgressSource {
+class FakeController : public Controller, public LogSource, public ProgressSource {
  public:
   FakeController(FakeExecutor& executor, FakeTask& task) : executor_(executor), task_(task) {
     executor_.live_controllers += 1;

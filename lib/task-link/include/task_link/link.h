@@ -1,0 +1,79 @@
+// One end of the stream between a client's manager and the node of its task.
+//
+// That stream shares a connection with the node's heartbeats, so nothing may wait in it. Both ends
+// therefore always read, and limit each other with credit: an end sends while less than kWindow of
+// its bytes wait at the other one. Both also send an empty frame every few seconds, so that an end
+// which stands still or is cut off is noticed.
+// Threading: [loop].
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <optional>
+
+#include "swarm/function.h"
+#include "swarm/rpc.h"
+#include "swarm/runtime.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::task_link {
+
+using Frame = ::swarmd::v1::TaskStreamFrame;
+using Request = ::swarmd::v1::TaskStreamRequest;
+using Response = ::swarmd::v1::TaskStreamResponse;
+
+// These numbers are part of the protocol: nodes of different versions must agree on them.
+inline constexpr std::size_t kWindow = std::size_t{512} * 1024;
+inline constexpr std::size_t kMaxMessageBytes = std::size_t{256} * 1024;
+// Each frame costs this much besides its size, so that small ones cannot pile up either.
+inline constexpr std::size_t kFrameOverhead = 256;
+inline constexpr std::chrono::seconds kKeepalivePeriod{5};
+inline constexpr std::chrono::seconds kSilenceLimit{30};
+
+// Destroying a link cancels its stream. A callback may destroy it.
+class Link : public std::enable_shared_from_this<Link> {
+ public:
+  Link(Loop& loop, std::weak_ptr<Loop> weak_loop, std::shared_ptr<ClientStream> stream);
+  ~Link();
+
+  // `closed` runs once, when the stream has ended or is given up. No callback follows it.
+  void Start(Function<void(const Status&)> closed);
+  // `ready` runs, later, when the next frame may be sent. Only an outcome need not wait for that.
+  void Send(Frame frame, Function<void()> ready);
+  // Gives the next request, response or outcome, perhaps at once. Asking for it says that the one
+  // before has left this end's memory.
+  void Read(Function<void(const Frame&)> done);
+
+ private:
+  struct Received {
+    std::shared_ptr<const Frame> frame;
+    std::size_t cost;
+  };
+
+  void Receive();
+  void OnReceived(const Result<std::optional<Payload>>& read);
+  void Deliver();
+  void NotifyIfReady();
+  void ScheduleKeepalive();
+  void Close(const Status& why);
+
+  Loop& loop_;
+  const std::weak_ptr<Loop> weak_loop_;
+  std::shared_ptr<ClientStream> stream_;  // null once closed
+  Function<void(const Status&)> closed_;
+  std::unique_ptr<Timer> keepalive_;
+  int silent_periods_ = 0;
+
+  std::size_t unacknowledged_ = 0;  // sent, and not yet given back as credit
+  int unsent_ = 0;                  // frames that the transport has not taken yet
+  Function<void()> ready_;
+
+  std::deque<Received> received_;
+  std::size_t owed_ = 0;      // received, and not yet given back as credit
+  std::size_t consumed_ = 0;  // the part of that which Read has handed out
+  Function<void(const Frame&)> reader_;
+};
+
+}  // namespace swarm::task_link

@@ -1,0 +1,106 @@
+#include "stream_listener.h"
+
+#include <chrono>
+
+#include "stream_server.h"
+
+namespace swarm::agent {
+namespace {
+
+// The longest pause in a cluster whose managers have no broker, such as one of Docker Engines.
+constexpr Duration kPauseWithoutBroker = std::chrono::minutes(5);
+// Managers are picked at random. So many picks hardly miss one of seven.
+constexpr int kManagerPicks = 64;
+
+}  // namespace
+
+void StreamListener::Begin(std::shared_ptr<Channel> session) {
+  End();
+  session_ = std::move(session);
+  failed_rounds_ = 0;
+  BeginRound();
+}
+
+void StreamListener::BeginRound() {
+  retry_.reset();
+  tried_.clear();
+  no_broker_ = true;
+  Listen(session_);
+}
+
+void StreamListener::Listen(std::shared_ptr<Channel> channel) {
+  channel_ = std::move(channel);
+  orders_ = Inbound<::swarmd::v1::TaskStreamOrder>::Open(
+      *channel_, "/swarmd.v1.TaskStreamBroker/Listen", ::swarmd::v1::ListenForOrdersRequest(),
+      parts_.weak_loop,
+      [this](const auto& order) {
+        failed_rounds_ = 0;
+        if (!order->id().empty()) Attach(order->id());
+      },
+      [this](const Status& why) { OnListeningEnd(why); });
+}
+
+void StreamListener::OnListeningEnd(const Status& why) {
+  parts_.log.Debug("Listening for streams to tasks has ended", {{"error", why.ToString()}});
+  const bool has_none = why.code() == Code::kUnimplemented;
+  no_broker_ = no_broker_ && has_none;
+  // Other trouble with the session's manager ends the session, and the next one begins anew.
+  if (has_none || channel_ != session_) {
+    if (auto other = NextManager()) return Listen(std::move(other));
+  }
+  channel_.reset();
+  const base::Backoff backoff(parts_.options.backoff_initial,
+                              no_broker_ ? kPauseWithoutBroker : parts_.options.backoff_maximum);
+  retry_ = parts_.loop.After(backoff.At(failed_rounds_++), [this] { BeginRound(); });
+}
+
+std::shared_ptr<Channel> StreamListener::NextManager() {
+  for (int pick = 0; pick < kManagerPicks; ++pick) {
+    const auto manager = parts_.managers.PickRemote();
+    if (!manager) break;
+    if (!tried_.insert(manager->address).second) continue;
+    if (auto channel = parts_.dial(*manager); channel.ok()) return std::move(*channel);
+  }
+  return nullptr;
+}
+
+void StreamListener::OnManagersChanged() {
+  if (!retry_) return;
+  failed_rounds_ = 0;
+  BeginRound();
+}
+
+void StreamListener::Attach(const std::string& order_id) {
+  const std::uint64_t key = next_key_++;
+  const auto admit = [this, key](const std::string& task_id) -> Result<Controller*> {
+    if (admitted_.size() >= kMaxTaskStreams) {
+      return Status(Code::kResourceExhausted,
+                    "the node of task " + task_id + " has " + std::to_string(kMaxTaskStreams) +
+                        " streams to its tasks open, which is its limit\nend some and try again");
+    }
+    admitted_.insert(key);
+    return parts_.find_controller(task_id);
+  };
+  const auto stream = std::make_shared<StreamServer>(
+      StreamServer::Parts{parts_.loop, parts_.weak_loop, channel_, admit, [this, key] {
+                            admitted_.erase(key);
+                            streams_.erase(key);
+                          }});
+  streams_.emplace(key, stream);
+  stream->Attach(order_id);
+}
+
+void StreamListener::End() {
+  retry_.reset();
+  if (orders_) std::exchange(orders_, nullptr)->Cancel();
+  channel_.reset();
+  session_.reset();
+}
+
+void StreamListener::Close() {
+  End();
+  streams_.clear();
+  admitted_.clear();
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,183 @@
+#include "stream_server.h"
+
+#include <cstdint>
+
+#include "base/status_text.h"
+#include "swarm/bind.h"
+#include "swarm/times.h"
+
+namespace swarm::agent {
+namespace {
+
+TerminalSize SizeOf(const task_link::Request::TerminalSize& wanted) {
+  TerminalSize size;
+  if (wanted.rows() != 0) size.rows = static_cast<std::uint16_t>(wanted.rows());
+  if (wanted.columns() != 0) size.columns = static_cast<std::uint16_t>(wanted.columns());
+  return size;
+}
+
+ExecOptions OptionsOf(const task_link::Request::Exec& exec) {
+  ExecOptions options;
+  options.command.assign(exec.command().begin(), exec.command().end());
+  options.env.assign(exec.env().begin(), exec.env().end());
+  options.user = exec.user();
+  options.working_dir = exec.working_dir();
+  options.standard_input = exec.standard_input();
+  if (exec.has_terminal()) options.terminal = SizeOf(exec.terminal());
+  return options;
+}
+
+task_link::Response::PathInfo::Kind KindOf(PathInfo::Kind kind) {
+  using Info = task_link::Response::PathInfo;
+  if (kind == PathInfo::Kind::kFile) return Info::FILE;
+  if (kind == PathInfo::Kind::kFolder) return Info::FOLDER;
+  return kind == PathInfo::Kind::kLink ? Info::LINK : Info::OTHER;
+}
+
+template <class Interface>
+Result<Interface*> Offered(Controller* controller, const std::string& task_id, const char* action) {
+  if (auto* offered = dynamic_cast<Interface*>(controller)) return offered;
+  return Status(Code::kUnimplemented, "the executor of task " + task_id + " cannot " + action +
+                                          "; the executors oci, docker and process can");
+}
+
+}  // namespace
+
+void StreamServer::Attach(const std::string& order_id) {
+  auto stream = parts_.channel->Open("/swarmd.v1.TaskStreamBroker/Attach", {});
+  task_link::Frame frame;
+  frame.set_order_id(order_id);
+  stream->Send(Payload::Of(std::move(frame)), [](bool) {});
+  link_ = std::make_shared<task_link::Link>(parts_.loop, parts_.weak_loop, std::move(stream));
+  link_->Start(Bind(weak_from_this(), [this](const Status&) { parts_.ended(); }));
+  link_->Read(Bind(weak_from_this(), [this](const task_link::Frame& first) {
+    if (const Status refused = Open(first.request()); !refused.ok()) Finish(refused);
+  }));
+}
+
+Status StreamServer::Open(const task_link::Request& first) {
+  const std::string& id = first.task_id();
+  SWARM_ASSIGN_OR_RETURN(Controller* const controller, parts_.admit(id));
+  StreamOpened opened =
+      Bind(parts_.weak_loop, weak_from_this(),
+           [this](Result<std::unique_ptr<TaskStream>> stream) { OnOpened(std::move(stream)); });
+  if (first.has_exec()) {
+    SWARM_ASSIGN_OR_RETURN(auto* exec, Offered<TaskExec>(controller, id, "run commands in it"));
+    exec->Exec(OptionsOf(first.exec()), std::move(opened));
+    return Status::Ok();
+  }
+  if (first.has_forward()) {
+    SWARM_ASSIGN_OR_RETURN(auto* ports, Offered<TaskPorts>(controller, id, "connect to its ports"));
+    is_connection_ = true;
+    ports->ConnectPort(static_cast<std::uint16_t>(first.forward().port()), std::move(opened));
+    return Status::Ok();
+  }
+  SWARM_ASSIGN_OR_RETURN(auto* files, Offered<TaskFiles>(controller, id, "copy its files"));
+  if (first.has_copy_in()) {
+    files->WriteFiles(first.copy_in().path(), std::move(opened));
+  } else if (first.has_copy_out()) {
+    files->ReadFiles(first.copy_out().path(), std::move(opened));
+  } else if (first.has_stat_path()) {
+    files->StatPath(first.stat_path().path(),
+                    Bind(parts_.weak_loop, weak_from_this(),
+                         [this](const Result<PathInfo>& info) { OnPathInfo(info); }));
+  } else {
+    return {Code::kUnimplemented,
+            "the node of task " + id + " is too old for this: upgrade swarmd there"};
+  }
+  return Status::Ok();
+}
+
+void StreamServer::OnPathInfo(const Result<PathInfo>& info) {
+  if (!info.ok()) return Finish(info.status());
+  task_link::Frame frame;
+  frame.mutable_response()->set_started(true);
+  auto& out = *frame.mutable_response()->mutable_path_info();
+  out.set_kind(KindOf(info->kind));
+  out.set_size(info->size);
+  out.set_permissions(info->permissions);
+  SetTimestamp(WallTime(Duration(info->modified_unix_nanos)), out.mutable_modified_at());
+  out.set_link_target(info->link_target);
+  link_->Send(std::move(frame), nullptr);
+  Finish(Status::Ok());
+}
+
+void StreamServer::OnOpened(Result<std::unique_ptr<TaskStream>> opened) {
+  if (!opened.ok()) return Fail(opened.status());
+  stream_ = std::move(*opened);
+  task_link::Frame frame;
+  frame.mutable_response()->set_started(true);
+  link_->Send(std::move(frame), Bind(weak_from_this(), [this] { ReadOutput(); }));
+  ReadInput();
+}
+
+void StreamServer::ReadInput() {
+  link_->Read(
+      Bind(weak_from_this(), [this](const task_link::Frame& frame) { OnInput(frame.request()); }));
+}
+
+void StreamServer::OnInput(const task_link::Request& request) {
+  if (finished_) return;
+  if (request.has_resize()) stream_->Resize(SizeOf(request.resize()));
+  // It always goes through the loop, so that a long queue of requests is no deep recursion.
+  auto written = Bind(parts_.weak_loop, weak_from_this(),
+                      [this, last = request.end_of_input()](const Status& status) {
+                        AfterInput(last || !status.ok());
+                      });
+  if (input_ended_ || request.data().empty()) return written(Status::Ok());
+  stream_->Write(request.data(), std::move(written));
+}
+
+// Input that the task no longer takes is dropped: its output tells how it has ended.
+void StreamServer::AfterInput(bool last) {
+  if (finished_) return;
+  if (last && !std::exchange(input_ended_, true)) {
+    stream_->CloseWrite();
+    FinishIfComplete();
+  }
+  ReadInput();
+}
+
+void StreamServer::ReadOutput() {
+  stream_->Read(Bind(parts_.weak_loop, weak_from_this(),
+                     [this](Result<StreamChunk> chunk) { OnOutput(std::move(chunk)); }));
+}
+
+void StreamServer::OnOutput(Result<StreamChunk> chunk) {
+  if (!chunk.ok()) return Fail(chunk.status());
+  task_link::Frame frame;
+  task_link::Response& response = *frame.mutable_response();
+  if (chunk->end) {
+    response.set_end_of_output(true);
+    response.set_exit_code(chunk->exit_code);
+    link_->Send(std::move(frame), nullptr);
+    output_ended_ = true;
+    return FinishIfComplete();
+  }
+  response.set_data(std::move(chunk->data));
+  response.set_standard_error(chunk->standard_error);
+  link_->Send(std::move(frame), Bind(weak_from_this(), [this] { ReadOutput(); }));
+}
+
+void StreamServer::FinishIfComplete() {
+  if (output_ended_ && (input_ended_ || !is_connection_)) Finish(Status::Ok());
+}
+
+// To clients, Unavailable means that the node cannot be reached. A connection that is refused or
+// reset says nothing about the next one.
+void StreamServer::Fail(const Status& why) {
+  const bool only_this = is_connection_ && why.code() != Code::kFailedPrecondition &&
+                         why.code() != Code::kUnimplemented;
+  Finish(only_this ? Status(Code::kAborted, why.message()) : why);
+}
+
+// The manager ends the link once its client has everything.
+void StreamServer::Finish(const Status& outcome) {
+  if (std::exchange(finished_, true)) return;
+  task_link::Frame frame;
+  frame.mutable_outcome()->set_code(static_cast<std::uint32_t>(outcome.code()));
+  frame.mutable_outcome()->set_error(base::StatusText(outcome.message()));
+  link_->Send(std::move(frame), nullptr);
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,52 @@
+// Serves one order of a manager: a command, a copy or a TCP connection, between a link to the
+// client's manager and a stream of the task's controller. Destroying it aborts both.
+// Threading: [loop].
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "swarm/executor.h"
+#include "swarm/task_access.h"
+#include "task_link/link.h"
+
+namespace swarm::agent {
+
+class StreamServer : public std::enable_shared_from_this<StreamServer> {
+ public:
+  struct Parts {
+    Loop& loop;
+    std::weak_ptr<Loop> weak_loop;
+    std::shared_ptr<Channel> channel;  // to the manager that gave the order
+    // The task's controller, if this node has the task and room for the stream.
+    Function<Result<Controller*>(const std::string& task_id)> admit;
+    Function<void()> ended;  // the owner lets go of it
+  };
+  explicit StreamServer(Parts parts) : parts_(std::move(parts)) {}
+
+  void Attach(const std::string& order_id);
+
+ private:
+  Status Open(const task_link::Request& first);
+  void OnPathInfo(const Result<PathInfo>& info);
+  void OnOpened(Result<std::unique_ptr<TaskStream>> opened);
+  void ReadInput();
+  void OnInput(const task_link::Request& request);
+  void AfterInput(bool last);
+  void ReadOutput();
+  void OnOutput(Result<StreamChunk> chunk);
+  void FinishIfComplete();
+  void Fail(const Status& why);
+  void Finish(const Status& outcome);
+
+  Parts parts_;
+  std::shared_ptr<task_link::Link> link_;
+  std::unique_ptr<TaskStream> stream_;
+  bool is_connection_ = false;
+  bool input_ended_ = false;  // also when the task takes no more
+  bool output_ended_ = false;
+  bool finished_ = false;
+};
+
+}  // namespace swarm::agent

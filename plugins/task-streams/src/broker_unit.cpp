@@ -1,0 +1,80 @@
+#include "broker_unit.h"
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "broker.h"
+#include "swarm/bind.h"
+
+namespace swarm::task_streams {
+namespace {
+
+using OpenFn = std::function<void(ServerStreamPtr)>;
+
+class OpenHandler final : public StreamHandler {
+ public:
+  explicit OpenHandler(OpenFn open) : open_(std::move(open)) {}
+  void Open(ServerStreamPtr stream) noexcept override { open_(std::move(stream)); }
+
+ private:
+  const OpenFn open_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<BrokerUnit>> BrokerUnit::Create(InstanceContext& context) {
+  return std::make_unique<BrokerUnit>(context);
+}
+
+BrokerUnit::~BrokerUnit() {
+  if (loop_) loop_->Stop();
+}
+
+void BrokerUnit::Start(Function<void(Status)> done) noexcept { done(Serve()); }
+
+Status BrokerUnit::Serve() {
+  SWARM_ASSIGN_OR_RETURN(const Store* store, context_.Require<Store>());
+  SWARM_ASSIGN_OR_RETURN(const Consensus* consensus, context_.Require<Consensus>());
+  const Settings& settings = context_.settings();
+  loop_ = context_.runtime().NewLoop("task-streams", LoopKind::kShared);
+  broker_ = std::make_shared<Broker>(
+      Broker::Parts{*loop_, loop_, context_.runtime(), context_.network(), *store, *consensus,
+                    static_cast<std::size_t>(settings.GetInteger("max_streams")),
+                    settings.GetDuration("node_timeout")});
+
+  Broker* const broker = broker_.get();
+  const auto client = [broker](Request::StartCase kind) -> OpenFn {
+    return [broker, kind](ServerStreamPtr stream) { broker->OnClient(std::move(stream), kind); };
+  };
+  const std::pair<const char*, OpenFn> methods[] = {
+      {"TaskStreams/Exec", client(Request::kExec)},
+      {"TaskStreams/StatPath", client(Request::kStatPath)},
+      {"TaskStreams/CopyIn", client(Request::kCopyIn)},
+      {"TaskStreams/CopyOut", client(Request::kCopyOut)},
+      {"TaskStreams/Forward", client(Request::kForward)},
+      {"TaskStreamBroker/Listen", std::bind_front(&Broker::OnListen, broker)},
+      {"TaskStreamBroker/Attach", std::bind_front(&Broker::OnAttach, broker)},
+      {"TaskStreamBroker/Relay", std::bind_front(&Broker::OnRelay, broker)},
+  };
+  for (const auto& [method, open] : methods) {
+    std::shared_ptr<StreamHandler> handler =
+        std::make_shared<OpenHandler>(Bind(loop_, std::weak_ptr(broker_), open));
+    SWARM_ASSIGN_OR_RETURN(
+        auto registration,
+        context_.router().Register(std::string("/swarmd.v1.") + method, std::move(handler)));
+    registrations_.push_back(std::move(registration));
+  }
+  return Status::Ok();
+}
+
+void BrokerUnit::Stop(Function<void()> done) noexcept {
+  registrations_.clear();
+  if (!loop_) return done();
+  loop_->Post([broker = broker_, done = std::move(done)]() mutable {
+    broker->Stop();
+    done();
+  });
+}
+
+}  // namespace swarm::task_streams
