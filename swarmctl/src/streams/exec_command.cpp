@@ -1,0 +1,119 @@
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "streams/local_terminal.h"
+#include "streams/stream_commands.h"
+#include "streams/task_call.h"
+
+namespace swarm::ctl {
+namespace {
+
+Result<StreamRequest::Exec> ExecOf(Invocation& run) {
+  if (run.arguments.size() < 2) {
+    return run.Misused(run.arguments.empty() ? "name a task or a service, and a command"
+                                             : "name a command, such as: -- sh");
+  }
+  StreamRequest::Exec exec;
+  exec.mutable_command()->Assign(run.arguments.begin() + 1, run.arguments.end());
+  for (const std::string& variable : run.flags.Strings("env")) {
+    if (variable.find('=') != std::string::npos) {
+      exec.add_env(variable);
+    } else if (const char* value = std::getenv(variable.c_str())) {
+      exec.add_env(variable + "=" + value);
+    } else {
+      run.Warn("--env " + variable + " is left out: this shell has no such variable");
+    }
+  }
+  exec.set_user(run.flags.String("user"));
+  exec.set_working_dir(run.flags.String("workdir"));
+  exec.set_standard_input(run.flags.Bool("interactive"));
+  // A terminal has no end of input, so the command would wait for ever.
+  if (run.flags.Bool("tty") && exec.standard_input() && isatty(STDIN_FILENO) == 0) {
+    return Status(
+        Code::kInvalidArgument,
+        "standard input is not a terminal\nleave out -t to give the command a file or a pipe");
+  }
+  return exec;
+}
+
+Status RunExec(Invocation& run) {
+  StreamRequest first;
+  SWARM_ASSIGN_OR_RETURN(*first.mutable_exec(), ExecOf(run));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run.client, run.arguments[0]));
+  first.set_task_id(task.id());
+  const bool interactive = first.exec().standard_input();
+  std::optional<LocalTerminal> terminal;
+  if (run.flags.Bool("tty")) {
+    terminal.emplace();
+    *first.mutable_exec()->mutable_terminal() = LocalTerminalSize();
+  }
+  run.Flush();
+  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(run.client, "Exec", std::move(first)));
+  // Until the command has started, Ctrl-C ends swarmctl.
+  SWARM_RETURN_IF_ERROR(call->Next().status());
+  if (terminal && interactive) terminal->MakeRaw();
+
+  const auto send = [&] {
+    return call->SendFrom(interactive ? STDIN_FILENO : -1, terminal ? terminal->resized() : -1,
+                          [&] {
+                            StreamRequest request;
+                            *request.mutable_resize() = terminal->TakeSize();
+                            call->Send(std::move(request));
+                          });
+  };
+  std::optional<int> exit_code;
+  const Status status = call->Exchange(send, [&](const StreamResponse& response) {
+    if (response.end_of_output()) exit_code = response.exit_code();
+    if (base::WriteAll(response.standard_error() ? STDERR_FILENO : STDOUT_FILENO,
+                       response.data())) {
+      return Status::Ok();
+    }
+    // Whoever read the output has enough, as `head` has.
+    if (errno == EPIPE) exit_code = 128 + SIGPIPE;
+    return SystemError("cannot write the command's output");
+  });
+  if (exit_code) {
+    run.exit_code = *exit_code >= 0 && *exit_code <= kFailure ? *exit_code : kFailure;
+    return Status::Ok();
+  }
+  // The cursor stands wherever the command has left it.
+  if (terminal) run.err += "\n";
+  return status.ok() ? Status(Code::kInternal, "the node has not told the command's exit code")
+                     : status;
+}
+
+}  // namespace
+
+Command ExecCommand() {
+  Command command{
+      "exec",
+      {},
+      "<task|service> -- <command> [argument...]",
+      "Run a command in a task",
+      {{"interactive", 'i', FlagKind::kBool, "", "Pass standard input to the command"},
+       {"tty", 't', FlagKind::kBool, "", "Give the command a terminal"},
+       {"env", 'e', FlagKind::kRepeated, "",
+        "Set a variable: NAME=value, or NAME for its value here"},
+       {"user", 'u', FlagKind::kString, "", "Run as this user or user:group, not as the task's"},
+       {"workdir", 'w', FlagKind::kString, "", "Run in this folder, not in the task's"}},
+      {},
+      RunExec,
+      Completes::kServices};
+  command.about =
+      "Name a task by its ID or as service.slot. A service stands for its running task with the\n"
+      "lowest slot. The exit code is the command's, or 255 if swarmctl fails. The command is "
+      "killed\n"
+      "if swarmctl ends before it.\n\n"
+      "  swarmctl exec -it web -- sh\n"
+      "  swarmctl exec -i db.1 -- psql < dump.sql";
+  command.words_before_command = 1;
+  return command;
+}
+
+}  // namespace swarm::ctl

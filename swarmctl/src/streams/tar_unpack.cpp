@@ -1,0 +1,184 @@
+#include <archive.h>
+#include <archive_entry.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/strings.h"
+#include "streams/tar_files.h"
+#include "streams/task_call.h"
+
+namespace swarm::ctl {
+namespace {
+
+class Unpacker {
+ public:
+  Unpacker(const CopyPlan& plan, const std::function<Result<std::string_view>()>& read,
+           const SkippedFile& skipped)
+      : plan_(plan), read_(read), skipped_(skipped) {}
+
+  Status Run() {
+    root_.Reset(open(plan_.folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    if (!root_) return SystemError("cannot copy into " + plan_.folder);
+    archive_read_support_format_tar(tar_.get());
+    if (archive_read_open(tar_.get(), this, nullptr, OnRead, nullptr) != ARCHIVE_OK) {
+      return Broken();
+    }
+    for (;;) {
+      archive_entry* entry = nullptr;
+      const int result = archive_read_next_header(tar_.get(), &entry);
+      if (result == ARCHIVE_EOF) return Status::Ok();
+      // It warns of names that the locale cannot show, and gives their bytes.
+      if (result != ARCHIVE_OK && result != ARCHIVE_WARN) return Broken();
+      SWARM_RETURN_IF_ERROR(Unpack(entry));
+    }
+  }
+
+ private:
+  using Names = std::vector<std::string>;
+
+  static la_ssize_t OnRead(archive*, void* unpacker, const void** data) {
+    auto& self = *static_cast<Unpacker*>(unpacker);
+    const auto bytes = self.read_();
+    self.read_error_ = bytes.status();
+    if (!bytes.ok()) return -1;
+    *data = bytes->data();
+    return static_cast<la_ssize_t>(bytes->size());
+  }
+
+  Status Broken() const {
+    if (!read_error_.ok()) return read_error_;
+    const char* why = archive_error_string(tar_.get());
+    return {Code::kDataLoss,
+            std::string("cannot unpack what the task has sent: ") + (why ? why : "it is broken")};
+  }
+
+  std::string Shown(const Names& names) const {
+    return plan_.folder + "/" + base::Join(names, "/");
+  }
+
+  // The way from the plan's folder to an entry. Empty: that folder itself.
+  Result<Names> Locate(const char* path) {
+    const std::string text = path ? path : "";
+    Names names = base::SplitNonEmpty(text, "/");
+    std::erase(names, ".");
+    bool inside = path != nullptr && std::find(names.begin(), names.end(), "..") == names.end();
+    if (inside && !plan_.name.empty()) {
+      if (!top_ && !names.empty()) top_ = names[0];
+      inside = !names.empty() && names[0] == *top_;
+      if (inside) names[0] = plan_.name;
+    }
+    if (inside) return names;
+    return Status(Code::kDataLoss, "the task has sent the file \"" + text +
+                                       "\", which is outside of what is copied");
+  }
+
+  Result<base::Fd> OpenParent(const Names& names) const {
+    base::Fd folder(fcntl(root_.get(), F_DUPFD_CLOEXEC, 0));
+    for (std::size_t i = 0; folder && i + 1 < names.size(); ++i) {
+      folder.Reset(
+          openat(folder.get(), names[i].c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    }
+    if (!folder) return SystemError("cannot write " + Shown(names));
+    return folder;
+  }
+
+  Status Unpack(archive_entry* entry) {
+    SWARM_ASSIGN_OR_RETURN(const Names names, Locate(archive_entry_pathname(entry)));
+    if (names.empty()) return Status::Ok();
+    const mode_t type = archive_entry_filetype(entry);
+    if (!archive_entry_hardlink(entry) && type != S_IFREG && type != S_IFDIR && type != S_IFLNK) {
+      skipped_(Shown(names));
+      return Status::Ok();
+    }
+    SWARM_ASSIGN_OR_RETURN(const base::Fd parent, OpenParent(names));
+    if (type == S_IFDIR) return MakeFolder(parent.get(), names, archive_entry_perm(entry));
+    // A file takes its place only when it is complete, and so is never written through a link.
+    Status status = MakeTemporary(parent.get(), names, entry);
+    if (status.ok() &&
+        renameat(parent.get(), temporary_.c_str(), parent.get(), names.back().c_str()) != 0) {
+      status = SystemError("cannot write " + Shown(names));
+    }
+    unlinkat(parent.get(), temporary_.c_str(), 0);
+    return status;
+  }
+
+  // The owner keeps all rights, or the folder could not be filled.
+  Status MakeFolder(int parent, const Names& names, mode_t mode) const {
+    const char* name = names.back().c_str();
+    if (mkdirat(parent, name, S_IRWXU) == 0) {
+      fchmodat(parent, name, (mode & ACCESSPERMS) | S_IRWXU, 0);
+      return Status::Ok();
+    }
+    if (errno != EEXIST) return SystemError("cannot create " + Shown(names));
+    struct stat info {};
+    if (fstatat(parent, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(info.st_mode)) {
+      return Status::Ok();
+    }
+    return {Code::kFailedPrecondition,
+            "cannot replace " + Shown(names) + " with a folder: it is a file or a link"};
+  }
+
+  Status MakeTemporary(int parent, const Names& names, archive_entry* entry) {
+    const char* name = temporary_.c_str();
+    const auto outcome = [&](bool good) {
+      return good ? Status::Ok() : SystemError("cannot write " + Shown(names));
+    };
+    if (const char* other = archive_entry_hardlink(entry)) {
+      SWARM_ASSIGN_OR_RETURN(const Names target, Locate(other));
+      if (target.empty()) return Broken();
+      SWARM_ASSIGN_OR_RETURN(const base::Fd folder, OpenParent(target));
+      return outcome(linkat(folder.get(), target.back().c_str(), parent, name, 0) == 0);
+    }
+    if (archive_entry_filetype(entry) == S_IFLNK) {
+      const char* target = archive_entry_symlink(entry);
+      return target ? outcome(symlinkat(target, parent, name) == 0) : Broken();
+    }
+    const base::Fd file(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (!file) return outcome(false);
+    const void* data = nullptr;
+    std::size_t size = 0;
+    la_int64_t offset = 0;
+    for (;;) {
+      const int result = archive_read_data_block(tar_.get(), &data, &size, &offset);
+      if (result == ARCHIVE_EOF) break;
+      if (result != ARCHIVE_OK) return Broken();
+      if (lseek(file.get(), offset, SEEK_SET) < 0 ||
+          !base::WriteAll(file.get(), {static_cast<const char*>(data), size})) {
+        return outcome(false);
+      }
+    }
+    // A sparse file may end with a hole.
+    if (ftruncate(file.get(), archive_entry_size(entry)) != 0) return outcome(false);
+    const timespec times[] = {{0, UTIME_OMIT}, {archive_entry_mtime(entry), 0}};
+    futimens(file.get(), times);
+    fchmod(file.get(), archive_entry_perm(entry) & ACCESSPERMS);
+    return Status::Ok();
+  }
+
+  const CopyPlan& plan_;
+  const std::function<Result<std::string_view>()>& read_;
+  const SkippedFile& skipped_;
+  const std::string temporary_ = ".swarmctl-cp-" + std::to_string(getpid());
+  base::Fd root_;
+  std::optional<std::string> top_;  // the first name of all entries
+  Status read_error_;
+  const std::unique_ptr<archive, decltype(&archive_read_free)> tar_{archive_read_new(),
+                                                                    archive_read_free};
+};
+
+}  // namespace
+
+Status UnpackFiles(const CopyPlan& plan, const std::function<Result<std::string_view>()>& read,
+                   const SkippedFile& skipped) {
+  return Unpacker(plan, read, skipped).Run();
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,165 @@
+#include "streams/task_call.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <iterator>
+#include <system_error>
+#include <thread>
+#include <tuple>
+#include <utility>
+
+#include "base/strings.h"
+#include "manager/resolve.h"
+
+namespace swarm::ctl {
+namespace {
+
+Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
+  pb::ListTasksRequest::Filters filters;
+  filters.add_service_ids(service.id());
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  // A task is STARTING until its health check passes, which is a good time to look into it.
+  std::erase_if(tasks, [](const pb::Task& task) {
+    const pb::TaskState state = task.status().state();
+    return task.desired_state() > pb::COMPLETE || (state != pb::RUNNING && state != pb::STARTING);
+  });
+  if (tasks.empty()) {
+    const std::string& name = service.spec().annotations().name();
+    return Status(Code::kFailedPrecondition,
+                  "service " + name + " has no running task\nsee why with `swarmctl service ps " +
+                      name + "`");
+  }
+  const auto rank = [](const pb::Task& task) {
+    return std::tuple(task.status().state() != pb::RUNNING, task.slot(), task.node_id());
+  };
+  return *std::min_element(tasks.begin(), tasks.end(),
+                           [&](const pb::Task& a, const pb::Task& b) { return rank(a) < rank(b); });
+}
+
+// The transport's own words say neither what has ended nor what to do.
+Status Explained(const Status& error) {
+  const std::string& text = error.message();
+  if (error.code() == Code::kUnimplemented && text.starts_with("unknown ")) {
+    return {
+        Code::kFailedPrecondition,
+        "this manager opens no streams to tasks: it is a Docker Engine or an older swarmd, or it "
+        "lacks the plugin task-streams\nask another manager, or add {use: task-streams} to "
+        "plugins.components in this one's configuration"};
+  }
+  if (error.code() == Code::kUnavailable &&
+      (text.starts_with("the connection to ") || text == "Socket closed")) {
+    return {Code::kUnavailable,
+            "lost the connection to the manager, which has stopped or cannot be reached\nrun the "
+            "command again once it is back, or at another manager"};
+  }
+  return error;
+}
+
+}  // namespace
+
+Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text) {
+  const auto service = FindService(client, text);
+  if (service.ok()) return ChooseTask(client, *service);
+  const Code code = service.status().code();
+  if (code == Code::kUnavailable || code == Code::kDeadlineExceeded) return service.status();
+  auto task = FindTask(client, text);
+  if (task.status().code() != Code::kNotFound) return task;
+  if (code != Code::kNotFound) return service.status();
+  return Status(Code::kNotFound, "no service or task is named " + text +
+                                     "\nsee `swarmctl service ls` and `swarmctl task ls`");
+}
+
+Status SystemError(const std::string& what) {
+  const int number = errno;
+  return {Code::kFailedPrecondition,
+          what + ": " + base::ToLower(std::generic_category().message(number))};
+}
+
+Result<std::unique_ptr<TaskCall>> TaskCall::Open(Client& client, const std::string& method,
+                                                 StreamRequest first) {
+  base::Fd cancelled(eventfd(0, EFD_CLOEXEC));
+  if (!cancelled) return SystemError("cannot open a stream");
+  SWARM_ASSIGN_OR_RETURN(auto stream, client.OpenStream("/swarmd.v1.TaskStreams/" + method));
+  stream->Send(Payload::Of(std::move(first)), [](bool) {});
+  return std::make_unique<TaskCall>(std::move(stream), std::move(cancelled));
+}
+
+TaskCall::TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled)
+    : stream_(std::move(stream)), answers_(stream_), cancelled_(std::move(cancelled)) {}
+
+Result<std::shared_ptr<const StreamResponse>> TaskCall::Next() {
+  const Answers::Message message = answers_.Next();
+  if (!message.ok()) return Explained(message.status());
+  if (!*message) return std::shared_ptr<const StreamResponse>();
+  return (*message)->As<StreamResponse>();
+}
+
+Status TaskCall::Exchange(const std::function<Status()>& send,
+                          const std::function<Status(const StreamResponse&)>& receive) {
+  Status sent;
+  std::thread sender([&] {
+    sent = send();
+    if (!sent.ok()) Cancel();
+  });
+  Status received;
+  while (received.ok()) {
+    const auto response = Next();
+    if (response.ok() && !*response) break;
+    received = response.ok() ? receive(**response) : response.status();
+  }
+  Cancel();
+  sender.join();
+  return received.code() == Code::kCancelled && !sent.ok() ? sent : received;
+}
+
+bool TaskCall::Send(StreamRequest request) {
+  const auto box = std::make_shared<Mailbox<bool>>();
+  stream_->Send(Payload::Of(std::move(request)), [box](bool sent) { box->Put(sent); });
+  return box->Take();
+}
+
+bool TaskCall::SendData(std::string_view data) {
+  StreamRequest request;
+  request.set_data(std::string(data));
+  return Send(std::move(request));
+}
+
+void TaskCall::SendEnd() {
+  StreamRequest request;
+  request.set_end_of_input(true);
+  Send(std::move(request));
+}
+
+Status TaskCall::SendFrom(int input, int events, const std::function<void()>& on_event) {
+  std::string chunk(kStreamChunkBytes, '\0');
+  while (input >= 0 || events >= 0) {
+    pollfd waits[] = {{cancelled_.get(), POLLIN, 0}, {events, POLLIN, 0}, {input, POLLIN, 0}};
+    if (poll(waits, std::size(waits), -1) < 0 && errno != EINTR) {
+      return SystemError("cannot wait for input");
+    }
+    if (waits[0].revents != 0) break;
+    if (waits[1].revents != 0) on_event();
+    if (waits[2].revents == 0) continue;
+    const ssize_t size = read(input, chunk.data(), chunk.size());
+    if (size < 0) {
+      if (errno != EINTR && errno != EAGAIN) return SystemError("cannot read the input");
+    } else if (size == 0) {
+      SendEnd();
+      input = -1;
+    } else if (!SendData({chunk.data(), static_cast<std::size_t>(size)})) {
+      break;
+    }
+  }
+  return Status::Ok();
+}
+
+void TaskCall::Cancel() {
+  stream_->Cancel();
+  eventfd_write(cancelled_.get(), 1);
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,58 @@
+// One call of the service TaskStreams. Its two directions are independent, so each has a thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/fd.h"
+#include "manager/client.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::ctl {
+
+using StreamRequest = ::swarmd::v1::TaskStreamRequest;
+using StreamResponse = ::swarmd::v1::TaskStreamResponse;
+
+inline constexpr std::size_t kStreamChunkBytes = std::size_t{64} * 1024;
+
+// The task that `text` names, or the running task of that service with the lowest slot.
+Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text);
+
+// "<what>: <the text of errno>"
+Status SystemError(const std::string& what);
+
+class TaskCall {
+ public:
+  // `method`: "Exec" and so on. It does not wait for an answer.
+  static Result<std::unique_ptr<TaskCall>> Open(Client& client, const std::string& method,
+                                                StreamRequest first);
+  TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled);
+
+  // [the receiving thread] The next response; null after the last.
+  Result<std::shared_ptr<const StreamResponse>> Next();
+  // [the receiving thread] Runs `send` on another thread, and gives each response to `receive`,
+  // until the call ends. An error of either ends the call, and is returned.
+  Status Exchange(const std::function<Status()>& send,
+                  const std::function<Status(const StreamResponse&)>& receive);
+
+  // [the sending thread] These wait until the request is on its way. False: the call is over.
+  bool Send(StreamRequest request);
+  bool SendData(std::string_view data);
+  void SendEnd();
+  // [the sending thread] Sends what `input` gives and then its end, unless the call is over before.
+  // Meanwhile it calls `on_event` whenever `events` can be read. Both descriptors may be -1.
+  Status SendFrom(int input, int events = -1, const std::function<void()>& on_event = nullptr);
+
+  // [any]
+  void Cancel();
+
+ private:
+  const std::shared_ptr<ClientStream> stream_;
+  Answers answers_;
+  const base::Fd cancelled_;  // an eventfd
+};
+
+}  // namespace swarm::ctl
