@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,11 @@ namespace swarm::http {
 
 using HeaderList = std::vector<std::pair<std::string, std::string>>;
 
+// What the owner of a listener knows about a client. It derives a type of its own.
+struct ClientIdentity {
+  virtual ~ClientIdentity() = default;
+};
+
 struct ServerRequest {
   std::string method;  // "GET"
   std::string target;  // as the client sent it: "/a%20b?x=1"
@@ -18,7 +24,9 @@ struct ServerRequest {
   std::multimap<std::string, std::string, std::less<>> query;
   std::map<std::string, std::string, std::less<>> headers;  // names in lower case
   std::string body;
-  bool certified = false;  // the client has shown a certificate that the server trusts
+  bool certified = false;    // the client has shown a certificate that the server trusts
+  std::string address = {};  // of the client: "ip:port", or "@" on a unix socket
+  std::shared_ptr<const ClientIdentity> identity = {};  // null unless the listener gives one
 
   // These return the first value, or an empty text if there is none.
   std::string_view Query(std::string_view name) const;

@@ -16,6 +16,10 @@
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
+namespace swarm {
+struct Credentials;  // see swarm/network.h
+}
+
 namespace swarm::http {
 
 // One request under way. Dropping it without a response closes the connection.
@@ -36,6 +40,13 @@ class Exchange {
   virtual void Abort() = 0;
   // Runs `fn` once if the client leaves before the end of a streamed response.
   virtual void OnGone(Function<void()> fn) = 0;
+  // Like Begin, but after the head both sides send plain bytes. A client that ends its side has not
+  // gone, and still gets the pieces.
+  virtual void BeginDuplex(Response head) = 0;
+  // Returns the next bytes of the client, or none at their end: after BeginDuplex those behind the
+  // request, and with Route::stream_body those of the body. One Read at a time. It has no time
+  // limit.
+  virtual void Read(Function<void(Result<std::string>)> done) = 0;
 };
 
 struct HandOver;  // see http/stream.h
@@ -47,6 +58,9 @@ struct Route {
   std::optional<Response> refusal = {};
   // Gets the connection, on the server's thread. The limits of the server no longer apply to it.
   std::function<void(HandOver)> take_over = {};
+  // The handler is called at once. It reads the body, of any size, with Exchange::Read, and then
+  // calls Reply. The connection ends with that response.
+  bool stream_body = false;
 };
 
 struct Limits {
@@ -85,7 +99,17 @@ struct ServerOptions {
   Logger logger = {};
 };
 
-// PEM files. Without a certificate and without `require_client_certificate`, there is no TLS.
+// A client whose TLS handshake has succeeded.
+struct TlsClient {
+  std::string address;      // "ip:port"
+  std::string certificate;  // its own, as PEM; empty if it has shown none
+  bool certified = false;   // ServerTls::authority has signed that
+  // Closes the connection, also after it has been taken over. [any]
+  std::function<void()> disconnect;
+};
+
+// The texts name PEM files. Without a certificate, `credentials` and `require_client_certificate`,
+// there is no TLS. The functions run on the server's thread.
 struct ServerTls {
   std::string certificate;
   std::string key;
@@ -94,6 +118,13 @@ struct ServerTls {
   // Refuses clients without a certificate. Sessions are then never resumed, so that each connection
   // shows a certificate that is valid now.
   bool require_client_certificate = false;
+  // Replaces `certificate` and `key`, and is asked at each handshake. An error refuses the client.
+  std::function<Result<std::shared_ptr<const Credentials>>()> credentials = {};
+  // Decides about a client's certificate, as PEM, that `authority` does not vouch for. With it,
+  // clients are asked for a certificate also if there is no `authority`.
+  std::function<bool(const std::string& certificate)> also_trusts = {};
+  // Makes ServerRequest::identity. The connection keeps it, also after it has been taken over.
+  std::function<std::shared_ptr<const ClientIdentity>(const TlsClient&)> identify = {};
 };
 
 class Server {
@@ -103,8 +134,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Takes over a listening unix socket. [any]
-  void Listen(int fd);
+  // Takes over a listening unix socket, all of whose clients have this identity. [any]
+  void Listen(int fd, std::shared_ptr<const ClientIdentity> identity = nullptr);
   // `address` is "host:port", with port 0 for a free one. Returns "ip:port". Errors name the
   // address or the file that is wrong. [blocking] if the host is a name, otherwise [any]
   Result<std::string> Listen(const std::string& address, const ServerTls& tls = {});

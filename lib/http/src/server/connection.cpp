@@ -13,6 +13,8 @@ constexpr std::size_t kMostHandshakes = 512;
 constexpr Duration kHandshakeTime = std::chrono::seconds(10);
 constexpr std::uint64_t kMebibyte = 1 << 20;
 
+Status ClientGone() { return {Code::kCancelled, "the client has gone"}; }
+
 ServerOptions WithDefaults(ServerOptions options) {
   if (options.log_name.empty()) options.log_name = options.name;
   if (!options.error_response) {
@@ -79,14 +81,18 @@ class Connection::ExchangeImpl final : public Exchange {
     handle_.Settle();
     handle_.Post([response = std::move(response)](Connection& c) { c.Reply(response); });
   }
-  void Begin(Response head) override {
-    handle_.Settle();
-    handle_.Post([head = std::move(head)](Connection& c) { c.BeginStream(head); });
+  void Begin(Response head) override { BeginAs(std::move(head), false); }
+  void BeginDuplex(Response head) override { BeginAs(std::move(head), true); }
+  void Read(Function<void(Result<std::string>)> done) override {
+    handle_.PostOrNull([done = std::move(done)](Connection* c) mutable {
+      if (c == nullptr) return done(ClientGone());
+      c->ReadPiece(std::move(done));
+    });
   }
   void Write(std::string piece, Function<void(bool)> done) override {
     handle_.PostOrNull([piece = std::move(piece), done = std::move(done)](Connection* c) mutable {
       if (c == nullptr || !c->streaming_ || c->end_ != Connection::End::kNotYet) return done(false);
-      const bool chunked = c->parser_->head.version >= 11 && !piece.empty();
+      const bool chunked = !c->duplex_ && c->parser_->head.version >= 11 && !piece.empty();
       c->pieces_.push_back({chunked ? FormatChunk(piece) : std::move(piece), std::move(done)});
       if (c->pieces_.size() == 1) c->WriteNextPiece();
     });
@@ -101,6 +107,10 @@ class Connection::ExchangeImpl final : public Exchange {
   }
 
  private:
+  void BeginAs(Response head, bool duplex) {
+    handle_.Settle();
+    handle_.Post([head = std::move(head), duplex](Connection& c) { c.BeginStream(head, duplex); });
+  }
   void EndAs(Connection::End end) {
     handle_.Post([end](Connection& c) {
       if (!c.streaming_) return c.Close();
@@ -130,9 +140,10 @@ void Connection::Start(const ServerTls& tls) {
   base::ConnectionLimit& limit = strict ? server_.handshakes : server_.clients;
   ticket_ = limit.Add(host_, [this] { Close(); });
   SetDeadline(strict ? kHandshakeTime : limits_.response);
-  stream_->Handshake([this, self = shared_from_this(), strict, &limit](const Status& status) {
+  stream_->Handshake([this, self = shared_from_this(), tls, strict, &limit](const Status& status) {
     if (status.ok()) {
       if (strict) ticket_.reset();
+      Identify(tls);
       return ReadRequest();
     }
     // A client that only looks whether the port is open deserves no line in the log.
@@ -141,6 +152,20 @@ void Connection::Start(const ServerTls& tls) {
     }
     Close();
   });
+}
+
+void Connection::Identify(const ServerTls& tls) {
+  if (!tls.identify) return;
+  const auto disconnect = [sockets = std::weak_ptr(server_.sockets),
+                           stream = std::weak_ptr(stream_)] {
+    const auto thread = sockets.lock();
+    if (!thread) return;
+    thread->Post([stream] {
+      if (const auto open = stream.lock()) open->Close();
+    });
+  };
+  stream_->identity =
+      tls.identify({stream_->address, stream_->Certificate(), stream_->certified(), disconnect});
 }
 
 void Connection::SetDeadline(std::optional<Duration> limit) {
@@ -172,7 +197,8 @@ void Connection::CloseIfIdle() {
 }
 
 void Connection::Finish() {
-  stream_->Finish();
+  // These clients may still be sending.
+  duplex_ || stream_body_ ? stream_->Linger() : stream_->Finish();
   Detach();
 }
 
@@ -209,6 +235,8 @@ void Connection::ReadHead() {
   request_ = std::make_shared<ServerRequest>();
   request_->method = parser_->head.method;
   request_->certified = stream_->certified();
+  request_->address = stream_->address;
+  request_->identity = stream_->identity;
   for (const auto& [name, value] : parser_->head.headers) {
     request_->headers[base::ToLower(name)] = value;
   }
@@ -228,6 +256,7 @@ void Connection::Follow(const Route& route) {
     return Reply(*route.refusal);
   }
   if (!route.take_over) {
+    stream_body_ = route.stream_body;
     SetDeadline(limits_.request);
     return BeginBody();
   }
@@ -238,19 +267,54 @@ void Connection::Follow(const Route& route) {
 }
 
 void Connection::BeginBody() {
-  if (parser_->head.content_length.value_or(0) > limits_.body) return RefuseLargeBody();
+  if (!stream_body_ && parser_->head.content_length.value_or(0) > limits_.body) {
+    return RefuseLargeBody();
+  }
   if (!base::EqualsIgnoreCase(request_->Header("expect"), "100-continue")) return ReadBody();
   Send("HTTP/1.1 100 Continue\r\n\r\n", &Connection::ReadBody);
 }
 
 void Connection::ReadBody() {
+  if (stream_body_) {
+    parser_->head.keep_alive = false;
+    return CallHandler();
+  }
   const Parser::State state = parser_->Read(&input_);
   if (parser_->body.size() > limits_.body) return RefuseLargeBody();
   if (state == Parser::State::kInBody) return Receive(&Connection::ReadBody);
   if (state != Parser::State::kDone) return Close();
   request_->body = std::move(parser_->body);
+  CallHandler();
+}
+
+void Connection::CallHandler() {
   SetDeadline({});
   server_.options.handler(std::make_shared<ExchangeImpl>(*this));
+}
+
+void Connection::ReadPiece(Function<void(Result<std::string>)> done) {
+  if (duplex_) {
+    if (!input_.empty()) return done(std::exchange(input_, {}));
+  } else {
+    const Parser::State state = parser_->Read(&input_);
+    if (!parser_->body.empty() || state == Parser::State::kDone) {
+      return done(std::exchange(parser_->body, {}));
+    }
+    if (state != Parser::State::kInBody) {
+      return done(Status(Code::kInvalidArgument, "the chunks of the request's body are malformed"));
+    }
+  }
+  stream_->Read([this, self = shared_from_this(),
+                 done = std::move(done)](const Result<std::string_view>& bytes) mutable {
+    if (!request_) return done(ClientGone());
+    if (!bytes.ok() || (bytes->empty() && !duplex_)) {
+      Close();
+      return done(ClientGone());
+    }
+    if (duplex_) return done(std::string(*bytes));
+    input_ += *bytes;
+    ReadPiece(std::move(done));
+  });
 }
 
 void Connection::Refuse(int status, const std::string& why) {
@@ -278,7 +342,7 @@ void Connection::Reply(const Response& response) {
   Send(std::move(bytes), head.keep_alive ? &Connection::ReadRequest : &Connection::Finish);
 }
 
-void Connection::BeginStream(const Response& head) {
+void Connection::BeginStream(const Response& head, bool duplex) {
   if (streaming_) return Close();
   if (server_.streams >= limits_.streams) {
     server_.clients.LogRefusal(
@@ -290,9 +354,15 @@ void Connection::BeginStream(const Response& head) {
   ticket_.reset();
   // What the client sends from now on is dropped, so it must not send another request.
   parser_->head.keep_alive = false;
-  pieces_.push_back({FormatResponseHead(head, parser_->head, {}), [](bool) {}});
+  duplex_ = duplex;
+  // HTTP/1.0 has no chunks and needs no header for that, but an upgrade exists only in HTTP/1.1.
+  MessageHead unchunked;
+  unchunked.version = 10;
+  std::string bytes = FormatResponseHead(head, duplex ? unchunked : parser_->head, {});
+  if (duplex && parser_->head.version >= 11) bytes.replace(0, bytes.find(' '), "HTTP/1.1");
+  pieces_.push_back({std::move(bytes), [](bool) {}});
   WriteNextPiece();
-  WatchForEnd();
+  if (!duplex) WatchForEnd();
 }
 
 void Connection::WatchForEnd() {
@@ -308,7 +378,7 @@ void Connection::WriteNextPiece() {
   if (end_ == End::kNotYet) return SetDeadline({});
   if (end_ == End::kAborted) return Finish();
   on_gone_ = nullptr;
-  if (parser_->head.version < 11) return Finish();
+  if (duplex_ || parser_->head.version < 11) return Finish();
   SetDeadline(limits_.piece);
   Send(FormatChunk(""), &Connection::Finish);
 }

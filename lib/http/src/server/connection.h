@@ -58,16 +58,19 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Ends all that the server has to do with this client.
   void Detach();
 
+  void Identify(const ServerTls& tls);
   void ReadRequest();
   void ReadHead();
   void Follow(const Route& route);
   void BeginBody();
   void ReadBody();
+  void CallHandler();
+  void ReadPiece(Function<void(Result<std::string>)> done);
   void Refuse(int status, const std::string& why);
   void RefuseLargeBody();
 
   void Reply(const Response& response);
-  void BeginStream(const Response& head);
+  void BeginStream(const Response& head, bool duplex);
   void WatchForEnd();
   void WriteNextPiece();
   void OnPieceWritten();
@@ -83,11 +86,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<ServerRequest> request_;  // null once it has its whole response
   bool idle_ = false;                       // no byte of the request has come
   bool answered_ = false;                   // an earlier request has had its response
+  bool stream_body_ = false;                // see Route
   Function<void()> on_gone_;
 
   // These belong to a streamed response.
   enum class End : unsigned char { kNotYet, kWhole, kAborted };
   bool streaming_ = false;
+  bool duplex_ = false;
   End end_ = End::kNotYet;
   std::deque<Piece> pieces_;  // the first one is being written
 };

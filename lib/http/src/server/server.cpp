@@ -23,9 +23,11 @@ class Server::Core : public ServerState {
     }
   }
 
-  Sockets::Listener ListenerFor(const ServerTls& tls) {
+  Sockets::Listener ListenerFor(const ServerTls& tls,
+                                std::shared_ptr<const ClientIdentity> identity = nullptr) {
     base::ConnectionLimit& limit = tls.require_client_certificate ? handshakes : clients;
-    return {[this, tls](std::shared_ptr<AcceptedStream> client, std::string host) {
+    return {[this, tls, identity](std::shared_ptr<AcceptedStream> client, std::string host) {
+              client->identity = identity;
               std::make_shared<Connection>(*this, std::move(client), std::move(host))->Start(tls);
             },
             [&limit](const std::string& why) { limit.LogAcceptFailure(why); }};
@@ -51,7 +53,9 @@ Server::Server(Runtime& runtime, ServerOptions options)
 
 Server::~Server() { Stop(); }
 
-void Server::Listen(int fd) { core_->sockets->Listen(fd, core_->ListenerFor({})); }
+void Server::Listen(int fd, std::shared_ptr<const ClientIdentity> identity) {
+  core_->sockets->Listen(fd, core_->ListenerFor({}, std::move(identity)));
+}
 
 Result<std::string> Server::Listen(const std::string& address, const ServerTls& tls) {
   return core_->sockets->Listen(address, tls, core_->ListenerFor(tls));

@@ -1,5 +1,6 @@
 #include "sockets.h"
 
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "swarm/network.h"
 
 namespace swarm::http {
 namespace {
@@ -46,9 +48,60 @@ Status ToStatus(const error_code& error) {
   return error ? Status(Code::kUnavailable, error.message()) : Status::Ok();
 }
 
-Result<TlsContext> MakeServerContext(const ServerTls& files) {
-  if (!UsesTls(files)) return TlsContext();
-  auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
+using Bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
+Bio BioOf(const std::string& text) {
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+std::string PemOf(X509* certificate) {
+  const Bio out(BIO_new(BIO_s_mem()), BIO_free);
+  if (certificate == nullptr || PEM_write_bio_X509(out.get(), certificate) != 1) return "";
+  char* data = nullptr;
+  const long size = BIO_get_mem_data(out.get(), &data);
+  return {data, static_cast<std::size_t>(size)};
+}
+
+// OpenSSL calls the next two with the ServerTls.
+int UseCurrentCredentials(SSL* connection, void* settings) {
+  const auto credentials = static_cast<const ServerTls*>(settings)->credentials();
+  if (!credentials.ok()) return 0;
+  const Bio chain = BioOf((*credentials)->certificate_pem);
+  const Bio key_text = BioOf((*credentials)->key_pem);
+  const auto next = [&chain] { return PEM_read_bio_X509(chain.get(), nullptr, nullptr, nullptr); };
+  const std::unique_ptr<X509, decltype(&X509_free)> own(next(), X509_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  if (!own || !key || SSL_use_cert_and_key(connection, own.get(), key.get(), nullptr, 1) != 1) {
+    return 0;
+  }
+  while (X509* issuer = next()) {
+    SSL_add1_chain_cert(connection, issuer);
+    X509_free(issuer);
+  }
+  ERR_clear_error();  // of the end of the text
+  return 1;
+}
+
+// The connection keeps the authority's verdict, also if the client is let in despite it.
+int VerifyClient(X509_STORE_CTX* chain, void* settings) {
+  if (X509_verify_cert(chain) == 1) return 1;
+  if (X509_STORE_CTX_get_error(chain) == X509_V_OK) return 0;
+  const std::string certificate = PemOf(X509_STORE_CTX_get0_cert(chain));
+  if (!static_cast<const ServerTls*>(settings)->also_trusts(certificate)) return 0;
+  ERR_clear_error();
+  return 1;
+}
+
+Result<TlsContext> MakeServerContext(const ServerTls& given) {
+  if (!UsesTls(given)) return TlsContext();
+  struct Owner {
+    ServerTls settings;
+    asio::ssl::context context{asio::ssl::context::tls_server};
+  };
+  const auto owner = std::make_shared<Owner>();
+  ServerTls& files = owner->settings = given;
+  TlsContext tls(owner, &owner->context);
   SSL_CTX* native = tls->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
   // A session that a client resumes belongs to this server alone.
@@ -58,13 +111,23 @@ Result<TlsContext> MakeServerContext(const ServerTls& files) {
   const auto wrong = [&error](const std::string& what, const std::string& file) {
     return Status(Code::kInvalidArgument, what + " in \"" + file + "\": " + error.message());
   };
-  tls->use_certificate_chain_file(files.certificate, error);
-  if (error) return wrong("tls_certificate: cannot use the certificate", files.certificate);
-  tls->use_private_key_file(files.key, asio::ssl::context::pem, error);
-  if (error) return wrong("tls_key: cannot use the key", files.key);
-  if (files.authority.empty() && !files.require_client_certificate) return tls;
-  tls->load_verify_file(files.authority, error);
-  if (error) return wrong("tls_ca: cannot use the authority", files.authority);
+  if (files.credentials) {
+    SSL_CTX_set_cert_cb(native, UseCurrentCredentials, &files);
+  } else {
+    tls->use_certificate_chain_file(files.certificate, error);
+    if (error) return wrong("tls_certificate: cannot use the certificate", files.certificate);
+    tls->use_private_key_file(files.key, asio::ssl::context::pem, error);
+    if (error) return wrong("tls_key: cannot use the key", files.key);
+  }
+  if (files.also_trusts) {
+    SSL_CTX_set_cert_verify_callback(native, VerifyClient, &files);
+  } else if (files.authority.empty() && !files.require_client_certificate) {
+    return tls;
+  }
+  if (!files.authority.empty() || !files.also_trusts) {
+    tls->load_verify_file(files.authority, error);
+    if (error) return wrong("tls_ca: cannot use the authority", files.authority);
+  }
   if (files.require_client_certificate) {
     tls->set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
     SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
@@ -73,7 +136,9 @@ Result<TlsContext> MakeServerContext(const ServerTls& files) {
   } else {
     tls->set_verify_mode(asio::ssl::verify_peer);
     // A browser then offers only the certificates that fit.
-    SSL_CTX_set_client_CA_list(native, SSL_load_client_CA_file(files.authority.c_str()));
+    if (!files.also_trusts) {
+      SSL_CTX_set_client_CA_list(native, SSL_load_client_CA_file(files.authority.c_str()));
+    }
   }
   return tls;
 }
@@ -145,8 +210,11 @@ class SocketStream final : public AcceptedStream,
   }
 
   bool certified() override {
-    return tls_ && SSL_get0_peer_certificate(tls_->native_handle()) != nullptr;
+    return PeerCertificate() != nullptr &&
+           SSL_get_verify_result(tls_->native_handle()) == X509_V_OK;
   }
+
+  std::string Certificate() override { return PemOf(PeerCertificate()); }
 
   void Dial(const DialTarget& target, Done done) {
     if (!target.socket.empty()) {
@@ -213,8 +281,11 @@ class SocketStream final : public AcceptedStream,
   // TCP resets a connection that is closed with unread bytes, and the peer may then lose the end of
   // what was written. Only known peers get this care, because no limit counts the wait.
   void Finish() override {
+    if (!linger_) PeerCertificate() != nullptr ? Linger() : Close();
+  }
+
+  void Linger() override {
     if (closed_ || linger_) return;
-    if (!certified()) return Close();
     EndWriting();
     linger_.emplace(socket_.get_executor().context(), kLinger, [this] { Close(); });
     if (!reading_) Drain();
@@ -229,6 +300,10 @@ class SocketStream final : public AcceptedStream,
   }
 
  private:
+  X509* PeerCertificate() {
+    return tls_ ? SSL_get0_peer_certificate(tls_->native_handle()) : nullptr;
+  }
+
   // Tries the endpoints in turn.
   void Connect(std::list<Protocol::endpoint> endpoints, Done done) {
     auto self = shared_from_this();
@@ -403,9 +478,12 @@ class AsioSockets final : public Sockets {
       }
       const bool local = at->peer.protocol().family() == AF_UNIX;
       std::string host = local ? "local" : AsTcp(at->peer).address().to_string();
+      std::string address =
+          local ? "@" : base::HostPort{host, std::to_string(AsTcp(at->peer).port())}.ToString();
       Accept(at);
       if (!local) socket.set_option(tcp::no_delay(true), error);
       auto client = std::make_shared<SocketStream>(std::move(socket), streams_);
+      client->address = std::move(address);
       if (at->tls) client->UseTls(at->tls);
       at->listener.accepted(std::move(client), std::move(host));
     });

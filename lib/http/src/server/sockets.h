@@ -15,8 +15,15 @@ class AcceptedStream : public Stream {
  public:
   // The error is Cancelled if the stream was closed, and Aborted if the client left without a word.
   virtual void Handshake(Function<void(const Status&)> done) = 0;
-  // Whether the client has shown a certificate. The handshake fails for one that is not trusted.
+  // Whether the client has shown a certificate that the listener's authority has signed.
   virtual bool certified() = 0;
+  // Returns the client's certificate as PEM, or nothing.
+  virtual std::string Certificate() = 0;
+  // Like Finish, but waits a moment for the end of any client, not only of one with a certificate.
+  virtual void Linger() = 0;
+
+  std::string address;  // as in ServerRequest
+  std::shared_ptr<const ClientIdentity> identity;
 };
 
 // Threading: [io], unless a function says otherwise.
@@ -48,7 +55,7 @@ class Sockets : public IoThread {
 };
 
 inline bool UsesTls(const ServerTls& tls) {
-  return !tls.certificate.empty() || tls.require_client_certificate;
+  return !tls.certificate.empty() || tls.credentials || tls.require_client_certificate;
 }
 
 }  // namespace swarm::http
