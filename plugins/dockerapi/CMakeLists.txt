@@ -1,3 +1,8 @@
+set(rights src/rights/client.cpp src/rights/pool_policy.cpp src/rights/records.cpp
+  src/rights/remote_tls.cpp src/rights/route_rules.cpp)
+set(tasks src/tasks/archive.cpp src/tasks/container_events.cpp src/tasks/container_list.cpp
+  src/tasks/container_routes.cpp src/tasks/container_view.cpp src/tasks/exec.cpp src/tasks/stats.cpp
+  src/tasks/task_container.cpp)
 swarm_add_plugin(dockerapi
   SOURCES src/api.cpp src/api_server.cpp src/async.cpp src/event_lines.cpp src/filters.cpp
           src/json_message.cpp src/json_writer.cpp src/manager.cpp src/request.cpp src/responses.cpp
@@ -7,8 +12,12 @@ swarm_add_plugin(dockerapi
           src/swarm/service_spec.cpp src/swarm/services.cpp src/swarm/shapes.cpp src/swarm/streams.cpp
           src/swarm/system.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
           src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
-  LINK swarm::api swarm_base swarm_changes swarm_classic swarm_engine_client swarm_http
-       swarm_http_server swarm_pki swarm_privileges swarm_registry swarm_spec)
+          ${rights} ${tasks}
+  LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic
+       swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
+       swarm_spec PkgConfig::absl_strings)
+swarm_compile_apart(dockerapi_lib ${rights})
+swarm_compile_apart(dockerapi_lib ${tasks})
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 swarm_optimise(dockerapi_lib)
 add_subdirectory(src/engines)

@@ -13,13 +13,16 @@ constexpr swarm::SettingDescriptor kSettings[] = {
      "containers, images, networks and volumes too, and can do anything on this machine. auto: "
      "with `version: 2` the unix socket of the executor docker, otherwise none. Empty: none."},
     {"listen", SettingType::kString, "\"\"",
-     "Address for clients on other machines, as 0.0.0.0:2376. They need a certificate. Empty: only "
-     "the local socket."},
+     "Address for clients on other machines, as 0.0.0.0:2376. They need a grant, or a "
+     "certificate of tls_ca. Empty: only the local socket."},
     {"tls_certificate", SettingType::kString, "\"\"",
-     "PEM file with the certificate that clients on other machines are shown."},
+     "PEM file with the certificate that clients on other machines are shown. Empty: one of "
+     "the cluster, which grants trust."},
     {"tls_key", SettingType::kString, "\"\"", "PEM file with its key."},
     {"tls_ca", SettingType::kString, "\"\"",
-     "PEM file with the authority that signs the certificates of those clients."},
+     "PEM file with the authority that signs the certificates of clients with all rights."},
+    {"tls_names", SettingType::kStringList, "[]",
+     "Host names and IP addresses for the cluster's certificate, besides those of this machine."},
     {"plain_http", SettingType::kStringList, "[]",
      "Registries without TLS, each as host:port. Those on loopback need no entry."},
     {"registry_ca", SettingType::kString, "\"\"",
@@ -33,8 +36,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
         swarm::Scope::kManager, swarm::dockerapi::ApiServer::kRole, "controlapi,engine-pool"),
     swarm::UnitOf<swarm::dockerapi::NodeTasksUnit>(swarm::Scope::kNode),
     swarm::UnitOf<swarm::dockerapi::LocalSocket>(swarm::Scope::kNode),
-    swarm::UnitOf<swarm::dockerapi::ListenerUnit>(swarm::Scope::kNode,
-                                                  "task-observer/1,docker-socket/1"),
+    swarm::UnitOf<swarm::dockerapi::ListenerUnit>(
+        swarm::Scope::kNode, "task-observer/1,docker-socket/1", "access,admission-policy,audit"),
 };
 
 }  // namespace

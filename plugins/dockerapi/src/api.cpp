@@ -1,17 +1,25 @@
 #include "api.h"
 
+#include <chrono>
 #include <exception>
+#include <optional>
 #include <utility>
 
-#include "engines/engines.h"
+#include "engines/engine_api.h"
+#include "rights/client.h"
+#include "rights/pool_policy.h"
+#include "rights/records.h"
+#include "rights/route_rules.h"
+#include "tasks/exec.h"
+#include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
 namespace {
 
 std::vector<const Route*> JoinRoutes() {
   std::vector<Routes> tables = SwarmRoutes();
-  tables.insert(tables.begin(),
-                {AttachRoutes(), EngineRoutes(), MembershipRoutes(), RegistryRoutes()});
+  tables.insert(tables.begin(), {ContainerListRoutes(), AttachRoutes(), EngineRoutes(),
+                                 MembershipRoutes(), RegistryRoutes()});
   std::vector<const Route*> all;
   for (const Routes routes : tables) {
     for (const Route& route : routes) all.push_back(&route);
@@ -19,22 +27,72 @@ std::vector<const Route*> JoinRoutes() {
   return all;
 }
 
-Status NoRoute(const Api& api, const Request& request) {
-  if (!IsForEngines(request) || api.engines.any()) return {Code::kNotFound, "page not found"};
-  return {Code::kNotFound,
-          "this node has no engine for containers and images. Set engine of the plugin dockerapi, "
-          "and restart it, or add engines to a manager with `swarmctl engine add`"};
+const Route* FindTaskRoute(const Api& api, const Request& request, std::string* object) {
+  if (!api.manager.active()) return nullptr;
+  for (const Route& route : TaskContainerRoutes()) {
+    if (RouteFits(route, request, object)) return &route;
+  }
+  return nullptr;
 }
 
-AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  Call call{exchange->request(), exchange, ""};
-  const Route* route = FindRoute(api, call.request, &call.object);
-  if (route == nullptr) co_return NoRoute(api, call.request);
-  if (route->needs == Needs::kManager && !api.manager.active()) co_return NotManager(api);
+Status NoRoute(const Api& api, const Request& request) {
+  if (!IsForEngines(request) || api.engines.any()) return {Code::kNotFound, "page not found"};
+  return {Code::kNotFound, std::string(kNoEngine)};
+}
+
+AsyncResponse RunHandler(Api& api, const Route& route, const Call& call) {
+  if (route.needs == Needs::kManager && !api.manager.active()) co_return NotManager(api);
+  co_return co_await route.handler(api, call);
+}
+
+// Returns whether the engines would not answer for the container. `target` is theirs for it.
+Async<bool> EnginesLack(Api& api, const RouteTarget& target, const std::string& container) {
+  if (target.refusal) co_return target.refusal->status == 404;
+  if (!api.engines.only_own()) co_return false;
+  const Request inspect = MakeRequest("GET", "/containers/" + container + "/json");
+  const Duration timeout = std::chrono::seconds(3);
+  const engine::Reply reply = co_await api.engines.own()->Send(inspect, timeout);
+  co_return reply.http_status == 404 || reply.http_status == 0;
+}
+
+// Answers for the task's container if `of_engines` says that they have none of that name.
+AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_engines) {
+  Call call = asked;
+  const bool missing =
+      of_engines.ok() ? of_engines->status == 404 : of_engines.status().code() == Code::kNotFound;
+  const bool silent =
+      of_engines.status().code() == Code::kUnavailable && call.request.method == "GET";
+  const Route* route = FindTaskRoute(api, call.request, &call.object);
+  if (route == nullptr || (!missing && !silent)) co_return of_engines;
+  const auto container = co_await FindTaskContainer(api, call.object);
+  if (!container.ok()) co_return of_engines;
+  api.needs_record = false;
   co_return co_await route->handler(api, call);
 }
 
-Async<Status> ServeExchange(Api& api, std::shared_ptr<Exchange> exchange) {
+AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
+  const Request& sent = exchange->request();
+  std::string object;
+  const Route* route = FindRoute(api, sent, &object);
+  const bool of_task = route == nullptr;
+  if (of_task) route = FindTaskRoute(api, sent, &object);
+  const Status allowed = CheckRight(api.caller, sent, route);
+  const Result<std::optional<Request>> checked =
+      allowed.ok() && !of_task ? CheckPoolPolicy(api, sent) : std::optional<Request>();
+  const Status refusal = allowed.ok() ? checked.status() : allowed;
+  api.needs_record = refusal.code() == Code::kPermissionDenied;
+  if (!refusal.ok()) co_return refusal;
+  if (route == nullptr) co_return NoRoute(api, sent);
+  const Call call{*checked ? **checked : sent, exchange, object};
+  if (of_task) co_return co_await route->handler(api, call);
+  api.needs_record = BypassesRpcTable(sent);
+  Result<Response> response = co_await RunHandler(api, *route, call);
+  if (!sent.path.starts_with("/containers/")) co_return response;
+  co_return co_await OrTaskContainer(api, call, std::move(response));
+}
+
+Async<Status> ServeExchange(const Api& shared, std::shared_ptr<Exchange> exchange) {
+  Api api = ApiFor(shared, exchange->request());
   Response response;
   try {
     Result<Response> result = co_await RunRoute(api, exchange);
@@ -42,11 +100,29 @@ Async<Status> ServeExchange(Api& api, std::shared_ptr<Exchange> exchange) {
   } catch (const std::exception& exception) {
     response = ErrorResponse(500, std::string(kInternalError) + exception.what());
   }
+  if (api.needs_record) RecordRequest(api.recorder, api.caller, exchange->request(), response);
   if (response.status != Streamed().status) exchange->Reply(WithApiHeaders(std::move(response)));
   co_return Status::Ok();
 }
 
+http::Route ToHandler(bool stream_body) { return {.stream_body = stream_body}; }
+
+// Returns the route to `target`, or the policy's refusal, and records what becomes of a change.
+http::Route ToEngines(const Api& api, const Request& head, RouteTarget target) {
+  const Status allowed = CheckPoolPolicyOfHead(api, head);
+  if (!allowed.ok()) target.refusal = WithApiHeaders(ErrorResponse(allowed));
+  http::Route route = ToRoute(std::move(target));
+  if (BypassesRpcTable(head)) RecordRoute(api.recorder, api.caller, head, &route);
+  return route;
+}
+
 }  // namespace
+
+std::vector<const Route*> AllRoutes() {
+  std::vector<const Route*> all = JoinRoutes();
+  for (const Route& route : TaskContainerRoutes()) all.push_back(&route);
+  return all;
+}
 
 bool RouteFits(const Route& route, const Request& request, std::string* object) {
   const std::string_view path = request.path;
@@ -78,8 +154,38 @@ const Route* FindRoute(const Api& api, const Request& request, std::string* obje
   return nullptr;
 }
 
-void Serve(Api& api, std::shared_ptr<Exchange> exchange) {
-  api.scope.Spawn(ServeExchange(api, std::move(exchange)));
+AsyncResponse PassToRouteAfter(Api& api, const Call& call, const Route& after) {
+  Call next{call.request, call.exchange, ""};
+  const Route* route = FindRoute(api, call.request, &next.object, &after);
+  if (route == nullptr) co_return co_await ForwardToEngine(api, call.request);
+  co_return co_await RunHandler(api, *route, next);
+}
+
+Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
+  Api api = ApiFor(shared, head);
+  std::string object;
+  if (FindRoute(api, head, &object) != nullptr) co_return ToHandler(false);
+  const Route* of_task = FindTaskRoute(api, head, &object);
+  // A refusal needs no body either, which may be a whole image.
+  const bool stream_body = of_task != nullptr ? of_task->streams_body : !IsAdmin(api.caller);
+  const bool of_exec = head.path.starts_with("/exec/");
+  if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
+    co_return ToHandler(stream_body);
+  }
+  RouteTarget target = co_await api.engines.TargetFor(head);
+  if (of_task != nullptr && !of_exec && MayNameTaskContainer(object)) {
+    // The engines come first, so that their containers need no leader.
+    const bool lacking = co_await EnginesLack(api, target, object);
+    if (lacking) {
+      const auto container = co_await FindTaskContainer(api, object);
+      if (container.ok()) co_return ToHandler(stream_body);
+    }
+  }
+  co_return ToEngines(api, head, std::move(target));
+}
+
+void Serve(const Api& shared, std::shared_ptr<Exchange> exchange) {
+  shared.scope.Spawn(ServeExchange(shared, std::move(exchange)));
 }
 
 Status NotManager(const Api& api) {

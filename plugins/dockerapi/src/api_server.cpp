@@ -8,15 +8,17 @@
 #include "attach/attachments.h"
 #include "engines/engines.h"
 #include "filters.h"
+#include "rights/client.h"
+#include "rights/records.h"
+#include "tasks/exec.h"
 
 namespace swarm::dockerapi {
 namespace {
 
-Async<Status> RouteToEngines(Api& api, const Request& head, std::function<void(http::Route)> go) {
-  RouteTarget target;
-  std::string object;
-  if (FindRoute(api, head, &object) == nullptr) target = co_await api.engines.TargetFor(head);
-  go(ToRoute(std::move(target)));
+Async<Status> RouteToEngines(const Api& api, const Request& head,
+                             std::function<void(http::Route)> go) {
+  http::Route route = co_await RouteByHead(api, head);
+  go(std::move(route));
   co_return Status::Ok();
 }
 
@@ -30,12 +32,25 @@ Result<std::unique_ptr<ApiServer>> ApiServer::Create(Options options) {
   out->registries_ =
       std::make_unique<Registries>(runtime, out->scope_.loop(), options.logger, options.registries,
                                    std::move(options.registry_transport));
-  out->attachments_ = std::make_unique<Attachments>(
-      Attachments::Parts{out->scope_, runtime, options.logger, *out->engines_, out->manager_,
-                         options.tasks, options.state_dir});
-  out->api_ = std::make_unique<Api>(Api{out->scope_, runtime.clock(), options.logger,
-                                        options.membership, *out->node_, out->manager_,
-                                        *out->engines_, *out->registries_, *out->attachments_});
+  out->execs_ = std::make_unique<Execs>(runtime);
+  const auto attachments_of = [&](Engines& engines, NodeTasks& tasks, const std::string& folder) {
+    return std::make_unique<Attachments>(Attachments::Parts{out->scope_, runtime, options.logger,
+                                                            engines, out->manager_, tasks, folder});
+  };
+  const auto api_of = [&](Engines& engines, Attachments& attachments) {
+    return std::make_unique<Api>(Api{out->scope_, runtime.clock(), options.logger,
+                                     options.membership, *out->node_, out->manager_, engines,
+                                     *out->registries_, attachments, *out->execs_, options.policy,
+                                     options.recorder});
+  };
+  SWARM_ASSIGN_OR_RETURN(out->no_engines_,
+                         Engines::Create(runtime, out->scope_, "", options.logger));
+  out->no_tasks_ = std::make_unique<NodeTasks>();
+  out->no_attachments_ = attachments_of(*out->no_engines_, *out->no_tasks_, "");
+  out->without_engines_ = api_of(*out->no_engines_, *out->no_attachments_);
+  out->attachments_ = attachments_of(*out->engines_, options.tasks, options.state_dir);
+  out->api_ = api_of(*out->engines_, *out->attachments_);
+  out->api_->without_engines = out->without_engines_.get();
   out->api_->stop_accepting = [server = &out->http_] { server->StopAccepting(); };
   return out;
 }
@@ -77,6 +92,11 @@ http::ServerOptions ApiServer::HttpOptions(const Logger& logger) {
 
 void ApiServer::RouteRequest(Request& head, std::function<void(http::Route)> go) {
   StripApiVersion(&head);
+  if (const Client* client = ClientOf(head); client != nullptr && !client->refusal.ok()) {
+    const Response refusal = WithApiHeaders(ErrorResponse(client->refusal));
+    if (head.path != "/_ping") RecordRequest(api_->recorder, client->caller, head, refusal);
+    return go({.refusal = refusal});
+  }
   // This is checked here because the request may go to an engine unread.
   const Status filters = Filters::CheckNotBlank(head.Query("filters"));
   if (!filters.ok()) return go({.refusal = WithApiHeaders(ErrorResponse(filters))});
@@ -109,6 +129,7 @@ void ApiServer::Stop() {
   RunOnLoop([this] { scope_.Close(); });
   stopped_ = true;
   scope_.loop()->Stop();
+  execs_.reset();
   attachments_.reset();
   registries_.reset();
   engines_.reset();

@@ -28,6 +28,8 @@ class ApiServer {
     std::string engine = {};  // the setting
     RegistryOptions registries = {};
     std::unique_ptr<http::Transport> registry_transport = {};  // null, except in tests
+    const privileges::Policy* policy = nullptr;
+    audit::Recorder* recorder = nullptr;
   };
 
   // InvalidArgument if a setting is wrong.
@@ -60,7 +62,13 @@ class ApiServer {
   std::unique_ptr<Engines> engines_;
   std::unique_ptr<Registries> registries_;
   std::unique_ptr<Attachments> attachments_;
+  std::unique_ptr<Execs> execs_;
   std::unique_ptr<Api> api_;
+  // These are empty, and make up Api::without_engines.
+  std::unique_ptr<Engines> no_engines_;
+  std::unique_ptr<NodeTasks> no_tasks_;
+  std::unique_ptr<Attachments> no_attachments_;
+  std::unique_ptr<Api> without_engines_;
   bool stopped_ = false;
   http::Server http_;
 };

@@ -29,7 +29,7 @@ bool IsEngineInstalled() {
   constexpr const char* kPrograms[] = {"/usr/bin/dockerd", "/usr/sbin/dockerd",
                                        "/usr/local/bin/dockerd", "/usr/local/sbin/dockerd",
                                        "/snap/docker/current/bin/dockerd"};
-  return std::ranges::any_of(kPrograms, [](const char* path) { return access(path, X_OK) == 0; });
+  return std::ranges::any_of(kPrograms, [](const char* path) { return ::access(path, X_OK) == 0; });
 }
 
 // A link does not hinder an engine that is installed later: dockerd and systemd replace the file at
@@ -72,12 +72,24 @@ Result<std::unique_ptr<LocalSocket>> LocalSocket::Create(InstanceContext& contex
   const bool has_engine = !engine.empty() && engine != "auto";
   const std::string& for_tasks = settings.GetString("task_socket");
   if (for_tasks == "always" || (for_tasks == "auto" && (version2 || has_engine))) {
-    out->path_for_tasks_ = path;
+    out->paths_for_tasks_.full = path;
   }
+  if (for_tasks != "never") out->OpenViewerSocket(*gateway, context.logger());
   // The setting `engine` may name the link, and then this node would ask itself.
   UpdateStandardLink(path, version2 && !has_engine && settings.GetBool("link_docker_sock"),
                      context.logger());
   return out;
+}
+
+void LocalSocket::OpenViewerSocket(Gateway& gateway, const Logger& logger) {
+  const Result<int> listener = gateway.ListenBesideControl("viewer");
+  if (!listener.ok()) {
+    return logger.Warn("tasks with the label swarm.docker-socket=viewer cannot run here",
+                       {{"reason", listener.status().message()}});
+  }
+  viewer_listener_.Reset(*listener);
+  paths_for_tasks_.viewer = SocketFileOf(viewer_listener_);
+  RenewSocketMounts(paths_for_tasks_.viewer, logger);
 }
 
 }  // namespace swarm::dockerapi

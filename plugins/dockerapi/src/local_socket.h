@@ -1,4 +1,4 @@
-// The unix socket of Docker's API, and the ways to it from containers and from /run/docker.sock.
+// The unix sockets of Docker's API, and the ways to them from containers and from /run/docker.sock.
 #pragma once
 
 #include <memory>
@@ -7,6 +7,7 @@
 
 #include "base/fd.h"
 #include "privileges/docker_socket.h"
+#include "swarm/gateway.h"
 #include "swarm/provides.h"
 #include "swarm/settings.h"
 
@@ -17,7 +18,8 @@ inline constexpr SettingDescriptor kTaskSocketSetting = {
     SettingType::kChoice,
     "auto",
     "Whether containers of tasks that mount /var/run/docker.sock get this API in place of the "
-    "engine's. auto: with version 2, or if `engine` is set.",
+    "engine's. auto: with version 2, or if `engine` is set. Tasks that ask for a viewer's socket "
+    "get it unless this is never.",
     0,
     0,
     "auto,always,never"};
@@ -33,14 +35,19 @@ class LocalSocket final : public Provides<privileges::DockerSocket> {
 
   // Hands the listening socket to the server. It is empty if there is none.
   base::Fd TakeListener() { return std::move(listener_); }
+  // The same for the socket whose clients have a viewer's rights.
+  base::Fd TakeViewerListener() { return std::move(viewer_listener_); }
 
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
-  std::string PathForTasks() const override { return path_for_tasks_; }
+  privileges::SocketPaths PathsForTasks() const override { return paths_for_tasks_; }
 
  private:
+  void OpenViewerSocket(Gateway& gateway, const Logger& logger);
+
   base::Fd listener_;
-  std::string path_for_tasks_;
+  base::Fd viewer_listener_;
+  privileges::SocketPaths paths_for_tasks_;
 };
 
 }  // namespace swarm::dockerapi

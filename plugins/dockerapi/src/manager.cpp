@@ -1,12 +1,9 @@
 #include "manager.h"
 
-#include <chrono>
 #include <string>
 
 namespace swarm::dockerapi {
 namespace {
-
-constexpr Duration kManagerTimeout = std::chrono::seconds(30);
 
 Status ManagerStopped() { return {Code::kUnavailable, "this manager is stopping"}; }
 
@@ -21,8 +18,19 @@ std::string FullMethodName(std::string_view method) {
 }  // namespace
 
 void Manager::Attach(std::shared_ptr<Channel> channel, NodeInfo self) {
-  channel_ = std::move(channel);
-  self_ = std::move(self);
+  *state_ = {std::move(channel), std::move(self)};
+}
+
+Manager Manager::As(const access::Caller& caller) const {
+  Manager out = *this;
+  access::NameCaller(caller, &out.caller_);
+  return out;
+}
+
+Manager Manager::WithTimeout(Duration timeout) const {
+  Manager out = *this;
+  out.timeout_ = timeout;
+  return out;
 }
 
 Future<Result<Payload>> Manager::CallEncoded(std::string_view method, Payload request) {
@@ -39,18 +47,27 @@ Future<Status> Manager::RunPayload(std::string_view method, Payload request) {
 }
 
 void Manager::Send(std::string_view method, Payload request, Function<void(Result<Payload>)> done) {
-  if (!channel_) return done(ManagerStopped());
+  if (!active()) return done(ManagerStopped());
   CallOptions options;
-  options.timeout = kManagerTimeout;
-  channel_->Call(FullMethodName(method), std::move(options), std::move(request), std::move(done));
+  options.timeout = timeout_;
+  options.metadata = caller_;
+  state_->channel->Call(FullMethodName(method), std::move(options), std::move(request),
+                        std::move(done));
 }
 
 Result<std::shared_ptr<ClientStream>> Manager::Open(std::string_view method, Payload request,
                                                     CallOptions options) {
-  if (!channel_) return ManagerStopped();
-  auto stream = channel_->Open(FullMethodName(method), std::move(options));
-  stream->Send(std::move(request), [](bool) {});
+  SWARM_ASSIGN_OR_RETURN(auto stream, OpenDuplex(method, std::move(request), std::move(options)));
   stream->CloseSend();
+  return stream;
+}
+
+Result<std::shared_ptr<ClientStream>> Manager::OpenDuplex(std::string_view method, Payload first,
+                                                          CallOptions options) {
+  if (!active()) return ManagerStopped();
+  options.metadata.insert(caller_.begin(), caller_.end());
+  auto stream = state_->channel->Open(FullMethodName(method), std::move(options));
+  stream->Send(std::move(first), [](bool) {});
   return stream;
 }
 

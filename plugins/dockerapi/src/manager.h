@@ -1,10 +1,12 @@
 // Calls this node's manager, which passes calls on to the leader where it has to.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string_view>
 #include <utility>
 
+#include "access/caller.h"
 #include "async.h"
 #include "swarm/rpc.h"
 #include "swarm/settings.h"
@@ -16,15 +18,20 @@ namespace pb = ::docker::swarmkit::v1;
 
 // `method` is one of the service Control, "Service/Method" of SwarmKit, or a full name that begins
 // with a slash. A call begins at once, and fails with Unavailable while the node is no manager.
-// Threading: [loop].
+// Copies stand for the same manager. Threading: [loop].
 class Manager {
  public:
   // The node has become a manager, or is none any more. The latter ends the calls under way.
   void Attach(std::shared_ptr<Channel> channel, NodeInfo self);
-  void Detach() { channel_.reset(); }
-  bool active() const { return channel_ != nullptr; }
+  void Detach() { state_->channel.reset(); }
+  bool active() const { return state_->channel != nullptr; }
   // Describes this node as it was when it last became a manager.
-  const NodeInfo& self() const { return self_; }
+  const NodeInfo& self() const { return state_->self; }
+
+  // These return a copy whose calls count as those of `caller`, or whose calls with one reply give
+  // up after `timeout`.
+  Manager As(const access::Caller& caller) const;
+  Manager WithTimeout(Duration timeout) const;
 
   template <class Reply, class Message>
   Future<Result<std::shared_ptr<const Reply>>> Call(std::string_view method, Message request) {
@@ -45,13 +52,22 @@ class Manager {
   // Opens a call with one request and many replies.
   Result<std::shared_ptr<ClientStream>> Open(std::string_view method, Payload request,
                                              CallOptions options = {});
+  // Opens a call with many requests, and sends the first.
+  Result<std::shared_ptr<ClientStream>> OpenDuplex(std::string_view method, Payload first,
+                                                   CallOptions options = {});
 
  private:
   Future<Status> RunPayload(std::string_view method, Payload request);
   void Send(std::string_view method, Payload request, Function<void(Result<Payload>)> done);
 
-  std::shared_ptr<Channel> channel_;
-  NodeInfo self_;
+  struct State {
+    std::shared_ptr<Channel> channel;
+    NodeInfo self;
+  };
+
+  std::shared_ptr<State> state_ = std::make_shared<State>();
+  Metadata caller_;
+  Duration timeout_ = std::chrono::seconds(30);
 };
 
 }  // namespace swarm::dockerapi

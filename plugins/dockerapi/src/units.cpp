@@ -2,10 +2,15 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "attach/node_tasks.h"
+#include "audit/recorder.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
+#include "privileges/policy.h"
+#include "rights/client.h"
+#include "rights/remote_tls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -28,7 +33,9 @@ Result<std::unique_ptr<ListenerUnit>> ListenerUnit::Create(InstanceContext& cont
       .tasks = NodeTasks::Of(context),
       .state_dir = context.node().state_dir,
       .engine = settings.GetString("engine"),
-      .registries = {settings.GetStringList("plain_http"), settings.GetString("registry_ca")}};
+      .registries = {settings.GetStringList("plain_http"), settings.GetString("registry_ca")},
+      .policy = context.Find<privileges::Policy>(),
+      .recorder = context.Find<audit::Recorder>()};
   SWARM_ASSIGN_OR_RETURN(auto server, ApiServer::Create(std::move(options)));
   return std::make_unique<ListenerUnit>(context, *static_cast<LocalSocket*>(socket),
                                         std::move(server));
@@ -37,6 +44,9 @@ Result<std::unique_ptr<ListenerUnit>> ListenerUnit::Create(InstanceContext& cont
 void ListenerUnit::Start(Function<void(Status)> done) noexcept {
   server_->Start();
   if (base::Fd fd = socket_.TakeListener()) server_->http_server().Listen(fd.Release());
+  if (base::Fd fd = socket_.TakeViewerListener()) {
+    server_->http_server().Listen(fd.Release(), ViewerTaskClient());
+  }
   done(ListenOnTcp());
 }
 
@@ -49,8 +59,14 @@ Status ListenerUnit::ListenOnTcp() {
     return {Code::kInvalidArgument,
             "listen: \"" + address + "\" is not an IP address and a port, as 0.0.0.0:2376"};
   }
-  const http::ServerTls tls{settings.GetString("tls_certificate"), settings.GetString("tls_key"),
-                            settings.GetString("tls_ca"), true};
+  http::ServerTls tls{settings.GetString("tls_certificate"), settings.GetString("tls_key"),
+                      settings.GetString("tls_ca"), true};
+  std::vector<std::string> names = settings.GetStringList("tls_names");
+  if (!parts->wildcard()) names.push_back(parts->host);
+  if (!context_.node().hostname.empty()) names.push_back(context_.node().hostname);
+  IdentifyClients({context_.Find<access::Authenticator>(), server_->api().membership,
+                   std::move(names), parts->wildcard()},
+                  &tls);
   return server_->http_server().Listen(address, tls).status();
 }
 

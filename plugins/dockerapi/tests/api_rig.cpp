@@ -510,6 +510,8 @@ void ApiRig::AwaitOpenStreams(std::size_t count) { parts_->control->AwaitOpenStr
 
 NodeTasks& ApiRig::tasks() { return parts_->tasks; }
 
+Api& ApiRig::api() { return parts_->server->api(); }
+
 void ApiRig::SetEngines(std::size_t count) {
   ChangePool([&](std::vector<PooledEngine>& listed) {
     listed = parts_->pool.possible;

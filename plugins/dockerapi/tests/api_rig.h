@@ -20,7 +20,8 @@ class FakeEngine;
 
 namespace swarm::dockerapi {
 class NodeTasks;
-}
+struct Api;
+}  // namespace swarm::dockerapi
 
 namespace swarm::dockerapi::test {
 
@@ -74,6 +75,8 @@ class ApiRig {
   void KeepStreamsOpen();
   void AwaitOpenStreams(std::size_t count);
   NodeTasks& tasks();
+  // For a policy or a recorder. Change it only before the first request.
+  Api& api();
 
   // How many engines the pool has: 0 to 2.
   void SetEngines(std::size_t count);

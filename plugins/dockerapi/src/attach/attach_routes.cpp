@@ -1,5 +1,5 @@
 // The routes that bring overlay networks and the containers of this node's engine together. They
-// come before all others, and pass on what concerns no overlay network.
+// come before those of engines and of the cluster, and pass on what concerns no overlay network.
 #include <algorithm>
 #include <utility>
 
@@ -200,11 +200,7 @@ AsyncResponse CommitWithoutGate(Api& api, const Call& call) {
 
 // Returns the response of the route that would answer without these.
 AsyncResponse PassToNextRoute(Api& api, const Call& call) {
-  Call next{call.request, call.exchange, ""};
-  const Route* route = FindRoute(api, call.request, &next.object, &AttachRoutes().back());
-  if (route == nullptr) co_return co_await ForwardToEngine(api, call.request);
-  if (route->needs == Needs::kManager && !api.manager.active()) co_return NotManager(api);
-  co_return co_await route->handler(api, next);
+  return PassToRouteAfter(api, call, AttachRoutes().back());
 }
 
 AsyncResponse ListWithoutStandIns(Api& api, const Call& call) {

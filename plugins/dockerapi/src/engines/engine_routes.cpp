@@ -79,6 +79,7 @@ AsyncResponse ForwardToEngine(Api& api, const Request& request) {
   const std::string& path = request.path;
   const bool posts = request.method == "POST";
   if (!engines.any()) co_return Status(Code::kNotFound, "this node has no engine");
+  api.needs_record |= request.method != "GET" && request.method != "HEAD";
   if (posts && path == "/containers/create") co_return co_await CreateContainer(api, request);
   if (!engines.pooled()) co_return co_await engines.own()->Forward(request);
   if (path.starts_with("/containers/")) co_return co_await ForwardForContainer(engines, request);
@@ -95,11 +96,13 @@ Routes EngineRoutes() {
   constexpr auto kAny = [](const Api& api) { return api.engines.any(); };
   constexpr auto kPooled = [](const Api& api) { return api.engines.pooled(); };
   constexpr auto kNotOnlyOwn = [](const Api& api) { return !api.engines.only_own(); };
+  constexpr auto kPoliced = [](const Api& api) { return api.policy && api.engines.pooled(); };
   static constexpr Route kRoutes[] = {
       {"POST", "/containers/create", ForwardCall, Needs::kAnyNode, kAny},
       {"GET", "/containers/json", ForwardCall, Needs::kAnyNode, kPooled},
       {"GET", "/containers/{}/json", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/containers/{}/rename", ForwardCall, Needs::kAnyNode, kPooled},
+      {"POST", "/containers/{}/exec", ForwardCall, Needs::kAnyNode, kPoliced},
       {"POST", "/networks/{}/connect", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/networks/{}/disconnect", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/containers/prune", PrunePool, Needs::kAnyNode, kPooled},

@@ -12,6 +12,7 @@
 #include "swarm/streams.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/watch.pb.h"
+#include "tasks/container_events.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -57,8 +58,8 @@ Result<EventQuery> ReadEventQuery(const Request& request) {
 // Turns a watch into a client's lines: first the past, if it asked for that, then new changes.
 class EventFormatter {
  public:
-  EventFormatter(const EventQuery& query, const Clock& clock)
-      : query_(query), clock_(clock), in_past_(query.since.has_value()) {}
+  EventFormatter(const EventQuery& query, Api& api)
+      : query_(query), api_(api), clock_(api.clock), in_past_(query.since.has_value()) {}
 
   bool in_past() const { return in_past_; }
 
@@ -74,9 +75,9 @@ class EventFormatter {
       if (in_past_) Remember(&event);
       const WallTime when = in_past_ ? last_ : clock_.Now();
       const auto object = changes::Describe(event);
-      const bool wanted = object && (!in_past_ || when >= *query_.since) &&
-                          (!query_.until || when <= *query_.until);
-      if (wanted && FitsChange(query_.filters, *object)) out += EventLine(*object, when);
+      if ((in_past_ && when < *query_.since) || (query_.until && when > *query_.until)) continue;
+      if (object && FitsChange(query_.filters, *object)) out += EventLine(*object, when);
+      out += ContainerEventLine(api_, query_.filters, event, when);
     }
     return out;
   }
@@ -111,6 +112,7 @@ class EventFormatter {
   }
 
   const EventQuery& query_;
+  Api& api_;
   const Clock& clock_;
   bool in_past_;
   WallTime last_;
@@ -146,7 +148,7 @@ Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) 
   const SteadyTime late = api.clock.SteadyNow() + timeout.value_or(Duration()) + kLateBy;
   SWARM_CO_ASSIGN_OR_RETURN(const auto watch,
                             OpenWatch(api.manager, query.since.has_value(), timeout));
-  EventFormatter formatter(query, api.clock);
+  EventFormatter formatter(query, api);
   Status failure;
   for (;;) {
     const auto message = co_await ReadReply<pb::WatchMessage>(*watch);

@@ -1,5 +1,8 @@
 // The routes for the logs of services and tasks.
+#include "swarm/logs.h"
+
 #include <charconv>
+#include <chrono>
 #include <cstdio>
 #include <map>
 
@@ -13,14 +16,19 @@
 namespace swarm::dockerapi {
 namespace {
 
-constexpr char kStdout = 1;
-constexpr char kStderr = 2;
-constexpr char kSystemError = 3;
+constexpr Duration kLogEndInterval = std::chrono::seconds(1);
 
 struct LogFormat {
   bool timestamps = false;
   bool details = false;
   bool frames = true;
+  std::optional<WallTime> until = {};
+};
+
+struct LogProgress {
+  bool waiting = false;  // for the next message, and not for the client
+  std::uint64_t messages = 0;
+  bool over = false;  // the subscription has been cancelled because nothing more can come
 };
 
 // Returns a text like "2026-01-02T15:04:05.000000000Z", always with nine digits.
@@ -47,22 +55,15 @@ std::string LogDetails(const pb::LogMessage& message) {
   return out;
 }
 
-// Adds the header that tells clients which stream the content belongs to.
-std::string LogFrame(char stream, const std::string& content) {
-  const auto size = static_cast<std::uint32_t>(content.size());
-  std::string out(1, stream);
-  out.append(3, '\0');
-  for (const int shift : {24, 16, 8, 0}) out += static_cast<char>(size >> shift & 0xff);
-  return out + content;
-}
-
 void AppendLogLine(const pb::LogMessage& message, const LogFormat& format, std::string* out) {
+  if (format.until && ToWallTime(message.timestamp()) > *format.until) return;
   std::string line;
   if (format.timestamps) line += LogTimeText(message.timestamp()) + " ";
   if (format.details) line += LogDetails(message) + " ";
   line += message.data();
   const bool error = message.stream() == pb::LOG_STREAM_STDERR;
-  *out += format.frames ? LogFrame(error ? kStderr : kStdout, line) : line;
+  *out += format.frames ? OutputFrame(error ? OutputStream::kStderr : OutputStream::kStdout, line)
+                        : line;
 }
 
 Status ReadLogOptions(const Request& request, pb::LogSubscriptionOptions* out) {
@@ -84,16 +85,20 @@ Status ReadLogOptions(const Request& request, pb::LogSubscriptionOptions* out) {
   return Status::Ok();
 }
 
-Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format) {
+Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format,
+                        LogProgress& progress) {
   for (;;) {
+    progress.waiting = true;
     const auto reply = co_await ReadReply<pb::SubscribeLogsMessage>(source);
-    if (reply.ok() && !*reply) co_return Status::Ok();
+    progress.waiting = false;
+    ++progress.messages;
+    if (reply.ok() ? !*reply : progress.over) co_return Status::Ok();
     std::string piece;
     if (reply.ok()) {
       for (const pb::LogMessage& line : (*reply)->messages()) AppendLogLine(line, format, &piece);
     } else {
       piece = "Error grabbing logs: " + reply.status().message() + "\n";
-      if (format.frames) piece = LogFrame(kSystemError, piece);
+      if (format.frames) piece = OutputFrame(OutputStream::kSystemError, piece);
     }
     if (piece.empty()) continue;
     const bool written = co_await WritePiece(client, std::move(piece));
@@ -101,17 +106,44 @@ Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format
   }
 }
 
+// The broker follows a task for ever, but the log of a container ends when that has stopped.
+Async<Status> EndLogsWithTask(Api& api, std::string task_id, std::optional<WallTime> until,
+                              ClientStream& source, LogProgress& progress) {
+  for (bool ended = false;;) {
+    const std::uint64_t before = progress.messages;
+    SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kLogEndInterval));
+    if (!progress.waiting || progress.messages != before) continue;
+    if (ended) break;
+    const auto task = co_await Find<Tasks>(api.manager, task_id);
+    ended = task.ok() ? (*task)->status().state() > pb::RUNNING
+                      : task.status().code() == Code::kNotFound;
+    ended |= until && *until < api.clock.Now();
+  }
+  progress.over = true;
+  source.Cancel();
+  co_return Status::Ok();
+}
+
+// `container` is the task if the client has asked for it as a container, and otherwise null.
 AsyncResponse StreamLogs(Api& api, const Call& call, pb::SubscribeLogsRequest& subscribe,
-                         bool terminal) {
+                         bool terminal, const pb::Task* container = nullptr) {
   const Request& request = call.request;
   SWARM_CO_RETURN_IF_ERROR(ReadLogOptions(request, subscribe.mutable_options()));
+  LogFormat format{QueryFlag(request, "timestamps"), QueryFlag(request, "details"), !terminal};
+  if (container != nullptr) {
+    SWARM_CO_ASSIGN_OR_RETURN(format.until, QueryTime(request, "until"));
+    if (container->status().state() > pb::RUNNING) subscribe.mutable_options()->set_follow(false);
+  }
   SWARM_CO_ASSIGN_OR_RETURN(const auto source,
                             api.manager.Open("Logs/SubscribeLogs", Payload::Of(subscribe)));
-  const LogFormat format{QueryFlag(request, "timestamps"), QueryFlag(request, "details"),
-                         !terminal};
-  const std::string type =
-      terminal ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream";
-  Async<Status> writer = WriteLogs(*source, *call.exchange, format);
+  LogProgress progress;
+  std::optional<Async<Status>> ending;
+  if (container != nullptr && subscribe.options().follow()) {
+    ending.emplace(EndLogsWithTask(api, container->id(), format.until, *source, progress))
+        .Start(api.scope);
+  }
+  const std::string type = OutputType(terminal);
+  Async<Status> writer = WriteLogs(*source, *call.exchange, format, progress);
   co_return co_await StreamResponse(api, call, type, std::move(writer));
 }
 
@@ -130,6 +162,12 @@ AsyncResponse TaskLogs(Api& api, const Call& call) {
 }
 
 }  // namespace
+
+AsyncResponse StreamContainerLogs(Api& api, const Call& call, const pb::Task& task) {
+  pb::SubscribeLogsRequest subscribe;
+  subscribe.mutable_selector()->add_task_ids(task.id());
+  co_return co_await StreamLogs(api, call, subscribe, task.spec().container().tty(), &task);
+}
 
 Routes LogRoutes() {
   static constexpr Route kRoutes[] = {{"GET", "/services/{}/logs", ServiceLogs},

@@ -13,9 +13,22 @@ namespace swarm::dockerapi {
 // Begins a response with this content type, and runs `writer` until it ends or the client leaves.
 // If `writer` fails, the connection breaks, so that the client sees that the response is not whole.
 AsyncResponse StreamResponse(Api& api, const Call& call, std::string type, Async<Status> writer);
+// The same with further headers.
+AsyncResponse StreamResponse(Api& api, const Call& call, const Response& head,
+                             Async<Status> writer);
 
 // The result is false if the client has gone.
 Future<bool> WritePiece(Exchange& exchange, std::string piece);
+
+// The streams of a task's output, as frames name them.
+enum class OutputStream : char { kStdout = 1, kStderr = 2, kSystemError = 3 };
+// Adds the header that tells clients which stream the content belongs to.
+std::string OutputFrame(OutputStream stream, const std::string& content);
+// Returns the content type of output, which has frames unless it comes from a terminal.
+inline const char* OutputType(bool terminal) {
+  return terminal ? "application/vnd.docker.raw-stream"
+                  : "application/vnd.docker.multiplexed-stream";
+}
 
 // Returns the next message of a call, or null at its end.
 template <class Reply>

@@ -1,0 +1,11 @@
+// The logs of a task as those of its container.
+#pragma once
+
+#include "api.h"
+
+namespace swarm::dockerapi {
+
+// Answers GET /containers/{}/logs.
+AsyncResponse StreamContainerLogs(Api& api, const Call& call, const pb::Task& task);
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,268 @@
+// GET /containers/json on a manager: the containers of its engines, and those of all other tasks.
+#include <absl/strings/numbers.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <list>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "base/json.h"
+#include "base/strings.h"
+#include "engines/finder.h"
+#include "filters.h"
+#include "swarm/objects.h"
+#include "tasks/container_view.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+// `text` is such as "80", "80/udp" or "8000-8080/tcp".
+bool FitsPort(const std::string& text, std::uint32_t number, const std::string& protocol) {
+  const std::vector<std::string> parts = base::Split(text, '/');
+  const std::vector<std::string> range = base::Split(parts[0], '-');
+  std::uint32_t first = 0;
+  std::uint32_t last = 0;
+  return absl::SimpleAtoi(range.front(), &first) && absl::SimpleAtoi(range.back(), &last) &&
+         number != 0 && first <= number && number <= last &&
+         protocol == (parts.size() > 1 ? parts[1] : "tcp");
+}
+
+// A name without a tag means the tag "latest", and a digest in the service does not count.
+bool FitsImage(const std::string& wanted, const std::string& image) {
+  const std::string tagged = image.substr(0, image.find('@'));
+  return wanted == image || wanted == tagged || wanted + ":latest" == tagged ||
+         wanted == tagged + ":latest";
+}
+
+// Docker's filters of containers, except `before` and `since`.
+class ContainerFilter {
+ public:
+  explicit ContainerFilter(const Filters& filters) : filters_(filters) {
+    for (const std::string& name : filters.Of("name")) names_.emplace_back(name, RE2::Quiet);
+  }
+
+  bool Fits(const TaskContainer& one) const {
+    return FitsIdentity(one) && FitsState(one) && FitsResources(one);
+  }
+
+ private:
+  template <class Predicate>
+  bool Any(const char* key, Predicate fits) const {
+    return !filters_.Has(key) || std::ranges::any_of(filters_.Of(key), fits);
+  }
+
+  bool FitsIdentity(const TaskContainer& one) const {
+    const auto fits_name = [name = "/" + one.Name()](const RE2& pattern) {
+      return RE2::PartialMatch(name, pattern) || RE2::PartialMatch(name.substr(1), pattern);
+    };
+    return (names_.empty() || std::ranges::any_of(names_, fits_name)) &&
+           Any("id", [&one](const std::string& id) { return one.id().starts_with(id); }) &&
+           (filters_.Fits("node", one.NodeName()) || filters_.Fits("node", one.task->node_id())) &&
+           (!filters_.Has("label") || filters_.FitsLabels(one.Labels()));
+  }
+
+  bool FitsState(const TaskContainer& one) const {
+    const bool exited = one.state() == TaskContainer::State::kExited;
+    const std::string code = std::to_string(one.task->status().container().exit_code());
+    return filters_.Fits("status", one.StateWord()) && filters_.Fits("health", one.Health()) &&
+           filters_.Fits("exited", exited ? code : "");
+  }
+
+  bool FitsResources(const TaskContainer& one) const {
+    const auto has_port = [&one](bool published) {
+      return [&one, published](const std::string& text) {
+        return std::ranges::any_of(PortsOf(one), [&](const pb::PortConfig& port) {
+          return FitsPort(text, published ? port.published_port() : port.target_port(),
+                          ProtocolOf(port));
+        });
+      };
+    };
+    const auto has_network = [&one](const std::string& text) {
+      return std::ranges::any_of(one.task->networks(), [&text](const pb::NetworkAttachment& use) {
+        return Networks::NameOf(use.network()) == text || use.network().id().starts_with(text);
+      });
+    };
+    const auto has_volume = [&one](const std::string& text) {
+      return std::ranges::any_of(one.spec().mounts(), [&text](const pb::Mount& mount) {
+        return mount.source() == text || mount.target() == text;
+      });
+    };
+    const auto has_image = [&one](const std::string& text) {
+      return FitsImage(text, one.spec().image());
+    };
+    return Any("publish", has_port(true)) && Any("expose", has_port(false)) &&
+           Any("network", has_network) && Any("volume", has_volume) && Any("ancestor", has_image);
+  }
+
+  const Filters& filters_;
+  std::list<RE2> names_;
+};
+
+class ContainerListing {
+ public:
+  ContainerListing(Api& api, const Call& call)
+      : api_(api), call_(call), for_engines_(call.request) {
+    if (!absl::SimpleAtoi(std::string(call.request.Query("limit")), &limit_)) limit_ = 0;
+  }
+
+  AsyncResponse Run() {
+    SWARM_CO_RETURN_IF_ERROR(ReadFilters());
+    SWARM_CO_RETURN_IF_ERROR(co_await ReadAges());
+    Async<Status> tasks = AddTasks();
+    tasks.Start(api_.scope);
+    Response of_engines = JsonResponse("[]");
+    if (AsksEngines()) {
+      const Call call{for_engines_, call_.exchange, ""};
+      const Route& self = ContainerListRoutes().front();
+      SWARM_CO_ASSIGN_OR_RETURN(of_engines, co_await PassToRouteAfter(api_, call, self));
+      if (of_engines.status != 200) co_return of_engines;
+    }
+    const Status listed = co_await tasks;
+    // The containers of engines are listed without a leader too.
+    if (!listed.ok() && !api_.engines.any()) co_return listed;
+    if (rows_.empty() && !bounded_by_task_) co_return of_engines;
+    co_return Merge(base::ParseJson(of_engines.body));
+  }
+
+ private:
+  struct Row {
+    std::int64_t created;
+    std::string json;
+  };
+
+  Status ReadFilters() {
+    const std::string_view text = call_.request.Query("filters");
+    // Engines know best which filters they have.
+    SWARM_ASSIGN_OR_RETURN(
+        filters_,
+        api_.engines.any()
+            ? Filters::Read(text, {})
+            : Filters::Read(text, {"ancestor", "before", "exited", "expose", "health", "id",
+                                   "is-task", "isolation", "label", "name", "network", "node",
+                                   "publish", "since", "status", "volume"}));
+    // A single engine does not know this one.
+    if (api_.engines.only_own() && filters_.Has("node")) HideFromEngines("node");
+    return Status::Ok();
+  }
+
+  void HideFromEngines(const char* key) {
+    Json filters = base::ParseJson(for_engines_.Query("filters"));
+    filters.erase(key);
+    for_engines_.query.erase("filters");
+    for_engines_.query.emplace("filters", base::WriteJson(filters));
+  }
+
+  bool AsksEngines() const {
+    if (!api_.engines.only_own()) return api_.engines.any();
+    const NodeInfo& self = api_.manager.self();
+    return filters_.Fits("node", self.hostname) || filters_.Fits("node", self.node_id);
+  }
+
+  // Reads the filters `before` and `since`, which name a container of a task or of an engine.
+  Async<Status> ReadAges() {
+    for (int round = 0; round < 2; ++round) {
+      const char* key = round == 0 ? "before" : "since";
+      if (!filters_.Has(key)) continue;
+      const std::string name = *filters_.Of(key).begin();
+      std::int64_t& bound = round == 0 ? before_ : since_;
+      const auto on_engine = co_await Locate(api_.engines, EngineObject::kContainer, name);
+      if (on_engine.ok()) {
+        const std::string created = TextIn(base::ParseJson(on_engine->json), "Created");
+        const WallTime time = ParseFilterTime(created, WallTime()).value_or(WallTime());
+        bound = time.time_since_epoch() / std::chrono::seconds(1);
+        continue;
+      }
+      const auto task = co_await FindTaskContainer(api_, name);
+      if (!task.ok()) co_return on_engine.status();
+      bound = task->task->meta().created_at().seconds();
+      bounded_by_task_ = true;
+      HideFromEngines(key);
+      if (for_engines_.query.erase("limit") > 0 && limit_ > 0) {
+        for_engines_.query.erase("all");
+        for_engines_.query.emplace("all", "1");
+      }
+    }
+    co_return Status::Ok();
+  }
+
+  bool FitsAge(std::int64_t created) const { return since_ < created && created < before_; }
+
+  Async<Status> AddTasks() {
+    if (!filters_.FitsFlag("is-task", true)) co_return Status::Ok();
+    Manager manager = ManagerForContainers(api_);
+    const auto listing_nodes = ListAll<Nodes>(manager);
+    SWARM_CO_ASSIGN_OR_RETURN(const auto tasks, co_await ListAll<Tasks>(manager));
+    SWARM_CO_ASSIGN_OR_RETURN(const auto listed_nodes, co_await listing_nodes);
+    std::map<std::string_view, ObjectPtr<Nodes>> nodes;
+    for (const pb::Node& node : listed_nodes->nodes()) {
+      nodes.emplace(node.id(), ObjectPtr<Nodes>(listed_nodes, &node));
+    }
+    const bool all = QueryFlag(call_.request, "all") || limit_ > 0 || filters_.Has("status");
+    const ShownTasks shown(api_);
+    const ContainerFilter filter(filters_);
+    const WallTime now = api_.clock.Now();
+    for (const pb::Task& task : tasks->tasks()) {
+      const std::int64_t created = task.meta().created_at().seconds();
+      if (!shown.Contains(task) || !FitsAge(created)) continue;
+      const TaskContainer one{ObjectPtr<Tasks>(tasks, &task), nodes[task.node_id()]};
+      if ((!all && one.state() != TaskContainer::State::kRunning) || !filter.Fits(one)) continue;
+      Row& row = rows_[one.id()];
+      row = {created, ""};
+      AppendListedContainer(one, now, row.json);
+    }
+    co_return Status::Ok();
+  }
+
+  Response Merge(const Json& of_engines) {
+    std::vector<Row> rows;
+    for (const Json& container : of_engines) {
+      // Several nodes may use one engine.
+      rows_.erase(TextIn(container, "Id"));
+      const std::int64_t created = NumberIn(container, "Created");
+      if (!bounded_by_task_ || FitsAge(created))
+        rows.push_back({created, base::WriteJson(container)});
+    }
+    rows.reserve(rows.size() + rows_.size());
+    for (auto& entry : rows_) rows.push_back(std::move(entry.second));
+    std::ranges::stable_sort(rows, std::greater(), &Row::created);
+    if (limit_ > 0) rows.resize(std::min(rows.size(), static_cast<std::size_t>(limit_)));
+    std::string json;
+    {
+      ArrayWriter out(json);
+      for (const Row& row : rows) out.Next() += row.json;
+    }
+    return JsonResponse(std::move(json));
+  }
+
+  Api& api_;
+  const Call& call_;
+  Request for_engines_;
+  Filters filters_;
+  int limit_ = 0;
+  // These are seconds since 1970.
+  std::int64_t before_ = std::numeric_limits<std::int64_t>::max();
+  std::int64_t since_ = std::numeric_limits<std::int64_t>::min();
+  bool bounded_by_task_ = false;     // so the engines do not know the bound
+  std::map<std::string, Row> rows_;  // of tasks, by the ID of the container
+};
+
+AsyncResponse ListAllContainers(Api& api, const Call& call) {
+  ContainerListing listing(api, call);
+  co_return co_await listing.Run();
+}
+
+bool IsManager(const Api& api) { return api.manager.active(); }
+
+}  // namespace
+
+Routes ContainerListRoutes() {
+  static constexpr Route kRoutes[] = {
+      {"GET", "/containers/json", ListAllContainers, Needs::kManager, IsManager}};
+  return kRoutes;
+}
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,83 @@
+// The routes for one container of a task, on whatever node it is.
+#include <string>
+
+#include "swarm/logs.h"
+#include "tasks/archive.h"
+#include "tasks/container_view.h"
+#include "tasks/exec.h"
+#include "tasks/stats.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+AsyncResponse InspectContainer(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  co_return JsonResponse(InspectedContainer(container));
+}
+
+AsyncResponse GetContainerLogs(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  SWARM_CO_RETURN_IF_ERROR(container.CheckNodeIsUp());
+  co_return co_await StreamContainerLogs(api, call, *container.task);
+}
+
+std::string DescribeTask(const TaskContainer& container) {
+  return "container " + container.Name() + " is a task on node " + container.NodeName();
+}
+
+// The service would replace the task, and `docker rm -f $(docker ps -q)` must not empty a cluster.
+AsyncResponse RefuseChange(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  const std::string& service = container.task->service_annotations().name();
+  co_return ErrorResponse(
+      409, DescribeTask(container) + ", and changes only with its service: use " +
+               "`docker service update --force " + service + "`, `docker service scale " + service +
+               "=0` or `docker service rm " + service + "`");
+}
+
+AsyncResponse RefuseEngineFeature(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  co_return Status(Code::kUnimplemented, DescribeTask(container) +
+                                             ", for which a manager answers only `docker inspect`, "
+                                             "`logs`, `exec`, `cp`, `port` and `stats`");
+}
+
+}  // namespace
+
+Routes TaskContainerRoutes() {
+  static constexpr Route kRoutes[] = {{"GET", "/containers/{}/json", InspectContainer},
+                                      {"GET", "/containers/{}/logs", GetContainerLogs},
+                                      {"GET", "/containers/{}/stats", GetContainerStats},
+                                      {"GET", "/containers/{}/archive", GetArchive},
+                                      {.method = "PUT",
+                                       .pattern = "/containers/{}/archive",
+                                       .handler = PutArchive,
+                                       .streams_body = true},
+                                      {"POST", "/containers/{}/exec", CreateExec},
+                                      {"POST", "/exec/{}/start", StartExec},
+                                      {"POST", "/exec/{}/resize", ResizeExec},
+                                      {"GET", "/exec/{}/json", InspectExec},
+                                      {"DELETE", "/containers/{}", RefuseChange},
+                                      {"POST", "/containers/{}/start", RefuseChange},
+                                      {"POST", "/containers/{}/stop", RefuseChange},
+                                      {"POST", "/containers/{}/restart", RefuseChange},
+                                      {"POST", "/containers/{}/kill", RefuseChange},
+                                      {"POST", "/containers/{}/pause", RefuseChange},
+                                      {"POST", "/containers/{}/unpause", RefuseChange},
+                                      {"POST", "/containers/{}/rename", RefuseChange},
+                                      {"POST", "/containers/{}/update", RefuseChange},
+                                      {"POST", "/containers/{}/attach", RefuseEngineFeature},
+                                      {"GET", "/containers/{}/attach/ws", RefuseEngineFeature},
+                                      {"POST", "/containers/{}/resize", RefuseEngineFeature},
+                                      {"POST", "/containers/{}/wait", RefuseEngineFeature},
+                                      {"GET", "/containers/{}/top", RefuseEngineFeature},
+                                      {"GET", "/containers/{}/changes", RefuseEngineFeature},
+                                      {"GET", "/containers/{}/export", RefuseEngineFeature}};
+  return kRoutes;
+}
+
+}  // namespace swarm::dockerapi

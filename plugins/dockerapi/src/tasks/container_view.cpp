@@ -1,0 +1,276 @@
+#include "tasks/container_view.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <map>
+
+#include "base/ip_address.h"
+#include "base/strings.h"
+#include "json_message.h"
+#include "swarm/objects.h"
+#include "swarm/shapes.h"
+#include "swarm/times.h"
+#include "text/json.h"
+
+namespace swarm::dockerapi {
+namespace {
+
+using ContainerState = TaskContainer::State;
+
+template <class Range>
+void WriteTextList(std::string_view name, const Range& texts, ObjectWriter& out) {
+  ArrayWriter list(out.Key(name));
+  for (const std::string& one : texts) text::AppendString(one, list.Next());
+}
+
+// Returns a text like "5 minutes".
+std::string RoughDuration(Duration duration) {
+  using namespace std::chrono_literals;
+  const auto count = [duration](Duration unit, const char* word) {
+    return std::to_string(duration / unit) + " " + word + (duration / unit == 1 ? "" : "s");
+  };
+  if (duration < 1s) return "Less than a second";
+  if (duration < 1min) return count(1s, "second");
+  if (duration < 1h) return count(1min, "minute");
+  return duration < 48h ? count(1h, "hour") : count(24h, "day");
+}
+
+std::string StatusText(const TaskContainer& container, WallTime now) {
+  const pb::TaskStatus& status = container.task->status();
+  const std::string since =
+      RoughDuration(now - std::clamp(ToWallTime(status.timestamp()), WallTime(), now));
+  switch (container.state()) {
+    case ContainerState::kCreated:
+      return "Created";
+    case ContainerState::kExited:
+      return "Exited (" + std::to_string(status.container().exit_code()) + ") " + since + " ago";
+    case ContainerState::kDead:
+      return "Dead (node " + container.NodeName() + " went down)";
+    default:
+      if (container.Health() == "none") return "Up " + since;
+      return "Up " + since +
+             (container.Health() == "healthy" ? " (healthy)" : " (health: starting)");
+  }
+}
+
+// What the image adds is known only on the node.
+std::vector<std::string> CommandLineOf(const pb::ContainerSpec& spec) {
+  std::vector<std::string> words(spec.command().begin(), spec.command().end());
+  words.insert(words.end(), spec.args().begin(), spec.args().end());
+  return words;
+}
+
+std::string NodeIpOf(const TaskContainer& container) {
+  const bool known = container.node && !container.node->status().addr().empty();
+  return known ? container.node->status().addr() : "0.0.0.0";
+}
+
+std::string PortKey(const pb::PortConfig& port) {
+  return std::to_string(port.target_port()) + "/" + ProtocolOf(port);
+}
+
+// Docker names the first network that is not the routing mesh's.
+std::string NetworkModeOf(const pb::Task& task) {
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    if (!attachment.network().spec().ingress()) return Networks::NameOf(attachment.network());
+  }
+  return "default";
+}
+
+void WriteNetworks(const pb::Task& task, ObjectWriter& out) {
+  ObjectWriter all(out.Key("Networks"));
+  for (const pb::NetworkAttachment& attachment : task.networks()) {
+    ObjectWriter one(all.Key(Networks::NameOf(attachment.network())));
+    one.Text("NetworkID", attachment.network().id());
+    WriteTextList("Aliases", attachment.aliases(), one);
+    for (const bool ipv6 : {false, true}) {
+      std::optional<base::IpPrefix> found;
+      for (const std::string& text : attachment.addresses()) {
+        const auto prefix = base::IpPrefix::Parse(text);
+        if (!found && prefix && prefix->address.ipv6() == ipv6) found = prefix;
+      }
+      one.Text(ipv6 ? "GlobalIPv6Address" : "IPAddress", found ? found->address.ToString() : "");
+      one.Number(ipv6 ? "GlobalIPv6PrefixLen" : "IPPrefixLen",
+                 found ? static_cast<std::uint64_t>(found->bits) : 0);
+    }
+  }
+}
+
+void WriteMounts(const pb::ContainerSpec& spec, ObjectWriter& out) {
+  ArrayWriter all(out.Key("Mounts"));
+  for (const pb::Mount& mount : spec.mounts()) {
+    ObjectWriter one(all.Next());
+    one.Text("Type", base::ToLower(pb::Mount::Type_Name(mount.type())));
+    one.Text(mount.type() == pb::Mount::BIND ? "Source" : "Name", mount.source());
+    one.Text("Destination", mount.target());
+    one.Bool("RW", !mount.readonly());
+  }
+}
+
+// A task has only the time of its last change.
+void WriteState(const TaskContainer& container, ObjectWriter& out) {
+  const pb::TaskStatus& status = container.task->status();
+  const ContainerState state = container.state();
+  const bool running = state == ContainerState::kRunning;
+  const google::protobuf::Timestamp never;
+  ObjectWriter object(out.Key("State"));
+  object.Text("Status", container.StateWord());
+  object.Bool("Running", running);
+  object.Bool("Paused", false);
+  object.Bool("Restarting", false);
+  object.Bool("OOMKilled", status.err().find("out of memory") != std::string::npos);
+  object.Bool("Dead", state == ContainerState::kDead);
+  object.Key("Pid") += std::to_string(running ? status.container().pid() : 0);
+  object.Key("ExitCode") += std::to_string(status.container().exit_code());
+  object.Text("Error",
+              state == ContainerState::kDead ? container.CheckNodeIsUp().message() : status.err());
+  const bool exited = state == ContainerState::kExited;
+  const auto& started = exited ? container.task->meta().created_at() : status.timestamp();
+  object.Key("StartedAt") += QuotedTime(state == ContainerState::kCreated ? never : started);
+  object.Key("FinishedAt") += QuotedTime(exited ? status.timestamp() : never);
+  if (container.Health() == "none") return;
+  ObjectWriter health(object.Key("Health"));
+  health.Text("Status", container.Health());
+  health.Number("FailingStreak", 0);
+  health.Key("Log") += "[]";
+}
+
+void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
+  const pb::ContainerSpec& spec = container.spec();
+  ObjectWriter config(out.Key("Config"));
+  config.Text("Hostname", spec.hostname());
+  config.Text("User", spec.user());
+  config.Bool("Tty", spec.tty());
+  config.Bool("OpenStdin", spec.open_stdin());
+  WriteTextList("Env", spec.env(), config);
+  WriteTextList("Entrypoint", spec.command(), config);
+  WriteTextList("Cmd", spec.args(), config);
+  config.Text("Image", spec.image());
+  config.Text("WorkingDir", spec.dir());
+  config.Texts("Labels", container.Labels());
+}
+
+void WriteHostConfig(const TaskContainer& container, ObjectWriter& out) {
+  const pb::Resources& limits = container.task->spec().resources().limits();
+  ObjectWriter host(out.Key("HostConfig"));
+  host.Text("NetworkMode", NetworkModeOf(*container.task));
+  host.Key("Memory") += std::to_string(limits.memory_bytes());
+  host.Key("NanoCpus") += std::to_string(limits.nano_cpus());
+  host.Bool("ReadonlyRootfs", container.spec().read_only());
+  WriteTextList("CapAdd", container.spec().capability_add(), host);
+  WriteTextList("CapDrop", container.spec().capability_drop(), host);
+}
+
+void WritePortBindings(const TaskContainer& container, ObjectWriter& out) {
+  std::map<std::string, std::vector<std::uint32_t>> published;
+  for (const pb::PortConfig& port : PortsOf(container)) {
+    auto& numbers = published[PortKey(port)];
+    if (port.published_port() != 0) numbers.push_back(port.published_port());
+  }
+  ObjectWriter ports(out.Key("Ports"));
+  for (const auto& [key, numbers] : published) {
+    if (numbers.empty()) {
+      ports.Key(key) += "null";
+      continue;
+    }
+    ArrayWriter bindings(ports.Key(key));
+    for (const std::uint32_t number : numbers) {
+      ObjectWriter binding(bindings.Next());
+      binding.Text("HostIp", NodeIpOf(container));
+      binding.Text("HostPort", std::to_string(number));
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<pb::PortConfig> PortsOf(const TaskContainer& container) {
+  if (container.state() != ContainerState::kRunning) return {};
+  const auto& on_node = container.task->status().port_status().ports();
+  std::vector<pb::PortConfig> out(on_node.begin(), on_node.end());
+  for (pb::PortConfig port : container.task->endpoint().ports()) {
+    const auto same = [&port](const pb::PortConfig& other) {
+      return PortKey(other) == PortKey(port);
+    };
+    if (std::ranges::any_of(out, same)) continue;
+    port.clear_published_port();
+    out.push_back(std::move(port));
+  }
+  return out;
+}
+
+std::string ProtocolOf(const pb::PortConfig& port) {
+  return base::ToLower(pb::PortConfig::Protocol_Name(port.protocol()));
+}
+
+std::string QuotedTime(const google::protobuf::Timestamp& time) {
+  std::string out;
+  const bool set = time.seconds() != 0 && text::AppendTime(time.seconds(), time.nanos(), out);
+  return set ? out : R"("0001-01-01T00:00:00Z")";
+}
+
+void AppendListedContainer(const TaskContainer& container, WallTime now, std::string& json) {
+  const pb::Task& task = *container.task;
+  ObjectWriter out(json);
+  out.Text("Id", container.id());
+  text::AppendString("/" + container.Name(), ArrayWriter(out.Key("Names")).Next());
+  out.Text("Image", container.spec().image());
+  out.Text("ImageID", "");
+  out.Text("Command", base::Join(CommandLineOf(container.spec()), " "));
+  out.Key("Created") += std::to_string(task.meta().created_at().seconds());
+  {
+    ArrayWriter ports(out.Key("Ports"));
+    for (const pb::PortConfig& port : PortsOf(container)) {
+      ObjectWriter one(ports.Next());
+      one.Number("PrivatePort", port.target_port());
+      one.Text("Type", ProtocolOf(port));
+      if (port.published_port() == 0) continue;
+      one.Text("IP", NodeIpOf(container));
+      one.Number("PublicPort", port.published_port());
+    }
+  }
+  out.Texts("Labels", container.Labels());
+  out.Text("State", container.StateWord());
+  out.Text("Status", StatusText(container, now));
+  ObjectWriter(out.Key("HostConfig")).Text("NetworkMode", NetworkModeOf(task));
+  WriteMounts(container.spec(), out);
+  ObjectWriter settings(out.Key("NetworkSettings"));
+  WriteNetworks(task, settings);
+}
+
+std::string InspectedContainer(const TaskContainer& container) {
+  const pb::Task& task = *container.task;
+  std::vector<std::string> arguments = CommandLineOf(container.spec());
+  std::string json;
+  {
+    ObjectWriter out(json);
+    // `docker inspect TASK` looks for a container first, and its user may expect the task's fields.
+    if (container.id() == task.id()) out.Fields(task, kTaskShape);
+    out.Text("Id", container.id());
+    out.Key("Created") += QuotedTime(task.meta().created_at());
+    out.Text("Path", arguments.empty() ? "" : arguments.front());
+    if (!arguments.empty()) arguments.erase(arguments.begin());
+    WriteTextList("Args", arguments, out);
+    WriteState(container, out);
+    out.Text("Image", container.spec().image());
+    out.Text("Name", "/" + container.Name());
+    out.Number("RestartCount", 0);
+    out.Text("Platform", "linux");
+    WriteHostConfig(container, out);
+    WriteMounts(container.spec(), out);
+    WriteConfig(container, out);
+    {
+      ObjectWriter settings(out.Key("NetworkSettings"));
+      WritePortBindings(container, settings);
+      WriteNetworks(task, settings);
+    }
+    ObjectWriter node(out.Key("Node"));
+    node.Text("ID", task.node_id());
+    node.Text("Name", container.NodeName());
+    node.Text("IP", NodeIpOf(container));
+  }
+  return json;
+}
+
+}  // namespace swarm::dockerapi

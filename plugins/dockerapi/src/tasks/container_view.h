@@ -1,0 +1,25 @@
+// Writes a task as Docker's JSON of a container.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tasks/task_container.h"
+
+namespace swarm::dockerapi {
+
+// Appends its entry of GET /containers/json.
+void AppendListedContainer(const TaskContainer& container, WallTime now, std::string& json);
+// Returns the answer to GET /containers/{}/json.
+std::string InspectedContainer(const TaskContainer& container);
+
+// Returns the ports of its service and of its node. Only the latter have a published port here,
+// because the routing mesh does not lead to one container.
+std::vector<pb::PortConfig> PortsOf(const TaskContainer& container);
+// Returns "tcp", "udp" or "sctp".
+std::string ProtocolOf(const pb::PortConfig& port);
+
+// Returns the time in quotes, or Go's zero time for one that is not set.
+std::string QuotedTime(const google::protobuf::Timestamp& time);
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,341 @@
+#include "tasks/exec.h"
+
+#include <absl/strings/numbers.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "base/encoding.h"
+#include "engines/fan_out.h"
+#include "json_message.h"
+#include "tasks/task_container.h"
+#include "tasks/task_streams.h"
+#include "text/json.h"
+
+namespace swarm::dockerapi {
+
+struct ExecInstance {
+  std::string owner;
+  SteadyTime used;  // when it was created, or has ended
+  std::string container_id;
+  TaskStreamRequest first;
+  bool wants_stdout = false;
+  bool wants_stderr = false;
+  std::weak_ptr<ClientStream> stream;  // while it runs
+  bool started = false;
+  std::optional<int> exit_code;
+
+  bool running() const { return started && !exit_code; }
+  bool terminal() const { return first.exec().has_terminal(); }
+};
+
+namespace {
+
+constexpr std::size_t kMostExecsOfCaller = 1024;
+constexpr std::size_t kLargestExec = std::size_t{128} << 10;
+constexpr Duration kExecLifetime = std::chrono::minutes(5);
+constexpr int kCannotRun = 126;
+constexpr int kKilled = 137;
+// Python's library reads the head of the response through a buffer, and loses output that comes
+// with it. An engine takes about this long to start a command.
+constexpr Duration kPauseForPython = std::chrono::milliseconds(50);
+
+using ExecPtr = std::shared_ptr<ExecInstance>;
+
+std::string OwnerKey(const access::Caller& caller) { return caller.Text() + " " + caller.serial; }
+
+bool FlagIn(const Json& object, std::string_view name) {
+  const Json* value = FindField(object, name);
+  return value != nullptr && *value == true;
+}
+
+void ReadConsoleSize(const Json& body, ExecInstance* exec) {
+  const Json* size = FindField(body, "ConsoleSize");
+  if (!exec->terminal() || size == nullptr || !size->is_array() || size->size() != 2) return;
+  const auto number = [size](std::size_t index) {
+    const Json& value = (*size)[index];
+    return value.is_number_unsigned() ? value.get<std::uint16_t>() : std::uint16_t{0};
+  };
+  auto* terminal = exec->first.mutable_exec()->mutable_terminal();
+  terminal->set_rows(number(0));
+  terminal->set_columns(number(1));
+}
+
+Result<ExecPtr> ReadExec(const Json& body, const TaskContainer& container) {
+  if (FlagIn(body, "Privileged")) {
+    return Status(
+        Code::kInvalidArgument,
+        "a command in a task has the task's rights; leave --privileged out, or use --user");
+  }
+  auto exec = std::make_shared<ExecInstance>();
+  exec->container_id = container.id();
+  exec->first.set_task_id(container.task->id());
+  TaskStreamRequest::Exec* start = exec->first.mutable_exec();
+  for (std::string& word : StringListIn(body, "Cmd")) start->add_command(std::move(word));
+  if (start->command().empty()) return Status(Code::kInvalidArgument, "No exec command specified");
+  for (std::string& variable : StringListIn(body, "Env")) {
+    // Clients send the bare name of a variable that they do not have.
+    if (variable.find('=') != std::string::npos) start->add_env(std::move(variable));
+  }
+  start->set_user(TextIn(body, "User"));
+  start->set_working_dir(TextIn(body, "WorkingDir"));
+  start->set_standard_input(FlagIn(body, "AttachStdin"));
+  if (FlagIn(body, "Tty")) start->mutable_terminal();
+  ReadConsoleSize(body, exec.get());
+  exec->wants_stdout = FlagIn(body, "AttachStdout");
+  exec->wants_stderr = FlagIn(body, "AttachStderr");
+  if (exec->first.ByteSizeLong() > kLargestExec) {
+    return Status(Code::kInvalidArgument, "the command and its variables have more than 128 KiB");
+  }
+  return exec;
+}
+
+// Sets the exit code of a command that has none when this ends, as when its client has gone.
+class ExecEnd {
+ public:
+  ExecEnd(ExecPtr exec, const Clock& clock) : exec_(std::move(exec)), clock_(clock) {}
+  ExecEnd(const ExecEnd&) = delete;
+  ExecEnd& operator=(const ExecEnd&) = delete;
+  ~ExecEnd() {
+    exec_->exit_code = exec_->exit_code.value_or(kKilled);
+    exec_->used = clock_.SteadyNow();
+  }
+
+ private:
+  const ExecPtr exec_;
+  const Clock& clock_;
+};
+
+Async<Status> DropOutput(ExecPtr exec, std::shared_ptr<ClientStream> stream, const Clock& clock) {
+  const ExecEnd end(exec, clock);
+  for (;;) {
+    const TaskStreamReply reply = co_await ReadTaskStream(*stream);
+    if (!reply.ok()) co_return Status::Ok();
+    if (!(*reply)->end_of_output()) continue;
+    exec->exit_code = (*reply)->exit_code();
+    break;
+  }
+  (void)co_await AwaitEndOfCall(*stream);
+  co_return Status::Ok();
+}
+
+// The command lives as long as its call, so this manager keeps that open.
+AsyncResponse RunDetached(Api& api, const ExecPtr& exec) {
+  exec->first.mutable_exec()->set_standard_input(false);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stream, OpenTaskStream(api, "Exec", exec->first));
+  const TaskStreamReply started = co_await ReadTaskStream(*stream);
+  if (!started.ok()) co_return started.status();
+  exec->stream = stream;
+  api.scope.Spawn(DropOutput(exec, stream, api.clock));
+  co_return EmptyResponse();
+}
+
+// Connects a client to its command until one of them ends.
+class AttachedExec {
+ public:
+  AttachedExec(Api& api, const Call& call, const ExecPtr& exec, bool frames)
+      : api_(api),
+        request_(call.request),
+        client_(*call.exchange),
+        exec_(*exec),
+        end_(exec, api.clock),
+        frames_(frames) {}
+
+  // The stock client does not show the message of an error status here, so errors become output.
+  Async<Status> Run() {
+    BeginResponse();
+    Status status = co_await Converse();
+    if (!status.ok() && !client_gone_) {
+      exec_.exit_code = kCannotRun;
+      const std::string line = status.message() + (exec_.terminal() ? "\r\n" : "\n");
+      (void)co_await Write(line, true);
+    }
+    // The client asks for the exit code as soon as the connection ends.
+    exec_.exit_code = exec_.exit_code.value_or(kKilled);
+    client_.End();
+    co_return Status::Ok();
+  }
+
+ private:
+  void BeginResponse() {
+    Response head;
+    head.type = OutputType(!frames_ || ApiVersion(request_) < 42);
+    if (!request_.Header("upgrade").empty()) {
+      head.status = 101;
+      head.headers = {{"Connection", "Upgrade"}, {"Upgrade", "tcp"}};
+    }
+    client_.BeginDuplex(WithApiHeaders(std::move(head)));
+  }
+
+  Async<Status> Converse() {
+    if (request_.Header("user-agent").starts_with("docker-sdk-python")) {
+      SWARM_CO_RETURN_IF_ERROR(co_await Pause(api_.scope, kPauseForPython));
+    }
+    SWARM_CO_ASSIGN_OR_RETURN(const auto stream, OpenTaskStream(api_, "Exec", exec_.first));
+    exec_.stream = stream;
+    Async<Status> input = CopyInput(*stream);
+    if (exec_.first.exec().standard_input()) input.Start(api_.scope);
+    while (!client_gone_ && !exec_.exit_code) {
+      SWARM_CO_ASSIGN_OR_RETURN(const auto reply, co_await ReadTaskStream(*stream));
+      const bool wanted = reply->standard_error() ? exec_.wants_stderr : exec_.wants_stdout;
+      if (wanted && !reply->data().empty()) {
+        const bool written = co_await Write(reply->data(), reply->standard_error());
+        client_gone_ |= !written;
+      }
+      if (reply->end_of_output()) exec_.exit_code = reply->exit_code();
+    }
+    if (exec_.exit_code) (void)co_await AwaitEndOfCall(*stream);
+    co_return Status::Ok();
+  }
+
+  Async<Status> CopyInput(ClientStream& stream) {
+    const Result<bool> copied = co_await CopyInputToTask(client_, stream);
+    // A terminal has no end of input, so a client that ends it has hung up.
+    if (!copied.ok() || (exec_.terminal() && *copied)) {
+      client_gone_ = true;
+      stream.Cancel();
+    }
+    co_return Status::Ok();
+  }
+
+  Future<bool> Write(const std::string& bytes, bool error) {
+    const OutputStream kind = error ? OutputStream::kStderr : OutputStream::kStdout;
+    return WritePiece(client_, frames_ ? OutputFrame(kind, bytes) : bytes);
+  }
+
+  Api& api_;
+  const Request& request_;
+  Exchange& client_;
+  ExecInstance& exec_;
+  const ExecEnd end_;
+  const bool frames_;
+  bool client_gone_ = false;
+};
+
+}  // namespace
+
+Result<std::string> Execs::Add(const access::Caller& owner, std::shared_ptr<ExecInstance> exec,
+                               SteadyTime now) {
+  exec->owner = OwnerKey(owner);
+  exec->used = now;
+  std::erase_if(all_, [now](const auto& entry) {
+    return !entry.second->running() && entry.second->used + kExecLifetime < now;
+  });
+  std::size_t count = 0;
+  auto oldest = all_.end();
+  for (auto other = all_.begin(); other != all_.end(); ++other) {
+    if (other->second->owner != exec->owner) continue;
+    ++count;
+    if (other->second->running()) continue;
+    if (oldest == all_.end() || other->second->used < oldest->second->used) oldest = other;
+  }
+  if (count >= kMostExecsOfCaller) {
+    if (oldest == all_.end()) {
+      return Status(Code::kResourceExhausted,
+                    "this caller runs " + std::to_string(count) +
+                        " commands through this manager; end some of them");
+    }
+    all_.erase(oldest);
+  }
+  std::array<char, 32> bytes{};
+  random_->Fill(std::as_writable_bytes(std::span(bytes)));
+  std::string id = base::EncodeHex({bytes.data(), bytes.size()});
+  all_.emplace(id, std::move(exec));
+  return id;
+}
+
+Result<std::shared_ptr<ExecInstance>> Execs::Find(const access::Caller& owner,
+                                                  const std::string& id) const {
+  const auto found = all_.find(id);
+  if (found != all_.end() && found->second->owner == OwnerKey(owner)) return found->second;
+  return Status(Code::kNotFound, "No such exec instance: " + id);
+}
+
+AsyncResponse CreateExec(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const Json body, BodyOf(call.request));
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  SWARM_CO_RETURN_IF_ERROR(container.CheckNodeIsUp());
+  if (container.state() != TaskContainer::State::kRunning) {
+    co_return ErrorResponse(409, "container " + container.id() + " is not running");
+  }
+  SWARM_CO_ASSIGN_OR_RETURN(const ExecPtr exec, ReadExec(body, container));
+  SWARM_CO_ASSIGN_OR_RETURN(const std::string id,
+                            api.execs.Add(api.caller, exec, api.clock.SteadyNow()));
+  std::string json;
+  ObjectWriter(json).Text("Id", id);
+  co_return JsonResponse(std::move(json), 201);
+}
+
+AsyncResponse StartExec(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const ExecPtr exec, api.execs.Find(api.caller, call.object));
+  SWARM_CO_ASSIGN_OR_RETURN(const Json body, BodyOf(call.request));
+  if (std::exchange(exec->started, true)) {
+    co_return ErrorResponse(409, "exec command " + call.object + " has already run");
+  }
+  ReadConsoleSize(body, exec.get());
+  if (FlagIn(body, "Detach")) {
+    Result<Response> response = co_await RunDetached(api, exec);
+    if (!response.ok()) exec->exit_code = kCannotRun;
+    co_return response;
+  }
+  // As with an engine, the start says whether the output has frames.
+  AttachedExec attached(api, call, exec, !FlagIn(body, "Tty"));
+  SWARM_CO_RETURN_IF_ERROR(co_await attached.Run());
+  co_return Streamed();
+}
+
+AsyncResponse ResizeExec(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const ExecPtr exec, api.execs.Find(api.caller, call.object));
+  std::uint32_t rows = 0;
+  std::uint32_t columns = 0;
+  if (!absl::SimpleAtoi(std::string(call.request.Query("h")), &rows) ||
+      !absl::SimpleAtoi(std::string(call.request.Query("w")), &columns) ||
+      std::max(rows, columns) > 0xffff) {
+    co_return Status(Code::kInvalidArgument, "h and w must be numbers from 0 to 65535");
+  }
+  if (!exec->terminal()) co_return EmptyResponse();
+  // This is for a command that has not started yet.
+  auto* size = exec->first.mutable_exec()->mutable_terminal();
+  size->set_rows(rows);
+  size->set_columns(columns);
+  auto stream = exec->stream.lock();
+  if (!stream) co_return EmptyResponse();
+  TaskStreamRequest resize;
+  *resize.mutable_resize() = *size;
+  const Future<bool> sent = SendToTask(*stream, std::move(resize));
+  stream.reset();
+  (void)co_await sent;
+  co_return EmptyResponse();
+}
+
+AsyncResponse InspectExec(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const ExecPtr exec, api.execs.Find(api.caller, call.object));
+  const TaskStreamRequest::Exec& start = exec->first.exec();
+  std::string json;
+  {
+    ObjectWriter out(json);
+    out.Text("ID", call.object);
+    out.Text("ContainerID", exec->container_id);
+    out.Bool("Running", exec->running());
+    out.Key("ExitCode") += exec->exit_code ? std::to_string(*exec->exit_code) : "null";
+    out.Bool("OpenStdin", start.standard_input());
+    out.Bool("OpenStdout", exec->wants_stdout);
+    out.Bool("OpenStderr", exec->wants_stderr);
+    out.Number("Pid", 0);
+    ObjectWriter process(out.Key("ProcessConfig"));
+    process.Bool("tty", exec->terminal());
+    process.Bool("privileged", false);
+    process.Text("user", start.user());
+    process.Text("entrypoint", start.command(0));
+    ArrayWriter arguments(process.Key("arguments"));
+    for (int i = 1; i < start.command_size(); ++i)
+      text::AppendString(start.command(i), arguments.Next());
+  }
+  co_return JsonResponse(std::move(json));
+}
+
+}  // namespace swarm::dockerapi

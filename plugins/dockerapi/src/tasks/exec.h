@@ -1,0 +1,39 @@
+// Commands in tasks. Docker's clients create an exec instance, start it, and inspect it afterwards.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api.h"
+
+namespace swarm::dockerapi {
+
+struct ExecInstance;
+
+// The exec instances that were created at this manager. Threading: [loop].
+class Execs {
+ public:
+  explicit Execs(Runtime& runtime) : random_(runtime.NewRandom()) {}
+
+  // Returns its ID. It may replace the caller's oldest one that does not run. ResourceExhausted if
+  // too many run.
+  Result<std::string> Add(const access::Caller& owner, std::shared_ptr<ExecInstance> exec,
+                          SteadyTime now);
+  bool Has(const std::string& id) const { return all_.contains(id); }
+  // NotFound also for the instance of another caller.
+  Result<std::shared_ptr<ExecInstance>> Find(const access::Caller& owner,
+                                             const std::string& id) const;
+
+ private:
+  const std::unique_ptr<Random> random_;
+  std::map<std::string, std::shared_ptr<ExecInstance>> all_;
+};
+
+AsyncResponse CreateExec(Api& api, const Call& call);
+AsyncResponse StartExec(Api& api, const Call& call);
+AsyncResponse ResizeExec(Api& api, const Call& call);
+AsyncResponse InspectExec(Api& api, const Call& call);
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,63 @@
+// The calls by which a manager reaches into a task on any node.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api.h"
+#include "swarm/streams.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::dockerapi {
+
+using swarmd::v1::TaskStreamRequest;
+using swarmd::v1::TaskStreamResponse;
+using TaskStreamReply = Result<std::shared_ptr<const TaskStreamResponse>>;
+
+// `method` is one of the service TaskStreams, such as "Exec".
+inline Result<std::shared_ptr<ClientStream>> OpenTaskStream(Api& api, const std::string& method,
+                                                            TaskStreamRequest first) {
+  return api.manager.OpenDuplex("/swarmd.v1.TaskStreams/" + method, Payload::Of(std::move(first)));
+}
+
+// Returns the next response. The call must not end before one with `end_of_output`.
+inline Async<TaskStreamReply> ReadTaskStream(ClientStream& stream) {
+  TaskStreamReply reply = co_await ReadReply<TaskStreamResponse>(stream);
+  if (reply.ok() && !*reply)
+    co_return Status(Code::kUnavailable, "the task's stream has ended early");
+  co_return reply;
+}
+
+// Drops the remaining responses, and returns how the call has ended. A call that is dropped before
+// that counts as cancelled, in the audit log too.
+inline Async<Status> AwaitEndOfCall(ClientStream& stream) {
+  for (;;) {
+    const TaskStreamReply reply = co_await ReadReply<TaskStreamResponse>(stream);
+    if (!reply.ok() || !*reply) co_return reply.status();
+  }
+}
+
+// The result is false if the call has ended.
+inline Future<bool> SendToTask(ClientStream& stream, TaskStreamRequest request) {
+  Future<bool> sent;
+  stream.Send(Payload::Of(std::move(request)), sent.Callback());
+  return sent;
+}
+
+// Passes the client's bytes on as fast as the task takes them, and then their end. Fails if the
+// client has gone. Returns false if the call has ended first; its responses then say why.
+inline Async<Result<bool>> CopyInputToTask(Exchange& client, ClientStream& stream) {
+  for (;;) {
+    const Future<Result<std::string>> read;
+    client.Read(read.Callback());
+    TaskStreamRequest request;
+    SWARM_CO_ASSIGN_OR_RETURN(*request.mutable_data(), co_await read);
+    const bool end = request.data().empty();
+    request.set_end_of_input(end);
+    const bool sent = co_await SendToTask(stream, std::move(request));
+    if (end || !sent) co_return sent;
+  }
+}
+
+}  // namespace swarm::dockerapi
