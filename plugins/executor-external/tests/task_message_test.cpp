@@ -60,13 +60,15 @@ TEST(TaskMessageTest, HasWhatTheServiceSays) {
         spec {resources {limits {nano_cpus: 5 memory_bytes: 6}} container {
           image: 'app' command: 'run' args: 'fast' env: ['A=1', 'A=2=3'] dir: '/d' user: 'u'
           labels {key: 'a' value: 'container'} pidsLimit: 7 stop_signal: 'INT'
+          pull_options {registry_auth: 'login'}
           secrets {secret_id: 's' file {name: 'pw' mode: 256}}
           configs {config_id: 'c' file {name: 'app.conf'}}
           mounts {type: VOLUME source: 'v' target: '/v' readonly: true}}})",
                 ProgramThatAppliesAll()),
       R"(id: "t" name: "web.2.t" service: "web" labels { key: "a" value: "container" } )"
       R"(command: "run" args: "fast" environment { key: "A" value: "2=3" } working_dir: "/d" )"
-      R"(image { name: "app" } user: "u" secrets { path: "/run/secrets/pw" data: "s" mode: 256 } )"
+      R"(image { name: "app" registry_auth: "login" } )"
+      R"(user: "u" secrets { path: "/run/secrets/pw" data: "s" mode: 256 } )"
       R"(configs { path: "/app.conf" data: "c" } )"
       R"(mounts { type: "volume" source: "v" target: "/v" read_only: true } )"
       R"(cpu_limit: 5 memory_limit: 6 process_limit: 7 )"
@@ -116,6 +118,8 @@ TEST(TaskMessageTest, EachFieldIsPassedOnRefusedOrLeftOut) {
         container->ulimits(0).ShortDebugString() == R"(name: "nofile" soft: 1 hard: 5)") {
       container->clear_ulimits();
     }
+    // The check counts the login as part of the pull. HasWhatTheServiceSays covers it.
+    container->clear_pull_options();
     return OutcomeOf(task, ProgramThatAppliesAll());
   };
   EXPECT_TRUE(test::ExecutorCoversEveryField(
