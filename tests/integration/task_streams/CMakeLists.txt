@@ -1,0 +1,3 @@
+# Commands, files and ports of tasks on other nodes.
+swarm_add_test(task_streams_integration_test LABEL interop WAITS TIMEOUT 900
+  SOURCES task_streams_test.cpp LINK swarm_test_cluster swarm_test_images)
