@@ -118,6 +118,36 @@ TEST_F(MonitoringTest, PrometheusReadsAManagerAndTheDashboardFindsItsNumbers) {
   prometheus.Wait();
 }
 
+TEST_F(MonitoringTest, AServiceThatFailsInALoopShowsInWhatTheRulesRead) {
+  TestNode manager;
+  ASSERT_TRUE(
+      manager.StartWithConfig("listen: {metrics: \"127.0.0.1:0\"}\n"
+                              "plugins: {components: [{use: defaults}, {use: usage, interval: "
+                              "200ms, named_metrics: 5}]}\n"))
+      << manager.log();
+  const std::string address = AddressOf(manager, "listen.metrics");
+  manager.GoodCtl({"service", "create", "--name", "crash", "--image", "a", "--args", "false",
+                   "--restart-delay", "100ms", "--restart-max-attempts", "3"});
+  manager.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--args", "sleep,3600"});
+  std::string text;
+  const auto expected = testing::AllOf(HasSubstr("swarm_services_failing 1\n"),
+                                       HasSubstr("swarm_services_lacking_tasks 1\n"),
+                                       HasSubstr("swarm_service_failing{service=\"crash\"} 1\n"),
+                                       HasSubstr("swarm_service_cpus{service=\"web\"} "));
+  EXPECT_TRUE(Eventually(
+      [&] { return testing::Value(text = Get(address, "/metrics").body, expected); }, 60s))
+      << text;
+  WriteText(manager.folder() / "page", text);
+  const Finished checked = Promtool("check metrics < " + (manager.folder() / "page"));
+  EXPECT_EQ(checked.code, 0) << checked.err << checked.out;
+
+  const std::string page = ReadText(SourceDirectory() + "/docs/monitoring.md");
+  const std::regex rule("expr: [a-z]+\\((swarm_[a-z_]+)");
+  for (std::sregex_iterator it(page.begin(), page.end(), rule), end; it != end; ++it) {
+    EXPECT_THAT(text, HasSubstr("# TYPE " + (*it)[1].str() + " "));
+  }
+}
+
 TEST_F(MonitoringTest, ThePagesTellWhetherAWorkerCanWork) {
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig(kConfig)) << manager.log();

@@ -1,0 +1,119 @@
+// The audit log with real programs.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::ContainsRegex;
+using testing::HasSubstr;
+using testing::Not;
+
+NodeOptions Simulated() {
+  NodeOptions options;
+  options.executor = "{use: sim}";
+  options.plugins = {"components: [{use: defaults}, {use: access}]"};
+  return options;
+}
+
+// `client` is a member's socket, or a grant's address and credentials.
+std::string Records(const Words& client, const Words& filters) {
+  return Good(Execute(
+      Words{BuildDirectory() + "/bin/swarmctl"} + client +
+      Words{"audit", "--format", "{{.Node}} {{.User}} {{.Method}} {{.Object}} {{.Outcome}}"} +
+      filters));
+}
+
+TEST(AuditClusterTest, AChangeThroughOneManagerIsSeenFromAnotherAndAfterARestart) {
+  TestCluster cluster(Simulated(), AtEnd::kKill);
+  for (const char* name : {"n1", "n2", "n3"}) ASSERT_TRUE(cluster.StartNode(name));
+  ASSERT_TRUE(cluster.AwaitManagers(3));
+  const Words third = {"-s", cluster["n3"].socket()};
+  cluster["n1"].GoodCtl(
+      {"service", "create", "--name", "web", "--image", "a:1", "--env", "PASSWORD=first-value"});
+  // The version changes when the orchestrator writes, so an update may come too late.
+  ASSERT_TRUE(Eventually(
+      [&] {
+        return cluster["n2"]
+                   .Ctl({"service", "update", "web", "--image", "a:2", "--env",
+                         "PASSWORD=second-value"})
+                   .code == 0;
+      },
+      60s));
+
+  const std::string history = cluster["n3"].GoodCtl({"service", "history", "web"});
+  EXPECT_THAT(history, HasSubstr("    task.container.image: a:1 -> a:2\n"));
+  EXPECT_THAT(history, HasSubstr("    task.container.env.PASSWORD: (hidden) -> (hidden)\n"));
+  const auto both = ContainsRegex(
+      "^n1 socket[^ ]* CreateService web ok\n(.* failed\n)*n2 socket[^ ]* UpdateService web ok\n$");
+  EXPECT_THAT(Records(third, {"--object", "web"}), both) << "the leader does not record it again";
+  EXPECT_THAT(Records(third, {}), HasSubstr("nobody IssueNodeCertificate"));
+  EXPECT_THAT(cluster["n2"].log(), ContainsRegex("method=UpdateService kind=service name=web"));
+  const std::string files = cluster["n2"].state() + "/audit/changes-*";
+  EXPECT_EQ(Shell({}, "stat -c %a " + files), "600\n");
+  EXPECT_THAT(Shell({}, "cat " + files), Not(HasSubstr("-value")));
+
+  ASSERT_TRUE(cluster["n2"].Stop());
+  const Finished partial = cluster["n3"].Ctl({"audit", "--object", "web"});
+  EXPECT_THAT(partial.out, HasSubstr("CreateService"));
+  EXPECT_THAT(partial.err, HasSubstr("the records of manager n2 are missing: it does not answer"));
+  ASSERT_TRUE(cluster["n2"].StartAsEntered());
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return testing::Value(Records(third, {"--object", "web"}), both);
+      },
+      60s));
+}
+
+TEST(AuditClusterTest, ADeployerSeesItsStacksOnlyAndItsRefusalsAreRecorded) {
+  TestCluster cluster(Simulated(), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  TestNode& manager = cluster["n1"];
+  const std::string folder = manager.folder() / "ci";
+  manager.GoodCtl(
+      {"access", "grant", "ci", "--role", "deployer", "--stack", "shop", "--out", folder});
+  const Words deployer = {"-s", "tcp://" + manager.address(), "--credentials", folder};
+  const auto create = [](const Words& client, const std::string& stack, const std::string& name) {
+    return Execute(Words{BuildDirectory() + "/bin/swarmctl"} + client +
+                   Words{"service", "create", "--name", stack + "_" + name, "--image", "any",
+                         "--label", "com.docker.stack.namespace=" + stack})
+        .code;
+  };
+  const Words admin = {"-s", manager.socket()};
+  EXPECT_EQ(create(deployer, "shop", "web"), 0);
+  EXPECT_EQ(create(admin, "bank", "db"), 0);
+  EXPECT_NE(create(deployer, "bank", "web"), 0);
+  EXPECT_EQ(Records(deployer, {}), "n1 grant:ci CreateService shop_web ok\n");
+  EXPECT_THAT(Records(admin, {"--refused"}),
+              HasSubstr("grant:ci CreateService bank_web refused\n"));
+
+  manager.GoodCtl({"access", "revoke", "ci"});
+  EXPECT_NE(
+      Execute(Words{BuildDirectory() + "/bin/swarmctl"} + deployer + Words{"service", "ls"}).code,
+      0);
+  EXPECT_THAT(Records(admin, {"--user", "ci", "--limit", "1"}), ContainsRegex("List.* refused\n"));
+  EXPECT_THAT(Records(admin, {"--object", "ci"}),
+              ContainsRegex("CreateGrant ci ok\n(.*\n)*.*RevokeGrant ci ok\n"));
+}
+
+TEST(AuditClusterTest, ARollbackByTheOrchestratorIsInTheHistory) {
+  TestCluster cluster;
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  TestNode& manager = cluster["n1"];
+  manager.GoodCtl({"service", "create", "--name", "web", "--image", "any", "--args", "sleep,3600",
+                   "--update-on-failure", "rollback", "--wait"});
+  manager.GoodCtl({"service", "update", "web", "--args", "false"});
+  std::string history;
+  EXPECT_TRUE(Eventually(
+      [&] {
+        history = manager.Ctl({"service", "history", "web"}).out;
+        return history.find("automation:orchestrator") != std::string::npos;
+      },
+      60s));
+  EXPECT_THAT(history, ContainsRegex("Rollback\n +update rolled back.*\n.*false -> sleep 3600"));
+}
+
+}  // namespace
+}  // namespace swarm::test
