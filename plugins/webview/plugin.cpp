@@ -1,5 +1,6 @@
 #include <iterator>
 
+#include "page_server.h"
 #include "webview.h"
 
 namespace {
@@ -7,12 +8,13 @@ namespace {
 using swarm::SettingType;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
-    {"listen", SettingType::kString, "\"\"",
-     "Address of the page, as 127.0.0.1:8080. Others than loopback addresses need tls_certificate. "
-     "Empty: there is no page."},
+    {"listen", SettingType::kString, "auto",
+     "Address of the page, as 127.0.0.1:4246. Others than loopback addresses need tls_certificate. "
+     "auto: with `version: 2` that address, if it is free, and otherwise none. Empty: there is no "
+     "page."},
     {"token_file", SettingType::kString, "\"\"",
-     "File with the token that the page asks for. Empty: webview-token in the state folder, which "
-     "is made at the first start."},
+     "File with the token that has all rights on the page. Empty: webview-token in the state "
+     "folder, which is made at the first start."},
     {"tls_certificate", SettingType::kString, "\"\"",
      "PEM file with the certificate that browsers are shown. Empty: no TLS."},
     {"tls_key", SettingType::kString, "\"\"", "PEM file with its key."},
@@ -21,7 +23,9 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    swarm::UnitOf<swarm::webview::Webview>(swarm::Scope::kManager, "store/1", "controlapi"),
+    swarm::UnitOf<swarm::webview::Webview>(
+        swarm::Scope::kManager, "store/1,consensus/1,webview-server/1", "controlapi,access"),
+    swarm::UnitOf<swarm::webview::PageServer>(swarm::Scope::kNode),
 };
 
 }  // namespace

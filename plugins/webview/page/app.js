@@ -1,172 +1,208 @@
-// The frame of the page: which view is shown, when it is brought up to date, and questions.
+// The frame of the page: which view is shown, and when it is brought up to date.
 
-import {get, listen, setToken} from './server.js';
-import {make, replace} from './table.js';
-import * as views from './views.js';
+import {say} from './dialog.js';
+import {callout, make, number, replace} from './elements.js';
+import {directions, loginForm} from './entrance.js';
+import {networksView, nodesView, nodeView} from './nodes.js';
+import {get, hasToken, listen, setToken, stayConnected, takeTokenFromLink} from './server.js';
+import {servicesView, serviceView, stacksView, stackView} from './services.js';
+import {taskView} from './tasks.js';
+
+// For each kind of object: the view of all, the view of one, and its place in the navigation.
+const kRoutes = {
+  services: [servicesView, serviceView, 'services'],
+  stacks: [stacksView, stackView, 'stacks'],
+  tasks: [servicesView, taskView, 'services'],
+  nodes: [nodesView, nodeView, 'nodes'],
+  networks: [networksView, networksView, 'networks'],
+};
+const kTables = ['service', 'task', 'node', 'network'];
+// Ages and usage change without a change in the store.
+const kRefreshPeriod = 5000;
 
 const byId = (id) => document.getElementById(id);
 const main = byId('main');
-let view = null;
+const state = {session: null, view: null, overview: null, connected: null};
 
-function say(text) {
-  byId('notice').textContent = text;
-  clearTimeout(say.timer);
-  say.timer = setTimeout(() => { byId('notice').textContent = ''; }, 8000);
-}
-
-// `question`: {text, yes, number?, run, done}
-async function act(question) {
-  const dialog = byId('question');
-  const field = byId('question-field');
-  byId('question-text').textContent = question.text;
-  dialog.querySelector('.main').textContent = question.yes;
-  field.hidden = question.number === undefined;
-  const input = field.querySelector('input');
-  input.value = question.number ?? '';
-  input.setAttribute('aria-label', question.text);
-  dialog.returnValue = '';
-  dialog.showModal();
-  await new Promise((resolve) => dialog.addEventListener('close', resolve, {once: true}));
-  if (dialog.returnValue !== 'yes') return;
-  if (!field.hidden && !/^\d+$/.test(input.value)) return say('That is not a number.');
-  try {
-    await question.run(Number(input.value));
-    say(question.done);
-  } catch (error) {
-    failed(error);
+function showBanner() {
+  const {leaderless, managers, unreachable = []} = state.overview ?? {};
+  const lost = unreachable.length + ' of ' + managers + ' managers ' +
+               (unreachable.length === 1 ? 'is' : 'are') + ' unreachable: ' + unreachable.join(', ') + '. ';
+  let banner = null;
+  if (state.connected === false) {
+    banner = callout('This manager does not answer', 'The page shows what it last knew, and keeps trying.');
+  } else if (leaderless) {
+    banner = callout('The cluster has no leader', (unreachable.length ? lost : '') +
+        'Running tasks go on, but nothing can change, and this page shows the last known state. ' +
+        'More than half of the managers must be online: start them again. If they are lost for good, ' +
+        'start this manager once with --force-new-cluster.');
+  } else if (unreachable.length) {
+    banner = callout('A manager is missing', lost + 'The cluster works while more than half are online.');
+    banner.classList.add('warning');
   }
+  replace(byId('banner'), banner);
+  const [style, text] = state.connected === null ? ['', ''] : !state.connected ? ['bad', 'Not connected']
+                      : leaderless ? ['bad', 'No leader'] : ['good', 'Live'];
+  byId('connection').className = style;
+  replace(byId('connection'), text);
 }
 
-function failed(error) {
-  if (error.status === 401) return askForToken(error.message);
-  say(error.message);
+function showOverview(overview) {
+  state.overview = overview;
+  const {services, failing, running, waiting, nodes, ready, leader, manager, user} = overview;
+  const allNodes = Object.values(nodes).reduce((sum, count) => sum + count, 0);
+  const tile = (name, value, note, bad) => make('div', {class: 'card'}, make('dt', {}, name),
+      make('dd', {}, make('strong', {}, value), ' ', make('span', {class: bad ? 'bad' : 'quiet'}, note)));
+  replace(byId('summary'), make('dl', {},
+      tile('Services', number(services), failing > 0 && number(failing) + ' failing', true),
+      tile('Running tasks', number(running), waiting > 0 && number(waiting) + ' waiting'),
+      tile('Nodes ready', number(ready) + ' of ' + number(allNodes),
+           ready < allNodes && number(allNodes - ready) + ' missing', true),
+      tile('Leader', leader || 'None', overview.managers + (overview.managers === 1 ? ' manager' : ' managers'))));
+  replace(byId('manager'), manager);
+  replace(byId('user'), user.name ? user.name + ' (' + user.role + ')' : '');
+  byId('sections').hidden = byId('session').hidden = false;
+  byId('summary').hidden = !state.view.hasSummary;
+  showBanner();
 }
 
-function askForToken(why) {
-  if (byId('token')) return;
-  view?.ended.abort();
-  view = null;
-  byId('summary').hidden = byId('logout').hidden = true;
-  const input = make('input', {id: 'token', type: 'password', autocomplete: 'current-password',
-                               required: ''});
-  const form = make('form', {class: 'login', onsubmit: async (event) => {
-    event.preventDefault();
-    setToken(input.value.trim());
-    try {
-      await get('/overview');
-      input.remove();
-      start();
-    } catch (error) {
-      say(error.message);
-      input.select();
-    }
-  }}, make('h1', {}, 'Log in'), make('label', {for: 'token'}, 'Token'), input,
-      make('button', {class: 'main'}, 'Log in'),
-      make('p', {}, 'The token is on the manager, in the file webview-token of its state folder, or ' +
-                    'in the one that token_file names.'));
-  replace(main, form);
-  input.focus();
-  if (why && sessionStorage.length) say(why);
+// Ends all streams, and takes everything about the cluster off the screen.
+function leave(content) {
+  state.session?.abort();
+  state.view?.controller.abort();
+  Object.assign(state, {session: null, view: null, overview: null, connected: null});
+  byId('question').close();
+  byId('summary').hidden = byId('sections').hidden = byId('session').hidden = true;
+  for (const id of ['summary', 'manager', 'user', 'question-details']) replace(byId(id));
+  showBanner();
+  document.title = 'swarmd';
+  replace(main, content);
 }
 
-async function summarise() {
-  const {tasks, nodes, services, manager} = await get('/overview');
-  const all = Object.values(nodes).reduce((sum, count) => sum + count, 0);
-  const waiting = ['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting']
-      .reduce((sum, state) => sum + (tasks[state] ?? 0), 0);
-  const entry = (name, value) => make('div', {}, make('dt', {}, name), make('dd', {}, value));
-  const number = (value) => value.toLocaleString('en');
-  byId('summary').replaceChildren(make('dl', {},
-      entry('Services', number(services)),
-      entry('Running tasks', number(tasks.running ?? 0)),
-      entry('Tasks on their way', number(waiting)),
-      entry('Nodes ready', number(nodes.ready ?? 0) + ' of ' + number(all))));
-  byId('summary').hidden = byId('logout').hidden = false;
-  byId('brand').textContent = manager;
+function askForToken(reason) {
+  setToken('');
+  leave(loginForm(reason, start));
+  byId('token').focus();
+}
+
+// Until this node is a manager, the page says where to go instead.
+function waitForManager(refusal) {
+  leave(directions(refusal.body));
+  setTimeout(() => get('/overview').then(
+      start, (error) => error.status === 401 ? start() : waitForManager(error.body.standing ? error : refusal)),
+  2000);
+}
+
+function report(error) {
+  if (error.status === 401) return askForToken(hasToken() ? error.message : '');
+  if (error.body?.standing) return waitForManager(error);
+  if (error.status === 404) {
+    state.view.controller.abort();
+    state.view.tables = [];
+    return main.replaceChildren(make('div', {class: 'card entrance'}, make('h1', {}, 'Not found'),
+        make('p', {class: 'quiet'}, 'It was removed, or your grant does not include it.'),
+        make('a', {href: '#/services'}, 'Show the services')));
+  }
+  // The banner already tells of a manager that does not answer.
+  if (error.status !== 0) say(error.message);
 }
 
 async function refresh(tables) {
-  const shown = view;
-  if (!shown) return;
-  const concerned = !tables || tables.some((table) => shown.tables.includes(table));
+  const view = state.view;
+  if (!view) return;
   try {
-    await Promise.all([summarise(), concerned && shown.refresh()]);
+    await Promise.all([
+      get('/overview').then((overview) => view === state.view && showOverview(overview)),
+      tables.some((table) => view.tables.includes(table)) && view.refresh(),
+    ]);
+    if (view === state.view && view.title) document.title = view.title + ' – swarmd';
   } catch (error) {
-    if (shown === view) failed(error);
+    if (view === state.view) report(error);
   }
 }
 
-function navigate() {
-  const [kind, id] = location.hash.replace(/^#\/?/, '').split('/');
-  const name = ['services', 'nodes', 'networks'].includes(kind) ? kind : 'services';
-  for (const anchor of document.querySelectorAll('nav a')) {
-    if (anchor.hash === '#/' + name) anchor.setAttribute('aria-current', 'page');
-    else anchor.removeAttribute('aria-current');
+function decode(text = '') {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
   }
-  view?.ended.abort();
-  const ended = new AbortController();
-  const one = id && {services: views.service, nodes: views.node}[name];
-  view = one ? one(id, act) : views[name]();
-  view.ended = ended;
-  replace(main, view.element);
-  document.title = (id ? name.slice(0, -1) : name) + ' – swarmd';
-  return refresh();
+}
+
+// Returns whether the view is another one, and not only another tab of it.
+function navigate() {
+  const [kind, id, tab] = location.hash.replace(/^#\/?/, '').split('/');
+  const key = kind + '/' + id;
+  const isNew = key !== state.view?.key;
+  if (isNew) {
+    const [all, one, section] = Object.hasOwn(kRoutes, kind) ? kRoutes[kind] : kRoutes.services;
+    for (const anchor of byId('sections').children) {
+      if (anchor.hash === '#/' + section) anchor.setAttribute('aria-current', 'page');
+      else anchor.removeAttribute('aria-current');
+    }
+    state.view?.controller.abort();
+    const controller = new AbortController();
+    state.view = Object.assign(id ? one(decode(id), tab, controller.signal) : all(), {key, controller});
+    byId('summary').hidden = !state.view.hasSummary || !state.overview;
+    main.replaceChildren(state.view.element);
+  } else {
+    state.view.setTab?.(tab);
+  }
+  refresh(kTables);
+  return isNew;
 }
 
 // Brings the view up to date when something changes, one request at a time.
-async function watch(signal) {
-  let due = null;
+function followChanges(session) {
+  const due = new Set();
   let busy = false;
-  const update = async () => {
-    if (busy || !due) return;
+  const update = async (tables) => {
+    for (const table of tables) due.add(table);
+    if (busy) return;
     busy = true;
-    const tables = [...due];
-    due = null;
-    await refresh(tables);
-    busy = false;
-    update();
-  };
-  while (!signal.aborted) {
-    try {
-      await listen('/changes', signal, (name, data) => {
-        if (byId('connection').textContent !== 'Live') {
-          byId('connection').textContent = 'Live';
-          data = 'service task node network';
-        }
-        if (data === null) return;
-        due = new Set([...(due ?? []), ...data.split(' ')]);
-        update();
-      });
-    } catch (error) {
-      if (error.status === 401) return;
+    while (due.size && !session.aborted) {
+      const changed = [...due];
+      due.clear();
+      await refresh(changed);
     }
-    if (signal.aborted) return;
-    byId('connection').textContent = 'Not connected, trying again';
-    await new Promise((resolve) => setTimeout(resolve, 2000));
-  }
+    busy = false;
+  };
+  const timer = setInterval(() => document.hidden || update(kTables), kRefreshPeriod);
+  session.addEventListener('abort', () => clearInterval(timer));
+  stayConnected(session, async (signal) => {
+    let first = true;
+    try {
+      await listen('/changes', {signal}, (name, data) => {
+        state.connected = true;
+        update(first ? kTables : data?.split(' ') ?? []);
+        first = false;
+      });
+      // The manager ends the stream when the grant ends. The next request says so.
+      return update(kTables);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error.status) return report(error);
+    }
+    state.connected = false;
+    showBanner();
+  });
 }
 
-let watching = null;
 function start() {
-  watching?.abort();
-  watching = new AbortController();
+  leave(null);
+  state.session = new AbortController();
   navigate();
-  watch(watching.signal);
+  followChanges(state.session.signal);
 }
 
-addEventListener('hashchange', async () => {
-  if (!view) return;
-  await navigate();
-  main.focus();
+addEventListener('hashchange', () => {
+  if (takeTokenFromLink()) start();
+  else if (state.view && navigate()) main.focus({preventScroll: true});
 });
 document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();
   main.focus();
 });
-byId('logout').addEventListener('click', () => {
-  watching?.abort();
-  setToken('');
-  byId('connection').textContent = '';
-  askForToken('');
-});
+byId('logout').addEventListener('click', () => askForToken(''));
+takeTokenFromLink();
 start();

@@ -2,18 +2,16 @@
 
 const kTokenKey = 'swarm-token';
 
-// A link can bring the token along, as #token=TOKEN&/nodes: browsers send what follows the # to nobody.
-const brought = /^#token=([^&]+)&?(.*)/.exec(location.hash);
-if (brought) {
-  sessionStorage.setItem(kTokenKey, decodeURIComponent(brought[1]));
-  history.replaceState(null, '', location.pathname + '#' + brought[2]);
+export class Refusal extends Error {
+  constructor(status, body) {
+    super(body.error || 'The manager answered with the status ' + status + '.');
+    this.status = status;
+    this.body = body;
+  }
 }
 
-export class Refusal extends Error {
-  constructor(status, message) {
-    super(message);
-    this.status = status;
-  }
+export function hasToken() {
+  return sessionStorage.getItem(kTokenKey) !== null;
 }
 
 export function setToken(token) {
@@ -21,35 +19,51 @@ export function setToken(token) {
   else sessionStorage.removeItem(kTokenKey);
 }
 
-async function send(path, options = {}) {
-  const headers = {...options.headers};
-  const token = sessionStorage.getItem(kTokenKey);
-  if (token) headers.Authorization = 'Bearer ' + token;
-  let response;
-  try {
-    response = await fetch('/api' + path, {...options, headers});
-  } catch (error) {
-    if (error.name === 'AbortError') throw error;
-    throw new Refusal(0, 'The manager does not answer.');
-  }
-  if (response.ok) return response;
-  const body = await response.json().catch(() => ({}));
-  throw new Refusal(response.status, body.error || 'The manager answered ' + response.status);
+// A link can bring the token along, as #token=TOKEN&/nodes. Browsers send nobody what follows the #.
+export function takeTokenFromLink() {
+  const brought = /^#token=([^&]+)&?(.*)/.exec(location.hash);
+  if (!brought) return false;
+  setToken(decodeURIComponent(brought[1]));
+  history.replaceState(null, '', location.pathname + '#' + brought[2]);
+  return true;
 }
 
-export async function get(path, query = {}) {
-  const text = new URLSearchParams(query).toString();
-  return (await send(path + (text && '?' + text))).json();
+// Sends a POST if there is a body, and otherwise a GET.
+async function send(path, {query = {}, body, signal}) {
+  const options = {signal, headers: {}};
+  const token = sessionStorage.getItem(kTokenKey);
+  // A header cannot carry other characters.
+  if (token && /[^ -\xff]/.test(token)) throw new Refusal(401, {error: 'the token is wrong'});
+  if (token) options.headers.Authorization = 'Bearer ' + token;
+  if (body) {
+    options.method = 'POST';
+    options.body = JSON.stringify(body);
+    options.headers['Content-Type'] = 'application/json';
+  }
+  const parameters = new URLSearchParams(query).toString();
+  let response;
+  try {
+    response = await fetch('/api' + path + (parameters && '?' + parameters), options);
+  } catch (error) {
+    if (error.name === 'AbortError') throw error;
+    throw new Refusal(0, {error: 'The manager does not answer.'});
+  }
+  if (response.ok) return response;
+  throw new Refusal(response.status, await response.json().catch(() => ({})));
+}
+
+export async function get(path, query) {
+  return (await send(path, {query})).json();
 }
 
 export async function post(path, body = {}) {
-  return (await send(path, {method: 'POST', body: JSON.stringify(body),
-                            headers: {'Content-Type': 'application/json'}})).json();
+  return (await send(path, {body})).json();
 }
 
-// Calls `told(name, data)` for each event until the stream ends or `signal` is aborted.
-export async function listen(path, signal, told) {
-  const reader = (await send(path, {signal})).body.pipeThrough(new TextDecoderStream()).getReader();
+// Calls `onEvent(name, data)` for each event, until the stream ends or `options.signal` is aborted.
+// The stream is not read while a promise from `onEvent` is pending.
+export async function listen(path, options, onEvent) {
+  const reader = (await send(path, options)).body.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
   for (;;) {
     const {done, value} = await reader.read();
@@ -64,7 +78,29 @@ export async function listen(path, signal, told) {
         if (line.startsWith('event: ')) name = line.slice(7);
         if (line.startsWith('data: ')) data = line.slice(6);
       }
-      told(name, data);
+      await onEvent(name, data);
     }
+  }
+}
+
+export function pause(milliseconds) {
+  return new Promise((resolve) => setTimeout(resolve, milliseconds));
+}
+
+// Calls `connect(signal)` again whenever it has ended, until `signal` is aborted. A hidden tab does
+// not connect, because a browser allows only six connections to one server for all its tabs.
+export async function stayConnected(signal, connect) {
+  while (!signal.aborted) {
+    const attempt = new AbortController();
+    const end = () => attempt.abort();
+    signal.addEventListener('abort', end, {signal: attempt.signal});
+    document.addEventListener('visibilitychange', end, {signal: attempt.signal});
+    if (document.hidden) {
+      await new Promise((resolve) => attempt.signal.addEventListener('abort', resolve));
+      continue;
+    }
+    await connect(attempt.signal);
+    if (!attempt.signal.aborted) await pause(1500);
+    end();
   }
 }

@@ -1,105 +1,68 @@
-// Builds the page's elements. Text from the cluster only ever becomes text, never HTML.
+// A table that shows one part of a list at a time.
 
-export function make(tag, attributes = {}, ...children) {
-  const element = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
-    else if (value !== undefined && value !== false) element.setAttribute(name, value);
-  }
-  element.append(...children.filter((child) => child !== undefined && child !== null));
-  return element;
-}
+import {button, make, number, replace} from './elements.js';
 
-const kGood = ['running', 'ready', 'active', 'complete', 'completed'];
-const kBad = ['failed', 'rejected', 'orphaned', 'down', 'disconnected', 'paused', 'rollback_paused'];
+const kRows = 50;
 
-export function state(word) {
-  const kind = kGood.includes(word) ? 'good' : kBad.includes(word) ? 'bad' : 'busy';
-  return make('span', {class: kind}, word.replaceAll('_', ' '));
-}
-
-export function ago(seconds) {
-  if (!seconds) return '';
-  const age = Math.max(0, Date.now() / 1000 - seconds);
-  for (const [size, unit] of [[86400, 'd'], [3600, 'h'], [60, 'min']]) {
-    if (age >= size) return Math.floor(age / size) + ' ' + unit + ' ago';
-  }
-  return 'just now';
-}
-
-export function button(text, onclick, key) {
-  return make('button', {type: 'button', onclick, 'data-key': key}, text);
-}
-
-// Puts `content` in the place of what `parent` has. Who works with the keyboard stays where they are.
-export function replace(parent, ...content) {
-  const key = parent.contains(document.activeElement) && document.activeElement.dataset.key;
-  parent.replaceChildren(...content);
-  if (key) parent.querySelector('[data-key="' + CSS.escape(key) + '"]')?.focus();
-}
-
-// A list that shows one part at a time. `columns`: [heading, item => content]; the first one names
-// the row. `load(query)` gives {total, items}.
-export class List {
-  constructor(caption, columns, load, {search = false, size = 50} = {}) {
-    this.columns = columns;
-    this.load = load;
-    this.size = size;
-    this.offset = 0;
+export class Table {
+  // `columns`: [heading, item => content, style]; the first one names the row. `load(query)` gives
+  // {total, items}. `usage` is asked for the items that are shown.
+  constructor({caption, empty, columns, load, search = false, usage}) {
+    Object.assign(this, {empty, columns, load, usage, offset: 0, items: []});
     this.body = make('tbody', {role: 'rowgroup'});
-    this.count = make('span', {role: 'status'});
-    this.back = button('Previous', () => this.move(-size), 'back');
-    this.next = button('Next', () => this.move(size), 'next');
-    const tools = make('div', {class: 'tools'});
+    this.count = make('span', {role: 'status', class: 'quiet'});
+    this.previous = button('Previous', () => this.move(-kRows));
+    this.next = button('Next', () => this.move(kRows));
+    this.pager = make('div', {class: 'pager', hidden: ''}, this.count, this.previous, this.next);
+    this.nothing = make('p', {class: 'empty', hidden: ''});
     if (search) {
       this.search = make('input', {type: 'search', placeholder: 'Search', 'aria-label': 'Search',
                                    oninput: () => this.find()});
-      tools.append(this.search);
     }
-    tools.append(this.back, this.next, this.count);
-    const head = columns.map(([heading]) => make('th', {scope: 'col', role: 'columnheader'}, heading));
+    const head = columns.map(
+        ([heading, , style]) => make('th', {scope: 'col', role: 'columnheader', class: style}, heading));
     // The roles are there for narrow screens, on which the style makes the table a list of blocks.
-    this.element = make('section', {}, tools,
-        make('table', {role: 'table'}, make('caption', {}, caption),
-             make('thead', {role: 'rowgroup'}, make('tr', {role: 'row'}, ...head)), this.body));
+    this.table = make('table', {role: 'table', 'aria-label': caption, hidden: ''},
+                      make('thead', {role: 'rowgroup'}, make('tr', {role: 'row'}, ...head)), this.body);
+    this.element = make('section', {class: 'card list'}, this.table, this.nothing, this.pager);
   }
 
   find() {
-    clearTimeout(this.waiting);
-    this.waiting = setTimeout(() => {
-      this.offset = 0;
-      this.refresh();
-    }, 200);
+    clearTimeout(this.typing);
+    this.typing = setTimeout(() => this.move(-this.offset), 200);
   }
 
   async move(by) {
     this.offset = Math.max(0, this.offset + by);
-    await this.refresh();
+    // The page's next refresh reports an error that lasts.
+    await this.refresh().catch(() => {});
   }
 
   async refresh() {
-    const asked = this.asked = Symbol('request');
-    const query = {offset: this.offset, limit: this.size};
+    const request = this.request = Symbol('request');
+    const query = {offset: this.offset, limit: kRows};
     if (this.search?.value) query.search = this.search.value;
     const {total, items} = await this.load(query);
-    // An answer to an older question may come late.
-    if (asked !== this.asked) return;
-    if (!items.length && this.offset > 0) return this.move(-this.size);
-    replace(this.body, ...items.map((item) => this.row(item)));
+    // The answer to an older request may come late.
+    if (request !== this.request) return;
+    if (!items.length && this.offset > 0) return this.move(-kRows);
+    this.items = items;
+    this.render();
     const last = this.offset + items.length;
-    const text = total ? (this.offset + 1) + '–' + last + ' of ' + total.toLocaleString('en') : 'None';
-    if (this.count.textContent !== text) this.count.textContent = text;
-    this.back.disabled = this.offset === 0;
+    replace(this.count, number(this.offset + 1) + '–' + number(last) + ' of ' + number(total));
+    this.previous.disabled = this.offset === 0;
     this.next.disabled = last >= total;
-    this.back.hidden = this.next.hidden = total <= this.size;
+    this.pager.hidden = total <= kRows;
+    this.table.hidden = total === 0;
+    this.nothing.hidden = total > 0;
+    replace(this.nothing, query.search ? 'Nothing matches the search.' : this.empty);
+    this.usage?.refresh(items.map((item) => item.id), () => this.render());
   }
 
-  row(item) {
-    return make('tr', {role: 'row'}, ...this.columns.map(([heading, show], i) => {
-      const content = show(item);
-      return i === 0 ? make('th', {scope: 'row', role: 'rowheader'}, content)
-                     : make('td', {role: 'cell', 'data-label': heading},
-                            ...(content === '' ? [] : [content]));
-    }));
+  render() {
+    replace(this.body, ...this.items.map((item) => make('tr', {role: 'row'},
+        ...this.columns.map(([heading, show, style], i) => i === 0
+            ? make('th', {scope: 'row', role: 'rowheader'}, show(item))
+            : make('td', {role: 'cell', 'data-label': heading, class: style}, show(item))))));
   }
 }

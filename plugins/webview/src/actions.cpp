@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/json.h"
+#include "responses.h"
 #include "swarm/rpc_typed.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -11,53 +12,59 @@ namespace swarm::webview {
 namespace {
 
 namespace pb = ::docker::swarmkit::v1;
-using Json = nlohmann::json;
 using Done = Function<void(Status)>;
 
+// It does not keep the channel alive, so that a manager that stops ends the calls.
+struct Actor {
+  std::weak_ptr<Channel> channel;
+  access::Caller caller;
+};
+
 template <class Response, class Request, class Fn>
-void Call(Channel& channel, const char* method, Request request, Fn done) {
+void Call(const Actor& actor, const char* method, Request request, Fn done) {
+  const auto channel = actor.channel.lock();
+  if (!channel)
+    return done(Result<std::shared_ptr<const Response>>(
+        Status(Code::kUnavailable, "this manager is stopping")));
   CallOptions options;
+  access::NameCaller(actor.caller, &options.metadata);
   options.timeout = std::chrono::seconds(20);
-  CallUnary<Response>(channel, "/docker.swarmkit.v1.Control/" + std::string(method),
+  CallUnary<Response>(*channel, "/docker.swarmkit.v1.Control/" + std::string(method),
                       std::move(options), std::move(request), std::move(done));
 }
 
-// `edit` changes the specification as the leader has it now.
-void ChangeService(const std::shared_ptr<Channel>& channel, const std::string& id,
-                   std::function<Status(pb::ServiceSpec&)> edit, Done done) {
+// `edit` gets the service as the leader has it now, and a request that would change nothing.
+void ChangeService(const Actor& actor, const std::string& id,
+                   std::function<Status(const pb::Service&, pb::UpdateServiceRequest&)> edit,
+                   Done done) {
   pb::GetServiceRequest get;
   get.set_service_id(id);
   Call<pb::GetServiceResponse>(
-      *channel, "GetService", std::move(get),
-      [weak = std::weak_ptr(channel), edit = std::move(edit), done = std::move(done)](
+      actor, "GetService", std::move(get),
+      [actor, edit = std::move(edit), done = std::move(done)](
           const Result<std::shared_ptr<const pb::GetServiceResponse>>& got) mutable {
         if (!got.ok()) return done(got.status());
-        const auto channel = weak.lock();
-        if (!channel) return done({Code::kUnavailable, "this manager is stopping"});
         const pb::Service& service = (*got)->service();
         pb::UpdateServiceRequest update;
         update.set_service_id(service.id());
         *update.mutable_service_version() = service.meta().version();
         *update.mutable_spec() = service.spec();
-        if (Status edited = edit(*update.mutable_spec()); !edited.ok())
-          return done(std::move(edited));
+        if (Status edited = edit(service, update); !edited.ok()) return done(std::move(edited));
         Call<pb::UpdateServiceResponse>(
-            *channel, "UpdateService", std::move(update),
+            actor, "UpdateService", std::move(update),
             [done = std::move(done)](const auto& updated) mutable { done(updated.status()); });
       });
 }
 
-void ChangeNode(const std::shared_ptr<Channel>& channel, const std::string& id,
-                pb::NodeSpec::Availability availability, Done done) {
+void ChangeNode(const Actor& actor, const std::string& id, pb::NodeSpec::Availability availability,
+                Done done) {
   pb::GetNodeRequest get;
   get.set_node_id(id);
   Call<pb::GetNodeResponse>(
-      *channel, "GetNode", std::move(get),
-      [weak = std::weak_ptr(channel), availability, done = std::move(done)](
+      actor, "GetNode", std::move(get),
+      [actor, availability, done = std::move(done)](
           const Result<std::shared_ptr<const pb::GetNodeResponse>>& got) mutable {
         if (!got.ok()) return done(got.status());
-        const auto channel = weak.lock();
-        if (!channel) return done({Code::kUnavailable, "this manager is stopping"});
         const pb::Node& node = (*got)->node();
         pb::UpdateNodeRequest update;
         update.set_node_id(node.id());
@@ -65,23 +72,23 @@ void ChangeNode(const std::shared_ptr<Channel>& channel, const std::string& id,
         *update.mutable_spec() = node.spec();
         update.mutable_spec()->set_availability(availability);
         Call<pb::UpdateNodeResponse>(
-            *channel, "UpdateNode", std::move(update),
+            actor, "UpdateNode", std::move(update),
             [done = std::move(done)](const auto& updated) mutable { done(updated.status()); });
       });
 }
 
-void RemoveService(Channel& channel, const std::string& id, Done done) {
+void RemoveService(const Actor& actor, const std::string& id, Done done) {
   pb::RemoveServiceRequest request;
   request.set_service_id(id);
   Call<pb::RemoveServiceResponse>(
-      channel, "RemoveService", std::move(request),
+      actor, "RemoveService", std::move(request),
       [done = std::move(done)](const auto& removed) mutable { done(removed.status()); });
 }
 
 }  // namespace
 
-void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const std::string& body,
-         Done done) {
+void Act(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
+         const std::string& path, const std::string& body, Done done) {
   const std::size_t kind_end = path.find('/', 1);
   const std::size_t id_end = kind_end == path.npos ? path.npos : path.find('/', kind_end + 1);
   if (id_end == path.npos) return done({Code::kNotFound, "there is no such action"});
@@ -90,12 +97,28 @@ void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const
   const std::string action = kind + path.substr(id_end);
   const Json json = base::ParseJson(body);
   if (!json.is_object()) return done({Code::kInvalidArgument, "the request is no JSON object"});
-  if (action == "services/remove") return RemoveService(*channel, id, std::move(done));
+  const Actor actor{channel, caller};
+  if (action == "services/remove") return RemoveService(actor, id, std::move(done));
   if (action == "services/restart") {
     return ChangeService(
-        channel, id,
-        [](pb::ServiceSpec& spec) {
+        actor, id,
+        [](const pb::Service&, pb::UpdateServiceRequest& update) {
+          pb::ServiceSpec& spec = *update.mutable_spec();
           spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
+          return Status::Ok();
+        },
+        std::move(done));
+  }
+  if (action == "services/rollback") {
+    return ChangeService(
+        actor, id,
+        [seen = json.value("specVersion", Json())](const pb::Service& service,
+                                                   pb::UpdateServiceRequest& update) -> Status {
+          // Otherwise it would undo another change than the one that the page has shown.
+          if (!seen.is_null() && seen != service.spec_version().index()) {
+            return {Code::kAborted, "somebody has changed the service meanwhile: look at it again"};
+          }
+          update.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
           return Status::Ok();
         },
         std::move(done));
@@ -105,8 +128,10 @@ void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const
     if (replicas == json.end() || !replicas->is_number_unsigned())
       return done({Code::kInvalidArgument, "replicas must be a number from 0"});
     return ChangeService(
-        channel, id,
-        [count = replicas->get<std::uint64_t>()](pb::ServiceSpec& spec) -> Status {
+        actor, id,
+        [count = replicas->get<std::uint64_t>()](const pb::Service&,
+                                                 pb::UpdateServiceRequest& update) -> Status {
+          pb::ServiceSpec& spec = *update.mutable_spec();
           if (!spec.has_replicated())
             return {Code::kInvalidArgument, "only replicated services can be scaled"};
           spec.mutable_replicated()->set_replicas(count);
@@ -117,9 +142,9 @@ void Act(const std::shared_ptr<Channel>& channel, const std::string& path, const
   if (action == "nodes/availability") {
     const auto wanted = json.find("availability");
     const std::string word = wanted != json.end() && wanted->is_string() ? *wanted : "";
-    if (word == "active") return ChangeNode(channel, id, pb::NodeSpec::ACTIVE, std::move(done));
-    if (word == "pause") return ChangeNode(channel, id, pb::NodeSpec::PAUSE, std::move(done));
-    if (word == "drain") return ChangeNode(channel, id, pb::NodeSpec::DRAIN, std::move(done));
+    if (word == "active") return ChangeNode(actor, id, pb::NodeSpec::ACTIVE, std::move(done));
+    if (word == "pause") return ChangeNode(actor, id, pb::NodeSpec::PAUSE, std::move(done));
+    if (word == "drain") return ChangeNode(actor, id, pb::NodeSpec::DRAIN, std::move(done));
     return done({Code::kInvalidArgument, "availability must be active, pause or drain"});
   }
   done({Code::kNotFound, "there is no such action"});

@@ -1,4 +1,4 @@
-// The files of the page, compiled in. CMakeLists.txt makes assets.cpp from the folder page/.
+// The files of the page and of its libraries. embed.cmake writes the definition.
 #pragma once
 
 #include <span>

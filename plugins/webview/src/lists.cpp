@@ -1,18 +1,27 @@
 #include "lists.h"
 
+#include <google/protobuf/util/json_util.h>
+
 #include <algorithm>
 #include <charconv>
-#include <iterator>
+#include <map>
 #include <tuple>
 #include <utility>
-#include <vector>
 
+#include "access/redaction.h"
+#include "base/json.h"
 #include "base/strings.h"
+#include "constraint/needs.h"
+#include "health.h"
 
 namespace swarm::webview {
 namespace {
 
 constexpr std::size_t kMostItems = 200;
+// An ordinary election takes less time, and raises no alarm.
+constexpr std::int64_t kLeaderlessMs = 3000;
+
+using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // "running", "drain": the names of the protocol in lower case.
 template <class Enum>
@@ -28,20 +37,18 @@ Status ReadNumber(std::string_view text, const char* name, std::size_t* out) {
   return {Code::kInvalidArgument, std::string(name) + " is not a number"};
 }
 
-template <class M>
-std::vector<std::shared_ptr<const M>> Matching(const View& view, const Range& range,
-                                               std::string (*text)(const M&)) {
-  auto all = view.Find<M>(By::All());
-  if (!all.ok()) return {};
-  if (!range.search.empty()) {
-    std::erase_if(*all, [&](const auto& object) {
-      return base::ToLower(text(*object)).find(range.search) == std::string::npos;
-    });
-  }
-  return std::move(*all);
+bool Matches(const Range& range, std::string_view text) {
+  return range.search.empty() || base::ToLower(text).find(range.search) != std::string::npos;
 }
 
-// The items of the range, in order; only these are sorted.
+template <class M>
+std::vector<std::shared_ptr<const M>> AllOf(const View& view) {
+  auto all = view.Find<M>(By::All());
+  if (!all.ok()) return {};
+  return *std::move(all);
+}
+
+// The items of the range, in order. Only those up to its end are sorted.
 template <class Items, class Less, class Show>
 Json Part(Items items, const Range& range, const Less& less, const Show& show) {
   const std::size_t begin = std::min(range.offset, items.size());
@@ -51,7 +58,7 @@ Json Part(Items items, const Range& range, const Less& less, const Show& show) {
   };
   std::partial_sort(items.begin(), at(end), items.end(), less);
   Json out = Json::array();
-  for (auto item = at(begin); item != at(end); ++item) out.push_back(show(**item));
+  for (auto item = at(begin); item != at(end); ++item) out.push_back(show(*item));
   return {{"total", items.size()}, {"items", std::move(out)}};
 }
 
@@ -59,8 +66,13 @@ std::string NameOf(const pb::Node& node) {
   return node.description().hostname().empty() ? node.id() : node.description().hostname();
 }
 
-std::string ImageOf(const pb::Service& service) {
-  const std::string& image = service.spec().task().container().image();
+std::string NodeName(const View& view, const std::string& id) {
+  const auto node = view.Get<pb::Node>(id);
+  return node ? NameOf(*node) : id;
+}
+
+std::string ImageOf(const pb::TaskSpec& spec) {
+  const std::string& image = spec.container().image();
   return image.substr(0, image.find('@'));
 }
 
@@ -77,55 +89,178 @@ const char* ModeOf(const pb::ServiceSpec& spec) {
   }
 }
 
-Json DescribeTask(const View& view, const Task& task) {
-  const auto node = task.node_id.empty() ? nullptr : view.Get<pb::Node>(task.node_id);
-  const auto service = task.service_id.empty() ? nullptr : view.Get<pb::Service>(task.service_id);
-  const TaskTime since = TaskTimestamp(task);
-  return {{"id", task.id},
-          {"name", TaskName(task)},
-          {"slot", task.slot},
-          {"service", task.service_id},
-          {"serviceName", service ? service->spec().annotations().name() : ""},
-          {"node", task.node_id},
-          {"nodeName", node ? NameOf(*node) : ""},
-          {"state", Word(task.status.state)},
-          {"desired", Word(task.desired_state)},
-          {"message", task.status.message},
-          {"error", task.status.err},
-          {"since", since.seconds}};
+std::string VersionOf(const pb::Node& node) {
+  const pb::EngineDescription& engine = node.description().engine();
+  const auto own = engine.labels().find(std::string(constraint::kAgentVersionLabel));
+  if (own != engine.labels().end()) return "swarmd " + own->second;
+  // An earlier swarmd has no such label, and the name of its executor in the place of a version.
+  const std::string& version = engine.engine_version();
+  if (version.empty()) return "";
+  return version[0] >= '0' && version[0] <= '9' ? "Docker " + version : "swarmd";
+}
+
+// Empty for a worker. A follower hears only from the leader, so it goes by what that has stored.
+std::string_view ReachabilityOf(const Snapshot& cluster, const std::string& node_id) {
+  const auto member = std::ranges::find(cluster.managers, node_id, &Member::node_id);
+  if (member == cluster.managers.end()) return "";
+  if (node_id == cluster.leader.node_id) return "leader";
+  bool reachable = member->reachable;
+  if (!member->self && !cluster.leader.self && !cluster.leader.node_id.empty()) {
+    const auto node = cluster.view.Get<pb::Node>(node_id);
+    const auto state = node ? node->status().state() : pb::NodeStatus::UNKNOWN;
+    reachable = state == pb::NodeStatus::READY || (reachable && state != pb::NodeStatus::DOWN);
+  }
+  return reachable ? "reachable" : "unreachable";
+}
+
+bool IsReady(const Snapshot& cluster, const pb::Node& node) {
+  return node.status().state() == pb::NodeStatus::READY &&
+         ReachabilityOf(cluster, node.id()) != "unreachable";
+}
+
+bool Visible(const Snapshot& cluster, const pb::Annotations& annotations) {
+  return cluster.caller.Sees(StackOf(annotations));
+}
+
+// It only decides whether the page offers a button. The rpc table checks the call itself.
+bool MayChangeServices(const Snapshot& cluster) {
+  return cluster.caller.role != access::Role::kViewer;
+}
+
+struct DiagnosedService {
+  ServicePtr service;
+  Diagnosis diagnosis;
+
+  const pb::Annotations& annotations() const { return service->spec().annotations(); }
+};
+
+Diagnosis DiagnosisOf(const Snapshot& cluster, const pb::Service& service) {
+  return Diagnose(service, cluster.tally.OfService(service.id()), cluster.view, cluster.now);
+}
+
+std::vector<DiagnosedService> VisibleServices(const Snapshot& cluster) {
+  std::vector<DiagnosedService> out;
+  for (const ServicePtr& service : AllOf<pb::Service>(cluster.view)) {
+    if (!Visible(cluster, service->spec().annotations())) continue;
+    out.push_back({service, DiagnosisOf(cluster, *service)});
+  }
+  return out;
+}
+
+// What needs no attention is sorted by name alone.
+Health Urgency(Health health) { return std::min(health, Health::kRunning); }
+
+Json SpecToJson(const Snapshot& cluster, pb::ServiceSpec spec, Json* network_names) {
+  pb::TaskSpec& task = *spec.mutable_task();
+  if (cluster.caller.role == access::Role::kViewer) access::HideValues(&task);
+  if (task.has_container()) task.mutable_container()->clear_pull_options();
+  // A message of an unknown type cannot be written as JSON.
+  if (task.has_generic()) task.mutable_generic()->clear_payload();
+  for (const pb::NetworkAttachmentConfig& attachment : task.networks()) {
+    const auto network = cluster.view.Get<pb::Network>(attachment.target());
+    if (network) (*network_names)[network->id()] = network->spec().annotations().name();
+  }
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string text;
+  const auto written = google::protobuf::util::MessageToJsonString(spec, &text, options);
+  if (!written.ok()) return {{"task", {{"unreadable", written.ToString()}}}};
+  return base::ParseJson(text);
 }
 
 }  // namespace
 
 Result<Range> RangeOf(const http::ServerRequest& request) {
   Range range;
-  range.search = base::ToLower(std::string(request.Query("search")));
+  range.search = base::ToLower(request.Query("search"));
   SWARM_RETURN_IF_ERROR(ReadNumber(request.Query("offset"), "offset", &range.offset));
   SWARM_RETURN_IF_ERROR(ReadNumber(request.Query("limit"), "limit", &range.limit));
   range.limit = std::min(range.limit, kMostItems);
   return range;
 }
 
-Json Overview(const View& view, const Tally& tally) {
-  Json tasks = Json::object();
-  for (const auto& [state, count] : tally.states()) tasks[Word(state)] = count;
-  Json nodes = Json::object();
-  (void)view.FindMessages(Table::kNode, By::All(), [&nodes](const MessagePtr& message) {
-    const std::string state = Word(static_cast<const pb::Node&>(*message).status().state());
-    nodes[state] = nodes.value(state, 0) + 1;
-    return true;
-  });
-  return {{"tasks", std::move(tasks)},
-          {"nodes", std::move(nodes)},
-          {"services", view.Count(Table::kService)},
-          {"networks", view.Count(Table::kNetwork)}};
+std::string_view StackOf(const pb::Annotations& annotations) {
+  const auto label = annotations.labels().find(access::kStackLabel);
+  return label == annotations.labels().end() ? std::string_view() : label->second;
 }
 
-Json Describe(const pb::Service& service, const Share& tasks) {
+ServicePtr FindService(const Snapshot& cluster, const std::string& id) {
+  ServicePtr service = cluster.view.Get<pb::Service>(id);
+  return service && Visible(cluster, service->spec().annotations()) ? service : nullptr;
+}
+
+TaskPtr FindTask(const Snapshot& cluster, const std::string& id) {
+  TaskPtr task = cluster.view.GetTask(id);
+  return task && Visible(cluster, *task->service_annotations) ? task : nullptr;
+}
+
+std::string ShortName(const View& view, const Task& task) {
+  if (task.service_id.empty()) return task.id;
+  return task.service_annotations->name() + "." +
+         (task.slot != 0 ? std::to_string(task.slot) : NodeName(view, task.node_id));
+}
+
+Json Overview(const Snapshot& cluster) {
+  const std::vector<DiagnosedService> services = VisibleServices(cluster);
+  Share tasks;
+  std::size_t failing = 0;
+  std::map<std::string, std::size_t> task_states;
+  for (const auto& [service, diagnosis] : services) {
+    const ServiceTasks& own = cluster.tally.OfService(service->id());
+    tasks.running += own.running;
+    tasks.waiting += own.waiting;
+    for (const auto& [state, count] : own.states) task_states[Word(state)] += count;
+    if (diagnosis.health == Health::kFailing) ++failing;
+  }
+  std::size_t ready = 0;
+  std::map<std::string, std::size_t> node_states;
+  for (const auto& node : AllOf<pb::Node>(cluster.view)) {
+    ++node_states[Word(node->status().state())];
+    if (IsReady(cluster, *node)) ++ready;
+  }
+  Json unreachable = Json::array();
+  for (const Member& member : cluster.managers) {
+    if (ReachabilityOf(cluster, member.node_id) != "unreachable") continue;
+    unreachable.push_back(NodeName(cluster.view, member.node_id));
+  }
+  const auto networks = std::ranges::count_if(
+      AllOf<pb::Network>(cluster.view),
+      [&](const auto& network) { return Visible(cluster, network->spec().annotations()); });
+  const LeaderInfo& leader = cluster.leader;
+  return {
+      {"tasks", task_states},
+      {"running", tasks.running},
+      {"waiting", tasks.waiting},
+      {"services", services.size()},
+      {"failing", failing},
+      {"networks", networks},
+      {"nodes", node_states},
+      {"ready", ready},
+      {"managers", cluster.managers.size()},
+      {"unreachable", std::move(unreachable)},
+      {"leader", NodeName(cluster.view, leader.node_id)},
+      {"leaderless", leader.node_id.empty() && leader.leaderless_ms >= kLeaderlessMs},
+      {"user", {{"name", cluster.caller.name}, {"role", access::RoleName(cluster.caller.role)}}}};
+}
+
+Json Describe(const Snapshot& cluster, const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
-  Json out = {{"id", service.id()},        {"name", spec.annotations().name()},
-              {"image", ImageOf(service)}, {"mode", ModeOf(spec)},
-              {"running", tasks.running},  {"waiting", tasks.waiting}};
+  const ServiceTasks& tasks = cluster.tally.OfService(service.id());
+  const Diagnosis diagnosis = DiagnosisOf(cluster, service);
+  Json out = {{"id", service.id()},
+              {"name", spec.annotations().name()},
+              {"stack", StackOf(spec.annotations())},
+              {"version", service.meta().version().index()},
+              {"image", ImageOf(spec.task())},
+              {"mode", ModeOf(spec)},
+              {"running", tasks.running},
+              {"waiting", tasks.waiting},
+              {"wanted", diagnosis.wanted},
+              {"completed", diagnosis.completed},
+              {"health", HealthName(diagnosis.health)},
+              {"reason", diagnosis.reason},
+              {"hasPrevious", service.has_previous_spec()},
+              {"mayChange", MayChangeServices(cluster)}};
   if (spec.has_replicated()) out["replicas"] = spec.replicated().replicas();
   if (service.has_update_status()) {
     out["update"] = Word(service.update_status().state());
@@ -140,83 +275,190 @@ Json Describe(const pb::Service& service, const Share& tasks) {
   return out;
 }
 
-Json Describe(const pb::Node& node, const Share& tasks) {
+Json Describe(const Snapshot& cluster, const pb::Node& node) {
+  Share tasks;
+  if (cluster.caller.stacks.empty()) {
+    tasks = cluster.tally.OfNode(node.id());
+  } else {
+    (void)cluster.view.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
+      if (Visible(cluster, *task->service_annotations)) tasks.Count(*task, true);
+      return true;
+    });
+  }
+  Json labels = Json::object();
+  for (const auto& [key, value] : node.spec().annotations().labels()) labels[key] = value;
+  const pb::NodeDescription& machine = node.description();
+  const pb::Platform& platform = machine.platform();
   return {{"id", node.id()},
           {"name", NameOf(node)},
           {"role", Word(node.role())},
+          {"reachability", ReachabilityOf(cluster, node.id())},
           {"availability", Word(node.spec().availability())},
           {"state", Word(node.status().state())},
           {"message", node.status().message()},
           {"address", node.status().addr()},
-          {"cpus", static_cast<double>(node.description().resources().nano_cpus()) / 1e9},
-          {"memory", node.description().resources().memory_bytes()},
+          {"version", VersionOf(node)},
+          {"platform", platform.os().empty() ? "" : platform.os() + "/" + platform.architecture()},
+          {"cpus", static_cast<double>(machine.resources().nano_cpus()) / 1e9},
+          {"memory", machine.resources().memory_bytes()},
+          {"labels", std::move(labels)},
           {"running", tasks.running},
-          {"waiting", tasks.waiting}};
+          {"waiting", tasks.waiting},
+          {"mayChange", cluster.caller.role == access::Role::kAdmin}};
 }
 
-Json Services(const View& view, const Tally& tally, const Range& range) {
-  const auto order = [&tally](const pb::Service& service) {
-    const Share tasks = tally.OfService(service.id());
-    const bool complete =
-        tasks.waiting == 0 && tasks.running >= service.spec().replicated().replicas();
-    return std::tuple(complete, std::string_view(service.spec().annotations().name()));
+Json Describe(const Snapshot& cluster, const Task& task) {
+  const TaskStatusValue& status = task.status;
+  Json out = {{"id", task.id},
+              {"name", TaskName(task)},
+              {"shortName", ShortName(cluster.view, task)},
+              {"slot", task.slot},
+              {"service", task.service_id},
+              {"serviceName", task.service_annotations->name()},
+              {"node", task.node_id},
+              {"nodeName", NodeName(cluster.view, task.node_id)},
+              {"image", ImageOf(*task.spec)},
+              {"state", Word(status.state)},
+              {"desired", Word(task.desired_state)},
+              {"message", status.message},
+              {"error", status.err},
+              {"since", TaskTimestamp(task).seconds},
+              {"mayEnter", MayChangeServices(cluster) && status.state == pb::RUNNING}};
+  if (status.container && (status.state == pb::COMPLETE || status.state == pb::FAILED)) {
+    out["exitCode"] = status.container->exit_code;
+  }
+  return out;
+}
+
+Json Definition(const Snapshot& cluster, const pb::Service& service) {
+  Json networks = Json::object();
+  Json out = {{"spec", SpecToJson(cluster, service.spec(), &networks)},
+              {"previous", SpecToJson(cluster, service.previous_spec(), &networks)},
+              {"specVersion", service.spec_version().index()},
+              {"redacted", cluster.caller.role == access::Role::kViewer}};
+  out["networks"] = std::move(networks);
+  return out;
+}
+
+Json Stacks(const Snapshot& cluster, const Range& range) {
+  struct Stack {
+    std::string_view name;
+    const DiagnosedService* worst = nullptr;
+    std::size_t services = 0;
+    std::size_t failing = 0;
+    std::uint64_t running = 0;
+    std::uint64_t wanted = 0;
+    std::int64_t changed = 0;
+  };
+  const std::vector<DiagnosedService> services = VisibleServices(cluster);
+  std::map<std::string_view, Stack> by_name;
+  for (const DiagnosedService& item : services) {
+    const std::string_view name = StackOf(item.annotations());
+    if (name.empty() || !Matches(range, name)) continue;
+    Stack& stack = by_name[name];
+    const Health health = item.diagnosis.health;
+    stack.name = name;
+    if (stack.worst == nullptr || health < stack.worst->diagnosis.health) stack.worst = &item;
+    ++stack.services;
+    if (health == Health::kFailing) ++stack.failing;
+    stack.changed = std::max(stack.changed, item.service->meta().updated_at().seconds());
+    if (IsJob(item.service->spec())) continue;
+    stack.running += cluster.tally.OfService(item.service->id()).running;
+    stack.wanted += item.diagnosis.wanted;
+  }
+  std::vector<Stack> stacks;
+  stacks.reserve(by_name.size());
+  for (const auto& [name, stack] : by_name) stacks.push_back(stack);
+  const auto order = [](const Stack& stack) {
+    return std::pair(Urgency(stack.worst->diagnosis.health), stack.name);
   };
   return Part(
-      Matching<pb::Service>(view, range,
-                            [](const pb::Service& service) {
-                              return service.spec().annotations().name() + " " + ImageOf(service);
-                            }),
-      range, [&order](const auto& a, const auto& b) { return order(*a) < order(*b); },
-      [&tally](const pb::Service& service) {
-        return Describe(service, tally.OfService(service.id()));
+      std::move(stacks), range, [&](const Stack& a, const Stack& b) { return order(a) < order(b); },
+      [](const Stack& stack) -> Json {
+        const std::string& reason = stack.worst->diagnosis.reason;
+        return {{"name", stack.name},
+                {"health", HealthName(stack.worst->diagnosis.health)},
+                {"reason", reason.empty() ? "" : stack.worst->annotations().name() + ": " + reason},
+                {"services", stack.services},
+                {"failing", stack.failing},
+                {"running", stack.running},
+                {"wanted", stack.wanted},
+                {"changed", stack.changed}};
       });
 }
 
-Json Nodes(const View& view, const Tally& tally, const Range& range) {
-  // Those in trouble come first.
-  const auto order = [](const pb::Node& node) {
-    return std::tuple(node.status().state() == pb::NodeStatus::READY, NameOf(node), node.id());
+Json Services(const Snapshot& cluster, std::string_view stack, const Range& range) {
+  std::vector<DiagnosedService> services = VisibleServices(cluster);
+  std::erase_if(services, [&](const DiagnosedService& item) {
+    return (!stack.empty() && StackOf(item.annotations()) != stack) ||
+           !Matches(range, item.annotations().name() + " " + ImageOf(item.service->spec().task()));
+  });
+  const auto order = [](const DiagnosedService& item) {
+    return std::pair(Urgency(item.diagnosis.health), std::string_view(item.annotations().name()));
   };
   return Part(
-      Matching<pb::Node>(
-          view, range,
-          [](const pb::Node& node) { return NameOf(node) + " " + node.status().addr(); }),
-      range, [&order](const auto& a, const auto& b) { return order(*a) < order(*b); },
-      [&tally](const pb::Node& node) { return Describe(node, tally.OfNode(node.id())); });
+      std::move(services), range, [&](const auto& a, const auto& b) { return order(a) < order(b); },
+      [&](const DiagnosedService& item) { return Describe(cluster, *item.service); });
 }
 
-Json Networks(const View& view, const Range& range) {
+Json Nodes(const Snapshot& cluster, const Range& range) {
+  auto nodes = AllOf<pb::Node>(cluster.view);
+  std::erase_if(nodes, [&](const auto& node) {
+    return !Matches(range, NameOf(*node) + " " + node->status().addr());
+  });
+  const auto order = [&](const pb::Node& node) {
+    return std::tuple(IsReady(cluster, node), node.role() != pb::MANAGER, NameOf(node), node.id());
+  };
   return Part(
-      Matching<pb::Network>(
-          view, range,
-          [](const pb::Network& network) { return network.spec().annotations().name(); }),
-      range,
+      std::move(nodes), range, [&](const auto& a, const auto& b) { return order(*a) < order(*b); },
+      [&](const auto& node) { return Describe(cluster, *node); });
+}
+
+Json Networks(const Snapshot& cluster, const Range& range) {
+  auto networks = AllOf<pb::Network>(cluster.view);
+  std::erase_if(networks, [&](const auto& network) {
+    const pb::Annotations& annotations = network->spec().annotations();
+    return !Visible(cluster, annotations) || !Matches(range, annotations.name());
+  });
+  return Part(
+      std::move(networks), range,
       [](const auto& a, const auto& b) {
         return a->spec().annotations().name() < b->spec().annotations().name();
       },
-      [](const pb::Network& network) -> Json {
+      [](const std::shared_ptr<const pb::Network>& network) -> Json {
         Json subnets = Json::array();
-        for (const pb::IPAMConfig& config : network.ipam().configs())
+        for (const pb::IPAMConfig& config : network->ipam().configs()) {
           subnets.push_back(config.subnet());
-        const std::string& driver = network.driver_state().name();
-        return {{"id", network.id()},
-                {"name", network.spec().annotations().name()},
-                {"driver", driver.empty() ? network.spec().driver_config().name() : driver},
+        }
+        const std::string& driver = network->driver_state().name();
+        return {{"id", network->id()},
+                {"name", network->spec().annotations().name()},
+                {"stack", StackOf(network->spec().annotations())},
+                {"driver", driver.empty() ? network->spec().driver_config().name() : driver},
                 {"subnets", std::move(subnets)}};
       });
 }
 
-Json Tasks(const View& view, const By& by, const Range& range) {
-  auto tasks = view.FindTasks(by);
-  if (!tasks.ok()) return {{"total", 0}, {"items", Json::array()}};
-  const auto order = [](const Task& task) {
-    return std::tuple(task.desired_state > pb::COMPLETE || task.status.state > pb::RUNNING,
-                      task.slot, -task.created_at.seconds, std::string_view(task.id));
-  };
-  return Part(
-      std::move(*tasks), range,
-      [&order](const TaskPtr& a, const TaskPtr& b) { return order(*a) < order(*b); },
-      [&view](const Task& task) { return DescribeTask(view, task); });
+Json TasksOfService(const Snapshot& cluster, const std::string& id, const Range& range) {
+  Json items = Json::array();
+  if (!FindService(cluster, id)) return {{"total", 0}, {"items", std::move(items)}};
+  const auto& tasks = cluster.tally.OfService(id).all;
+  auto task =
+      std::next(tasks.begin(), static_cast<std::ptrdiff_t>(std::min(range.offset, tasks.size())));
+  for (; task != tasks.end() && items.size() < range.limit; ++task) {
+    items.push_back(Describe(cluster, **task));
+  }
+  return {{"total", tasks.size()}, {"items", std::move(items)}};
+}
+
+Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& range) {
+  std::vector<TaskPtr> tasks;
+  (void)cluster.view.FindTasks(By::Node(id), [&](const TaskPtr& task) {
+    if (Visible(cluster, *task->service_annotations)) tasks.push_back(task);
+    return true;
+  });
+  return Part(std::move(tasks), range, ListOrder(),
+              [&](const TaskPtr& task) { return Describe(cluster, *task); });
 }
 
 }  // namespace swarm::webview

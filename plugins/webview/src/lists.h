@@ -1,19 +1,21 @@
-// What the page shows, as JSON: a part of a list at a time, so that large clusters cost no more.
-// Threading: pure functions; a view and a tally that go together.
+// What the page shows of the store, as JSON. Lists come a part at a time, so that large clusters
+// cost no more, and nothing is shown or counted that the caller may not see.
+// Threading: pure functions.
 #pragma once
 
 #include <cstddef>
-#include <nlohmann/json.hpp>
 #include <string>
+#include <vector>
 
+#include "access/caller.h"
 #include "http/message.h"
+#include "responses.h"
+#include "swarm/consensus.h"
 #include "swarm/status.h"
 #include "swarm/store.h"
 #include "tally.h"
 
 namespace swarm::webview {
-
-using Json = nlohmann::json;
 
 struct Range {
   std::string search;  // in lower case; of names and images
@@ -23,16 +25,41 @@ struct Range {
 // InvalidArgument if a number is none.
 Result<Range> RangeOf(const http::ServerRequest& request);
 
-// Numbers for the top of the page.
-Json Overview(const View& view, const Tally& tally);
-// Each has "total" and "items". Services that lack tasks and nodes in trouble come first.
-Json Services(const View& view, const Tally& tally, const Range& range);
-Json Nodes(const View& view, const Tally& tally, const Range& range);
-Json Networks(const View& view, const Range& range);
-// Those that match `by`: live ones first, then by slot, the newest first.
-Json Tasks(const View& view, const By& by, const Range& range);
+// The cluster at one moment, and who looks at it.
+struct Snapshot {
+  const View& view;
+  const Tally& tally;
+  const access::Caller& caller;
+  WallTime now = {};
+  LeaderInfo leader = {};
+  std::vector<Member> managers = {};
+};
 
-Json Describe(const pb::Service& service, const Share& tasks);
-Json Describe(const pb::Node& node, const Share& tasks);
+// Empty if the object belongs to no stack.
+std::string_view StackOf(const pb::Annotations& annotations);
+// These return null also if the caller may not see the object.
+std::shared_ptr<const pb::Service> FindService(const Snapshot& cluster, const std::string& id);
+TaskPtr FindTask(const Snapshot& cluster, const std::string& id);
+// "web.1", or for a global service "agent.HOSTNAME".
+std::string ShortName(const View& view, const Task& task);
+
+// What the top of the page shows.
+Json Overview(const Snapshot& cluster);
+
+// Each has "total" and "items", and what is in trouble comes first.
+Json Stacks(const Snapshot& cluster, const Range& range);
+// An empty `stack` stands for all services.
+Json Services(const Snapshot& cluster, std::string_view stack, const Range& range);
+Json Nodes(const Snapshot& cluster, const Range& range);
+Json Networks(const Snapshot& cluster, const Range& range);
+Json TasksOfService(const Snapshot& cluster, const std::string& id, const Range& range);
+Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& range);
+
+Json Describe(const Snapshot& cluster, const pb::Service& service);
+Json Describe(const Snapshot& cluster, const pb::Node& node);
+Json Describe(const Snapshot& cluster, const Task& task);
+// The service's current and previous specification. A viewer gets no values of variables, and
+// nobody gets the registry login.
+Json Definition(const Snapshot& cluster, const pb::Service& service);
 
 }  // namespace swarm::webview

@@ -3,6 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "lists.h"
+#include "responses.h"
+
 namespace swarm::webview {
 namespace {
 
@@ -14,6 +17,22 @@ constexpr Duration kIdle = std::chrono::minutes(1);
 constexpr std::size_t kMostListeners = 128;
 
 std::uint32_t Bit(Table table) { return 1U << static_cast<unsigned>(table); }
+
+bool Concerns(const Event& event, const access::Caller& caller) {
+  const auto sees = [&](const pb::Annotations& annotations) {
+    return caller.Sees(StackOf(annotations));
+  };
+  switch (event.table) {
+    case Table::kTask:
+      return sees(*event.task->service_annotations);
+    case Table::kService:
+      return sees(static_cast<const pb::Service&>(*event.object).spec().annotations());
+    case Table::kNetwork:
+      return sees(static_cast<const pb::Network&>(*event.object).spec().annotations());
+    default:
+      return event.table == Table::kNode;
+  }
+}
 
 }  // namespace
 
@@ -38,19 +57,32 @@ void Live::Follow() {
 
 void Live::OnCommit(const Commit& commit) {
   tally_.Apply(commit);
-  std::uint32_t changed = 0;
-  for (const Event& event : commit.events) changed |= Bit(event.table);
-  for (Listener& listener : listeners_) listener.changed |= changed;
+  for (Listener& listener : listeners_) {
+    for (const Event& event : commit.events) {
+      const std::uint32_t bit = Bit(event.table);
+      if ((listener.changed & bit) == 0 && Concerns(event, listener.caller))
+        listener.changed |= bit;
+    }
+  }
 }
 
-void Live::Listen(std::shared_ptr<http::Exchange> exchange) {
+void Live::Listen(std::shared_ptr<http::Exchange> exchange, const access::Caller& caller,
+                  access::Authenticator* grants) {
   Follow();
   if (listeners_.size() >= kMostListeners) {
-    return exchange->Reply({503, "{\"error\":\"too many pages are open\"}", "application/json"});
+    return exchange->Reply(ErrorResponse(503, "too many pages are open"));
   }
   Listener listener;
   exchange->OnGone([state = listener.state] { state->gone = true; });
-  exchange->Begin({200, "", "text/event-stream", {{"Cache-Control", "no-store"}}});
+  exchange->Begin(EventStreamHead());
+  if (grants != nullptr && caller.restricted()) {
+    listener.on_grant_end = grants->OnEnd(
+        caller, [weak = std::weak_ptr(exchange), state = listener.state](const Status&) {
+          if (const auto open = weak.lock()) open->End();
+          state->gone = true;
+        });
+  }
+  listener.caller = caller;
   listener.exchange = std::move(exchange);
   Tell(listener);
   listeners_.push_back(std::move(listener));

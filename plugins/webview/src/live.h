@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "access/authenticator.h"
 #include "http/server.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
@@ -20,13 +21,17 @@ class Live {
 
   // Up to date soon after each commit.
   const Tally& tally();
-  void Listen(std::shared_ptr<http::Exchange> exchange);
+  // The caller hears only of what it may see, and only until its grant ends. `grants` may be null.
+  void Listen(std::shared_ptr<http::Exchange> exchange, const access::Caller& caller,
+              access::Authenticator* grants);
   // Once the loop has stopped: lets go of everybody.
   void Close();
 
  private:
   struct Listener {
     std::shared_ptr<http::Exchange> exchange;
+    access::Caller caller;
+    std::unique_ptr<Registration> on_grant_end;
     std::uint32_t changed = 0;  // tables, one bit each
     // Shared with callbacks of the server's thread.
     struct State {

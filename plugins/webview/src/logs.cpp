@@ -1,81 +1,89 @@
 #include "logs.h"
 
+#include <charconv>
 #include <utility>
 
-#include "base/json.h"
+#include "event_stream.h"
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::webview {
 namespace {
 
-namespace pb = ::docker::swarmkit::v1;
-using Json = nlohmann::json;
-
 constexpr std::int64_t kLinesBefore = 100;
+// As many as the page keeps.
+constexpr std::int64_t kLinesAfterBreak = 2000;
+constexpr std::size_t kMostFollowedTasks = 100;
 
-std::string ServerEvent(const char* name, const Json& data) {
-  return "event: " + std::string(name) + "\ndata: " + base::WriteJson(data) + "\n\n";
+Result<std::string> LinesEvent(const StoreHandle& store, const Payload& payload) {
+  SWARM_ASSIGN_OR_RETURN(const auto message, payload.As<pb::SubscribeLogsMessage>());
+  const ViewPtr view = store.Read();
+  if (!view) return Status(Code::kUnavailable, "this manager is stopping");
+  Json lines = Json::array();
+  for (const pb::LogMessage& line : message->messages()) {
+    const std::string& id = line.context().task_id();
+    const TaskPtr task = view->GetTask(id);
+    lines.push_back({{"task", id},
+                     {"name", task ? ShortName(*view, *task) : id},
+                     {"at", line.timestamp().seconds()},
+                     {"nanos", line.timestamp().nanos()},
+                     {"error", line.stream() == pb::LOG_STREAM_STDERR},
+                     {"text", line.data()}});
+  }
+  return ServerEvent("lines", lines);
 }
 
-class LogPump : public std::enable_shared_from_this<LogPump> {
- public:
-  LogPump(std::shared_ptr<ClientStream> source, std::shared_ptr<http::Exchange> exchange)
-      : source_(std::move(source)), exchange_(std::move(exchange)) {}
-
-  void Begin() {
-    exchange_->OnGone([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->source_->Cancel();
-    });
-    exchange_->Begin({200, "", "text/event-stream", {{"Cache-Control", "no-store"}}});
-    Next();
+Result<pb::LogSelector> SelectorOf(const Snapshot& cluster, const http::ServerRequest& request) {
+  pb::LogSelector selector;
+  if (request.query.contains("task")) {
+    const TaskPtr task = FindTask(cluster, std::string(request.Query("task")));
+    if (!task) return Status(Code::kNotFound, "there is no such task");
+    selector.add_task_ids(task->id);
+    return selector;
   }
-
- private:
-  // A client that reads slowly has the tasks' output read slowly, so no memory fills up.
-  void Next() {
-    source_->Read([self = shared_from_this()](Result<std::optional<Payload>> read) {
-      if (!read.ok() || !*read) return self->End(read.status());
-      const auto message = (*read)->As<pb::SubscribeLogsMessage>();
-      if (!message.ok()) return self->End(message.status());
-      self->exchange_->Write(ServerEvent("lines", Lines(**message)), [self](bool sent) {
-        if (sent) self->Next();
-      });
-    });
+  const auto service = FindService(cluster, std::string(request.Query("service")));
+  if (!service) return Status(Code::kNotFound, "there is no such service");
+  const ServiceTasks& tasks = cluster.tally.OfService(service->id());
+  if (tasks.running + tasks.waiting <= kMostFollowedTasks) {
+    selector.add_service_ids(service->id());
+    return selector;
   }
-
-  static Json Lines(const pb::SubscribeLogsMessage& message) {
-    Json lines = Json::array();
-    for (const pb::LogMessage& line : message.messages()) {
-      lines.push_back({{"task", line.context().task_id()},
-                       {"at", line.timestamp().seconds()},
-                       {"error", line.stream() == pb::LOG_STREAM_STDERR},
-                       {"text", line.data()}});
-    }
-    return lines;
-  }
-
-  void End(const Status& why) {
-    exchange_->Write(ServerEvent("end", why.ok() ? "" : why.message()), [](bool) {});
-    exchange_->End();
-  }
-
-  const std::shared_ptr<ClientStream> source_;
-  const std::shared_ptr<http::Exchange> exchange_;
-};
+  (void)cluster.view.FindTasks(By::Service(service->id()), [&](const TaskPtr& task) {
+    if (task->status.state == pb::RUNNING) selector.add_task_ids(task->id);
+    return std::cmp_less(selector.task_ids_size(), kMostFollowedTasks);
+  });
+  if (selector.task_ids().empty()) selector.add_service_ids(service->id());
+  return selector;
+}
 
 }  // namespace
 
-void FollowLogs(Channel& channel, const std::string& service_id,
-                const std::shared_ptr<http::Exchange>& exchange) {
+void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, const Snapshot& cluster,
+                const ExchangePtr& exchange) {
+  Result<pb::LogSelector> selector = SelectorOf(cluster, exchange->request());
+  if (!selector.ok()) return exchange->Reply(ErrorResponse(selector.status()));
+  const std::string_view text = exchange->request().Query("since");
+  std::uint32_t since = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), since);
+  if (!text.empty() && (error != std::errc() || end != text.data() + text.size())) {
+    return exchange->Reply(ErrorResponse(400, "since is not a number of seconds"));
+  }
+  const bool partial = !exchange->request().query.contains("task") && !selector->task_ids().empty();
+  const std::string begin =
+      ServerEvent("begin", {{"tasks", partial ? selector->task_ids_size() : 0}});
   pb::SubscribeLogsRequest request;
-  request.mutable_selector()->add_service_ids(service_id);
-  request.mutable_options()->set_follow(true);
+  *request.mutable_selector() = *std::move(selector);
+  pb::LogSubscriptionOptions& options = *request.mutable_options();
+  options.set_follow(true);
   // One more, since -1 stands for no lines.
-  request.mutable_options()->set_tail(-kLinesBefore - 1);
-  auto stream = channel.Open("/docker.swarmkit.v1.Logs/SubscribeLogs", {});
-  stream->Send(Payload::Of(std::move(request)), [](bool) {});
-  stream->CloseSend();
-  std::make_shared<LogPump>(std::move(stream), exchange)->Begin();
+  options.set_tail(-(since == 0 ? kLinesBefore : kLinesAfterBreak) - 1);
+  if (since != 0) options.mutable_since()->set_seconds(since);
+  auto call = channel.Open("/docker.swarmkit.v1.Logs/SubscribeLogs", {});
+  call->Send(Payload::Of(std::move(request)), [](bool) {});
+  call->CloseSend();
+  SendAsEvents(
+      std::move(call), exchange,
+      [store = std::move(store)](const Payload& payload) { return LinesEvent(*store, payload); },
+      begin);
 }
 
 }  // namespace swarm::webview

@@ -1,16 +1,38 @@
-// The output of a service's tasks, line by line as it comes, for as long as a page shows it.
+// The output of a service or a task, line by line as it comes, for as long as a page shows it.
 #pragma once
 
 #include <memory>
-#include <string>
+#include <mutex>
 
-#include "http/server.h"
+#include "lists.h"
+#include "responses.h"
 #include "swarm/rpc.h"
 
 namespace swarm::webview {
 
-// Begins with the last lines of each task.
-void FollowLogs(Channel& channel, const std::string& service_id,
-                const std::shared_ptr<http::Exchange>& exchange);
+// The store, for streams that may deliver a last message after the manager has stopped.
+// Threading: [any]
+class StoreHandle {
+ public:
+  explicit StoreHandle(const Store& store) : store_(&store) {}
+  // Null after Close.
+  ViewPtr Read() const {
+    const std::lock_guard lock(mutex_);
+    return store_ != nullptr ? store_->Read() : nullptr;
+  }
+  void Close() {
+    const std::lock_guard lock(mutex_);
+    store_ = nullptr;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  const Store* store_;
+};
+
+// The request has `service` or `task`. The output begins with the last lines of each task, or at
+// `since`, in seconds since 1970. Of a large service only the first tasks are followed.
+void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, const Snapshot& cluster,
+                const ExchangePtr& exchange);
 
 }  // namespace swarm::webview

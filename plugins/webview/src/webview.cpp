@@ -2,239 +2,220 @@
 
 #include <openssl/crypto.h>
 
-#include <array>
 #include <utility>
 
 #include "actions.h"
-#include "assets.h"
-#include "base/encoding.h"
-#include "base/json.h"
-#include "lists.h"
-#include "logs.h"
-#include "swarm/files.h"
+#include "base/strings.h"
+#include "reports.h"
 #include "swarm/gateway.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/webview.pb.h"
+#include "token.h"
 
 namespace swarm::webview {
 namespace {
 
-using http::Response;
-
-constexpr std::string_view kPrefix = "/api";
-constexpr std::size_t kShortestToken = 16;
-
-// Nothing but the page's own files runs or is loaded, and no other site can put it into a frame.
-constexpr const char* kPolicy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
-    "data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-
-Response WithHeaders(Response answer) {
-  answer.headers = {{"Content-Security-Policy", kPolicy},
-                    {"X-Content-Type-Options", "nosniff"},
-                    {"Referrer-Policy", "no-referrer"},
-                    {"Cache-Control", "no-store"}};
-  return answer;
-}
-
-Response JsonAnswer(int status, const Json& json) {
-  return WithHeaders({status, base::WriteJson(json), "application/json"});
-}
-
-Response ErrorAnswer(int status, const std::string& why) {
-  return JsonAnswer(status, {{"error", why}});
-}
-
-int HttpStatus(Code code) {
-  switch (code) {
-    case Code::kInvalidArgument:
-      return 400;
-    case Code::kNotFound:
-      return 404;
-    case Code::kPermissionDenied:
-      return 403;
-    case Code::kUnavailable:
-    case Code::kDeadlineExceeded:
-      return 503;
-    default:
-      return 409;
+// The parts of a path such as "/services/ID/history". Those that it lacks are empty.
+struct ObjectPath {
+  explicit ObjectPath(const std::string& path) {
+    std::vector<std::string> parts = base::Split(path, '/');
+    if (parts.size() > 4) return;
+    parts.resize(4);
+    kind = parts[1];
+    id = parts[2];
+    part = parts[3];
   }
+
+  std::string kind;
+  std::string id;
+  std::string part;
+};
+
+// Returns a discarded value if the path names nothing that the caller may see.
+Json ReadObject(const Snapshot& cluster, const ObjectPath& path) {
+  if (path.kind == "services") {
+    const auto service = FindService(cluster, path.id);
+    if (service && path.part.empty()) return Describe(cluster, *service);
+    if (service && path.part == "definition") return Definition(cluster, *service);
+  } else if (path.kind == "tasks" && path.part.empty()) {
+    if (const TaskPtr task = FindTask(cluster, path.id)) return Describe(cluster, *task);
+  } else if (path.kind == "nodes" && path.part.empty()) {
+    if (const auto node = cluster.view.Get<pb::Node>(path.id)) return Describe(cluster, *node);
+  }
+  return Json::value_t::discarded;
 }
 
-constexpr const char* kBlanks = " \r\n\t";
-
-bool IsBlank(std::string_view text) { return text.find_first_not_of(kBlanks) == text.npos; }
-
-std::string NewToken(Random& random) {
-  std::array<std::byte, 24> bytes{};
-  random.Fill(bytes);
-  return base::EncodeHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+// Whether the request names a service, or else an object of the other kind.
+bool NamesServiceOr(const http::ServerRequest& request, const char* other) {
+  return !base::Trim(request.Query(request.query.contains("service") ? "service" : other)).empty();
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Webview>> Webview::Create(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(PageServer * server, context.Require<PageServer>());
   SWARM_ASSIGN_OR_RETURN(Store * store, context.Require<Store>());
+  SWARM_ASSIGN_OR_RETURN(Consensus * consensus, context.Require<Consensus>());
   Gateway* gateway = FindGateway(context);
   auto channel = gateway != nullptr ? gateway->OpenChannel() : nullptr;
   if (!channel) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
-  return std::make_unique<Webview>(context, *store, std::move(channel));
+  return std::make_unique<Webview>(context, *server, *store, *consensus, std::move(channel));
 }
 
-Webview::Webview(InstanceContext& context, Store& store, std::shared_ptr<Channel> channel)
+Webview::Webview(InstanceContext& context, PageServer& server, Store& store, Consensus& consensus,
+                 std::shared_ptr<Channel> channel)
     : context_(context),
+      server_(server),
       store_(store),
+      consensus_(consensus),
+      store_handle_(std::make_shared<StoreHandle>(store)),
       channel_(std::move(channel)),
-      loop_(context.runtime().NewLoop("webview", LoopKind::kShared)),
+      // The first request sorts all tasks, which would hold up a shared loop.
+      loop_(context.runtime().NewLoop("webview", LoopKind::kBlocking)),
       live_(store, context.runtime().clock(), *loop_),
-      server_(context.runtime(),
-              {.name = "webview-http",
-               .handler = [this](const std::shared_ptr<Exchange>& exchange) { Serve(exchange); },
-               .logger = context.logger()}) {}
+      terminals_(context.runtime().NewRandom(), *loop_) {}
 
 Webview::~Webview() {
   Stop([] {});
 }
 
-void Webview::Start(Function<void(Status)> done) noexcept {
-  done(context_.settings().GetString("listen").empty() ? Status::Ok() : Listen());
+void Webview::Start(Function<void(Status)> done) noexcept { done(Attach()); }
+
+Status Webview::Attach() {
+  SWARM_RETURN_IF_ERROR(server_.Listen());
+  if (server_.url().ok()) {
+    SWARM_ASSIGN_OR_RETURN(token_, ReadToken(context_));
+    grants_ = context_.Find<access::Authenticator>();
+    // A loop that has stopped drops what it is given, so `this` is not used too late.
+    server_.SetHandler([this, loop = loop_](const ExchangePtr& exchange) {
+      loop->Post([this, exchange] { Answer(exchange); });
+    });
+    context_.logger().Info("the cluster can be seen in a browser", {{"url", *server_.url()}});
+  }
+  return RegisterLink();
 }
 
-Status Webview::Listen() {
-  const Settings& settings = context_.settings();
-  const std::string& address = settings.GetString("listen");
-  const http::ServerTls files{settings.GetString("tls_certificate"), settings.GetString("tls_key"),
-                              settings.GetString("tls_ca")};
-  if (files.certificate.empty() && !http::IsLoopback(address)) {
-    return {Code::kInvalidArgument,
-            "listen: others could read along on " + address +
-                ": set tls_certificate and tls_key, or listen on a loopback address such as "
-                "127.0.0.1:8080"};
-  }
-  SWARM_RETURN_IF_ERROR(ReadToken());
-  SWARM_ASSIGN_OR_RETURN(const std::string bound, server_.Listen(address, files));
-  context_.logger().Info("the cluster can be seen in a browser",
-                         {{"url", (files.certificate.empty() ? "http://" : "https://") + bound}});
-  return Status::Ok();
-}
-
-Status Webview::ReadToken() {
-  FileSystem& files = context_.runtime().files();
-  std::string path = context_.settings().GetString("token_file");
-  const bool own = path.empty();
-  if (own) path = context_.node().state_dir + "/webview-token";
-  Result<std::string> text = ReadFile(files, path);
-  if (own && text.status().code() == Code::kNotFound) {
-    text = NewToken(*context_.runtime().NewRandom());
-    SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path, *text + "\n", 0600));
-  }
-  if (!text.ok()) return text.status().WithContext("token_file");
-  // Editors on Windows add a byte order mark, and in UTF-16 a zero byte to each character.
-  token_ = *std::move(text);
-  for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
-    if (token_.starts_with(mark)) token_.erase(0, mark.size());
-  }
-  std::erase(token_, '\0');
-  token_.erase(token_.find_last_not_of(kBlanks) + 1);
-  token_.erase(0, token_.find_first_not_of(kBlanks));
-  if (token_.size() < kShortestToken) {
-    return {Code::kInvalidArgument,
-            "token_file: " + path + " must hold " + std::to_string(kShortestToken) +
-                " characters at least, or somebody could guess them" +
-                (own ? "; remove the file, and the manager makes a new token" : "")};
-  }
-  context_.logger().Info("the page asks for the token in this file", {{"file", path}});
+Status Webview::RegisterLink() {
+  auto handler = MakeUnaryHandler<swarmd::v1::GetLinkRequest>(
+      [url = server_.url(), token = token_](const CallContextPtr&, const auto&, UnaryReply reply) {
+        if (!url.ok()) return reply(url.status());
+        swarmd::v1::GetLinkResponse response;
+        response.set_url(*url);
+        response.set_token(token);
+        reply(Payload::Of(std::move(response)));
+      });
+  SWARM_ASSIGN_OR_RETURN(
+      link_, context_.router().Register("/swarmd.v1.WebView/GetLink", std::move(handler)));
   return Status::Ok();
 }
 
 void Webview::Stop(Function<void()> done) noexcept {
   if (!std::exchange(stopped_, true)) {
-    // Whatever waits for an answer is let go first: the server ends after the last of them.
+    link_.reset();
+    server_.SetHandler(nullptr);
     loop_->Stop();
     live_.Close();
+    store_handle_->Close();
+    // This ends all calls, and with them the responses that wait for them.
     channel_.reset();
-    server_.Stop();
   }
   done();
 }
 
-bool Webview::MayUse(const Request& request) const {
-  if (request.certified) return true;
-  constexpr std::string_view kScheme = "Bearer ";
-  const std::string_view given = request.Header("authorization");
-  return given.starts_with(kScheme) && given.size() == kScheme.size() + token_.size() &&
-         CRYPTO_memcmp(given.data() + kScheme.size(), token_.data(), token_.size()) == 0;
-}
-
-void Webview::Serve(const std::shared_ptr<Exchange>& exchange) {
-  const Request& request = exchange->request();
-  const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (!request.path.starts_with(kPrefix)) {
-    for (const Asset& asset : Assets()) {
-      const bool wanted =
-          request.path == asset.path || (request.path == "/" && asset.path == "/index.html");
-      if (!wanted || !reads) continue;
-      return exchange->Reply(
-          WithHeaders({200, std::string(asset.content), std::string(asset.type)}));
-    }
-    return exchange->Reply(WithHeaders({404, "there is no such page\n"}));
+Result<access::Caller> Webview::Authenticate(const http::ServerRequest& request) const {
+  using Kind = access::Caller::Kind;
+  if (request.certified) {
+    const auto* client = dynamic_cast<const CertifiedClient*>(request.identity.get());
+    return access::Caller{Kind::kCertificate, client != nullptr ? client->common_name : "",
+                          request.address, "", access::Role::kAdmin};
   }
-  // A browser shows its certificate whichever site asks it to, but sends this type for no other.
-  const bool honest = reads || request.Header("content-type").starts_with("application/json");
-  if (!honest || http::IsCrossSite(request))
-    return exchange->Reply(ErrorAnswer(403, "the request is not from this page"));
-  if (!MayUse(request)) return exchange->Reply(ErrorAnswer(401, "the token is wrong"));
-  loop_->Post([this, exchange] { Answer(exchange); });
+  constexpr std::string_view kScheme = "Bearer ";
+  const std::string_view header = request.Header("authorization");
+  const std::string_view token = header.starts_with(kScheme) ? header.substr(kScheme.size()) : "";
+  if (token.size() == token_.size() &&
+      CRYPTO_memcmp(token.data(), token_.data(), token_.size()) == 0) {
+    return access::Caller{Kind::kWebToken, "", request.address, "", access::Role::kAdmin};
+  }
+  if (token.empty() || grants_ == nullptr) {
+    return Status(Code::kUnauthenticated, "the token is wrong");
+  }
+  SWARM_ASSIGN_OR_RETURN(access::Caller caller, grants_->FromToken(token));
+  caller.address = request.address;
+  return caller;
 }
 
-void Webview::Answer(const std::shared_ptr<Exchange>& exchange) {
-  const Request& request = exchange->request();
-  const std::string path = request.path.substr(kPrefix.size());
-  if (request.method == "GET") return Show(exchange, path);
-  if (request.method != "POST") return exchange->Reply(ErrorAnswer(405, "use GET or POST"));
-  context_.logger().Info("somebody acts through the page", {{"action", path}});
-  Act(channel_, path, request.body, [exchange](const Status& status) {
-    exchange->Reply(status.ok() ? JsonAnswer(200, Json::object())
-                                : ErrorAnswer(HttpStatus(status.code()), status.message()));
+void Webview::Answer(const ExchangePtr& exchange) {
+  const http::ServerRequest& request = exchange->request();
+  const Result<access::Caller> caller = Authenticate(request);
+  if (!caller.ok()) return exchange->Reply(ErrorResponse(caller.status()));
+  const std::string path = request.path.substr(std::string_view("/api").size());
+  if (request.method == "GET") return Show(exchange, *caller, path);
+  if (request.method == "POST") return Change(exchange, *caller, path);
+  exchange->Reply(ErrorResponse(405, "use GET or POST"));
+}
+
+void Webview::Change(const ExchangePtr& exchange, const access::Caller& caller,
+                     const std::string& path) {
+  const ObjectPath object(path);
+  if (object.kind == "terminals") return terminals_.Input(caller, object.id, exchange);
+  context_.logger().Info("an action through the page",
+                         {{"action", path}, {"user", caller.Text()}, {"from", caller.address}});
+  if (object.kind == "tasks" && object.part == "exec") {
+    return terminals_.Open(*access::ChannelAs(channel_, caller), caller, object.id, exchange);
+  }
+  Act(channel_, caller, path, exchange->request().body, [exchange](const Status& status) {
+    exchange->Reply(status.ok() ? JsonResponse(200, Json::object()) : ErrorResponse(status));
   });
 }
 
-void Webview::Show(const std::shared_ptr<Exchange>& exchange, const std::string& path) {
-  const Request& request = exchange->request();
+void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
+                   const std::string& path) {
+  const http::ServerRequest& request = exchange->request();
   const Result<Range> range = RangeOf(request);
-  if (!range.ok()) return exchange->Reply(ErrorAnswer(400, range.status().message()));
-  if (path == "/changes") return live_.Listen(exchange);
-  const std::string service(request.Query("service"));
-  const std::string node(request.Query("node"));
-  const bool names_one =
-      request.query.contains("service") ? !IsBlank(service) : path == "/tasks" && !IsBlank(node);
-  if (!names_one && (path == "/logs" || path == "/tasks")) {
-    return exchange->Reply(
-        ErrorAnswer(400, path == "/logs" ? "name a service" : "name a service or a node"));
-  }
-  if (path == "/logs") return FollowLogs(*channel_, service, exchange);
+  if (!range.ok()) return exchange->Reply(ErrorResponse(range.status()));
+  if (path == "/changes") return live_.Listen(exchange, caller, grants_);
+  if (path == "/usage") return ReportUsage(*access::ChannelAs(channel_, caller), exchange);
+
   const Tally& tally = live_.tally();
   const ViewPtr view = store_.Read();
-  const auto reply = [&exchange](const Json& json) { exchange->Reply(JsonAnswer(200, json)); };
+  const Snapshot cluster{*view,
+                         tally,
+                         caller,
+                         context_.runtime().clock().Now(),
+                         consensus_.Leader(),
+                         consensus_.Members()};
+  const auto reply = [&exchange](const Json& json) {
+    exchange->Reply(json.is_discarded() ? ErrorResponse(404, "there is no such object")
+                                        : JsonResponse(200, json));
+  };
   if (path == "/overview") {
-    Json out = Overview(*view, tally);
-    out["manager"] = context_.node().hostname;
-    return reply(out);
+    Json overview = Overview(cluster);
+    overview["manager"] = context_.node().hostname;
+    return reply(overview);
   }
-  if (path == "/services") return reply(Services(*view, tally, *range));
-  if (path == "/nodes") return reply(Nodes(*view, tally, *range));
-  if (path == "/networks") return reply(Networks(*view, *range));
+  if (path == "/stacks") return reply(Stacks(cluster, *range));
+  if (path == "/services") return reply(Services(cluster, request.Query("stack"), *range));
+  if (path == "/nodes") return reply(Nodes(cluster, *range));
+  if (path == "/networks") return reply(Networks(cluster, *range));
   if (path == "/tasks") {
-    return reply(Tasks(*view, service.empty() ? By::Node(node) : By::Service(service), *range));
+    if (!NamesServiceOr(request, "node")) {
+      return exchange->Reply(ErrorResponse(400, "name a service or a node"));
+    }
+    return reply(request.query.contains("service")
+                     ? TasksOfService(cluster, std::string(request.Query("service")), *range)
+                     : TasksOfNode(cluster, std::string(request.Query("node")), *range));
   }
-  const std::string id = path.substr(path.rfind('/') + 1);
-  if (path.starts_with("/services/")) {
-    if (const auto found = view->Get<pb::Service>(id))
-      return reply(Describe(*found, tally.OfService(id)));
+  if (path == "/logs") {
+    if (!NamesServiceOr(request, "task")) {
+      return exchange->Reply(ErrorResponse(400, "name a service or a task"));
+    }
+    return FollowLogs(*access::ChannelAs(channel_, caller), store_handle_, cluster, exchange);
   }
-  if (path.starts_with("/nodes/")) {
-    if (const auto found = view->Get<pb::Node>(id))
-      return reply(Describe(*found, tally.OfNode(id)));
+  const ObjectPath object(path);
+  if (object.kind == "services" && object.part == "history" && FindService(cluster, object.id)) {
+    return ReportHistory(*access::ChannelAs(channel_, caller), object.id, exchange);
   }
-  exchange->Reply(ErrorAnswer(404, "there is no such object"));
+  reply(ReadObject(cluster, object));
 }
 
 }  // namespace swarm::webview

@@ -1,14 +1,20 @@
-// The plugin's one unit: serves the page on a manager.
+// Answers the page's requests while the node is a manager: who asks, and which part answers.
 #pragma once
 
 #include <memory>
 #include <string>
+#include <vector>
 
-#include "http/server.h"
+#include "access/authenticator.h"
+#include "lists.h"
 #include "live.h"
+#include "logs.h"
+#include "page_server.h"
+#include "swarm/consensus.h"
 #include "swarm/provides.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
+#include "terminals.h"
 
 namespace swarm::webview {
 
@@ -18,33 +24,36 @@ class Webview final : public Provides<void> {
   // FailedPrecondition if there is no node to be called.
   static Result<std::unique_ptr<Webview>> Create(InstanceContext& context);
 
-  Webview(InstanceContext& context, Store& store, std::shared_ptr<Channel> channel);
+  Webview(InstanceContext& context, PageServer& server, Store& store, Consensus& consensus,
+          std::shared_ptr<Channel> channel);
   ~Webview() override;
 
   void Start(Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override;
 
  private:
-  using Exchange = http::Exchange;
-  using Request = http::ServerRequest;
-
-  Status Listen();
-  // Reads what clients have to know, or makes it up at the first start.
-  Status ReadToken();
-  // [server]
-  void Serve(const std::shared_ptr<Exchange>& exchange);
-  bool MayUse(const Request& request) const;
-  // [loop] Of those who may.
-  void Answer(const std::shared_ptr<Exchange>& exchange);
-  void Show(const std::shared_ptr<Exchange>& exchange, const std::string& path);
+  Status Attach();
+  Status RegisterLink();
+  // [loop] Every request shows its token again, so a grant that has ended opens nothing.
+  Result<access::Caller> Authenticate(const http::ServerRequest& request) const;
+  // [loop] `path` is without "/api".
+  void Answer(const ExchangePtr& exchange);
+  void Change(const ExchangePtr& exchange, const access::Caller& caller, const std::string& path);
+  void Show(const ExchangePtr& exchange, const access::Caller& caller, const std::string& path);
 
   InstanceContext& context_;
+  PageServer& server_;
   Store& store_;
+  Consensus& consensus_;
+  const std::shared_ptr<StoreHandle> store_handle_;
   std::shared_ptr<Channel> channel_;
-  std::string token_;  // constant once the server listens
-  const std::unique_ptr<Loop> loop_;
+  // These two are constant once requests come.
+  access::Authenticator* grants_ = nullptr;  // null: the node does not run the plugin `access`
+  std::string token_;
+  const std::shared_ptr<Loop> loop_;
   Live live_;
-  http::Server server_;
+  Terminals terminals_;
+  std::unique_ptr<Registration> link_;
   bool stopped_ = false;
 };
 

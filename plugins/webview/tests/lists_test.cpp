@@ -1,12 +1,19 @@
 #include "lists.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/json.h"
 #include "fakes/reference_store.h"
 #include "swarm/simulation.h"
 
 namespace swarm::webview {
 namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr std::int64_t kNow = 1'000'000;
 
 class ListsTest : public testing::Test {
  protected:
@@ -22,24 +29,51 @@ class ListsTest : public testing::Test {
         service->mutable_spec()->mutable_replicated()->set_replicas(3);
         SWARM_RETURN_IF_ERROR(tx.Create(std::move(service)));
       }
-      for (int i = 1; i <= 5; ++i) {
-        SWARM_RETURN_IF_ERROR(tx.CreateTask(NewTask(i, i < 4 ? pb::RUNNING : pb::PENDING)));
-      }
       return Status::Ok();
     });
+    for (int i = 1; i <= 5; ++i) AddTask("web", i, i < 4 ? pb::RUNNING : pb::PENDING);
   }
 
-  static std::shared_ptr<Task> NewTask(int slot, pb::TaskState state) {
+  // The tasks are named t1, t2 and so on. `age` is that of the state, in seconds.
+  void AddTask(const std::string& service_id, int slot, pb::TaskState state,
+               const std::string& error = "", int age = 0) {
+    const auto service = store_.Read()->Get<pb::Service>(service_id);
     auto task = std::make_shared<Task>();
-    task->id = "t" + std::to_string(slot);
+    task->id = "t" + std::to_string(++tasks_);
     task->slot = static_cast<std::uint64_t>(slot);
-    task->service_id = "web";
-    task->node_id = state == pb::RUNNING ? "n1" : "";
-    task->spec = std::make_shared<pb::TaskSpec>();
-    task->service_annotations = std::make_shared<pb::Annotations>();
-    task->desired_state = pb::RUNNING;
+    task->service_id = service_id;
+    task->node_id = state == pb::PENDING ? "" : "n1";
+    task->spec = std::make_shared<pb::TaskSpec>(service->spec().task());
+    task->service_annotations = std::make_shared<pb::Annotations>(service->spec().annotations());
+    task->desired_state = IsTerminal(state) ? pb::SHUTDOWN : pb::RUNNING;
     task->status.state = state;
-    return task;
+    task->status.err = error;
+    task->status.timestamp = {kNow - age, 0, true};
+    if (service->spec().has_replicated_job()) {
+      auto extras = std::make_shared<TaskExtras>();
+      extras->has_job_iteration = true;
+      task->extras = std::move(extras);
+      task->desired_state = pb::COMPLETE;
+    }
+    Write([&](Transaction& tx) { return tx.CreateTask(task); });
+  }
+  void Edit(const std::string& id, const std::function<void(pb::ServiceSpec&)>& edit) {
+    Write([&](Transaction& tx) {
+      auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>(id));
+      edit(*service->mutable_spec());
+      return tx.Update(std::move(service));
+    });
+  }
+  void AddToStack(const std::string& id, const std::string& stack) {
+    Edit(id, [&](pb::ServiceSpec& spec) {
+      (*spec.mutable_annotations()->mutable_labels())[access::kStackLabel] = stack;
+    });
+  }
+  void AddNode(const std::string& id, pb::NodeStatus::State state) {
+    auto node = std::make_shared<pb::Node>();
+    node->set_id(id);
+    node->mutable_status()->set_state(state);
+    Write([&](Transaction& tx) { return tx.Create(node); });
   }
   void Write(TransactionFn fn) {
     bool good = false;
@@ -48,12 +82,28 @@ class ListsTest : public testing::Test {
     ASSERT_TRUE(good);
   }
 
+  // Valid until the next call.
+  Snapshot Look() {
+    view_ = store_.Read();
+    return {*view_, tally_, caller_, WallTime(std::chrono::seconds(kNow))};
+  }
+  // "running", or "failing: REASON".
+  std::string HealthOf(const std::string& id) {
+    const Snapshot cluster = Look();
+    const Json service = Describe(cluster, *FindService(cluster, id));
+    const std::string reason = service["reason"];
+    return service["health"].get<std::string>() + (reason.empty() ? "" : ": " + reason);
+  }
+
   Simulation simulation_{1};
   Runtime& runtime_ = simulation_.AddMachine("manager").runtime();
   fakes::ReferenceStore store_{runtime_};
   const std::unique_ptr<Loop> loop_ = runtime_.NewLoop("test", LoopKind::kShared);
   Tally tally_;
   std::unique_ptr<Subscription> subscription_;
+  access::Caller caller_{.role = access::Role::kAdmin};
+  ViewPtr view_;
+  int tasks_ = 0;
 };
 
 TEST_F(ListsTest, ATallyThatFollowsEqualsOneThatBeginsAnew) {
@@ -69,26 +119,31 @@ TEST_F(ListsTest, ATallyThatFollowsEqualsOneThatBeginsAnew) {
   Tally anew;
   anew.Begin(*store_.Read());
   for (const Tally* tally : {&tally_, &anew}) {
-    EXPECT_EQ(tally->OfService("web").running, 1U);
-    EXPECT_EQ(tally->OfService("web").waiting, 1U);
+    const ServiceTasks& web = tally->OfService("web");
+    EXPECT_EQ(web.running, 1U);
+    EXPECT_EQ(web.waiting, 1U);
+    EXPECT_EQ(web.failed.size(), 1U);
+    std::string order;
+    for (const TaskPtr& task : web.all) order += task->id + " ";
+    EXPECT_EQ(order, "t4 t3 t1 t2 ");
     EXPECT_EQ(tally->OfNode("n1").running, 1U);
     EXPECT_EQ(tally->OfService("API").running, 0U);
   }
-  EXPECT_EQ(tally_.states(), anew.states());
+  EXPECT_EQ(tally_.OfService("web").states, anew.OfService("web").states);
 }
 
 TEST_F(ListsTest, ShowsOnePartOfAListAtATime) {
-  const Json services = Services(*store_.Read(), tally_, {.search = "", .offset = 1, .limit = 1});
+  const Json services = Services(Look(), "", {.search = "", .offset = 1, .limit = 1});
   EXPECT_EQ(services["total"], 3);
   ASSERT_EQ(services["items"].size(), 1U);
   EXPECT_EQ(services["items"][0]["name"], "API");
-  const Json jobless = Services(*store_.Read(), tally_, {.search = "", .offset = 0, .limit = 1});
+  const Json jobless = Services(Look(), "", {.search = "", .offset = 0, .limit = 1});
   EXPECT_EQ(jobless["items"][0]["name"], "<b>db</b>");
-  const Json found = Services(*store_.Read(), tally_, {.search = "we", .offset = 0, .limit = 9});
+  const Json found = Services(Look(), "", {.search = "we", .offset = 0, .limit = 9});
   EXPECT_EQ(found["total"], 1);
   EXPECT_EQ(found["items"][0]["running"], 3);
   EXPECT_EQ(found["items"][0]["waiting"], 2);
-  const Json beyond = Tasks(*store_.Read(), By::Service("web"), {.search = "", .offset = 99});
+  const Json beyond = TasksOfService(Look(), "web", {.search = "", .offset = 99});
   EXPECT_EQ(beyond["total"], 5);
   EXPECT_TRUE(beyond["items"].empty());
 }
@@ -99,6 +154,123 @@ TEST_F(ListsTest, WrongNumbersAreRefused) {
   EXPECT_EQ(RangeOf(request).status().message(), "limit is not a number");
   request.query = {{"limit", "999999"}};
   EXPECT_LE(RangeOf(request)->limit, 200U);
+}
+
+TEST_F(ListsTest, AFailingServiceComesFirstWithItsReason) {
+  EXPECT_EQ(HealthOf("API"), "starting");
+  AddTask("API", 1, pb::REJECTED, "no such image", 3600);
+  AddTask("API", 1, pb::READY);
+  EXPECT_EQ(HealthOf("API"), "failing: no such image");
+  EXPECT_EQ(Services(Look(), "", {})["items"][0]["name"], "API");
+  EXPECT_EQ(Overview(Look())["failing"], 1);
+
+  Edit("API", [](auto& spec) { spec.mutable_task()->mutable_container()->set_image("mended"); });
+  EXPECT_EQ(HealthOf("API"), "starting");
+  AddTask("API", 2, pb::PENDING, "insufficient resources");
+  EXPECT_EQ(HealthOf("API"), "failing: insufficient resources");
+}
+
+TEST_F(ListsTest, AFailureThatWasOvercomeIsNoAlarm) {
+  AddTask("API", 1, pb::FAILED, "exit 1", 30);
+  AddTask("API", 1, pb::RUNNING);
+  AddTask("API", 2, pb::FAILED, "exit 1", 30);
+  AddTask("API", 2, pb::RUNNING);
+  EXPECT_EQ(HealthOf("API"), "starting");
+  AddTask("API", 3, pb::RUNNING);
+  EXPECT_EQ(HealthOf("API"), "running");
+}
+
+TEST_F(ListsTest, ALoopOfFailuresShowsAlsoWhileAllTasksRun) {
+  AddTask("web", 1, pb::FAILED, "old", 500);
+  AddTask("web", 1, pb::FAILED, "old", 400);
+  EXPECT_EQ(HealthOf("web"), "running");
+  AddTask("web", 1, pb::COMPLETE, "", 10);
+  EXPECT_EQ(HealthOf("web"),
+            "failing: fails again and again: its command ends, with the exit code 0");
+}
+
+TEST_F(ListsTest, AJobCountsWhatIsDone) {
+  Edit("API", [](auto& spec) { spec.mutable_replicated_job()->set_total_completions(2); });
+  AddTask("API", 1, pb::COMPLETE);
+  AddTask("API", 2, pb::FAILED, "exit 3");
+  EXPECT_EQ(HealthOf("API"), "failing: exit 3");
+  AddTask("API", 2, pb::COMPLETE);
+  EXPECT_EQ(HealthOf("API"), "complete");
+  EXPECT_EQ(Services(Look(), "", {.search = "api"})["items"][0]["completed"], 2);
+  Edit("<b>db</b>", [](auto& spec) { spec.mutable_replicated()->set_replicas(0); });
+  EXPECT_EQ(HealthOf("<b>db</b>"), "stopped");
+}
+
+TEST_F(ListsTest, AGrantSeesAndCountsOnlyItsStacks) {
+  AddNode("n1", pb::NodeStatus::READY);
+  AddToStack("API", "shop");
+  AddToStack("<b>db</b>", "bank");
+  AddTask("API", 1, pb::RUNNING);
+  AddTask("<b>db</b>", 1, pb::FAILED, "exit 1");
+  const Json stacks = Stacks(Look(), {});
+  EXPECT_EQ(stacks["total"], 2);
+  EXPECT_EQ(stacks["items"][0]["reason"], "<b>db</b>: exit 1");
+
+  caller_ = {.role = access::Role::kDeployer, .stacks = {"sh*"}};
+  const Snapshot cluster = Look();
+  const Json overview = Overview(cluster);
+  EXPECT_EQ(overview["services"], 1);
+  EXPECT_EQ(overview["failing"], 0);
+  EXPECT_EQ(base::WriteJson(overview["tasks"]), R"({"running":1})");
+  EXPECT_EQ(Stacks(cluster, {})["total"], 1);
+  EXPECT_EQ(Services(cluster, "", {})["total"], 1);
+  EXPECT_EQ(Services(cluster, "bank", {})["total"], 0);
+  EXPECT_EQ(TasksOfService(cluster, "web", {})["total"], 0);
+  EXPECT_EQ(TasksOfNode(cluster, "n1", {})["total"], 1);
+  const Json node = Nodes(cluster, {})["items"][0];
+  EXPECT_EQ(node["running"], 1);
+  EXPECT_EQ(node["mayChange"], false);
+  EXPECT_EQ(FindService(cluster, "web"), nullptr);
+  EXPECT_EQ(FindTask(cluster, "t1"), nullptr);
+}
+
+TEST_F(ListsTest, AViewerSeesNoValuesAndNobodyALogin) {
+  Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
+    pb::ContainerSpec& container = *service->mutable_spec()->mutable_task()->mutable_container();
+    container.add_env("PASSWORD=swordfish");
+    container.mutable_pull_options()->set_registry_auth("login");
+    *service->mutable_previous_spec() = service->spec();
+    return tx.Update(std::move(service));
+  });
+  const auto definition = [this] {
+    const Snapshot cluster = Look();
+    return base::WriteJson(Definition(cluster, *FindService(cluster, "web")));
+  };
+  EXPECT_THAT(definition(), HasSubstr("PASSWORD=swordfish"));
+  EXPECT_THAT(definition(), Not(HasSubstr("login")));
+  caller_.role = access::Role::kViewer;
+  EXPECT_THAT(definition(), HasSubstr("PASSWORD="));
+  EXPECT_THAT(definition(), Not(HasSubstr("swordfish")));
+}
+
+TEST_F(ListsTest, TellsOfMissingManagersAndOfALostMajority) {
+  AddNode("m1", pb::NodeStatus::READY);
+  AddNode("m2", pb::NodeStatus::READY);
+  AddNode("m3", pb::NodeStatus::DOWN);
+  Snapshot cluster = Look();
+  cluster.managers.resize(3);
+  for (std::size_t i = 0; i < 3; ++i) cluster.managers[i].node_id = "m" + std::to_string(i + 1);
+  cluster.managers[0].self = cluster.managers[0].reachable = true;
+  // A follower does not talk to m3, so it believes the leader.
+  cluster.managers[2].reachable = true;
+  cluster.leader.node_id = "m2";
+  EXPECT_EQ(base::WriteJson(Overview(cluster)["unreachable"]), R"(["m3"])");
+  EXPECT_EQ(Overview(cluster)["leader"], "m2");
+
+  cluster.managers[2].reachable = false;
+  cluster.leader = {false, "", "", 500};
+  EXPECT_EQ(Overview(cluster)["leaderless"], false);
+  cluster.leader.leaderless_ms = 5000;
+  const Json overview = Overview(cluster);
+  EXPECT_EQ(overview["leaderless"], true);
+  EXPECT_EQ(base::WriteJson(overview["unreachable"]), R"(["m2","m3"])");
+  EXPECT_EQ(overview["ready"], 1);
 }
 
 }  // namespace

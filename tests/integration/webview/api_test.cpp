@@ -1,4 +1,4 @@
-// The page of the plugin webview: what it answers, and what a browser makes of it.
+// The server of the plugin webview: where it listens, whom it lets in, and what it answers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -16,7 +16,6 @@ namespace {
 
 using Json = nlohmann::json;
 using testing::HasSubstr;
-using testing::Not;
 
 class WebviewTest : public testing::Test {
  protected:
@@ -90,20 +89,22 @@ TEST_F(WebviewTest, OnlyThoseWithTheTokenSeeAndChangeTheCluster) {
   EXPECT_TRUE(Eventually([&] { return Api("GET", "/services")["total"] == 0; }));
 }
 
-TEST_F(WebviewTest, ABrowserShowsTheClusterAndTextStaysText) {
-  if (Execute({"sh", "-c", "command -v chromium"}).code != 0)
-    GTEST_SKIP() << "chromium is not installed";
+TEST_F(WebviewTest, WrongRequestsAreRefusedWithTheReason) {
   Create("web");
   const std::string id = ServiceNamed("web")["id"];
-  const Finished page = Execute(
-      {"chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run",
-       "--disable-dev-shm-usage", "--disable-background-networking",
-       "--user-data-dir=" + (manager_.folder() / "browser"), "--timeout=15000",
-       "--virtual-time-budget=3000", "--dump-dom", "http://" + address_ + "/#token=" + token_});
-  EXPECT_THAT(page.out, HasSubstr("href=\"#/services/" + id + "\"")) << page.err;
-  EXPECT_THAT(page.out, HasSubstr("&lt;img src=x"));
-  EXPECT_THAT(page.out, Not(HasSubstr("<img")));
-  EXPECT_THAT(page.out, HasSubstr("Nodes ready"));
+  const auto error = [this](const char* method, const std::string& path, const char* body = "") {
+    return Api(method, path, body).value("error", "");
+  };
+  const std::string web = "/services/" + id;
+  EXPECT_THAT(error("POST", web + "/rollback", "{}"), HasSubstr("previous spec"));
+  EXPECT_THAT(error("POST", web + "/rollback", R"({"specVersion":999})"), HasSubstr("meanwhile"));
+  EXPECT_THAT(error("POST", "/tasks/x/exec", "[1"), HasSubstr("list of words"));
+  EXPECT_THAT(error("POST", "/tasks/x/exec", R"({"command":[1]})"), HasSubstr("list of words"));
+  EXPECT_THAT(error("POST", "/terminals/x", R"({"text":"a"})"), HasSubstr("no such terminal"));
+  EXPECT_THAT(error("GET", "/logs?since=soon&service=" + id), HasSubstr("since"));
+  EXPECT_THAT(error("GET", "/usage"), HasSubstr("name 1 to 200"));
+  EXPECT_THAT(error("GET", web + "/definition/more"), HasSubstr("no such object"));
+  EXPECT_EQ(manager_.GoodCtl({"web"}), "http://" + address_ + "/#token=" + token_ + "\n");
 }
 
 TEST(WebviewStartTest, ACertificateOpensThePageOverTls) {
@@ -149,6 +150,29 @@ TEST(WebviewStartTest, OthersCannotReadAlong) {
   EXPECT_FALSE(manager.StartWithConfig(
       "plugins: {control: [{use: controlapi}, {use: webview, listen: \"0.0.0.0:0\"}]}\n"));
   EXPECT_THAT(manager.log(), HasSubstr("set tls_certificate and tls_key"));
+}
+
+// The suite has a network namespace of its own, so the default port is free.
+TEST(WebviewStartTest, OnlyAnAddressThatTheUserHasSetMustBeFree) {
+  TestCluster first({.version2 = true, .executor = "{use: sim}"});
+  ASSERT_TRUE(first.StartNode("n1"));
+  EXPECT_THAT(first["n1"].GoodCtl({"web"}), testing::StartsWith("http://127.0.0.1:4246/#token="));
+
+  TestCluster second({.version2 = true, .executor = "{use: sim}"});
+  ASSERT_TRUE(second.StartNode("n2"));
+  EXPECT_THAT(second["n2"].log(), HasSubstr("this node has no web view"));
+  EXPECT_THAT(second["n2"].Ctl({"web"}).err, HasSubstr("cannot listen on 127.0.0.1:4246"));
+
+  TestNode third;
+  EXPECT_FALSE(third.StartWithConfig(
+      "plugins: {control: [{use: controlapi}, {use: webview, listen: \"127.0.0.1:4246\"}]}\n"));
+  EXPECT_THAT(third.log(), HasSubstr("cannot listen on 127.0.0.1:4246"));
+}
+
+TEST(WebviewStartTest, WithoutVersion2ThereIsNoPageUnlessAnAddressIsSet) {
+  TestNode manager;
+  ASSERT_TRUE(manager.StartWithConfig("plugins: {control: [{use: controlapi}, {use: webview}]}\n"));
+  EXPECT_THAT(manager.Ctl({"web"}).err, HasSubstr("the web view is off"));
 }
 
 }  // namespace

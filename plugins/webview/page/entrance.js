@@ -1,0 +1,45 @@
+// What stands in the place of the cluster: the login, or the way to a manager.
+
+import {make} from './elements.js';
+import {get, setToken} from './server.js';
+
+const code = (text) => make('code', {}, text);
+const paragraph = (...content) => make('p', {class: 'quiet'}, ...content);
+const sentence = (text) => text && text[0].toUpperCase() + text.slice(1).replace(/\.?$/, '.');
+
+export function loginForm(reason, onLogin) {
+  const input = make('input', {id: 'token', type: 'password', autocomplete: 'current-password', required: ''});
+  const problem = make('p', {class: 'bad', role: 'alert'}, sentence(reason));
+  return make('form', {class: 'card entrance', onsubmit: async (event) => {
+    event.preventDefault();
+    setToken(input.value.trim());
+    try {
+      await get('/overview');
+      onLogin();
+    } catch (error) {
+      setToken('');
+      problem.textContent = sentence(error.message);
+      input.select();
+    }
+  }}, make('h1', {}, 'Log in'), make('label', {for: 'token'}, 'Token'), input, problem,
+      make('button', {class: 'main'}, 'Log in'),
+      paragraph('On the manager, ', code('swarmctl web'), ' prints a link that logs you in.'),
+      paragraph('If you were given a grant, enter the contents of the file ', code('token'), ' in its folder.'));
+}
+
+// `standing` and `managers` are from the answer of a node that is no manager.
+export function directions({standing, managers}) {
+  const [title, ...text] = {
+    worker: ['This node is a worker', 'Only managers show the cluster. Run ', code('swarmctl web'),
+             ' on one to get its link.'],
+    unknown: ['This node is not a manager', 'Only managers show the cluster. Run ', code('swarmctl web'),
+              ' on one to get its link.'],
+    outside: ['This node is in no cluster', 'Run ', code('swarmctl init'), ' to create one, or ',
+              code('swarmctl join'), ' to join one.'],
+    locked: ['This manager is locked', 'Run ', code('swarmctl cluster unlock'), ' on it.'],
+  }[standing] ?? ['This node is starting', 'The page goes on when it is ready.'];
+  const known = standing === 'worker' && managers.length > 0;
+  return make('div', {class: 'card entrance'}, make('h1', {}, title), paragraph(...text),
+              known && paragraph('Its managers:'),
+              known && make('ul', {}, ...managers.map((host) => make('li', {}, code(host)))));
+}

@@ -1,0 +1,87 @@
+// The views of nodes and networks.
+
+import {confirmAndRun} from './dialog.js';
+import {badge, button, bytes, callout, link, make, number, withNote} from './elements.js';
+import {breadcrumbs, listView, objectView} from './layout.js';
+import {get, post} from './server.js';
+import {Table} from './table.js';
+import {taskTable} from './tasks.js';
+import {Usage} from './usage.js';
+
+// Without a leader nobody marks a manager as down, so its reachability counts first.
+function stateOf(node) {
+  if (node.state !== 'ready') return badge(node.state);
+  if (node.reachability === 'unreachable') return badge('unreachable');
+  return badge({drain: 'drained', pause: 'paused'}[node.availability] ?? 'ready');
+}
+
+function problemOf(node) {
+  if (node.state !== 'ready') return node.message;
+  return node.reachability === 'unreachable' ? 'This manager gets no answer from it.' : '';
+}
+
+export function nodesView() {
+  const usage = new Usage('nodes');
+  return listView('Nodes', ['node', 'task'], new Table({
+    caption: 'Nodes, those in trouble first',
+    empty: 'There are no nodes.',
+    columns: [
+      ['Node', (node) => withNote(link('nodes', node.id, node.name), node.address)],
+      ['State', (node) => withNote(stateOf(node), problemOf(node), 'bad'), 'wide'],
+      ['Role', (node) => withNote(node.role, node.reachability,
+                                  {leader: 'good', unreachable: 'bad'}[node.reachability]), 'tight'],
+      ['Version', (node) => node.version, 'tight'],
+      ['Tasks', (node) => number(node.running), 'tight'],
+      ...usage.columns(),
+    ],
+    load: (query) => get('/nodes', query),
+    search: true,
+    usage,
+  }));
+}
+
+function nodeActions(node, path) {
+  const {name, mayChange} = node();
+  const action = (availability, title, text) =>
+      mayChange && node().availability !== availability && button(title, () => confirmAndRun({
+        text, confirm: title, done: name + ' is now set to ' + availability + '.',
+        run: () => post(path + '/availability', {availability}),
+      }));
+  return [action('active', 'Activate', 'Let ' + name + ' have tasks again?'),
+          action('drain', 'Drain', 'Move all tasks of ' + name + ' to other nodes?')];
+}
+
+export function nodeView(id, tab, signal) {
+  return objectView({
+    kind: 'nodes', id, tab, signal, tables: ['node', 'task'], usage: new Usage('nodes'),
+    parts: {
+      above: () => breadcrumbs(make('a', {href: '#/nodes'}, 'Nodes')),
+      state: stateOf,
+      actions: nodeActions,
+      problem: (node) => problemOf(node) && callout('Reason', problemOf(node)),
+      facts: (node) => [
+        ['Role', [node.role, node.reachability].filter(Boolean).join(', ')],
+        ['Availability', node.availability], ['Address', node.address], ['Version', node.version],
+        ['Machine', [node.platform, node.cpus && node.cpus + ' CPUs', node.memory && bytes(node.memory)]
+            .filter(Boolean).join(', ')],
+        ['Labels', Object.entries(node.labels).map((pair) => pair.join('=')).join('\n')], ['ID', node.id],
+      ],
+      panels: () => ({Tasks: () => taskTable({node: id})}),
+    },
+  });
+}
+
+export function networksView() {
+  return listView('Networks', ['network'], new Table({
+    caption: 'Networks',
+    empty: 'There are no networks.',
+    columns: [
+      ['Network', (network) => network.name],
+      ['Stack', (network) => link('stacks', network.stack)],
+      ['Driver', (network) => network.driver],
+      ['Subnets', (network) => network.subnets.join(', ')],
+    ],
+    load: (query) => get('/networks', query),
+    search: true,
+  }));
+}

@@ -1,0 +1,128 @@
+// The output of a service or a task, with times, colours and a search.
+
+import {button, make, replace, timestamp} from './elements.js';
+import {listen, stayConnected} from './server.js';
+
+const kMostLines = 2000;
+const kLongestLine = 16384;
+// After a break, the output is asked for from this many seconds before its newest line, because the
+// lines of some nodes come later than those of others.
+const kOverlap = 30;
+
+// ansi_up reads the escape sequences. It would write HTML, so its fragments are taken before that.
+function coloured(text) {
+  if (!text.includes('\x1b')) return [text];
+  const parts = [];
+  const parser = new AnsiUp();
+  parser.process_hyperlink = (link) => void parts.push(link.text);
+  parser.transform_to_html = (fragment) => {
+    const part = make('span', {}, fragment.text);
+    for (const [colour, property] of [[fragment.fg, 'color'], [fragment.bg, 'backgroundColor']]) {
+      if (!colour) continue;
+      // The style sheet has readable shades of the named colours.
+      part.style[property] = colour.class_name === 'truecolor' ? 'rgb(' + colour.rgb + ')'
+          : 'var(--' + colour.class_name.replace('bright-', '') + ')';
+    }
+    if (fragment.bg && !fragment.fg) part.style.color = 'var(--console)';
+    if (fragment.bold) part.style.fontWeight = 'bold';
+    if (fragment.italic) part.style.fontStyle = 'italic';
+    if (fragment.underline) part.style.textDecoration = 'underline';
+    parts.push(part);
+  };
+  parser.ansi_to_html(text);
+  return parts;
+}
+
+const compareTimes = (a, b) => a.at - b.at || a.nanos - b.nanos;
+
+class Output {
+  constructor(name) {
+    this.name = name;
+    this.lines = [];  // sorted by time, each with its element
+    this.newest = new Map();  // by task: the time of its last line, and how many lines have that time
+    this.log = make('div', {id: 'log', class: 'console', role: 'log', 'aria-live': 'off', tabindex: '0',
+                            'aria-label': 'Output'});
+    this.search = make('input', {type: 'search', placeholder: 'Search the output',
+                                 'aria-label': 'Search the output', oninput: () => this.filter()});
+    this.status = make('span', {class: 'quiet grow', role: 'status'});
+    this.element = make('section', {},
+        make('div', {class: 'tools'}, this.search, this.status, button('Download', () => this.download())),
+        this.log);
+  }
+
+  matches(line) {
+    return line.plain.toLowerCase().includes(this.search.value.toLowerCase());
+  }
+
+  filter() {
+    for (const line of this.lines) line.element.hidden = !this.matches(line);
+    this.log.scrollTop = this.log.scrollHeight;
+  }
+
+  download() {
+    const text = this.lines.filter((line) => this.matches(line))
+        .map((line) => timestamp(line.at) + ' ' + line.plain + '\n');
+    const href = URL.createObjectURL(new Blob(text, {type: 'text/plain'}));
+    make('a', {href, download: this.name + '.log'}).click();
+    URL.revokeObjectURL(href);
+  }
+
+  // `shown` is what `newest` was when this connection began. Lines up to there come a second time.
+  isRepeated(line, shown) {
+    const last = shown.get(line.task);
+    if (!last || !line.at) return false;
+    const order = compareTimes(line, last);
+    return order < 0 || (order === 0 && last.count-- > 0);
+  }
+
+  add(line) {
+    const last = this.newest.get(line.task);
+    const count = last && compareTimes(line, last) === 0 ? last.count + 1 : 1;
+    this.newest.set(line.task, {at: line.at, nanos: line.nanos, count});
+    const text = line.text.replace(/\r?\n$/, '');
+    const content = make('span', {class: 'text'},
+        ...coloured(text.slice(0, kLongestLine)), text.length > kLongestLine && ' …');
+    const time = line.at ? timestamp(line.at) : '';
+    line.plain = line.name + ' ' + content.textContent;
+    line.element = make('div', {class: line.error && 'stderr'},
+        make('time', {title: time}, time.slice(11)), make('span', {class: 'source'}, line.name), content);
+    line.element.hidden = !this.matches(line);
+    const place = this.lines.findLastIndex((other) => !line.at || compareTimes(other, line) <= 0) + 1;
+    this.log.insertBefore(line.element, this.lines[place]?.element ?? null);
+    this.lines.splice(place, 0, line);
+    if (this.lines.length > kMostLines) this.lines.shift().element.remove();
+  }
+
+  async connect(selector, signal) {
+    const shown = structuredClone(this.newest);
+    const newest = this.lines.at(-1)?.at;
+    const query = newest ? {...selector, since: Math.max(1, newest - kOverlap)} : selector;
+    let reason = '';
+    try {
+      await listen('/logs', {query, signal}, (name, data) => {
+        const content = JSON.parse(data);
+        if (name === 'begin') {
+          replace(this.status, content.tasks ? 'Following only ' + content.tasks +
+              ' tasks. Each task has its output on its own page.' : 'Following');
+        } else if (name === 'lines') {
+          const atEnd = this.log.scrollTop + this.log.clientHeight >= this.log.scrollHeight - 8;
+          for (const line of content) if (!this.isRepeated(line, shown)) this.add(line);
+          if (atEnd) this.log.scrollTop = this.log.scrollHeight;
+        } else if (name === 'end') {
+          reason = content;
+        }
+      });
+    } catch (error) {
+      reason = error.message;
+    }
+    if (signal.aborted) return;
+    replace(this.status, 'Interrupted, trying again' + (reason && ': ' + reason.split('\n')[0]));
+  }
+}
+
+// `selector`: {service: ID} or {task: ID}.
+export function outputPanel(selector, name, signal) {
+  const output = new Output(name);
+  stayConnected(signal, (attempt) => output.connect(selector, attempt));
+  return {element: output.element};
+}

@@ -1,0 +1,161 @@
+// The views of services and stacks.
+
+import {definitionPanel, rollbackChanges} from './definition.js';
+import {confirmAndRun, say} from './dialog.js';
+import {ago, badge, button, callout, link, make, number, quiet, replace, timestamp, withNote}
+  from './elements.js';
+import {breadcrumbs, listView, objectView} from './layout.js';
+import {outputPanel} from './output.js';
+import {get, post} from './server.js';
+import {Table} from './table.js';
+import {taskTable} from './tasks.js';
+import {Usage} from './usage.js';
+
+function taskCount({mode, running, completed, wanted}) {
+  const job = mode?.endsWith('job');
+  return number(job ? completed : running) + ' of ' + number(wanted) + (job ? ' done' : '');
+}
+
+const healthOf = (item) => withNote(badge(item.health), item.reason, 'bad');
+
+function serviceTable(selector, empty) {
+  const usage = new Usage('services');
+  return new Table({
+    caption: 'Services, the failing ones first',
+    empty,
+    columns: [
+      ['Service', (service) => withNote(link('services', service.id, service.name), service.image)],
+      ['State', healthOf, 'wide'],
+      ['Tasks', (service) => withNote(taskCount(service), service.mode !== 'replicated' && service.mode),
+       'tight'],
+      ['Ports', (service) => service.ports.join('\n'), 'tight lines'],
+      ...usage.columns(),
+    ],
+    load: (query) => get('/services', {...query, ...selector}),
+    search: true,
+    usage,
+  });
+}
+
+export function servicesView() {
+  return listView('Services', ['service', 'task'], serviceTable({},
+      'There are no services yet. "swarmctl stack deploy" creates those of a Compose file.'));
+}
+
+export function stacksView() {
+  return listView('Stacks', ['service', 'task'], new Table({
+    caption: 'Stacks, the failing ones first',
+    empty: 'There are no stacks yet. "swarmctl stack deploy" creates one from a Compose file.',
+    columns: [
+      ['Stack', (stack) => link('stacks', stack.name)],
+      ['State', healthOf, 'wide'],
+      ['Services', (stack) => withNote(number(stack.services), stack.failing > 0 && stack.failing + ' failing',
+                                       'bad'), 'tight'],
+      ['Tasks', taskCount, 'tight'],
+      ['Changed', (stack) => ago(stack.changed), 'tight'],
+    ],
+    load: (query) => get('/stacks', query),
+    search: true,
+  }));
+}
+
+export function stackView(stack) {
+  return listView(stack, ['service', 'task'], serviceTable({stack}, 'This stack has no services.'),
+                  breadcrumbs(make('a', {href: '#/stacks'}, 'Stacks')));
+}
+
+function describeChange(record) {
+  const verb = {CreateService: 'Created', RemoveService: 'Removed'}[record.method];
+  if (verb) return verb;
+  const lines = record.changes.map(({field, from, to}) => make('div', {class: 'change'},
+      quiet(field + ' '), from && make('del', {}, from), from && to && ' → ', to && make('ins', {}, to)));
+  return make('div', {}, ...lines, record.more > 0 && quiet('and ' + record.more + ' more '),
+              quiet(record.message || (lines.length ? '' : 'Nothing in the definition')));
+}
+
+function historyPanel(path, service) {
+  const missing = make('p', {class: 'note quiet'});
+  const table = new Table({
+    caption: 'Changes, the newest first',
+    empty: 'No changes are recorded.',
+    columns: [
+      ['When', (record) => withNote(ago(record.at), timestamp(record.at))],
+      ['Who', (record) => withNote(record.user || record.userKind,
+          [record.user && record.userKind, record.via && 'by ' + record.via, record.from].filter(Boolean).join(', '))],
+      ['Change', describeChange, 'wide'],
+    ],
+    load: () => get(path + '/history').then((answer) => {
+      replace(missing, answer.unread.length > 0 && 'The records of ' + answer.unread.join(', ') + ' are missing.');
+      return answer;
+    }),
+  });
+  // Every manager is asked for its records, so this does not follow each change of a task.
+  let read = {};
+  return {
+    element: make('div', {}, table.element, missing),
+    refresh() {
+      if (read.version === service().version && Date.now() - read.at < 4000) return;
+      read = {version: service().version, at: Date.now()};
+      table.refresh().catch((error) => replace(missing, 'The history cannot be read: ' + error.message));
+    },
+  };
+}
+
+async function rollBack(name, path) {
+  const definitions = await get(path + '/definition');
+  await confirmAndRun({
+    text: 'Roll ' + name + ' back to its previous definition?', details: rollbackChanges(definitions),
+    confirm: 'Roll back', done: name + ' is being rolled back.',
+    run: () => post(path + '/rollback', {specVersion: definitions.specVersion}),
+  });
+}
+
+function serviceActions(service, path) {
+  const {name, mayChange, replicas, hasPrevious} = service();
+  return [
+    mayChange && replicas !== undefined && button('Scale', () => confirmAndRun({
+      text: 'How many tasks shall ' + name + ' have?', confirm: 'Scale', number: service().replicas,
+      done: name + ' is being scaled.', run: (count) => post(path + '/scale', {replicas: count}),
+    })),
+    mayChange && button('Restart', () => confirmAndRun({
+      text: 'Replace the tasks of ' + name + ' by new ones, step by step?', confirm: 'Restart',
+      done: name + ' is being restarted.', run: () => post(path + '/restart'),
+    })),
+    mayChange && hasPrevious &&
+        button('Roll back', () => rollBack(name, path).catch((error) => say(error.message))),
+    mayChange && button('Remove', () => confirmAndRun({
+      text: 'Remove ' + name + ' and stop its tasks? This cannot be undone.', confirm: 'Remove',
+      dangerous: true, done: name + ' was removed.',
+      run: () => post(path + '/remove').then(() => { location.hash = '#/services'; }),
+    }), 'danger'),
+  ];
+}
+
+export function serviceView(id, tab, signal) {
+  const path = '/services/' + encodeURIComponent(id);
+  let latest;
+  return objectView({
+    kind: 'services', id, tab, signal, tables: ['service', 'task'], usage: new Usage('services'),
+    parts: {
+      above: (service) => service.stack
+          ? breadcrumbs(make('a', {href: '#/stacks'}, 'Stacks'), link('stacks', service.stack))
+          : breadcrumbs(make('a', {href: '#/services'}, 'Services')),
+      state: (service) => badge(service.health),
+      actions: serviceActions,
+      problem: (service) => service.reason && callout('Reason', service.reason),
+      facts: (service) => [
+        ['Tasks', taskCount(service) + ', ' + service.mode], ['Image', service.image],
+        ['Ports', service.ports.join(', ')], ['Last update', service.updateMessage], ['ID', service.id],
+      ],
+      panels(service) {
+        latest = service;
+        return {
+          Tasks: () => taskTable({service: id}),
+          Output: (ended) => outputPanel({service: id}, service.name, ended),
+          Definition: () => definitionPanel(path),
+          History: () => historyPanel(path, () => latest),
+        };
+      },
+    },
+  });
+}

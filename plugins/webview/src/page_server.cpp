@@ -1,0 +1,157 @@
+#include "page_server.h"
+
+#include <utility>
+
+#include "assets.h"
+#include "base/host_port.h"
+#include "pki/certificate.h"
+#include "responses.h"
+#include "swarm/config_version.h"
+#include "swarm/gateway.h"
+
+namespace swarm::webview {
+namespace {
+
+// It is near the cluster's other ports, where services seldom publish theirs.
+constexpr const char* kDefaultAddress = "127.0.0.1:4246";
+
+std::string AddressOf(const InstanceContext& context) {
+  const std::string& setting = context.settings().GetString("listen");
+  if (setting != "auto") return setting;
+  return ConfigVersionOf(context) >= 2 ? kDefaultAddress : "";
+}
+
+std::shared_ptr<const http::ClientIdentity> IdentifyClient(const http::TlsClient& client) {
+  if (!client.certified) return nullptr;
+  auto identity = std::make_shared<CertifiedClient>();
+  if (const auto parsed = pki::ParseCertificates(client.certificate);
+      parsed.ok() && !parsed->empty()) {
+    identity->common_name = parsed->front().subject().common_name;
+  }
+  return identity;
+}
+
+const char* StandingName(Standing standing) {
+  switch (standing) {
+    case Standing::kOutside:
+      return "outside";
+    case Standing::kLocked:
+      return "locked";
+    case Standing::kWorker:
+      return "worker";
+    default:
+      return "starting";
+  }
+}
+
+http::Response FileResponse(const http::ServerRequest& request) {
+  for (const Asset& asset : Assets()) {
+    if (request.path == asset.path || (request.path == "/" && asset.path == "/index.html")) {
+      return WithHeaders({200, std::string(asset.content), std::string(asset.type)});
+    }
+  }
+  return WithHeaders({404, "there is no such page\n"});
+}
+
+}  // namespace
+
+Result<std::unique_ptr<PageServer>> PageServer::Create(InstanceContext& context) {
+  return std::make_unique<PageServer>(context);
+}
+
+PageServer::PageServer(InstanceContext& context)
+    : context_(context),
+      version2_(ConfigVersionOf(context) >= 2),
+      chosen_(context.settings().GetString("listen") != "auto"),
+      address_(AddressOf(context)),
+      url_(Status(Code::kFailedPrecondition,
+                  "the web view is off: set `listen` of the plugin webview, and restart swarmd")) {
+  // Asking for the membership makes a locked node wait and not exit, which version 1 must not do.
+  Gateway* gateway = FindGateway(context);
+  if (version2_ && gateway != nullptr) membership_ = gateway->membership();
+}
+
+void PageServer::Start(Function<void(Status)> done) noexcept {
+  Status listening = Listen();
+  // With version 1, only a manager fails, so that workers can share its file but not its key.
+  if (listening.ok() || version2_) return done(std::move(listening));
+  context_.logger().Warn("the web view cannot listen", {{"error", listening.message()}});
+  done(Status::Ok());
+}
+
+void PageServer::Stop(Function<void()> done) noexcept {
+  if (server_) server_->Stop();
+  done();
+}
+
+Status PageServer::Listen() {
+  if (address_.empty() || url_.ok()) return Status::Ok();
+  const Settings& settings = context_.settings();
+  http::ServerTls tls{settings.GetString("tls_certificate"), settings.GetString("tls_key"),
+                      settings.GetString("tls_ca")};
+  if (tls.certificate.empty() && !http::IsLoopback(address_)) {
+    return {Code::kInvalidArgument,
+            "listen: others could read along on " + address_ +
+                ": set tls_certificate and tls_key, or listen on a loopback address such as " +
+                kDefaultAddress};
+  }
+  if (!tls.authority.empty()) tls.identify = IdentifyClient;
+  const bool first_try = !server_;
+  if (first_try) {
+    server_ = std::make_unique<http::Server>(
+        context_.runtime(),
+        http::ServerOptions{.name = "webview-http",
+                            .handler = [this](const ExchangePtr& exchange) { Serve(exchange); },
+                            .logger = context_.logger()});
+  }
+  const Result<std::string> bound = server_->Listen(address_, tls);
+  if (bound.ok()) {
+    url_ = (tls.certificate.empty() ? "http://" : "https://") + *bound;
+    return Status::Ok();
+  }
+  if (chosen_ || bound.status().code() != Code::kUnavailable) return bound.status();
+  url_ = Status(Code::kFailedPrecondition,
+                "this node has no web view: " + bound.status().message() +
+                    "; set another address as `listen` of the plugin webview, and restart swarmd");
+  if (first_try) context_.logger().Warn(url_.status().message());
+  return Status::Ok();
+}
+
+void PageServer::SetHandler(Handler handler) {
+  const std::lock_guard lock(mutex_);
+  handler_.swap(handler);
+}
+
+void PageServer::Serve(const ExchangePtr& exchange) {
+  const http::ServerRequest& request = exchange->request();
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (!request.path.starts_with("/api/")) {
+    return exchange->Reply(reads ? FileResponse(request)
+                                 : WithHeaders({404, "there is no such page\n"}));
+  }
+  // A browser shows its certificate whichever site asks it to, but sends this type for no other.
+  const bool honest = reads || request.Header("content-type").starts_with("application/json");
+  if (!honest || http::IsCrossSite(request)) {
+    return exchange->Reply(ErrorResponse(403, "the request is not from this page"));
+  }
+  std::unique_lock lock(mutex_);
+  const Handler handler = handler_;
+  lock.unlock();
+  if (handler) return handler(exchange);
+  exchange->Reply(Directions(request));
+}
+
+http::Response PageServer::Directions(const http::ServerRequest& request) const {
+  const Membership::Now now = membership_ != nullptr ? membership_->Look() : Membership::Now();
+  Json managers = Json::array();
+  // Nobody can log in here, so only people on this machine learn the addresses.
+  if (http::IsLoopback(address_) && http::IsLoopback(request.Header("host"))) {
+    for (const auto& [id, address] : now.managers) managers.push_back(base::HostOf(address));
+  }
+  return JsonResponse(
+      503, {{"error", "this node is not a manager: run `swarmctl web` on one"},
+            {"standing", membership_ != nullptr ? StandingName(now.standing) : "unknown"},
+            {"managers", std::move(managers)}});
+}
+
+}  // namespace swarm::webview

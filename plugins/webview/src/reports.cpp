@@ -1,0 +1,129 @@
+#include "reports.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/strings.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/usage.pb.h"
+
+namespace swarm::webview {
+namespace {
+
+namespace api = ::swarmd::v1;
+
+constexpr std::size_t kMostUsageIds = 200;
+constexpr std::uint32_t kHistoryLength = 50;
+
+template <class Response, class Request>
+void Report(Channel& channel, const char* method, Request request, const ExchangePtr& exchange,
+            Json (*convert)(const Response&)) {
+  CallOptions options;
+  options.timeout = std::chrono::seconds(10);
+  CallUnary<Response>(channel, method, std::move(options), std::move(request),
+                      [exchange, convert](const Result<std::shared_ptr<const Response>>& response) {
+                        exchange->Reply(response.ok() ? JsonResponse(200, convert(**response))
+                                                      : ErrorResponse(response.status()));
+                      });
+}
+
+// Unknown figures are left out, and a limit of 0 is none.
+Json UsageItem(const api::UsageFigures& figures, double cpu_limit, std::uint64_t memory_limit,
+               const api::UsageHistory* history) {
+  Json out = {{"limits", {{"cpus", cpu_limit}, {"memory", memory_limit}}}};
+  if (figures.has_cpus()) out["cpus"] = figures.cpus();
+  if (figures.has_memory_bytes()) out["memory"] = figures.memory_bytes();
+  if (history == nullptr) return out;
+  const auto list = [](const auto& values) {
+    return std::vector<float>(values.begin(), values.end());
+  };
+  out["history"] = {{"cpus", list(history->cpus())},
+                    {"memory", list(history->memory_bytes())},
+                    {"seconds", history->step_milliseconds() / 1000.0 * history->cpus_size()}};
+  return out;
+}
+
+Json UsageToJson(const api::GetUsageResponse& response) {
+  Json items = Json::object();
+  for (const api::ServiceUsage& service : response.services()) {
+    const std::uint32_t tasks = service.measured_tasks();
+    // A row of zeros says nothing about a service without tasks.
+    if (tasks == 0) continue;
+    items[service.service_id()] =
+        UsageItem(service.usage(), service.cpu_limit() * tasks,
+                  service.memory_limit_bytes() * tasks, &service.history());
+  }
+  for (const api::TaskUsage& task : response.tasks()) {
+    items[task.task_id()] =
+        UsageItem(task.usage(), task.cpu_limit(), task.memory_limit_bytes(), nullptr);
+  }
+  for (const api::NodeUsage& node : response.nodes()) {
+    const api::UsageFigures& figures =
+        node.machine().has_memory_bytes() ? node.machine() : node.tasks();
+    items[node.node_id()] = UsageItem(figures, node.cpus(), node.memory_bytes(), &node.history());
+  }
+  return {{"items", std::move(items)}, {"interval", response.interval_milliseconds() / 1000.0}};
+}
+
+Json HistoryToJson(const api::ListRecordsResponse& response) {
+  Json items = Json::array();
+  for (auto record = response.records().rbegin(); record != response.records().rend(); ++record) {
+    Json changes = Json::array();
+    for (const api::FieldChange& change : record->changes()) {
+      changes.push_back(
+          {{"field", change.field()}, {"from", change.old_value()}, {"to", change.new_value()}});
+    }
+    items.push_back({{"at", record->time().seconds()},
+                     {"user", record->user()},
+                     {"userKind", record->user_kind()},
+                     {"from", record->from()},
+                     {"via", record->via()},
+                     {"method", record->method()},
+                     {"message", record->message()},
+                     {"changes", std::move(changes)},
+                     {"more", record->more_changes()}});
+  }
+  Json unread = Json::array();
+  for (const api::UnreadManager& manager : response.unread()) {
+    unread.push_back(manager.hostname().empty() ? manager.node_id() : manager.hostname());
+  }
+  return {{"total", response.records_size()},
+          {"items", std::move(items)},
+          {"unread", std::move(unread)}};
+}
+
+}  // namespace
+
+void ReportUsage(Channel& channel, const ExchangePtr& exchange) {
+  api::GetUsageRequest request;
+  std::size_t count = 0;
+  int kinds = 0;
+  const auto read = [&](const char* name, google::protobuf::RepeatedPtrField<std::string>* ids) {
+    for (std::string& id : base::SplitNonEmpty(exchange->request().Query(name), ",")) {
+      ids->Add(std::move(id));
+      ++count;
+    }
+    kinds += ids->empty() ? 0 : 1;
+    return !ids->empty();
+  };
+  request.set_services(read("services", request.mutable_service_ids()));
+  request.set_tasks(read("tasks", request.mutable_task_ids()));
+  request.set_nodes(read("nodes", request.mutable_node_ids()));
+  request.set_history(true);
+  if (kinds != 1 || count > kMostUsageIds) {
+    return exchange->Reply(ErrorResponse(400, "name 1 to 200 services, or tasks, or nodes"));
+  }
+  Report(channel, "/swarmd.v1.Usage/GetUsage", std::move(request), exchange, UsageToJson);
+}
+
+void ReportHistory(Channel& channel, const std::string& service_id, const ExchangePtr& exchange) {
+  api::ListRecordsRequest request;
+  request.set_kind("service");
+  request.set_object(service_id);
+  request.set_changes(true);
+  request.set_limit(kHistoryLength);
+  Report(channel, "/swarmd.v1.Audit/ListRecords", std::move(request), exchange, HistoryToJson);
+}
+
+}  // namespace swarm::webview

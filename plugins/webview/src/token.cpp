@@ -1,0 +1,50 @@
+#include "token.h"
+
+#include <array>
+#include <utility>
+
+#include "base/encoding.h"
+#include "base/strings.h"
+#include "swarm/files.h"
+
+namespace swarm::webview {
+namespace {
+
+constexpr std::size_t kShortestToken = 16;
+
+}  // namespace
+
+std::string NewToken(Random& random) {
+  std::array<std::byte, 24> bytes{};
+  random.Fill(bytes);
+  return base::EncodeHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+}
+
+Result<std::string> ReadToken(InstanceContext& context) {
+  FileSystem& files = context.runtime().files();
+  std::string path = context.settings().GetString("token_file");
+  const bool own = path.empty();
+  if (own) path = context.node().state_dir + "/webview-token";
+  Result<std::string> text = ReadFile(files, path);
+  if (own && text.status().code() == Code::kNotFound) {
+    text = NewToken(*context.runtime().NewRandom());
+    SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path, *text + "\n", 0600));
+  }
+  if (!text.ok()) return text.status().WithContext("token_file");
+  // Editors on Windows add a byte order mark, and in UTF-16 a zero byte to each character.
+  for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
+    if (text->starts_with(mark)) text->erase(0, mark.size());
+  }
+  std::erase(*text, '\0');
+  std::string token(base::Trim(*text));
+  if (token.size() < kShortestToken) {
+    return Status(Code::kInvalidArgument,
+                  "token_file: " + path + " must hold " + std::to_string(kShortestToken) +
+                      " characters at least, or somebody could guess them" +
+                      (own ? "; remove the file, and the manager makes a new token" : ""));
+  }
+  context.logger().Info("the page asks for the token in this file", {{"file", path}});
+  return token;
+}
+
+}  // namespace swarm::webview
