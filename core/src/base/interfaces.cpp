@@ -20,6 +20,7 @@
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 #include "swarm/store_errors.h"
+#include "swarm/task_access.h"
 #include "swarm/task_networks.h"
 #include "swarm/worker_duty.h"
 
@@ -90,6 +91,11 @@ Controller::~Controller() = default;
 TaskNetworks::~TaskNetworks() = default;
 void TaskNetworks::SetManagers(const std::vector<std::string>& /*addresses*/) noexcept {}
 LogSource::~LogSource() = default;
+TaskStream::~TaskStream() = default;
+TaskExec::~TaskExec() = default;
+TaskFiles::~TaskFiles() = default;
+TaskPorts::~TaskPorts() = default;
+UsageSource::~UsageSource() = default;
 TaskKeeper::~TaskKeeper() = default;
 Executor::~Executor() = default;
 ManagerSource::~ManagerSource() = default;
