@@ -1,13 +1,15 @@
 # Tasks that run under a supervisor on this machine: what executor-process and executor-oci share.
 
 # Plain POSIX, for both sides.
-add_library(swarm_supervisor_plan STATIC src/groups.cpp src/plan.cpp src/system.cpp)
+add_library(swarm_supervisor_plan STATIC src/access_protocol.cpp src/groups.cpp src/plan.cpp
+  src/system.cpp)
 target_include_directories(swarm_supervisor_plan PUBLIC include)
 target_link_libraries(swarm_supervisor_plan PUBLIC swarm_basics PRIVATE swarm_warnings)
 
 # The supervisor's side. There is one such process for each task, so it links only basics.
 add_library(swarm_supervisor_program STATIC program/health.cpp program/mount_calls.cpp
-  program/network_gate.cpp program/output.cpp program/supervise.cpp program/supervisor.cpp)
+  program/network_gate.cpp program/output.cpp program/supervise.cpp program/supervisor.cpp
+  program/access_server.cpp)
 target_link_libraries(swarm_supervisor_program PUBLIC swarm_supervisor_plan PRIVATE swarm_warnings)
 
 # The executor's side.
@@ -15,8 +17,16 @@ swarm_add_library(swarm_supervisor
   SOURCES src/connecting.cpp src/control_groups.cpp src/executor_base.cpp src/launch.cpp
           src/log_reader.cpp src/log_records.cpp src/network_files.cpp src/process_controller.cpp
           src/process_core.cpp src/task_folder.cpp src/task_network.cpp src/watcher.cpp src/setup.cpp
-          src/setup_identity.cpp src/setup_mounts.cpp
-  LINK swarm_supervisor_plan swarm_base swarm_spec swarm_privileges)
+          src/setup_identity.cpp src/setup_mounts.cpp src/access_client.cpp src/machine.cpp
+          src/task_access.cpp src/usage.cpp
+  LINK swarm_supervisor_plan swarm_base swarm_spec swarm_privileges swarm_task_io)
+
+# A program of its own, so that neither swarmd nor the supervisors map libarchive.
+pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
+add_executable(swarm-copy copy/pack.cpp copy/swarm_copy.cpp copy/unpack.cpp)
+target_include_directories(swarm-copy PRIVATE ${PROJECT_SOURCE_DIR}/core/include)
+target_link_libraries(swarm-copy PRIVATE swarm_supervisor_plan PkgConfig::archive swarm_warnings)
+install(TARGETS swarm-copy RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # The rig and the fixture of both executors' tests.
 add_library(swarm_supervisor_rig INTERFACE)

@@ -11,6 +11,7 @@ target_link_libraries(swarm-container PRIVATE swarm_supervisor_program swarm_war
 # Loading the C++ library would cost each container a millisecond and private memory.
 target_link_options(swarm-container PRIVATE -static-libstdc++ -static-libgcc)
 install(TARGETS swarm-container RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_dependencies(swarm-container swarm-copy)
 add_dependencies(swarm_executor_oci swarm-container)
 
 swarm_add_test(executor_oci_test LABEL unit TSAN
@@ -19,6 +20,10 @@ swarm_add_test(executor_oci_test LABEL unit TSAN
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
        swarm_supervisor_rig swarm_test_support swarm_spec_fields)
 swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")
+swarm_add_test(executor_oci_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
+  LINK executor_oci_lib swarm_executor_access_conformance swarm_core_internal swarm_fakes
+       swarm_supervisor_rig swarm_test_support)
 if(SWARM_TESTS)
+  add_dependencies(executor_oci_access_test swarm-container)
   add_dependencies(executor_oci_test swarm-container)
 endif()

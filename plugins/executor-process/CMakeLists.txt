@@ -5,6 +5,7 @@ swarm_add_plugin(executor-process
 add_executable(swarm-task helper/command.cpp helper/identity.cpp helper/mounts.cpp helper/swarm_task.cpp)
 target_link_libraries(swarm-task PRIVATE swarm_supervisor_program swarm_warnings)
 install(TARGETS swarm-task RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_dependencies(swarm-task swarm-copy)
 add_dependencies(swarm_executor_process swarm-task)
 if(SWARM_TESTS)
   swarm_add_test(executor_process_conformance_test LABEL conformance TSAN
@@ -20,11 +21,14 @@ if(SWARM_TESTS)
             tests/networks_test.cpp tests/process_executor_test.cpp
     LINK executor_process_descriptor swarm_executor_conformance_rigs swarm_core_internal
          swarm_fakes swarm_supervisor_rig swarm_test_support)
+  swarm_add_test(executor_process_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
+    LINK executor_process_lib swarm_executor_access_conformance swarm_core_internal
+         swarm_supervisor_rig swarm_test_support)
   # What the executor's own restart in mid-start is proved with: a process that can be killed.
   add_executable(swarm-process-victim tests/victim.cpp)
   target_link_libraries(swarm-process-victim PRIVATE executor_process_lib swarm_core_internal
     swarm_fakes swarm::core swarm_warnings)
-  foreach(test executor_process_conformance_test executor_process_test)
+  foreach(test executor_process_access_test executor_process_conformance_test executor_process_test)
     add_dependencies(${test} swarm-task)
   endforeach()
   add_dependencies(executor_process_test swarm-process-victim)

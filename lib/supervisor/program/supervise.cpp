@@ -12,6 +12,7 @@
 //   FOLDER/error   why the command could not be executed
 //   FOLDER/log/N   the output (output.h)
 //   FOLDER/health  "starting", "healthy" or "unhealthy", and what the last probe said
+//   FOLDER/access  a socket for commands and copies (access_protocol.h)
 //   FOLDER/exit    "exit <code>" or "signal <number>", and "oom" when memory ran out, once all
 //                  processes of the task are gone
 // Each but the output appears whole or not at all; pid, error and exit survive a crash.
@@ -110,6 +111,15 @@ std::string EnterSession(const Streams& streams) {
   if (input < 0 || dup2(input, 0) < 0 || dup2(streams.output, 1) < 0 ||
       dup2(streams.errors, 2) < 0) {
     return WithErrno("cannot connect the output");
+  }
+  return {};
+}
+
+std::string HandOver(const Streams& streams, uid_t user) {
+  for (const int end : {streams.input, streams.output, streams.errors}) {
+    if (end >= 0 && fchown(end, user, static_cast<gid_t>(-1)) != 0) {
+      return WithErrno("cannot hand over a pipe");
+    }
   }
   return {};
 }

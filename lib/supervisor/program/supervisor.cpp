@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -109,6 +110,8 @@ std::string Supervisor::Launch(const std::function<void()>& let_go) {
     if (std::string why = gate.Close(); !why.empty()) return why;
   }
   if (std::string why = CreateProcess(let_go); !why.empty()) return why;
+  access_ = ListenForAccess(folder_);
+  if (!access_) return WithErrno("cannot listen in " + folder_);
   if (!WriteRecord()) return WithErrno("cannot write to " + folder_);
   if (plan_.own_network) {
     let_go();
@@ -144,6 +147,7 @@ void Supervisor::Run() {
     Reap();
     OnClock();
   }
+  access_.Reset();
   if (probe_) KillProbe();
   EndStragglers();
   for (Pipe* pipe : {&output_, &errors_}) {
@@ -165,8 +169,9 @@ void Supervisor::WaitForEvents() {
   pollfd descriptors[] = {{children_.get(), POLLIN, 0},
                           {output_.end.get(), POLLIN, 0},
                           {errors_.end.get(), POLLIN, 0},
-                          {probe_ ? probe_->output.get() : -1, POLLIN, 0}};
-  if (poll(descriptors, 4, Timeout()) <= 0) return;
+                          {probe_ ? probe_->output.get() : -1, POLLIN, 0},
+                          {access_.get(), POLLIN, 0}};
+  if (poll(descriptors, 5, Timeout()) <= 0) return;
   if (descriptors[0].revents != 0) {
     signalfd_siginfo info{};
     while (read(children_.get(), &info, sizeof info) > 0) {
@@ -174,6 +179,7 @@ void Supervisor::WaitForEvents() {
   }
   if (descriptors[1].revents != 0) ReadPipe(output_);
   if (descriptors[2].revents != 0) ReadPipe(errors_);
+  if (descriptors[4].revents != 0) AcceptAccess();
   if (descriptors[3].revents == 0) return;
   char buffer[4096];
   const ssize_t size = read(probe_->output.get(), buffer, sizeof buffer);
@@ -199,6 +205,19 @@ void Supervisor::ReadPipe(Pipe& pipe) {
       return;
     }
   }
+}
+
+// A process of its own serves each connection, so that no command delays the task's output.
+void Supervisor::AcceptAccess() {
+  const base::Fd connection(accept4(access_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (!connection) return;
+  const pid_t server = fork();
+  if (server < 0)
+    SendMessage(connection.get(), std::string(kAccessError) + WithErrno("cannot fork"));
+  if (server != 0) return;
+  for (base::Fd* inherited : {&access_, &input_, &output_.end, &errors_.end}) inherited->Reset();
+  if (probe_) probe_->output.Reset();
+  ServeAccess(connection.get(), plan_, *workload_, copy_program_);
 }
 
 void Supervisor::Reap() {
@@ -269,7 +288,8 @@ void Supervisor::EndProbe(int status) {
       std::to_string(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status)) + ": " +
       probe.text;
   if (probe.timed_out) {
-    text = "no answer within " + std::to_string(plan_.health.timeout / 1'000'000) + " ms";
+    text = "no answer within " + std::to_string(plan_.health.timeout / 1'000'000) +
+           " ms: " + probe.text;
   }
   TellHealth(good ? probe.text : text);
 }

@@ -1,28 +1,12 @@
 #include "supervisor/executor_base.h"
 
-#include <sched.h>
-#include <sys/utsname.h>
-#include <unistd.h>
-
 #include <utility>
 
+#include "supervisor/machine.h"
 #include "supervisor/process_controller.h"
 
 namespace swarm::supervisor {
 namespace {
-
-std::string MachineName() {
-  char name[256] = {};
-  return gethostname(name, sizeof name - 1) == 0 ? name : "";
-}
-
-// Not those it is kept from.
-std::int64_t UsableProcessors() {
-  cpu_set_t set;
-  CPU_ZERO(&set);
-  if (sched_getaffinity(0, sizeof set, &set) == 0) return CPU_COUNT(&set);
-  return sysconf(_SC_NPROCESSORS_ONLN);
-}
 
 void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
   const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
@@ -84,16 +68,7 @@ void ExecutorBase::Stop(Function<void()> done) noexcept {
 }
 
 void ExecutorBase::Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept {
-  pb::NodeDescription out;
-  out.set_hostname(options_.hostname.empty() ? MachineName() : options_.hostname);
-  utsname names{};
-  if (uname(&names) == 0) out.mutable_platform()->set_architecture(names.machine);
-  out.mutable_platform()->set_os("linux");
-  const std::int64_t cpus = options_.cpus > 0 ? options_.cpus : UsableProcessors();
-  const std::int64_t memory =
-      options_.memory > 0 ? options_.memory : sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
-  out.mutable_resources()->set_nano_cpus(cpus * 1'000'000'000);
-  out.mutable_resources()->set_memory_bytes(memory);
+  pb::NodeDescription out = DescribeMachine(options_.hostname, options_.cpus, options_.memory);
   auto* engine = out.mutable_engine();
   engine->set_engine_version(name_);
   engine->mutable_labels()->insert(options_.labels.begin(), options_.labels.end());

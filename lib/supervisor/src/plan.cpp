@@ -4,10 +4,13 @@
 #include <type_traits>
 #include <utility>
 
+#include "supervisor/access_protocol.h"
+
 namespace swarm::supervisor {
 namespace {
 
-constexpr std::string_view kMagic = "swarm-task plan 3\n";
+constexpr std::string_view kMagic = "swarm-task plan 4\n";
+constexpr std::string_view kAccessMagic = "swarm-task access 1\n";
 
 // Both archives visit the same fields, so that what one writes the other reads.
 class Writer {
@@ -133,7 +136,8 @@ void Fields(Archive& a, T& h) {
 }
 template <class Archive, IsA<PlanContainer> T>
 void Fields(Archive& a, T& c) {
-  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.probe, c.terminal);
+  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.probe, c.exec,
+      c.terminal);
 }
 template <class Archive, IsA<Plan> T>
 void Fields(Archive& a, T& p) {
@@ -142,21 +146,44 @@ void Fields(Archive& a, T& p) {
       p.own_network, p.read_only, p.open_stdin, p.mounts, p.files, p.control_groups, p.oom_events,
       p.keep_output, p.output_size, p.output_files, p.notes, p.health, p.container);
 }
+template <class Archive, IsA<AccessRequest> T>
+void Fields(Archive& a, T& r) {
+  All(a, r.copy, r.command, r.environment, r.user, r.directory, r.input, r.terminal, r.rows,
+      r.columns);
+}
 
-std::string EncodePlan(const Plan& plan) {
+namespace {
+
+template <class T>
+std::string Encode(std::string_view magic, const T& value) {
   Writer writer;
-  writer.out = kMagic;
-  writer(plan);
+  writer.out = magic;
+  writer(value);
   return std::move(writer.out);
 }
 
-std::optional<Plan> DecodePlan(std::string_view text) {
-  if (!text.starts_with(kMagic)) return std::nullopt;
-  Reader reader(text.substr(kMagic.size()));
-  Plan plan;
-  reader(plan);
+template <class T>
+std::optional<T> Decode(std::string_view magic, std::string_view text) {
+  if (!text.starts_with(magic)) return std::nullopt;
+  Reader reader(text.substr(magic.size()));
+  T value;
+  reader(value);
   if (!reader.whole()) return std::nullopt;
-  return plan;
+  return value;
+}
+
+}  // namespace
+
+std::string EncodePlan(const Plan& plan) { return Encode(kMagic, plan); }
+
+std::optional<Plan> DecodePlan(std::string_view text) { return Decode<Plan>(kMagic, text); }
+
+std::string EncodeAccessRequest(const AccessRequest& request) {
+  return Encode(kAccessMagic, request);
+}
+
+std::optional<AccessRequest> DecodeAccessRequest(std::string_view text) {
+  return Decode<AccessRequest>(kAccessMagic, text);
 }
 
 }  // namespace swarm::supervisor

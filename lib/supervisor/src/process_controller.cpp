@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "supervisor/log_reader.h"
+#include "task_io/messages.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -21,13 +22,6 @@ std::string FormatBytes(std::int64_t bytes) {
   constexpr std::int64_t kMebi = 1 << 20;
   return bytes % kMebi == 0 ? std::to_string(bytes / kMebi) + " MiB"
                             : std::to_string(bytes) + " bytes";
-}
-
-// The first line of what the last health check wrote, without a colon that nothing follows.
-std::string LastProbe(const std::string& words) {
-  std::string line = words.substr(0, words.find('\n'));
-  if (line.ends_with(": ")) line.resize(line.size() - 2);
-  return line;
 }
 
 // Missing sources are found before anything is started, when they still reject the task. Those in
@@ -339,13 +333,12 @@ void ProcessController::Settle(Then then, const ProcessView& view) {
       if (view.state == ProcessState::kExited) result = Outcome(view);
       result.status = Status::Ok();
       break;
-    case Then::kTellUnhealthy: {
-      const std::string words = LastProbe(folder_.Health().words);
-      result = Fail((core_->rules().containers ? "unhealthy container" : "unhealthy process") +
-                    (words.empty() ? "" : "; the last health check said: " + words));
+    case Then::kTellUnhealthy:
+      result = Fail(task_io::WithHealthOutput(
+          core_->rules().containers ? "unhealthy container" : "unhealthy process",
+          folder_.Health().words));
       result.container = ContainerStatus();
       break;
-    }
     case Then::kTellUnconnected:
       result = StepResult::Failed(unconnected_);
       break;

@@ -49,6 +49,7 @@ ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Durat
       rules_(std::move(rules)),
       orphans_after_(orphans_after),
       watcher_(runtime),
+      pump_(runtime),
       loop_(runtime.NewLoop(rules_.containers ? "executor-oci" : "executor-process",
                             LoopKind::kBlocking)) {}
 ProcessCore::~ProcessCore() = default;
@@ -82,6 +83,7 @@ void ProcessCore::Stop() {
   if (std::exchange(stopped_, true)) return;
   loop_->Stop();
   watcher_.Stop();
+  pump_.Stop();
   // They are on their way to the background; not to leave zombies.
   const std::int64_t deadline = SteadyNanos() + kNanosForLaunches;
   for (auto& [task_id, launching] : launching_) {

@@ -40,12 +40,15 @@ void AddGenericResources(const pb::Task& task, std::vector<std::string>* out) {
   }
 }
 
+void AddTaskVariables(const pb::Task& task, std::vector<std::string>* out) {
+  for (const std::string& entry : task.spec().container().env()) AddVariable(entry, out);
+  AddGenericResources(task, out);
+}
+
 std::vector<std::string> Environment(const pb::Task& task, const std::string& hostname) {
-  const pb::ContainerSpec& container = task.spec().container();
   std::vector<std::string> out{std::string(kPath)};
   if (!hostname.empty()) out.push_back("HOSTNAME=" + hostname);
-  for (const std::string& entry : container.env()) AddVariable(entry, &out);
-  AddGenericResources(task, &out);
+  AddTaskVariables(task, &out);
   return out;
 }
 
@@ -74,6 +77,12 @@ Status SetUpStop(const pb::ContainerSpec& container, TaskManners* out) {
 }
 
 }  // namespace
+
+std::vector<std::string> VariablesOf(const pb::Task& task) {
+  std::vector<std::string> out;
+  AddTaskVariables(task, &out);
+  return out;
+}
 
 Status Unsupported(std::string_view what) { return {Code::kUnimplemented, std::string(what)}; }
 

@@ -131,14 +131,17 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
   }
   out->read_only = mount.readonly();
   switch (mount.type()) {
-    case pb::Mount::BIND:
+    case pb::Mount::BIND: {
       if (!IsAbsolute(mount.source())) {
         return Invalid("invalid bind mount source, must be an absolute path: " + mount.source());
       }
       out->kind = PlanMount::Kind::kBind;
-      out->source = privileges::BindSource(mount.source(), rules.docker_socket);
+      SWARM_ASSIGN_OR_RETURN(const std::string socket,
+                             privileges::SocketOfTask(task, rules.docker_socket));
+      out->source = privileges::BindSource(mount.source(), socket);
       SetUpBind(mount, out);
       return Status::Ok();
+    }
     case pb::Mount::VOLUME:
       out->kind = PlanMount::Kind::kVolume;
       return SetUpVolume(mount, task, number, rules, out);

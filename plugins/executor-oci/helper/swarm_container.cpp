@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "bundle.h"
+#include "supervisor/groups.h"
 #include "supervisor/workload.h"
 #include "users.h"
 
@@ -25,9 +27,8 @@ namespace {
 using supervisor::Streams;
 using supervisor::WithErrno;
 
+constexpr const char* kStartFailed = "starting container failed: ";
 // In the bundle.
-constexpr const char* kConsoleSocket = "console";
-constexpr const char* kPidFile = "container.pid";
 constexpr const char* kProbePidFile = "probe.pid";
 
 // `object` is a JSON object with at least one member.
@@ -36,15 +37,33 @@ std::string WithMember(const std::string& object, const std::string& key,
   return "{\"" + key + "\":" + value + "," + object.substr(1);
 }
 
+std::string JsonText(const std::string& text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    char escaped[8] = {c};
+    if (c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' ') {
+      std::snprintf(escaped, sizeof escaped, "\\u%04x", static_cast<unsigned char>(c));
+    }
+    out += escaped;
+  }
+  return out + "\"";
+}
+
+std::string JsonList(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out.append(out.empty() ? "" : ",").append(JsonText(text));
+  return "[" + out + "]";
+}
+
 pid_t ReadPid(const char* path) {
   return static_cast<pid_t>(std::strtol(supervisor::ReadWhole(path).c_str(), nullptr, 10));
 }
 
-base::Fd ListenForConsole() {
+base::Fd ListenForConsole(const std::string& path) {
   base::Fd listener(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  std::strcpy(address.sun_path, kConsoleSocket);
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
   if (bind(listener.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
       listen(listener.get(), 1) != 0) {
     listener.Reset();
@@ -52,23 +71,13 @@ base::Fd ListenForConsole() {
   return listener;
 }
 
-// The runtime has sent the terminal's master by the time `create` ends.
+// The runtime has sent the terminal's master by the time that it exits.
 base::Fd ReceiveConsole(const base::Fd& listener) {
-  const base::Fd connection(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
-  char name[256];
-  iovec text{name, sizeof name};
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
-  msghdr message{};
-  message.msg_iov = &text;
-  message.msg_iovlen = 1;
-  message.msg_control = control;
-  message.msg_controllen = sizeof control;
-  if (recvmsg(connection.get(), &message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT) < 0) return base::Fd();
-  const cmsghdr* header = CMSG_FIRSTHDR(&message);
-  int master = -1;
-  if (header != nullptr && header->cmsg_type == SCM_RIGHTS)
-    std::memcpy(&master, CMSG_DATA(header), sizeof master);
-  return base::Fd(master);
+  const base::Fd connection(
+      accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+  std::vector<base::Fd> sent;
+  (void)supervisor::ReceiveMessage(connection.get(), &sent);
+  return sent.empty() ? base::Fd() : std::move(sent.front());
 }
 
 class ContainerWorkload final : public supervisor::Workload {
@@ -78,13 +87,8 @@ class ContainerWorkload final : public supervisor::Workload {
 
   std::string Create(const Request& request, Created* created) override {
     if (std::string why = MountBundle(plan_, folder_); !why.empty()) return why;
-    unsigned uid = 0;
-    if (std::string why = WriteConfiguration(&uid); !why.empty()) return why;
-    // Programs open /dev/stdout again, which takes the pipe's permissions.
-    for (const int end : {request.streams.input, request.streams.output, request.streams.errors}) {
-      if (end >= 0 && fchown(end, uid, static_cast<gid_t>(-1)) != 0)
-        return WithErrno("cannot hand over a pipe");
-    }
+    if (std::string why = WriteConfiguration(); !why.empty()) return why;
+    if (std::string why = supervisor::HandOver(request.streams, uid_); !why.empty()) return why;
     if (!supervisor::MakeFolders(supervisor::FolderOf(container_.runtime_root), 0755) ||
         !supervisor::MakeFolders(container_.runtime_root, 0700)) {
       return WithErrno("cannot make " + container_.runtime_root);
@@ -92,24 +96,56 @@ class ContainerWorkload final : public supervisor::Workload {
     // A start that got no further may have left the runtime's state.
     std::error_code ignored;
     std::filesystem::remove_all(container_.runtime_root + "/" + container_.id, ignored);
-    std::vector<std::string> words = {"create", "--bundle", folder_ + "/bundle", "--pid-file",
-                                      kPidFile};
-    base::Fd listener;
-    if (container_.terminal) {
-      listener = ListenForConsole();
-      if (!listener) return WithErrno("cannot listen for the container's terminal");
-      words.insert(words.end(), {"--console-socket", kConsoleSocket});
-    }
     created_ = true;
-    if (std::string why = Call(words, request.streams, request.errors); !why.empty()) return why;
-    created->pid = ReadPid(kPidFile);
-    if (created->pid <= 1) return container_.runtime + " has not named the container's process";
-    if (!container_.terminal) return {};
-    created->terminal = ReceiveConsole(listener);
-    return created->terminal ? "" : container_.runtime + " has not sent the container's terminal";
+    const std::string why = CreateProcess({"create", "--bundle", folder_ + "/bundle"}, "container",
+                                          container_.terminal, request, created);
+    if (!why.empty()) return kStartFailed + why;
+    const std::string mounts = "/proc/" + std::to_string(created->pid) + "/ns/mnt";
+    mounts_.Reset(open(mounts.c_str(), O_RDONLY | O_CLOEXEC));
+    return {};
   }
 
-  std::string Begin() override { return Call({"start"}); }
+  std::string Begin() override {
+    const std::string why = Call({"start"});
+    return why.empty() ? why : kStartFailed + why;
+  }
+
+  // The runtime gives the command the container's namespaces, control groups and seccomp filter.
+  std::string StartCommand(const supervisor::AccessRequest& command, const Request& request,
+                           Created* created) override {
+    std::string user = user_;
+    unsigned uid = uid_;
+    if (!command.user.empty()) {
+      std::string why = FindImageUser(command.user, plan_.groups, &user, &uid);
+      if (!why.empty()) return why;
+    }
+    if (std::string why = supervisor::HandOver(request.streams, uid); !why.empty()) return why;
+    std::string process = WithMember(container_.exec, "user", user);
+    process = WithMember(process, "args", JsonList(command.command));
+    process = WithMember(process, "env", JsonList(command.environment));
+    process = WithMember(process, "cwd", JsonText(command.directory));
+    if (command.terminal) {
+      process = WithMember(WithMember(process, "terminal", "true"), "consoleSize",
+                           R"({"height":)" + std::to_string(command.rows) + R"(,"width":)" +
+                               std::to_string(command.columns) + "}");
+    }
+    const std::string name = "exec-" + std::to_string(getpid());
+    std::vector<std::string> words = {"exec", "--detach", "--process", name + ".json"};
+    if (command.terminal) words.emplace_back("--tty");
+    std::string why =
+        supervisor::WriteAtomically(name + ".json", process, false)
+            ? CreateProcess(std::move(words), name, command.terminal, request, created)
+            : WithErrno("cannot write the command's configuration");
+    for (const char* suffix : {".json", ".pid", ".console"}) unlink((name + suffix).c_str());
+    return why;
+  }
+
+  std::string EnterForCopy(const Streams& streams, int* mounts) override {
+    if (!mounts_) return "the container's mount namespace could not be opened at its start";
+    *mounts = mounts_.get();
+    const std::string why = supervisor::EnterSession(streams);
+    return why.empty() ? supervisor::EnterGroups(plan_.control_groups) : why;
+  }
 
   [[noreturn]] void RunProbe(int output) override {
     unlink(kProbePidFile);
@@ -125,21 +161,41 @@ class ContainerWorkload final : public supervisor::Workload {
   }
 
   void Destroy() override {
+    mounts_.Reset();
     if (created_) (void)Call({"delete", "--force"});
     RemoveWritableLayer(folder_);
   }
 
  private:
-  std::string WriteConfiguration(unsigned* uid) const {
-    std::string user;
-    if (std::string why = FindImageUser(plan_.user, plan_.groups, &user, uid); !why.empty())
+  // Calls a command of the runtime that leaves a process behind. Its files begin with `name`.
+  std::string CreateProcess(std::vector<std::string> words, const std::string& name, bool terminal,
+                            const Request& request, Created* created) const {
+    const std::string pid_file = name + ".pid";
+    words.insert(words.end(), {"--pid-file", pid_file});
+    base::Fd listener;
+    if (terminal) {
+      listener = ListenForConsole(name + ".console");
+      if (!listener) return WithErrno("cannot listen for the container's terminal");
+      words.insert(words.end(), {"--console-socket", name + ".console"});
+    }
+    if (std::string why = Call(words, request.streams, request.errors); !why.empty()) return why;
+    const pid_t process = ReadPid(pid_file.c_str());
+    if (process <= 1) return container_.runtime + " has not named the container's process";
+    created->pid = process;
+    if (!terminal) return {};
+    created->terminal = ReceiveConsole(listener);
+    return created->terminal ? "" : container_.runtime + " has not sent the container's terminal";
+  }
+
+  std::string WriteConfiguration() {
+    if (std::string why = FindImageUser(plan_.user, plan_.groups, &user_, &uid_); !why.empty())
       return why;
     const std::string config =
-        WithMember(container_.config, "process", WithMember(container_.process, "user", user));
+        WithMember(container_.config, "process", WithMember(container_.process, "user", user_));
     const bool written = supervisor::WriteAtomically("config.json", config, false) &&
                          (container_.probe.empty() ||
                           supervisor::WriteAtomically(
-                              "probe.json", WithMember(container_.probe, "user", user), false));
+                              "probe.json", WithMember(container_.probe, "user", user_), false));
     return written ? "" : WithErrno("cannot write the container's configuration");
   }
 
@@ -176,7 +232,7 @@ class ContainerWorkload final : public supervisor::Workload {
     while (said.ends_with('\n')) said.pop_back();
     if (said.empty() && WIFSIGNALED(status))
       said = "it was ended by signal " + std::to_string(WTERMSIG(status));
-    return "starting container failed: " + container_.runtime + " " + words[0] + ": " + said;
+    return container_.runtime + " " + words[0] + ": " + said;
   }
 
   std::string Call(const std::vector<std::string>& words) const {
@@ -191,6 +247,9 @@ class ContainerWorkload final : public supervisor::Workload {
   const supervisor::PlanContainer& container_;
   const std::string& folder_;
   bool created_ = false;  // the runtime may have state
+  std::string user_;      // as JSON
+  unsigned uid_ = 0;
+  base::Fd mounts_;  // the container's mount namespace
 };
 
 std::unique_ptr<supervisor::Workload> MakeContainer(const supervisor::Plan& plan,

@@ -110,14 +110,14 @@ Status ContainerController::Plan() {
   SWARM_ASSIGN_OR_RETURN(setup.plan.container,
                          DescribeContainer(task, setup.plan, core().rules(), *host_));
   setup.plan.container.layers = image_->layers;
-  SWARM_RETURN_IF_ERROR(WriteFiles(task, setup.plan));
+  SWARM_RETURN_IF_ERROR(WriteTaskFiles(task, setup.plan));
   Take(std::move(setup));
   current_ = true;
   return Status::Ok();
 }
 
 // The networks write `hosts` and `resolv.conf` again when they have connected the container.
-Status ContainerController::WriteFiles(const pb::Task& task, const supervisor::Plan& plan) {
+Status ContainerController::WriteTaskFiles(const pb::Task& task, const supervisor::Plan& plan) {
   using supervisor::WriteForAll;
   const pb::ContainerSpec& spec = task.spec().container();
   SWARM_RETURN_IF_ERROR(folder().Create());

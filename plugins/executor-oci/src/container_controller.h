@@ -31,7 +31,7 @@ class ContainerController final : public supervisor::ProcessController, public P
   // Runs `then` once the container can be started, or has been.
   void WithPlan(Function<void()> then);
   Status Plan();
-  Status WriteFiles(const pb::Task& task, const supervisor::Plan& plan);
+  Status WriteTaskFiles(const pb::Task& task, const supervisor::Plan& plan);
   // Sets how a container is watched and stopped that may have been started by an earlier swarmd.
   void Adopt();
 

@@ -221,6 +221,9 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
     probe["args"] = plan.health.command;
     out.probe = base::WriteJson(probe);
   }
+  json exec = process;
+  for (const char* key : {"args", "env", "cwd"}) exec.erase(key);
+  out.exec = base::WriteJson(exec);
   std::string init;
   if (spec.init().value()) {
     if (!host.init.ok()) return host.init.status();

@@ -3,10 +3,12 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 
 #include "mounts.h"
@@ -76,6 +78,22 @@ std::string Execute(const std::vector<std::string>& command, const Plan& plan,
   return WithErrno(std::string("cannot execute ") + words[0]);
 }
 
+// Another user of the machine has rights that the task lacks, unless the task runs as root.
+std::string ChooseIdentity(const Plan& plan, const Identity& task, Identity* out) {
+  Identity wanted;
+  if (std::string why = FindIdentity(plan.user, plan.groups, &wanted); !why.empty()) return why;
+  const uid_t user = task.change ? task.user : getuid();
+  const gid_t group = task.change ? task.group : getgid();
+  if (user == 0) {
+    *out = std::move(wanted);
+  } else if (wanted.user != user || wanted.group != group) {
+    return "cannot become user " + plan.user +
+           ": the task is a process of the machine and runs as " + std::to_string(user) + ":" +
+           std::to_string(group) + ", so its commands do too";
+  }
+  return {};
+}
+
 }  // namespace
 
 void RunCommand(const Surroundings& around, const Streams& streams, int go, int report) {
@@ -90,19 +108,59 @@ void RunCommand(const Surroundings& around, const Streams& streams, int go, int 
   _exit(127);
 }
 
-void RunProbe(const Surroundings& around, int output, const std::vector<base::Fd>& namespaces) {
-  std::string why = EnterSession({-1, output, output});
-  if (why.empty()) why = EnterGroups(around.plan.control_groups);
+std::string JoinTask(const Surroundings& around, const Streams& streams,
+                     const std::vector<base::Fd>& namespaces) {
+  if (std::string why = EnterSession(streams); !why.empty()) return why;
+  if (std::string why = EnterGroups(around.plan.control_groups); !why.empty()) return why;
   // A mount namespace cannot be joined while a thread shares the working directory; ThreadSanitizer
   // has one, in every process.
-  if (why.empty() && unshare(CLONE_FS) != 0) why = WithErrno("cannot join the task");
+  if (unshare(CLONE_FS) != 0) return WithErrno("cannot join the task");
   for (const base::Fd& space : namespaces) {
-    if (why.empty() && setns(space.get(), 0) != 0) why = WithErrno("cannot join the task");
+    if (setns(space.get(), 0) != 0) return WithErrno("cannot join the task");
   }
-  if (why.empty()) why = Settle(around);
+  return Settle(around);
+}
+
+void RunProbe(const Surroundings& around, int output, const std::vector<base::Fd>& namespaces) {
+  std::string why = JoinTask(around, {-1, output, output}, namespaces);
   if (why.empty()) why = Execute(around.plan.health.command, around.plan, around.identity);
   (void)base::WriteAll(output, why);
   _exit(127);
+}
+
+std::string StartInTask(const Surroundings& task, const AccessRequest& command, Streams streams,
+                        const std::vector<base::Fd>& namespaces, Workload::Created* created) {
+  Plan plan = task.plan;
+  plan.environment = command.environment;
+  plan.directory = command.directory;
+  Identity identity = task.identity;
+  if (!command.user.empty()) {
+    plan.user = command.user;
+    if (std::string why = ChooseIdentity(plan, task.identity, &identity); !why.empty()) return why;
+  }
+  base::Fd terminal;
+  if (command.terminal) {
+    created->terminal.Reset(posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC));
+    const int master = created->terminal.get();
+    if (master >= 0 && unlockpt(master) == 0) {
+      terminal.Reset(ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC));
+    }
+    if (!terminal) return WithErrno("cannot open a terminal");
+    SetTerminalSize(created->terminal, command);
+    streams = {terminal.get(), terminal.get(), terminal.get()};
+  }
+  if (identity.change) {
+    if (std::string why = HandOver(streams, identity.user); !why.empty()) return why;
+  }
+  const auto execute = [&] {
+    std::string why =
+        JoinTask({plan, task.folder, identity, task.oom_score_adjustment}, streams, namespaces);
+    if (why.empty() && terminal && ioctl(0, TIOCSCTTY, 0) != 0) {
+      why = WithErrno("cannot use the terminal");
+    }
+    return why.empty() ? Execute(command.command, plan, identity) : why;
+  };
+  return ForkAndExecute(execute, &created->pid);
 }
 
 std::vector<base::Fd> OpenNamespaces(const Plan& plan, int pid) {

@@ -27,6 +27,14 @@ struct Surroundings {
 [[noreturn]] void RunProbe(const Surroundings& around, int output,
                            const std::vector<base::Fd>& namespaces);
 
+// In a forked process: takes the task's control groups, namespaces, limits and identity. Returns
+// what went wrong, or nothing.
+std::string JoinTask(const Surroundings& around, const Streams& streams,
+                     const std::vector<base::Fd>& namespaces);
+// See Workload::StartCommand.
+std::string StartInTask(const Surroundings& task, const AccessRequest& command, Streams streams,
+                        const std::vector<base::Fd>& namespaces, Workload::Created* created);
+
 // Those of a running process that are its own.
 std::vector<base::Fd> OpenNamespaces(const Plan& plan, int pid);
 

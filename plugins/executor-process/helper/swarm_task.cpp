@@ -91,6 +91,13 @@ class ProcessWorkload final : public Workload {
   [[noreturn]] void RunProbe(int output) override {
     executor_process::RunProbe(around_, output, namespaces_);
   }
+  std::string StartCommand(const AccessRequest& command, const Request& request,
+                           Created* created) override {
+    return StartInTask(around_, command, request.streams, namespaces_, created);
+  }
+  std::string EnterForCopy(const Streams& streams, int* /*mounts*/) override {
+    return JoinTask(around_, streams, namespaces_);
+  }
   void Destroy() override { namespaces_.clear(); }
 
  private:

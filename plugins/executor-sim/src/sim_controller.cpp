@@ -36,6 +36,7 @@ SimController::SimController(std::shared_ptr<SimNode> node, const pb::Task& task
       node_(std::move(node)),
       id_(task.id()),
       overrides_(overrides ? std::move(overrides) : NoOverrides()),
+      memory_limit_(task.spec().resources().limits().memory_bytes()),
       grace_(GraceOf(task)) {}
 
 Status SimController::Update(const pb::Task& task) noexcept {
@@ -189,6 +190,26 @@ std::shared_ptr<void> SimController::Logs(bool follow, std::int64_t tail,
             reader->Stop();
             node->loop->Post([reader] { reader->Close(); });
           }};
+}
+
+void SimController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable {
+    const auto found = node_->containers.find(id_);
+    if (found == node_->containers.end() || found->second.phase != Phase::kRunning) {
+      return done(Status(Code::kFailedPrecondition, "sim: the task is not running"));
+    }
+    const Duration age = std::max(node_->clock.Now() - *found->second.started_at, Duration::zero());
+    const Duration busy = std::min(age, overrides_->busy_for.value_or(age));
+    const double cpus =
+        overrides_->cpus.value_or(static_cast<double>(node_->options.task_millicpus) / 1000);
+    TaskUsage usage;
+    usage.cpu_nanos = static_cast<std::uint64_t>(cpus * static_cast<double>(busy.count()));
+    usage.memory_bytes =
+        static_cast<std::uint64_t>(overrides_->memory.value_or(node_->options.task_memory));
+    usage.memory_limit_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(memory_limit_, 0));
+    usage.processes = 1;
+    done(usage);
+  });
 }
 
 void SimController::Read(const std::shared_ptr<SimLog>& reader) {

@@ -13,6 +13,7 @@
 #include "sim_options.h"
 #include "swarm/controller_base.h"
 #include "swarm/runtime.h"
+#include "swarm/task_access.h"
 
 namespace swarm::executor_sim {
 
@@ -47,7 +48,7 @@ struct SimNode {
   std::int32_t last_pid = 0;
 };
 
-class SimController final : public ControllerBase, public LogSource {
+class SimController final : public ControllerBase, public LogSource, public UsageSource {
  public:
   // `overrides` may be null.
   SimController(std::shared_ptr<SimNode> node, const pb::Task& task,
@@ -57,6 +58,7 @@ class SimController final : public ControllerBase, public LogSource {
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since_unix_nanos,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
+  void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
 
  private:
   void OnPrepare() override;
@@ -81,6 +83,7 @@ class SimController final : public ControllerBase, public LogSource {
   const std::shared_ptr<SimNode> node_;
   const std::string id_;
   const std::shared_ptr<const Overrides> overrides_;
+  const std::int64_t memory_limit_;
   Duration grace_;
 };
 

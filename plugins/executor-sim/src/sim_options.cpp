@@ -30,12 +30,31 @@ Result<int> ParseInt(std::string_view text) {
   return value;
 }
 
+Status ReadCpus(std::string_view text, std::optional<double>& out) {
+  double value = -1;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (parsed.ptr != text.data() + text.size() || !(value >= 0 && value <= 1000)) {
+    return {Code::kInvalidArgument, "\"" + std::string(text) + "\" is not a number from 0 to 1000"};
+  }
+  out = value;
+  return Status::Ok();
+}
+
+Status ReadSize(std::string_view text, std::optional<std::int64_t>& out) {
+  out = base::ParseSize(text, base::SizeSyntax::kConfig);
+  if (out) return Status::Ok();
+  return {Code::kInvalidArgument, "\"" + std::string(text) + "\" is not a size such as 64MiB"};
+}
+
 Status Apply(std::string_view key, const std::string& value, Overrides& out) {
   if (key == "prepare-delay") return ReadDuration(value, out.prepare);
   if (key == "start-delay") return ReadDuration(value, out.start);
   if (key == "run") return ReadDuration(value, out.run);
   if (key == "stop-delay") return ReadDuration(value, out.stop);
   if (key == "unhealthy-after") return ReadDuration(value, out.unhealthy_after);
+  if (key == "cpu") return ReadCpus(value, out.cpus);
+  if (key == "memory") return ReadSize(value, out.memory);
+  if (key == "busy-for") return ReadDuration(value, out.busy_for);
   if (key == "resolve-error") return out.resolve_error = value, Status::Ok();
   if (key == "prepare-error") return out.prepare_error = value, Status::Ok();
   if (key == "start-error") return out.start_error = value, Status::Ok();
@@ -63,7 +82,7 @@ Status Apply(std::string_view key, const std::string& value, Overrides& out) {
           "no such label; known are sim.prepare-delay, sim.start-delay, sim.run, sim.stop-delay, "
           "sim.unhealthy-after, sim.exit, sim.stop-exit, sim.prepare-retries, sim.resolve-error, "
           "sim.prepare-error, sim.start-error, sim.stop-error, sim.log, sim.log-lines, "
-          "sim.log-interval, sim.log-stderr, sim.log-error"};
+          "sim.log-interval, sim.log-stderr, sim.log-error, sim.cpu, sim.memory, sim.busy-for"};
 }
 
 }  // namespace
@@ -81,6 +100,8 @@ SimOptions OptionsFromSettings(const Settings& settings) {
   out.run = {settings.GetDuration("run_min"), settings.GetDuration("run_max")};
   out.stop = {settings.GetDuration("stop_min"), settings.GetDuration("stop_max")};
   out.unhealthy_after = settings.GetDuration("unhealthy_after");
+  out.task_millicpus = settings.GetInteger("task_millicpus");
+  out.task_memory = settings.GetInteger("task_memory");
   out.prepare_failures = settings.GetInteger("prepare_failures");
   out.start_failures = settings.GetInteger("start_failures");
   out.run_failures = settings.GetInteger("run_failures");

@@ -36,6 +36,10 @@ struct SimOptions {
   DelayRange stop;
   Duration unhealthy_after{};  // zero: stays healthy
 
+  // What each running task uses.
+  std::int64_t task_millicpus = 0;
+  std::int64_t task_memory = 0;
+
   // Out of 1,000.
   std::int64_t prepare_failures = 0;
   std::int64_t start_failures = 0;
@@ -61,6 +65,9 @@ struct Overrides {
   std::optional<Duration> run;
   std::optional<Duration> stop;
   std::optional<Duration> unhealthy_after;
+  std::optional<double> cpus;
+  std::optional<std::int64_t> memory;
+  std::optional<Duration> busy_for;
   std::optional<int> exit_code;
   std::optional<int> stop_exit_code;
   std::string resolve_error;

@@ -47,6 +47,33 @@ class SimExecutorTest : public testing::Test {
   std::unique_ptr<SimExecutor> executor_;
 };
 
+TEST_F(SimExecutorTest, UsageFollowsSettingsAndLabels) {
+  SimOptions options;
+  options.task_millicpus = 250;
+  options.task_memory = 1000;
+  Make(options);
+  const auto usage_of = [&](Controller& task) {
+    std::optional<Result<TaskUsage>> out;
+    dynamic_cast<UsageSource&>(task).Usage(
+        [&](Result<TaskUsage> usage) { out = std::move(usage); });
+    EXPECT_TRUE(sim_.RunUntil([&] { return out.has_value(); }, 1h));
+    return *out;
+  };
+  auto usual = Control({}, "usual");
+  auto busy = Control({{"sim.cpu", "1.5"}, {"sim.memory", "2KiB"}, {"sim.busy-for", "4s"}}, "busy");
+  EXPECT_EQ(usage_of(*usual).status().code(), Code::kFailedPrecondition);
+  for (Controller* task : {usual.get(), busy.get()}) {
+    Took(*task, &Controller::Prepare);
+    Took(*task, &Controller::Start);
+  }
+  sim_.RunFor(8s);
+  EXPECT_EQ(usage_of(*usual)->cpu_nanos, 2'000'000'000U);
+  EXPECT_EQ(usage_of(*usual)->memory_bytes, 1000U);
+  EXPECT_EQ(usage_of(*busy)->cpu_nanos, 6'000'000'000U);
+  EXPECT_EQ(usage_of(*busy)->memory_bytes, 2048U);
+  EXPECT_FALSE(executor_->NewController(TaskWith("bad", {{"sim.cpu", "nan"}}), nullptr).ok());
+}
+
 TEST_F(SimExecutorTest, LabelsSayHowLongEachStepTakes) {
   Make();
   auto task = Control({{"sim.prepare-delay", "3s"},

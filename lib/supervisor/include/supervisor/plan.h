@@ -80,6 +80,7 @@ struct PlanContainer {
   std::string config;               // without "process"
   std::string process;
   std::string probe;  // the process of a health check
+  std::string exec;   // the process of a command, without "args", "env", "cwd" and "terminal"
   bool terminal = false;
 };
 

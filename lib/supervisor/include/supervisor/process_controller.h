@@ -6,14 +6,21 @@
 #include <string>
 #include <vector>
 
+#include "supervisor/access_protocol.h"
 #include "supervisor/process_core.h"
 #include "supervisor/task_network.h"
 #include "swarm/controller_base.h"
+#include "swarm/task_access.h"
 
 namespace swarm::supervisor {
 
 // Each executor derives from it, and says in Update what the task means.
-class ProcessController : public ControllerBase, public LogSource {
+class ProcessController : public ControllerBase,
+                          public LogSource,
+                          public TaskExec,
+                          public TaskFiles,
+                          public TaskPorts,
+                          public UsageSource {
  public:
   ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id, TaskSetup setup,
                     std::shared_ptr<const Dependencies> dependencies);
@@ -21,6 +28,12 @@ class ProcessController : public ControllerBase, public LogSource {
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
+  void Exec(ExecOptions options, StreamOpened opened) noexcept override;
+  void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
+  void ReadFiles(std::string path, StreamOpened opened) noexcept override;
+  void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
+  void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
+  void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
 
  protected:
   void OnPrepare() override;
@@ -84,6 +97,11 @@ class ProcessController : public ControllerBase, public LogSource {
   void StopUnhealthy(const ProcessView& view);
   void Settle(Then then, const ProcessView& view);
   StepResult Outcome(const ProcessView& view);
+  // [any]
+  void OpenStream(AccessRequest request, StreamOpened opened);
+  Result<std::unique_ptr<task_io::Channel>> Ask(const AccessRequest& request);
+  // The task's network namespace. It is empty for a process in the machine's network.
+  Result<base::Fd> OpenNetwork(const ProcessView& view) const;
 
   const std::shared_ptr<ProcessCore> core_;
   const std::string task_id_;

@@ -1,6 +1,6 @@
 // What the tasks of one executor share: one loop with a thread, for files; one thread that waits
-// for all processes to end; and the starts that are under way. A running task costs a descriptor
-// and no thread.
+// for all processes to end; one for the streams of tasks; and the starts that are under way. A
+// running task costs a descriptor and no thread.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,7 @@
 #include "swarm/executor.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
+#include "task_io/pump.h"
 
 namespace swarm::supervisor {
 
@@ -45,6 +46,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   const Logger& logger() const { return logger_; }
   FileSystem& files() { return files_; }
   Watcher& watcher() { return watcher_; }
+  task_io::Pump& pump() { return pump_; }
   // Constant once started, like the path of the helper program.
   const NodeRules& rules() const { return rules_; }
   const std::string& helper() const { return helper_; }
@@ -84,6 +86,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::string helper_;
   MakeOrphan make_orphan_;
   Watcher watcher_;
+  task_io::Pump pump_;
   std::map<std::string, Launching> launching_;               // by task id
   std::vector<std::unique_ptr<ProcessController>> orphans_;  // while they are removed, and after
   std::unique_ptr<Timer> sweep_;

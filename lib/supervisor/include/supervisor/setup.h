@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "privileges/docker_socket.h"
 #include "supervisor/control_groups.h"
 #include "supervisor/plan.h"
 #include "swarm/executor.h"
@@ -39,7 +40,7 @@ struct NodeRules {
   Permissions permissions;
   ControlGroups groups;
   TaskNetworks* networks = nullptr;  // null: the node has none
-  std::string docker_socket;         // see privileges/docker_socket.h
+  privileges::SocketPaths docker_socket;
 };
 
 // How a task's process is stopped and what is told of it, while it runs.
@@ -69,6 +70,8 @@ struct TaskSetup {
 // Unimplemented with the name of what no supervisor offers, for the executor to make a sentence of.
 Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out);
 
+// The task's own variables as NAME=value, and those of its generic resources.
+std::vector<std::string> VariablesOf(const pb::Task& task);
 // "SIGTERM", "TERM" or "15".
 Result<int> ParseSignal(std::string_view text);
 // Bits of names such as "NET_ADMIN", "CAP_NET_ADMIN" or "ALL".

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "supervisor/access_server.h"
 #include "supervisor/health.h"
 #include "supervisor/output.h"
 #include "supervisor/plan.h"
@@ -50,6 +51,7 @@ class Supervisor {
   void WaitForEvents();
   int Timeout() const;
   void ReadPipe(Pipe& pipe);
+  void AcceptAccess();
   void Reap();
   void OnClock();
   void KillProbe();
@@ -67,6 +69,8 @@ class Supervisor {
   Pipe errors_{base::Fd(), {"stderr", ""}};
   base::Fd input_;     // kept open for a command that reads it, or has a terminal
   base::Fd children_;  // tells of ended ones
+  base::Fd access_;    // see access_protocol.h
+  const std::string copy_program_ = FindCopyProgram();
   pid_t command_ = 0;
   bool ended_ = false;
   int status_ = 0;

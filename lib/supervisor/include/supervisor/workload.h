@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "supervisor/access_protocol.h"
 #include "supervisor/plan.h"
 #include "supervisor/system.h"
 
@@ -43,6 +44,13 @@ class Workload {
   [[noreturn]] virtual void RunProbe(int output) = 0;
   // Kills what a probe has started outside of its process group.
   virtual void KillProbe() {}
+  // In a forked process: starts a command in the task, in a session of its own. `command` has the
+  // whole environment.
+  virtual std::string StartCommand(const AccessRequest& command, const Request& request,
+                                   Created* created) = 0;
+  // In a forked process that is about to execute swarm-copy: connects the streams and confines the
+  // process. Sets `mounts` to a mount namespace if the program has to enter one itself.
+  virtual std::string EnterForCopy(const Streams& streams, int* mounts) = 0;
   // Called when no process of the task is left, also after a failure.
   virtual void Destroy() {}
 };
@@ -55,5 +63,14 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv);
 
 // In a forked process: begins a session with default signals, and connects the streams.
 std::string EnterSession(const Streams& streams);
+
+// Gives the streams to a user. Programs open /dev/stdout again, which takes a pipe's permissions.
+std::string HandOver(const Streams& streams, uid_t user);
+
+// Forks, and calls `execute` in the new process, which returns only by failing. Returns its text,
+// or nothing once it has executed a program.
+std::string ForkAndExecute(const std::function<std::string()>& execute, pid_t* process);
+
+void SetTerminalSize(const base::Fd& terminal, const AccessRequest& request);
 
 }  // namespace swarm::supervisor

@@ -1,0 +1,128 @@
+// swarm-copy reads and writes the files of a task for its supervisor, so that an image needs no
+// `tar`. Paths mean what TaskFiles of swarm/task_access.h says.
+//
+//   swarm-copy stat PATH [FD]     prints "<mode> <size> <modified>", a newline, and a link's target
+//   swarm-copy read PATH [FD]     prints a tar archive
+//   swarm-copy write FOLDER [FD]  unpacks the tar archive on standard input
+//
+// FD is the mount namespace of a container, which the program enters first. The kernel then
+// resolves every path within the container, whatever its links say and whenever they change.
+// Without FD, the program has been started with the mounts and rights of the task.
+//
+// The exit code is a Code of swarm/status.h, and the reason is on standard error.
+#include <fcntl.h>
+#include <iconv.h>
+#include <langinfo.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <string>
+
+#include "copy.h"
+#include "supervisor/system.h"
+
+namespace swarm::supervisor::copy {
+namespace {
+
+// No capability is left that reaches beyond files, such as those for devices or other processes.
+bool KeepOnlyRightsToFiles() {
+  constexpr std::uint32_t kKept =
+      1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER | 1U << CAP_FSETID;
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  __user_cap_data_struct sets[2] = {{kKept, kKept, 0}, {0, 0, 0}};
+  return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_capset, &header, sets) == 0;
+}
+
+void EnterContainer(int mounts) {
+  // libarchive calls iconv, which would otherwise load its modules from the container.
+  iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
+  // ThreadSanitizer has a thread that shares the working directory, which setns refuses.
+  if (reinterpret_cast<std::intptr_t>(converter) == -1 || iconv_close(converter) != 0 ||
+      unshare(CLONE_FS) != 0 || setns(mounts, CLONE_NEWNS) != 0 || !KeepOnlyRightsToFiles()) {
+    Fail(Code::kInternal, WithErrno("cannot enter the container's files"));
+  }
+  close(mounts);
+}
+
+void Describe(const std::string& path) {
+  namespace fs = std::filesystem;
+  struct stat info {};
+  if (lstat(path.c_str(), &info) != 0) Fail(errno, "find", path);
+  std::string target;
+  if (S_ISLNK(info.st_mode)) {
+    std::error_code error;
+    const fs::path next = fs::path(path).parent_path() / fs::read_symlink(path, error);
+    target = fs::weakly_canonical(next, error);
+    if (error) target = next.lexically_normal();
+  }
+  // The product wraps for times that are centuries away.
+  const auto nanos =
+      static_cast<std::int64_t>(static_cast<std::uint64_t>(info.st_mtim.tv_sec) * 1'000'000'000 +
+                                static_cast<std::uint64_t>(info.st_mtim.tv_nsec));
+  (void)base::WriteAll(1, std::to_string(info.st_mode) + " " + std::to_string(info.st_size) + " " +
+                              std::to_string(nanos) + "\n" + target);
+}
+
+[[noreturn]] void Run(int argc, char** argv) {
+  const std::string operation = argc == 3 || argc == 4 ? argv[1] : "";
+  if (operation != "stat" && operation != "read" && operation != "write") {
+    Fail(Code::kInvalidArgument,
+         "swarm-copy copies the files of tasks for swarmd. It is not for use by hand.\n");
+  }
+  // It counts towards the task's memory limit, and must be killed before the task is.
+  WriteFile("/proc/self/oom_score_adj", "1000");
+  const base::Fd own_files(open("/proc/self/fd", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  const bool container = argc == 4;
+  if (container) EnterContainer(std::atoi(argv[3]));
+  const std::string path = std::string(argv[2][0] == '/' ? "" : "/") + argv[2];
+  if (operation == "stat") Describe(path);
+  if (operation == "read") Pack(path, own_files.get());
+  if (operation == "write") Unpack(path, container);
+  // Exit handlers must not run in a container: LeakSanitizer's fails without its /proc.
+  _exit(0);
+}
+
+Code CodeOf(int error) {
+  switch (error) {
+    case ENOENT:
+      return Code::kNotFound;
+    case ENOTDIR:
+    case ELOOP:
+    case ENAMETOOLONG:
+      return Code::kInvalidArgument;
+    case EACCES:
+    case EPERM:
+    case EROFS:
+      return Code::kPermissionDenied;
+    case ENOSPC:
+    case EDQUOT:
+      return Code::kResourceExhausted;
+    default:
+      return Code::kUnknown;
+  }
+}
+
+}  // namespace
+
+void Fail(Code code, const std::string& why) {
+  (void)base::WriteAll(2, why);
+  _exit(static_cast<int>(code));
+}
+
+void Fail(int error, const char* action, const std::string& path) {
+  Fail(CodeOf(error),
+       std::string("cannot ") + action + " " + path + " in the task: " + std::strerror(error));
+}
+
+}  // namespace swarm::supervisor::copy
+
+int main(int argc, char** argv) { swarm::supervisor::copy::Run(argc, argv); }

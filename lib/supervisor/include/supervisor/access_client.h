@@ -1,0 +1,21 @@
+// The executor's side of access_protocol.h.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "supervisor/access_protocol.h"
+#include "task_io/pump.h"
+
+namespace swarm::supervisor {
+
+// [blocking] Sends the request to the supervisor of the task's folder. For a copy, the channel
+// turns a failure of swarm-copy into an error.
+Result<std::unique_ptr<task_io::Channel>> AskSupervisor(const std::string& folder,
+                                                        const AccessRequest& request);
+
+// Reads the output of `swarm-copy stat`.
+Result<PathInfo> ParsePathInfo(std::string_view text);
+
+}  // namespace swarm::supervisor

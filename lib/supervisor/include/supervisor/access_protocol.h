@@ -1,0 +1,57 @@
+// How an executor has a task's supervisor run a command or copy files. Only the supervisor knows
+// the task's environment, which is never on disk. Supervisors outlive upgrades of swarmd, so later
+// releases must still speak this version.
+//
+// The supervisor listens on FOLDER/access, a socket of the type SOCK_SEQPACKET for its own user.
+//   executor:    an AccessRequest
+//   supervisor:  "started", with the descriptors of the new process's input, output and errors;
+//                or "error <why>"
+//   supervisor:  "exit <code>"
+// The supervisor kills the process if the executor closes the connection before that.
+#pragma once
+
+#include <sys/un.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/fd.h"
+
+namespace swarm::supervisor {
+
+inline constexpr const char* kAccessSocket = "access";
+inline constexpr std::string_view kAccessStarted = "started";
+inline constexpr std::string_view kAccessError = "error ";
+inline constexpr std::string_view kAccessExit = "exit ";
+inline constexpr std::size_t kLongestAccessMessage = std::size_t{128} * 1024;
+
+struct AccessRequest {
+  bool copy = false;  // `command` has the arguments of swarm-copy
+  std::vector<std::string> command;
+  std::vector<std::string> environment;
+  std::string user;       // empty: the task's
+  std::string directory;  // empty: the task's
+  bool input = false;
+  // With a terminal, its master is sent as the input and the output, and there are no errors.
+  bool terminal = false;
+  std::int64_t rows = 0;
+  std::int64_t columns = 0;
+};
+
+std::string EncodeAccessRequest(const AccessRequest& request);
+// Returns nothing if the text is not one whole request.
+std::optional<AccessRequest> DecodeAccessRequest(std::string_view text);
+
+// An address has room for 107 bytes, so it names the socket through a descriptor of its folder.
+sockaddr_un AccessAddress(const base::Fd& folder);
+
+// Sends a message with up to three descriptors, or returns false and sets errno.
+bool SendMessage(int socket, std::string_view text, const std::vector<int>& descriptors = {});
+// Returns nothing and sets errno on an error, and an empty text at the end of the connection.
+std::optional<std::string> ReceiveMessage(int socket, std::vector<base::Fd>* descriptors);
+
+}  // namespace swarm::supervisor

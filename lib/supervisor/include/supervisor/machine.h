@@ -1,0 +1,18 @@
+// What this machine offers to tasks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "swarm/executor.h"
+
+namespace swarm::supervisor {
+
+std::string MachineName();
+
+// Sets the hostname, the platform and the resources. An argument that is empty or 0 means the
+// machine's own.
+pb::NodeDescription DescribeMachine(const std::string& hostname, std::int64_t cpus,
+                                    std::int64_t memory);
+
+}  // namespace swarm::supervisor
