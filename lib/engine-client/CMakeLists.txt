@@ -1,8 +1,9 @@
 # The Docker Engine's HTTP API: any number of engines and calls on one thread.
 swarm_add_library(swarm_engine_client
   SOURCES src/address.cpp src/call_state.cpp src/client_core.cpp src/decoders.cpp src/failures.cpp
-          src/reactor.cpp src/request.cpp src/sink.cpp src/transfer_options.cpp
+          src/raw_call.cpp src/reactor.cpp src/request.cpp src/sink.cpp src/transfer_options.cpp
   LINK swarm_http swarm_base)
+target_link_libraries(swarm_engine_client PRIVATE CURL::libcurl)
 
 if(SWARM_TESTS)
   add_library(swarm_fake_engine STATIC tests/fake_engine.cpp)

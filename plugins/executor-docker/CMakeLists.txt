@@ -5,9 +5,10 @@ swarm_add_plugin(executor-docker
           src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
-          src/stop.cpp src/sweep.cpp src/image_loader.cpp
+          src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
+          src/exec.cpp
   LINK swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
-       swarm_base swarm_registry)
+       swarm_base swarm_registry swarm_task_io)
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)
@@ -37,6 +38,12 @@ if(SWARM_TESTS)
     LINK executor_docker_lib swarm_executor_conformance swarm_test_engine swarm_core_internal)
   add_dependencies(docker_engine_test swarm-gate)
   swarm_with_newer_engine(docker_engine_test "DockerNetworksTest.*")
+  swarm_add_test(executor_docker_access_test LABEL interop TIMEOUT 900 NO_MAIN WAITS
+    SOURCES tests/access_test.cpp
+    LINK executor_docker_lib swarm_executor_access_conformance swarm_test_engine swarm_core_internal)
+  add_dependencies(executor_docker_access_test swarm-gate)
+  swarm_with_newer_engine(executor_docker_access_test)
 endif()
 swarm_compile_apart(executor_docker_lib src/create_body.cpp src/stop.cpp)
+swarm_compile_apart(executor_docker_lib src/access.cpp src/archives.cpp src/exec.cpp)
 swarm_compile_apart(executor_docker_lib src/inspect.cpp src/run.cpp)

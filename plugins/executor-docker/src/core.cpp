@@ -4,9 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/encoding.h"
 #include "describe.h"
 #include "names.h"
 #include "swarm/task.h"
+#include "task_io/messages.h"
 
 namespace swarm::executor_docker {
 
@@ -36,7 +38,8 @@ struct Core::Describing {
 Core::Core(Parts parts)
     : parts_(std::move(parts)),
       random_(parts_.runtime.NewRandom()),
-      loop_(parts_.runtime.NewLoop("executor-docker", LoopKind::kShared)) {}
+      loop_(parts_.runtime.NewLoop("executor-docker", LoopKind::kShared)),
+      pump_(parts_.runtime) {}
 
 Core::~Core() { Stop(); }
 
@@ -56,6 +59,7 @@ void Core::Start(engine::Client& client) {
 
 void Core::Stop() {
   loop_->Stop();
+  pump_.Stop();
   if (events_) events_->End();
   clean_up_.End();
   compare_.End();
@@ -67,6 +71,20 @@ void Core::Stop() {
     handle->stopping_again.End();
   }
   loader_.reset();
+}
+
+Result<RunningContainer> Core::Running(const Handle& handle) {
+  if (!handle.looked) {
+    return Status(Code::kUnavailable, "the engine has not yet said whether the task is running");
+  }
+  if (!handle.status || handle.seen != RunState::kRunning) return task_io::NotRunning();
+  const engine::ClientOptions& engine = parts_.options.engine;
+  return RunningContainer{&link_->client(),
+                          engine,
+                          handle.status->container_id(),
+                          handle.status->pid(),
+                          engine.address.local() ? parts_.machine.proc : "",
+                          base::FormatHex(random_->Next(), 16)};
 }
 
 void Core::Add(const HandlePtr& handle) {

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "access.h"
 #include "event_stream.h"
 #include "flow.h"
 #include "handle.h"
@@ -23,6 +24,7 @@
 #include "networking.h"
 #include "options.h"
 #include "payload.h"
+#include "privileges/docker_socket.h"
 #include "puller.h"
 #include "reservations.h"
 #include "swarm/executor.h"
@@ -54,8 +56,7 @@ struct EngineMachine {
   std::string proc = "/proc";
   // The cluster's images, which an engine on any machine can be given. Null: the node has none.
   images::Archives* archives = nullptr;
-  // See privileges/docker_socket.h.
-  std::string docker_socket = {};
+  privileges::SocketPaths docker_socket = {};
 };
 
 // Threading: [loop] unless tagged.
@@ -77,6 +78,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // [any]
   const std::shared_ptr<Loop>& loop() const { return loop_; }
   const DockerOptions& options() const { return parts_.options; }
+  task_io::Pump& pump() { return pump_; }
   // After Start.
   engine::Client& client() { return link_->client(); }
 
@@ -105,6 +107,9 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<StepResult> Remove(Handle& handle);
   // The task's container as it is now; also of a handle that was never added.
   Flow<Look> Find(Handle& handle) { return Inspect(handle); }
+
+  // The task's container as it was last seen, if it ran then.
+  Result<RunningContainer> Running(const Handle& handle);
 
   void Describe(Function<void(Result<pb::NodeDescription>)> done);
 
@@ -140,7 +145,7 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
   Flow<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
   // Of the others.
-  Flow<StepResult> Unhealthy(Handle& handle);
+  Flow<StepResult> Unhealthy(Handle& handle, const ContainerView& container);
   Flow<StepResult> SendStop(std::string container, std::chrono::seconds grace);
   // Somebody has started the container of a task that has ended.
   void StopAgain(Handle& handle, const std::string& container);
@@ -181,6 +186,7 @@ class Core : public std::enable_shared_from_this<Core> {
   Parts parts_;
   const std::unique_ptr<Random> random_;
   const std::shared_ptr<Loop> loop_;
+  task_io::Pump pump_;
   std::unique_ptr<Link> link_;
   std::unique_ptr<Puller> puller_;
   std::unique_ptr<ImageLoader> loader_;  // null without the plugin images

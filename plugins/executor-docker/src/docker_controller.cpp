@@ -4,6 +4,7 @@
 
 #include "log_reader.h"
 #include "spec_check.h"
+#include "task_io/messages.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -75,6 +76,64 @@ std::shared_ptr<void> DockerController::Logs(bool follow, std::int64_t tail,
     return nullptr;
   }
   return ReadLogs(core_, task_, {follow, tail, since_unix_nanos}, std::move(line), std::move(done));
+}
+
+void DockerController::OpenStream(Function<ChannelPtr(RunningContainer)> make,
+                                  StreamOpened opened) {
+  Post([this, make = std::move(make), opened = std::move(opened)]() mutable {
+    auto container = core_->Running(*handle_);
+    if (!container.ok()) return opened(container.status());
+    core_->pump().Open(make(*std::move(container)), std::move(opened));
+  });
+}
+
+void DockerController::Exec(ExecOptions options, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckExec(options); !valid.ok()) return opened(valid);
+  OpenStream(
+      [options = std::move(options)](RunningContainer container) {
+        return ExecInContainer(std::move(container), options);
+      },
+      std::move(opened));
+}
+
+void DockerController::StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept {
+  if (const Status valid = task_io::CheckPath(path); !valid.ok()) return done(valid);
+  Post([this, path = std::move(path), done = std::move(done)]() mutable {
+    const auto container = core_->Running(*handle_);
+    if (!container.ok()) return done(container.status());
+    core_->pump().ReadAll(DescribePath(*container, path),
+                          [done = std::move(done)](const Result<std::string>& text) mutable {
+                            done(text.ok() ? ParsePathDescription(*text) : text.status());
+                          });
+  });
+}
+
+void DockerController::ReadFiles(std::string path, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckPath(path); !valid.ok()) return opened(valid);
+  OpenStream([path = std::move(path)](
+                 RunningContainer container) { return ReadArchive(std::move(container), path); },
+             std::move(opened));
+}
+
+void DockerController::WriteFiles(std::string folder, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckPath(folder); !valid.ok()) return opened(valid);
+  OpenStream([folder = std::move(folder)](
+                 RunningContainer container) { return WriteArchive(std::move(container), folder); },
+             std::move(opened));
+}
+
+void DockerController::ConnectPort(std::uint16_t port, StreamOpened opened) noexcept {
+  OpenStream(
+      [port](RunningContainer container) { return ConnectToContainer(std::move(container), port); },
+      std::move(opened));
+}
+
+void DockerController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable {
+    const auto container = core_->Running(*handle_);
+    if (!container.ok()) return done(container.status());
+    AskUsage(*container, task_->spec().resources().limits().memory_bytes(), std::move(done));
+  });
 }
 
 }  // namespace swarm::executor_docker

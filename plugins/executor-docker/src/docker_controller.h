@@ -9,7 +9,13 @@
 
 namespace swarm::executor_docker {
 
-class DockerController final : public ControllerBase, public LogSource, public ProgressSource {
+class DockerController final : public ControllerBase,
+                               public LogSource,
+                               public ProgressSource,
+                               public TaskExec,
+                               public TaskFiles,
+                               public TaskPorts,
+                               public UsageSource {
  public:
   DockerController(std::shared_ptr<Core> core, HandlePtr handle);
 
@@ -20,6 +26,12 @@ class DockerController final : public ControllerBase, public LogSource, public P
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
+  void Exec(ExecOptions options, StreamOpened opened) noexcept override;
+  void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
+  void ReadFiles(std::string path, StreamOpened opened) noexcept override;
+  void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
+  void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
+  void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
 
  private:
   void OnPrepare() override { Run(&Core::Prepare, Core::Patience::kTells); }
@@ -32,6 +44,8 @@ class DockerController final : public ControllerBase, public LogSource, public P
   void OnRemove() override { Run(&Core::Remove, Core::Patience::kNone); }
   void OnInterrupt() override;
   void Run(Core::Step step, Core::Patience patience);
+  // [any] `make` runs on the loop, if the container runs.
+  void OpenStream(Function<ChannelPtr(RunningContainer)> make, StreamOpened opened);
 
   const std::shared_ptr<Core> core_;
   const HandlePtr handle_;

@@ -46,8 +46,8 @@ struct Handle {
   // The start of the container that was connected to the task's networks, and its ports there.
   std::string connected_start;
   pb::PortStatus published;
-  // It is or was stopped because it was unhealthy.
-  bool unhealthy = false;
+  // The task's error, if it is or was stopped because it was unhealthy.
+  std::string unhealthy;
   // The agent has been told that the engine is away.
   bool told = false;
   // The task is over, so its container must not run.

@@ -39,6 +39,17 @@ Health HealthOf(const json& state, const json& check) {
   return word == "starting" || word == "unhealthy" ? Health::kStarting : Health::kNone;
 }
 
+// For a check that timed out or could not run, the code is -1 and the output is the engine's.
+std::string HealthOutputOf(const json& state) {
+  std::string out;
+  for (const json& check : At(At(state, "Health"), "Log")) {
+    const std::int64_t code = Number(At(check, "ExitCode"));
+    if (code == 0) continue;
+    out = (code < 0 ? "" : "exit code " + std::to_string(code) + ": ") + Text(At(check, "Output"));
+  }
+  return out;
+}
+
 std::optional<std::uint32_t> PortNumber(std::string_view text) {
   std::uint32_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
@@ -115,6 +126,7 @@ Result<ContainerView> ParseContainer(const json& body) {
   out.error = Text(At(state, "Error"));
   const json& config = At(body, "Config");
   out.health = HealthOf(state, At(config, "Healthcheck"));
+  out.health_output = HealthOutputOf(state);
   out.terminal = Flag(At(config, "Tty"));
   if (const json& labels = At(config, "Labels"); labels.is_object()) {
     for (const auto& [key, value] : labels.items()) out.labels[key] = Text(value);

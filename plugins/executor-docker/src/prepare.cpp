@@ -130,7 +130,9 @@ Flow<Result<FileAccess>> Core::AskFileAccess() {
 
 Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   CreateContext context;
-  context.docker_socket = parts_.machine.docker_socket;
+  auto socket = privileges::SocketOfTask(*handle.task, parts_.machine.docker_socket);
+  if (!socket.ok()) co_return socket.status();
+  context.docker_socket = *std::move(socket);
   if (const auto version = link_->client().version()) context.api = *version;
   const std::string& credentials =
       handle.task->spec().container().privileges().credential_spec().config();

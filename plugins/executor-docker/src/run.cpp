@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core.h"
+#include "task_io/messages.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -19,13 +20,13 @@ pb::ContainerStatus StatusOf(const ContainerView& view) {
 }
 
 // Of one that has ended.
-StepResult Outcome(const ContainerView& view, bool unhealthy) {
+StepResult Outcome(const ContainerView& view, const std::string& unhealthy) {
   StepResult result;
   result.exit_code = view.exit_code;
   result.container = StatusOf(view);
-  if (unhealthy) {
+  if (!unhealthy.empty()) {
     // Stopped for that: however it ended, it has failed.
-    result.status = {Code::kUnknown, kUnhealthy};
+    result.status = {Code::kUnknown, unhealthy};
     return result;
   }
   if (view.exit_code == 0) return result;
@@ -40,7 +41,7 @@ StepResult Outcome(const ContainerView& view, bool unhealthy) {
 StepResult NotStarted(const ContainerView& view) {
   constexpr int kNotExecutable = 126;
   constexpr int kNotFound = 127;
-  StepResult result = Outcome(view, false);
+  StepResult result = Outcome(view, "");
   const bool is_path = view.program.find('/') != std::string::npos;
   const char* why = view.exit_code == kNotExecutable ? "it cannot be executed"
                     : view.exit_code != kNotFound    ? nullptr
@@ -114,7 +115,7 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
     }
-    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle);
+    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
 }
@@ -135,17 +136,17 @@ Flow<StepResult> Core::Wait(Handle& handle) {
       if (!connected.status.ok()) co_return connected;
       continue;
     }
-    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle);
+    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
 }
 
 // Stops it. If the engine goes away meanwhile, the next look finds it stopped.
-Flow<StepResult> Core::Unhealthy(Handle& handle) {
-  handle.unhealthy = true;
+Flow<StepResult> Core::Unhealthy(Handle& handle, const ContainerView& container) {
+  handle.unhealthy = task_io::WithHealthOutput(kUnhealthy, container.health_output);
   StepResult stopped = co_await Shutdown(handle);
   if (stopped.temporary) co_return stopped;
-  StepResult result = Fail(kUnhealthy);
+  StepResult result = Fail(handle.unhealthy);
   result.container = stopped.container;
   result.exit_code = stopped.exit_code;
   co_return result;

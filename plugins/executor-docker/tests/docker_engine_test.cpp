@@ -225,7 +225,8 @@ TEST_F(RealEngineTest, GivesTheOutputOfATerminal) {
 TEST_F(RealEngineTest, AnUnhealthyContainerFailsItsTask) {
   pb::Task spec = Shell("sick", "touch /tmp/well; sleep 3600");
   auto* check = spec.mutable_spec()->mutable_container()->mutable_healthcheck();
-  for (const char* word : {"CMD", "test", "-e", "/tmp/well"}) check->add_test(word);
+  for (const char* word : {"CMD-SHELL", "cat /tmp/well || { echo ill >&2; exit 2; }"})
+    check->add_test(word);
   check->mutable_interval()->set_nanos(100'000'000);
   check->set_retries(1);
   Controller& task = Control(spec);
@@ -235,7 +236,9 @@ TEST_F(RealEngineTest, AnUnhealthyContainerFailsItsTask) {
   const auto done =
       engine_.Docker({"exec", task.ContainerStatus()->container_id(), "rm", "/tmp/well"});
   ASSERT_EQ(done.code, 0) << done.err;
-  EXPECT_EQ(Await(wait).status.message(), "dockerexec: unhealthy container");
+  EXPECT_EQ(Await(wait).status.message(),
+            "dockerexec: unhealthy container; the last health check said: exit code 2: cat: can't "
+            "open '/tmp/well': No such file or directory ill");
 }
 
 TEST_F(RealEngineTest, AnImageThatIsNowhereIsRejected) {

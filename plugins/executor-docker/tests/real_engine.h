@@ -41,9 +41,13 @@ class Engine : public testing::Environment {
     }
     engine_ = std::make_unique<DockerEngine>();
     std::filesystem::copy_file(test::BuildDirectory() + "/bin/swarm-gate", Gate());
-    ASSERT_TRUE(engine_->Start({"--live-restore"})) << engine_->log();
+    ASSERT_TRUE(engine_->Start(Arguments())) << engine_->log();
   }
   void TearDown() override { engine_.reset(); }
+
+ protected:
+  // Of dockerd.
+  virtual std::vector<std::string> Arguments() { return {"--live-restore"}; }
 
  private:
   static inline std::unique_ptr<DockerEngine> engine_;
@@ -60,8 +64,10 @@ inline DockerOptions OptionsOf(DockerEngine& engine) {
 
 class EngineRig final : public conformance::ThreadedRig {
  public:
-  explicit EngineRig(TaskNetworks* networks = nullptr)
-      : runtime_(MakeRuntime()), networks_(networks) {
+  // Without `client`, the executor uses the engine's Unix socket.
+  explicit EngineRig(TaskNetworks* networks = nullptr,
+                     std::optional<engine::ClientOptions> client = {})
+      : runtime_(MakeRuntime()), networks_(networks), client_(std::move(client)) {
     Open();
   }
   ~EngineRig() override { Shut(); }
@@ -95,6 +101,7 @@ class EngineRig final : public conformance::ThreadedRig {
   }
   void Open() {
     DockerOptions options = OptionsOf(Engine::Get());
+    if (client_) options.engine = *client_;
     auto connect = ConnectTo(*runtime_, options.engine);
     EngineMachine machine;
     machine.payloads = MakePayloadStore(options.payload_dir);
@@ -111,6 +118,7 @@ class EngineRig final : public conformance::ThreadedRig {
   }
   std::unique_ptr<Runtime> runtime_;
   TaskNetworks* const networks_;
+  const std::optional<engine::ClientOptions> client_;
   std::unique_ptr<DockerExecutor> executor_;
 };
 

@@ -1,0 +1,63 @@
+// The interfaces of swarm/task_access.h, through the engine's API.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "engine_client/raw_call.h"
+#include "task_io/pump.h"
+
+namespace swarm::executor_docker {
+
+// A container that was running when it was last seen.
+struct RunningContainer {
+  std::string Path(const char* rest) const { return "/containers/" + engine::Escape(id) + rest; }
+  // Whether `process`, as the engine counts, is one of the container that this node can see.
+  bool Shows(std::int64_t process) const;
+
+  engine::Client* client = nullptr;  // outlives the pump and its own calls
+  engine::ClientOptions options;
+  std::string id;
+  int pid = 0;
+  std::string proc;   // where this node sees the engine's processes; empty: nowhere
+  std::string token;  // random
+};
+
+using ChannelPtr = std::unique_ptr<task_io::Channel>;
+
+// exec.cpp
+ChannelPtr ExecInContainer(RunningContainer container, ExecOptions options);
+// Connects in the container's network namespace if this node can enter it, and else through a
+// command in the container.
+ChannelPtr ConnectToContainer(RunningContainer container, std::uint16_t port);
+
+// archives.cpp. The channel of a description gives a text for ParsePathDescription.
+ChannelPtr DescribePath(const RunningContainer& container, const std::string& path);
+Result<PathInfo> ParsePathDescription(const std::string& text);
+ChannelPtr ReadArchive(RunningContainer container, std::string path);
+ChannelPtr WriteArchive(RunningContainer container, std::string folder);
+
+// access.cpp
+void AskUsage(const RunningContainer& container, std::int64_t memory_limit,
+              Function<void(Result<TaskUsage>)> done);
+// Of GET /containers/ID/stats. The engine reports the machine's memory if there is no limit, so
+// this leaves the limit out.
+Result<TaskUsage> ParseUsage(const nlohmann::json& stats);
+
+// --- shared by these files ---
+
+// The engine's own words, if it has answered.
+Status AccessFailure(const engine::Reply& reply);
+// Sends a call that nobody cancels. `done` runs on the engine client's thread.
+void SendDetached(engine::Client& client, engine::Request request, engine::ReplyDone done);
+std::unique_ptr<engine::RawCall> MakeRawCall(const RunningContainer& container,
+                                             const engine::Request& request);
+// RawCall::Begin for a channel.
+std::optional<engine::Reply> BeginRawCall(engine::RawCall& call, task_io::Waits& waits);
+
+}  // namespace swarm::executor_docker
