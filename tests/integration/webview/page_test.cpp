@@ -31,7 +31,8 @@ class PageTest : public testing::Test {
     TestNode& node = cluster_.AddNodeWith(
         {.name = name,
          .version2 = true,
-         .plugins = {"control: [{use: defaults}, {use: webview, listen: \"" + address + "\"}]"}});
+         .plugins = {"components: [{use: defaults}, {use: access}]",
+                     "control: [{use: defaults}, {use: webview, listen: \"" + address + "\"}]"}});
     EXPECT_TRUE(cluster_.Enter(node, role));
     return node;
   }
