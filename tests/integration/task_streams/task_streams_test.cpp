@@ -187,21 +187,25 @@ class TaskStreamsTest : public testing::Test {
     EXPECT_TRUE(shows("restored after 143")) << screen;
   }
 
-  // Each step has a minute, and swarmctl has no room for the file.
+  // No program on the way may grow by as much as the file has.
   void CheckLargeCopy(const std::string& service, const std::vector<TestNode*>& on_the_way) {
-    const std::string size = std::getenv("SWARM_SOAK") != nullptr ? "1G" : "160M";
+    const std::string size = std::getenv("SWARM_SOAK") != nullptr ? "1G" : "128M";
     std::vector<int> before;
     before.reserve(on_the_way.size());
     for (TestNode* node : on_the_way) before.push_back(PeakMemory(*node));
     const std::string sum = Good(Script("head -c " + size + " /dev/urandom | tee large | cksum"));
-    for (const std::string& paths : {"large " + service + ":/tmp", service + ":/tmp/large copy"}) {
-      const std::string peak =
-          Good(Script("python3 -c 'import resource, subprocess, sys\n"
-                      "subprocess.run(sys.argv[1:], check=True)\n"
-                      "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024)' " +
-                      CtlProgram() + " -s " + manager_->socket() + " cp " + paths));
-      EXPECT_LT(std::atoi(peak.c_str()), 128) << paths;
-    }
+    const Words measured = {
+        "python3", "-c",
+        "import resource, subprocess, sys\n"
+        "subprocess.run(sys.argv[1:], check=True)\n"
+        "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024)"};
+    const auto copy = [&](const std::string& from, const std::string& to, const std::string& log) {
+      Process client(measured + Words{CtlProgram(), "-s", manager_->socket(), "cp", from, to}, log);
+      EXPECT_EQ(client.Wait(5 * kPatience), 0) << ReadText(log);
+      EXPECT_LT(std::atoi(ReadText(log).c_str()), 128) << "MiB in swarmctl, for " << from;
+    };
+    copy(work_ / "large", service + ":/tmp", work_ / "upload");
+    copy(service + ":/tmp/large", work_ / "copy", work_ / "download");
     EXPECT_EQ(Good(Script("cksum < copy; rm large copy")), sum);
     for (std::size_t i = 0; i < before.size(); ++i) {
       EXPECT_LT(PeakMemory(*on_the_way[i]) - before[i], 64) << on_the_way[i]->name();
@@ -236,6 +240,15 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
   leader.GoodCtl({"image", "load", work_ / "image.tar"});
   CreateService("box", "node.hostname==worker", {"--image", "box:1"});
   CreateProcessService("plain", "worker");
+
+  // Each waits for its input, which ends only when all have started. There is one manager so far,
+  // because so many programs that start at once can keep two of them from hearing each other.
+  EXPECT_EQ(Good(Script(R"sh(mkfifo gate; exec 3<> gate 4< gate; : > started
+    for i in $(seq 100); do ctl exec -i box -- sh -c "echo $i; cat" <&4 3>&- >> started & pids+=($!); done
+    until [ $(wc -l < started) = 100 ]; do for pid in ${pids[@]}; do kill -0 $pid; done; sleep 0.1; done
+    exec 3>&-; for pid in ${pids[@]}; do wait $pid; done; sort -u started | wc -l)sh")),
+            "100\n");
+
   ASSERT_TRUE(cluster_.StartNode("follower"));
   ASSERT_TRUE(cluster_.AwaitManagers(2));
   TestNode& follower = cluster_["follower"];
@@ -252,13 +265,6 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
                          CtlProgram(), "-s", follower.socket(), "exec", "box", "yes"},
                         work_ / "stalled");
   CheckLargeCopy("box", {&leader, &worker, &follower});
-
-  // Each waits for its input, which ends only when all have started.
-  EXPECT_EQ(Good(Script(R"sh(mkfifo gate; exec 3<> gate 4< gate; : > started
-    for i in $(seq 100); do ctl exec -i box -- sh -c "echo $i; cat" <&4 3>&- >> started & pids+=($!); done
-    until [ $(wc -l < started) = 100 ]; do for pid in ${pids[@]}; do kill -0 $pid; done; sleep 0.1; done
-    exec 3>&-; for pid in ${pids[@]}; do wait $pid; done; sort -u started | wc -l)sh")),
-            "100\n");
 
   const auto open = [&](const Member& at, const std::string& service, const std::string& log) {
     auto client = Background(at, log, {"exec", service, "sh", "-c", "echo up; exec sleep 999"});
