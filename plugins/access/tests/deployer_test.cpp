@@ -149,8 +149,10 @@ TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
 
   for (const std::string& given : {key, std::string(kBindMount)}) {
     const std::string id = "task" + std::to_string(given.size());
-    Put(Parsed<pb::Task>("id: '" + id + "' service_id: 'web' spec { container { image: 'busybox' " +
-                         given + "} } service_annotations " + Annotated("shop_web", "shop")));
+    auto task = Parsed<pb::Task>("service_id: 'web' spec { container { image: 'busybox' " + given +
+                                 "} } service_annotations " + Annotated("shop_web", "shop"));
+    task.set_id(id);
+    Put(task);
     EXPECT_THAT(
         Send<swarmd::v1::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec", "task_id: '" + id + "'"),
         Says("a deployer cannot enter task"));

@@ -71,7 +71,8 @@ std::optional<std::string> RemoteErrorText(const Status& status, const std::stri
     return text + "\nthe manager at " + socket +
            " knows no grants: it is a Docker Engine or an older swarmd; name another manager";
   }
-  if (status.code() == Code::kUnimplemented && has("swarmd.v1.Membership")) {
+  // A manager's port does not serve these commands, so they take it for an older node.
+  if (has("the node behind " + socket + " is a Docker Engine")) {
     return "this command works only on the node's own socket, not through " + socket;
   }
   const std::string address = AddressOf(socket);
