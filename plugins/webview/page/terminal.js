@@ -97,6 +97,7 @@ async function run(taskId, command, screen, signal, setStatus) {
   } catch (error) {
     if (error.status) outcome = error.message;
   }
+  screen.hidden = !input.id;
   input.id = '';
   terminal.setOption('disableStdin', true);
   return outcome;
@@ -126,7 +127,7 @@ export function terminalPanel(taskId, signal) {
     replace(status, 'Connecting …');
     const outcome = await run(taskId, command.value.trim().split(/\s+/), screen, session.signal,
                               (text) => replace(status, text)).catch((error) => error.message);
-    screen.hidden = session.signal.aborted;
+    screen.hidden ||= session.signal.aborted;
     replace(status, session.signal.aborted ? 'Disconnected.' : outcome);
     setConnected(false);
   }}, command, connect, disconnect, status);

@@ -154,11 +154,14 @@ TEST(WebviewStartTest, OthersCannotReadAlong) {
 
 // The suite has a network namespace of its own, so the default port is free.
 TEST(WebviewStartTest, OnlyAnAddressThatTheUserHasSetMustBeFree) {
-  TestCluster first({.version2 = true, .executor = "{use: sim}"});
+  const NodeOptions options{.version2 = true,
+                            .executor = "{use: sim}",
+                            .plugins = {"control: [{use: defaults}, {use: webview}]"}};
+  TestCluster first(options);
   ASSERT_TRUE(first.StartNode("n1"));
   EXPECT_THAT(first["n1"].GoodCtl({"web"}), testing::StartsWith("http://127.0.0.1:4246/#token="));
 
-  TestCluster second({.version2 = true, .executor = "{use: sim}"});
+  TestCluster second(options);
   ASSERT_TRUE(second.StartNode("n2"));
   EXPECT_THAT(second["n2"].log(), HasSubstr("this node has no web view"));
   EXPECT_THAT(second["n2"].Ctl({"web"}).err, HasSubstr("cannot listen on 127.0.0.1:4246"));

@@ -169,17 +169,21 @@ TEST_F(PageTest, EachRoleSeesAndDoesWhatItMay) {
     EXPECT_EQ(StatusOf(deployer, "/services/" + foreign + part), "404") << part;
   }
   EXPECT_EQ(StatusOf(deployer, "/logs?service=" + foreign), "404");
-  EXPECT_EQ(StatusOf(deployer, "/services/" + foreign + "/remove", "{}"), "404");
+  EXPECT_EQ(StatusOf(deployer, "/services/" + foreign + "/remove", "{}"), "403");
   EXPECT_EQ(StatusOf(deployer, "/nodes/" + manager.NodeId() + "/availability",
                      R"({"availability":"drain"})"),
             "403");
-  EXPECT_EQ(StatusOf(Grant("ada", {"--role", "admin"}), "/services/" + foreign + "/remove", "{}"),
-            "200");
+  const std::string admin = Grant("ada", {"--role", "admin"});
+  EXPECT_EQ(StatusOf(admin, "/services/" + foreign + "/remove", "{}"), "200");
   EXPECT_THAT(manager.GoodCtl({"audit"}), testing::AllOf(HasSubstr("ada"), HasSubstr("vera")));
 
-  const std::string pid_file = cluster_.folder() / "pid";
+  // A shell in a process would be one on the node.
   ASSERT_TRUE(page.Press("shop_web") && page.Press("Terminal") && page.Press("Connect"));
-  ASSERT_TRUE(page.Shows("Connected", "#terminal-status"));
+  ASSERT_TRUE(page.Shows("a deployer cannot enter", "#terminal-status") && page.Press("Log out"));
+
+  LogIn(admin);
+  const std::string pid_file = cluster_.folder() / "pid";
+  ASSERT_TRUE(page.Press("Connect") && page.Shows("Connected", "#terminal-status"));
   Run("echo $PASSWORD-$((6*7)); exit 5");
   EXPECT_TRUE(page.Shows("swordfish-42", ".xterm-accessibility-tree"));
   ASSERT_TRUE(page.Shows("exit code 5", "#terminal-status"));
@@ -189,16 +193,16 @@ TEST_F(PageTest, EachRoleSeesAndDoesWhatItMay) {
   const std::string shell = "/proc/" + std::string(base::Trim(ReadText(pid_file)));
   ASSERT_TRUE(std::filesystem::exists(shell));
 
-  manager.GoodCtl({"access", "revoke", "dora"});
+  manager.GoodCtl({"access", "revoke", "ada"});
   EXPECT_TRUE(page.Shows("Log in", "h1"));
   EXPECT_THAT(page.Text(), Not(HasSubstr("shop_web")));
   EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(shell); }, 60s));
-  EXPECT_EQ(StatusOf(deployer, "/overview"), "401");
+  EXPECT_EQ(StatusOf(admin, "/overview"), "401");
 }
 
 TEST_F(PageTest, OutputGoesOnWithANewLeaderAndALostMajorityIsABanner) {
   for (const char* name : {"n1", "n2", "n3"}) Add(name);
-  Add("n4", "worker");
+  cluster_.MarkWorker(Add("n4", "worker"));
   ASSERT_TRUE(cluster_.AwaitManagers(3));
   Browser& page = *browser_;
   page.Open(urls_["n4"]);
