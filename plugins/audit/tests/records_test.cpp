@@ -91,6 +91,9 @@ TEST_F(RecordsTest, NoSecretValueIsRecordedWhateverTheOutcome) {
       R"( } container { env: "A=s3cret" pull_options { registry_auth: "s3cret" }
                            mounts { volume_options { driver_config { )" +
       options + " } } } } } }";
+  const std::string authority = "cluster_id: '" + cluster +
+                                "' spec { ca_config { signing_ca_key: 's3cret' " +
+                                "external_cas { url: 'https://u:s3cret@ca' " + options + " } } }";
   for (const Status& status : {Status(), Status(Code::kInvalidArgument, "bad: \"A=s3cr\\x65t\""),
                                Status(Code::kPermissionDenied, "not allowed: s3cret")}) {
     for (const auto& record : {
@@ -99,11 +102,7 @@ TEST_F(RecordsTest, NoSecretValueIsRecordedWhateverTheOutcome) {
              Of<pb::CreateSecretRequest>("CreateSecret", "spec { data: 's3cret' }", status),
              Of<pb::UpdateConfigRequest>("UpdateConfig", "spec { data: 's3cret' }", status),
              Of<pb::CreateResourceRequest>("CreateResource", "payload { value: 's3cret' }", status),
-             Of<pb::UpdateClusterRequest>(
-                 "UpdateCluster",
-                 "cluster_id: '" + cluster + "' spec { ca_config { signing_ca_key: 's3cret' " +
-                     "external_cas { url: 'https://u:s3cret@ca' " + options + " } } }",
-                 status),
+             Of<pb::UpdateClusterRequest>("UpdateCluster", authority, status),
              Of<api::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec",
                                         "exec { command: ['db', '-ps3cret'] env: 'A=s3cret' }",
                                         status),

@@ -170,7 +170,7 @@ void Query::AddNodes(const api::GetUsageRequest& request, Duration step,
 void Query::AddTasks(const api::GetUsageRequest& request, api::GetUsageResponse* out) {
   const IdSet services = SetOf(request.service_ids());
   const IdSet nodes = SetOf(request.node_ids());
-  Visit add = [&](const Task& task, const NodeReport* node, const TaskReport* report) {
+  const auto add = [&](const Task& task, const NodeReport* node, const TaskReport* report) {
     if (!Selects(services, task.service_id) || !Selects(nodes, task.node_id)) return;
     std::string stack = StackOf(*task.service_annotations);
     if (!request.stack().empty() && stack != request.stack()) return;
@@ -188,16 +188,16 @@ void Query::AddTasks(const api::GetUsageRequest& request, api::GetUsageResponse*
     SetTimestamp(node->wall_time, row->mutable_measured_at());
   };
   if (!request.task_ids().empty()) {
+    Visit visit = add;
     for (const std::string_view id : SetOf(request.task_ids())) {
-      if (const TaskPtr task = view_.GetTask(id)) VisitIfRunning(*task, add);
+      if (const TaskPtr task = view_.GetTask(id)) VisitIfRunning(*task, visit);
     }
     return;
   }
-  std::vector<By> branches;
+  if (services.empty() && nodes.empty()) return ForRunning(By::All(), add);
   for (const std::string_view id : services.empty() ? nodes : services) {
-    branches.push_back(services.empty() ? By::Node(std::string(id)) : By::Service(std::string(id)));
+    ForRunning(services.empty() ? By::Node(std::string(id)) : By::Service(std::string(id)), add);
   }
-  ForRunning(branches.empty() ? By::All() : By::Or(std::move(branches)), std::move(add));
 }
 
 api::GetUsageResponse Query::Answer(const api::GetUsageRequest& request, Duration step) {
