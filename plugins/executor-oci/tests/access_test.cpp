@@ -33,7 +33,10 @@ class OciAccessTest : public RuntimeFixture {
     Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
     const StepResult started = StartUp();
     EXPECT_TRUE(started.status.ok()) << started.status;
-    return {rig_, *controller_};
+    AccessClient client(rig_, *controller_);
+    // The runtime's `start` may end before the init program has run the command.
+    EXPECT_TRUE(conformance::AskUntil([&] { return client.Shell("pidof sleep").exit_code == 0; }));
+    return client;
   }
 };
 SWARM_WITH_EACH_RUNTIME(OciAccessTest);
