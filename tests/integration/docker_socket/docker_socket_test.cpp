@@ -94,6 +94,33 @@ TEST_P(MountedSocketTest, ReachesTheClusterAlsoAfterRestarts) {
   EXPECT_EQ(Tasks(node, "tool").size(), 1U);
 }
 
+TEST_P(MountedSocketTest, TheLabelGivesAViewersRightsAlsoAfterARestart) {
+  if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
+  TestCluster cluster(ContainerNodeWithAccess(GetParam(), Host::kLoopback));
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  TestNode& node = cluster["n1"];
+  LoadToolImage(node);
+  const std::string seconds = "98" + std::to_string(getpid());
+  Words create = ToolService(seconds);
+  create.insert(create.begin() + 2,
+                {"--label", "swarm.docker-socket=viewer", "--env", "KEY=hunter2"});
+  node.GoodDocker(create);
+  std::string task;
+  ASSERT_TRUE(Eventually([&] { return !(task = Sleeper(seconds)).empty(); }, 60s))
+      << node.Ctl({"service", "ps", "tool"}).out;
+  ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "tool") == 1; }, 60s));
+  ASSERT_TRUE(node.Stop() && node.Start());
+  const std::string socket = task + "/root/var/run/docker.sock";
+  for (const char* list : {"/services", "/containers/json"}) {
+    EXPECT_TRUE(
+        Eventually([&] { return Get(socket, list).find("tool") != std::string::npos; }, 60s))
+        << Get(socket, list);
+  }
+  EXPECT_THAT(Get(socket, "/services"), testing::Not(HasSubstr("hunter2")));
+  EXPECT_THAT(Get(socket, "/services/tool", {"-X", "DELETE"}), HasSubstr("is that of a viewer"));
+  EXPECT_THAT(Get(socket, "/images/json"), HasSubstr("needs the role admin"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Executors, MountedSocketTest, testing::Values("docker", "oci"),
                          [](const auto& executor) { return std::string(executor.param); });
 

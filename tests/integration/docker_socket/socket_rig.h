@@ -20,6 +20,13 @@ inline NodeOptions ContainerNode(const std::string& executor, Host host) {
   return options;
 }
 
+// The same with the plugin that decides about viewers and grants.
+inline NodeOptions ContainerNodeWithAccess(const std::string& executor, Host host) {
+  NodeOptions options = ContainerNode(executor, host);
+  options.plugins = {"components: [{use: defaults}, {use: access}]"};
+  return options;
+}
+
 // Gives the cluster the image tool:1, whose shell has all programs of busybox.
 inline void LoadToolImage(const TestNode& manager) {
   using images::test::TarEntry;

@@ -1,4 +1,5 @@
-// Traefik as a service, deployed from the usual stack file. tools/traefik fetches it.
+// Traefik as a service, deployed from the usual stack file with a viewer's rights. tools/traefik
+// fetches it.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -35,7 +36,10 @@ services:
       - )" +
          loader + ":" + loader + R"(:ro
     stop_grace_period: 1s
-    deploy: {mode: global, placement: {constraints: [node.role == manager]}}
+    deploy:
+      mode: global
+      labels: {swarm.docker-socket: viewer}
+      placement: {constraints: [node.role == manager]}
   web:
     image: tool:1
     command: [sh, -c, 'echo -n $$RELEASE $$NODE > /tmp/index.html; exec busybox httpd -f -p 8000 -h /tmp']
@@ -76,9 +80,9 @@ TEST(TraefikTest, RoutesToTasksOnThreeNodesThroughRestartsAndAnUpdate) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
   const Finished where = Execute({SourceDirectory() + "/tools/traefik", "--where"});
   if (where.code != 0) GTEST_SKIP() << where.err;
-  TestCluster cluster(ContainerNode("docker", Host::kOwn));
+  TestCluster cluster(ContainerNodeWithAccess("docker", Host::kOwn));
   ASSERT_TRUE(cluster.StartNode("n1"));
-  cluster.defaults() = ContainerNode("oci", Host::kOwn);
+  cluster.defaults() = ContainerNodeWithAccess("oci", Host::kOwn);
   ASSERT_TRUE(cluster.StartNode("n2") && cluster.StartNode("n3") && cluster.AwaitManagers(3));
   TestNode& n1 = cluster["n1"];
   LoadToolImage(n1);
