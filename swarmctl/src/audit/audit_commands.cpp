@@ -63,10 +63,10 @@ std::vector<std::string> DetailsOf(const api::AuditRecord& record) {
   for (const api::FieldChange& change : record.changes()) {
     const std::string& before = change.old_value();
     const std::string& after = change.new_value();
-    out.push_back(change.field() + ": " +
-                  (before.empty()  ? after
-                   : after.empty() ? before + " removed"
-                                   : before + " -> " + after));
+    std::string& line = out.emplace_back(change.field());
+    line.append(": ").append(before);
+    if (!before.empty()) line.append(after.empty() ? " removed" : " -> ");
+    line.append(after);
   }
   if (record.more_changes() > 0) {
     out.push_back("and " + std::to_string(record.more_changes()) + " more changes");
