@@ -118,7 +118,9 @@ class ContainerListing {
     if (AsksEngines()) {
       const Call call{for_engines_, call_.exchange, ""};
       const Route& self = ContainerListRoutes().front();
-      SWARM_CO_ASSIGN_OR_RETURN(of_engines, co_await PassToRouteAfter(api_, call, self));
+      Result<Response> answer = co_await PassToRouteAfter(api_, call, self);
+      if (!answer.ok()) co_return EngineFailure(answer.status());
+      of_engines = *std::move(answer);
       if (of_engines.status != 200) co_return of_engines;
     }
     const Status listed = co_await tasks;
@@ -154,6 +156,14 @@ class ContainerListing {
     filters.erase(key);
     for_engines_.query.erase("filters");
     for_engines_.query.emplace("filters", base::WriteJson(filters));
+  }
+
+  // The node's only engine is reported in the same words as for requests that go to it unread.
+  Status EngineFailure(const Status& status) const {
+    if (!api_.engines.only_own()) return status;
+    const std::string& socket = api_.engines.own()->endpoint().address.path;
+    return {Code::kUnavailable,
+            "the engine at " + socket + " does not answer: " + status.message()};
   }
 
   bool AsksEngines() const {
