@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "consensus/saved_wal.h"
 #include "raft_consensus.h"
 #include "settings.h"
 #include "swarm/consensus.h"
@@ -40,6 +41,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateTiming(swarm::InstanceCont
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"consensus/1", swarm::Scope::kManager, "", "", Create},
     {"component/1", swarm::Scope::kLeader, "store/1,consensus/1", "", CreateTiming},
+    swarm::UnitOf<swarm::consensus::SavedWal>(swarm::Scope::kNode),
 };
 
 }  // namespace

@@ -29,6 +29,10 @@ constexpr KeyFlag kKeyFlags[] = {
     {"--listen-control-api", "listen.control.socket",
      "Socket for swarmctl and other clients (/var/run/swarmd.sock)"},
     {"--unlock-key", "node.unlock_key", "Unlock key of a locked manager: SWMKEY-1-..."},
+    {"--restore", "node.restore",
+     "Continue the cluster of this backup, as its only manager; counts for one start"},
+    {"--restore-key-file", "node.restore_key_file",
+     "File with the key of that backup (BACKUP.key)"},
     {"--external-ca", "node.external_cas",
      "External authority that signs certificates for a new cluster: "
      "protocol=cfssl,url=https://...; repeatable"},

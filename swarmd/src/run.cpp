@@ -269,7 +269,9 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
     const auto done = std::move(node);
     lock.unlock();  // the node ends its loop, which may be about to take it
     if (again) credentials->Set(nullptr);
-    config.node.safe_mode = false;  // It was meant for the cluster that the node has left.
+    // These were meant for the cluster that the node has left.
+    config.node.safe_mode = false;
+    config.node.restore.clear();
   }
   signals.Join();
   return end.ok() ? 0 : fail(end, fatal ? kFatal : kFailed);

@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}
+  control: [{use: defaults}, {use: webview}]
   components: [{use: defaults}, {use: images}]
 )";
 
@@ -216,7 +217,8 @@ std::string_view BuiltInConfig() {
   network: {use: none}
   control: [{use: controlapi}, {use: dockerapi}]
   components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
-    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool}]
+    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
+    {use: access}, {use: audit}, {use: backup}, {use: task-streams}, {use: usage}]
 )";
 }
 

@@ -27,6 +27,8 @@ struct NodeConfig {
     std::vector<std::string> external_cas;  // "protocol=cfssl,url=https://..."
     std::string generic_resources;          // "gpu=UUID1,fpga=2"
     bool safe_mode = false;
+    std::string restore;  // the file of a backup
+    std::string restore_key_file;
   } node;
   struct Listen {
     std::string remote;     // "host:port"; empty: none

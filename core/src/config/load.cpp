@@ -90,7 +90,13 @@ class Loader {
     if (!value) return;
     const auto& used = std::get<std::string>(*value);
     if (used == kNone && !section.list) return;
-    const auto found = find_(PluginName(section.key, used), config_.plugin_path);
+    auto found = find_(PluginName(section.key, used), config_.plugin_path);
+    // The prefix is optional here, because `raft` and the plugins of authors have none.
+    if (!found.ok() && section.key == "consensus") {
+      if (auto prefixed = find_("consensus-" + used, config_.plugin_path);
+          prefixed.status().code() != Code::kNotFound)
+        found = std::move(prefixed);
+    }
     if (!found.ok()) {
       const bool nearly = section.list && !host::Nearest(used, {std::string(kDefaults)}).empty();
       errors_.Add(use->place, path + ".use: " + found.status().message() +

@@ -21,7 +21,7 @@ constexpr SettingDescriptor Choice(const char* key, const char* value, const cha
   return {key, SettingType::kChoice, value, help, 0, 0, choices};
 }
 
-constexpr std::array<SettingDescriptor, 10> kNode = {{
+constexpr std::array<SettingDescriptor, 12> kNode = {{
     Text("hostname", "\"\"", "Name of this node. Empty: the machine's hostname."),
     Text("state_dir", "/var/lib/swarmd",
          "Folder for everything the node stores. It is created if it is missing."),
@@ -45,6 +45,12 @@ constexpr std::array<SettingDescriptor, 10> kNode = {{
          "\"fpga=2,gpu=UUID1,gpu=UUID2\"."),
     {"safe_mode", SettingType::kBool, "false",
      "Serve the control API but act on no service, so that a harmful object can be removed."},
+    Text(
+        "restore", "\"\"",
+        "File of `swarmctl cluster backup` whose cluster this node continues, as its only manager. "
+        "This counts for one start. Empty: none."),
+    Text("restore_key_file", "\"\"",
+         "File that holds the key of that backup. Empty: the backup's name with .key added."),
 }};
 
 constexpr std::array<SettingDescriptor, 4> kListen = {{
@@ -263,7 +269,9 @@ void FillCore(const Node& root, NodeConfig& config, Errors& errors) {
                  node.GetString("unlock_key_file"),
                  node.GetStringList("external_cas"),
                  node.GetString("generic_resources"),
-                 node.GetBool("safe_mode")};
+                 node.GetBool("safe_mode"),
+                 node.GetString("restore"),
+                 node.GetString("restore_key_file")};
   const Settings& listen = values.at("listen");
   config.listen.remote = listen.GetString("remote");
   config.listen.advertise = listen.GetString("advertise");

@@ -24,7 +24,8 @@ Status Departure::Leave(const std::string& join_address) {
   // First, so that a crash leaves no half of a member that comes back.
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
   // The nodes that this one hosts are in "engines", with their keys.
-  for (const char* part : {"/certificates", "/raft", "/worker", "/engines", "/state.json"}) {
+  for (const char* part :
+       {"/certificates", "/raft", "/worker", "/engines", "/replaced", "/state.json"}) {
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   }
   for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));

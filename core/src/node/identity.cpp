@@ -6,6 +6,7 @@
 #include "node/addresses.h"
 #include "node/life.h"
 #include "swarm/files.h"
+#include "swarm/restore.h"
 
 namespace swarm::node {
 namespace {
@@ -26,12 +27,13 @@ Result<std::string> ReadJoinToken(FileSystem& files, const std::string& path) {
 
 // Without its certificate a node could only begin a cluster of its own, which nobody wants then.
 Status LostCertificate(const std::string& folder, const std::string& manager) {
-  return {Code::kFailedPrecondition,
-          "this node was a member of the cluster with the manager " + manager +
-              ", and has no certificate any more\nhint: put " + folder +
-              "/certificates back from a backup, or start with a join address and token to join as "
-              "a new node; to begin a new cluster remove " +
-              folder + std::string(kPeersFile)};
+  return {Code::kFailedPrecondition, "this node was a member of the cluster with the manager " +
+                                         manager + ", and has no certificate any more\nhint: put " +
+                                         folder +
+                                         "/certificates back from a backup of the folder, or start "
+                                         "with a join address and token to join as "
+                                         "a new node; to begin a new cluster remove " +
+                                         folder + std::string(kPeersFile)};
 }
 
 }  // namespace
@@ -51,6 +53,18 @@ IdentityRequest Node::Life::Request() const {
   request.subnet_size = options.subnet_size();
   request.data_path_port = options.data_path_port();
   return request;
+}
+
+Status Node::Life::Restore() {
+  const std::string& file = config_.node.restore;
+  auto* restorer = host_->node().FindAs<Restorer>(Restorer::kRole);
+  if (restorer == nullptr && file.empty()) return {};
+  if (restorer == nullptr) {
+    return {Code::kFailedPrecondition,
+            "no plugin restores backups; add `{use: backup}` to plugins.components"};
+  }
+  const Status status = restorer->Restore({file, config_.node.restore_key_file, Request()});
+  return file.empty() ? status : status.WithContext(file + " was not restored");
 }
 
 void Node::Life::Identify(const MembershipRequest* request) {

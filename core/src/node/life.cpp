@@ -103,7 +103,7 @@ void Node::Life::Begin() {
   }
   forced_.emplace(files_, info_.state_dir, config_.node.force_new_cluster, logger_);
   info_.force_new_cluster = forced_->wanted();
-  if (config_.node.safe_mode && !departure_.HasCluster()) {
+  if (config_.node.safe_mode && config_.node.restore.empty() && !departure_.HasCluster()) {
     return Fail({Code::kFailedPrecondition,
                  "--safe-mode is for a manager of a cluster, and " + info_.state_dir +
                      " holds no cluster\nhint: name the manager's state folder with --state-dir or "
@@ -112,7 +112,8 @@ void Node::Life::Begin() {
   if (Status read = ReadStanding(); !read.ok()) return Fail(read);
   addresses_.Load();
   host_->node().Start(
-      info_, Then([this](const Status& status) {
+      info_, Then([this](const Status& started) {
+        const Status status = started.ok() ? Restore() : started;
         OnMembership(
             {status.ok() ? MembershipEvent::kPluginsStarted : MembershipEvent::kStop, status});
       }));

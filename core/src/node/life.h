@@ -102,6 +102,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void CheckLeaderInSafeMode();
 
   // identity.cpp keeps the node's certificate and its list of managers.
+  Status Restore();
   void Identify(const MembershipRequest* request);
   Status UseRequest(const MembershipRequest& request);
   Status LoadIdentity();

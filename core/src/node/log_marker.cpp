@@ -21,9 +21,10 @@ Status LogMarker::CheckLog() const {
               " is gone or empty\nhint: if other managers work, run `swarmctl node demote " +
               node_id_ + "` and `swarmctl node remove --force " + node_id_ +
               "` on one of them. Then remove certificates, raft and state.json from " + state_dir_ +
-              ", and let this node join again\nhint: if no other manager is left, restore " +
+              ", and let this node join again\nhint: if no other manager is left, start from a "
+              "backup with --restore FILE, or put back a copy of " +
               state_dir_ +
-              " from a backup, and start once with --force-new-cluster. To begin an empty cluster "
+              " and start once with --force-new-cluster. To begin an empty cluster "
               "instead, remove certificates, raft and state.json from it"};
 }
 

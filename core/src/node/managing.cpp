@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "base/strings.h"
@@ -83,6 +84,12 @@ Status Node::Life::PrepareManager() {
   info_.advertise_address = OwnAddressForOthers();
   const auto other = managers_->Other(info_.advertise_address);
   info_.join_address = other ? other->address : "";
+  // After a restore, only the operator knows which of the known managers has the new group.
+  const auto is_named = [this](const Peer& peer) {
+    return peer.address == config_.join.address && peer.node_id != identity_.node_id;
+  };
+  if (instances_.empty() && std::ranges::any_of(managers_->All(), is_named))
+    info_.join_address = config_.join.address;
   return {};
 }
 
@@ -108,6 +115,12 @@ void Node::Life::OnManagerStarted(const Status& status) {
   if (first && HasLog() && !config_.join.address.empty()) return Fail(why);
   if (first && state_.enters_new_cluster())
     logger_.Error("this node could not enter the cluster", {{"error", why.message()}});
+  // The root's key is only in memory, so these certificates could found no usable cluster later.
+  if (first && !info_.root_key_pem.empty() && !HasLog() && !state_.enters_new_cluster()) {
+    const Status removed = files_.RemoveAll(config_.node.state_dir + "/certificates");
+    if (!removed.ok())
+      logger_.Warn("the certificates of the failed start stay", {{"error", removed.message()}});
+  }
   if (first) return OnMembership({MembershipEvent::kManagerFailed, why});
   if (state_.restarting) {
     addresses_.Load();

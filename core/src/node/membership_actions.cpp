@@ -117,8 +117,8 @@ Status Node::Life::CheckRequest(const MembershipRequest& request) const {
 // waits at their socket.
 Status Node::Life::ReadStanding() {
   SWARM_ASSIGN_OR_RETURN(const auto left, departure_.Read());
-  const bool told_to_enter =
-      info_.force_new_cluster || (!configured_address_.empty() && configured_address_ != left);
+  const bool told_to_enter = info_.force_new_cluster || !config_.node.restore.empty() ||
+                             (!configured_address_.empty() && configured_address_ != left);
   if (left && told_to_enter) return departure_.Forget().WithContext("node.state_dir");
   if (!left && (!starts_outside_ || told_to_enter || departure_.HasCluster())) return {};
   // This completes a departure that a crash may have interrupted.

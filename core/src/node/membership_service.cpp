@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "swarm/call_filter.h"
 #include "swarmd/v1/membership.pb.h"
 
 namespace swarm::node {
@@ -40,6 +41,8 @@ void MembershipService::Unary(CallContextPtr context, Payload request, UnaryRepl
   if (context->listener() == Listener::kLocal) {
     const std::string_view method = context->method();
     const bool own = method.starts_with(kMembershipPrefix);
+    if (own && context->metadata().contains(kRestrictedKey))
+      return reply(Status(Code::kPermissionDenied, "a grant gives no say in a node's membership"));
     const Status status = own ? Serve(method.substr(kMembershipPrefix.size()), request, reply)
                               : CheckHasCluster(membership_.standing());
     if (!status.ok()) return reply(status);

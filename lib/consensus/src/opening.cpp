@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "consensus/set_aside.h"
 #include "salvage.h"
 
 namespace swarm::consensus {
@@ -141,6 +142,9 @@ Status ForceNewGroup(OpenedMember& member, RequestIds& ids) {
 }
 
 Status CreateJoined(Runtime& runtime, const Options& options, const RaftMember& self) {
+  // The group runs this consensus, so the cluster has moved here and the other log is out of date.
+  if (HasOtherLog(runtime.files(), options))
+    SWARM_RETURN_IF_ERROR(SetAside(runtime, StateFolder(options), {"raft"}).status());
   SWARM_RETURN_IF_ERROR(
       wal::CreateStorage(runtime.files(), options.storage, self.SerializeAsString()));
   SWARM_ASSIGN_OR_RETURN(wal::Storage storage, wal::OpenStorage(runtime, options.storage));

@@ -1,5 +1,6 @@
 #include "salvage.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "consensus/membership.h"
@@ -8,15 +9,17 @@
 namespace swarm::consensus {
 namespace {
 
-std::string StateFolder(const Options& options) {
-  return options.storage.directory.substr(0, options.storage.directory.rfind('/'));
+constexpr std::string_view kSalvageRequest = "accept-data-loss";
+
+std::string RestoreHint(const Options& options) {
+  return "start from a backup with --restore FILE, or put back a copy of " + StateFolder(options) +
+         " and start once with --force-new-cluster";
 }
 
 Status NothingLeft(const std::string& what, const Options& options) {
-  return {Code::kDataLoss,
-          what + "\nhint: restore " + StateFolder(options) +
-              " from a backup, and start once with --force-new-cluster. To begin an empty cluster "
-              "instead, remove certificates, raft and state.json from it"};
+  return {Code::kDataLoss, what + "\nhint: " + RestoreHint(options) +
+                               ". To begin an empty cluster "
+                               "instead, remove certificates, raft and state.json from it"};
 }
 
 // A log's metadata names the member. Without it, the snapshot's list of members does.
@@ -30,8 +33,20 @@ Result<std::string> MetadataFromSnapshot(const wal::Snapshot& snapshot, const Op
 
 }  // namespace
 
+std::string StateFolder(const Options& options) {
+  return options.storage.directory.substr(0, options.storage.directory.rfind('/'));
+}
+
+// Ours are the folders of lib/wal, with what a repair or a crash has left of them.
+bool HasOtherLog(FileSystem& files, const Options& options) {
+  const auto names = files.List(options.storage.directory);
+  return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {
+           return !name.starts_with("wal") && !name.starts_with("snap") && name != kSalvageRequest;
+         });
+}
+
 std::string SalvageRequestPath(const Options& options) {
-  return options.storage.directory + "/accept-data-loss";
+  return options.storage.directory + "/" + std::string(kSalvageRequest);
 }
 
 Status Salvage(Runtime& runtime, const Options& options, const Logger& log) {
@@ -53,6 +68,13 @@ Status Salvage(Runtime& runtime, const Options& options, const Logger& log) {
 
 // A node writes its list of the managers only once it is a member.
 Status CheckMayFound(FileSystem& files, const Options& options) {
+  if (HasOtherLog(files, options)) {
+    return {Code::kFailedPrecondition,
+            "the log in " + options.storage.directory +
+                " is that of another consensus\nhint: set plugins.consensus back. To move the "
+                "cluster, then run `swarmctl cluster backup FILE`, and start with the new setting "
+                "and --restore FILE"};
+  }
   if (options.founder || !files.Exists(StateFolder(options) + "/state.json")) return Status::Ok();
   return NothingLeft("the log of this manager is missing in " + options.storage.directory, options);
 }
@@ -69,8 +91,8 @@ Status WithCures(const Status& why, const Options& options) {
   text += "\nhint: if other managers work, run `swarmctl node demote " + options.node_id +
           "` and `swarmctl node remove --force " + options.node_id +
           "` on one of them. Then remove certificates, raft and state.json from " + state +
-          ", and let this node join again\nhint: if no other manager is left, restore " + state +
-          " from a backup, and start once with --force-new-cluster";
+          ", and let this node join again\nhint: if no other manager is left, " +
+          RestoreHint(options);
   if (damaged) {
     text += "\nhint: without a backup, create the empty file " + SalvageRequestPath(options) +
             " and start once with --force-new-cluster. All changes that follow the damage are "

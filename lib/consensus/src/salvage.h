@@ -10,6 +10,10 @@
 
 namespace swarm::consensus {
 
+std::string StateFolder(const Options& options);
+// Whether the log's folder holds the files of another consensus plugin.
+bool HasOtherLog(FileSystem& files, const Options& options);
+
 // The file with which an operator allows one start to drop what follows the damage.
 std::string SalvageRequestPath(const Options& options);
 

@@ -12,6 +12,7 @@
 #include "pki/text_keys.h"
 #include "recovery.h"
 #include "renewing.h"
+#include "restoring.h"
 #include "swarm/ids.h"
 
 namespace swarm::ca {
@@ -61,7 +62,8 @@ Status WithCure(const Status& why, const std::string& state_dir) {
   if (!damaged || Says(why, "\nhint: ") || Says(why, "is not yet valid")) return why;
   return {why.code(),
           why.message() + "\nhint: put " + state_dir +
-              "/certificates back from a backup. Without one, remove certificates, raft and "
+              "/certificates back from a backup of the folder, or start a cluster's last manager "
+              "with --restore FILE. Without one, remove certificates, raft and "
               "state.json from " +
               state_dir +
               ", and let this node join again. A cluster's only manager loses the "
@@ -124,7 +126,8 @@ Result<NodeIdentity> Identities::LoadOrCreate(const IdentityRequest& request) no
   pki::NodeFiles files(runtime_.files(), request.state_dir);
   RememberKek(request.state_dir, kek);
   auto identity = FromFiles(files, kek, pki::Expiry::kEnforced);
-  if (!identity.ok() && HasLog(runtime_, request.state_dir)) {
+  if (!identity.ok() && context_.Find<SavedLog>() != nullptr &&
+      HasLog(runtime_, request.state_dir)) {
     identity = Recover(files, request, kek, identity.status());
   } else if (!identity.ok() && MayJoinAnew(request, identity.status())) {
     logger_.Warn(
@@ -166,7 +169,8 @@ Result<NodeIdentity> Identities::Recover(pki::NodeFiles& files, const IdentityRe
   // A locked manager needs its key, and one whose clock is behind another certificate would not
   // help.
   if (why.code() == Code::kUnauthenticated || Says(why, "is not yet valid")) return why;
-  const Status recovered = RecoverCertificate(runtime_, request.state_dir, kek, logger_);
+  const Status recovered =
+      RecoverCertificate(runtime_, *context_.Find<SavedLog>(), request.state_dir, kek);
   if (recovered.ok()) {
     logger_.Warn("the manager's certificate was made anew from the cluster's data on this machine",
                  {{"reason", why.message()}});
@@ -184,6 +188,16 @@ Result<NodeIdentity> Identities::Recover(pki::NodeFiles& files, const IdentityRe
                     "stays as it is. If others run, remove " +
                     files.folder() + " and " + request.state_dir +
                     "/raft and join them with a join address and token");
+}
+
+Status Identities::RestoreIdentity(const IdentityRequest& request, const pb::Cluster& cluster,
+                                   const std::vector<std::string>& managers,
+                                   const std::string& former) noexcept {
+  SWARM_ASSIGN_OR_RETURN(const std::string kek, KekOf(request));
+  const Status status =
+      RestoreCertificate(runtime_, request.state_dir, kek, cluster, managers, former);
+  if (status.code() != Code::kUnauthenticated) return status;
+  return Explain(status, pki::NodeFiles(runtime_.files(), former), kek);
 }
 
 void Identities::Join(const IdentityRequest& request,

@@ -15,6 +15,7 @@
 #include "swarm/ca.h"
 #include "swarm/log.h"
 #include "swarm/plugin.h"
+#include "swarm/restore.h"
 #include "swarm/runtime.h"
 
 namespace swarm::ca {
@@ -24,7 +25,7 @@ class Renewing;
 
 // Threading: what reads files is [blocking]; joining, renewing and changes of the key file run on a
 // loop of its own.
-class Identities final : public Instance, public IdentityProvider {
+class Identities final : public Instance, public IdentityProvider, public IdentityRestorer {
  public:
   static Result<std::unique_ptr<Instance>> Create(InstanceContext& context);
   explicit Identities(InstanceContext& context, AddressPools pools = {});
@@ -48,6 +49,9 @@ class Identities final : public Instance, public IdentityProvider {
                          Function<void(Status)> done) noexcept override;
   void ChangeUnlockKey(std::string_view state_dir, std::string key, std::uint64_t version,
                        Function<void(Status)> done) noexcept override;
+  Status RestoreIdentity(const IdentityRequest& request, const pb::Cluster& cluster,
+                         const std::vector<std::string>& managers,
+                         const std::string& former) noexcept override;
   // [any] What this manager's store says of its cluster.
   void FollowCluster(std::string_view state_dir, std::shared_ptr<const pb::Cluster> cluster);
   // [any] The options of the cluster that LoadOrCreate has created there, if it has.

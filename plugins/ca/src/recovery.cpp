@@ -5,8 +5,6 @@
 
 #include "base/cluster_name.h"
 #include "cluster_root.h"
-#include "consensus/membership.h"
-#include "consensus/opening.h"
 #include "founding.h"
 #include "log_keys.h"
 #include "pki/key_file.h"
@@ -14,25 +12,19 @@
 #include "swarm/files.h"
 #include "swarmkit/v1/raft.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
-#include "wal/storage.h"
 #include "wal/wire.h"
 
 namespace swarm::ca {
 
 namespace {
 
-wal::StorageOptions LogOptions(std::string_view state_dir) {
-  wal::StorageOptions options;
-  options.directory = std::string(state_dir) + "/raft";
-  return options;
-}
-
 // Without the file that opens the log.
 Status NoKey(const std::string& problem, const std::string& state_dir) {
   return {Code::kFailedPrecondition,
           problem + " in " + state_dir + "/raft\nhint: put " + state_dir +
-              "/certificates back from a backup. Without one, remove both " + state_dir +
-              "/certificates and " + state_dir +
+              "/certificates back from a backup of the folder, or start a cluster's last manager "
+              "with --restore FILE. Without one, remove both " +
+              state_dir + "/certificates and " + state_dir +
               "/raft: with a join address and token the node then joins that cluster as a new one, "
               "else it begins a new cluster"};
 }
@@ -54,9 +46,9 @@ void TakeSnapshot(std::string_view store, std::optional<pb::Cluster>& found) {
   }
 }
 
-void TakeEntry(const wal::Entry& entry, std::optional<pb::Cluster>& found) {
+void TakeEntry(const CommittedEntry& entry, std::optional<pb::Cluster>& found) {
   pb::InternalRaftRequest request;
-  if (entry.type != wal::EntryType::kNormal || !request.ParseFromString(entry.data)) return;
+  if (!request.ParseFromString(entry.data)) return;
   for (const pb::StoreAction& action : request.action()) {
     if (action.has_cluster()) Keep(action.cluster(), found);
   }
@@ -64,32 +56,27 @@ void TakeEntry(const wal::Entry& entry, std::optional<pb::Cluster>& found) {
 
 // As the last entry that is known to be committed leaves it. A crash may lose how far the log is
 // committed, so later entries count while none before has a cluster.
-Result<pb::Cluster> ClusterIn(const wal::Storage& storage) {
+Result<pb::Cluster> ClusterIn(const SavedContent& content) {
   std::optional<pb::Cluster> found;
-  if (storage.snapshot) {
-    SWARM_ASSIGN_OR_RETURN(const consensus::SnapshotParts parts,
-                           consensus::SplitSnapshot(storage.snapshot->data));
-    TakeSnapshot(parts.store, found);
-  }
-  for (const wal::Entry& entry : storage.contents.entries) {
-    if (found && entry.index > storage.contents.hard_state.commit) break;
+  TakeSnapshot(content.image.data, found);
+  for (const CommittedEntry& entry : content.entries) {
+    if (found && entry.index > content.commit) break;
     TakeEntry(entry, found);
   }
   if (found) return std::move(*found);
   return Status(Code::kNotFound, "the log does not hold the cluster's root certificate yet");
 }
 
-Result<wal::Storage> OpenLog(Runtime& runtime, const std::string& state_dir, const LogKeys& keys) {
-  wal::StorageOptions options = LogOptions(state_dir);
-  options.key = keys.current;
-  options.pending_key = keys.pending;
-  auto storage = wal::OpenStorage(runtime, options);
-  if (storage.ok()) {
-    storage->log->Close();
-    return storage;
+Result<SavedContent> ReadSavedLog(Runtime& runtime, SavedLog& log, const std::string& state_dir,
+                                  const LogKeys& keys) {
+  NodeInfo node;
+  node.state_dir = state_dir;
+  node.log_key = keys.current;
+  node.log_key_pending = keys.pending;
+  if (!keys.current.empty()) {
+    auto content = log.Read(node);
+    if (content.status().code() != Code::kUnauthenticated) return content;
   }
-  const bool foreign = keys.current.empty() || storage.status().code() == Code::kUnauthenticated;
-  if (!foreign) return storage.status();
   return NoKey(pki::NodeFiles(runtime.files(), state_dir).KeyPath() + " does not open the log",
                state_dir);
 }
@@ -97,11 +84,12 @@ Result<wal::Storage> OpenLog(Runtime& runtime, const std::string& state_dir, con
 }  // namespace
 
 bool HasLog(Runtime& runtime, std::string_view state_dir) {
-  return wal::StorageExists(runtime.files(), LogOptions(state_dir));
+  const auto names = runtime.files().List(std::string(state_dir) + "/raft");
+  return names.ok() && !names->empty();
 }
 
-Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const std::string& kek,
-                          const Logger& logger) {
+Status RecoverCertificate(Runtime& runtime, SavedLog& log, std::string_view state_dir,
+                          const std::string& kek) {
   const std::string folder(state_dir);
   pki::NodeFiles files(runtime.files(), folder);
   const auto key_pem = ReadFile(runtime.files(), files.KeyPath());
@@ -111,15 +99,10 @@ Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const st
   SWARM_RETURN_IF_ERROR(key_pem.status());
   SWARM_ASSIGN_OR_RETURN(const pki::KeyFile file, pki::KeyFile::Parse(*key_pem, kek));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, ReadLogKeys(file, kek));
-  SWARM_ASSIGN_OR_RETURN(const wal::Storage storage, OpenLog(runtime, folder, keys));
-  consensus::ReportRepairs(storage, logger);
-  pb::RaftMember self;
-  if (!self.ParseFromString(storage.contents.metadata) || self.node_id().empty()) {
-    return {Code::kDataLoss, "the log in " + folder + "/raft names no node"};
-  }
-  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, ClusterIn(storage));
+  SWARM_ASSIGN_OR_RETURN(const SavedContent content, ReadSavedLog(runtime, log, folder, keys));
+  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, ClusterIn(content));
   SWARM_ASSIGN_OR_RETURN(const std::string certificate,
-                         SignManager(cluster, self.node_id(), file.key, runtime.clock().Now()));
+                         SignManager(cluster, content.node_id, file.key, runtime.clock().Now()));
   SWARM_RETURN_IF_ERROR(files.WriteRoot(cluster.root_ca().ca_cert()));
   return files.WritePair({certificate, *key_pem});
 }

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "swarm/log.h"
 #include "swarm/runtime.h"
+#include "swarm/saved_log.h"
 #include "swarm/status.h"
 
 namespace swarm::ca {
@@ -17,7 +17,7 @@ bool HasLog(Runtime& runtime, std::string_view state_dir);
 
 // [blocking] Writes the root certificates and a new certificate for the key in the key file, which
 // `kek` opens. On errors nothing is changed; they say what is missing and what to do.
-Status RecoverCertificate(Runtime& runtime, std::string_view state_dir, const std::string& kek,
-                          const Logger& logger);
+Status RecoverCertificate(Runtime& runtime, SavedLog& log, std::string_view state_dir,
+                          const std::string& kek);
 
 }  // namespace swarm::ca

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "consensus/opening.h"
+#include "consensus/saved_wal.h"
 #include "fakes/instance_context.h"
 #include "log_keys.h"
 #include "pki/key_file.h"
@@ -24,6 +25,8 @@ class IdentityTest : public testing::Test {
   // As a process that starts now would load it.
   Result<NodeIdentity> Load() {
     fakes::FakeContext context(machine_.runtime());
+    consensus::SavedWal log(machine_.runtime(), Logger(), {});
+    context.Provide<SavedLog>(SavedLog::kRole, log);
     return Identities(context).LoadOrCreate(request_);
   }
   Result<LogKeys> LoadKeys() {

@@ -3,6 +3,7 @@
 #include <map>
 #include <sstream>
 
+#include "backup/backup_command.h"
 #include "cfssl/spec.h"
 #include "cli/command.h"
 #include "cli/credentials.h"
@@ -200,7 +201,7 @@ std::vector<FlagSpec> UpdateFlags() {
       {"rotate-join-token", 0, FlagKind::kString, "", "Rotate join token for worker or manager"},
       {"rotate-ca", 0, FlagKind::kBool, "",
        "Create a new root certificate and move all nodes to it without interruption; the join "
-       "tokens change afterwards"},
+       "tokens change afterwards, and all access grants end"},
       {"rotate-unlock-key", 0, FlagKind::kBool, "", "Rotate manager unlock key"},
       {"autolock", 0, FlagKind::kBool, "",
        "Enable or disable manager autolocking (requiring an unlock key to start a stopped "
@@ -266,7 +267,8 @@ Command ClusterCommands() {
           "",
           "Cluster management",
           {},
-          {{"inspect",
+          {BackupCommand(),
+           {"inspect",
             {},
             "[cluster name]",
             "Inspect a cluster",

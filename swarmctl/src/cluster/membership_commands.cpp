@@ -242,7 +242,9 @@ Status Unlock(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {
-    run.err += "Note: the cluster has no leader yet; start and unlock a majority of its managers\n";
+    run.err +=
+        "Note: the cluster has no leader yet; with raft, start and unlock a majority of its "
+        "managers\n";
   }
   return Status::Ok();
 }

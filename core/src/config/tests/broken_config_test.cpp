@@ -96,7 +96,7 @@ const Broken kBroken[] = {
      {"f.yaml:2:3: unknown key \"hostnam\" in node; did you mean \"hostname\"? (allowed: hostname, "
       "state_dir, on_stop, force_new_cluster, auto_lock, unlock_key, unlock_key_file, "
       "external_cas, "
-      "generic_resources, safe_mode)"}},
+      "generic_resources, safe_mode, restore, restore_key_file)"}},
     {"UnknownKeyLikeNone",
      "log: {colour: red}\n",
      {"f.yaml:1:7: unknown key \"colour\" in log; allowed: level, format"}},
@@ -115,7 +115,7 @@ const Broken kBroken[] = {
      {"f.yaml:1:8: unknown key \"state-dir\" in node; did you mean \"state_dir\"? (allowed: "
       "hostname, state_dir, on_stop, force_new_cluster, auto_lock, unlock_key, unlock_key_file, "
       "external_cas, "
-      "generic_resources, safe_mode)"}},
+      "generic_resources, safe_mode, restore, restore_key_file)"}},
     // Values of the core.
     {"ListForAString",
      "node:\n  hostname: [a, b]\n",

@@ -31,6 +31,7 @@ class FakePlugins {
     Add("images", "images/1", {});
     Add("controlapi", "control/1", {});
     Add("dockerapi", "control/1", kDockerApi);
+    Add("webview", "control/1", {});
     Add("orchestrator", "component/1", {});
     Add("scheduler", "component/1", kScheduler);
     Add("allocator", "component/1", {});
@@ -40,6 +41,8 @@ class FakePlugins {
     Add("logbroker", "component/1", {});
     Add("volumes", "component/1", {});
     Add("engine-pool", "component/1", {});
+    for (const char* name : {"access", "audit", "backup", "task-streams", "usage"})
+      Add(name, "component/1", {});
     Add("vault", "component/1", kVault);
   }
 

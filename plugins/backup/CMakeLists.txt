@@ -1,0 +1,3 @@
+swarm_add_plugin(backup SOURCES src/backups.cpp src/restore.cpp src/store_pieces.cpp
+  LINK swarm_backup_file swarm_consensus)
+target_link_libraries(backup_lib PRIVATE swarm_basics)

@@ -1,0 +1,23 @@
+#include <iterator>
+
+#include "backups.h"
+#include "restore.h"
+
+namespace {
+
+constexpr swarm::UnitDescriptor kUnits[] = {
+    swarm::UnitOf<swarm::backup::Backups>(swarm::Scope::kManager, "store/1,consensus/1"),
+    swarm::UnitOf<swarm::backup::Restoring>(swarm::Scope::kNode),
+};
+
+}  // namespace
+
+SWARM_PLUGIN(backup) = {SWARM_PLUGIN_HEADER,
+                        "backup",
+                        swarm::kSdkVersion,
+                        "Copies a running cluster, and restores such a copy",
+                        swarm::Maturity::kAlpha,
+                        nullptr,
+                        0,
+                        kUnits,
+                        std::size(kUnits)};

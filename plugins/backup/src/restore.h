@@ -1,0 +1,35 @@
+// Turns a backup into the state folder of a manager, for `swarmd --restore`.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "backup/backup_file.h"
+#include "swarm/provides.h"
+#include "swarm/restore.h"
+
+namespace swarm::backup {
+
+class Restoring final : public Provides<Restorer> {
+ public:
+  static Result<std::unique_ptr<Restoring>> Create(InstanceContext& context) {
+    return std::make_unique<Restoring>(context);
+  }
+  explicit Restoring(InstanceContext& context)
+      : context_(context), files_(context.runtime().files()) {}
+
+  void Start(Function<void(Status)> done) noexcept override { done({}); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+  Status Restore(const RestoreRequest& request) noexcept override;
+
+ private:
+  Result<Contents> ReadBackup(const RestoreRequest& request);
+  Status CheckNotInUse(const std::string& folder);
+  Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former);
+  Status PutBack(const std::string& state_dir, const std::string& former);
+
+  InstanceContext& context_;
+  FileSystem& files_;
+};
+
+}  // namespace swarm::backup

@@ -1,0 +1,33 @@
+// One version of the store as a serialised StoreSnapshot, piece by piece.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "swarm/store.h"
+
+namespace swarm::backup {
+
+// Threading: one user at a time.
+class StorePieces {
+ public:
+  static Result<StorePieces> Of(const View& view);
+
+  std::size_t objects() const { return messages_.size() + tasks_.size(); }
+  bool done() const { return next_ == objects(); }
+  // Returns the next objects, about `size` bytes of them.
+  std::string Next(std::size_t size);
+
+ private:
+  struct Message {
+    int field;  // of StoreSnapshot
+    MessagePtr object;
+  };
+
+  std::vector<Message> messages_;
+  std::vector<TaskPtr> tasks_;
+  std::size_t next_ = 0;  // counts the messages, then the tasks
+};
+
+}  // namespace swarm::backup

@@ -1,0 +1,18 @@
+// The certificate of the manager on which a backup is restored.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "swarm/restore.h"
+#include "swarm/runtime.h"
+
+namespace swarm::ca {
+
+// [blocking] As IdentityRestorer::RestoreIdentity. `kek` opens the former key, which is needed only
+// if the cluster cannot sign. The new key is not encrypted: the manager locks it when it starts.
+Status RestoreCertificate(Runtime& runtime, const std::string& state_dir, const std::string& kek,
+                          const pb::Cluster& cluster, const std::vector<std::string>& managers,
+                          const std::string& former);
+
+}  // namespace swarm::ca

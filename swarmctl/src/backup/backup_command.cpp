@@ -1,0 +1,129 @@
+#include "backup/backup_command.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "backup/backup_file.h"
+#include "output/words.h"
+#include "runtime/linux_files.h"
+#include "swarm/files.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::filesystem::path Resolved(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
+}
+
+// Nothing if there is no such file.
+Result<std::optional<backup::Key>> ReadKey(FileSystem& files, const std::string& path) {
+  if (!files.Exists(path)) return std::optional<backup::Key>();
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  SWARM_ASSIGN_OR_RETURN(const std::string content, file->Read(0, backup::kMaxKeyFileBytes));
+  SWARM_ASSIGN_OR_RETURN(const backup::Key key, backup::ParseKey(content, path));
+  return std::optional(key);
+}
+
+Status WithAdvice(const Status& why, bool local) {
+  if (why.code() == Code::kUnimplemented) {
+    return {Code::kFailedPrecondition,
+            local ? "this manager makes no backups: it needs swarmd with the plugin backup"
+                  : "the leader makes no backups: it needs swarmd with the plugin backup\nhint: "
+                    "--local copies the data of the manager that you are connected to"};
+  }
+  if (local || why.message().find("leader") == std::string::npos) return why;
+  return {why.code(),
+          why.message() + "\nhint: --local needs no leader, but may miss the last changes"};
+}
+
+// Writes all pieces to the file, and returns the header.
+Result<swarmd::v1::BackupHeader> Download(Invocation& run, const backup::Key& key, File& file) {
+  const bool local = run.flags.Bool("local");
+  SWARM_ASSIGN_OR_RETURN(Answers answers,
+                         run.client.Open(local ? "/swarmd.v1.Backups/CreateLocalBackup"
+                                               : "/swarmd.v1.Backups/CreateBackup",
+                                         Payload::Of(swarmd::v1::CreateBackupRequest())));
+  backup::Encoder encoder(key);
+  swarmd::v1::BackupHeader header;
+  std::uint64_t size = 0;
+  for (bool last = false; !last;) {
+    const Answers::Message message = answers.Next();
+    if (!message.ok()) return WithAdvice(message.status(), local);
+    if (!*message) return Status(Code::kUnavailable, "the manager has sent only a part; try again");
+    SWARM_ASSIGN_OR_RETURN(const auto piece, (*message)->As<swarmd::v1::BackupPiece>());
+    if (piece->has_header()) header = piece->header();
+    const std::string bytes = encoder.Encode(*piece);
+    SWARM_RETURN_IF_ERROR(file.Write(size, bytes));
+    size += bytes.size();
+    last = piece->last();
+  }
+  // The manager's call ends in good order only if the client waits for that.
+  static_cast<void>(answers.Next());
+  SWARM_RETURN_IF_ERROR(file.Sync());
+  return header;
+}
+
+// An earlier backup of that name stays until the new one is complete.
+Status BackUp(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const std::string path,
+                         run.OneArgument("name the file to write", "name only one file"));
+  const std::string key_path =
+      run.flags.Given("key-file") ? run.flags.String("key-file") : backup::DefaultKeyPath(path);
+  const std::filesystem::path target = Resolved(path);
+  std::error_code ignored;
+  if (path == "-" || (exists(target, ignored) && !is_regular_file(target, ignored)))
+    return run.Misused(path + " is no regular file; name the file to write");
+  if (target == Resolved(key_path)) return run.Misused("the backup and its key need two files");
+
+  const std::unique_ptr<FileSystem> files = runtime::MakeLinuxFileSystem();
+  SWARM_ASSIGN_OR_RETURN(const std::optional<backup::Key> known, ReadKey(*files, key_path));
+  const backup::Key key = known ? *known : backup::NewKey();
+  const std::string partial = target.string() + ".partial" + std::to_string(getpid());
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
+                         files->Open(partial, {.mode = OpenMode::kCreateExclusive}));
+  const Result<swarmd::v1::BackupHeader> header = Download(run, key, *file);
+  Status status = header.status();
+  if (status.ok() && !known)
+    status = WriteFileAtomically(*files, key_path, backup::FormatKey(key) + "\n", 0600);
+  if (status.ok()) status = files->Rename(partial, target.string());
+  if (!status.ok()) {
+    static_cast<void>(files->Remove(partial));
+    return status;
+  }
+  SWARM_RETURN_IF_ERROR(files->SyncDirectory(target.parent_path().string()));
+  run.out += "Wrote " + std::to_string(header->objects()) + " objects of cluster " +
+             Escaped(header->cluster_id()) + " to " + Escaped(path) + " (" +
+             IecBytes(file_size(target, ignored)) + ").\n";
+  if (!known) {
+    run.out += "Its key is in " + Escaped(key_path) +
+               ". Keep a copy of that apart from the backup: a restore needs both.\n";
+  }
+  return {};
+}
+
+}  // namespace
+
+Command BackupCommand() {
+  std::vector<FlagSpec> flags = {
+      {"key-file", 0, FlagKind::kString, "",
+       "File with the key that encrypts the backup; made if it is missing (default FILE.key)"},
+      {"local", 0, FlagKind::kBool, "",
+       "Copy this manager's data without asking the leader; the last changes may be missing"}};
+  flags[0].completes = Completes::kFiles;
+  return {"backup",
+          {},
+          "<file>",
+          "Write an encrypted copy of the running cluster",
+          std::move(flags),
+          {},
+          BackUp,
+          Completes::kFiles,
+          "The copy has all objects with their secrets and keys, but no images and no volumes.\n"
+          "`swarmd --restore FILE` continues the cluster from it."};
+}
+
+}  // namespace swarm::ctl

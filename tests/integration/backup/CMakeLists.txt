@@ -1,0 +1,3 @@
+# Backups of running clusters, and the move between consensus plugins.
+swarm_add_test(backup_test LABEL integration WAITS TIMEOUT 600 SOURCES backup_test.cpp
+  LINK swarm_test_cluster swarm_test_etcd)

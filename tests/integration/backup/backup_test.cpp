@@ -1,0 +1,210 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "etcd_servers.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using nlohmann::json;
+using testing::HasSubstr;
+using testing::Not;
+
+class BackupTest : public testing::Test {
+ protected:
+  // A stack of processes with a secret, on all nodes.
+  void Deploy(TestNode& manager) {
+    WriteText(cluster_.folder() / "password", "open sesame");
+    manager.GoodCtl({"secret", "create", "password", "--file", cluster_.folder() / "password"});
+    manager.GoodCtl({"service", "create", "--name", "web", "--image", "none", "--args", "sleep,600",
+                     "--mode", "global", "--wait"});
+  }
+
+  // All objects but the nodes, whose status follows their sessions.
+  static json Objects(TestNode& manager) {
+    json all;
+    for (const char* kind : {"service", "task", "network", "secret", "config", "volume", "cluster"})
+      all[kind] = manager.Json({kind, "ls"});
+    return all;
+  }
+
+  static bool AllReady(TestNode& manager, std::size_t count) {
+    return Eventually(
+        [&] {
+          const json nodes = manager.Json({"node", "ls"});
+          return nodes.is_array() &&
+                 count ==
+                     static_cast<std::size_t>(std::ranges::count_if(nodes, [](const json& node) {
+                       return node.value("/status/state"_json_pointer, "") == "READY";
+                     }));
+        },
+        60s);
+  }
+
+  // Returns what a start that must fail adds to the log.
+  static std::string Refusal(TestNode& node, const Words& flags) {
+    const std::size_t from = node.log().size();
+    EXPECT_FALSE(node.Start(flags));
+    EXPECT_TRUE(Eventually([&] { return !node.running(); }));
+    return node.log().substr(from);
+  }
+
+  TestCluster cluster_;
+  const std::string file_ = cluster_.folder() / "cluster.backup";
+};
+
+TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  ASSERT_TRUE(cluster_.StartNode("w1", "worker"));
+  TestNode& manager = cluster_["m1"];
+  manager.GoodCtl({"node", "drain", "m1"});
+  Deploy(manager);
+  const json before = Objects(manager);
+  EXPECT_THAT(manager.GoodCtl({"cluster", "backup", file_}), HasSubstr(file_ + ".key"));
+  EXPECT_THAT(ReadText(file_), Not(HasSubstr("open sesame")));
+  EXPECT_EQ(Shell({}, "stat -c %a " + file_ + " " + file_ + ".key"), "600\n600\n");
+  manager.GoodCtl({"service", "create", "--name", "later", "--image", "none", "--replicas", "0"});
+
+  manager.Kill();
+  std::filesystem::remove_all(manager.state());
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  ASSERT_TRUE(AllReady(manager, 2));
+  EXPECT_EQ(Objects(manager), before);
+
+  // The option stays in the unit file, and drops no later change.
+  manager.GoodCtl(
+      {"service", "create", "--name", "after", "--image", "none", "--args", "sleep,600", "--wait"});
+  ASSERT_TRUE(manager.Stop());
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  EXPECT_THAT(manager.log(), HasSubstr("restored by an earlier start"));
+  EXPECT_THAT(manager.GoodCtl({"service", "ls"}), HasSubstr("after"));
+}
+
+TEST_F(BackupTest, ARefusedBackupChangesNothing) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  ASSERT_TRUE(cluster_.StartNode("w1", "worker"));
+  TestNode& manager = cluster_["m1"];
+  manager.GoodCtl({"cluster", "backup", file_});
+  manager.GoodCtl({"service", "create", "--name", "later", "--image", "none", "--replicas", "0"});
+  TestNode second(manager.state());
+  EXPECT_THAT(Refusal(second, {"--restore", file_}), HasSubstr("another swarmd uses"));
+  ASSERT_TRUE(cluster_["w1"].Stop());
+  EXPECT_THAT(Refusal(cluster_["w1"], {"--restore", file_}), HasSubstr("was no manager"));
+  ASSERT_TRUE(manager.Stop());
+
+  const std::string whole = ReadText(file_);
+  std::string flipped = whole;
+  flipped[flipped.size() / 2] ^= 1;
+  const std::string bad = cluster_.folder() / "bad";
+  const std::map<std::string, std::string> cases = {
+      {"is incomplete", whole.substr(0, whole.size() - 1)},
+      {"is damaged", flipped},
+      {"is no backup", "a file of another kind"}};
+  for (const auto& [reason, content] : cases) {
+    WriteText(bad, content);
+    EXPECT_THAT(Refusal(manager, {"--restore", bad, "--restore-key-file", file_ + ".key"}),
+                HasSubstr(reason));
+  }
+  WriteText(bad, whole);
+  EXPECT_THAT(Refusal(manager, {"--restore", bad}), HasSubstr("--restore-key-file"));
+  ASSERT_TRUE(manager.Start());
+  ASSERT_TRUE(cluster_["w1"].Start());
+  EXPECT_THAT(manager.GoodCtl({"service", "ls"}), HasSubstr("later"));
+}
+
+TEST_F(BackupTest, OtherManagersJoinTheRestoredOneWithTheirTasks) {
+  for (const char* name : {"m1", "m2", "m3"}) ASSERT_TRUE(cluster_.StartNode(name));
+  TestNode& first = cluster_["m1"];
+  Deploy(first);
+  cluster_["m2"].GoodCtl({"cluster", "backup", file_});
+  const json tasks = first.Json({"task", "ls"});
+  first.GoodCtl({"service", "create", "--name", "later", "--image", "none", "--replicas", "0"});
+  cluster_.KillNodes();
+
+  ASSERT_TRUE(first.Start({"--restore", file_}));
+  for (const char* name : {"m2", "m3"})
+    ASSERT_TRUE(cluster_[name].Start({"--join-addr", first.address()}));
+  ASSERT_TRUE(cluster_.AwaitManagers(3));
+  EXPECT_EQ(cluster_["m3"].Json({"task", "ls"}), tasks);
+  EXPECT_THAT(cluster_["m3"].GoodCtl({"service", "ls"}), Not(HasSubstr("later")));
+}
+
+TEST_F(BackupTest, AClusterMovesToEtcdAndBackWithEqualObjects) {
+  const EtcdServers etcd;
+  const Words managers = {"m1", "m2", "m3"};
+  for (const std::string& name : managers) ASSERT_TRUE(cluster_.StartNode(name));
+  ASSERT_TRUE(cluster_.StartNode("w1", "worker"));
+  TestNode& first = cluster_["m1"];
+  Deploy(first);
+  const json before = Objects(first);
+  for (const std::string& consensus : {etcd.Consensus(), std::string("consensus: {use: raft}")}) {
+    SCOPED_TRACE(consensus);
+    first.GoodCtl({"cluster", "backup", file_});
+    for (const std::string& name : managers) {
+      cluster_[name].Kill();
+      cluster_[name].Configure("plugins:\n  " + consensus + "\n");
+    }
+    ASSERT_TRUE(first.Start({"--restore", file_}));
+    for (const char* name : {"m2", "m3"})
+      ASSERT_TRUE(cluster_[name].Start({"--join-addr", first.address()}));
+    ASSERT_TRUE(cluster_.AwaitManagers(3));
+    ASSERT_TRUE(AllReady(first, 4));
+    EXPECT_EQ(json::diff(before, Objects(cluster_["m3"])), json::array());
+  }
+}
+
+TEST_F(BackupTest, AnotherConsensusNeedsARestore) {
+  const EtcdServers etcd;
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  TestNode& manager = cluster_["m1"];
+  manager.GoodCtl({"cluster", "backup", file_});
+  ASSERT_TRUE(manager.Stop());
+  manager.Configure("plugins:\n  " + etcd.Consensus() + "\n");
+  EXPECT_THAT(Refusal(manager, {}), HasSubstr("swarmctl cluster backup"));
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  ASSERT_TRUE(manager.Stop());
+  manager.Configure("plugins: {consensus: {use: raft}}");
+  EXPECT_THAT(Refusal(manager, {}), HasSubstr("swarmctl cluster backup"));
+}
+
+TEST_F(BackupTest, ALockedClusterIsLockedAgain) {
+  ASSERT_TRUE(cluster_.StartNode("m1", "manager", {"--autolock"}));
+  TestNode& manager = cluster_["m1"];
+  const std::string shown = manager.GoodCtl({"cluster", "unlock-key"});
+  const std::size_t at = shown.find("SWMKEY-1-");
+  const std::string key = shown.substr(at, shown.find('\n', at) - at);
+  manager.GoodCtl({"cluster", "backup", file_});
+  manager.GoodCtl({"cluster", "update", "--rotate-unlock-key"});
+  ASSERT_TRUE(manager.Stop());
+
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  const std::string key_file = manager.state() + "/certificates/swarm-node.key";
+  ASSERT_TRUE(
+      Eventually([&] { return ReadText(key_file).find("ENCRYPTED") != std::string::npos; }));
+  ASSERT_TRUE(manager.Stop());
+  EXPECT_TRUE(manager.Start({"--unlock-key", key}));
+}
+
+TEST_F(BackupTest, AManagerWithoutALeaderCopiesItsOwnData) {
+  for (const char* name : {"m1", "m2"}) ASSERT_TRUE(cluster_.StartNode(name));
+  ASSERT_TRUE(cluster_.AwaitManagers(2));
+  TestNode& survivor = cluster_["m1"];
+  survivor.GoodCtl({"service", "create", "--name", "kept", "--image", "none", "--replicas", "0"});
+  cluster_["m2"].Kill();
+  const Finished refused = survivor.Ctl({"cluster", "backup", file_});
+  EXPECT_THAT(refused.err, HasSubstr("--local"));
+  EXPECT_EQ(Shell({}, "ls " + file_ + "* 2> /dev/null; true"), "");
+  survivor.GoodCtl({"cluster", "backup", "--local", file_});
+  survivor.Kill();
+  ASSERT_TRUE(survivor.Start({"--restore", file_}));
+  EXPECT_THAT(survivor.GoodCtl({"service", "ls"}), HasSubstr("kept"));
+}
+
+}  // namespace
+}  // namespace swarm::test
