@@ -31,6 +31,11 @@ node:
   generic_resources: ""
   # Serve the control API but act on no service, so that a harmful object can be removed.
   safe_mode: false
+  # File of `swarmctl cluster backup` whose cluster this node continues, as its only manager. This
+  # counts for one start. Empty: none.
+  restore: ""
+  # File that holds the key of that backup. Empty: the backup's name with .key added.
+  restore_key_file: ""
 
 # Addresses on which this node listens.
 listen:
@@ -118,6 +123,42 @@ plugins:
     zero_ahead_bytes: 8MiB
     # Encrypt the log with Fernet (AES-128) only. This cannot be changed once the log exists.
     fips: false
+  # consensus:
+    # # Consensus between managers through a log in etcd.
+    # use: consensus-etcd
+    # # Client URLs of the members of one etcd cluster: https://host:port or http://host:port.
+    # # Required.
+    # # endpoints: ""
+    # # What this cluster's keys in etcd begin with. Each cluster needs its own.
+    # prefix: /swarmd/
+    # # PEM file of the authorities that sign etcd's certificates. Required for https.
+    # ca_file: ""
+    # # PEM file of a client certificate to show to etcd. Empty: none.
+    # cert_file: ""
+    # # PEM file of the key of that certificate.
+    # key_file: ""
+    # # User for etcd's authentication. Empty: none.
+    # user: ""
+    # # File with the password of that user.
+    # password_file: ""
+    # # Time after which a leader that has failed or cannot reach etcd is replaced, in whole
+    # # seconds. A member of etcd that is silent for a third of it is left for the next endpoint.
+    # # Allowed: 1s to 10m.
+    # lease_ttl: 3s
+    # # Time after which a read or write is repeated at the next endpoint. Allowed: 100ms to 10m.
+    # request_timeout: 10s
+    # # The --max-request-bytes of etcd. Entries and snapshots are split into pieces of half of it.
+    # # Allowed: 16KiB to 16MiB.
+    # max_request_bytes: 1.5MiB
+    # # Number of log entries after which a snapshot of the store replaces them. Allowed: 1 to
+    # # 1000000.
+    # snapshot_interval: 10000
+    # # Number of log entries before a snapshot to keep, for managers that lag behind and clients
+    # # that resume a watch. Allowed: 0 to 1000000.
+    # log_entries_for_slow_followers: 500
+    # # Compact etcd's history after each snapshot. This discards the old revisions of all keys,
+    # # also those of other users of that etcd. false: somebody else must compact, or etcd fills up.
+    # compact: true
 
   # The cluster's state.
   store:
@@ -324,6 +365,31 @@ plugins:
       # # By how many percent the reservations of tasks may exceed the machine's processors and
       # # memory. Allowed: -90 to 1000.
       # overcommit: 0
+    # # Runs tasks through a program in any language.
+    # - use: external
+      # # Name by which tasks select this executor.
+      # name: external
+      # # Run the tasks that select no executor. Exactly one executor is the default.
+      # default: false
+      # # The program that runs the tasks, and its arguments. It serves swarm_executor.proto.
+      # # Required.
+      # # command: ""
+      # # Variables for the program, besides PATH, HOME, LANG and TMPDIR of swarmd.
+      # environment: {}
+      # # Longest wait for the program to listen, and for each short call. A program that does not
+      # # answer its health probe in this time is replaced. Allowed: 100ms to 1h.
+      # timeout: 10s
+      # # Longest wait for the program to prepare a task, and to start it. The task then fails.
+      # # Allowed: 100ms to 24h.
+      # start_timeout: 10m
+      # # Folder for the tasks' files. Empty: a folder in the node's state folder.
+      # state_dir: ""
+      # # Engine labels of the node, for placement constraints on engine.labels.*.
+      # labels: {}
+      # # Number of CPUs that the node offers. 0: all that swarmd may use. Allowed: 0 to 65536.
+      # cpus: 0
+      # # Memory that the node offers. 0: all of the machine's memory. Allowed: at least 0.
+      # memory: 0
     # # Runs tasks as containers of an OCI runtime, without a daemon.
     # - use: oci
       # # Name by which tasks select this executor.
@@ -408,6 +474,10 @@ plugins:
       # stop_max: 0s
       # # Time after which a running task becomes unhealthy. 0: never.
       # unhealthy_after: 0s
+      # # Thousandths of a CPU that each running task uses. Allowed: 0 to 1000000.
+      # task_millicpus: 0
+      # # Memory that each running task uses. Allowed: 0 to 1024TiB.
+      # task_memory: 0
       # # Number of preparations that fail, out of 1000. Allowed: 0 to 1000.
       # prepare_failures: 0
       # # Number of starts that fail, out of 1000. Allowed: 0 to 1000.
@@ -462,39 +532,44 @@ plugins:
       # containers, images, networks and volumes too, and can do anything on this machine. auto:
       # with `version: 2` the unix socket of the executor docker, otherwise none. Empty: none.
       engine: auto
-      # Address for clients on other machines, as 0.0.0.0:2376. They need a certificate. Empty: only
-      # the local socket.
+      # Address for clients on other machines, as 0.0.0.0:2376. They need a grant, or a certificate
+      # of tls_ca. Empty: only the local socket.
       listen: ""
-      # PEM file with the certificate that clients on other machines are shown.
+      # PEM file with the certificate that clients on other machines are shown. Empty: one of the
+      # cluster, which grants trust.
       tls_certificate: ""
       # PEM file with its key.
       tls_key: ""
-      # PEM file with the authority that signs the certificates of those clients.
+      # PEM file with the authority that signs the certificates of clients with all rights.
       tls_ca: ""
+      # Host names and IP addresses for the cluster's certificate, besides those of this machine.
+      tls_names: []
       # Registries without TLS, each as host:port. Those on loopback need no entry.
       plain_http: []
       # PEM file with authorities of registries that are trusted besides the machine's.
       registry_ca: ""
       # Whether containers of tasks that mount /var/run/docker.sock get this API in place of the
-      # engine's. auto: with version 2, or if `engine` is set. One of: auto, always, never.
+      # engine's. auto: with version 2, or if `engine` is set. Tasks that ask for a viewer's socket
+      # get it unless this is never. One of: auto, always, never.
       task_socket: auto
       # With version 2, make /run/docker.sock a link to this API's socket, if that lies in /run and
       # the machine has no Docker Engine.
       link_docker_sock: true
-    # # Shows the cluster in a browser.
-    # - use: webview
-      # # Address of the page, as 127.0.0.1:8080. Others than loopback addresses need
-      # # tls_certificate. Empty: there is no page.
-      # listen: ""
-      # # File with the token that the page asks for. Empty: webview-token in the state folder,
-      # # which is made at the first start.
-      # token_file: ""
-      # # PEM file with the certificate that browsers are shown. Empty: no TLS.
-      # tls_certificate: ""
-      # # PEM file with its key.
-      # tls_key: ""
-      # # PEM file with an authority. Browsers with a certificate that it has signed need no token.
-      # tls_ca: ""
+    # Shows the cluster in a browser.
+    - use: webview
+      # Address of the page, as 127.0.0.1:4246. Others than loopback addresses need tls_certificate.
+      # auto: with `version: 2` that address, if it is free, and otherwise none. Empty: there is no
+      # page.
+      listen: auto
+      # File with the token that has all rights on the page. Empty: webview-token in the state
+      # folder, which is made at the first start.
+      token_file: ""
+      # PEM file with the certificate that browsers are shown. Empty: no TLS.
+      tls_certificate: ""
+      # PEM file with its key.
+      tls_key: ""
+      # PEM file with an authority. Browsers with a certificate that it has signed need no token.
+      tls_ca: ""
 
   # Components that turn services into running tasks. To add one to these, write [{use: defaults},
   # {use: my-component}].
@@ -565,6 +640,35 @@ plugins:
       allow_unencrypted_root_access: false
       # Settings of executor-docker for these engines, such as {pull: missing}.
       docker: {}
+    # Lets people and jobs use the cluster with the rights of their grants.
+    - use: access
+    # Records who changed what, and who was refused.
+    - use: audit
+      # Size of all files of the audit log together. The oldest records are removed first. Allowed:
+      # 1MiB to 16GiB.
+      max_size: 64MiB
+      # Folder of the files. Empty: the folder audit in the node's state folder.
+      folder: ""
+    # Copies a running cluster, and restores such a copy.
+    - use: backup
+    # Connects clients to the commands, files and ports of tasks.
+    - use: task-streams
+      # Commands, copies and forwarded connections that the clients of this manager may have open at
+      # once. Allowed: 1 to 4096.
+      max_streams: 512
+      # How long a call waits for the task's node to answer. Allowed: 2s to 10m.
+      node_timeout: 15s
+    # Collects what tasks and nodes use of processors and memory.
+    - use: usage
+      # Time between two reports of a node. The history has 60 values at this distance. Allowed:
+      # 200ms to 10m.
+      interval: 5s
+      # If the figures of more tasks would arrive each second, nodes report less often. Allowed: 1
+      # to 10000000.
+      tasks_per_second: 10000
+      # At most this many services, and as many nodes, get metrics with their names. 0: the metrics
+      # contain no names. Allowed: 0 to 10000.
+      named_metrics: 0
     # Keeps the images of a node and shares them within the cluster.
     - use: images
       # When a registry is asked what a tag means. always: before each task, but use the cluster's
@@ -599,19 +703,23 @@ plugins:
       # # may have what any rule permits. Empty: nobody gets more than Docker Swarm gives.
       # rules: []
       # # What Docker Swarm gives to every service but needs a rule here: capability, mount,
-      # # host-network.
+      # # host-network, security-profile, executor, driver.
       # restrict: []
     # # Gives services as many replicas as their load needs.
     # - use: autoscaler
       # # Address of the Prometheus server, such as http://prometheus:9090. It may contain a user
-      # # and a password. Required.
-      # # server: ""
+      # # and a password. Empty: services are scaled by CPU and memory only.
+      # server: ""
+      # # Where the CPU and memory of tasks come from: the reports of the nodes, or cAdvisor's
+      # # series in Prometheus. auto: Prometheus if there is a server. One of: auto, nodes,
+      # # prometheus.
+      # usage_from: auto
       # # Time between two looks at the load. Allowed: 1s to 24h.
       # interval: 15s
       # # How long the server may take to answer a query. Allowed: 100ms to 24h.
       # timeout: 5s
-      # # Usage is measured over this time, and older numbers do not count. At least four times as
-      # # long as the server's scrape interval. Allowed: 5s to 24h.
+      # # Usage is measured over this time, and older numbers do not count. With Prometheus, at
+      # # least four times as long as its scrape interval. Allowed: 5s to 24h.
       # window: 2m
       # # A load that differs from its target by at most this many percent changes nothing. Allowed:
       # # 0 to 100.
