@@ -41,9 +41,11 @@ void Opening::Open(Done done) {
     if (state.ok()) return local_ ? Continue(*state) : Enter(*state);
     if (!IsTransient(state.status())) return Finish(state.status());
     if (local_ && !context_.node.force_new_cluster) return Finish(*local_);
+    const char* tls = context_.options.ca_file.empty() ? "" : ", and that etcd accepts cert_file";
     Finish(Status(Code::kUnavailable, state.status().message() +
-                                          "\nhint: no endpoint of etcd answers. Check that etcd "
-                                          "runs, and plugins.consensus.endpoints"));
+                                          "\nhint: no endpoint of etcd answers. Check "
+                                          "plugins.consensus.endpoints, that etcd runs" +
+                                          tls));
   });
 }
 

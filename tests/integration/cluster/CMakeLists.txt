@@ -9,8 +9,12 @@ swarm_add_test(three_managers_test LABEL integration TIMEOUT 600 SOURCES three_m
   LINK swarm_test_cluster)
 swarm_with_other_builds(three_managers_test release)
 swarm_add_test(manager_faults_test LABEL integration TIMEOUT 14400
-  SOURCES manager_faults_test.cpp object_load.cpp
-  LINK swarm_test_cluster swarm_test_history swarm_core_internal)
+  SOURCES manager_faults_test.cpp
+  LINK swarm_test_cluster swarm_test_object_load swarm_core_internal)
+# The clients whose answers are checked for linearizability.
+add_library(swarm_test_object_load STATIC object_load.cpp)
+target_include_directories(swarm_test_object_load PUBLIC .)
+target_link_libraries(swarm_test_object_load PUBLIC swarm_test_history swarm::core PRIVATE swarm_warnings)
 swarm_add_test(swap_test LABEL integration WAITS TIMEOUT 900 SOURCES swap_test.cpp LINK swarm_test_cluster)
 swarm_add_test(disk_full_test LABEL integration WAITS TIMEOUT 300 SOURCES disk_full_test.cpp
   LINK swarm_test_cluster)
