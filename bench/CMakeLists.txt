@@ -1,7 +1,7 @@
 # swarm-bench: what a user can measure, against any socket that speaks the control protocol.
 add_executable(swarm-bench src/containers.cpp src/load_generator.cpp src/main.cpp src/report.cpp src/target.cpp src/workloads.cpp)
 target_include_directories(swarm-bench PRIVATE src)
-target_link_libraries(swarm-bench PRIVATE swarm_core_internal swarm_engine_client swarm_warnings swarm_malloc
+target_link_libraries(swarm-bench PRIVATE swarm_core_internal swarm_engine_client swarm_etcd_api swarm_warnings swarm_malloc
   OpenSSL::SSL PkgConfig::nghttp2 Threads::Threads)
 set_target_properties(swarm-bench PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
 install(TARGETS swarm-bench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT bench)
@@ -11,3 +11,4 @@ add_subdirectory(gossip_bench)
 swarm_compile_alone(swarm-bench src/workloads.cpp)
 add_subdirectory(waiting)
 add_subdirectory(requests)
+add_subdirectory(usage_bench)

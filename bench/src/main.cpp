@@ -27,6 +27,7 @@ struct Arguments {
   // For containers: the engine's address, and how many at a time it is given by us.
   std::string engine;
   std::vector<int> lanes = {8, 32};
+  std::string etcd;  // for create: a client socket of etcd
   WorkloadOptions options;
 };
 
@@ -69,6 +70,17 @@ Result<Measurement> Compare(const std::vector<Contender>& contenders, const Argu
 Result<Measurement> Measure(Network& network, const Arguments& arguments, Measurement measurement,
                             const Workload& workload) {
   SWARM_ASSIGN_OR_RETURN(const auto contenders, Targets(network, arguments, workload));
+  return Compare(contenders, arguments, std::move(measurement));
+}
+
+Result<Measurement> MeasureCreate(Network& network, const Arguments& arguments,
+                                  Measurement measurement) {
+  SWARM_ASSIGN_OR_RETURN(auto contenders, Targets(network, arguments, CreateRate));
+  if (!arguments.etcd.empty()) {
+    const TargetSpec etcd{"etcd itself", arguments.etcd, 0, true};
+    contenders.push_back(
+        {etcd.name, [etcd](const WorkloadOptions& options) { return EtcdPutRate(etcd, options); }});
+  }
   return Compare(contenders, arguments, std::move(measurement));
 }
 
@@ -146,6 +158,9 @@ int Main(int argc, char** argv) {
   create->add_option("-c,--clients", options.clients)->check(CLI::Range(1, 4096));
   create->add_option("-n,--count", options.count, "services a round")->check(CLI::PositiveNumber);
   create->add_option("--replicas", options.replicas);
+  create->add_option(
+      "--etcd", arguments.etcd,
+      "unix socket of an etcd without TLS, whose own rate of writes is measured too");
   auto* tasks = app.add_subcommand("tasks", "tasks per second to a state, one service");
   auto* list = app.add_subcommand("list", "milliseconds of one ListTasks");
   auto* memory = app.add_subcommand("memory", "bytes of server memory a task");
@@ -172,7 +187,7 @@ int Main(int argc, char** argv) {
     measurement.name = "create, " + std::to_string(options.clients) + " clients, " +
                        std::to_string(options.replicas) + " replicas";
     measurement.unit = "calls/s";
-    return Report(arguments, Measure(*network, arguments, measurement, CreateRate));
+    return Report(arguments, MeasureCreate(*network, arguments, measurement));
   }
   const std::string suffix = ", " + std::to_string(options.count) + " tasks";
   if (*tasks) {

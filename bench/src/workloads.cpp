@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "etcd_api.pb.h"
 #include "load_generator.h"
 
 namespace swarm::bench {
@@ -118,6 +119,32 @@ Result<double> CreateRate(Network&, const TargetSpec& target, const WorkloadOpti
       }));
   const double rate = options.count / Seconds(SteadyNow::now() - begin);
   SWARM_RETURN_IF_ERROR(RemoveAll(target, ids));
+  return rate;
+}
+
+Result<double> EtcdPutRate(const TargetSpec& target, const WorkloadOptions& options) {
+  const auto put = [&options](int i) {
+    const std::string name = "bench-" + options.round_name + "-" + std::to_string(i);
+    pb::Service service;
+    service.set_id(name);
+    *service.mutable_spec() = ServiceRequest(options, name, options.replicas).spec();
+    etcd::api::PutRequest request;
+    request.set_key("/swarm-bench/" + name);
+    request.set_value(service.SerializeAsString());
+    return request.SerializeAsString();
+  };
+  const auto take = [](int, const std::string&) { return Status::Ok(); };
+  LoadGenerator clients;
+  SWARM_RETURN_IF_ERROR(clients.Connect(target, options.clients));
+  SWARM_RETURN_IF_ERROR(clients.Run("/etcdserverpb.KV/Put", options.clients, put, take));
+  const auto begin = SteadyNow::now();
+  SWARM_RETURN_IF_ERROR(clients.Run("/etcdserverpb.KV/Put", options.count, put, take));
+  const double rate = options.count / Seconds(SteadyNow::now() - begin);
+  etcd::api::DeleteRangeRequest all;
+  all.set_key("/swarm-bench/");
+  all.set_range_end("/swarm-bench0");
+  SWARM_RETURN_IF_ERROR(clients.Run(
+      "/etcdserverpb.KV/DeleteRange", 1, [&all](int) { return all.SerializeAsString(); }, take));
   return rate;
 }
 

@@ -32,6 +32,9 @@ struct WorkloadOptions {
 // CreateService calls per second over all clients.
 Result<double> CreateRate(Network& network, const TargetSpec& target,
                           const WorkloadOptions& options);
+// Writes per second that etcd itself takes from as many clients, each write a service under a key
+// of its own. `target` is a client socket of etcd.
+Result<double> EtcdPutRate(const TargetSpec& target, const WorkloadOptions& options);
 // Tasks per second from CreateService until all of the service's tasks have reached the state.
 Result<double> TaskRate(Network& network, const TargetSpec& target, const WorkloadOptions& options);
 // Milliseconds of one ListTasks that returns `count` tasks of one service (pending or more).
