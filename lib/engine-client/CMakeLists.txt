@@ -3,7 +3,6 @@ swarm_add_library(swarm_engine_client
   SOURCES src/address.cpp src/call_state.cpp src/client_core.cpp src/decoders.cpp src/failures.cpp
           src/raw_call.cpp src/reactor.cpp src/request.cpp src/sink.cpp src/transfer_options.cpp
   LINK swarm_http swarm_base)
-target_link_libraries(swarm_engine_client PRIVATE CURL::libcurl)
 
 if(SWARM_TESTS)
   add_library(swarm_fake_engine STATIC tests/fake_engine.cpp)

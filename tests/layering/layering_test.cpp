@@ -185,8 +185,11 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
   std::vector<std::string> wrong;
   for (const char* folder : {"lib", "plugins", "core/src/simulation", "core/src/host"}) {
     for (const std::string& file : tree_.Sources(folder)) {
-      // That one joins its thread at once: it needs a table of descriptors, not concurrency.
-      if (InTests(file) || file == "plugins/network-overlay/links/src/nft.cpp") continue;
+      // These join their thread at once: they need a table of descriptors or a network namespace,
+      // not concurrency.
+      if (InTests(file) || file == "plugins/network-overlay/links/src/nft.cpp" ||
+          file == "lib/task-io/src/port.cpp")
+        continue;
       for (const std::string& line : tree_.Lines(file)) {
         const std::string code = line.substr(0, line.find("//"));
         for (const char* word : kForbidden) {

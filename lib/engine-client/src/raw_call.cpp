@@ -1,8 +1,5 @@
-// libcurl only connects here, with TLS if need be: it cannot hand over a connection after a
-// request.
 #include "engine_client/raw_call.h"
 
-#include <curl/curl.h>
 #include <sys/socket.h>
 
 #include <cstdlib>
@@ -11,6 +8,7 @@
 #include "base/strings.h"
 #include "decoders.h"
 #include "failures.h"
+#include "http/raw_connection.h"
 #include "transfer_options.h"
 
 namespace swarm::engine {
@@ -33,50 +31,15 @@ std::string RequestText(const http::TransferOptions& options) {
   return out.append(options.body);
 }
 
-class CurlRawCall final : public RawCall {
+class ConnectedCall final : public RawCall {
  public:
-  CurlRawCall(std::string context, const http::TransferOptions& options)
-      : context_(std::move(context)), unsent_(RequestText(options)) {
-    if (multi_ == nullptr || easy_ == nullptr) return;
-    const auto set = [this](CURLoption option, const std::string& value) {
-      if (!value.empty()) curl_easy_setopt(easy_, option, value.c_str());
-    };
-    set(CURLOPT_URL, options.url);
-    set(CURLOPT_UNIX_SOCKET_PATH, options.socket);
-    set(CURLOPT_CAINFO, options.tls.authorities);
-    set(CURLOPT_SSLCERT, options.tls.certificate);
-    set(CURLOPT_SSLKEY, options.tls.key);
-    if (!options.tls.authorities.empty()) {
-      curl_easy_setopt(easy_, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    }
-    if (!options.connect_to.empty()) {
-      connect_to_ = curl_slist_append(nullptr, ("::" + options.connect_to).c_str());
-      curl_easy_setopt(easy_, CURLOPT_CONNECT_TO, connect_to_);
-    }
-    for (const CURLoption flag : {CURLOPT_CONNECT_ONLY, CURLOPT_NOSIGNAL, CURLOPT_QUICK_EXIT}) {
-      curl_easy_setopt(easy_, flag, 1L);
-    }
-    curl_easy_setopt(easy_, CURLOPT_TCP_KEEPALIVE, static_cast<long>(options.socket.empty()));
-    curl_easy_setopt(easy_, CURLOPT_PROXY, "");
-    curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    curl_easy_setopt(easy_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-    const auto limit = std::chrono::ceil<std::chrono::milliseconds>(options.connect_timeout);
-    curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(limit.count()));
-    added_ = curl_multi_add_handle(multi_, easy_) == CURLM_OK;
-  }
-
-  ~CurlRawCall() override {
-    if (added_) curl_multi_remove_handle(multi_, easy_);
-    curl_easy_cleanup(easy_);
-    curl_multi_cleanup(multi_);
-    curl_slist_free_all(connect_to_);
-  }
+  ConnectedCall(std::string context, const http::TransferOptions& options)
+      : context_(std::move(context)), connection_(options), unsent_(RequestText(options)) {}
 
   std::optional<Reply> Begin() override {
-    if (!added_) return Failed(context_, Failure::kInternal, "no memory for another call");
-    if (socket_ < 0) {
-      if (auto failure = Connect(); failure || socket_ < 0) return failure;
-    }
+    const std::optional<Status> connected = connection_.Connect();
+    if (!connected) return std::nullopt;
+    if (!connected->ok()) return Failed(context_, Failure::kUnreachable, connected->message());
     while (!unsent_.empty()) {
       const Result<std::size_t> taken = Write(unsent_);
       if (!taken.ok()) return Lost();
@@ -102,7 +65,7 @@ class CurlRawCall final : public RawCall {
     return reply;
   }
 
-  int socket() const override { return unsent_.empty() ? socket_ : -1; }
+  int socket() const override { return unsent_.empty() ? connection_.socket() : -1; }
 
   std::string Header(std::string_view name) const override {
     for (const std::string& line : base::SplitNonEmpty(head_, "\r\n")) {
@@ -133,14 +96,13 @@ class CurlRawCall final : public RawCall {
   }
 
   Result<std::size_t> Write(std::string_view bytes) override {
-    std::size_t taken = 0;
-    const CURLcode code = curl_easy_send(easy_, bytes.data(), bytes.size(), &taken);
-    if (code != CURLE_OK && code != CURLE_AGAIN) return Lost().status;
-    return taken;
+    const std::optional<std::size_t> taken = connection_.Send(bytes);
+    if (!taken) return Lost().status;
+    return *taken;
   }
 
   // Below TLS too: an engine takes the end of TCP between two records for the end of the input.
-  void EndWriting() override { shutdown(socket_, SHUT_WR); }
+  void EndWriting() override { shutdown(connection_.socket(), SHUT_WR); }
 
  private:
   Reply Lost() const { return Failed(context_, Failure::kConnectionLost, "the connection ended"); }
@@ -148,34 +110,17 @@ class CurlRawCall final : public RawCall {
     return Broken(context_, {http::TransferResult::kNotHttp, 0, "its head"});
   }
 
-  // Returns a failure. A success sets socket_.
-  std::optional<Reply> Connect() {
-    int count = 0;
-    curl_multi_perform(multi_, &count);
-    const CURLMsg* end = curl_multi_info_read(multi_, &count);
-    if (end == nullptr) return std::nullopt;
-    const CURLcode code = end->data.result;
-    if (code == CURLE_OK) curl_easy_getinfo(easy_, CURLINFO_ACTIVESOCKET, &socket_);
-    if (socket_ >= 0) return std::nullopt;
-    return Failed(context_, Failure::kUnreachable, curl_easy_strerror(code));
-  }
-
   // Returns nothing if it has to wait, and no bytes at the end. They are valid until the next call.
   std::optional<std::string_view> Receive() {
     if (!after_head_.empty()) return received_ = std::exchange(after_head_, {});
     received_.resize(kLargestRawHead);
-    std::size_t size = 0;
-    const CURLcode code = curl_easy_recv(easy_, received_.data(), received_.size(), &size);
-    if (code == CURLE_AGAIN) return std::nullopt;
-    return std::string_view(received_).substr(0, code == CURLE_OK ? size : 0);
+    const std::optional<std::size_t> size = connection_.Receive(received_);
+    if (!size) return std::nullopt;
+    return std::string_view(received_).substr(0, *size);
   }
 
   const std::string context_;
-  CURLM* const multi_ = curl_multi_init();
-  CURL* const easy_ = curl_easy_init();
-  curl_slist* connect_to_ = nullptr;
-  bool added_ = false;
-  curl_socket_t socket_ = -1;
+  http::RawConnection connection_;
   std::string unsent_;
   std::string head_;
   std::string after_head_;
@@ -187,7 +132,7 @@ class CurlRawCall final : public RawCall {
 
 std::unique_ptr<RawCall> RawCall::Make(const ClientOptions& options, ApiVersion version,
                                        const Request& request) {
-  return std::make_unique<CurlRawCall>(
+  return std::make_unique<ConnectedCall>(
       "engine " + options.address.text + ": " + request.method + " " + request.path,
       TransferOptionsFor(options, request, "/v" + version.ToString()));
 }

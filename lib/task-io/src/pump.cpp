@@ -15,7 +15,6 @@ namespace swarm::task_io {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kTimeToOpen(60);
 constexpr std::size_t kLongestAnswer = std::size_t{64} * 1024;
@@ -50,12 +49,14 @@ class WholeAnswer final : public Channel {
 }  // namespace
 
 void Waits::For(milliseconds delay) {
-  const steady_clock::time_point time = steady_clock::now() + delay;
+  const SteadyTime time = now + delay;
   due = std::min(due.value_or(time), time);
 }
 
 class Pump::State : public std::enable_shared_from_this<State> {
  public:
+  explicit State(const Clock& clock) : clock_(clock) {}
+
   // [any] Before Run.
   bool Prepare() {
     wake_.Reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
@@ -68,6 +69,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
       Session& session = sessions_[++last_id_];
       session.channel = std::move(channel);
       session.opened = std::move(opened);
+      session.open_by = clock_.SteadyNow() + kTimeToOpen;
       session.waits.wake = [weak = weak_from_this(), id = last_id_] {
         if (const auto state = weak.lock()) state->Change(id, [](Session&) {});
       };
@@ -103,7 +105,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
   struct Session {
     std::unique_ptr<Channel> channel;
     StreamOpened opened;  // null once it is open
-    steady_clock::time_point open_by = steady_clock::now() + kTimeToOpen;
+    SteadyTime open_by;
     Function<void(Result<StreamChunk>)> read;
     Function<void(Status)> written;
     std::string input;
@@ -189,6 +191,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
   bool Step(std::uint64_t id, Session& session) {
     session.waits.descriptors.clear();
     session.waits.due.reset();
+    session.waits.now = clock_.SteadyNow();
     if (session.opened) return StepOpen(id, session);
     if (!*session.dropped) StepWrite(session);
     if (!*session.dropped && session.read) {
@@ -200,7 +203,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
 
   bool StepOpen(std::uint64_t id, Session& session) {
     std::optional<Status> status = session.channel->Open(session.waits);
-    if (!status && steady_clock::now() < session.open_by) {
+    if (!status && clock_.SteadyNow() < session.open_by) {
       session.waits.due = std::min(session.waits.due.value_or(session.open_by), session.open_by);
       return true;
     }
@@ -232,15 +235,15 @@ class Pump::State : public std::enable_shared_from_this<State> {
 
   void Wait() {
     std::vector<pollfd> all = {{wake_.get(), POLLIN, 0}};
-    auto due = steady_clock::time_point::max();
+    auto due = SteadyTime::max();
     for (const auto& [id, session] : sessions_) {
       all.insert(all.end(), session.waits.descriptors.begin(), session.waits.descriptors.end());
       due = std::min(due, session.waits.due.value_or(due));
     }
-    const auto left = std::chrono::ceil<milliseconds>(due - steady_clock::now()).count();
-    const bool timed = due != steady_clock::time_point::max();
+    const auto left = std::chrono::ceil<milliseconds>(due - clock_.SteadyNow()).count();
+    const bool timed = due != SteadyTime::max();
     poll(all.data(), all.size(), timed ? static_cast<int>(std::max<std::int64_t>(left, 0)) : -1);
-    const steady_clock::time_point now = steady_clock::now();
+    const SteadyTime now = clock_.SteadyNow();
     std::size_t at = 1;
     for (auto& [id, session] : sessions_) {
       session.ready = session.waits.due && *session.waits.due <= now;
@@ -250,6 +253,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
     }
   }
 
+  const Clock& clock_;
   base::Fd wake_;
   std::map<std::uint64_t, Session> sessions_;
   std::uint64_t last_id_ = 0;
@@ -258,7 +262,8 @@ class Pump::State : public std::enable_shared_from_this<State> {
   bool quit_ = false;                     // guarded by mutex_
 };
 
-Pump::Pump(Runtime& runtime) : runtime_(runtime), state_(std::make_shared<State>()) {}
+Pump::Pump(Runtime& runtime)
+    : runtime_(runtime), state_(std::make_shared<State>(runtime.clock())) {}
 
 Pump::~Pump() { Stop(); }
 

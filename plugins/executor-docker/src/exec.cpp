@@ -188,7 +188,7 @@ class ExecChannel final : public task_io::Channel {
     if (!frame->ok()) return frame->status();
     const auto& [stream, data] = frame->value();
     if (!data.empty()) return Data(data, stream >= engine::Frame::kStderr);
-    output_ended_ = std::chrono::steady_clock::now();
+    output_ended_ = waits.now;
     // The engine keeps the connection but reads no more, so a Send that waits must fail.
     waits.wake();
     return AwaitExit(waits);
@@ -237,7 +237,7 @@ class ExecChannel final : public task_io::Channel {
   }
 
   std::optional<Result<StreamChunk>> AwaitExit(Waits& waits) {
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = waits.now;
     if (!pending_.begun() && now >= next_look_) {
       pending_.Begin(*container_.client, engine::Request::Get(exec_ + "/json"), waits);
     }
@@ -265,8 +265,8 @@ class ExecChannel final : public task_io::Channel {
   std::string exec_;  // its path in the API
   std::unique_ptr<engine::RawCall> call_;
   std::shared_ptr<Resizer> resizer_;
-  std::optional<std::chrono::steady_clock::time_point> output_ended_;
-  std::chrono::steady_clock::time_point next_look_;
+  std::optional<SteadyTime> output_ended_;
+  SteadyTime next_look_;
   bool exited_ = false;
 };
 

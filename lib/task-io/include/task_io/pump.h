@@ -26,7 +26,8 @@ struct Waits {
   void For(std::chrono::milliseconds delay);
 
   std::vector<pollfd> descriptors;
-  std::optional<std::chrono::steady_clock::time_point> due;
+  std::optional<SteadyTime> due;
+  SteadyTime now;  // when the channel is asked
   // [any] For events of other threads. A copy may outlive the channel.
   std::function<void()> wake;
 };
