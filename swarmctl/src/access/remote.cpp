@@ -84,9 +84,12 @@ std::optional<std::string> RemoteErrorText(const Status& status, const std::stri
            "rotated, which ends all grants: check the address, or ask an administrator for a new "
            "grant";
   }
+  // With TLS 1.3, the manager's reason for refusing a certificate can be lost with the connection.
   return text +
          "\nis a manager listening there? name its address and port, 4242 by default, with "
-         "-s tcp://HOST:PORT, or try another manager";
+         "-s tcp://HOST:PORT, or try another manager\nif one listens, the grant is past its "
+         "expiry, or the cluster's root certificate was rotated: ask an administrator for a new "
+         "grant";
 }
 
 }  // namespace swarm::ctl
