@@ -97,7 +97,9 @@ TEST_F(ShippedPluginsTest, EachDefaultFitsItsOwnSchema) {
     std::string section = "{use: " + std::string(plugin->name);
     for (std::size_t i = 0; i < plugin->setting_count; ++i) {
       const SettingDescriptor& setting = plugin->settings[i];
-      if (setting.default_value == nullptr) section += ", " + std::string(setting.key) + ": \"1\"";
+      if (setting.default_value != nullptr) continue;
+      const bool list = setting.type == SettingType::kStringList;
+      section += ", " + std::string(setting.key) + (list ? ": [\"1\"]" : ": \"1\"");
     }
     const auto find = [plugin](std::string_view, const std::vector<std::string>&) {
       return Result<const PluginDescriptor*>(plugin);

@@ -140,6 +140,7 @@ TEST_F(BackupTest, AClusterMovesToEtcdAndBackWithEqualObjects) {
   const Words managers = {"m1", "m2", "m3"};
   for (const std::string& name : managers) ASSERT_TRUE(cluster_.StartNode(name));
   ASSERT_TRUE(cluster_.StartNode("w1", "worker"));
+  cluster_.MarkWorker(cluster_["w1"]);
   TestNode& first = cluster_["m1"];
   Deploy(first);
   const json before = Objects(first);

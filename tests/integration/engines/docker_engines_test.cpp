@@ -111,11 +111,11 @@ void DockerEnginesTest::FillAll() {
 
 void DockerEnginesTest::UseContainers() {
   Run("web", "constraint:disk==ssd");
-  Run("db", "affinity:container!=web");
+  Run("pg", "affinity:container!=web");
   Run("near", "affinity:container==web");
-  EXPECT_TRUE(Has(first_, "web") && Has(second_, "db") && Has(first_, "near"));
+  EXPECT_TRUE(Has(first_, "web") && Has(second_, "pg") && Has(first_, "near"));
   const std::string all = Good({"ps"});
-  for (const char* name : {"web", "db", "near"}) {
+  for (const char* name : {"web", "pg", "near"}) {
     EXPECT_THAT(all, ContainsRegex(" " + std::string(name) + "\n"));
     EXPECT_EQ(Good({"exec", name, "echo", "inside"}), "inside\n");
     EXPECT_EQ(Good({"logs", name}), "this is " + std::string(name) + "\n");
@@ -132,9 +132,9 @@ void DockerEnginesTest::UseContainers() {
     Good({"cp", std::string(name) + ":/large", manager_.folder() / "back"});
     EXPECT_EQ(ReadText(manager_.folder() / "back").size(), 6U << 20);
   }
-  EXPECT_EQ(Good({"ps", "-q", "--filter", "name=db"}).size(), 13U);
+  EXPECT_EQ(Good({"ps", "-q", "--filter", "name=pg"}).size(), 13U);
   EXPECT_THAT(Good({"top", "web"}), HasSubstr("serve"));
-  EXPECT_THAT(Good({"stats", "--no-stream"}), testing::AllOf(HasSubstr("web"), HasSubstr("db")));
+  EXPECT_THAT(Good({"stats", "--no-stream"}), testing::AllOf(HasSubstr("web"), HasSubstr("pg")));
   EXPECT_THAT(Docker({"run", "--name", "web", "busybox:latest", "true"}).err,
               HasSubstr("already in use"));
   EXPECT_THAT(Docker({"run", "-e", "constraint:disk=ssd", "busybox:latest", "true"}).err,
@@ -156,15 +156,15 @@ void DockerEnginesTest::UseContainers() {
   EXPECT_GE(Count(events, "node.name="), 4) << events;
 
   second_.Freeze();
-  EXPECT_THAT(Good({"ps"}), testing::AllOf(HasSubstr("web"), Not(HasSubstr(" db\n"))));
+  EXPECT_THAT(Good({"ps"}), testing::AllOf(HasSubstr("web"), Not(HasSubstr(" pg\n"))));
   EXPECT_EQ(Good({"exec", "web", "echo", "inside"}), "inside\n");
   EXPECT_THAT(Docker({"info"}).err, HasSubstr("WARNING: engine "));
-  EXPECT_THAT(Docker({"logs", "db"}).err, HasSubstr("No such container: db"));
+  EXPECT_THAT(Docker({"logs", "pg"}).err, HasSubstr("No such container: pg"));
   second_.Thaw();
-  EXPECT_TRUE(Eventually([this] { return Docker({"logs", "db"}).code == 0; }, 60s));
+  EXPECT_TRUE(Eventually([this] { return Docker({"logs", "pg"}).code == 0; }, 60s));
 
-  Good({"stop", "web", "db", "near"});
-  Good({"rm", "web", "db", "near"});
+  Good({"stop", "web", "pg", "near"});
+  Good({"rm", "web", "pg", "near"});
   EXPECT_EQ(Good({"ps", "-aq"}), "");
 }
 

@@ -68,10 +68,11 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_EQ(config.listen.control.socket, "/var/run/swarmd.sock");
   EXPECT_EQ(config.listen.control.mode, 0660u);
   EXPECT_EQ(config.log.level, "info");
-  EXPECT_THAT(Names(config), ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent",
-                                         "process", "controlapi", "dockerapi", "orchestrator",
-                                         "scheduler", "allocator", "keymanager", "rolemanager",
-                                         "gossip", "logbroker", "volumes", "engine-pool"));
+  EXPECT_THAT(Names(config),
+              ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
+                          "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator",
+                          "keymanager", "rolemanager", "gossip", "logbroker", "volumes",
+                          "engine-pool", "access", "audit", "backup", "task-streams", "usage"));
   EXPECT_TRUE(Plugin(config, "process").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }
@@ -268,7 +269,7 @@ TEST_F(ConfigTest, VersionTwoAddsContainersNetworksAndImages) {
   EXPECT_EQ(old.version, 1);
   EXPECT_EQ(config.version, 2);
   std::vector<std::string> expected = Names(old);
-  expected.insert(expected.end(), {"oci", "network-overlay", "images"});
+  expected.insert(expected.end(), {"oci", "network-overlay", "images", "webview"});
   EXPECT_THAT(Names(config), testing::UnorderedElementsAreArray(expected));
   EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
   const NodeConfig more =
