@@ -113,7 +113,7 @@ class EtcdFaultsTest : public testing::Test {
     fault.begin();
     const auto pause = load_->FirstWriteAfter(ObjectLoad::Clock::now(), 60s);
     ASSERT_TRUE(pause) << "no write within a minute";
-    std::cout << fault.name << ": next write after " << pause->count() << " s" << std::endl;
+    std::cout << fault.name << ": next write after " << pause->count() << " s\n" << std::flush;
     ASSERT_TRUE(load_->AwaitWrites(20 + random_() % 200, 60s));
 
     cluster_.lan().HealAll();
