@@ -1,5 +1,6 @@
 # Writes OUTPUT, a source that defines Assets(), from the folder PAGE, the modules of xterm.js in the
 # folder XTERM, and the file ANSI_UP.
+cmake_minimum_required(VERSION 3.22)
 set(types_html text/html)
 set(types_css text/css)
 set(types_js text/javascript)
