@@ -24,7 +24,7 @@ struct DialOptions {
   std::optional<std::string> server_name;
   // Pinned to the channel. Null: what the node has at each connection; without a name, nothing.
   std::shared_ptr<const Credentials> credentials;
-  // Plaintext HTTP/2, on unix sockets only.
+  // Plaintext HTTP/2, on unix sockets and at addresses that begin with "http:" only.
   bool plaintext = false;
   // 0: no limit. Clients of SwarmKit accept any size.
   std::size_t max_receive_bytes = 0;
