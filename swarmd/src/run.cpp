@@ -272,6 +272,7 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
     // These were meant for the cluster that the node has left.
     config.node.safe_mode = false;
     config.node.restore.clear();
+    config.node.restore_key_file.clear();
   }
   signals.Join();
   return end.ok() ? 0 : fail(end, fatal ? kFatal : kFailed);

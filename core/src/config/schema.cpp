@@ -290,6 +290,8 @@ void FillCore(const Node& root, NodeConfig& config, Errors& errors) {
   CheckAddress(root, "join.address", config.join.address, errors);
   CheckPath(root, "node.state_dir", config.node.state_dir, errors);
   CheckPath(root, "node.unlock_key_file", config.node.unlock_key_file, errors);
+  CheckPath(root, "node.restore", config.node.restore, errors);
+  CheckPath(root, "node.restore_key_file", config.node.restore_key_file, errors);
   CheckPath(root, "listen.control.socket", config.listen.control.socket, errors);
   CheckPath(root, "join.token_file", config.join.token_file, errors);
   const Settings& log = values.at("log");

@@ -57,6 +57,11 @@ IdentityRequest Node::Life::Request() const {
 
 Status Node::Life::Restore() {
   const std::string& file = config_.node.restore;
+  if (file.empty() && !config_.node.restore_key_file.empty()) {
+    logger_.Warn(
+        "--restore-key-file is ignored without --restore: name the backup too, or remove "
+        "the option from the command line or the configuration");
+  }
   auto* restorer = host_->node().FindAs<Restorer>(Restorer::kRole);
   if (restorer == nullptr && file.empty()) return {};
   if (restorer == nullptr) {
@@ -64,7 +69,9 @@ Status Node::Life::Restore() {
             "no plugin restores backups; add `{use: backup}` to plugins.components"};
   }
   const Status status = restorer->Restore({file, config_.node.restore_key_file, Request()});
-  return file.empty() ? status : status.WithContext(file + " was not restored");
+  if (file.empty()) return status;
+  SWARM_RETURN_IF_ERROR(status.WithContext(file + " was not restored"));
+  return departure_.Forget().WithContext("node.state_dir");
 }
 
 void Node::Life::Identify(const MembershipRequest* request) {

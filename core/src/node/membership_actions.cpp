@@ -116,9 +116,11 @@ Status Node::Life::CheckRequest(const MembershipRequest& request) const {
 // Runs before the plugins start, because a client that has just started the node, or made it leave,
 // waits at their socket.
 Status Node::Life::ReadStanding() {
+  // A node that has left stays outside if the restore fails, so its record lasts until then.
+  if (!config_.node.restore.empty()) return {};
   SWARM_ASSIGN_OR_RETURN(const auto left, departure_.Read());
-  const bool told_to_enter = info_.force_new_cluster || !config_.node.restore.empty() ||
-                             (!configured_address_.empty() && configured_address_ != left);
+  const bool told_to_enter =
+      info_.force_new_cluster || (!configured_address_.empty() && configured_address_ != left);
   if (left && told_to_enter) return departure_.Forget().WithContext("node.state_dir");
   if (!left && (!starts_outside_ || told_to_enter || departure_.HasCluster())) return {};
   // This completes a departure that a crash may have interrupted.

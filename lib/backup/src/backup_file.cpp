@@ -141,7 +141,7 @@ Result<Contents> Decode(const ReadBytes& read, const std::function<Result<Key>()
   StreamState state;
   if (crypto_secretstream_xchacha20poly1305_init_pull(&state, Raw(header), secret.data()) != 0)
     return Damaged("is damaged");
-  Contents contents{base::EncodeHex(header), {}, {}};
+  Contents contents;
   for (bool last = false; !last;) {
     SWARM_ASSIGN_OR_RETURN(const swarmd::v1::BackupPiece piece, ReadPiece(read, &state));
     if (piece.has_header()) contents.header = piece.header();

@@ -19,11 +19,10 @@ namespace {
 // What a restore replaces in the state folder. The node's tasks are not among it.
 std::vector<std::string> ReplacedEntries() { return {"certificates", "raft"}; }
 
-// Says which backup the last start has restored. The option tends to stay in unit files, and a
-// second restore would drop all changes since the first.
-std::string MarkerPath(const std::string& state_dir) {
-  return state_dir + "/certificates/restored-backup";
-}
+// Holds the name of the file that an earlier start has restored. The option tends to stay in unit
+// files, and a second restore would drop changes and the other managers. The file's content does
+// not count, since a nightly backup replaces it.
+std::string MarkerPath(const std::string& state_dir) { return state_dir + "/restored-backup"; }
 
 // The cluster and its nodes. Tasks, which may be many, are skipped unread.
 Result<pb::StoreSnapshot> ClusterAndNodes(std::string_view store) {
@@ -66,11 +65,19 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
   const std::string& state_dir = request.identity.state_dir;
   const std::string marker = MarkerPath(state_dir);
   const Result<std::string> restored = ReadFile(files_, marker);
-  if (request.file.empty()) return restored.ok() ? files_.Remove(marker) : Status::Ok();
+  const bool member =
+      files_.Exists(state_dir + "/certificates") || files_.Exists(state_dir + "/raft");
+  // A node that has left begins again without the option, which its next start may still have.
+  if (request.file.empty()) return restored.ok() && member ? files_.Remove(marker) : Status::Ok();
 
-  Result<Contents> contents = ReadBackup(request);
-  const bool gone = contents.status().code() == Code::kNotFound;
-  if (restored.ok() && (gone || (contents.ok() && contents->id == *restored))) {
+  if (restored.ok() && *restored == request.file) {
+    if (!member) {
+      return {Code::kFailedPrecondition,
+              "an earlier start has restored it, and this node has left that cluster since\nhint: "
+              "remove --restore from the command line or the configuration. To restore it once "
+              "more, remove " +
+                  marker};
+    }
     context_.logger().Warn(
         "the backup was restored by an earlier start, and is ignored: remove --restore from the "
         "command line or the configuration. To restore it once more, remove this file and start "
@@ -78,14 +85,15 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
         {{"file", marker}});
     return {};
   }
-  SWARM_RETURN_IF_ERROR(contents.status());
+  SWARM_ASSIGN_OR_RETURN(Contents contents, ReadBackup(request));
   for (const char* folder : {"/raft", "/worker"})
     SWARM_RETURN_IF_ERROR(CheckNotInUse(state_dir + folder));
 
-  const swarmd::v1::BackupHeader header = contents->header;
+  const swarmd::v1::BackupHeader header = contents.header;
   SWARM_ASSIGN_OR_RETURN(const std::string former,
                          consensus::SetAside(context_.runtime(), state_dir, ReplacedEntries()));
-  const Status written = WriteManager(request.identity, std::move(*contents), former);
+  Status written = WriteManager(request.identity, std::move(contents), former);
+  if (written.ok()) written = WriteFileAtomically(files_, marker, request.file, 0600);
   if (!written.ok()) {
     const Status undone = PutBack(state_dir, former);
     if (undone.ok()) return written;
@@ -167,8 +175,7 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
     if (member.node_id() == node.node_id) node.advertise_address = member.address();
   }
   const StoreImage image{Index(contents.header.index()), std::move(contents.store)};
-  SWARM_RETURN_IF_ERROR(log->Create(node, image, members));
-  return WriteFileAtomically(files_, MarkerPath(request.state_dir), contents.id, 0600);
+  return log->Create(node, image, members);
 }
 
 Status Restoring::PutBack(const std::string& state_dir, const std::string& former) {

@@ -31,6 +31,11 @@ Result<std::string> RestoredNode(const Result<std::string>& certificate, const p
           state_dir);
 }
 
+bool IsOfAManager(const std::string& certificate) {
+  const auto chain = pki::ParseCertificates(certificate);
+  return chain.ok() && std::ranges::count(chain->front().subject().units, pki::kManagerUnit) > 0;
+}
+
 }  // namespace
 
 Status RestoreCertificate(Runtime& runtime, const std::string& state_dir, const std::string& kek,
@@ -46,7 +51,7 @@ Status RestoreCertificate(Runtime& runtime, const std::string& state_dir, const 
   SWARM_ASSIGN_OR_RETURN(pki::PrivateKey key, pki::PrivateKey::Generate());
   if (root.CanSign()) {
     SWARM_ASSIGN_OR_RETURN(certificate, SignManager(cluster, node_id, key, now));
-  } else if (certificate.ok()) {
+  } else if (certificate.ok() && IsOfAManager(*certificate)) {
     SWARM_ASSIGN_OR_RETURN(const std::string pem, ReadFile(runtime.files(), before.KeyPath()));
     SWARM_ASSIGN_OR_RETURN(const pki::KeyFile file, pki::KeyFile::Parse(pem, kek));
     key = file.key;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "etcd_servers.h"
+#include "support/small_disk.h"
 #include "support/test_cluster.h"
 
 namespace swarm::test {
@@ -26,11 +27,19 @@ class BackupTest : public testing::Test {
                      "--mode", "global", "--wait"});
   }
 
-  // All objects but the nodes, whose status follows their sessions.
   static json Objects(TestNode& manager) {
     json all;
     for (const char* kind : {"service", "task", "network", "secret", "config", "volume", "cluster"})
       all[kind] = manager.Json({kind, "ls"});
+    all["node"] = manager.Json({"node", "ls"});
+    // Each new session writes its node, and each new group has other IDs and another leader.
+    for (json& node : all["node"]) {
+      node["meta"].erase("version");
+      node["meta"].erase("updated_at");
+      if (!node.contains("manager_status")) continue;
+      node["manager_status"].erase("raft_id");
+      node["manager_status"].erase("leader");
+    }
     return all;
   }
 
@@ -77,13 +86,86 @@ TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
   ASSERT_TRUE(AllReady(manager, 2));
   EXPECT_EQ(Objects(manager), before);
 
-  // The option stays in the unit file, and drops no later change.
+  // The option stays in the unit file, and drops no later change, even if the file is a newer one.
+  manager.GoodCtl({"cluster", "backup", file_});
   manager.GoodCtl(
       {"service", "create", "--name", "after", "--image", "none", "--args", "sleep,600", "--wait"});
   ASSERT_TRUE(manager.Stop());
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   EXPECT_THAT(manager.log(), HasSubstr("restored by an earlier start"));
   EXPECT_THAT(manager.GoodCtl({"service", "ls"}), HasSubstr("after"));
+
+  // Another name is another request.
+  ASSERT_TRUE(manager.Stop());
+  EXPECT_THAT(Refusal(manager, {"--restore", file_ + "2"}), HasSubstr("2 was not restored"));
+  ASSERT_TRUE(manager.Start({"--restore-key-file", file_ + ".key"}));
+  EXPECT_THAT(manager.log(), HasSubstr("--restore-key-file is ignored without --restore"));
+}
+
+TEST_F(BackupTest, ANodeThatHasLeftDoesNotBringTheClusterBack) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  TestNode& manager = cluster_["m1"];
+  manager.GoodCtl({"cluster", "backup", file_});
+  ASSERT_TRUE(manager.Stop());
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  manager.GoodCtl({"leave", "--force"});
+  ASSERT_TRUE(Eventually([&] {
+    return manager.Ctl({"node", "ls"}).err.find("swarmctl init") != std::string::npos;
+  }));
+  ASSERT_TRUE(manager.Stop());
+
+  const std::string marker = manager.state() + "/restored-backup";
+  EXPECT_THAT(Refusal(manager, {"--restore", file_}), HasSubstr("once more, remove " + marker));
+  EXPECT_TRUE(std::filesystem::exists(manager.state() + "/left"));
+  std::filesystem::remove(marker);
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  ASSERT_TRUE(manager.Stop());
+  EXPECT_TRUE(manager.Start());
+}
+
+TEST_F(BackupTest, TheHintsForDamagedFilesLeadBackToTheCluster) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  TestNode& manager = cluster_["m1"];
+  Deploy(manager);
+  const json before = Objects(manager);
+  manager.GoodCtl({"cluster", "backup", file_});
+  for (const char* damage :
+       {"for f in raft/wal*/*.wal; do printf %0200d 1 | dd of=$f conv=notrunc status=none; done",
+        "rm -r raft", "echo nonsense > certificates/swarm-node.key", "rm -r certificates"}) {
+    SCOPED_TRACE(damage);
+    ASSERT_TRUE(manager.Stop());
+    Shell({}, "cd " + manager.state() + " && " + damage);
+    EXPECT_THAT(Refusal(manager, {}), HasSubstr("--restore FILE"));
+    ASSERT_TRUE(manager.Start({"--restore", file_}));
+    ASSERT_TRUE(AllReady(manager, 1));
+    EXPECT_EQ(json::diff(before, Objects(manager)), json::array());
+  }
+}
+
+TEST_F(BackupTest, AFullDiskCostsNeitherTheEarlierBackupNorTheNodesData) {
+  if (Execute({"unshare", "--mount", "true"}).code != 0) GTEST_SKIP() << "mounting needs root";
+  const std::string folder = cluster_.folder() / "disk";
+  SmallDisk disk(folder, "200m");
+  ASSERT_TRUE(disk.mounted());
+  TestNode manager(folder + "/state");
+  ASSERT_TRUE(manager.Start()) << manager.log();
+  const std::string file = folder + "/backup";
+  manager.GoodCtl({"cluster", "backup", file});
+  const std::string earlier = ReadText(file);
+  manager.GoodCtl({"service", "create", "--name", "later", "--image", "none", "--replicas", "0"});
+
+  ASSERT_TRUE(manager.Stop());
+  disk.Fill();
+  EXPECT_THAT(Refusal(manager, {"--restore", file}), HasSubstr("No space left on device"));
+  disk.Free();
+  ASSERT_TRUE(manager.Start()) << manager.log();
+  EXPECT_THAT(manager.GoodCtl({"service", "ls"}), HasSubstr("later"));
+
+  disk.Fill();
+  EXPECT_THAT(manager.Ctl({"cluster", "backup", file}).err, HasSubstr("No space left on device"));
+  disk.Free();
+  EXPECT_EQ(ReadText(file), earlier);
+  EXPECT_EQ(Shell({}, "ls " + folder), "backup\nbackup.key\nstate\n");
 }
 
 TEST_F(BackupTest, ARefusedBackupChangesNothing) {
@@ -144,14 +226,17 @@ TEST_F(BackupTest, AClusterMovesToEtcdAndBackWithEqualObjects) {
   TestNode& first = cluster_["m1"];
   Deploy(first);
   const json before = Objects(first);
+  ASSERT_EQ(before["node"].size(), 4U);
+  int moves = 0;
   for (const std::string& consensus : {etcd.Consensus(), std::string("consensus: {use: raft}")}) {
     SCOPED_TRACE(consensus);
-    first.GoodCtl({"cluster", "backup", file_});
+    const std::string file = file_ + std::to_string(++moves);
+    first.GoodCtl({"cluster", "backup", file});
     for (const std::string& name : managers) {
       cluster_[name].Kill();
       cluster_[name].Configure("plugins:\n  " + consensus + "\n");
     }
-    ASSERT_TRUE(first.Start({"--restore", file_}));
+    ASSERT_TRUE(first.Start({"--restore", file}));
     for (const char* name : {"m2", "m3"})
       ASSERT_TRUE(cluster_[name].Start({"--join-addr", first.address()}));
     ASSERT_TRUE(cluster_.AwaitManagers(3));

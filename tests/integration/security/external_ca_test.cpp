@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <thread>
 
 #include "signing_server.h"
@@ -79,6 +80,35 @@ TEST_F(ExternalCaTest, NodesJoinThroughTheAuthority) {
   TestNode third;
   EXPECT_FALSE(Join(third, "w3"));
   EXPECT_THAT(third.log(), HasSubstr("it is for another name than CN="));
+}
+
+TEST_F(ExternalCaTest, ARestoreNeedsTheCertificatesOfAManager) {
+  namespace fs = std::filesystem;
+  Begin("127.0.0.1", {});
+  const std::string file = manager().folder() / "backup";
+  const std::string copy = manager().folder() / "certificates";
+  manager().GoodCtl({"cluster", "backup", file});
+  ASSERT_TRUE(manager().Stop());
+  fs::rename(manager().state() + "/certificates", copy);
+  fs::remove_all(manager().state());
+
+  const Words restore = {"--executor", "process", "--restore", file};
+  const std::string certificates = manager().state() + "/certificates";
+  for (const bool damaged : {false, true}) {
+    if (damaged) {
+      fs::copy(copy, certificates);
+      WriteText(certificates + "/swarm-node.crt", "nonsense");
+    }
+    const std::size_t from = manager().log().size();
+    EXPECT_FALSE(manager().Start(restore));
+    ASSERT_TRUE(Eventually([&] { return !manager().running(); }));
+    EXPECT_THAT(manager().log().substr(from), HasSubstr("hint: copy the folder certificates"));
+  }
+  fs::remove_all(certificates);
+  fs::rename(copy, certificates);
+  ASSERT_TRUE(manager().Start(restore));
+  TestNode worker;
+  EXPECT_TRUE(Join(worker, "w1")) << worker.log();
 }
 
 TEST_F(ExternalCaTest, AnAuthorityThatCannotBeReachedIsNotTaken) {

@@ -165,6 +165,10 @@ const Broken kBroken[] = {
      "node: {state_dir: ~/swarm}\n",
      {"f.yaml:1:19: node.state_dir: ~ is not expanded here; write the whole path instead of "
       "\"~/swarm\""}},
+    {"TildeInABackupsPath",
+     "node: {restore: ~/b}\n",
+     {"f.yaml:1:17: node.restore: ~ is not expanded here; write the whole path instead of "
+      "\"~/b\""}},
     {"VariableInAPath",
      "listen: {control: {socket: $HOME/x.sock}}\n",
      {"f.yaml:1:28: listen.control.socket: variables are not expanded here; write the whole path "

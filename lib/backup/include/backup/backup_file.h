@@ -45,7 +45,6 @@ class Encoder {
 };
 
 struct Contents {
-  std::string id;  // tells this file from all others
   swarmd::v1::BackupHeader header;
   std::string store;  // a serialised StoreSnapshot
 };
