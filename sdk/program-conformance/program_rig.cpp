@@ -3,7 +3,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include "rpc/network.h"
@@ -143,19 +142,10 @@ Status ProgramRig::Replace() {
 bool ProgramRig::SignalAndAwaitNext(int signal) {
   const api::Plugin before = State();
   if (before.pid() <= 0 || kill(-before.pid(), signal) != 0) return false;
-  return Eventually([&] {
+  return AskUntil([&] {
     const api::Plugin now = State();
     return now.ready() && now.restarts() > before.restarts();
   });
-}
-
-bool ProgramRig::Eventually(const std::function<bool()>& condition) {
-  const auto limit = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > limit) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-  return true;
 }
 
 std::shared_ptr<void> ProgramRig::Read(Controller& task, bool follow, std::int64_t tail,

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "conformance/access_client.h"
 #include "conformance/executor_suite.h"
 #include "fakes/instance_context.h"
 #include "fakes/router.h"
@@ -52,8 +52,6 @@ class ProgramRig final : public ThreadedRig {
   Status Replace();
   // Sends the signal to the program's process group, and waits until another program answers.
   bool SignalAndAwaitNext(int signal);
-  // Checks the condition again and again, for at most a minute.
-  static bool Eventually(const std::function<bool()>& condition);
 
   // Reads into `output`, which belongs to Until, for as long as the result exists.
   std::shared_ptr<void> Read(Controller& task, bool follow, std::int64_t tail, std::int64_t since,

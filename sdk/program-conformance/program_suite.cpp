@@ -32,7 +32,7 @@ class ProgramSuite : public ExecutorSuite {
     spec.mutable_spec()->mutable_container()->mutable_stop_grace_period()->set_seconds(3600);
     Controller& task = Control(spec);
     Launch(task);
-    EXPECT_TRUE(ProgramRig::Eventually([&] { return !program().ReadAll(task).lines.empty(); }));
+    EXPECT_TRUE(AskUntil([&] { return !program().ReadAll(task).lines.empty(); }));
     return task;
   }
 };
@@ -124,7 +124,7 @@ TEST_P(ProgramSuite, ATaskThatNobodyWantsIsFoundAndRemoved) {
   ASSERT_TRUE(rig().Restart());
   dynamic_cast<TaskKeeper&>(rig().executor()).Retain({wanted.id()});
   Controller& gone = Control(unwanted);
-  EXPECT_TRUE(ProgramRig::Eventually(
+  EXPECT_TRUE(AskUntil(
       [&] { return program().ReadAll(gone).end.value_or(Status()).code() == Code::kNotFound; }));
   EXPECT_EQ(program().ReadAll(Control(wanted)).end, Status::Ok());
 }

@@ -10,6 +10,8 @@ namespace swarm::executor_external {
 namespace {
 
 constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+// More than one, because the cause may be another task, or none.
+constexpr int kMostFailedPrograms = 3;
 
 wire::TaskRequest RequestFor(const std::string& id) {
   wire::TaskRequest request;
@@ -46,7 +48,16 @@ Status ExternalController::Update(const pb::Task& task) noexcept {
 
 Result<wire::Task> ExternalController::MessageToSend() const {
   SWARM_RETURN_IF_ERROR(program_->readiness());
+  if (failed_programs_ >= kMostFailedPrograms) {
+    return Status(Code::kAborted,
+                  "the executor has failed " + std::to_string(failed_programs_) +
+                      " times while it prepared or started this task: " + program_->reason());
+  }
   return MessageFor(program_->description(), plan_, dependencies_.get());
+}
+
+void ExternalController::CountFailure(std::uint64_t run) {
+  if (program_->HasFailed(run)) ++failed_programs_;
 }
 
 void ExternalController::EndWithError(const std::string& method, const Status& error) {
@@ -66,13 +77,13 @@ void ExternalController::OnPrepare() {
   if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
   const auto task = MessageToSend();
   if (!task.ok()) return EndWithError("Prepare", task.status());
-  call_ =
-      program_->Call<wire::Empty>("Prepare", *task, program_->options().start_timeout,
-                                  Resume([this](const Result<wire::Empty>& done) {
-                                    if (done.ok() || done.status().code() == Code::kUnimplemented)
-                                      return End(StepResult::Ok());
-                                    EndWithError("Prepare", done.status());
-                                  }));
+  call_ = program_->Call<wire::Empty>(
+      "Prepare", *task, program_->options().start_timeout,
+      Resume([this, run = program_->run()](const Result<wire::Empty>& done) {
+        if (done.ok() || done.status().code() == Code::kUnimplemented) return End(StepResult::Ok());
+        CountFailure(run);
+        EndWithError("Prepare", done.status());
+      }));
 }
 
 void ExternalController::OnStart() {
@@ -83,9 +94,10 @@ void ExternalController::OnStart() {
     if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
     return EndWithError("Start", task.status());
   }
-  auto resume = Resume([this](const Status& started) {
+  auto resume = Resume([this, run = program_->run()](const Status& started) {
     ShowStatus();
     if (started.ok()) return End(StepResult::Ok());
+    CountFailure(run);
     if (started.code() != Code::kUnavailable) {
       // The task counts as failed, so it must not run, however far the program has got.
       program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), SIGKILL),

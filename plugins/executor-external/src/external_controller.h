@@ -13,7 +13,7 @@
 namespace swarm::executor_external {
 
 // No operation fails for good because the program is away: the agent repeats it, and Wait repeats
-// its own call.
+// its own call. Only a task at whose Prepare or Start several programs have failed is given up.
 class ExternalController final : public ControllerBase, public LogSource, public UsageSource {
  public:
   ExternalController(std::shared_ptr<Program> program, std::shared_ptr<KnownTasks> tasks,
@@ -41,6 +41,7 @@ class ExternalController final : public ControllerBase, public LogSource, public
   void OnInterrupt() override;
 
   Result<wire::Task> MessageToSend() const;
+  void CountFailure(std::uint64_t run);
   void EndWithError(const std::string& method, const Status& error);
   void AfterStart(Function<void()> fn);
   void OnWaited(const Result<wire::TaskStatus>& status);
@@ -58,6 +59,7 @@ class ExternalController final : public ControllerBase, public LogSource, public
   const std::shared_ptr<Starting> starting_ = std::make_shared<Starting>();
   TaskPlan plan_;
   std::shared_ptr<PendingCall> call_;
+  int failed_programs_ = 0;  // during this task's calls of Prepare and Start
   bool warned_ = false;
 };
 

@@ -72,6 +72,7 @@ void Program::Restart(Function<void(Status)> done) {
   }
   for_next_launch_.push_back(std::move(done));
   backoff_.Reset();
+  if (phase_ == Phase::kReady) replaced_run_ = launches_;
   if (child_) return End("its program is being replaced");
   if (launches_ > 0) Launch();
 }
@@ -84,6 +85,10 @@ void Program::AfterFirstAttempt(Function<void()> fn) {
 Status Program::readiness() const {
   if (phase_ == Phase::kReady) return Status::Ok();
   return {Code::kUnavailable, "executor " + options_.name + ": " + reason_};
+}
+
+bool Program::HasFailed(std::uint64_t run) const {
+  return (run != launches_ || phase_ != Phase::kReady) && run != replaced_run_ && !stopping_;
 }
 
 void Program::Launch() {

@@ -76,6 +76,10 @@ class Program : public std::enable_shared_from_this<Program> {
   int pid() const { return child_ ? child_->pid() : 0; }
   WallTime started_at() const { return started_at_; }
   std::uint64_t restarts() const { return launches_ > 0 ? launches_ - 1 : 0; }
+  // Each start of the program begins another run.
+  std::uint64_t run() const { return launches_; }
+  // Whether the program of that run has ended or hung, and nobody has asked for its end.
+  bool HasFailed(std::uint64_t run) const;
   SteadyTime now() const { return runtime_.clock().SteadyNow(); }
   const ProgramOptions& options() const { return options_; }
   const std::shared_ptr<Loop>& loop() const { return loop_; }
@@ -115,6 +119,7 @@ class Program : public std::enable_shared_from_this<Program> {
   wire::Description description_;
   WallTime started_at_;
   std::uint64_t launches_ = 0;
+  std::uint64_t replaced_run_ = 0;  // the last that Restart has ended
   base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(10)};
   std::unique_ptr<Timer> timer_;  // for the next Tick or Launch
   bool attempted_ = false;

@@ -11,6 +11,7 @@ namespace swarm::executor_external {
 namespace {
 
 using namespace std::chrono_literals;
+using conformance::AskUntil;
 using conformance::Output;
 using conformance::ProgramRig;
 using conformance::ProgramSetup;
@@ -58,10 +59,10 @@ TEST(FirstStartTest, AProgramThatSpeaksNoGrpcAndIgnoresItsStopIsKilled) {
 
 TEST(FirstStartTest, AProgramThatFailsIsTriedUntilItWorks) {
   ProgramRig rig(Faulty("exit"));
-  ASSERT_TRUE(ProgramRig::Eventually([&rig] { return rig.State().restarts() >= 2; }));
+  ASSERT_TRUE(AskUntil([&rig] { return rig.State().restarts() >= 2; }));
   EXPECT_THAT(rig.State().error(), HasSubstr("the database is away"));
   SetFault("");
-  EXPECT_TRUE(ProgramRig::Eventually([&rig] { return rig.Describe().ok(); }));
+  EXPECT_TRUE(AskUntil([&rig] { return rig.Describe().ok(); }));
   EXPECT_EQ(rig.State().version(), "faulty");
 }
 
@@ -69,7 +70,7 @@ class FaultsTest : public conformance::ExecutorSuite {
  protected:
   void TearDown() override {
     SetFault("");
-    EXPECT_TRUE(ProgramRig::Eventually([this] { return program().State().ready(); }));
+    EXPECT_TRUE(AskUntil([this] { return program().State().ready(); }));
   }
   ProgramRig& program() { return static_cast<ProgramRig&>(rig()); }
   Controller& Script(const std::string& script) {
@@ -93,9 +94,30 @@ TEST_P(FaultsTest, ACrashDuringAStartDoesNotStartTheTaskTwice) {
   const StepResult cut_off = Run(task, &Controller::Start);
   EXPECT_EQ(cut_off.status.code(), Code::kUnavailable) << cut_off.status;
   EXPECT_TRUE(cut_off.temporary);
-  ASSERT_TRUE(ProgramRig::Eventually([&] { return Run(task, &Controller::Start).status.ok(); }));
+  ASSERT_TRUE(AskUntil([&] { return Run(task, &Controller::Start).status.ok(); }));
   EXPECT_EQ(Run(task, &Controller::Wait).exit_code, 0);
   EXPECT_THAT(program().ReadAll(task).texts(), ElementsAre("once\n"));
+}
+
+TEST_P(FaultsTest, ATaskThatCrashesEveryProgramFailsAlone) {
+  Controller& other = Launched();
+  const Pending wait = Begin(other, &Controller::Wait);
+  for (const auto& [fault, method] : {std::pair{"crash at Prepare", &Controller::Prepare},
+                                      std::pair{"crash at Start", &Controller::Start}}) {
+    SCOPED_TRACE(fault);
+    // This also resets the delay between the programs.
+    ASSERT_EQ(program().Replace(), Status::Ok());
+    const std::uint64_t restarts = program().State().restarts();
+    SetFault(fault);
+    Controller& task = Script("true");
+    StepResult result;
+    ASSERT_TRUE(AskUntil([&, step = method] { return !(result = Run(task, step)).temporary; }));
+    EXPECT_EQ(result.status.message(),
+              "the executor has failed 3 times while it prepared or started this task: its "
+              "program ended with exit code 9");
+    EXPECT_EQ(program().State().restarts(), restarts + 3);
+  }
+  ExpectEndByTermination(other, wait);
 }
 
 TEST_P(FaultsTest, AReplacementThatFailsSaysWhyAndFailsNoTask) {
@@ -119,7 +141,7 @@ TEST_P(FaultsTest, NonsenseFromWaitDoesNotEndATask) {
   // The program goes through three wrong answers, and then empties the file.
   SetFault("unreadable");
   const Pending wait = Begin(task, &Controller::Wait);
-  ASSERT_TRUE(ProgramRig::Eventually([] { return test::ReadText(FaultFile()).empty(); }));
+  ASSERT_TRUE(AskUntil([] { return test::ReadText(FaultFile()).empty(); }));
   ExpectEndByTermination(task, wait);
 }
 
@@ -211,7 +233,7 @@ conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout
             setup.timeout = timeout;
             setup.start_timeout = start_timeout;
             auto rig = std::make_unique<ProgramRig>(setup);
-            EXPECT_TRUE(ProgramRig::Eventually([&rig] { return rig->Describe().ok(); }));
+            EXPECT_TRUE(AskUntil([&rig] { return rig->Describe().ok(); }));
             return rig;
           }};
 }

@@ -39,7 +39,14 @@ class Faulty(executor.Executor):
             tasks.tasks.extend([pb.TaskStatus(id="stranger", pid=-1), pb.TaskStatus(id="\n" * 200)])
         return tasks
 
+    async def Prepare(self, task, context):
+        if has("crash at Prepare"):
+            os._exit(9)
+        return pb.Empty()
+
     async def Start(self, task, context):
+        if has("crash at Start"):
+            os._exit(9)
         while has("slow start"):
             await asyncio.sleep(0.02)
         status = await super().Start(task, context)
