@@ -60,8 +60,10 @@ void AddMount(const pb::Mount& mount, const Labelled& labelled, List* out) {
   } else if (mount.type() == pb::Mount::TMPFS) {
     // The options are JSON, which can spell a word in many ways.
     const std::string& options = mount.tmpfs_options().options();
-    if (options.find("bind") != std::string::npos || options.find('\\') != std::string::npos)
-      out->Add(AnyFolder());
+    const auto has = [&options](const char* word) {
+      return options.find(word) != std::string::npos;
+    };
+    if (has("bind") || has("remount") || has("move") || has("\\")) out->Add(AnyFolder());
   } else if (auto asked = AskedByVolume(mount.volume_options().driver_config())) {
     out->Add(*std::move(asked));
   }
@@ -105,6 +107,19 @@ bool IsHostNetwork(const std::string& target, const Reader* objects) {
   return network && network->spec().driver_config().name() == "host";
 }
 
+bool UsesHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
+  const auto is_host = [objects](const pb::NetworkAttachmentConfig& network) {
+    return IsHostNetwork(network.target(), objects);
+  };
+  // Managers still honour the deprecated field of the service.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  const auto& older = spec.networks();
+#pragma GCC diagnostic pop
+  return std::ranges::any_of(spec.task().networks(), is_host) ||
+         std::ranges::any_of(older, is_host);
+}
+
 std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
                           const Reader* objects) {
   List out;
@@ -114,9 +129,7 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   const pb::ContainerSpec& container = spec.task().container();
   for (const std::string& name : container.capability_add()) out.Add(AskedByCapability(name));
   for (const pb::Mount& mount : container.mounts()) AddMount(mount, labelled, &out);
-  for (const auto& network : spec.task().networks()) {
-    if (IsHostNetwork(network.target(), objects)) out.Add(Kind::kHostNetwork);
-  }
+  if (UsesHostNetwork(spec, objects)) out.Add(Kind::kHostNetwork);
   if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
   if (const std::string executor = UnconfinedExecutor(spec, objects); !executor.empty())
     out.Add(Kind::kExecutor, executor);
@@ -138,11 +151,13 @@ Asked AskedByCapability(std::string_view name) {
   return upper == "ALL" ? Asked{Kind::kCapability, "", true} : Asked{Kind::kCapability, upper};
 }
 
-// The folder as the node will see it. A template is expanded there, and ".." leads elsewhere.
+// The folder as the node will see it. A template is expanded there, ".." leads elsewhere, and the
+// kernel stops reading at a zero byte.
 Asked AskedByFolder(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   const bool open = HasTemplate(path) || path.find("/../") != path.npos || path.ends_with("/..") ||
-                    path.find("//") != path.npos || path.find("/./") != path.npos;
+                    path.find("//") != path.npos || path.find("/./") != path.npos ||
+                    path.find('\0') != path.npos;
   return open ? AnyFolder() : Asked{Kind::kMount, std::move(path)};
 }
 

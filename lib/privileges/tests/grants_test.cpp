@@ -118,6 +118,20 @@ TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
   EXPECT_EQ(asked("tmpfs", "tmpfs", "size=1m"), "");
 }
 
+TEST(Asked, TmpfsOptionsThatMakeItAnotherMountAreMounts) {
+  const auto asked = [](const char* options) {
+    pb::ServiceSpec spec = Plain();
+    auto* mount = spec.mutable_task()->mutable_container()->add_mounts();
+    mount->set_type(pb::Mount::TMPFS);
+    mount->mutable_tmpfs_options()->set_options(options);
+    return Texts(AskedBy(spec, nullptr));
+  };
+  EXPECT_EQ(asked("exec,nr_inodes=9"), Strings{});
+  for (const char* options : {"rbind", "ro,remount", "move", R"([["\u0062ind"]])"}) {
+    EXPECT_EQ(asked(options), Strings{"mount"}) << options;
+  }
+}
+
 TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
   pb::ServiceSpec spec = Plain();
   auto& privileges = *spec.mutable_task()->mutable_container()->mutable_privileges();
@@ -139,7 +153,8 @@ TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
 }
 
 TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {
-  for (const char* source : {"/srv/{{.Node.Hostname}}", "/srv/../etc", "/srv/.."}) {
+  for (const std::string& source : Strings{"/srv/{{.Node.Hostname}}", "/srv/../etc", "/srv/..",
+                                           std::string("/srv/..") + '\0'}) {
     pb::ServiceSpec spec = Plain();
     AddBind(&spec, source);
     const auto asked = AskedBy(spec, nullptr);

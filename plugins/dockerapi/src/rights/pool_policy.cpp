@@ -133,6 +133,17 @@ class AskedReader {
     }
     AddDevices(host);
     AddMounts(host);
+    AddLogDriver(Get(host, "LogConfig"));
+  }
+
+  void AddLogDriver(const Json& config) {
+    pb::ServiceSpec logging;
+    pb::Driver& driver = *logging.mutable_task()->mutable_log_driver();
+    driver.set_name(Text(config, "Type"));
+    ReadMap(config, "Config", driver.mutable_options());
+    // It fails only for a label.
+    std::vector<Asked> all = privileges::AskedBy(logging, nullptr).value();
+    for (Asked& asked : all) Add(std::move(asked));
   }
 
   void AddDevices(const Json& host) {

@@ -86,6 +86,8 @@ TEST_F(PoolPolicyTest, EveryFieldThatOpensTheNodeIsAskedAbout) {
           {R"("Mounts":[{"type":"bind","source":"/srv"}])", "[mount:/srv]"},
           {R"("Mounts":[{"Type":"volume","VolumeOptions":{"DriverConfig":{"Options":{"o":"bind","device":"/"}}}}])",
            "[mount:/]"},
+          {R"("LogConfig":{"Type":"syslog","Config":{"syslog-address":"unix:///run/a"}})",
+           "[driver:syslog]"},
           {R"("VolumesFrom":["web"])", "[mount]"}}) {
     EXPECT_EQ(RefusalOf("POST /containers/create", R"({"HostConfig":{)" + fields + "}}"), asked);
     EXPECT_EQ(RefusalOf("POST /containers/create", "{" + fields + "}"), asked) << "beside Image";
