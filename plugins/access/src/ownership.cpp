@@ -9,8 +9,13 @@
 namespace swarm::access {
 namespace {
 
-// The part of a volume's name that is the same for all tasks.
-std::string_view FixedPart(std::string_view name) { return name.substr(0, name.find("{{")); }
+// The part of a volume's name that is the same for all tasks. "{{-" removes the blanks before it.
+std::string_view FixedPart(std::string_view name) {
+  const std::size_t action = name.find("{{");
+  if (action == std::string_view::npos) return name;
+  name = name.substr(0, action);
+  return name.substr(0, name.find_last_not_of(" \t\r\n") + 1);
+}
 
 bool MayBeSameVolume(std::string_view ours, std::string_view theirs) {
   const std::string_view our_part = FixedPart(ours);

@@ -65,6 +65,7 @@ Status CheckStays(const std::string& kind, const pb::Annotations& from, const pb
 // `stored` may be null. `writes` is false for a request that only checks.
 Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                         const pb::ServiceSpec* stored, bool writes) {
+  SWARM_RETURN_IF_ERROR(CheckSize(spec));
   // Tools tell the stack of a container by this label.
   const auto& labels = spec.task().container().labels();
   const auto label = labels.find(kStackLabel);
@@ -240,8 +241,8 @@ Status Check(Lookups& lookups, const swarmd::v1::ListRecordsRequest& request, Pa
 }
 
 // A loaded name takes precedence over a registry's, for every service of the cluster.
-Status CheckImageName(const Lookups& lookups, const std::string& name) {
-  if (Ownership(lookups.from).OwnsImage(name)) return Status::Ok();
+Status CheckImageName(Lookups& lookups, const std::string& name) {
+  if (Ownership(lookups.from).OwnsImage(name)) return CheckUsersOfImage(lookups, name);
   return Denied((name.empty() ? "an archive's own names do" : "the image " + name + " does") +
                 " not belong to " + StacksText(lookups) +
                 "\nhint: name the image STACK-NAME or STACK_NAME, with --name or `image:`, and let "

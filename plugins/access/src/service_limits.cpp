@@ -1,5 +1,7 @@
 #include "service_limits.h"
 
+#include <google/protobuf/util/message_differencer.h>
+
 #include <algorithm>
 #include <string>
 #include <string_view>
@@ -7,6 +9,7 @@
 
 #include "ownership.h"
 #include "privileges/grant.h"
+#include "registry/reference.h"
 
 namespace swarm::access {
 namespace {
@@ -106,25 +109,76 @@ bool HasAlias(const pb::ServiceSpec* spec, const std::string& network_id,
   });
 }
 
+// Beside the program, two things decide what a task reaches: the options of its log driver, and the
+// labels that its templates read.
+bool ReachesTheSame(const pb::ServiceSpec& spec, const pb::ServiceSpec& stored) {
+  using google::protobuf::util::MessageDifferencer;
+  const bool reads_labels =
+      stored.task().container().SerializeAsString().find(".Labels") != std::string::npos;
+  return MessageDifferencer::Equals(spec.task().log_driver(), stored.task().log_driver()) &&
+         (!reads_labels || MessageDifferencer::Equals(spec.annotations(), stored.annotations()));
+}
+
+// A digest means the content, whatever is loaded under the name.
+bool RunsTag(const pb::ServiceSpec& spec, const registry::Reference& tag) {
+  const auto image = registry::ParseReference(spec.task().container().image());
+  return image.ok() && image->digest.empty() && image->tag == tag.tag &&
+         image->FamiliarName() == tag.FamiliarName();
+}
+
 }  // namespace
+
+Status CheckSize(const pb::ServiceSpec& spec) {
+  constexpr int kMaxReferences = 1000;
+  const pb::ContainerSpec& container = spec.task().container();
+  int count = container.mounts_size() + container.secrets_size() + container.configs_size() +
+              container.capability_add_size() + spec.task().resource_references_size();
+  for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
+    count += 1 + attachment->aliases_size();
+  }
+  if (count <= kMaxReferences) return Status::Ok();
+  return {Code::kInvalidArgument,
+          "service " + spec.annotations().name() + " has " + std::to_string(count) +
+              " mounts, secrets, configs, added capabilities, networks and aliases, and the limit "
+              "for a deployer is 1000\nhint: split the service, or let an administrator deploy it"};
+}
 
 Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
   const Viewpoint& from = lookups.from;
+  const pb::ServiceSpec* given =
+      stored != nullptr && ReachesTheSame(spec, *stored) ? stored : nullptr;
   SWARM_RETURN_IF_ERROR(
-      privileges::CheckDeployer(from.policy, from.caller.name, spec, stored, *from.view));
+      privileges::CheckDeployer(from.policy, from.caller.name, spec, given, *from.view));
   const Ownership names(from);
   ForeignUses uses(lookups, names, stored);
   std::vector<Asked> foreign = uses.Of(spec);
   std::erase_if(foreign, [&](const Asked& one) { return from.Permits(one, &spec.annotations()); });
-  if (!foreign.empty() && stored != nullptr &&
-      privileges::IsSameProgram(stored->task(), spec.task())) {
-    const std::vector<Asked> kept = uses.Of(*stored);
+  if (!foreign.empty() && given != nullptr &&
+      privileges::IsSameProgram(given->task(), spec.task())) {
+    const std::vector<Asked> kept = uses.Of(*given);
     std::erase_if(foreign, [&kept](const Asked& one) { return std::ranges::count(kept, one) > 0; });
   }
   if (foreign.empty()) return Status::Ok();
   return privileges::Refusal(spec.annotations().name(), foreign,
                              "that does not belong to the stacks of the grant " + from.caller.name,
                              from.caller.name);
+}
+
+Status CheckUsersOfImage(Lookups& lookups, const std::string& image) {
+  SWARM_ASSIGN_OR_RETURN(const registry::Reference tag, registry::ParseReference(image));
+  SWARM_ASSIGN_OR_RETURN(const auto services, lookups.from.view->Find<pb::Service>(By::All()));
+  for (const auto& service : services) {
+    // A failed update brings the previous version back without a check.
+    for (const pb::ServiceSpec* spec : {&service->spec(), &service->previous_spec()}) {
+      if (!RunsTag(*spec, tag)) continue;
+      // As if the deployer gave the service another image.
+      pb::ServiceSpec before = *spec;
+      before.mutable_task()->mutable_container()->clear_image();
+      SWARM_RETURN_IF_ERROR(CheckReach(lookups, *spec, &before)
+                                .WithContext("a deployer cannot replace the image " + image));
+    }
+  }
+  return Status::Ok();
 }
 
 Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {

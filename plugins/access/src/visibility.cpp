@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "access/redaction.h"
+#include "access/task_error.h"
 #include "ownership.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -82,7 +83,11 @@ bool Show(const Viewpoint& from, const pb::Task& task, pb::Task* out) {
   *out = task;
   // It may be the cluster's default, which belongs to no stack.
   if (out->has_log_driver()) HideValues(out->mutable_log_driver());
-  if (IsViewer(from) && out->has_spec()) HideValues(out->mutable_spec());
+  if (!IsViewer(from)) return true;
+  if (out->has_spec()) HideValues(out->mutable_spec());
+  if (out->has_status()) {
+    out->mutable_status()->set_err(ErrorWithoutValues(task.status().err(), task.spec()));
+  }
   return true;
 }
 

@@ -94,7 +94,8 @@ TEST_F(DeployerTest, RefersToNothingOfOthers) {
                                                           SpecText("shop_web", "shop").substr(1)),
       Says("network:blog_net"));
   for (const char* name : {"blog_data", "data", "shop_eu_data", "shop_lent", "shop_{{.Task.Slot}}",
-                           "shop_le{{.Task.Slot}}", "{{.Service.Name}}", "shop_/../x"}) {
+                           "shop_le{{.Task.Slot}}", "shop_ {{- `eu_data`}}", "shop_le\\t{{- `nt`}}",
+                           "{{.Service.Name}}", "shop_/../x"}) {
     EXPECT_THAT(Create("", Volume(name)), Says("allow=volume")) << name;
   }
   for (const char* name : {"", "shop_data", "shop_data-{{.Task.Slot}}"}) {
@@ -102,6 +103,24 @@ TEST_F(DeployerTest, RefersToNothingOfOthers) {
   }
   EXPECT_THAT(Create("", Volume("shop_csi", "CLUSTER")), Says("volume:shop_csi"));
   EXPECT_THAT(Create("", Volume("group:shop_all", "CLUSTER")), Says("volume:shop_csi"));
+}
+
+TEST_F(DeployerTest, GetsTheHostsNetworkThroughNeitherField) {
+  Put(Parsed<pb::Network>(
+      "id: 'host-id' spec { annotations { name: 'host' } driver_config { name: 'host' } }"));
+  const std::string host = "networks { target: 'host-id' } ";
+  EXPECT_THAT(Create(host), Says("may not have host-network"));
+  EXPECT_THAT(Send<pb::CreateServiceRequest>(
+                  "CreateService", "spec { " + host + SpecText("shop_web", "shop").substr(1)),
+              Says("may not have host-network"));
+}
+
+TEST_F(DeployerTest, AServiceWithTooMuchToCheckIsRefused) {
+  std::string aliases;
+  for (int i = 0; i < 999; ++i) aliases += " aliases: 'a" + std::to_string(i) + "'";
+  const std::string network = "networks { target: 'proxy-id'" + aliases + "}";
+  EXPECT_EQ(Create(network), "allowed");
+  EXPECT_THAT(Create(network, Volume("shop_data")), Says("has 1001 mounts, secrets"));
 }
 
 TEST_F(DeployerTest, AsksTheLeaderForWhatThisManagerLacks) {
@@ -156,6 +175,47 @@ TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
     EXPECT_THAT(
         Send<swarmd::v1::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec", "task_id: '" + id + "'"),
         Says("a deployer cannot enter task"));
+  }
+}
+
+TEST_F(DeployerTest, CannotRedirectWhatAnAdministratorGaveWithLabelsOrLogOptions) {
+  const auto spec = [](const std::string& folder, const std::string& socket) {
+    auto out = Parsed<pb::Service>(
+        "spec " + SpecText("shop_web", "shop",
+                           "log_driver { name: 'syslog' options { key: 'syslog-address' value: '" +
+                               socket + "' } }",
+                           Volume("{{.Service.Labels.folder}}", "BIND")));
+    (*out.mutable_spec()->mutable_annotations()->mutable_labels())["folder"] = folder;
+    out.set_id("web");
+    return out;
+  };
+  const auto update = [&](const std::string& folder, const std::string& socket) {
+    return Update("{" + spec(folder, socket).spec().ShortDebugString() + "}");
+  };
+  Put(spec("/srv/shop", "unix:///dev/log"));
+  EXPECT_EQ(update("/srv/shop", "unix:///dev/log"), "allowed");
+  EXPECT_THAT(update("/", "unix:///dev/log"), Says("may not have mount"));
+  EXPECT_THAT(update("/srv/shop", "unix:///run/other"), Says("driver:syslog"));
+}
+
+TEST_F(DeployerTest, CannotReplaceTheImageOfAServiceThatHasMore) {
+  const std::string pinned = "shop-agent:3@sha256:" + std::string(64, 'a');
+  Put(Parsed<pb::Service>(
+      "id: 'agent' spec " + SpecText("shop_agent", "shop", "", kBindMount, "shop-agent") +
+      " previous_spec " + SpecText("shop_agent", "shop", "", kBindMount, "shop-agent:1")));
+  Put(Parsed<pb::Service>("id: 'pinned' spec " +
+                          SpecText("shop_pinned", "shop", "", kBindMount, pinned)));
+  Put(Parsed<pb::Service>("id: 'web' spec " +
+                          SpecText("shop_web", "shop", "", Volume("shop_lent"), "shop-web:1")));
+  const auto load = [this](const std::string& name) {
+    return Send<swarmd::v1::LoadImagesRequest>("/swarmd.v1.Images/LoadImages",
+                                               "name: '" + name + "'");
+  };
+  for (const char* name : {"shop-agent:latest", "docker.io/library/shop-agent", "shop-agent:1"}) {
+    EXPECT_THAT(load(name), Says("service shop_agent may not have mount:/etc")) << name;
+  }
+  for (const char* name : {"shop-agent:2", "shop-agent:3", "shop-web:1"}) {
+    EXPECT_EQ(load(name), "allowed") << name;
   }
 }
 

@@ -176,6 +176,17 @@ TEST_F(RulesTest, AViewerOnlyReadsAndSeesNoValues) {
   }
 }
 
+TEST_F(RulesTest, ATasksErrorShowsAViewerNoValues) {
+  Put(Parsed<pb::Task>(R"(id: 'failed' service_id: 'shop-service'
+    status { err: 'bad "KEY=VALUE"; data: user=VALUE,pass=VALUE: code=13' }
+    spec { container { env: 'KEY=V' env: 'KEY=VALUE' mounts { volume_options { driver_config {
+      options { key: 'o' value: 'pass=VALUE,ro,user=VALUE' } } } } } })"));
+  const std::string list = "/docker.swarmkit.v1.Control/ListTasks";
+  EXPECT_THAT(Call(*As("viewer"), list, {}).answer,
+              HasSubstr(R"(bad "KEY=<hidden>"; data: user=<hidden>,pass=<hidden>: code=13)"));
+  EXPECT_THAT(Call(*As("ci"), list, {}).answer, HasSubstr("user=VALUE,pass=VALUE: code=13"));
+}
+
 TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
   int filtered = 0;
   for (const std::string grant : {"ci", "shop-viewer"}) {

@@ -127,6 +127,41 @@ TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
                     HasSubstr("may not have privileged")));
 }
 
+TEST_F(DockerGrantsTest, ADeployerLoadsAndRunsImagesOfItsOwnNames) {
+  if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
+  ASSERT_TRUE(StartManager(ContainerNode("oci", Host::kOwn)));
+  LoadToolImage(manager());
+  Grant("ci", {"--role", "deployer", "--stack", "shop"});
+  const auto ctl = [this](const Words& arguments) {
+    return Execute(Words{BuildDirectory() + "/bin/swarmctl", "-s", "tcp://" + manager().address(),
+                         "--credentials", FolderOf("ci")} +
+                   arguments);
+  };
+  const Words load = {"image", "load", manager().folder() / "image.tar"};
+  EXPECT_THAT(ctl(load).err, HasSubstr("an archive's own names do not belong"));
+  EXPECT_THAT(ctl(load + Words{"--name", "tool:1"}).err, HasSubstr("tool:1 does not belong"));
+  EXPECT_EQ(Good(ctl(load + Words{"--name", "shop-web:1"})), "Loaded image: shop-web:1\n");
+  EXPECT_EQ(Good(ctl({"image", "ls", "--format", "{{.Name}}"})), "shop-web:1\n");
+  const Words create = {"service",
+                        "create",
+                        "--detach",
+                        "--no-resolve-image",
+                        "--stop-grace-period",
+                        "0s",
+                        "--label",
+                        "com.docker.stack.namespace=shop"};
+  Ci(create + Words{"--name", "shop_web", "shop-web:1", "sleep", "600"});
+  EXPECT_TRUE(AwaitInShop("echo loaded", "loaded\n"));
+
+  manager().GoodDocker(create + Words{"--name", "shop_agent", "--replicas", "0", "--cap-add",
+                                      "SYS_ADMIN", "shop-agent:1"});
+  EXPECT_THAT(ctl(load + Words{"--name", "shop-agent:1"}).err,
+              HasSubstr("a deployer cannot replace the image shop-agent:1"));
+  EXPECT_THAT(manager().GoodCtl({"audit", "--refused"}), HasSubstr("tool:1"));
+  EXPECT_THAT(ctl({"image", "rm", "tool:1"}).err, HasSubstr("does not belong"));
+  Good(ctl({"image", "rm", "--force", "shop-web:1"}));
+}
+
 TEST_F(DockerGrantsTest, RevokingEndsStreamsAndCommands) {
   ASSERT_TRUE(StartManager({.version2 = true}));
   Grant("boss", {"--role", "admin"});
