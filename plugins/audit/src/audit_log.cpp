@@ -116,19 +116,30 @@ bool AuditLog::WriteQueued(bool all_losses) {
   return any;
 }
 
+void AuditLog::Append(api::AuditRecord& record, WallTime time, std::string* lines) const {
+  SetTimestamp(time, record.mutable_time());
+  record.set_node(options_.node);
+  AppendLine(record, lines);
+}
+
+void AuditLog::AppendLossLine(const Output& output, std::string* lines) const {
+  api::AuditRecord loss;
+  loss.set_method("RecordsLost");
+  loss.set_outcome(kLost);
+  loss.set_message(std::to_string(output.lost) + " records of " +
+                   kSeriesNames[&output - outputs_.data()] +
+                   " are missing: they came too fast, or the disk did not take them");
+  Append(loss, runtime_.clock().Now(), lines);
+}
+
 void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, bool all_losses) {
   std::string lines;
-  const auto append = [&](api::AuditRecord& record, WallTime time) {
-    SetTimestamp(time, record.mutable_time());
-    record.set_node(options_.node);
-    AppendLine(record, &lines);
-  };
   std::uint64_t count = 0;
   for (const Queued& queued : entries) {
     std::optional<api::AuditRecord> record = RecordOfEntry(queued.entry);
     const auto* call = std::get_if<FinishedCall>(&queued.entry);
     if (!record || (call != nullptr && IsRepeatedTokenRead(*call))) continue;
-    append(*record, queued.time);
+    Append(*record, queued.time, &lines);
     ++count;
     if (record->outcome() == kOk) LogLine(*record);
   }
@@ -136,13 +147,7 @@ void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, b
   const bool tells_loss = output.lost > 0 && (all_losses || now >= output.next_loss_line);
   if (tells_loss) {
     output.next_loss_line = now + kLossLineInterval;
-    api::AuditRecord loss;
-    loss.set_method("RecordsLost");
-    loss.set_outcome(kLost);
-    loss.set_message(std::to_string(output.lost) + " records of " +
-                     kSeriesNames[&output - outputs_.data()] +
-                     " are missing: they came too fast, or the disk did not take them");
-    append(loss, runtime_.clock().Now());
+    AppendLossLine(output, &lines);
   }
   if (lines.empty()) return;
 
@@ -206,8 +211,14 @@ void AuditLog::Search(api::ListRecordsRequest request, Found done) {
   }
   disk_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
     WriteQueued(true);
-    background_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
-      auto found = ReadMatching(request);
+    // A disk that is still full has not taken the lines about the loss either.
+    UnwrittenLines unwritten;
+    for (const Series series : {kDone, kRejected}) {
+      if (outputs_[series].lost > 0) AppendLossLine(outputs_[series], &unwritten[series]);
+    }
+    background_->Post([this, request = std::move(request), unwritten = std::move(unwritten),
+                       done = std::move(done)]() mutable {
+      auto found = ReadMatching(request, unwritten);
       {
         const std::lock_guard lock(mutex_);
         --searches_;
@@ -217,22 +228,24 @@ void AuditLog::Search(api::ListRecordsRequest request, Found done) {
   });
 }
 
-Result<std::vector<api::AuditRecord>> AuditLog::ReadMatching(
-    const api::ListRecordsRequest& request) {
+Result<std::vector<api::AuditRecord>> AuditLog::ReadMatching(const api::ListRecordsRequest& request,
+                                                             const UnwrittenLines& unwritten) {
   const LineFilter filter(request);
   const auto since = std::pair(request.since().seconds(), request.since().nanos());
   std::vector<api::AuditRecord> out;
   for (const Series series : {kDone, kRejected}) {
     if (series == kDone ? request.refused() : request.changes()) continue;
     const std::size_t enough = out.size() + request.limit();
-    SWARM_RETURN_IF_ERROR(ReadBackwards(
-        runtime_.files(), options_.folder, kSeriesNames[series], [&](std::string_view line) {
-          auto record = filter.Matches(line) ? ParseLine(line) : std::nullopt;
-          if (record && std::pair(record->time().seconds(), record->time().nanos()) >= since) {
-            out.push_back(*std::move(record));
-          }
-          return out.size() < enough;
-        }));
+    const auto take = [&](std::string_view line) {
+      auto record = filter.Matches(line) ? ParseLine(line) : std::nullopt;
+      if (record && std::pair(record->time().seconds(), record->time().nanos()) >= since) {
+        out.push_back(*std::move(record));
+      }
+      return out.size() < enough;
+    };
+    if (!unwritten[series].empty()) take(unwritten[series]);
+    SWARM_RETURN_IF_ERROR(
+        ReadBackwards(runtime_.files(), options_.folder, kSeriesNames[series], take));
   }
   return out;
 }

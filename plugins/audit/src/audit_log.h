@@ -72,16 +72,21 @@ class AuditLog {
     SteadyTime next_loss_line = SteadyTime::min();
     bool failing = false;
   };
+  using UnwrittenLines = std::array<std::string, kSeriesCount>;  // at most one each
 
   // [disk]
   void WriteAndPause();
   // Returns whether there was something to write.
   bool WriteQueued(bool all_losses);
+  // Sets the record's time and node.
+  void Append(api::AuditRecord& record, WallTime time, std::string* lines) const;
+  void AppendLossLine(const Output& output, std::string* lines) const;
   void WriteSeries(Output& output, const std::vector<Queued>& entries, bool all_losses);
   bool IsRepeatedTokenRead(const FinishedCall& call);
   void LogLine(const api::AuditRecord& record);
   // [background]
-  Result<std::vector<api::AuditRecord>> ReadMatching(const api::ListRecordsRequest& request);
+  Result<std::vector<api::AuditRecord>> ReadMatching(const api::ListRecordsRequest& request,
+                                                     const UnwrittenLines& unwritten);
 
   Runtime& runtime_;
   const Logger logger_;

@@ -92,7 +92,10 @@ void SetTask(const FinishedCall& call, const std::string& id, api::AuditRecord* 
   record->set_id(id);
   const TaskPtr task = call.view ? call.view->GetTask(id) : nullptr;
   if (!task) return;
-  SetNameAndStack(task->service_annotations.get(), record);
+  // A task keeps the labels that its service had, which may have moved to another stack since.
+  const auto service = call.view->Get<pb::Service>(task->service_id);
+  SetNameAndStack(service ? &service->spec().annotations() : task->service_annotations.get(),
+                  record);
   record->set_name(absl::StrCat(record->name(), ".",
                                 task->slot != 0 ? absl::StrCat(task->slot) : task->node_id));
 }
@@ -286,7 +289,11 @@ bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
 
 bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
-  if (response == nullptr) return true;
+  if (response == nullptr) {
+    // The rule does not parse the request, because its bytes would count as a secret value.
+    record->set_name(TextField(Parse<api::LoadImagesRequest>(parsed.call.request).get(), "name"));
+    return true;
+  }
   for (const api::Image& image : response->images()) {
     if (record->name().empty()) record->set_name(image.name());
     api::FieldChange* change = record->add_changes();

@@ -96,6 +96,8 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
     Add("lost");
     sim_.RunFor(5s);
   }
+  ASSERT_EQ(Find().size(), 2U) << "the loss is told while the disk is still full";
+  EXPECT_THAT(Find()[0].message(), testing::StartsWith("3 records of changes are missing"));
   machine_.disk().SetCapacity(kMaxBytes);
   sim_.RunFor(5s);
   const auto records = Find();

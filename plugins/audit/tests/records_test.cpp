@@ -12,6 +12,7 @@
 #include "lines.h"
 #include "methods.h"
 #include "rpc/method_table.h"
+#include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -129,6 +130,27 @@ TEST_F(RecordsTest, ARemovalNamesTheObjectAsItWas) {
   };
   EXPECT_EQ(outcome(Code::kPermissionDenied), "refused");
   EXPECT_EQ(outcome(Code::kUnavailable), "failed");
+}
+
+TEST_F(RecordsTest, ATaskIsInThePresentStackOfItsService) {
+  world_.AddService("id1", 1, [](pb::Service& service) {
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())[access::kStackLabel] =
+        "bank";
+  });
+  world_.AddTask("task1", "id1", [](Task& task) {
+    task.service_annotations = std::make_shared<pb::Annotations>(FromText<pb::Annotations>(
+        std::string("labels { key: '") + access::kStackLabel + "' value: 'shop' }"));
+  });
+  EXPECT_EQ(Of<api::TaskStreamRequest>("/swarmd.v1.TaskStreams/Exec", "task_id: 'task1'")->stack(),
+            "bank");
+}
+
+TEST_F(RecordsTest, ALoadThatFailsNamesItsImageAndItsReason) {
+  const auto record =
+      Of<api::LoadImagesRequest>("/swarmd.v1.Images/LoadImages", "name: 'shop-web:1' data: 'bytes'",
+                                 {Code::kInvalidArgument, "this is no archive"});
+  EXPECT_EQ(record->name(), "shop-web:1");
+  EXPECT_EQ(record->message(), "this is no archive");
 }
 
 TEST_F(RecordsTest, AManagerThatLagsTakesTheOldValuesFromTheAnswer) {

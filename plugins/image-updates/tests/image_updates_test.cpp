@@ -11,9 +11,13 @@
 #include <map>
 #include <sstream>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "audit/recorder.h"
 #include "base/encoding.h"
 #include "fakes/world.h"
+#include "swarmd/v1/audit.pb.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_image_updates;
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator;
@@ -64,9 +68,11 @@ class ImageUpdatesTest : public testing::Test {
     options.interval = 5min;
     world_.context().log = Logger(std::make_shared<spdlog::logger>(
         "test", std::make_shared<spdlog::sinks::ostream_sink_st>(lines_)));
+    world_.context().Provide<audit::Recorder>(audit::Recorder::kRole, recorded_);
     world_.Start({"image-updates", {Table::kService}}, [this, options](ComponentContext& context) {
       return std::make_unique<ImageUpdates>(context, world_.runtime().clock(), options,
-                                            std::make_unique<TagTable>(tags_));
+                                            std::make_unique<TagTable>(tags_),
+                                            audit::Author(world_.context(), "image-updates"));
     });
   }
   void AddService(const std::string& id, const std::string& image,
@@ -84,6 +90,13 @@ class ImageUpdatesTest : public testing::Test {
     return world_.Until([&] { return ImageOf(id) == image; }, 20min);
   }
 
+  struct Updates final : audit::Recorder {
+    void Record(swarmd::v1::AuditRecord /*record*/) noexcept override { ADD_FAILURE(); }
+    void RecordChange(audit::AutomaticChange update) noexcept override {
+      all.push_back(std::move(update));
+    }
+    std::vector<audit::AutomaticChange> all;
+  } recorded_;
   fakes::World world_;
   Tags tags_;
   std::ostringstream lines_;
@@ -109,6 +122,22 @@ TEST_F(ImageUpdatesTest, ANewDigestReachesTheTasks) {
                });
       },
       10min));
+}
+
+TEST_F(ImageUpdatesTest, AnUpdateIsInTheAuditLogOnce) {
+  const std::string first = "h.example/app:v1@" + Digest('a');
+  const std::string second = "h.example/app:v1@" + Digest('b');
+  tags_.digests["app/manifests/v1"] = Digest('b');
+  AddService("web", first);
+  AddService("current", second);
+  Start();
+  world_.sim().RunFor(1h);
+  ASSERT_EQ(recorded_.all.size(), 1U);
+  const audit::AutomaticChange& update = recorded_.all[0];
+  EXPECT_EQ(update.action, "UpdateImage");
+  EXPECT_EQ(update.reason, "the tag h.example/app:v1 has moved");
+  EXPECT_EQ(update.before->spec().task().container().image(), first);
+  EXPECT_EQ(update.after->spec().task().container().image(), second);
 }
 
 // The service's own policy takes the new image back, and nobody tries it again.

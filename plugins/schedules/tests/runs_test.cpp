@@ -1,7 +1,12 @@
 // When services run: on time, late, while the run before is not over, and after a change of leader.
 #include <gtest/gtest.h>
 
+#include <utility>
+#include <vector>
+
+#include "audit/recorder.h"
 #include "schedules_world.h"
+#include "swarmd/v1/audit.pb.h"
 
 namespace swarm::schedules {
 namespace {
@@ -46,6 +51,32 @@ TEST_F(RunsTest, AJobBeginsANewIteration) {
   const Duration age =
       world_.Now() - ToWallTime(world_.Service("backup")->job_status().last_execution());
   EXPECT_LT(age, 2h);
+}
+
+TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {
+  struct Runs final : audit::Recorder {
+    void Record(swarmd::v1::AuditRecord /*record*/) noexcept override { ADD_FAILURE(); }
+    void RecordChange(audit::AutomaticChange run) noexcept override {
+      all.push_back(std::move(run));
+    }
+    std::vector<audit::AutomaticChange> all;
+  } runs;
+  SchedulesWorld world;
+  world.context().Provide<audit::Recorder>(audit::Recorder::kRole, runs);
+  world.Lead();
+  world.AddRestarted("web", {{"", world.DailyIn(1h)}});
+  world.AddJob("backup", {{"", world.DailyIn(2h)}});
+  world.AddJob("busy", {{"", "0 * * * *"}});
+  world.AddJobTask("long", "busy", pb::RUNNING);
+  world.sim().RunFor(3h);
+  ASSERT_EQ(runs.all.size(), 2U);
+  const audit::AutomaticChange& restart = runs.all[0];
+  EXPECT_EQ(restart.plugin, "schedules");
+  EXPECT_EQ(restart.action, "ScheduledRun");
+  EXPECT_EQ(restart.before->spec().task().force_update(), 0U);
+  EXPECT_EQ(restart.after->spec().task().force_update(), 1U);
+  EXPECT_EQ(runs.all[1].after->id(), "backup");
+  EXPECT_EQ(runs.all[1].after->job_status().job_iteration().index(), 1U);
 }
 
 TEST_F(RunsTest, FollowsTheZonesClock) {

@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <string>
+
 #include "support/test_cluster.h"
 
 namespace swarm::test {
@@ -96,6 +99,37 @@ TEST(AuditClusterTest, ADeployerSeesItsStacksOnlyAndItsRefusalsAreRecorded) {
   EXPECT_THAT(Records(admin, {"--user", "ci", "--limit", "1"}), ContainsRegex("List.* refused\n"));
   EXPECT_THAT(Records(admin, {"--object", "ci"}),
               ContainsRegex("CreateGrant ci ok\n(.*\n)*.*RevokeGrant ci ok\n"));
+}
+
+TEST(AuditClusterTest, OnAFullDiskCallsGoOnAndTheLossIsTold) {
+  if (const auto reason = TestCluster::NoHosts()) GTEST_SKIP() << *reason;
+  const TemporaryFolder folder;
+  const std::string disk = folder / "disk";
+  std::filesystem::create_directory(disk);
+  NodeOptions options = Simulated();
+  options.plugins = {"components: [{use: defaults}, {use: audit, folder: '" + disk + "'}]"};
+  options.prefix = {
+      "unshare",
+      "--mount",
+      "sh",
+      "-c",
+      R"(mount -t tmpfs -o size=64k audit "$0" && head -c 64k /dev/zero > "$0/filler" &&
+                       printf $$ > "$0.pid" && exec "$@")",
+      disk};
+  TestCluster cluster(options, AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  TestNode& manager = cluster["n1"];
+  manager.GoodCtl({"service", "create", "--name", "first", "--image", "any"});
+  EXPECT_THAT(manager.GoodCtl({"audit"}), ContainsRegex("[0-9] records of changes are missing"));
+  EXPECT_THAT(manager.log(), HasSubstr("the audit log cannot be written"));
+
+  ASSERT_TRUE(
+      std::filesystem::remove("/proc/" + ReadText(disk + ".pid") + "/root" + disk + "/filler"));
+  manager.GoodCtl({"service", "create", "--name", "second", "--image", "any"});
+  const std::string records = Records({"-s", manager.socket()}, {});
+  EXPECT_THAT(records, HasSubstr("CreateService second ok"));
+  EXPECT_THAT(records, HasSubstr("RecordsLost"));
+  EXPECT_THAT(records, Not(HasSubstr("first")));
 }
 
 TEST(AuditClusterTest, ARollbackByTheOrchestratorIsInTheHistory) {
