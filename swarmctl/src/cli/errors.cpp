@@ -99,8 +99,8 @@ std::string ErrorText(const Status& status, const std::string& socket) {
       if (!IsLeaderUnreachable(text)) return text;
       return text +
              "\nthis manager cannot reach the leader; another one takes over if it can (with raft, "
-             "a "
-             "majority of the managers must run): see what has changed, and run the command again";
+             "a majority of the managers must run): see what has changed, and run the command "
+             "again";
     case Code::kUnimplemented:
       if (Has(text, "unknown method") || Has(text, "unknown service")) {
         return text + "\nthe manager behind " + socket + " is of a version that does not have this";

@@ -1,4 +1,5 @@
 // swarmctl cluster: ls, inspect, update, unlock-key.
+#include <algorithm>
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -16,6 +17,7 @@
 #include "output/words.h"
 #include "pki/text_keys.h"
 #include "services/log_driver.h"
+#include "swarmd/v1/grants.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 
 namespace swarm::ctl {
@@ -174,6 +176,15 @@ Status UnlockKey(Invocation& run) {
   return PrintUnlockKey(run);
 }
 
+// A Docker Engine and an earlier release know no grants.
+int CountValidGrants(Invocation& run) {
+  const auto listed = run.client.CallService<swarmd::v1::ListGrantsResponse>(
+      "/swarmd.v1.Grants/ListGrants", swarmd::v1::ListGrantsRequest());
+  if (!listed.ok()) return 0;
+  return static_cast<int>(
+      std::ranges::count(listed->grants(), swarmd::v1::Grant::VALID, &swarmd::v1::Grant::state));
+}
+
 Status UpdateCluster(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "update"));
   pb::UpdateClusterRequest request;
@@ -190,8 +201,16 @@ Status UpdateCluster(Invocation& run) {
     spec->mutable_ca_config()->set_force_rotate(spec->ca_config().force_rotate() + 1);
   }
   SWARM_RETURN_IF_ERROR(SetRotation(run, request.mutable_rotation()));
+  // They are counted first, because the caller's own may be among them.
+  const int grants =
+      run.flags.Bool("rotate-ca") || run.flags.Given("ca-cert") ? CountValidGrants(run) : 0;
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", request));
+  if (grants > 0 && response.cluster().root_ca().has_root_rotation()) {
+    run.Warn("all access grants (" + std::to_string(grants) +
+             ") end when the rotation is complete. Then run `swarmctl access ls` on a manager, "
+             "revoke each, grant it again, and give its holder the new folder");
+  }
   run.out += response.cluster().id() + "\n";
   return run.flags.Bool("rotate-unlock-key") ? PrintUnlockKey(run) : Status::Ok();
 }

@@ -222,7 +222,9 @@ TEST_F(GrantsTest, TheFolderIsPrivateAndEndsWithItsTimeOrTheRoot) {
       },
       60s));
 
-  manager_->GoodCtl({"cluster", "update", "default", "--rotate-ca"});
+  const Finished rotation = manager_->Ctl({"cluster", "update", "default", "--rotate-ca"});
+  ASSERT_EQ(rotation.code, 0) << rotation.err;
+  EXPECT_THAT(rotation.err, HasSubstr("all access grants (1) end when the rotation is complete"));
   ASSERT_TRUE(Eventually(
       [&] {
         return manager_->Ctl({"access", "ls"}).out.find("ended by root rotation") !=
@@ -232,6 +234,25 @@ TEST_F(GrantsTest, TheFolderIsPrivateAndEndsWithItsTimeOrTheRoot) {
   EXPECT_THAT(Refused(As("anna", {"node", "ls"})), HasSubstr("root certificate was rotated"));
   Grant("later", {"--role", "viewer"});
   EXPECT_TRUE(Eventually([&] { return As("later", {"node", "ls"}).code == 0; }, 60s));
+}
+
+TEST_F(GrantsTest, TheyAreUsedMadeAndRevokedInSafeMode) {
+  ASSERT_TRUE(cluster_.StartNode("m"));
+  manager_ = &cluster_["m"];
+  Grant("ci", {"--role", "deployer", "--stack", "shop"});
+  for (const std::string stack : {"shop", "blog"}) {
+    manager_->GoodCtl({"service", "create", "--name", stack + "_web", "--image", "any", "--label",
+                       "com.docker.stack.namespace=" + stack});
+  }
+  ASSERT_TRUE(manager_->Stop());
+  ASSERT_TRUE(manager_->Start({"--safe-mode"})) << manager_->log();
+  EXPECT_THAT(Refused(As("ci", {"service", "rm", "blog_web"})), HasSubstr("not found"));
+  Good(As("ci", {"service", "rm", "shop_web"}));
+  Grant("anna", {"--role", "viewer"});
+  EXPECT_THAT(Good(As("anna", {"service", "ls"})), HasSubstr("blog_web"));
+  EXPECT_THAT(Good(As("anna", {"audit", "--user", "ci"})), HasSubstr("RemoveService"));
+  manager_->GoodCtl({"access", "revoke", "ci"});
+  EXPECT_THAT(Refused(As("ci", {"service", "ls"})), HasSubstr("the grant ci was revoked"));
 }
 
 TEST_F(GrantsTest, WithoutTheRootsKeyThereAreNone) {
