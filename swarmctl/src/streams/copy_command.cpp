@@ -62,7 +62,14 @@ class Copy {
     }
     if (destination == "-") return DownloadArchive(from.path);
     if (from.kind == PathKind::kOther) return NoFile(source);
-    SWARM_ASSIGN_OR_RETURN(const CopyEnd to, StatLocal(destination, true));
+    // An earlier copy may have made the link, so a task would choose which file is written.
+    if (std::error_code ignored; std::filesystem::is_symlink(destination, ignored)) {
+      return {Code::kFailedPrecondition, "cannot copy to " + destination +
+                                             ": it is a link\nremove it, name the file that it " +
+                                             "leads to, or write " + destination +
+                                             "/ if it leads to a folder"};
+    }
+    SWARM_ASSIGN_OR_RETURN(const CopyEnd to, StatLocal(destination, false));
     SWARM_ASSIGN_OR_RETURN(CopyPlan plan,
                            PlanCopy(source, from.kind == PathKind::kFolder, to.path, to.kind));
     // An archive of a folder's contents has no top entry that could get the new name.

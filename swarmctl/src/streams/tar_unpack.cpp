@@ -141,7 +141,12 @@ class Unpacker {
       const char* target = archive_entry_symlink(entry);
       return target ? outcome(symlinkat(target, parent, name) == 0) : Broken();
     }
-    const base::Fd file(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    // A file without a name is not left behind if swarmctl is killed. Not all file systems have
+    // them.
+    base::Fd file(openat(parent, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
+    const std::string opened = "/proc/self/fd/" + std::to_string(file.get());
+    const bool unnamed = file && access(opened.c_str(), F_OK) == 0;
+    if (!unnamed) file.Reset(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!file) return outcome(false);
     const void* data = nullptr;
     std::size_t size = 0;
@@ -160,7 +165,8 @@ class Unpacker {
     const timespec times[] = {{0, UTIME_OMIT}, {archive_entry_mtime(entry), 0}};
     futimens(file.get(), times);
     fchmod(file.get(), archive_entry_perm(entry) & ACCESSPERMS);
-    return Status::Ok();
+    return outcome(!unnamed ||
+                   linkat(AT_FDCWD, opened.c_str(), parent, name, AT_SYMLINK_FOLLOW) == 0);
   }
 
   const CopyPlan& plan_;

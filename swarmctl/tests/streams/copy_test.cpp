@@ -110,6 +110,21 @@ TEST_F(TarFilesTest, AFileIsReplacedOnlyByACompleteOne) {
   EXPECT_EQ(fs::file_size(into + "/copy"), 5000U);
 }
 
+TEST_F(TarFilesTest, AFileHasNoNameUntilItIsComplete) {
+  const std::string tar = Tar({{"f", std::string(5000, 'x')}});
+  std::size_t given = 0;
+  const auto read = [&]() -> Result<std::string_view> {
+    if (given < 5000) {
+      EXPECT_TRUE(fs::is_empty(into)) << "a signal would leave it behind";
+    }
+    const std::string_view block = std::string_view(tar).substr(given, 512);
+    given += block.size();
+    return block;
+  };
+  EXPECT_EQ(UnpackFiles({into, "copy"}, read, nullptr), Status());
+  EXPECT_EQ(ReadText(into + "/copy"), std::string(5000, 'x'));
+}
+
 TEST_F(TarFilesTest, NothingIsWrittenOutsideOfTheDestination) {
   const TarEntry top{"top", "", TarEntry::kFolder};
   const TarEntry link{"top/link", outside, TarEntry::kSymbolicLink};

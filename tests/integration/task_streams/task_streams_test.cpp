@@ -9,10 +9,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "image_builder.h"
 #include "support/docker_engine.h"
+#include "support/queries.h"
 #include "support/test_cluster.h"
 
 namespace swarm::test {
@@ -292,6 +294,60 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
         },
         kPatience));
   }
+}
+
+TEST_F(TaskStreamsTest, StalledStreamsDelayNoHeartbeat) {
+  ASSERT_TRUE(cluster_.StartNode("manager"));
+  manager_ = &cluster_["manager"];
+  manager_->GoodCtl({"cluster", "update", "--heartbeatperiod", "2s"});
+  ASSERT_TRUE(cluster_.StartNode("worker", "worker"));
+  CreateProcessService("plain", "worker");
+
+  // Nobody reads the output of these commands, and they do not read their endless input.
+  const std::string client = "mkfifo $0; exec \"$@\" $0.pid < /dev/zero 1<> $0";
+  std::vector<std::unique_ptr<Process>> clients;
+  std::vector<std::string> counters;
+  for (const char* name : {"a", "b", "c", "d"}) {
+    clients.push_back(std::make_unique<Process>(
+        Words{"sh", "-c", client, work_ / name, CtlProgram(), "-s", manager_->socket(), "exec",
+              "-i", "plain", "sh", "-c", "echo $$ > $0; exec yes"},
+        work_ / name + ".log"));
+    ASSERT_TRUE(Prints(std::string(name) + ".pid", "\n")) << ReadText(work_ / name + ".log");
+    for (const int pid : {clients.back()->pid(), std::stoi(ReadText(work_ / name + ".pid"))}) {
+      counters.push_back("/proc/" + std::to_string(pid) + "/io");
+    }
+  }
+  std::string moved;
+  ASSERT_TRUE(Eventually([&] {
+    const std::string now = Good(Execute(Words{"grep", "char:"} + counters));
+    return std::exchange(moved, now) == now;
+  }));
+
+  // The manager misses this node later than one whose heartbeats have ended with the stall.
+  ASSERT_TRUE(cluster_.StartNode("silent", "worker"));
+  ASSERT_TRUE(NodeIs(*manager_, "silent", "READY"));
+  cluster_["silent"].Kill();
+  ASSERT_TRUE(NodeIs(*manager_, "silent", "DOWN"));
+  const std::string log = manager_->log();
+  const std::string missed = "A node stopped reporting";
+  ASSERT_THAT(log, HasSubstr(missed));
+  EXPECT_EQ(log.find(missed), log.rfind(missed));
+  EXPECT_EQ(NodeField(*manager_, "worker", "State"), "READY");
+  EXPECT_EQ(Good(Script("head -c 20000000 a | wc -l")), "10000000\n");
+}
+
+TEST_F(TaskStreamsTest, ALinkFromOneCopyDoesNotLeadTheNextOneElsewhere) {
+  ASSERT_TRUE(cluster_.StartNode("manager"));
+  manager_ = &cluster_["manager"];
+  CreateProcessService("plain", "manager");
+  const Finished done = Script(R"sh(mkdir task own; echo own > own/log; T=plain:$PWD/task
+    ln -s $PWD/own/log task/log; ctl cp $T/log to-file
+    ln -sfn $PWD/own task/log; ctl cp $T/log to-folder
+    rm task/log; echo task > task/log
+    ctl cp $T/log to-file || ctl cp $T/log to-folder || cat own/log
+    ctl cp $T/log to-folder/; cat own/log)sh");
+  EXPECT_EQ(done.out, "own\ntask\n") << done.err;
+  EXPECT_THAT(done.err, HasSubstr("cannot copy to to-file: it is a link"));
 }
 
 TEST_F(TaskStreamsTest, EnginesWhileOneOfThemLeads) {
