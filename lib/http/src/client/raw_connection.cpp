@@ -2,35 +2,16 @@
 
 #include <curl/curl.h>
 
+#include "connection_options.h"
+
 namespace swarm::http {
 
 struct RawConnection::Handles {
-  explicit Handles(const TransferOptions& options) {
+  explicit Handles(const TransferOptions& options) : configure_tls(options.tls.configure) {
     if (multi == nullptr || easy == nullptr) return;
-    const auto set = [this](CURLoption option, const std::string& value) {
-      if (!value.empty()) curl_easy_setopt(easy, option, value.c_str());
-    };
-    set(CURLOPT_URL, options.url);
-    set(CURLOPT_UNIX_SOCKET_PATH, options.socket);
-    set(CURLOPT_CAINFO, options.tls.authorities);
-    set(CURLOPT_SSLCERT, options.tls.certificate);
-    set(CURLOPT_SSLKEY, options.tls.key);
-    if (!options.tls.authorities.empty()) {
-      curl_easy_setopt(easy, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    }
-    if (!options.connect_to.empty()) {
-      connect_to = curl_slist_append(nullptr, ("::" + options.connect_to).c_str());
-      curl_easy_setopt(easy, CURLOPT_CONNECT_TO, connect_to);
-    }
-    for (const CURLoption flag : {CURLOPT_CONNECT_ONLY, CURLOPT_NOSIGNAL, CURLOPT_QUICK_EXIT}) {
-      curl_easy_setopt(easy, flag, 1L);
-    }
-    curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, static_cast<long>(options.socket.empty()));
-    curl_easy_setopt(easy, CURLOPT_PROXY, "");
-    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    curl_easy_setopt(easy, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-    const auto limit = std::chrono::ceil<std::chrono::milliseconds>(options.connect_timeout);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(limit.count()));
+    connect_to = SetConnectionOptions(easy, options);
+    SetTlsOptions(easy, options.tls, &configure_tls);
+    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
     added = curl_multi_add_handle(multi, easy) == CURLM_OK;
   }
   ~Handles() {
@@ -43,6 +24,7 @@ struct RawConnection::Handles {
   CURLM* const multi = curl_multi_init();
   CURL* const easy = curl_easy_init();
   curl_slist* connect_to = nullptr;
+  std::function<bool(ssl_ctx_st*)> configure_tls;
   bool added = false;
 };
 

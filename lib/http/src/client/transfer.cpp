@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "connection_options.h"
 
 namespace swarm::http {
 namespace {
@@ -69,6 +70,55 @@ CURLcode ConfigureTls(CURL* /*easy*/, void* context, void* configure) {
 
 }  // namespace
 
+curl_slist* SetConnectionOptions(CURL* easy, const TransferOptions& options) {
+  curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+  // Otherwise the end of a transfer would wait for its name lookup, and all others with it.
+  curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+  curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, Milliseconds(options.connect_timeout));
+  curl_easy_setopt(easy, CURLOPT_URL, options.url.c_str());
+  // Each request has its connection to itself, so an answer without an end holds no other up.
+  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  if (!options.use_proxies || !options.socket.empty()) curl_easy_setopt(easy, CURLOPT_PROXY, "");
+  if (!options.socket.empty()) {
+    curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, options.socket.c_str());
+    return nullptr;
+  }
+  // A host that went away without a word shows after two minutes.
+  curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+  curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, 30L);
+  curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, 10L);
+  if (options.connect_to.empty()) return nullptr;
+  curl_slist* connect_to = curl_slist_append(nullptr, ("::" + options.connect_to).c_str());
+  curl_easy_setopt(easy, CURLOPT_CONNECT_TO, connect_to);
+  return connect_to;
+}
+
+void SetTlsOptions(CURL* easy, const ClientTls& tls, std::function<bool(ssl_ctx_st*)>* configure) {
+  curl_easy_setopt(easy, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  if (!tls.cache) {
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+  }
+  if (tls.configure || !tls.authorities.empty()) {
+    curl_easy_setopt(easy, CURLOPT_CAINFO, tls.configure ? nullptr : tls.authorities.c_str());
+    curl_easy_setopt(easy, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+  if (!tls.more_authorities.empty()) {
+    // This replaces the machine's bundle. libcurl still looks into the machine's folder of
+    // authorities, which holds the same certificates.
+    curl_blob pem{const_cast<char*>(tls.more_authorities.data()), tls.more_authorities.size(),
+                  CURL_BLOB_NOCOPY};
+    curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &pem);
+  }
+  if (!tls.certificate.empty()) {
+    curl_easy_setopt(easy, CURLOPT_SSLCERT, tls.certificate.c_str());
+    curl_easy_setopt(easy, CURLOPT_SSLKEY, tls.key.c_str());
+  }
+  if (!tls.configure) return;
+  curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, ConfigureTls);
+  curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, configure);
+}
+
 Transfer::~Transfer() {
   if (added_) curl_multi_remove_handle(driver_.multi_, easy_);
   curl_easy_cleanup(easy_);
@@ -81,16 +131,12 @@ Status Transfer::Begin(const TransferOptions& options) {
   easy_ = curl_easy_init();
   if (easy_ == nullptr) return {Code::kInternal, "no memory for another call"};
   curl_easy_setopt(easy_, CURLOPT_PRIVATE, this);
-  curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
-  // Otherwise the end of a transfer would wait for its name lookup, and all others with it.
-  curl_easy_setopt(easy_, CURLOPT_QUICK_EXIT, 1L);
   curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_.data());
   curl_easy_setopt(easy_, CURLOPT_BUFFERSIZE, options.buffer_bytes);
   curl_easy_setopt(easy_, CURLOPT_HEADERFUNCTION, &Transfer::OnHeader);
   curl_easy_setopt(easy_, CURLOPT_HEADERDATA, this);
   curl_easy_setopt(easy_, CURLOPT_WRITEFUNCTION, &Transfer::OnWrite);
   curl_easy_setopt(easy_, CURLOPT_WRITEDATA, this);
-  curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, Milliseconds(options.connect_timeout));
   if (options.timeout) curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Milliseconds(*options.timeout));
   if (options.stall_timeout) {
     curl_easy_setopt(easy_, CURLOPT_LOW_SPEED_LIMIT, kLeastBytesPerSecond);
@@ -107,9 +153,7 @@ Status Transfer::Begin(const TransferOptions& options) {
 
 void Transfer::SetConnection(const TransferOptions& options) {
   const bool tls = base::EqualsIgnoreCase(options.url.substr(0, 6), "https:");
-  curl_easy_setopt(easy_, CURLOPT_URL, options.url.c_str());
-  // Each request has its connection to itself, so an answer without an end holds no other up.
-  curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  connect_to_ = SetConnectionOptions(easy_, options);
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, tls ? "https" : "http");
   curl_easy_setopt(easy_, CURLOPT_REDIR_PROTOCOLS_STR, tls ? "https" : "http,https");
   curl_easy_setopt(easy_, CURLOPT_FOLLOWLOCATION, static_cast<long>(options.follow_redirects));
@@ -120,45 +164,11 @@ void Transfer::SetConnection(const TransferOptions& options) {
   curl_easy_setopt(easy_, CURLOPT_FRESH_CONNECT,
                    static_cast<long>(options.fresh || options.upload));
   curl_easy_setopt(easy_, CURLOPT_FORBID_REUSE, static_cast<long>(options.fresh));
-  if (!options.use_proxies || !options.socket.empty()) curl_easy_setopt(easy_, CURLOPT_PROXY, "");
-  if (!options.socket.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_UNIX_SOCKET_PATH, options.socket.c_str());
-    return;
-  }
-  // A host that went away without a word shows after two minutes.
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPALIVE, 1L);
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPIDLE, 30L);
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPINTVL, 10L);
-  if (options.connect_to.empty()) return;
-  connect_to_ = curl_slist_append(nullptr, ("::" + options.connect_to).c_str());
-  curl_easy_setopt(easy_, CURLOPT_CONNECT_TO, connect_to_);
 }
 
 void Transfer::SetTls(const ClientTls& tls) {
-  curl_easy_setopt(easy_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  if (!tls.cache) {
-    curl_easy_setopt(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-    curl_easy_setopt(easy_, CURLOPT_CA_CACHE_TIMEOUT, 0L);
-  }
-  if (tls.configure || !tls.authorities.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_CAINFO, tls.configure ? nullptr : tls.authorities.c_str());
-    curl_easy_setopt(easy_, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
-  if (!tls.more_authorities.empty()) {
-    // This replaces the machine's bundle. libcurl still looks into the machine's folder of
-    // authorities, which holds the same certificates.
-    curl_blob pem{const_cast<char*>(tls.more_authorities.data()), tls.more_authorities.size(),
-                  CURL_BLOB_NOCOPY};
-    curl_easy_setopt(easy_, CURLOPT_CAINFO_BLOB, &pem);
-  }
-  if (!tls.certificate.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_SSLCERT, tls.certificate.c_str());
-    curl_easy_setopt(easy_, CURLOPT_SSLKEY, tls.key.c_str());
-  }
-  if (!tls.configure) return;
   configure_tls_ = tls.configure;
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, ConfigureTls);
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, &configure_tls_);
+  SetTlsOptions(easy_, tls, &configure_tls_);
 }
 
 void Transfer::SetRequest(const TransferOptions& options) {
