@@ -1,6 +1,5 @@
 #include "docker_executor.h"
 
-#include <filesystem>
 #include <set>
 #include <utility>
 
@@ -51,8 +50,7 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
   const auto gate =
       companion::FindProgram(context.runtime().files(), "swarm-gate", configured, "gate");
   if (gate.ok()) {
-    std::error_code ignored;
-    machine.gate = std::filesystem::weakly_canonical(*gate, ignored);
+    machine.gate = *gate;
   } else if (!configured.empty() || (machine.networks && machine.payloads)) {
     return gate.status();
   }

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <signal.h>
 
+#include <filesystem>
 #include <sstream>
 #include <thread>
 
@@ -181,6 +182,14 @@ TEST_F(ProcessExecutorTest, AMissingHelperIsNamed) {
   const auto found =
       companion::FindProgram(rig_.runtime().files(), "swarm-task", "/no/such/helper");
   EXPECT_EQ(found.status().message(), "setting helper: no file /no/such/helper");
+}
+
+TEST_F(ProcessExecutorTest, AHelperIsFoundByItsCanonicalPath) {
+  const auto found = companion::FindProgram(rig_.runtime().files(), "swarm-task", "");
+  ASSERT_TRUE(found.ok()) << found.status();
+  EXPECT_EQ(*found, std::filesystem::canonical(*found).string());
+  const std::string roundabout = "/proc/.." + *found;
+  EXPECT_EQ(companion::FindProgram(rig_.runtime().files(), "other", roundabout).value(), *found);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <dlfcn.h>
 #include <unistd.h>
 
+#include <filesystem>
+
 namespace swarm::companion {
 namespace {
 
@@ -24,12 +26,20 @@ std::string ProgramFolder() {
   return FolderOf(path);
 }
 
+// An engine may be asked to mount the program. It has another working directory, and may not see
+// the folders that ".." leads out of.
+std::string CanonicalPath(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::canonical(path, error);
+  return error ? path : whole.string();
+}
+
 }  // namespace
 
 Result<std::string> FindProgram(FileSystem& files, std::string_view name,
                                 const std::string& configured, std::string_view setting) {
   if (!configured.empty()) {
-    if (files.Exists(configured)) return configured;
+    if (files.Exists(configured)) return CanonicalPath(configured);
     return Status(Code::kNotFound, "setting " + std::string(setting) + ": no file " + configured);
   }
   const std::string own = OwnFolder();
@@ -37,7 +47,7 @@ Result<std::string> FindProgram(FileSystem& files, std::string_view name,
   for (const std::string& folder : {own, own + "/../bin", own + "/../../../bin", ProgramFolder(),
                                     ProgramFolder() + "/../bin"}) {
     const std::string path = folder + "/" + std::string(name);
-    if (files.Exists(path)) return path;
+    if (files.Exists(path)) return CanonicalPath(path);
     looked += (looked.empty() ? "" : ", ") + path;
   }
   return Status(Code::kNotFound, "the helper program " + std::string(name) + " is at none of " +
