@@ -21,5 +21,15 @@ std::vector<std::string> EngineAnswerSeeds();
 // Indexes, manifests and configurations of images, and the lists in their archives.
 void ImageDocument(std::string_view input);
 std::vector<std::string> ImageDocumentSeeds();
+// Requests to a task's supervisor, what swarm-copy says of a path, and the files with a task's
+// usage.
+void SupervisorText(std::string_view input);
+std::vector<std::string> SupervisorTextSeeds();
+// What an engine sends on the connection of a command: a head, and then frames.
+void RawCallAnswer(std::string_view input);
+std::vector<std::string> RawCallAnswerSeeds();
+// The archive that a task sends to `swarmctl cp`.
+void CopyArchive(std::string_view input);
+std::vector<std::string> CopyArchiveSeeds();
 
 }  // namespace swarm::fuzz

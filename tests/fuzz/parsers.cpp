@@ -1,5 +1,7 @@
 #include "parsers.h"
 
+#include "access.h"
+#include "base/encoding.h"
 #include "base/log.h"
 #include "classic/wishes.h"
 #include "clients.h"
@@ -145,6 +147,8 @@ void Engine(std::string_view input) {
   Ignore(executor_docker::ParseContainer(body));
   Ignore(executor_docker::ParseContainerList(body));
   Ignore(executor_docker::DescriptionOf(body, body));
+  Ignore(executor_docker::ParseUsage(body));
+  Ignore(executor_docker::ParsePathDescription(base::EncodeBase64(input)));
 }
 
 void ContainerLog(std::string_view input) {
@@ -236,6 +240,10 @@ const std::vector<Parser>& Parsers() {
        {R"({"Id":"c","State":{"Status":"running","Pid":7,"ExitCode":0,"Health":{"Status":)"
         R"("healthy"}},"Config":{"Labels":{"a":"b"}},"NetworkSettings":{"Networks":{"n":{}},)"
         R"("Ports":{"80/tcp":[{"HostIp":"::","HostPort":"8080"}]}}})",
+        R"({"read":"2026-01-01T00:00:00Z","memory_stats":{"usage":9,"stats":{"inactive_file":1}},)"
+        R"("networks":{"e":{"rx_bytes":1}},"blkio_stats":{"io_service_bytes_recursive":)"
+        R"([{"op":"Read","value":2}]}})",
+        R"({"size":3,"mode":134218239,"mtime":"2026-01-01T00:00:00+01:00","linkTarget":"/a"})",
         R"([{"Id":"c","State":"exited","Labels":{"com.docker.swarm.task.id":"t"}}])",
         R"({"Name":"n","NCPU":2,"MemTotal":8,"Labels":["a=b"],"Plugins":{"Log":["local"]},)"
         R"("GenericResources":[{"NamedResourceSpec":{"Kind":"gpu","Value":"1"}}]})"}},
@@ -268,6 +276,9 @@ const std::vector<Parser>& Parsers() {
       {"gossip", Gossip, {GossipBytes(), std::string("\x00\x83\x08\x18\x40\x40\x60", 7)}},
       {"docker_route", DockerRoute, DockerRouteSeeds()},
       {"engine_answer", EngineAnswer, EngineAnswerSeeds()},
+      {"supervisor", SupervisorText, SupervisorTextSeeds()},
+      {"raw_call", RawCallAnswer, RawCallAnswerSeeds()},
+      {"copy_archive", CopyArchive, CopyArchiveSeeds()},
   };
   return parsers;
 }

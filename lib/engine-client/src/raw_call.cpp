@@ -62,6 +62,7 @@ class ConnectedCall final : public RawCall {
     reply.http_status = static_cast<int>(std::strtol(head_.c_str() + 9, nullptr, 10));
     // An engine sends its short message together with the head.
     if (reply.http_status >= 400) return RefusedByEngine(context_, reply.http_status, after_head_);
+    if (reply.http_status != 101 && reply.http_status / 100 != 2) return NotHttp();
     return reply;
   }
 
