@@ -1,6 +1,7 @@
 // The fields of a service and of its image, as the container's process sees them.
 #include <gmock/gmock.h>
 
+#include "conformance/access_client.h"
 #include "oci_rig.h"
 
 namespace swarm::executor_oci {
@@ -90,6 +91,23 @@ TEST_P(FieldsTest, LimitsAndSysctlsApply) {
                "sys/net/ipv4/ip_unprivileged_port_start; cd /sys/fs/cgroup; cat pids.max "
                "pids/pids.max; true"),
       "100\n200\n300\n77\n0\n50\n");
+}
+
+TEST_P(FieldsTest, UsageComesFromTheControlGroups) {
+  task_.mutable_spec()->mutable_resources()->mutable_limits()->set_memory_bytes(64 << 20);
+  // Only a control group counts these 16 MiB, because no process has them.
+  AddMount(pb::Mount::TMPFS, "", "/memory");
+  MakeShell("busybox dd if=/dev/zero of=/memory/file bs=1M count=16; echo full; exec sleep 3600");
+  ASSERT_TRUE(StartUp().status.ok());
+  ASSERT_TRUE(conformance::AskUntil([&] { return Output() == "full\n"; })) << Output(true);
+  const auto usage = conformance::AccessClient(rig_, *controller_).Usage();
+  ASSERT_TRUE(usage.ok()) << usage.status();
+  EXPECT_EQ(usage->memory_limit_bytes, 64U << 20);
+  EXPECT_GE(usage->memory_bytes, 16U << 20);
+  EXPECT_LT(usage->memory_bytes, 32U << 20);
+  EXPECT_EQ(usage->processes, 1U);
+  // Filling that memory takes more than a millisecond, so this tells the unit.
+  EXPECT_GT(usage->cpu_nanos, 1'000'000U);
 }
 
 TEST_P(FieldsTest, RunningOutOfMemoryIsSaid) {
