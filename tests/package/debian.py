@@ -36,11 +36,11 @@ def prepare_packages(folder, build):
         shutil.copytree(os.path.join(made, age), os.path.join(folder, "shared", age))
 
 
-def prepare_root(folder, codename, *ages):
+def prepare_root(folder, codename, *ages, also=""):
     """Fetches a Debian with what these packages depend on, so the test must still have a way out."""
     packages = [file for age in ages for name in ("swarmd", "swarmctl")
                 for file in glob.glob("%s/shared/%s/%s_*.deb" % (folder, age, name))]
-    os.symlink(output_of("clean-debian", codename, *packages), os.path.join(folder, codename))
+    os.symlink(output_of("clean-debian", codename, also, *packages), os.path.join(folder, codename))
 
 
 class Debian(machines.Machine):
