@@ -41,8 +41,8 @@ bool MayPass(const Status& error) {
 std::string HintFor(const Status& error, const Options& options) {
   if (Mentions(error, "database space exceeded")) {
     return "etcd has reached its quota. Make room with `etcdctl compact --physical REVISION` and "
-           "`etcdctl "
-           "defrag --cluster`, or raise its --quota-backend-bytes; then run `etcdctl alarm disarm`";
+           "`etcdctl defrag --cluster`, or raise its --quota-backend-bytes; then run "
+           "`etcdctl alarm disarm`";
   }
   if (Mentions(error, "request is too large") || Mentions(error, "larger than max")) {
     return "set plugins.consensus.max_request_bytes to the --max-request-bytes of etcd";

@@ -214,9 +214,10 @@ Status EtcdConsensus::CurrentAvailability() const {
 void EtcdConsensus::Publish() {
   const State& state = replica_.state();
   const bool informed = running_ && replica_.error().ok();
+  const records::Group& group = leadership_ ? leadership_->group() : replica_.group();
   std::vector<Member> members;
-  members.reserve(replica_.group().members_size());
-  for (const records::Member& known : replica_.group().members()) {
+  members.reserve(group.members_size());
+  for (const records::Member& known : group.members()) {
     Member& member = members.emplace_back();
     member.raft_id = RaftId(known.id());
     member.node_id = known.node_id();

@@ -5,7 +5,7 @@
 //   blob/snapshot/ID/N    pieces of a snapshot
 //   log/LAST              a Blob with the Batch whose last entry is LAST
 //   position              the Position, which every write of a batch compares and replaces
-//   state/alive/MEMBER    exists while that manager has a lease
+//   state/alive/LEASE     the member id of the manager that has this lease
 //   state/group           the SealedGroup
 //   state/leader          the leader's member id; ends with its lease
 //   state/snapshot        the Snapshot

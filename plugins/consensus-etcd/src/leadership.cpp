@@ -52,6 +52,18 @@ void Leadership::Close() {
   for (Change& change : std::exchange(changes_, {})) {
     change.done(store_errors::Make(store_errors::kLostLeader));
   }
+  for (auto& done : std::exchange(confirmed_, {})) {
+    done(store_errors::Make(store_errors::kLostLeader));
+  }
+}
+
+// A follower can show a batch to its clients before etcd's answer to the write arrives here.
+void Leadership::Confirm(Function<void(Status)> done) {
+  const std::uint64_t needed = batches_ended_ + (batch_.proposals.empty() ? 0 : 1);
+  writer_.Confirm([this, needed, done = std::move(done)](const Status& outcome) mutable {
+    if (!outcome.ok() || batches_ended_ >= needed) return done(outcome);
+    confirmed_.push_back(std::move(done));
+  });
 }
 
 void Leadership::ChangeGroup(GroupEdit edit, Function<void(Status)> done) {
@@ -67,6 +79,10 @@ void Leadership::WriteGroup() {
   group.set_version(group.version() + 1);
   const auto sealed = SealGroup(group, context_.node.cluster_id, context_.runtime);
   if (!sealed.ok()) return EndChange(sealed.status());
+  if (group.members_size() > group_.value.members_size()) {
+    growing_ = group;
+    group_changed_();
+  }
   writer_.Replace(context_.layout.group(), group_.revision, sealed->SerializeAsString(), {},
                   [this, group = std::move(group)](const Result<std::int64_t>& revision) {
                     if (revision.ok()) {
@@ -75,8 +91,9 @@ void Leadership::WriteGroup() {
                       parts_.replica.SetGroup(group);
                       // A read that is under way may still return the former group.
                       parts_.replica.Sync();
-                      group_changed_();
                     }
+                    growing_.reset();
+                    group_changed_();
                     EndChange(revision.status());
                     Pump();
                   });
@@ -161,6 +178,8 @@ void Leadership::EndBatch(const Status& outcome) {
     parts_.store.OnRefused(refusal.epoch, refusal.first, std::move(refusal.why));
   }
   batch_ = {};
+  ++batches_ended_;
+  for (auto& done : std::exchange(confirmed_, {})) done(Status::Ok());
   writing_ = false;
 }
 

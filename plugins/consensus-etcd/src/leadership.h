@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "consensus/proposals.h"
 #include "context.h"
@@ -38,10 +40,13 @@ class Leadership {
              Function<void()> group_changed, Function<void(Status)> lost);
 
   std::int64_t leader_revision() const { return leader_revision_; }
+  // Includes a member whose admission is under way: it may be able to lead already, so this manager
+  // must not look like the only one, whose reads need no confirmation.
+  const records::Group& group() const { return growing_ ? *growing_ : group_.value; }
   // Begins the next write, unless one is under way.
   void Pump();
   void ChangeGroup(GroupEdit edit, Function<void(Status)> done);
-  void Confirm(Function<void(Status)> done) { writer_.Confirm(std::move(done)); }
+  void Confirm(Function<void(Status)> done);
   // Answers all that wait with the loss of leadership. Nothing is written or reported afterwards.
   void Close();
 
@@ -70,10 +75,13 @@ class Leadership {
   const std::shared_ptr<Histogram> snapshot_times_;
   Stored<records::Position> position_;
   Stored<records::Group> group_;
+  std::optional<records::Group> growing_;  // under way, with a further member
   std::unique_ptr<wal::Sealer> sealer_;
   std::deque<Change> changes_;  // the first may be under way
   consensus::Batch batch_;      // under way
   SteadyTime batch_begun_;
+  std::uint64_t batches_ended_ = 0;
+  std::vector<Function<void(Status)>> confirmed_;  // these wait for the end of the batch
   bool writing_ = false;
   bool refusing_ = false;  // etcd has refused the last batch
   bool snapshotting_ = false;

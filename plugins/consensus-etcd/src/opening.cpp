@@ -20,6 +20,15 @@ bool JoinMayPass(const Status& why) {
          why.message().starts_with("The swarm does not have a leader");
 }
 
+records::LocalState LocalStateOf(const records::Group& group, const records::Member& self) {
+  records::LocalState local;
+  local.set_log_id(group.log_id());
+  local.set_node_id(self.node_id());
+  local.set_member_id(self.id());
+  local.set_group_version(group.version());
+  return local;
+}
+
 }  // namespace
 
 Opening::Opening(Context& context)
@@ -81,7 +90,11 @@ void Opening::Enter(const State& state) {
   if (sealed.cluster_id() != node.cluster_id) return Finish(PrefixInUse(context_, state));
   // An earlier start may have ended between its entry into the group and the local file.
   const auto group = OpenGroup(sealed, LogKeysOf(node));
-  if (group.ok() && FindNode(*group, node.node_id) != nullptr) return Save(*group, 0);
+  if (const records::Member* self = group.ok() ? FindNode(*group, node.node_id) : nullptr) {
+    if (!node.force_new_cluster) return Save(*group, 0);
+    local_ = LocalStateOf(*group, *self);
+    return Force(state);
+  }
   if (node.join_address.empty()) return Finish(PrefixInUse(context_, state));
   Join(sealed.log_id());
 }
@@ -226,11 +239,7 @@ void Opening::Save(const records::Group& group, std::uint64_t index) {
     if (!moved.ok()) return Finish(moved.status());
     context_.log.Warn("The former log of this manager was set aside", {{"folder", *moved}});
   }
-  records::LocalState local;
-  local.set_log_id(group.log_id());
-  local.set_node_id(node.node_id);
-  local.set_member_id(self->id());
-  local.set_group_version(group.version());
+  records::LocalState local = LocalStateOf(group, *self);
   local.set_index(index);
   const Status saved = SaveLocalState(context_.runtime.files(), node.state_dir, local);
   if (!saved.ok()) return Finish(saved);

@@ -44,7 +44,9 @@ void Session::Grant() {
     if (!reply.ok()) return Finish(reply.status());
     const std::int64_t lease = (*reply)->id();
     api::TxnRequest txn;
-    AddPut(txn, context_.layout.alive() + Sortable(member_id_), Sortable(member_id_), lease);
+    // Each lease has its own key. Otherwise a late write could tie it to a former lease again.
+    AddPut(txn, context_.layout.alive() + Sortable(static_cast<std::uint64_t>(lease)),
+           Sortable(member_id_), lease);
     // From here on Stop revokes it, but it counts only once the key is written.
     lease_ = lease;
     valid_until_ = {};

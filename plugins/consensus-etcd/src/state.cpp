@@ -61,6 +61,15 @@ Result<records::Group> CheckState(const Context& context, const State& state,
   }
   const records::SealedGroup& sealed = state.group.value;
   if (sealed.log_id() != local.log_id()) {
+    // A manager without a valid certificate does not know its cluster, and this may be its own.
+    if (context.node.cluster_id.empty()) {
+      return Status(Code::kFailedPrecondition,
+                    NameOfPrefix(context) + " holds another log than this manager's, of cluster " +
+                        sealed.cluster_id() +
+                        "\nhint: check plugins.consensus.prefix. If that cluster was restored from "
+                        "a backup, remove certificates, raft and state.json from " +
+                        context.node.state_dir + ", and let this node join again");
+    }
     if (sealed.cluster_id() != context.node.cluster_id) return PrefixInUse(context, state);
     return Status(Code::kFailedPrecondition,
                   NameOfPrefix(context) +

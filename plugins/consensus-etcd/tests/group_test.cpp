@@ -108,6 +108,68 @@ TEST_F(EtcdGroupTest, ALateWriteOfADeposedLeaderHasNoEffect) {
   EXPECT_TRUE(rig_.CatchesUp(0));
 }
 
+TEST_F(EtcdGroupTest, AReadWaitsForAWriteThatAFollowerHasSeen) {
+  rig_.Form(2);
+  int calls = 0;
+  rig_[0].bridge.on_txn = [&](Payload request) -> Result<Payload> {
+    if (++calls == 1) {
+      EXPECT_TRUE(SharedEtcd().Call(kTxnMethod, std::move(request)).ok());
+    }
+    return Status(Code::kDeadlineExceeded, "lost by the test");
+  };
+  rig_.OpenEpoch(0);
+  rig_.committed.push_back(rig_.Propose(0));
+  EXPECT_TRUE(rig_.CatchesUp(1));
+
+  std::optional<Index> confirmed_at;
+  rig_.member(0).ConfirmLeadership([&](const Status& status) {
+    EXPECT_EQ(status, Status::Ok());
+    confirmed_at = rig_.member(0).CommitIndex();
+  });
+  const int before = calls;
+  EXPECT_TRUE(rig_.RunUntil([&] { return calls > before + 5; }));
+  rig_[0].bridge.on_txn = nullptr;
+  ASSERT_TRUE(rig_.RunUntil([&] { return confirmed_at.has_value(); }));
+  EXPECT_EQ(confirmed_at, Index(1));
+}
+
+// The control API answers without a confirmation while the leader is the only member.
+TEST_F(EtcdGroupTest, ALeaderIsNotAloneOnceAnAdmissionMayBeWritten) {
+  rig_.Form(1);
+  rig_.Add();
+  std::size_t members_at_write = 0;
+  rig_[0].bridge.on_txn = [&](const Payload&) -> Result<Payload> {
+    members_at_write = rig_.member(0).Members().size();
+    return Status(Code::kPermissionDenied, "refused by the test");
+  };
+  EXPECT_THAT(rig_.Start(1).message(), HasSubstr("refused by the test"));
+  rig_[0].bridge.on_txn = nullptr;
+  EXPECT_EQ(members_at_write, 2U);
+  EXPECT_EQ(rig_.member(0).Members().size(), 1U);
+}
+
+TEST_F(EtcdGroupTest, ALateWriteWithAFormerLeaseLeavesAManagerReachable) {
+  rig_.Form(1);
+  Bridge& bridge = rig_.Add().bridge;
+  Payload held;
+  std::int64_t former_lease = 0;
+  bridge.on_txn = [&](Payload request) -> Result<Payload> {
+    if (former_lease != 0) return SharedEtcd().Call(kTxnMethod, std::move(request));
+    held = std::move(request);
+    former_lease = bridge.last_lease;
+    return Status(Code::kDeadlineExceeded, "held by the test");
+  };
+  EXPECT_EQ(rig_.Start(1), Status::Ok());
+  const auto reachable = [&] { return rig_.member(0).Members().back().reachable; };
+  EXPECT_TRUE(rig_.RunUntil(reachable));
+  bridge.on_txn = nullptr;
+
+  ASSERT_EQ(SharedEtcd().Call(kTxnMethod, held).status(), Status::Ok());
+  SharedEtcd().Revoke(former_lease);
+  ASSERT_EQ(rig_.Start(0), Status::Ok());
+  EXPECT_TRUE(reachable());
+}
+
 TEST_F(EtcdGroupTest, AStopOrATransferHandsLeadershipOver) {
   rig_.Form(2);
   rig_.Commit(2);
@@ -249,6 +311,34 @@ TEST_F(EtcdGroupTest, AnOlderStateIsRefusedUntilOneManagerIsForced) {
   bool told = false;
   rig_.member(1).WatchRemoval([&] { told = true; });
   EXPECT_TRUE(rig_.RunUntil([&] { return told; }));
+}
+
+TEST_F(EtcdGroupTest, AManagerWithoutItsLocalFileCanBeForced) {
+  rig_.Form(2);
+  rig_.Commit(2);
+  rig_.Stop(1);
+  rig_.Stop(0);
+  ASSERT_EQ(rig_[0].machine.disk().Rename("/state/raft/etcd", "/state/raft/etcd.damaged"),
+            Status::Ok());
+  rig_[0].node.force_new_cluster = true;
+  ASSERT_EQ(rig_.Start(0), Status::Ok());
+  EXPECT_TRUE(rig_.CatchesUp(0));
+  EXPECT_EQ(rig_.member(0).Members().size(), 1U);
+}
+
+// As when a manager with an expired certificate meets the restored log of its cluster.
+TEST_F(EtcdGroupTest, AManagerThatDoesNotKnowItsClusterIsNotToldToDeleteALog) {
+  GroupRig::Manager& manager = rig_.Add();
+  Context context(manager.machine.runtime(), manager.bridge, rig_.options, {}, Logger());
+  State state;
+  state.position.revision = 1;
+  state.group.revision = 1;
+  state.group.value.set_cluster_id("cluster");
+  state.group.value.set_log_id("restored");
+  const Status refusal = CheckState(context, state, {}, {}).status();
+  context.StopLoops();
+  EXPECT_THAT(refusal.message(), HasSubstr("another log than this manager's, of cluster cluster"));
+  EXPECT_THAT(refusal.message(), testing::Not(HasSubstr("etcdctl del")));
 }
 
 TEST_F(EtcdGroupTest, DamagedValuesAreRefusedOrHarmless) {
