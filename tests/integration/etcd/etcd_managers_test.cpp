@@ -4,14 +4,19 @@
 
 #include <algorithm>
 #include <future>
+#include <optional>
 #include <set>
 
 #include "etcd_servers.h"
+#include "rpc/network.h"
 #include "support/certificates.h"
 #include "support/test_cluster.h"
+#include "swarmkit/v1/watch.pb.h"
 
 namespace swarm::test {
 namespace {
+
+namespace pb = ::docker::swarmkit::v1;
 
 using testing::HasSubstr;
 using testing::Not;
@@ -40,6 +45,80 @@ void RunService(const Member& manager) {
   manager.GoodCtl({"service", "create", "--name", "confidential", "--image", "none", "--replicas",
                    "2", "--command", "sleep", "--args", "600"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "confidential") == 2; }, 60s));
+}
+
+// Watches one manager for new networks whose names begin with "n".
+class NetworkWatch {
+ public:
+  explicit NetworkWatch(const Member& manager, std::optional<std::uint64_t> from = {})
+      : channel_(*network_->Dial("unix://" + manager.socket(), {})) {
+    pb::WatchRequest request;
+    auto& entry = *request.add_entries();
+    entry.set_kind("network");
+    entry.set_action(pb::WATCH_ACTION_CREATE);
+    entry.add_filters()->set_name_prefix("n");
+    if (from) request.mutable_resume_from()->set_index(*from);
+    CallOptions options;
+    options.timeout = 300s;
+    stream_ = channel_->Open("/docker.swarmkit.v1.Watch/Watch", options);
+    stream_->Send(Payload::Of(std::move(request)), [](bool) {});
+    stream_->CloseSend();
+  }
+
+  // Returns the name in the next message, "" for the first message, or the error.
+  std::string Next() {
+    using Read = Result<std::optional<Payload>>;
+    const auto answer = std::make_shared<std::promise<Read>>();
+    stream_->Read([answer](Read read) { answer->set_value(std::move(read)); });
+    const Read read = answer->get_future().get();
+    if (!read.ok()) return read.status().ToString();
+    const auto message = *read->value_or(Payload()).As<pb::WatchMessage>();
+    if (message->events().empty()) return "";
+    version_ = message->version().index();
+    return message->events(0).object().network().spec().annotations().name();
+  }
+  std::uint64_t version() const { return version_; }
+
+ private:
+  const std::unique_ptr<Network> network_ = rpc::MakeNetwork({});
+  const std::shared_ptr<Channel> channel_;
+  std::shared_ptr<ClientStream> stream_;
+  std::uint64_t version_ = 0;
+};
+
+TEST(EtcdManagersTest, AWatchResumesAtAnotherManagerFromBeforeItsSnapshot) {
+  const EtcdServers etcd;
+  TestCluster cluster(
+      {.executor = "{use: sim}", .plugins = {etcd.Consensus("snapshot_interval: 1")}},
+      AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  ASSERT_TRUE(cluster.StartNode("b"));
+  ASSERT_TRUE(cluster.AwaitManagers(2));
+  TestNode& a = cluster["a"];
+  TestNode& b = cluster["b"];
+  const auto create = [&](const char* name) {
+    return Succeeds(b, {"network", "create", "--name", name, "--driver", "overlay"});
+  };
+  NetworkWatch live(b);
+  ASSERT_EQ(live.Next(), "");
+  ASSERT_TRUE(create("n1"));
+  ASSERT_EQ(live.Next(), "n1");
+  const std::uint64_t first = live.version();
+  ASSERT_TRUE(create("n2"));
+  ASSERT_TRUE(a.Stop());
+  ASSERT_TRUE(ManagerIs(b, "b", "REACHABLE *"));
+  ASSERT_TRUE(create("n3"));
+  ASSERT_TRUE(a.Start());
+  EXPECT_THAT(a.log(), HasSubstr("Loads the snapshot from etcd"));
+
+  NetworkWatch resumed(a, first);
+  ASSERT_EQ(resumed.Next(), "");
+  ASSERT_TRUE(create("n4"));
+  for (const char* name : {"n2", "n3", "n4"}) {
+    ASSERT_EQ(live.Next(), name);
+    ASSERT_EQ(resumed.Next(), name);
+    EXPECT_EQ(resumed.version(), live.version());
+  }
 }
 
 TEST(EtcdManagersTest, TwoManagersChangeRolesAndOneSurvivorGoesOn) {
