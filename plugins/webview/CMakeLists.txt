@@ -12,11 +12,13 @@ add_custom_command(OUTPUT ${assets}
   COMMENT "Embedding the page of the web view")
 
 swarm_add_plugin(webview
-  SOURCES src/actions.cpp src/event_stream.cpp src/health.cpp src/lists.cpp src/live.cpp src/logs.cpp
-          src/page_server.cpp src/reports.cpp src/responses.cpp src/tally.cpp src/terminals.cpp
-          src/token.cpp src/webview.cpp ${assets}
-  LINK swarm::api swarm_access_roles swarm_http_server swarm_base swarm_pki swarm_spec OpenSSL::Crypto)
+  SOURCES src/actions.cpp src/event_stream.cpp src/failed_logins.cpp src/health.cpp src/lists.cpp
+          src/live.cpp src/logs.cpp src/page_server.cpp src/reports.cpp src/responses.cpp src/tally.cpp
+          src/terminals.cpp src/token.cpp src/webview.cpp ${assets}
+  LINK swarm::api swarm_access_roles swarm_audit_roles swarm_http_server swarm_base swarm_pki swarm_spec
+       OpenSSL::Crypto)
 # A change of the page then compiles nothing else.
 swarm_compile_alone(webview_lib ${assets})
 set_source_files_properties(${assets} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
-swarm_add_test(webview_test LABEL unit SOURCES tests/lists_test.cpp LINK webview_lib swarm_fakes)
+swarm_add_test(webview_test LABEL unit SOURCES tests/failed_logins_test.cpp tests/lists_test.cpp
+  LINK webview_lib swarm_fakes)

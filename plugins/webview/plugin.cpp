@@ -24,7 +24,7 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::webview::Webview>(
-        swarm::Scope::kManager, "store/1,consensus/1,webview-server/1", "controlapi,access"),
+        swarm::Scope::kManager, "store/1,consensus/1,webview-server/1", "controlapi,access,audit"),
     swarm::UnitOf<swarm::webview::PageServer>(swarm::Scope::kNode),
 };
 

@@ -4,7 +4,7 @@ import {say} from './dialog.js';
 import {callout, make, number, replace} from './elements.js';
 import {directions, loginForm} from './entrance.js';
 import {networksView, nodesView, nodeView} from './nodes.js';
-import {get, hasToken, listen, setToken, stayConnected, takeTokenFromLink} from './server.js';
+import {decode, get, hasToken, listen, setToken, stayConnected, takeTokenFromLink} from './server.js';
 import {servicesView, serviceView, stacksView, stackView} from './services.js';
 import {taskView} from './tasks.js';
 
@@ -33,11 +33,11 @@ function showBanner() {
     banner = callout('This manager does not answer', 'The page shows what it last knew, and keeps trying.');
   } else if (leaderless) {
     banner = callout('The cluster has no leader', (unreachable.length ? lost : '') +
-        'Running tasks go on, but nothing can change, and this page shows the last known state. ' +
-        'More than half of the managers must be online: start them again. If they are lost for good, ' +
-        'start this manager once with --force-new-cluster.');
+        'Running tasks go on, but nothing can change, and this page shows the last known state.\n' +
+        'With raft, more than half of the managers must be online: start them again. If they are lost ' +
+        'for good, start this manager once with --force-new-cluster.\nWith etcd, a manager must reach etcd.');
   } else if (unreachable.length) {
-    banner = callout('A manager is missing', lost + 'The cluster works while more than half are online.');
+    banner = callout('A manager is missing', lost + 'With raft, the cluster works while more than half are online.');
     banner.classList.add('warning');
   }
   replace(byId('banner'), banner);
@@ -118,14 +118,6 @@ async function refresh(tables) {
     if (view === state.view && view.title) document.title = view.title + ' – swarmd';
   } catch (error) {
     if (view === state.view) report(error);
-  }
-}
-
-function decode(text = '') {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
   }
 }
 

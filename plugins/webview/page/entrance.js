@@ -5,7 +5,8 @@ import {get, setToken} from './server.js';
 
 const code = (text) => make('code', {}, text);
 const paragraph = (...content) => make('p', {class: 'quiet'}, ...content);
-const sentence = (text) => text && text[0].toUpperCase() + text.slice(1).replace(/\.?$/, '.');
+// The hints of an error are left out, because the form has its own.
+const sentence = (text) => text && text[0].toUpperCase() + text.slice(1).split('\n')[0].replace(/\.?$/, '.');
 
 export function loginForm(reason, onLogin) {
   const input = make('input', {id: 'token', type: 'password', autocomplete: 'current-password', required: ''});

@@ -19,11 +19,20 @@ export function setToken(token) {
   else sessionStorage.removeItem(kTokenKey);
 }
 
+// Somebody may have cut a link short, in the middle of an escaped character.
+export function decode(text = '') {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
 // A link can bring the token along, as #token=TOKEN&/nodes. Browsers send nobody what follows the #.
 export function takeTokenFromLink() {
   const brought = /^#token=([^&]+)&?(.*)/.exec(location.hash);
   if (!brought) return false;
-  setToken(decodeURIComponent(brought[1]));
+  setToken(decode(brought[1]));
   history.replaceState(null, '', location.pathname + '#' + brought[2]);
   return true;
 }

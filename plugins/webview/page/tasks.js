@@ -21,8 +21,8 @@ export function taskTable(selector) {
       ['Task', (task) => withNote(link('tasks', task.id, task.shortName), task.id.slice(0, 12))],
       ['State', (task) => withNote(stateOf(task), task.error, 'bad'), 'wide'],
       ['Since', (task) => ago(task.since), 'tight'],
-      selector.node ? ['Service', (task) => link('services', task.service, task.serviceName)]
-                    : ['Node', (task) => link('nodes', task.node, task.nodeName)],
+      selector.node ? ['Service', (task) => link('services', task.service, task.serviceName), 'name']
+                    : ['Node', (task) => link('nodes', task.node, task.nodeName), 'name'],
       ...usage.columns(),
       ['Access', (task) => task.mayEnter &&
           make('a', {href: '#/tasks/' + task.id + '/terminal', 'data-key': 'terminal' + task.id}, 'Terminal'),

@@ -86,7 +86,8 @@ export class Usage {
     return Object.entries(kMeasures).map(([measure, {name, format, floor}]) => [name, ({id}) => {
       const item = this.items[id];
       if (item?.[measure] === undefined) return '';
-      return make('span', {class: 'spark ' + measure}, graph(item.history[measure], floor),
+      const values = item.history[measure];
+      return make('span', {class: 'spark ' + measure}, values.length > 1 && graph(values, floor),
                   make('span', {}, format(item[measure])));
     }, 'usage']);
   }

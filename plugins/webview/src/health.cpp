@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "service/up_to_date.h"
@@ -54,16 +56,20 @@ std::string ReasonOf(const Task& task) {
                                            : "a task has failed without a message";
 }
 
-// Returns an empty text if the service does not fail.
-std::string FindFailure(const pb::Service& service, const ServiceTasks& tasks, bool lacks_tasks,
-                        const View& view, WallTime now) {
-  if (!tasks.unplaced.empty()) return (*tasks.unplaced.begin())->status.err;
-  if (tasks.failed.empty()) return "";
+// Returns no reason if the service does not fail.
+std::pair<std::string, const Task*> FindFailure(const pb::Service& service,
+                                                const ServiceTasks& tasks, bool lacks_tasks,
+                                                const View& view, WallTime now) {
+  if (!tasks.unplaced.empty()) {
+    const Task& task = **tasks.unplaced.begin();
+    return {task.status.err, &task};
+  }
+  if (tasks.failed.empty()) return {};
   const auto age = [seconds = ToTaskTime(now).seconds](const Task& task) {
     return seconds - std::clamp<std::int64_t>(TaskTimestamp(task).seconds, 0, seconds);
   };
   const bool recent = !IsJob(service.spec()) && age(**tasks.failed.begin()) <= kLastFailureSeconds;
-  if (!lacks_tasks && !recent) return "";
+  if (!lacks_tasks && !recent) return {};
   const std::vector<const Task*> failures = NewestFailures(service, tasks, view);
   for (auto next = failures.begin(); next != failures.end();) {
     const Task& last = **next++;
@@ -71,10 +77,10 @@ std::string FindFailure(const pb::Service& service, const ServiceTasks& tasks, b
                        std::any_of(next, failures.end(), [&](const Task* earlier) {
                          return SameSlot(*earlier, last) && age(*earlier) <= kEarlierFailureSeconds;
                        });
-    if (loops) return "fails again and again: " + ReasonOf(last);
-    if (lacks_tasks && !HasGoodSuccessor(last, view)) return ReasonOf(last);
+    if (loops) return {"fails again and again: " + ReasonOf(last), &last};
+    if (lacks_tasks && !HasGoodSuccessor(last, view)) return {ReasonOf(last), &last};
   }
-  return "";
+  return {};
 }
 
 }  // namespace
@@ -106,7 +112,7 @@ Diagnosis Diagnose(const pb::Service& service, const ServiceTasks& tasks, const 
     lacks_tasks = reached < out.wanted;
   }
 
-  out.reason = FindFailure(service, tasks, lacks_tasks, view, now);
+  std::tie(out.reason, out.task) = FindFailure(service, tasks, lacks_tasks, view, now);
   const auto update = service.update_status().state();
   // Tasks that have done their work are not replaced, so none is missing.
   const bool settled = !lacks_tasks || (tasks.waiting == 0 && out.completed > 0);

@@ -27,6 +27,7 @@ struct Diagnosis {
   std::string reason = {};      // for kFailing and kPaused
   std::uint64_t wanted = 0;     // tasks that are to run, or for a job to complete
   std::uint64_t completed = 0;  // of a job, in its current iteration
+  const Task* task = nullptr;   // whose error `reason` quotes; valid until the tally changes
 };
 
 bool IsJob(const pb::ServiceSpec& spec);

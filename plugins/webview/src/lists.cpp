@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "access/redaction.h"
+#include "access/task_error.h"
 #include "base/json.h"
 #include "base/strings.h"
 #include "constraint/needs.h"
@@ -33,7 +34,8 @@ std::string Word(Enum value) {
 Status ReadNumber(std::string_view text, const char* name, std::size_t* out) {
   if (text.empty()) return Status::Ok();
   const char* end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, *out).ptr == end) return Status::Ok();
+  const auto [stop, error] = std::from_chars(text.data(), end, *out);
+  if (error == std::errc() && stop == end) return Status::Ok();
   return {Code::kInvalidArgument, std::string(name) + " is not a number"};
 }
 
@@ -122,6 +124,11 @@ bool Visible(const Snapshot& cluster, const pb::Annotations& annotations) {
   return cluster.caller.Sees(StackOf(annotations));
 }
 
+// An administrator may have moved the service here from another stack.
+bool SeesPrevious(const Snapshot& cluster, const pb::Service& service) {
+  return service.has_previous_spec() && Visible(cluster, service.previous_spec().annotations());
+}
+
 // It only decides whether the page offers a button. The rpc table checks the call itself.
 bool MayChangeServices(const Snapshot& cluster) {
   return cluster.caller.role != access::Role::kViewer;
@@ -134,8 +141,17 @@ struct DiagnosedService {
   const pb::Annotations& annotations() const { return service->spec().annotations(); }
 };
 
+// The error of a task may quote its variables.
+std::string ShownError(const Snapshot& cluster, const std::string& error, const Task& task) {
+  if (cluster.caller.role != access::Role::kViewer) return error;
+  return access::ErrorWithoutValues(error, *task.spec);
+}
+
 Diagnosis DiagnosisOf(const Snapshot& cluster, const pb::Service& service) {
-  return Diagnose(service, cluster.tally.OfService(service.id()), cluster.view, cluster.now);
+  Diagnosis out =
+      Diagnose(service, cluster.tally.OfService(service.id()), cluster.view, cluster.now);
+  if (out.task != nullptr) out.reason = ShownError(cluster, out.reason, *out.task);
+  return out;
 }
 
 std::vector<DiagnosedService> VisibleServices(const Snapshot& cluster) {
@@ -184,6 +200,12 @@ std::string_view StackOf(const pb::Annotations& annotations) {
   return label == annotations.labels().end() ? std::string_view() : label->second;
 }
 
+bool SeesTask(const access::Caller& caller, const View& view, const Task& task) {
+  if (caller.stacks.empty()) return true;
+  const ServicePtr service = view.Get<pb::Service>(task.service_id);
+  return caller.Sees(StackOf(service ? service->spec().annotations() : *task.service_annotations));
+}
+
 ServicePtr FindService(const Snapshot& cluster, const std::string& id) {
   ServicePtr service = cluster.view.Get<pb::Service>(id);
   return service && Visible(cluster, service->spec().annotations()) ? service : nullptr;
@@ -191,7 +213,7 @@ ServicePtr FindService(const Snapshot& cluster, const std::string& id) {
 
 TaskPtr FindTask(const Snapshot& cluster, const std::string& id) {
   TaskPtr task = cluster.view.GetTask(id);
-  return task && Visible(cluster, *task->service_annotations) ? task : nullptr;
+  return task && SeesTask(cluster.caller, cluster.view, *task) ? task : nullptr;
 }
 
 std::string ShortName(const View& view, const Task& task) {
@@ -259,7 +281,7 @@ Json Describe(const Snapshot& cluster, const pb::Service& service) {
               {"completed", diagnosis.completed},
               {"health", HealthName(diagnosis.health)},
               {"reason", diagnosis.reason},
-              {"hasPrevious", service.has_previous_spec()},
+              {"hasPrevious", SeesPrevious(cluster, service)},
               {"mayChange", MayChangeServices(cluster)}};
   if (spec.has_replicated()) out["replicas"] = spec.replicated().replicas();
   if (service.has_update_status()) {
@@ -281,7 +303,7 @@ Json Describe(const Snapshot& cluster, const pb::Node& node) {
     tasks = cluster.tally.OfNode(node.id());
   } else {
     (void)cluster.view.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
-      if (Visible(cluster, *task->service_annotations)) tasks.Count(*task, true);
+      if (SeesTask(cluster.caller, cluster.view, *task)) tasks.Count(*task, true);
       return true;
     });
   }
@@ -321,7 +343,7 @@ Json Describe(const Snapshot& cluster, const Task& task) {
               {"state", Word(status.state)},
               {"desired", Word(task.desired_state)},
               {"message", status.message},
-              {"error", status.err},
+              {"error", ShownError(cluster, status.err, task)},
               {"since", TaskTimestamp(task).seconds},
               {"mayEnter", MayChangeServices(cluster) && status.state == pb::RUNNING}};
   if (status.container && (status.state == pb::COMPLETE || status.state == pb::FAILED)) {
@@ -332,8 +354,11 @@ Json Describe(const Snapshot& cluster, const Task& task) {
 
 Json Definition(const Snapshot& cluster, const pb::Service& service) {
   Json networks = Json::object();
+  const pb::ServiceSpec& previous = SeesPrevious(cluster, service)
+                                        ? service.previous_spec()
+                                        : pb::ServiceSpec::default_instance();
   Json out = {{"spec", SpecToJson(cluster, service.spec(), &networks)},
-              {"previous", SpecToJson(cluster, service.previous_spec(), &networks)},
+              {"previous", SpecToJson(cluster, previous, &networks)},
               {"specVersion", service.spec_version().index()},
               {"redacted", cluster.caller.role == access::Role::kViewer}};
   out["networks"] = std::move(networks);
@@ -454,7 +479,7 @@ Json TasksOfService(const Snapshot& cluster, const std::string& id, const Range&
 Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& range) {
   std::vector<TaskPtr> tasks;
   (void)cluster.view.FindTasks(By::Node(id), [&](const TaskPtr& task) {
-    if (Visible(cluster, *task->service_annotations)) tasks.push_back(task);
+    if (SeesTask(cluster.caller, cluster.view, *task)) tasks.push_back(task);
     return true;
   });
   return Part(std::move(tasks), range, ListOrder(),

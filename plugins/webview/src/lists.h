@@ -37,6 +37,8 @@ struct Snapshot {
 
 // Empty if the object belongs to no stack.
 std::string_view StackOf(const pb::Annotations& annotations);
+// A task is in the stack that its service is in now, as for the rpc table.
+bool SeesTask(const access::Caller& caller, const View& view, const Task& task);
 // These return null also if the caller may not see the object.
 std::shared_ptr<const pb::Service> FindService(const Snapshot& cluster, const std::string& id);
 TaskPtr FindTask(const Snapshot& cluster, const std::string& id);
@@ -59,7 +61,7 @@ Json Describe(const Snapshot& cluster, const pb::Service& service);
 Json Describe(const Snapshot& cluster, const pb::Node& node);
 Json Describe(const Snapshot& cluster, const Task& task);
 // The service's current and previous specification. A viewer gets no values of variables, and
-// nobody gets the registry login.
+// nobody gets the registry login, or a specification from the service's time in another's stack.
 Json Definition(const Snapshot& cluster, const pb::Service& service);
 
 }  // namespace swarm::webview

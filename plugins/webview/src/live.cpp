@@ -18,13 +18,13 @@ constexpr std::size_t kMostListeners = 128;
 
 std::uint32_t Bit(Table table) { return 1U << static_cast<unsigned>(table); }
 
-bool Concerns(const Event& event, const access::Caller& caller) {
+bool Concerns(const Event& event, const access::Caller& caller, const View& view) {
   const auto sees = [&](const pb::Annotations& annotations) {
     return caller.Sees(StackOf(annotations));
   };
   switch (event.table) {
     case Table::kTask:
-      return sees(*event.task->service_annotations);
+      return SeesTask(caller, view, *event.task);
     case Table::kService:
       return sees(static_cast<const pb::Service&>(*event.object).spec().annotations());
     case Table::kNetwork:
@@ -57,10 +57,11 @@ void Live::Follow() {
 
 void Live::OnCommit(const Commit& commit) {
   tally_.Apply(commit);
+  const ViewPtr view = store_.Read();
   for (Listener& listener : listeners_) {
     for (const Event& event : commit.events) {
       const std::uint32_t bit = Bit(event.table);
-      if ((listener.changed & bit) == 0 && Concerns(event, listener.caller))
+      if ((listener.changed & bit) == 0 && Concerns(event, listener.caller, *view))
         listener.changed |= bit;
     }
   }

@@ -73,7 +73,8 @@ Webview::Webview(InstanceContext& context, PageServer& server, Store& store, Con
       // The first request sorts all tasks, which would hold up a shared loop.
       loop_(context.runtime().NewLoop("webview", LoopKind::kBlocking)),
       live_(store, context.runtime().clock(), *loop_),
-      terminals_(context.runtime().NewRandom(), *loop_) {}
+      terminals_(context.runtime().NewRandom(), *loop_),
+      failed_logins_(context.Find<audit::Recorder>(), *loop_) {}
 
 Webview::~Webview() {
   Stop([] {});
@@ -115,6 +116,7 @@ void Webview::Stop(Function<void()> done) noexcept {
     server_.SetHandler(nullptr);
     loop_->Stop();
     live_.Close();
+    failed_logins_.Flush();
     store_handle_->Close();
     // This ends all calls, and with them the responses that wait for them.
     channel_.reset();
@@ -147,7 +149,14 @@ Result<access::Caller> Webview::Authenticate(const http::ServerRequest& request)
 void Webview::Answer(const ExchangePtr& exchange) {
   const http::ServerRequest& request = exchange->request();
   const Result<access::Caller> caller = Authenticate(request);
-  if (!caller.ok()) return exchange->Reply(ErrorResponse(caller.status()));
+  if (!caller.ok()) {
+    // A page that was just opened asks without a token.
+    if (caller.status().code() == Code::kUnauthenticated &&
+        !request.Header("authorization").empty()) {
+      failed_logins_.Add(request.address, caller.status().message());
+    }
+    return exchange->Reply(ErrorResponse(caller.status()));
+  }
   const std::string path = request.path.substr(std::string_view("/api").size());
   if (request.method == "GET") return Show(exchange, *caller, path);
   if (request.method == "POST") return Change(exchange, *caller, path);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "access/authenticator.h"
+#include "failed_logins.h"
 #include "lists.h"
 #include "live.h"
 #include "logs.h"
@@ -53,6 +54,7 @@ class Webview final : public Provides<void> {
   const std::shared_ptr<Loop> loop_;
   Live live_;
   Terminals terminals_;
+  FailedLogins failed_logins_;
   std::unique_ptr<Registration> link_;
   bool stopped_ = false;
 };

@@ -152,6 +152,8 @@ TEST_F(ListsTest, WrongNumbersAreRefused) {
   http::ServerRequest request;
   request.query = {{"limit", "ten"}};
   EXPECT_EQ(RangeOf(request).status().message(), "limit is not a number");
+  request.query = {{"offset", std::string(30, '9')}};
+  EXPECT_EQ(RangeOf(request).status().message(), "offset is not a number");
   request.query = {{"limit", "999999"}};
   EXPECT_LE(RangeOf(request)->limit, 200U);
 }
@@ -229,6 +231,34 @@ TEST_F(ListsTest, AGrantSeesAndCountsOnlyItsStacks) {
   EXPECT_EQ(FindTask(cluster, "t1"), nullptr);
 }
 
+TEST_F(ListsTest, TasksFollowTheirServiceToAnotherStackAndItsOldDefinitionDoesNot) {
+  AddNode("n1", pb::NodeStatus::READY);
+  AddToStack("API", "bank");
+  AddTask("API", 1, pb::RUNNING);
+  Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("API"));
+    *service->mutable_previous_spec() = service->spec();
+    service->mutable_previous_spec()->mutable_task()->mutable_container()->add_env("PIN=1234");
+    return tx.Update(std::move(service));
+  });
+  AddToStack("API", "shop");
+
+  caller_ = {.role = access::Role::kDeployer, .stacks = {"bank"}};
+  EXPECT_EQ(FindTask(Look(), "t6"), nullptr);
+  EXPECT_EQ(TasksOfNode(Look(), "n1", {})["total"], 0);
+  EXPECT_EQ(Nodes(Look(), {})["items"][0]["running"], 0);
+
+  caller_.stacks = {"shop"};
+  const Snapshot cluster = Look();
+  const auto service = FindService(cluster, "API");
+  EXPECT_NE(FindTask(cluster, "t6"), nullptr);
+  EXPECT_EQ(TasksOfNode(cluster, "n1", {})["total"], 1);
+  EXPECT_EQ(Describe(cluster, *service)["hasPrevious"], false);
+  EXPECT_THAT(base::WriteJson(Definition(cluster, *service)), Not(HasSubstr("PIN")));
+  caller_.stacks = {"shop", "bank"};
+  EXPECT_THAT(base::WriteJson(Definition(cluster, *service)), HasSubstr("PIN=1234"));
+}
+
 TEST_F(ListsTest, AViewerSeesNoValuesAndNobodyALogin) {
   Write([](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
@@ -247,6 +277,18 @@ TEST_F(ListsTest, AViewerSeesNoValuesAndNobodyALogin) {
   caller_.role = access::Role::kViewer;
   EXPECT_THAT(definition(), HasSubstr("PASSWORD="));
   EXPECT_THAT(definition(), Not(HasSubstr("swordfish")));
+}
+
+TEST_F(ListsTest, AViewerSeesNoValuesInErrors) {
+  AddToStack("API", "shop");
+  Edit("API", [](auto& spec) { spec.mutable_task()->mutable_container()->add_env("PIN=1234"); });
+  AddTask("API", 1, pb::REJECTED, "invalid variable PIN=1234");
+  EXPECT_EQ(HealthOf("API"), "failing: invalid variable PIN=1234");
+  caller_.role = access::Role::kViewer;
+  const std::string hidden = "invalid variable PIN=<hidden>";
+  EXPECT_EQ(HealthOf("API"), "failing: " + hidden);
+  EXPECT_EQ(Stacks(Look(), {})["items"][0]["reason"], "API: " + hidden);
+  EXPECT_EQ(TasksOfService(Look(), "API", {})["items"][0]["error"], hidden);
 }
 
 TEST_F(ListsTest, TellsOfMissingManagersAndOfALostMajority) {

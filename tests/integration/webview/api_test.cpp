@@ -55,6 +55,17 @@ class WebviewTest : public testing::Test {
     EXPECT_TRUE(Eventually([&] { return ServiceNamed(name).value("running", 0) == 2; }));
   }
 
+  // Returns its token.
+  std::string Grant(const std::string& name) {
+    const std::string folder = manager_.folder() / name;
+    manager_.GoodCtl({"access", "grant", name, "--role", "viewer", "--out", folder});
+    const std::string text = ReadText(folder + "/token");
+    return text.substr(0, text.find('\n'));
+  }
+  int StatusWith(const std::string& token) {
+    return Ask("GET", "/api/overview", "", {{"Authorization", "Bearer " + token}})->status;
+  }
+
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime({.threads = 1});
   const std::unique_ptr<http::Transport> client_ = http::MakeTransport(*runtime_, {});
   const std::string address_;
@@ -105,6 +116,39 @@ TEST_F(WebviewTest, WrongRequestsAreRefusedWithTheReason) {
   EXPECT_THAT(error("GET", "/usage"), HasSubstr("name 1 to 200"));
   EXPECT_THAT(error("GET", web + "/definition/more"), HasSubstr("no such object"));
   EXPECT_EQ(manager_.GoodCtl({"web"}), "http://" + address_ + "/#token=" + token_ + "\n");
+}
+
+TEST_F(WebviewTest, RevokingAGrantEndsItsOpenStreams) {
+  Create("web");
+  const std::string token = Grant("vera");
+  const auto follow = [&](const std::string& path, const std::string& file) {
+    return std::make_unique<Process>(
+        Words{"curl", "-sN", "--noproxy", "*", "--max-time", "120", "-H",
+              "Authorization: Bearer " + token, "http://" + address_ + "/api" + path},
+        file);
+  };
+  const std::string changed = manager_.folder() / "changes";
+  const std::string printed = manager_.folder() / "output";
+  const auto changes = follow("/changes", changed);
+  const auto output = follow("/logs?service=" + ServiceNamed("web").value("id", ""), printed);
+  ASSERT_TRUE(Eventually([&] {
+    return ReadText(changed).starts_with(':') && ReadText(printed).starts_with("event: begin");
+  }));
+  manager_.GoodCtl({"access", "revoke", "vera"});
+  EXPECT_EQ(changes->Wait(), 0);
+  EXPECT_EQ(output->Wait(), 0);
+  EXPECT_THAT(ReadText(printed), HasSubstr("the grant vera was revoked"));
+  EXPECT_EQ(StatusWith(token), 401);
+}
+
+TEST_F(WebviewTest, FailedLoginsAreRecordedWithoutTheirTokens) {
+  // A page that was just opened asks without a token.
+  EXPECT_EQ(Ask("GET", "/api/overview")->status, 401);
+  EXPECT_EQ(StatusWith("swordfish"), 401);
+  const std::string text = manager_.GoodCtl({"audit", "--refused", "--format", "json"});
+  EXPECT_THAT(text, testing::AllOf(HasSubstr("Login"), HasSubstr("127.0.0.1:"),
+                                   testing::Not(HasSubstr("swordfish"))));
+  EXPECT_EQ(text.find("Login"), text.rfind("Login")) << text;
 }
 
 TEST(WebviewStartTest, ACertificateOpensThePageOverTls) {

@@ -31,7 +31,8 @@ class PageTest : public testing::Test {
     TestNode& node = cluster_.AddNodeWith(
         {.name = name,
          .version2 = true,
-         .plugins = {"components: [{use: defaults}, {use: access}]",
+         .plugins = {"components: [{use: defaults}, {use: admission-policy, rules: "
+                     "[\"from=grant:trusted allow=executor:process\"]}]",
                      "control: [{use: defaults}, {use: webview, listen: \"" + address + "\"}]"}});
     EXPECT_TRUE(cluster_.Enter(node, role));
     return node;
@@ -97,6 +98,9 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
       Create("web", std::string("printf '\\033[31mred\\033[0m ") + kMarkup + "\\nplain\\n'",
              {"--env", "MODE=good", "--label", "com.docker.stack.namespace=shop"});
   Browser& page = *browser_;
+  page.Open(urls_[kMarkup] + "/#token=cut%2");
+  ASSERT_TRUE(page.Shows("No grant has this token", "form [role=alert]"));
+  EXPECT_THAT(page.Text("form [role=alert]"), Not(HasSubstr("hint:")));
   page.Open(urls_[kMarkup]);
   LogIn("wrong");
   ASSERT_TRUE(page.Shows("token", "form [role=alert]"));
@@ -198,6 +202,29 @@ TEST_F(PageTest, EachRoleSeesAndDoesWhatItMay) {
   EXPECT_THAT(page.Text(), Not(HasSubstr("shop_web")));
   EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(shell); }, 60s));
   EXPECT_EQ(StatusOf(admin, "/overview"), "401");
+}
+
+TEST_F(PageTest, ADeployerHasATerminalInItsOwnStackOnly) {
+  TestNode& manager = Add("n1");
+  Create("shop_web", "", {"--env", "WORD=own", "--label", "com.docker.stack.namespace=shop"});
+  Create("bank_db", "", {"--label", "com.docker.stack.namespace=bank"});
+  ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "bank_db") == 1; }, 60s));
+  // The policy lets this grant have processes.
+  const std::string token = Grant("trusted", {"--role", "deployer", "--stack", "shop"});
+  Browser& page = *browser_;
+  page.Open(urls_["n1"]);
+  LogIn(token);
+  ASSERT_TRUE(page.Press("shop_web") && page.Press("Terminal") && page.Press("Connect"));
+  ASSERT_TRUE(page.Shows("Connected", "#terminal-status"));
+  Run("echo $WORD-$((6*7))");
+  EXPECT_TRUE(page.Shows("own-42", ".xterm-accessibility-tree"));
+
+  const std::string foreign = "/tasks/" + Tasks(manager, "bank_db").at(0).id;
+  EXPECT_EQ(StatusOf(token, foreign + "/exec", R"({"command":["true"]})"), "403");
+  EXPECT_THAT(manager.GoodCtl({"audit", "--refused", "--user", "trusted"}),
+              HasSubstr("is in none of the stacks"));
+  page.Open(urls_["n1"] + "/#" + foreign + "/terminal");
+  EXPECT_TRUE(page.Shows("Not found", "h1"));
 }
 
 TEST_F(PageTest, OutputGoesOnWithANewLeaderAndALostMajorityIsABanner) {
