@@ -172,7 +172,10 @@ void Query::AddTasks(const api::GetUsageRequest& request, api::GetUsageResponse*
   const IdSet nodes = SetOf(request.node_ids());
   const auto add = [&](const Task& task, const NodeReport* node, const TaskReport* report) {
     if (!Selects(services, task.service_id) || !Selects(nodes, task.node_id)) return;
-    std::string stack = StackOf(*task.service_annotations);
+    // A task keeps the labels that its service had when it was made.
+    const auto service = view_.Get<pb::Service>(task.service_id);
+    std::string stack =
+        StackOf(service ? service->spec().annotations() : *task.service_annotations);
     if (!request.stack().empty() && stack != request.stack()) return;
     api::TaskUsage* row = out->add_tasks();
     row->set_task_id(task.id);

@@ -6,16 +6,22 @@
 namespace swarm::usage {
 namespace {
 
+bool MayComplete(const pb::TaskSpec& spec) {
+  return spec.has_restart() && spec.restart().condition() != pb::RestartPolicy::ANY;
+}
+
+// A command that ends well but was meant to run for ever is restarted like one that has failed.
 bool HasFailed(const Task& task) {
-  return task.status.state == pb::FAILED || task.status.state == pb::REJECTED;
+  if (task.status.state == pb::FAILED || task.status.state == pb::REJECTED) return true;
+  const bool of_job = task.extras && task.extras->has_job_iteration;
+  return task.status.state == pb::COMPLETE && !of_job && !MayComplete(*task.spec);
 }
 
 std::uint64_t MissingTasks(const View& view, const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
   if (!spec.has_replicated() && !spec.has_global()) return 0;
   // A task that has completed and is not to be restarted has done what was wanted.
-  const bool may_complete =
-      spec.task().has_restart() && spec.task().restart().condition() != pb::RestartPolicy::ANY;
+  const bool may_complete = MayComplete(spec.task());
   std::unordered_set<std::uint64_t> served_slots;
   std::uint64_t waiting = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
@@ -57,9 +63,11 @@ std::uint64_t ServiceHealth::OnCommit(const Commit& commit, SteadyTime now) {
       continue;
     }
     ++failed;
-    std::deque<SteadyTime>& times = failures_[event.task->service_id];
+    const Task& task = *event.task;
+    std::vector<SteadyTime>& times =
+        failures_[task.service_id][task.slot != 0 ? std::to_string(task.slot) : task.node_id];
     times.push_back(now);
-    if (times.size() > kFailuresOfALoop) times.pop_front();
+    if (times.size() > kFailuresOfALoop) times.erase(times.begin());
   }
   return failed;
 }
@@ -75,11 +83,14 @@ void ServiceHealth::Refresh(const View& view, SteadyTime now) {
     }
   }
   const SteadyTime oldest = now - kFailureWindow;
-  std::erase_if(failures_, [oldest](const auto& entry) { return entry.second.back() < oldest; });
   failing_.clear();
-  for (const auto& [id, times] : failures_) {
-    if (times.size() == kFailuresOfALoop && times.front() >= oldest) failing_.insert(id);
+  for (auto& [id, slots] : failures_) {
+    std::erase_if(slots, [oldest](const auto& slot) { return slot.second.back() < oldest; });
+    for (const auto& [slot, times] : slots) {
+      if (times.size() == kFailuresOfALoop && times.front() >= oldest) failing_.insert(id);
+    }
   }
+  std::erase_if(failures_, [](const auto& service) { return service.second.empty(); });
 }
 
 }  // namespace swarm::usage

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
+#include <vector>
 
 #include "swarm/store.h"
 
@@ -15,7 +15,8 @@ namespace swarm::usage {
 // Threading: one user at a time.
 class ServiceHealth {
  public:
-  // A service is failing if so many of its tasks have failed within this time.
+  // A service is failing if so many tasks of one slot have failed within this time. The tasks of a
+  // global service have a node in place of a slot.
   static constexpr std::size_t kFailuresOfALoop = 3;
   static constexpr Duration kFailureWindow = std::chrono::minutes(10);
 
@@ -31,8 +32,11 @@ class ServiceHealth {
   const std::unordered_set<std::string>& failing() const { return failing_; }
 
  private:
+  // The times of the newest failures, by slot.
+  using Failures = std::unordered_map<std::string, std::vector<SteadyTime>>;
+
   std::unordered_set<std::string> changed_;
-  std::unordered_map<std::string, std::deque<SteadyTime>> failures_;  // the newest of each service
+  std::unordered_map<std::string, Failures> failures_;  // by service
   std::unordered_map<std::string, std::uint64_t> missing_;
   std::unordered_set<std::string> failing_;
 };

@@ -23,8 +23,9 @@ UsageMetrics::UsageMetrics(Metrics& metrics, const View& view, std::size_t named
     : metrics_(metrics),
       named_(named),
       health_(view),
-      failures_(metrics.GetCounter({"swarm_task_failures_total",
-                                    "Tasks that failed or were rejected while this node led"})) {}
+      failures_(metrics.GetCounter(
+          {"swarm_task_failures_total",
+           "Tasks that failed, were rejected or ended unasked while this node led"})) {}
 
 void UsageMetrics::OnCommit(const Commit& commit, SteadyTime now) {
   failures_->Add(health_.OnCommit(commit, now));
@@ -54,7 +55,7 @@ void UsageMetrics::PublishTotals(const Reports& reports) {
   Set({"swarm_services_lacking_tasks", "Services with fewer running tasks than they should have"},
       static_cast<double>(health_.missing().size()));
   Set({"swarm_tasks_missing", "Tasks that services should have running, but do not"}, missing);
-  Set({"swarm_services_failing", "Services with three failed tasks in the last ten minutes"},
+  Set({"swarm_services_failing", "Services of which a slot has failed three times in ten minutes"},
       static_cast<double>(health_.failing().size()));
 
   Figures tasks;
@@ -84,7 +85,8 @@ void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
     Set({"swarm_service_running_tasks", "Tasks of the service that run", labels}, total.running);
     Set({"swarm_service_missing_tasks", "Tasks that the service lacks", labels},
         missing == health_.missing().end() ? 0 : static_cast<double>(missing->second));
-    Set({"swarm_service_failing", "1 if three of its tasks have failed in ten minutes", labels},
+    Set({"swarm_service_failing", "1 if one of its slots has failed three times in ten minutes",
+         labels},
         health_.failing().contains(service->id()) ? 1 : 0);
     if (total.figures.cpus) {
       Set({"swarm_service_cpus", "Processors that the service keeps busy", labels},

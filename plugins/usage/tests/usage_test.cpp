@@ -197,6 +197,41 @@ TEST_F(UsageTest, ARequestNarrowsTheAnswer) {
   EXPECT_EQ(answer.tasks(0).task_id(), "w2");
 }
 
+// The rights of a grant go by this field.
+TEST_F(UsageTest, ATaskIsInTheStackThatItsServiceIsInNow) {
+  world_.Start(swarm_plugin_usage);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    (*spec.mutable_annotations()->mutable_labels())["com.docker.stack.namespace"] = "bank";
+  });
+  EXPECT_EQ(Get().tasks(0).stack(), "bank");
+}
+
+TEST_F(UsageTest, ALoopIsThreeEndsOfOneSlotWhateverTheExitCode) {
+  ServiceHealth health(*world_.view());
+  const auto loop = world_.runtime().NewLoop("test", LoopKind::kShared);
+  const auto watch = world_.store().Watch(
+      {}, *loop, [&](const CommitPtr& commit) { health.OnCommit(*commit, world_.sim().Now()); });
+  int tasks = 0;
+  const auto fails_after = [&](std::uint64_t slot, pb::TaskState end) {
+    const std::string id = "t" + std::to_string(++tasks);
+    AddRunning(id, "a", slot);
+    world_.SetState(id, end);
+    health.Refresh(*world_.view(), world_.sim().Now());
+    return health.failing().contains("web");
+  };
+  for (const std::uint64_t slot : {1U, 2U, 3U}) EXPECT_FALSE(fails_after(slot, pb::FAILED)) << slot;
+  EXPECT_FALSE(fails_after(4, pb::COMPLETE));
+  EXPECT_FALSE(fails_after(4, pb::COMPLETE));
+  EXPECT_TRUE(fails_after(4, pb::COMPLETE));
+
+  world_.sim().RunFor(11min);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_restart()->set_condition(pb::RestartPolicy::ON_FAILURE);
+  });
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(fails_after(4, pb::COMPLETE));
+  loop->Stop();
+}
+
 TEST_F(UsageTest, NodesReportLessOftenWhenThereAreTooManyTasks) {
   world_.Start(swarm_plugin_usage, {{"interval", "1s"}, {"tasks_per_second", "1"}});
   Report("a", {{"w1", 1}});
