@@ -91,8 +91,10 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
     return false;
   }
   Question question{service_id, **std::move(scaling)};
-  if (std::ranges::none_of(question.scaling.metrics,
-                           [this](const Metric& metric) { return IsReported(metric); })) {
+  for (Metric& metric : question.scaling.metrics) {
+    metric.reported = reports_ != nullptr && metric.resource != Resource::kNone;
+  }
+  if (std::ranges::none_of(question.scaling.metrics, &Metric::reported)) {
     AskServer(std::move(question), slow);
     return true;
   }
@@ -105,14 +107,10 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
   return true;
 }
 
-bool Autoscaler::IsReported(const Metric& metric) const {
-  return reports_ != nullptr && metric.resource != Resource::kNone;
-}
-
 void Autoscaler::AskServer(Question question, bool slow) {
   std::vector<std::string> queries;
   for (const Metric& metric : question.scaling.metrics) {
-    if (!IsReported(metric)) queries.push_back(metric.query);
+    if (!metric.reported) queries.push_back(metric.query);
   }
   auto done = context_.Bind(
       [this, slow, question = std::move(question)](const Result<MetricsServer::Answers>& answers) {
@@ -135,8 +133,8 @@ void Autoscaler::Answered(const Question& question, const Result<MetricsServer::
   all.reserve(question.scaling.metrics.size());
   std::size_t next = 0;
   for (const Metric& metric : question.scaling.metrics) {
-    if (IsReported(metric)) {
-      all.push_back(known.usage.Average(metric.resource, context_.Now()));
+    if (metric.reported) {
+      all.emplace_back(known.usage.Average(metric.resource, context_.Now()));
     } else {
       all.push_back(answers.ok() ? (*answers)[next++] : Result<Answer>(known.unanswered));
     }

@@ -61,7 +61,6 @@ class Autoscaler final : public ComponentLogic {
   // Returns whether there was something to ask.
   bool Ask(const std::string& service_id, bool slow);
   void AskServer(Question question, bool slow);
-  bool IsReported(const Metric& metric) const;
   void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);
   void Consider(const Question& question, const MetricsServer::Answers& answers);
   void Scale(const Question& question, std::uint64_t from, std::uint64_t to, std::string label);

@@ -9,6 +9,12 @@ namespace {
 constexpr double kMost = 1e9;
 
 Status NoNumbers(const Metric& metric) {
+  if (metric.reported) {
+    return {
+        Code::kNotFound,
+        metric.label +
+            ": no running task of the service is measured yet; `swarmctl stats` shows which are"};
+  }
   // The user has not written this query.
   if (metric.by_task) {
     return {Code::kNotFound,

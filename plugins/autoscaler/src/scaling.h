@@ -26,6 +26,7 @@ struct Metric {
   double target = 1;
   bool by_task = false;                 // one number for each task, and the sum counts
   Resource resource = Resource::kNone;  // kNone: the user has written the query
+  bool reported = false;                // the nodes' reports answer in place of the query
 };
 
 struct Scaling {

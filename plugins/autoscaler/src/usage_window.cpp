@@ -21,7 +21,7 @@ void UsageWindow::Add(const std::vector<usage::TaskSample>& samples, Duration wi
   }
 }
 
-Result<Answer> UsageWindow::Average(Resource resource, WallTime now) const {
+Answer UsageWindow::Average(Resource resource, WallTime now) const {
   Answer out;
   out.time = now;
   for (const auto& [id, points] : tasks_) {
@@ -35,9 +35,7 @@ Result<Answer> UsageWindow::Average(Resource resource, WallTime now) const {
           {id, (points.back().cpu_seconds - points.front().cpu_seconds) / time.count()});
     }
   }
-  if (!out.samples.empty()) return out;
-  return Status(Code::kNotFound,
-                "no running task of the service is measured yet; `swarmctl stats` shows which are");
+  return out;
 }
 
 }  // namespace swarm::autoscaler

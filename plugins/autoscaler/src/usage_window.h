@@ -17,8 +17,8 @@ class UsageWindow {
   // `samples` are the newest of all measured tasks. Other tasks are forgotten, and so are samples
   // that the last `window` does not need.
   void Add(const std::vector<usage::TaskSample>& samples, Duration window);
-  // One number for each task. NotFound if there is none.
-  Result<Answer> Average(Resource resource, WallTime now) const;
+  // One number for each task that has enough samples.
+  Answer Average(Resource resource, WallTime now) const;
 
  private:
   struct Point {

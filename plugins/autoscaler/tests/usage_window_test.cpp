@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "decision.h"
+
 namespace swarm::autoscaler {
 namespace {
 
@@ -13,8 +15,8 @@ TEST(UsageWindowTest, AveragesOverTheWindow) {
     window.Add({{"t", SteadyTime(time), cpu_seconds, memory}}, 1min);
   };
   const auto average = [&window](Resource resource) {
-    const Result<Answer> answer = window.Average(resource, {});
-    return answer.ok() ? answer->samples.at(0).value : -1;
+    const Answer answer = window.Average(resource, {});
+    return answer.samples.empty() ? -1 : answer.samples[0].value;
   };
   add(0s, 100, 10);
   add(0s, 100, 10);
@@ -30,6 +32,16 @@ TEST(UsageWindowTest, AveragesOverTheWindow) {
   EXPECT_EQ(average(Resource::kCpu), -1) << "the count has begun anew";
   window.Add({}, 1min);
   EXPECT_EQ(average(Resource::kMemory), -1) << "the task is not measured any more";
+}
+
+// As while an update replaces the only task.
+TEST(UsageWindowTest, FiguresOfAStoppingTaskAloneGiveNoAdviceAboutPrometheus) {
+  UsageWindow window;
+  window.Add({{"stopping", SteadyTime(), 1, 10}}, 1min);
+  const Metric metric{"memory", "", 1, true, Resource::kMemory, true};
+  EXPECT_EQ(
+      WishOf(metric, window.Average(metric.resource, {}), {}, 0.1).status().message(),
+      "memory: no running task of the service is measured yet; `swarmctl stats` shows which are");
 }
 
 }  // namespace
