@@ -5,6 +5,7 @@
 
 #include "fake_manager.h"
 #include "objects.h"
+#include "swarmd/v1/usage.pb.h"
 
 namespace swarm::ctl {
 namespace {
@@ -206,6 +207,19 @@ TEST_F(TopTest, FollowsWhatTheManagerReports) {
   EXPECT_THAT(seen[0], HasSubstr("1 service;"));
   EXPECT_THAT(seen[1], HasSubstr("0 services"));
   EXPECT_EQ(manager_->calls["ListTasks"], 1) << "it only listens";
+}
+
+TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
+  manager_->answers["GetUsage"] = [this](const Payload&) {
+    manager_->silent = "GetUsage";
+    return Payload::Of(
+        Make<swarmd::v1::GetUsageResponse>("tasks { task_id: 't1' usage { cpus: 0.25 } }"));
+  };
+  const auto seen = Typed(std::vector<std::string>(10), {24, 120});
+  ASSERT_EQ(seen.size(), 11U);
+  EXPECT_THAT(seen[2], HasSubstr("25.0%"));
+  EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "old figures are unknown";
+  EXPECT_EQ(manager_->calls["GetUsage"], 2);
 }
 
 TEST_F(TopTest, PrintsAllOnceElsewhere) {

@@ -95,7 +95,9 @@ class FakeManager final : public Channel {
     requests[name] = request.Bytes();
     ++calls[name];
     const auto found = answers.find(name);
-    if (found == answers.end()) {
+    if (name == silent) {
+      unanswered.push_back(std::move(done));
+    } else if (found == answers.end()) {
       done(Status(Code::kNotFound, "object not found"));
     } else {
       done(found->second(request));
@@ -114,6 +116,8 @@ class FakeManager final : public Channel {
   }
 
   std::map<std::string, Answer> answers;
+  std::string silent;  // a method whose calls get no answer
+  std::vector<Function<void(Result<Payload>)>> unanswered;
   std::map<std::string, std::string> requests;
   std::map<std::string, int> calls;
   std::deque<std::shared_ptr<LiveStream>> watches;  // one after the other; then there are none

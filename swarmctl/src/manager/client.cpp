@@ -51,11 +51,17 @@ CallOptions Client::Options() const {
   return out;
 }
 
-Result<Payload> Client::Wait(const std::string& method, Payload request) {
+Result<std::shared_ptr<Mailbox<Result<Payload>>>> Client::Begin(const std::string& method,
+                                                                Payload request) {
   SWARM_RETURN_IF_ERROR(Reach());
-  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+  auto box = std::make_shared<Mailbox<Result<Payload>>>();
   const auto call = channel_->Call(FullName(method), Options(), std::move(request),
                                    [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+  return box;
+}
+
+Result<Payload> Client::Wait(const std::string& method, Payload request) {
+  SWARM_ASSIGN_OR_RETURN(const auto box, Begin(method, std::move(request)));
   return box->Take();
 }
 

@@ -108,6 +108,9 @@ class Client {
     }
     return std::shared_ptr<Response>(std::move(arena), response);
   }
+  // Begins a call with one answer, and does not wait for it. `method` is as for CallService.
+  Result<std::shared_ptr<Mailbox<Result<Payload>>>> Begin(const std::string& method,
+                                                          Payload request);
   // Sends the only request of a call with many answers.
   Result<Answers> Open(const std::string& method, Payload request, Metadata metadata = {});
   // Opens a call in both directions. `method` is the full name, "/package.Service/Method".

@@ -117,6 +117,16 @@ void WarnOfUnmeasured(Invocation& run, const api::GetUsageResponse& usage) {
            "and earlier releases report nothing");
 }
 
+Result<api::GetUsageResponse> GetUsage(Client& client, const api::GetUsageRequest& request) {
+  auto usage = client.CallService<api::GetUsageResponse>(kGetUsage, request);
+  if (usage.status().code() != Code::kUnimplemented) return usage;
+  return Status(Code::kFailedPrecondition,
+                "the leader, or the manager that was asked, collects no usage: it is a Docker "
+                "Engine or an earlier release, or plugins.components in its configuration lacks "
+                "{use: usage}\n`swarmctl node ls` shows which manager leads; on a Docker Engine, "
+                "`docker stats` shows its own containers");
+}
+
 Status Stats(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   api::GetUsageRequest request;
@@ -140,16 +150,6 @@ Status Stats(Invocation& run) {
 }
 
 }  // namespace
-
-Result<api::GetUsageResponse> GetUsage(Client& client, const api::GetUsageRequest& request) {
-  auto usage = client.CallService<api::GetUsageResponse>("/swarmd.v1.Usage/GetUsage", request);
-  if (usage.status().code() != Code::kUnimplemented) return usage;
-  return Status(Code::kFailedPrecondition,
-                "the leader, or the manager that was asked, collects no usage: it is a Docker "
-                "Engine or an earlier release, or plugins.components in its configuration lacks "
-                "{use: usage}\n`swarmctl node ls` shows which manager leads; on a Docker Engine, "
-                "`docker stats` shows its own containers");
-}
 
 std::string CpuUsageText(const api::UsageFigures& usage, bool partial) {
   return usage.has_cpus() ? (partial ? ">=" : "") + PercentText(usage.cpus(), "%.1f%%") : "-";

@@ -1,6 +1,8 @@
 // swarmctl top.
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <utility>
 
 #include "cli/command.h"
 #include "manager/feed.h"
@@ -18,31 +20,57 @@ constexpr Duration kRedrawInterval = 500ms;
 constexpr Duration kPollInterval = 2s;
 // A look at a large cluster takes long; the manager has other things to do than answering us.
 constexpr int kRestPerLook = 4;
+// Figures are unknown if the leader has not renewed them within this time.
+constexpr Duration kUsagePatience = 10s;
 
-// Gives the board the newest usage, as often as nodes report it.
+// Gives the board the newest usage, as often as nodes report it. The keys must work while the
+// leader is silent, so it does not block as other calls do.
 class UsagePoller {
  public:
   UsagePoller(Invocation& run, Board& board) : run_(run), board_(board) {}
 
-  void Poll() {
+  void Poll(Duration patience) {
     const SteadyTime now = run_.environment.steady();
-    if (now < next_) return;
+    if (!answer_ && now >= next_) Ask(now);
+    if (!answer_) return;
+    if (!answer_->Wait(patience)) {
+      if (now - asked_ > kUsagePatience) Show(nullptr);
+      return;
+    }
+    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
+    if (!reply.ok()) return Show(nullptr);
+    const auto usage = reply->As<::swarmd::v1::GetUsageResponse>();
+    Show(usage.ok() ? usage->get() : nullptr);
+  }
+
+ private:
+  void Ask(SteadyTime now) {
     ::swarmd::v1::GetUsageRequest all;
     all.set_nodes(true);
     all.set_services(true);
     all.set_tasks(true);
-    const auto usage = GetUsage(run_.client, all);
-    // Figures that cannot be renewed are unknown.
-    if (usage.ok() || shown_)
-      board_.SetUsage(usage.ok() ? *usage : ::swarmd::v1::GetUsageResponse());
-    shown_ |= usage.ok();
-    const std::chrono::milliseconds interval(usage.ok() ? usage->interval_milliseconds() : 0);
-    next_ = now + std::max<Duration>(interval / 2, kPollInterval);
+    asked_ = now;
+    next_ = now + kPollInterval;
+    const auto begun = run_.client.Begin(kGetUsage, Payload::Of(std::move(all)));
+    if (begun.ok()) answer_ = *begun;
   }
 
- private:
+  // Null: all figures are unknown.
+  void Show(const ::swarmd::v1::GetUsageResponse* usage) {
+    if (usage == nullptr) {
+      if (shown_) board_.SetUsage({});
+      return;
+    }
+    board_.SetUsage(*usage);
+    shown_ = true;
+    const std::chrono::milliseconds interval(usage->interval_milliseconds());
+    next_ = asked_ + std::max<Duration>(interval / 2, kPollInterval);
+  }
+
   Invocation& run_;
   Board& board_;
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  SteadyTime asked_;
   SteadyTime next_ = SteadyTime::min();
   bool shown_ = false;
 };
@@ -56,7 +84,7 @@ Status Top(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Feed::News first, feed.Take());
   board.Apply(first);
   UsagePoller usage(run, board);
-  usage.Poll();
+  usage.Poll(kUsagePatience);
   const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
   if (!screen) {
     run.out += board.Listing(run.Width(), run.now);
@@ -77,7 +105,7 @@ Status Top(Invocation& run) {
     const auto news = feed.Take();
     if (news.ok()) {
       board.Apply(*news);
-      usage.Poll();
+      usage.Poll(Duration(0));
     } else if (news.status().code() != Code::kUnavailable) {
       return news.status();
     }

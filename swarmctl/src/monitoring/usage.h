@@ -9,9 +9,7 @@
 
 namespace swarm::ctl {
 
-// FailedPrecondition, with advice, if the leader collects no usage.
-Result<::swarmd::v1::GetUsageResponse> GetUsage(Client& client,
-                                                const ::swarmd::v1::GetUsageRequest& request);
+inline constexpr char kGetUsage[] = "/swarmd.v1.Usage/GetUsage";
 
 // "12.5%", where 100% is one processor, and "64 MiB". What is unknown is "-". `partial`: some tasks
 // are missing from the sum, which ">=" shows.
