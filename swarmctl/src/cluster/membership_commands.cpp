@@ -171,6 +171,7 @@ Status Init(Invocation& run) {
   run.out += "To add a worker, run this on its machine:\n\n";
   SWARM_RETURN_IF_ERROR(PrintWorkerJoinLine(run));
   run.out += "\nTo add a manager, run `swarmctl node join-command manager` here.\n";
+  run.out += "To see the cluster in a browser, run `swarmctl web` here.\n";
   SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
                                               "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
   if (lock.unlock_key().empty()) return Status::Ok();

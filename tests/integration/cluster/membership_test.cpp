@@ -79,6 +79,7 @@ TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
   const std::string said = node.GoodCtl({"init"});
   const Words join = node.JoinLine("worker");
   EXPECT_THAT(said, HasSubstr("    swarmctl join " + join[1] + " " + join[2] + "\n"));
+  EXPECT_THAT(said, HasSubstr("run `swarmctl web`"));
   EXPECT_THAT(node.GoodCtl({"cluster", "inspect", "--format", "json"}),
               HasSubstr("\"swarm.version\""));
   EXPECT_THAT(node.Error({"init"}), HasSubstr("in a cluster already"));
