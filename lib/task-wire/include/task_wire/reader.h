@@ -1,0 +1,50 @@
+// Tasks from protobuf's wire format, without making a message of each first.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "swarm/task.h"
+
+namespace swarm::task_wire {
+
+// Tasks whose spec, service annotations or endpoint have equal bytes share that part. Remembers
+// parts in bounded memory, and keeps none alive.
+// Threading: one user at a time.
+class TaskReader {
+ public:
+  // What TaskFromProto makes of the message in `bytes`. Null if they are no such message.
+  TaskPtr Read(std::string_view bytes);
+
+ private:
+  template <class M>
+  class Parts {
+   public:
+    // Null if `bytes` are no such message.
+    std::shared_ptr<const M> Get(std::string_view bytes);
+
+   private:
+    struct Hash : std::hash<std::string_view> {
+      using is_transparent = void;  // NOLINT(readability-identifier-naming)
+    };
+
+    void Forget();
+
+    std::unordered_map<std::string, std::weak_ptr<const M>, Hash, std::equal_to<>> known_;
+    std::size_t bytes_ = 0;
+    std::size_t bytes_in_use_ = 0;  // when expired parts were last forgotten
+  };
+
+  TaskPtr ReadUsual(std::string_view bytes);
+  TaskPtr ReadAny(std::string_view bytes);
+
+  Parts<pb::TaskSpec> specs_;
+  Parts<pb::Annotations> annotations_;
+  Parts<pb::Endpoint> endpoints_;
+};
+
+}  // namespace swarm::task_wire

@@ -1,0 +1,34 @@
+// Tasks in protobuf's wire format, without making a message of each first.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "swarm/task.h"
+
+namespace swarm::task_wire {
+
+// Remembers the bytes of the parts that tasks share, in bounded memory, and keeps no part alive.
+// Threading: one user at a time.
+class TaskWriter {
+ public:
+  // Appends `task` as the field with this number. The bytes are those of TaskToProto(task) in
+  // protobuf's deterministic serialisation.
+  void Append(int field, const Task& task, std::string& out);
+
+ private:
+  struct Known {
+    std::weak_ptr<const void> part;  // expired: another part may have its address by now
+    std::string bytes;               // of the whole field
+  };
+
+  template <class M>
+  void AppendShared(int field, const std::shared_ptr<const M>& part, std::string& out);
+
+  std::unordered_map<const void*, Known> known_;
+  std::size_t known_bytes_ = 0;
+};
+
+}  // namespace swarm::task_wire
