@@ -1,33 +1,27 @@
 // What usage reports cost a real manager. Simulated workers join it over TLS, each with a
 // connection of its own, and pretend to run tasks. The manager's processor time and memory are
 // measured while they only send heartbeats, and again while they also report.
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
 #include <future>
 #include <map>
-#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "pki/private_key.h"
-#include "pki/root_ca.h"
+#include "../support/calls.h"
+#include "../support/process_usage.h"
 #include "rpc/network.h"
 #include "swarmd/v1/usage.pb.h"
-#include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/dispatcher.pb.h"
 
 namespace swarm::bench {
 namespace {
 
-namespace pb = ::docker::swarmkit::v1;
 namespace api = ::swarmd::v1;
 using namespace std::chrono_literals;
 using Steady = std::chrono::steady_clock;
@@ -35,16 +29,6 @@ using Steady = std::chrono::steady_clock;
 // The default of both heartbeats and reports.
 constexpr auto kPeriod = 5s;
 constexpr int kTasksOfAService = 50;
-
-// Any error ends the program with its text.
-template <class Response, class Request>
-Response Call(Channel& channel, const std::string& method, Request request) {
-  std::promise<Result<Payload>> answer;
-  channel.Call(method.starts_with('/') ? method : "/docker.swarmkit.v1." + method, {},
-               Payload::Of(std::move(request)),
-               [&answer](Result<Payload> reply) { answer.set_value(std::move(reply)); });
-  return *answer.get_future().get().value().template As<Response>().value();
-}
 
 Payload FirstMessage(ClientStream& stream) {
   std::promise<Result<std::optional<Payload>>> answer;
@@ -63,6 +47,7 @@ struct Worker {
   Payload report;
 };
 
+// Any error ends the program with its text.
 class Cluster {
  public:
   Cluster(const std::string& socket, std::string address, std::size_t nodes)
@@ -72,26 +57,18 @@ class Cluster {
         sender_([this](const std::stop_token& stop) { SendPeriodically(stop); }) {}
 
   void Join() {
-    const auto clusters = Call<pb::ListClustersResponse>(*control_, "Control/ListClusters",
-                                                         pb::ListClustersRequest());
+    const auto clusters =
+        Call<pb::ListClustersResponse>(*control_, "Control/ListClusters", pb::ListClustersRequest())
+            .value();
     const pb::RootCA& root = clusters.clusters(0).root_ca();
-    const auto key = pki::PrivateKey::Generate().value();
     const auto authority = network_->Dial(address_, {}).value();
     for (Worker& worker : workers_) {
-      pb::IssueNodeCertificateRequest issue;
-      issue.set_csr(pki::MakeCsr(key).value());
-      issue.set_token(root.join_tokens().worker());
-      worker.id =
-          Call<pb::IssueNodeCertificateResponse>(*authority, "NodeCA/IssueNodeCertificate", issue)
-              .node_id();
-      pb::NodeCertificateStatusRequest status;
-      status.set_node_id(worker.id);
-      const auto issued = Call<pb::NodeCertificateStatusResponse>(
-          *authority, "NodeCA/NodeCertificateStatus", status);
+      const Admitted admitted =
+          Admit(*authority, root.join_tokens().worker(), root.ca_cert()).value();
+      worker.id = admitted.node_id;
       DialOptions options;
       options.server_name = "swarm-manager";
-      options.credentials = std::make_shared<Credentials>(
-          Credentials{issued.certificate().certificate(), key.Pkcs8Pem(), root.ca_cert()});
+      options.credentials = admitted.credentials;
       worker.channel = network_->Dial(address_, std::move(options)).value();
       pb::SessionRequest session;
       session.mutable_description()->set_hostname(worker.id);
@@ -113,14 +90,16 @@ class Cluster {
       spec.mutable_task()->mutable_placement()->add_constraints("node.role==worker");
       spec.mutable_replicated()->set_replicas(
           static_cast<std::uint64_t>(std::min(kTasksOfAService, count - made)));
-      Call<pb::CreateServiceResponse>(*control_, "Control/CreateService", std::move(create));
+      Call<pb::CreateServiceResponse>(*control_, "Control/CreateService", std::move(create))
+          .value();
     }
     std::map<std::string, std::vector<std::string>> by_node;
     for (int assigned = 0; assigned < count; std::this_thread::sleep_for(1s)) {
       by_node.clear();
       assigned = 0;
       const auto all =
-          Call<pb::ListTasksResponse>(*control_, "Control/ListTasks", pb::ListTasksRequest());
+          Call<pb::ListTasksResponse>(*control_, "Control/ListTasks", pb::ListTasksRequest())
+              .value();
       for (const pb::Task& task : all.tasks()) {
         by_node[task.node_id()].push_back(task.id());
         assigned += task.node_id().empty() ? 0 : 1;
@@ -135,7 +114,8 @@ class Cluster {
         update->set_task_id(id);
         update->mutable_status()->set_state(pb::RUNNING);
       }
-      Call<pb::UpdateTaskStatusResponse>(*worker.channel, "Dispatcher/UpdateTaskStatus", running);
+      Call<pb::UpdateTaskStatusResponse>(*worker.channel, "Dispatcher/UpdateTaskStatus", running)
+          .value();
     }
   }
 
@@ -155,7 +135,7 @@ class Cluster {
   api::GetUsageResponse Services() {
     api::GetUsageRequest request;
     request.set_services(true);
-    return Call<api::GetUsageResponse>(*control_, "/swarmd.v1.Usage/GetUsage", request);
+    return Call<api::GetUsageResponse>(*control_, "/swarmd.v1.Usage/GetUsage", request).value();
   }
 
  private:
@@ -204,30 +184,14 @@ class Cluster {
   std::jthread sender_;
 };
 
-double ProcessorSeconds(const std::string& pid) {
-  std::string line;
-  std::getline(std::ifstream("/proc/" + pid + "/stat"), line);
-  std::istringstream fields(line.substr(line.rfind(')') + 1));
-  constexpr int kBeforeUserTime = 11;
-  std::string skipped;
-  for (int i = 0; i < kBeforeUserTime; ++i) fields >> skipped;
-  double user = 0;
-  double system = 0;
-  fields >> user >> system;
-  return (user + system) / static_cast<double>(sysconf(_SC_CLK_TCK));
-}
-
-void Measure(const char* what, const std::string& pid, int seconds) {
+void Measure(const char* what, pid_t pid, int seconds) {
   // The manager first finishes what the step before has caused.
   std::this_thread::sleep_for(2 * kPeriod);
   const double before = ProcessorSeconds(pid);
   std::this_thread::sleep_for(std::chrono::seconds(seconds));
   const double used = ProcessorSeconds(pid) - before;
-  double size = 0;
-  double resident = 0;
-  std::ifstream("/proc/" + pid + "/statm") >> size >> resident;
   std::printf("%-24s %5.2f%% of a processor, %.1f MB resident\n", what, used / seconds * 100,
-              resident * static_cast<double>(sysconf(_SC_PAGESIZE)) / 1e6);
+              Megabytes(pid, "VmRSS"));
 }
 
 int Run(const std::vector<std::string>& arguments) {
@@ -236,7 +200,7 @@ int Run(const std::vector<std::string>& arguments) {
     std::fputs("usage: usage_bench SOCKET HOST:PORT PID NODES TASKS SECONDS\n", stderr);
     return 2;
   }
-  const std::string& pid = arguments[2];
+  const pid_t pid = number(2);
   Cluster cluster(arguments[0], arguments[1], static_cast<std::size_t>(number(3)));
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   cluster.Join();
