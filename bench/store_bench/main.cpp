@@ -21,6 +21,8 @@
 namespace swarm {
 namespace {
 
+constexpr std::uint64_t kTasksOfAService = 1000;
+
 // Of the processor, so that a busy machine changes little.
 struct Stopwatch {
   static std::clock_t now() { return std::clock(); }
@@ -58,23 +60,29 @@ class Bench {
     UpdateTasks("status of each task, 1 a transaction", 1);
     CreateServices();
     List();
-    Capture();
+    Restore(Capture());
   }
 
  private:
   void MakeIds() {
     for (std::uint64_t i = 0; i < tasks_; ++i) ids_.push_back(NewId(*random_));
     for (int i = 0; i < 1000; ++i) nodes_.push_back(NewId(*random_));
-    service_ = NewId(*random_);
+    for (std::uint64_t i = 0; i < tasks_; i += kTasksOfAService)
+      services_.push_back(NewId(*random_));
   }
 
   std::shared_ptr<Task> NewTask(std::uint64_t i) {
     auto task = std::make_shared<Task>();
     task->id = ids_[i];
-    task->service_id = service_;
-    task->slot = i + 1;
+    task->service_id = services_[i / kTasksOfAService];
+    task->slot = i % kTasksOfAService + 1;
     task->node_id = nodes_[i % nodes_.size()];
     task->spec = spec_;
+    if (task->slot == 1) {
+      auto annotations = std::make_shared<pb::Annotations>();
+      annotations->set_name("web" + std::to_string(i));
+      annotations_ = std::move(annotations);
+    }
     task->service_annotations = annotations_;
     task->desired_state = pb::RUNNING;
     task->status.state = pb::ASSIGNED;
@@ -89,9 +97,6 @@ class Bench {
     spec->mutable_container()->add_args("sleep");
     spec->mutable_container()->add_args("infinity");
     spec_ = std::move(spec);
-    auto annotations = std::make_shared<pb::Annotations>();
-    annotations->set_name("web");
-    annotations_ = std::move(annotations);
 
     const std::size_t before = AllocatedBytes();
     const auto start = Stopwatch::now();
@@ -166,23 +171,33 @@ class Bench {
   void List() {
     const auto start = Stopwatch::now();
     std::size_t found = 0;
-    const Status status = store_.Read()->FindTasks(By::Service(service_), [&](const TaskPtr& task) {
-      found += task->slot != 0 ? 1 : 0;
-      return true;
-    });
-    Must(status.ok() && found == tasks_);
+    for (const std::string& service : services_) {
+      found += store_.Read()->FindTasks(By::Service(service)).value().size();
+    }
+    Must(found == tasks_);
     std::printf("found %zu tasks by service: %.2f us each\n", found,
                 SecondsSince(start) * 1e6 / static_cast<double>(found));
   }
 
-  void Capture() {
+  StoreImage Capture() {
     const auto start = Stopwatch::now();
-    store_.Capture([&](const Result<StoreImage>& image) {
-      Must(image.ok());
-      std::printf("snapshot of %.1f MB in %.2f s\n",
-                  static_cast<double>(image.value().data.size()) / 1e6, SecondsSince(start));
-    });
+    StoreImage image;
+    store_.Capture([&image](Result<StoreImage> captured) { image = std::move(captured).value(); });
     sim_.Settle();
+    std::printf("snapshot of %.1f MB in %.2f s\n", static_cast<double>(image.data.size()) / 1e6,
+                SecondsSince(start));
+    return image;
+  }
+
+  void Restore(StoreImage image) {
+    fakes::MemoryConsensus consensus(machine_.runtime());
+    store::StoreImpl empty(machine_.runtime(), consensus, Logger());
+    const auto start = Stopwatch::now();
+    empty.OnRestore(std::move(image));
+    sim_.Settle();
+    Must(empty.Read()->Count(Table::kTask) == tasks_);
+    std::printf("restored in %.2f s\n", SecondsSince(start));
+    consensus.Stop();
   }
 
   static void Must(bool good) {
@@ -200,7 +215,7 @@ class Bench {
   WriterPtr writer_;
   std::vector<std::string> ids_;
   std::vector<std::string> nodes_;
-  std::string service_;
+  std::vector<std::string> services_;
   std::shared_ptr<const pb::TaskSpec> spec_;
   std::shared_ptr<const pb::Annotations> annotations_;
 };

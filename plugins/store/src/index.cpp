@@ -10,17 +10,9 @@ constexpr IndexId kNodeIndices[] = {IndexId::kCustom, IndexId::kRole, IndexId::k
 constexpr IndexId kResourceIndices[] = {IndexId::kCustom, IndexId::kKind};
 constexpr IndexId kServiceIndices[] = {IndexId::kCustom, IndexId::kRuntime, IndexId::kNetwork,
                                        IndexId::kSecret, IndexId::kConfig};
-constexpr IndexId kTaskIndices[] = {IndexId::kCustom,
-                                    IndexId::kRuntime,
-                                    IndexId::kNetwork,
-                                    IndexId::kSecret,
-                                    IndexId::kConfig,
-                                    IndexId::kService,
-                                    IndexId::kNode,
-                                    IndexId::kSlot,
-                                    IndexId::kDesiredState,
-                                    IndexId::kTaskState,
-                                    IndexId::kVolumeAttachment};
+constexpr IndexId kTaskIndices[] = {IndexId::kCustom, IndexId::kNetwork,         IndexId::kSecret,
+                                    IndexId::kConfig, IndexId::kService,         IndexId::kNode,
+                                    IndexId::kSlot,   IndexId::kVolumeAttachment};
 constexpr IndexId kVolumeIndices[] = {IndexId::kCustom, IndexId::kVolumeGroup, IndexId::kDriver};
 
 const pb::TaskSpec& SpecOf(Table table, const void* object) {
@@ -63,6 +55,17 @@ void AddVolumes(const Task& task, std::vector<std::string>& out) {
   if (!task.extras) return;
   for (const auto& volume : task.extras->volumes) out.push_back(volume.id());
 }
+
+// The numbers of states are about 64 apart.
+constexpr unsigned kStateStep = 64;
+constexpr unsigned kStateFlags = 14;
+constexpr Flags kNoNodeFlag = Flags{1} << (2 * kStateFlags);
+constexpr Flags kContainerFlag = kNoNodeFlag << 1;
+constexpr Flags kOtherRuntimeFlag = kNoNodeFlag << 2;
+
+std::uint64_t NumberOf(pb::TaskState state) { return static_cast<std::uint64_t>(state); }
+Flags StateFlag(std::uint64_t state) { return Flags{1} << (state / kStateStep % kStateFlags); }
+Flags DesiredStateFlag(std::uint64_t state) { return StateFlag(state) << kStateFlags; }
 
 }  // namespace
 
@@ -107,11 +110,8 @@ std::vector<std::string> ValuesOf(Table table, IndexId index, const void* object
     case IndexId::kSlot:
       return {AsTask(object).service_id};
     case IndexId::kNode:
-      return {AsTask(object).node_id};
-    case IndexId::kDesiredState:
-      return {std::to_string(AsTask(object).desired_state)};
-    case IndexId::kTaskState:
-      return {std::to_string(AsTask(object).status.state)};
+      if (!AsTask(object).node_id.empty()) out.push_back(AsTask(object).node_id);
+      break;
     case IndexId::kVolumeAttachment:
       AddVolumes(AsTask(object), out);
       break;
@@ -136,7 +136,6 @@ bool MayDiffer(Table table, IndexId index, const void* before, const void* after
   const Task& a = AsTask(before);
   const Task& b = AsTask(after);
   switch (index) {
-    case IndexId::kRuntime:
     case IndexId::kNetwork:
     case IndexId::kSecret:
     case IndexId::kConfig:
@@ -149,12 +148,48 @@ bool MayDiffer(Table table, IndexId index, const void* before, const void* after
       return a.service_id != b.service_id;
     case IndexId::kNode:
       return a.node_id != b.node_id;
-    case IndexId::kDesiredState:
-      return a.desired_state != b.desired_state;
-    case IndexId::kTaskState:
-      return a.status.state != b.status.state;
     default:
       return true;
+  }
+}
+
+Flags FlagsOf(Table table, const void* object) {
+  if (table != Table::kTask) return 0;
+  const Task& task = AsTask(object);
+  return StateFlag(NumberOf(task.status.state)) | DesiredStateFlag(NumberOf(task.desired_state)) |
+         (task.node_id.empty() ? kNoNodeFlag : 0) |
+         (SpecOf(table, object).has_container() ? kContainerFlag : kOtherRuntimeFlag);
+}
+
+Flags FlagFor(Table table, const By& by) {
+  if (table != Table::kTask) return 0;
+  switch (by.kind) {
+    case By::Kind::kTaskState:
+      return StateFlag(by.number);
+    case By::Kind::kDesiredState:
+      return DesiredStateFlag(by.number);
+    case By::Kind::kNode:
+      return by.text.empty() ? kNoNodeFlag : 0;
+    case By::Kind::kRuntime:
+      // A generic runtime may call itself "container" too.
+      return kOtherRuntimeFlag | (by.text == "container" ? kContainerFlag : 0);
+    default:
+      return 0;
+  }
+}
+
+bool Matches(const By& by, const Task& task) {
+  switch (by.kind) {
+    case By::Kind::kTaskState:
+      return NumberOf(task.status.state) == by.number;
+    case By::Kind::kDesiredState:
+      return NumberOf(task.desired_state) == by.number;
+    case By::Kind::kRuntime: {
+      const pb::TaskSpec& spec = SpecOf(Table::kTask, &task);
+      return spec.runtime_case() != pb::TaskSpec::RUNTIME_NOT_SET && RuntimeName(spec) == by.text;
+    }
+    default:
+      return task.node_id == by.text;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "pipeline.h"
+#include "snapshot.h"
 #include "swarm/check.h"
 
 namespace swarm::store {
@@ -74,7 +75,7 @@ void Pipeline::Apply(const CommittedEntry& entry, Landing& landing) {
   ++stats_.applied;
   if (!landing.draft) landing.draft.emplace(committed_, ++edits_);
   StoreTransaction tx(*landing.draft, std::nullopt);
-  if (Status status = ApplyChanges(entry.data, sharing_, tx); !status.ok()) {
+  if (Status status = ApplyChanges(entry.data, task_reader_, tx); !status.ok()) {
     // As every other manager does with the same entry, so that all keep the same content.
     tx.RollBack();
     logger_.Error("failed to apply actions from raft; the entry was left out",
@@ -111,11 +112,13 @@ void Pipeline::Publish(const std::vector<CommitPtr>& commits) {
   if (numbers_) numbers_->Count(committed_, commits);
 }
 
-void Pipeline::OnRestore(const StoreImage& image) {
+void Pipeline::OnRestore(StoreImage image) {
+  // The bytes are released before the tables are built.
+  const Result<SnapshotObjects> objects = ReadSnapshot(std::exchange(image.data, {}), task_reader_);
+  SWARM_CHECK(objects.ok(), "consensus hands over whole snapshots only");
   Draft draft(committed_, ++edits_);
   StoreTransaction tx(draft, std::nullopt);
-  const Status status = ApplySnapshot(image.data, sharing_, tx);
-  SWARM_CHECK(status.ok(), "consensus hands over whole snapshots only");
+  for (const Table table : kTables) tx.Replace(table, (*objects)[Root::Place(table)]);
   committed_ = draft.Take();
   committed_.index = image.index;
   proposed_ = committed_;
@@ -141,6 +144,7 @@ void Pipeline::OnFollower() {
 
 void Pipeline::Abandon(const Status& why) {
   auto flights = std::exchange(flights_, {});
+  auto begun = std::exchange(begun_, {});
   auto waiting = std::exchange(waiting_, {});
   bytes_in_flight_ = 0;
   ResetProposed();
@@ -148,6 +152,7 @@ void Pipeline::Abandon(const Status& why) {
     Done(flight.job, why);
     for (Reply& reply : flight.replies) Done(reply.job, why);
   }
+  for (const JobPtr& job : begun) Done(job, why);
   for (const JobPtr& job : waiting) Done(job, why);
 }
 

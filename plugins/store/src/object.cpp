@@ -121,8 +121,17 @@ Ref<Anchor> MakeAnchor(Table table, const void* object) {
                       table == Table::kTask ? AsTask(object).slot : 0);
 }
 
-bool FitsAnchor(Table table, const void* object, const Anchor& anchor) {
-  if (table == Table::kTask && AsTask(object).slot != anchor.slot) return false;
+bool FitsAnchor(Table table, const void* object, const void* before, const Anchor& anchor) {
+  if (table == Table::kTask) {
+    const Task& is = AsTask(object);
+    const Task& was = AsTask(before);
+    if (is.slot != was.slot) return false;
+    // These are what TaskName reads. Most changes leave them alone, and need not make the name.
+    if (is.service_annotations == was.service_annotations && is.extras == was.extras &&
+        (is.slot != 0 || is.node_id == was.node_id)) {
+      return true;
+    }
+  }
   std::string name;
   const bool has_name = NameKey(table, object, name);
   return has_name == anchor.has_name && name == anchor.name();
@@ -152,13 +161,6 @@ int ActionField(Table table) {
       return 11;
   }
   return 0;
-}
-
-int SnapshotField(Table table) {
-  // Networks come before tasks there.
-  if (table == Table::kNetwork) return 3;
-  if (table == Table::kTask) return 4;
-  return ActionField(table) - 1;
 }
 
 }  // namespace swarm::store

@@ -54,11 +54,10 @@ bool HasUniqueNames(Table table);
 // The lower-cased name; empty and false for a node that has not described itself.
 bool NameKey(Table table, const void* object, std::string& out);
 Ref<Anchor> MakeAnchor(Table table, const void* object);
-// Whether `object` is what `anchor` says.
-bool FitsAnchor(Table table, const void* object, const Anchor& anchor);
+// Whether `object` is what `anchor` says. `before`: an object that is.
+bool FitsAnchor(Table table, const void* object, const void* before, const Anchor& anchor);
 
-// Number of the table's field in a StoreAction, and in a StoreSnapshot.
+// Number of the table's field in a StoreAction.
 int ActionField(Table table);
-int SnapshotField(Table table);
 
 }  // namespace swarm::store

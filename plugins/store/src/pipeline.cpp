@@ -13,6 +13,8 @@ namespace {
 // Where SwarmKit cuts batches.
 constexpr std::size_t kBatchChanges = 200;
 constexpr std::size_t kBatchBytes = kMaxEntryBytes / 4 * 3;
+// Steps that change nothing must not hold the loop for ever either.
+constexpr std::size_t kBatchSteps = 2000;
 
 }  // namespace
 
@@ -52,16 +54,30 @@ bool Pipeline::HasRoom() const {
   return flights_.size() < limits_.entries && bytes_in_flight_ < limits_.bytes;
 }
 
-void Pipeline::Pump() {
+// New work and the batches that have begun take turns, so an update waits for one part, however
+// many batches there are.
+std::deque<JobPtr>& Pipeline::NextQueue() {
+  return waiting_.empty() || (begun_is_next_ && !begun_.empty()) ? begun_ : waiting_;
+}
+
+void Pipeline::OnWake() {
   pump_due_ = false;
+  Pump();
+}
+
+void Pipeline::Pump() {
+  // With several calls on their way, whatever else comes to the loop would wait for a part of each.
+  if (pump_due_) return;
   std::optional<Run> run;
-  while (!waiting_.empty() && HasRoom()) {
-    const JobPtr job = waiting_.front();
+  while (!NextQueue().empty() && HasRoom()) {
+    std::deque<JobPtr>& queue = NextQueue();
+    const JobPtr job = queue.front();
     const bool answered = !job->done || job->failed;
     const bool refused = leader_ != job->epoch;
     // The old epoch's last proposals are still under way: the next one's base is not known yet.
     if (!answered && !refused && !epoch_ && !flights_.empty()) break;
-    waiting_.pop_front();
+    queue.pop_front();
+    if (&queue == &begun_) begun_is_next_ = false;
     if (answered) continue;
     if (refused) {
       Done(job, LostLeader());
@@ -78,7 +94,8 @@ void Pipeline::Pump() {
         RunUpdate(job, *run);
       } else if (RunBatchPart(job, *run)) {
         // Others get their turn between the parts.
-        waiting_.push_back(job);
+        begun_is_next_ = &queue == &waiting_ && !begun_.empty();
+        begun_.push_back(job);
         pump_due_ = true;
         wake_();
         break;
@@ -86,7 +103,7 @@ void Pipeline::Pump() {
     }
   }
   if (run) EndRun(*run);
-  if (numbers_) numbers_->SetQueue(waiting_.size(), flights_.size());
+  if (numbers_) numbers_->SetQueue(waiting_.size() + begun_.size(), flights_.size());
 }
 
 Status Pipeline::OpenEpoch() {
@@ -121,7 +138,7 @@ void Pipeline::RunUpdate(const JobPtr& job, Run& run) {
   StoreTransaction tx = Begin(run);
   Status status = job->fn(tx);
   if (status.ok() && !tx.events().empty()) {
-    return Launch(job, tx, run, EncodeChanges(tx.events()), /*last_part=*/true);
+    return Launch(job, tx, run, EncodeChanges(tx.events(), task_writer_), /*last_part=*/true);
   }
   tx.RollBack();
   Answer(job, std::move(status));
@@ -132,7 +149,9 @@ bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
   std::string changes;
   bool more = true;
   std::vector<Event> overflow;  // of a step that did not fit into this part
-  while (more && tx.events().size() < kBatchChanges && changes.size() < kBatchBytes) {
+  for (std::size_t steps = 0; more && steps < kBatchSteps && tx.events().size() < kBatchChanges &&
+                              changes.size() < kBatchBytes;
+       ++steps) {
     const std::size_t events_before = tx.events().size();
     const std::size_t bytes_before = changes.size();
     Result<bool> step = job->step(tx);
@@ -143,7 +162,7 @@ bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
     }
     more = *step;
     for (std::size_t i = events_before; i < tx.events().size(); ++i) {
-      AppendChange(tx.events()[i], changes);
+      AppendChange(tx.events()[i], task_writer_, changes);
     }
     if (changes.size() <= kMaxEntryBytes) continue;
     // A step cannot run twice, so its changes move to a part of their own.
@@ -163,7 +182,7 @@ bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
   if (!overflow.empty()) {
     StoreTransaction next = Begin(run);
     next.Redo(overflow);
-    Launch(job, next, run, EncodeChanges(next.events()), !more);
+    Launch(job, next, run, EncodeChanges(next.events(), task_writer_), !more);
   }
   return more && !job->failed;
 }

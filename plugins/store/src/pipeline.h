@@ -55,15 +55,14 @@ struct PipelineStats {
 // [loop] Everything.
 class Pipeline {
  public:
-  // `wake` posts a call of Pump to the loop.
+  // `wake` posts a call of OnWake to the loop.
   Pipeline(Consensus& consensus, const Clock& clock, Logger logger, Watchers& watchers,
            PipelineLimits limits, Function<void()> wake, Metrics& metrics = NoMetrics());
 
   void Add(JobPtr job);
-  // Runs what waits, as far as there is room.
-  void Pump();
+  void OnWake();
   void OnCommitted(const std::vector<CommittedEntry>& entries);
-  void OnRestore(const StoreImage& image);
+  void OnRestore(StoreImage image);
   void OnLeader(LeaderEpoch epoch, Index commit);
   void OnFollower();
   void OnRefused(ProposalEpoch epoch, Sequence first, const Status& why);
@@ -103,7 +102,10 @@ class Pipeline {
   struct Landing;
 
   static Status LostLeader();
+  // Runs what waits, as far as there is room.
+  void Pump();
   bool HasRoom() const;
+  std::deque<JobPtr>& NextQueue();
   Status OpenEpoch();
   Run BeginRun();
   void EndRun(Run& run);
@@ -150,9 +152,12 @@ class Pipeline {
   std::uint64_t next_version_ = 0;
   std::deque<Flight> flights_;
   std::size_t bytes_in_flight_ = 0;
-  std::deque<JobPtr> waiting_;
-  bool pump_due_ = false;  // a call of Pump is on its way
-  Sharing sharing_;
+  std::deque<JobPtr> waiting_;  // updates, and batches that have not begun
+  std::deque<JobPtr> begun_;    // batches with more parts
+  bool begun_is_next_ = false;
+  bool pump_due_ = false;  // a call of OnWake is on its way
+  task_wire::TaskReader task_reader_;
+  task_wire::TaskWriter task_writer_;
   PipelineStats stats_;
   std::unique_ptr<Numbers> numbers_;  // null: nobody looks
 };

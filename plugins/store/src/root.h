@@ -6,6 +6,7 @@
 #include <memory>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "swarm/store.h"
 #include "table.h"
@@ -75,6 +76,12 @@ class Draft {
   const Root& root() const { return root_; }
   void Put(Table table, ObjectPtr object) { Own(table).Put(std::move(object), edit_); }
   void Erase(Table table, std::string_view id) { Own(table).Erase(id, edit_); }
+  // Makes these objects the table's whole content.
+  void Replace(Table table, const std::vector<ObjectPtr>& objects) {
+    auto& own = own_[Root::Place(table)] = std::make_shared<TableData>(table);
+    own->Load(objects, edit_);
+    root_.tables[Root::Place(table)] = own;
+  }
   // What it has become; the draft is of no use afterwards.
   Root Take() { return std::move(root_); }
 

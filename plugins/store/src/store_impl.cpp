@@ -5,6 +5,7 @@
 #include <mutex>
 #include <string>
 
+#include "snapshot.h"
 #include "swarm/store_errors.h"
 
 namespace swarm::store {
@@ -61,7 +62,7 @@ struct StoreImpl::Core : std::enable_shared_from_this<StoreImpl::Core> {
       const auto self = weak.lock();
       if (!self) return;
       const Work work(*self);
-      self->pipeline.Pump();
+      self->pipeline.OnWake();
     });
   }
 
@@ -172,7 +173,9 @@ void StoreImpl::OnCommitted(std::vector<CommittedEntry> entries) noexcept {
 }
 
 void StoreImpl::OnRestore(StoreImage image) noexcept {
-  Post([image = std::move(image)](Core& core) { core.pipeline.OnRestore(image); });
+  Post([image = std::move(image)](Core& core) mutable {
+    core.pipeline.OnRestore(std::move(image));
+  });
 }
 
 void StoreImpl::OnLeader(LeaderEpoch epoch, Index commit) noexcept {

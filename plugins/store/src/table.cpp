@@ -36,10 +36,6 @@ std::optional<IndexId> IndexBehind(By::Kind kind) {
       return IndexId::kService;
     case By::Kind::kSlot:
       return IndexId::kSlot;
-    case By::Kind::kDesiredState:
-      return IndexId::kDesiredState;
-    case By::Kind::kTaskState:
-      return IndexId::kTaskState;
     case By::Kind::kVolumeAttachment:
       return IndexId::kVolumeAttachment;
     case By::Kind::kRole:
@@ -57,17 +53,19 @@ std::optional<IndexId> IndexBehind(By::Kind kind) {
     case By::Kind::kName:
     case By::Kind::kNamePrefix:
     case By::Kind::kIdPrefix:
+    case By::Kind::kDesiredState:
+    case By::Kind::kTaskState:
       break;
   }
   return std::nullopt;
 }
 
-bool IsNumeric(By::Kind kind) {
-  return kind == By::Kind::kDesiredState || kind == By::Kind::kTaskState ||
-         kind == By::Kind::kRole || kind == By::Kind::kMembership;
-}
+bool IsNumeric(By::Kind kind) { return kind == By::Kind::kRole || kind == By::Kind::kMembership; }
 
 Status CheckSelector(Table table, const By& by) {
+  if (FlagFor(table, by) != 0) return Status::Ok();
+  if (by.kind == By::Kind::kDesiredState || by.kind == By::Kind::kTaskState)
+    return InvalidSelector();
   if (const auto index = IndexBehind(by.kind)) {
     return PositionOf(table, *index) < 0 ? InvalidSelector() : Status::Ok();
   }
@@ -84,6 +82,7 @@ class TableData::Search {
   Search(const TableData& table, Visit visit) : table_(table), visit_(std::move(visit)) {}
 
   void Run(const By& by) {
+    if (const Flags flag = FlagFor(table_.table_, by)) return ByFlag(flag, by);
     switch (by.kind) {
       case By::Kind::kAll:
         return ById("");
@@ -128,6 +127,11 @@ class TableData::Search {
   void ById(std::string_view prefix) {
     table_.objects_.WalkFrom(ByIdPolicy::Probe(prefix), [&](const ByIdPolicy::Entry& entry) {
       return entry.anchor->id().starts_with(prefix) && Hit(entry.anchor.get(), entry.object);
+    });
+  }
+  void ByFlag(Flags flag, const By& by) {
+    table_.objects_.WalkFlagged(flag, [&](const ByIdPolicy::Entry& entry) {
+      return !Matches(by, AsTask(entry.object.get())) || Hit(entry.anchor.get(), entry.object);
     });
   }
   void ByName(const std::string& name, bool prefix) {
@@ -236,28 +240,50 @@ void TableData::MoveInIndices(const Anchor* anchor, const void* before, const vo
   }
 }
 
+const Anchor* TableData::AddById(ObjectPtr object, std::uint64_t edit) {
+  Ref<Anchor> anchor = MakeAnchor(table_, object.get());
+  const Anchor* borrowed = anchor.get();
+  objects_.Put({table_, std::move(anchor), std::move(object)}, edit);
+  return borrowed;
+}
+
 void TableData::Put(ObjectPtr object, std::uint64_t edit) {
   const void* now = object.get();
-  const ByIdPolicy::Entry* found = objects_.Find(ByIdPolicy::Probe(IdOf(table_, now)));
-  if (!found) {
-    Ref<Anchor> anchor = MakeAnchor(table_, now);
-    const Anchor* borrowed = anchor.get();
-    objects_.Put({std::move(anchor), std::move(object)}, edit);
-    AddToIndices(borrowed, now, edit);
-    return;
+  if (const ByIdPolicy::Entry* found = objects_.Find(ByIdPolicy::Probe(IdOf(table_, now)))) {
+    // Kept until the indices have let go of it.
+    const ByIdPolicy::Entry before = *found;
+    if (FitsAnchor(table_, now, before.object.get(), *before.anchor)) {
+      objects_.Put({table_, before.anchor, std::move(object)}, edit);
+      return MoveInIndices(before.anchor.get(), before.object.get(), now, edit);
+    }
+    RemoveFromIndices(before.anchor.get(), before.object.get(), edit);
   }
-  // Kept until the indices have let go of it.
-  const ByIdPolicy::Entry before = *found;
-  if (FitsAnchor(table_, now, *before.anchor)) {
-    objects_.Put({before.anchor, std::move(object)}, edit);
-    MoveInIndices(before.anchor.get(), before.object.get(), now, edit);
-    return;
+  AddToIndices(AddById(std::move(object), edit), now, edit);
+}
+
+void TableData::Load(const std::vector<ObjectPtr>& objects, std::uint64_t edit) {
+  auto next = objects.begin();
+  if (table_ == Table::kTask) {
+    // In the order of ids, each task goes to the end of its service and of its node.
+    const auto indices = IndicesOf(table_);
+    for (std::string_view last; next != objects.end() && IdOf(table_, next->get()) > last; ++next) {
+      const Anchor* anchor = AddById(*next, edit);
+      last = anchor->id();
+      for (std::size_t i = 0; i < indices.size(); ++i) {
+        if (indices[i] == IndexId::kSlot) continue;
+        for (const std::string& v : ValuesOf(table_, indices[i], next->get()))
+          AddValue(i, v, anchor, edit);
+      }
+    }
+    // Names and slots of one service are neighbours, so service by service they stay in the cache.
+    const auto services = static_cast<std::size_t>(PositionOf(table_, IndexId::kService));
+    by_value_[services].WalkAll([&](const ByValuePolicy::Entry& entry) {
+      names_.Put(entry.anchor, edit);
+      slots_.Put(entry, edit);
+      return true;
+    });
   }
-  RemoveFromIndices(before.anchor.get(), before.object.get(), edit);
-  Ref<Anchor> anchor = MakeAnchor(table_, now);
-  const Anchor* borrowed = anchor.get();
-  objects_.Put({std::move(anchor), std::move(object)}, edit);
-  AddToIndices(borrowed, now, edit);
+  for (; next != objects.end(); ++next) Put(*next, edit);
 }
 
 void TableData::Erase(std::string_view id, std::uint64_t edit) {

@@ -28,17 +28,27 @@ inline int Order(std::uint64_t a, std::uint64_t b) { return a < b ? -1 : a > b ?
 
 struct ByIdPolicy {
   // Copying an entry touches two counters that nothing else has in the cache.
-  static constexpr std::size_t kLeafWidth = 8;
+  static constexpr std::size_t kLeafWidth = 9;
   // Ids are random, so their first bytes decide nearly all comparisons. Leaves keep these bytes
   // too, because this tree is searched most and its anchors are seldom in the cache.
   struct Entry {
     Entry() = default;
-    Entry(Ref<Anchor> of, ObjectPtr now)
-        : anchor(std::move(of)), object(std::move(now)), prefix(Prefix(anchor->id())) {}
+    Entry(Table table, Ref<Anchor> of, ObjectPtr now)
+        : anchor(std::move(of)),
+          object(std::move(now)),
+          prefix(Prefix(anchor->id())),
+          flags(store::FlagsOf(table, object.get())) {}
     Ref<Anchor> anchor;
     ObjectPtr object;
     std::uint64_t prefix = 0;
+    Flags flags = 0;
   };
+  static Flags FlagsOf(const Entry& entry) { return entry.flags; }
+  static void Prefetch(const Entry& entry) {
+    __builtin_prefetch(entry.anchor.get(), 1);
+    // make_shared puts the counter in front of the object, in the same cache line.
+    __builtin_prefetch(entry.object.get(), 1);
+  }
   struct Handle {
     const Anchor* anchor;
     std::uint64_t prefix;
@@ -65,7 +75,7 @@ struct ByIdPolicy {
 
 // Anchors in the other trees are borrowed from the tree by id of the same version of the table.
 struct ByNamePolicy {
-  static constexpr std::size_t kLeafWidth = 32;
+  static constexpr std::size_t kLeafWidth = 30;
   using Entry = const Anchor*;
   using Handle = const Anchor*;
   struct Probe {
@@ -88,7 +98,7 @@ struct ByNamePolicy {
 };
 
 struct ByValuePolicy {
-  static constexpr std::size_t kLeafWidth = 16;
+  static constexpr std::size_t kLeafWidth = 15;
   struct Entry {
     Ref<KeyBlock> value;
     const Anchor* anchor = nullptr;
@@ -173,6 +183,8 @@ class TableData {
   // Adds the object or replaces the one with its id. `edit`: see Tree.
   void Put(ObjectPtr object, std::uint64_t edit);
   void Erase(std::string_view id, std::uint64_t edit);
+  // Puts each into this table, which is empty. Quick if their ids ascend, as in snapshots.
+  void Load(const std::vector<ObjectPtr>& objects, std::uint64_t edit);
 
   // Calls `visit` with each object found, in order, until it returns false. InvalidArgument when
   // the table has no such index.
@@ -183,6 +195,7 @@ class TableData {
 
  private:
   class Search;
+  const Anchor* AddById(ObjectPtr object, std::uint64_t edit);
   void AddToIndices(const Anchor* anchor, const void* object, std::uint64_t edit);
   void RemoveFromIndices(const Anchor* anchor, const void* object, std::uint64_t edit);
   void MoveInIndices(const Anchor* anchor, const void* before, const void* after,

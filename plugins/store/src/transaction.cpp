@@ -221,6 +221,24 @@ void StoreTransaction::Restore(Table table, ObjectPtr object) {
   draft_.Put(table, std::move(object));
 }
 
+void StoreTransaction::Replace(Table table, const std::vector<ObjectPtr>& objects) {
+  const TableData old = root_.table(table);
+  draft_.Replace(table, objects);
+  const TableData& now = root_.table(table);
+  const bool repeats = now.size() < objects.size();
+  for (const ObjectPtr& object : objects) {
+    const std::string_view id = IdOf(table, object.get());
+    if (repeats && now.Get(id) != object) continue;
+    const ObjectPtr before = old.Get(id);
+    Record(table, before ? Change::kUpdate : Change::kCreate, object, before);
+  }
+  old.VisitFrom("", [&](const ObjectPtr& object) {
+    if (now.Peek(IdOf(table, object.get())) == nullptr)
+      Record(table, Change::kRemove, object, nullptr);
+    return true;
+  });
+}
+
 void StoreTransaction::Discard(Table table, std::string_view id) {
   const ObjectPtr object = root_.table(table).Get(id);
   Record(table, Change::kRemove, object, nullptr);

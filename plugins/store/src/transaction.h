@@ -27,9 +27,9 @@ class StoreTransaction final : public RootReader<Transaction> {
   Status UpdateTask(std::shared_ptr<Task> task) noexcept override;
   Status Delete(Table table, std::string_view id) noexcept override;
 
-  // Puts an object without any check, as a snapshot does.
-  void Restore(Table table, ObjectPtr object);
-  void Discard(Table table, std::string_view id);
+  // Makes these objects the table's content without any check, as a snapshot does: each is created
+  // or updated, then the others are removed.
+  void Replace(Table table, const std::vector<ObjectPtr>& objects);
 
   // Keep `object` as it is. `version`: of the object that it was made from; without one, as in
   // changes of the log, it replaces any.
@@ -46,6 +46,9 @@ class StoreTransaction final : public RootReader<Transaction> {
   void Redo(const std::vector<Event>& events);
 
  private:
+  // These two check nothing.
+  void Restore(Table table, ObjectPtr object);
+  void Discard(Table table, std::string_view id);
   Status CheckCreate(Table table, const void* object) const;
   Status CheckUpdate(Table table, const void* object, std::optional<std::uint64_t> version) const;
   Status CheckDelete(Table table, const void* object) const;

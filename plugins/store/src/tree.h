@@ -14,6 +14,9 @@
 //   Compare(Handle, Hint, Probe, Hint)  the same
 //   kLeafWidth  entries in a leaf; few where copying an entry is dear
 //   Join(Entry& added, const Entry* before, const Entry* after)  may share what neighbours own
+// It may also give:
+//   FlagsOf(Entry)   bits by which WalkFlagged finds entries; inner nodes keep each child's union
+//   Prefetch(Entry)  asks the processor for the counters that a copy of the entry changes
 // Threading: a tree has one user at a time; its versions may be used and dropped on any thread.
 #pragma once
 
@@ -22,9 +25,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <type_traits>
 #include <utility>
 
 namespace swarm::store {
+
+using Flags = std::uint32_t;
 
 template <class P>
 class Tree {
@@ -55,6 +61,7 @@ class Tree {
     while (node->height > 0) {
       const auto* inner = static_cast<const Inner*>(node);
       node = inner->child[ChildFor(*inner, probe, hint)];
+      FetchNode(node, inner->height == 1);
     }
     const auto* leaf = static_cast<const Leaf*>(node);
     const std::size_t at = LowerBound(*leaf, probe);
@@ -70,6 +77,11 @@ class Tree {
   template <class Visit>
   void WalkAll(Visit&& visit) const {
     if (root_) Walk(root_, nullptr, visit);
+  }
+  // The same for the entries that have one of these flags. Subtrees without one are skipped.
+  template <class Visit>
+  void WalkFlagged(Flags wanted, Visit&& visit) const {
+    if (root_) WalkFlagged(root_, wanted, visit);
   }
 
   // Adds the entry or replaces the equal one.
@@ -96,7 +108,10 @@ class Tree {
 
  private:
   static constexpr std::size_t kLeafWidth = P::kLeafWidth;
-  static constexpr std::size_t kInnerWidth = 16;
+  // With the node's head, this fills a size class of the allocator.
+  static constexpr std::size_t kInnerWidth = 15;
+  static constexpr bool kFlagged = requires(const Entry& entry) { P::FlagsOf(entry); };
+  struct NoFlags {};
 
   struct Node {
     Node(std::uint16_t h, std::uint64_t e) : height(h), edit(e) {}
@@ -112,6 +127,7 @@ class Tree {
   struct Sign {
     Handle handle;
     [[no_unique_address]] Hint hint;
+    [[no_unique_address]] std::conditional_t<kFlagged, Flags, NoFlags> flags;  // of all entries
   };
   struct Inner : Node {
     Inner(std::uint16_t height, std::uint64_t edit) : Node(height, edit) {}
@@ -131,9 +147,22 @@ class Tree {
   static void FetchChildren(const Inner& inner) {
     for (std::size_t i = 0; i < inner.count; ++i) __builtin_prefetch(inner.child[i], 1);
   }
+  // A search would otherwise wait for one cache line of the node after another.
+  static void FetchNode(const Node* node, bool leaf) {
+    constexpr std::size_t kCacheLine = 64;
+    for (std::size_t at = 0; at < (leaf ? sizeof(Leaf) : sizeof(Inner)); at += kCacheLine) {
+      __builtin_prefetch(reinterpret_cast<const char*>(node) + at);
+    }
+  }
+  static void FetchEntries(const Leaf& leaf) {
+    if constexpr (requires { P::Prefetch(leaf.entries[0]); }) {
+      for (std::size_t i = 0; i < leaf.count; ++i) P::Prefetch(leaf.entries[i]);
+    }
+  }
   static void Release(Node* node) {
     if (!node || node->refs.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     if (node->height == 0) {
+      FetchEntries(*static_cast<Leaf*>(node));
       delete static_cast<Leaf*>(node);
       return;
     }
@@ -144,9 +173,21 @@ class Tree {
   }
 
   static Sign FirstOf(const Node* node) {
-    if (node->height > 0) return static_cast<const Inner*>(node)->first[0];
-    const Handle handle = P::ToHandle(static_cast<const Leaf*>(node)->entries[0]);
-    return {handle, P::HintOf(handle)};
+    if (node->height > 0) {
+      const auto& first = static_cast<const Inner*>(node)->first;
+      Sign sign = first[0];
+      if constexpr (kFlagged) {
+        for (std::size_t i = 1; i < node->count; ++i) sign.flags |= first[i].flags;
+      }
+      return sign;
+    }
+    const auto& entries = static_cast<const Leaf*>(node)->entries;
+    const Handle handle = P::ToHandle(entries[0]);
+    Sign sign{handle, P::HintOf(handle), {}};
+    if constexpr (kFlagged) {
+      for (std::size_t i = 0; i < node->count; ++i) sign.flags |= P::FlagsOf(entries[i]);
+    }
+    return sign;
   }
 
   static std::size_t LowerBound(const Leaf& leaf, const Probe& probe) {
@@ -183,6 +224,7 @@ class Tree {
   static bool Walk(const Node* node, const Probe* from, Visit& visit) {
     if (node->height == 0) {
       const auto* leaf = static_cast<const Leaf*>(node);
+      FetchEntries(*leaf);
       for (std::size_t i = from ? LowerBound(*leaf, *from) : 0; i < leaf->count; ++i) {
         if (!visit(leaf->entries[i])) return false;
       }
@@ -197,19 +239,36 @@ class Tree {
     return true;
   }
 
+  template <class Visit>
+  static bool WalkFlagged(const Node* node, Flags wanted, Visit& visit) {
+    for (std::size_t i = 0; i < node->count; ++i) {
+      if (node->height == 0) {
+        const Entry& entry = static_cast<const Leaf*>(node)->entries[i];
+        if ((P::FlagsOf(entry) & wanted) != 0 && !visit(entry)) return false;
+        continue;
+      }
+      const auto* inner = static_cast<const Inner*>(node);
+      if ((inner->first[i].flags & wanted) != 0 && !WalkFlagged(inner->child[i], wanted, visit)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   // Makes `node` one that this run of changes may change.
   static void MakeOwn(Node*& node, std::uint64_t edit) {
     if (node->edit == edit) return;
     Node* copy;
     if (node->height == 0) {
-      auto* leaf = new Leaf(edit);
       const auto* old = static_cast<const Leaf*>(node);
+      FetchEntries(*old);
+      auto* leaf = new Leaf(edit);
       std::copy_n(old->entries.begin(), old->count, leaf->entries.begin());
       copy = leaf;
     } else {
-      auto* inner = new Inner(node->height, edit);
       const auto* old = static_cast<const Inner*>(node);
       FetchChildren(*old);
+      auto* inner = new Inner(node->height, edit);
       std::copy_n(old->first.begin(), old->count, inner->first.begin());
       std::copy_n(old->child.begin(), old->count, inner->child.begin());
       for (std::size_t i = 0; i < old->count; ++i) Retain(inner->child[i]);
@@ -236,6 +295,7 @@ class Tree {
     auto& inner = *static_cast<Inner*>(node);
     const Handle handle = P::ToHandle(entry);
     const std::size_t at = ChildFor(inner, P::ToProbe(handle), P::HintOf(handle));
+    FetchNode(inner.child[at], inner.height == 1);
     Node* right = PutInto(inner.child[at], std::move(entry), edit);
     inner.first[at] = FirstOf(inner.child[at]);
     return right ? AddChild(inner, at + 1, right, edit) : nullptr;

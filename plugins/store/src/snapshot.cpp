@@ -1,0 +1,70 @@
+#include "snapshot.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "wal/wire.h"
+#include "wire.h"
+
+namespace swarm::store {
+namespace {
+
+// The tables in the order of StoreSnapshot's fields 1 to 10.
+constexpr Table kSnapshotTables[] = {
+    Table::kNode,   Table::kService,  Table::kNetwork,   Table::kTask,   Table::kCluster,
+    Table::kSecret, Table::kResource, Table::kExtension, Table::kConfig, Table::kVolume};
+
+Status NoSnapshot() { return {Code::kDataLoss, "the snapshot is not a store snapshot"}; }
+
+}  // namespace
+
+Result<SnapshotObjects> ReadSnapshot(std::string_view data, task_wire::TaskReader& tasks) {
+  SnapshotObjects objects;
+  wal::FieldReader reader(data);
+  while (reader.Next()) {
+    if (reader.type() != wal::FieldReader::Type::kBytes) continue;
+    if (reader.field() > std::size(kSnapshotTables)) continue;
+    const Table table = kSnapshotTables[reader.field() - 1];
+    ObjectPtr object = ReadObject(table, reader.bytes(), tasks);
+    if (!object) return NoSnapshot();
+    objects[Root::Place(table)].push_back(std::move(object));
+  }
+  if (!reader.ok()) return NoSnapshot();
+  return objects;
+}
+
+bool SnapshotWriter::Write(std::size_t count) {
+  for (; table_ < std::size(kSnapshotTables); ++table_) {
+    const Table table = kSnapshotTables[table_];
+    const std::size_t bytes_before = out_.size();
+    std::size_t written = 0;
+    bool more = false;
+    root_.table(table).VisitFrom(std::exchange(next_id_, {}), [&](const ObjectPtr& object) {
+      more = written == count;
+      if (more) {
+        next_id_ = IdOf(table, object.get());
+      } else {
+        AppendObject(static_cast<int>(table_ + 1), table, object.get(), tasks_, out_);
+        ++written;
+      }
+      return !more;
+    });
+    count -= written;
+    if (!more) continue;
+    if (table == Table::kTask) ReserveForTasks(out_.size() - bytes_before, written);
+    return true;
+  }
+  return false;
+}
+
+// A text that grows is in memory twice for a moment, while pages that are only reserved cost
+// nothing. Ids are random, so any tasks in their order are a fair sample.
+void SnapshotWriter::ReserveForTasks(std::size_t sample_bytes, std::size_t sample_tasks) {
+  constexpr std::size_t kLeastSample = 256;
+  constexpr std::size_t kMostReserved = std::size_t{2} << 30;
+  if (sample_tasks < kLeastSample || std::exchange(reserved_, true)) return;
+  const std::size_t expected = sample_bytes * root_.table(Table::kTask).size() / sample_tasks;
+  out_.reserve(out_.size() + std::min(expected + expected / 4, kMostReserved));
+}
+
+}  // namespace swarm::store
