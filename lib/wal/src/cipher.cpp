@@ -32,6 +32,13 @@ std::optional<std::string> OpenSecretbox(const Key& key, std::string_view box,
   return text;
 }
 
+// What precedes a text of this size, with room for its tag.
+void BeginSecretbox(std::string& out, std::size_t size) {
+  PutNumber(out, Record::kAlgorithmFieldNumber, Record::SECRETBOX_SALSA20_POLY1305);
+  PutBytesHeader(out, Record::kDataFieldNumber, kTagSize + size);
+  out.append(kTagSize, '\0');
+}
+
 struct Fields {
   std::uint64_t algorithm = 0;
   std::string_view data;
@@ -75,7 +82,20 @@ std::size_t Sealer::SealedSize(std::size_t size) const {
 
 Status Sealer::Seal(std::string& out, std::string_view head, std::string_view tail) {
   if (scheme_ == Scheme::kFernet) return SealFernet(out, head, tail);
-  SealSecretbox(out, head, tail);
+  BeginSecretbox(out, head.size() + tail.size());
+  out.append(head);
+  out.append(tail);
+  FinishSecretbox(out, head.size() + tail.size());
+  return Status::Ok();
+}
+
+Status Sealer::SealInPlace(std::string& bytes) {
+  if (scheme_ == Scheme::kFernet) return SealFernet(bytes, std::exchange(bytes, {}), {});
+  const std::size_t size = bytes.size();
+  std::string begin;
+  BeginSecretbox(begin, size);
+  bytes.insert(0, begin);
+  FinishSecretbox(bytes, size);
   return Status::Ok();
 }
 
@@ -87,17 +107,10 @@ std::string_view Sealer::NextNonce() {
   return {reinterpret_cast<const char*>(nonces_.data()) + kNonceSize * next_nonce_++, kNonceSize};
 }
 
-void Sealer::SealSecretbox(std::string& out, std::string_view head, std::string_view tail) {
+void Sealer::FinishSecretbox(std::string& out, std::size_t size) {
   const std::string_view nonce = NextNonce();
-  PutNumber(out, Record::kAlgorithmFieldNumber, Record::SECRETBOX_SALSA20_POLY1305);
-  PutBytesHeader(out, Record::kDataFieldNumber, kTagSize + head.size() + tail.size());
-  const std::size_t tag_at = out.size();
-  out.append(kTagSize, '\0');
-  out.append(head);
-  out.append(tail);
-  auto* tag = reinterpret_cast<unsigned char*>(out.data() + tag_at);
-  auto* text = tag + kTagSize;  // encrypted where it stands
-  crypto_secretbox_detached(text, tag, text, head.size() + tail.size(), Bytes(nonce), key_.data());
+  auto* text = reinterpret_cast<unsigned char*>(out.data() + out.size() - size);
+  crypto_secretbox_detached(text, text - kTagSize, text, size, Bytes(nonce), key_.data());
   PutBytes(out, Record::kNonceFieldNumber, nonce);
 }
 

@@ -48,6 +48,35 @@ Result<std::string> ReadAll(FileSystem& files, const std::string& path) {
   return bytes;
 }
 
+Snapshot CopyOf(const SnapshotView& view) {
+  constexpr std::size_t kRoomForTheFrame = 4 << 10;
+  Snapshot snapshot{view.mark, {view.voters.begin(), view.voters.end()}, {}};
+  snapshot.data.reserve(view.head.size() + view.tail.size() + kRoomForTheFrame);
+  snapshot.data.append(view.head).append(view.tail);
+  return snapshot;
+}
+
+Result<std::string> EncodeInPlace(Snapshot snapshot, Sealer& sealer) {
+  std::string configuration;
+  for (const RaftId voter : snapshot.voters) PutNumber(configuration, 1, voter.value());
+  PutNumber(configuration, 5, 0);
+  std::string position;
+  PutBytes(position, 1, configuration);
+  PutNumber(position, 2, snapshot.mark.index.value());
+  PutNumber(position, 3, snapshot.mark.term.value());
+
+  std::string file = std::move(snapshot.data);
+  SWARM_RETURN_IF_ERROR(sealer.SealInPlace(file));
+  std::string begin_of_body;
+  PutBytesHeader(begin_of_body, 1, file.size());
+  PutBytes(file, 2, position);
+  std::string frame;
+  PutNumber(frame, 1, base::Crc32c(file, base::Crc32c(begin_of_body)));
+  PutBytesHeader(frame, 2, begin_of_body.size() + file.size());
+  file.insert(0, frame + begin_of_body);
+  return file;
+}
+
 }  // namespace
 
 std::string SnapshotFileName(const SnapshotMark& mark) {
@@ -66,30 +95,7 @@ std::optional<SnapshotMark> ParseSnapshotFileName(std::string_view name) {
 }
 
 Result<std::string> EncodeSnapshot(const SnapshotView& snapshot, Sealer& sealer) {
-  std::string configuration;
-  for (const RaftId voter : snapshot.voters) PutNumber(configuration, 1, voter.value());
-  PutNumber(configuration, 5, 0);
-  std::string position;
-  PutBytes(position, 1, configuration);
-  PutNumber(position, 2, snapshot.mark.index.value());
-  PutNumber(position, 3, snapshot.mark.term.value());
-
-  const std::size_t sealed = sealer.SealedSize(snapshot.head.size() + snapshot.tail.size());
-  const std::size_t size = BytesFieldSize(sealed) + BytesFieldSize(position.size());
-  // The checksum, of yet unknown size, goes in front of the rest.
-  constexpr std::size_t kMaxCrcField = 6;
-  std::string file(kMaxCrcField, '\0');
-  file.reserve(kMaxCrcField + BytesFieldSize(size));
-  PutBytesHeader(file, 2, size);
-  const std::size_t start = file.size();
-  PutBytesHeader(file, 1, sealed);
-  SWARM_RETURN_IF_ERROR(sealer.Seal(file, snapshot.head, snapshot.tail));
-  PutBytes(file, 2, position);
-  SWARM_CHECK(file.size() - start == size, "the size of a sealed record is known beforehand");
-  std::string crc;
-  PutNumber(crc, 1, base::Crc32c(std::string_view(file).substr(start)));
-  file.replace(0, kMaxCrcField, crc);
-  return file;
+  return EncodeInPlace(CopyOf(snapshot), sealer);
 }
 
 Result<Snapshot> DecodeSnapshot(std::string_view file, Unsealer& unsealer) {
@@ -148,8 +154,12 @@ Result<std::optional<Snapshot>> SnapshotFiles::Load(Unsealer& unsealer,
 }
 
 Status SnapshotFiles::Save(const SnapshotView& snapshot, const std::function<bool()>& stop) {
-  SWARM_ASSIGN_OR_RETURN(const std::string bytes, EncodeSnapshot(snapshot, *sealer_));
+  return SaveInPlace(CopyOf(snapshot), stop);
+}
+
+Status SnapshotFiles::SaveInPlace(Snapshot snapshot, const std::function<bool()>& stop) {
   const std::string path = PathOf(SnapshotFileName(snapshot.mark));
+  SWARM_ASSIGN_OR_RETURN(const std::string bytes, EncodeInPlace(std::move(snapshot), *sealer_));
   Status status = Write(path, bytes, stop);
   if (status.ok()) return files_.SyncDirectory(directory_);
   // What is left of it would only be found to be damaged at the next start.

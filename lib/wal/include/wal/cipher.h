@@ -34,9 +34,12 @@ class Sealer {
   std::size_t SealedSize(std::size_t size) const;
   // Appends the record around `head` followed by `tail`. Internal when the library fails.
   Status Seal(std::string& out, std::string_view head, std::string_view tail);
+  // Makes the record around `bytes` in their own memory, if they have the capacity for it.
+  Status SealInPlace(std::string& bytes);
 
  private:
-  void SealSecretbox(std::string& out, std::string_view head, std::string_view tail);
+  // Encrypts the last `size` bytes where they stand, and ends their record.
+  void FinishSecretbox(std::string& out, std::size_t size);
   Status SealFernet(std::string& out, std::string_view head, std::string_view tail);
   std::string_view NextNonce();
 

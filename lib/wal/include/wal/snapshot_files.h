@@ -52,6 +52,8 @@ class SnapshotFiles {
   // Durable once this returns OK; otherwise the file is removed. `stop` is asked between pieces;
   // Cancelled when it says so. The log must have been told before (Log::MarkSnapshot).
   Status Save(const SnapshotView& snapshot, const std::function<bool()>& stop);
+  // The same in the memory of the snapshot's data, so that a large one is not there twice.
+  Status SaveInPlace(Snapshot snapshot, const std::function<bool()>& stop);
 
   // Removes all that are older than `current` but the newest `keep` of those. The index of the
   // oldest that is left; 0 and nothing removed when `current` is not there.
