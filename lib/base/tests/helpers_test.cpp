@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/child_process.h"
 #include "base/encoding.h"
+#include "base/fair_queue.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
@@ -17,6 +18,39 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
+
+// Returns the items of the next turns. Each takes as much work as it is large.
+std::string TakeTurns(FairQueue<char>& queue, int turns) {
+  std::string out;
+  for (; turns > 0 && !queue.empty(); --turns) {
+    const auto turn = queue.Pop();
+    queue.Charge(*turn, turn->of.least);
+    out += turn->item;
+  }
+  return out;
+}
+
+TEST(FairQueueTest, SmallAndLargeItemsGetEqualSharesOfTheWork) {
+  FairQueue<char> queue;
+  for (const char large : std::string("ABC")) queue.Push(large, 8);
+  for (const char small : std::string("abcdefgh")) queue.Push(small, 2);
+  EXPECT_EQ(TakeTurns(queue, 20), "aAbcdeBfghC");
+}
+
+TEST(FairQueueTest, AClassSavesNothingUpWhileItIsEmpty) {
+  FairQueue<char> queue;
+  for (const char large : std::string("ABCDEF")) queue.Push(large, 8);
+  EXPECT_EQ(TakeTurns(queue, 4), "ABCD");
+  for (const char small : std::string("abcdefgh")) queue.Push(small, 2);
+  EXPECT_EQ(TakeTurns(queue, 20), "abcdeEfghF");
+}
+
+TEST(FairQueueTest, ClassesThatMayNotGoKeepTheirItems) {
+  FairQueue<char> queue;
+  queue.Push('a', 2);
+  EXPECT_FALSE(queue.Pop([](std::uint64_t size) { return size > 2; }));
+  EXPECT_EQ(TakeTurns(queue, 1), "a");
+}
 
 TEST(StringsTest, OnlyAsciiChanges) {
   EXPECT_EQ(ToLower("Ab\xC4Z"), "ab\xC4z");

@@ -1,0 +1,76 @@
+// A queue in which small jobs do not wait behind large ones, and large ones do not starve.
+#pragma once
+
+#include <algorithm>
+#include <bit>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace swarm::base {
+
+// Items of one kind and of about the same size form a class. Classes get equal shares of the work
+// (start-time fair queueing), and within a class the first to come is the first to go. Who cannot
+// finish an item in one turn pushes it again. Threading: one user at a time.
+template <class Item>
+class FairQueue {
+ public:
+  struct Class {
+    std::uint64_t least = 0;  // size: 0, 2, 8, 32, 128 ...
+    int kind = 0;
+    friend auto operator<=>(const Class&, const Class&) = default;
+  };
+  struct Turn {
+    Item item;
+    Class of;
+  };
+
+  bool empty() const { return count_ == 0; }
+
+  void Push(Item item, std::uint64_t size, int kind = 0) {
+    const std::uint64_t least =
+        size < 2 ? 0 : std::uint64_t{1} << (std::bit_width(size) / 2 * 2 - 1);
+    classes_[{least, kind}].items.push_back(std::move(item));
+    ++count_;
+  }
+
+  std::optional<Turn> Pop() {
+    return Pop([](std::uint64_t) { return true; });
+  }
+  // The next item of the classes for whose least size `may_go` is true.
+  template <class MayGo>
+  std::optional<Turn> Pop(const MayGo& may_go) {
+    auto next = classes_.end();
+    for (auto it = classes_.begin(); it != classes_.end(); ++it) {
+      // A class saves nothing up while it has no items.
+      it->second.served = std::max(it->second.served, now_);
+      if (it->second.items.empty() || !may_go(it->first.least)) continue;
+      if (next == classes_.end() || it->second.served < next->second.served) next = it;
+    }
+    if (next == classes_.end()) return std::nullopt;
+    now_ = next->second.served;
+    Turn turn{std::move(next->second.items.front()), next->first};
+    next->second.items.pop_front();
+    --count_;
+    return turn;
+  }
+
+  // Notes how much work the turn was.
+  void Charge(const Turn& turn, std::uint64_t work) { classes_[turn.of].served += work; }
+
+ private:
+  struct State {
+    std::deque<Item> items;
+    std::uint64_t served = 0;
+  };
+
+  std::map<Class, State> classes_;
+  std::uint64_t now_ = 0;
+  std::size_t count_ = 0;
+};
+
+}  // namespace swarm::base
