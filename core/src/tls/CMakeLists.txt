@@ -1,7 +1,7 @@
 # Sources of this folder: target_sources(swarm_core PRIVATE ...)
 target_sources(swarm_core PRIVATE connection.cpp context.cpp dial.cpp forwarder.cpp gate.cpp
-  greeting.cpp io_thread.cpp openssl.cpp piped_connection.cpp served_connection.cpp sockets.cpp
-  unfinished.cpp verify.cpp self_signed.cpp)
+  greeting.cpp hello_queue.cpp io_thread.cpp openssl.cpp piped_connection.cpp served_connection.cpp
+  sockets.cpp unfinished.cpp verify.cpp self_signed.cpp)
 swarm_compile_alone(swarm_core self_signed.cpp)
 
 # Certificates for tests, made with OpenSSL alone.
@@ -14,3 +14,6 @@ endif()
 # The tested files are not exported by the core, so the test has its own.
 swarm_add_test(tls_verify_test LABEL unit
   SOURCES tests/verify_test.cpp context.cpp verify.cpp LINK swarm_test_pki)
+swarm_add_test(tls_queues_test LABEL unit TSAN
+  SOURCES tests/hello_queue_test.cpp tests/io_thread_test.cpp hello_queue.cpp io_thread.cpp
+  LINK swarm_core_internal)

@@ -3,7 +3,6 @@
 #include <openssl/err.h>
 #include <sys/socket.h>
 
-#include <boost/asio/post.hpp>
 #include <cerrno>
 #include <chrono>
 #include <utility>
@@ -63,7 +62,11 @@ void Connection::Handshake(Duration timeout, Function<void(Status)> done) {
   timer_.async_wait([self = shared_from_this()](error_code error) {
     if (!error) self->FinishHandshake(Unavailable("it took too long"));
   });
-  boost::asio::post(io_.context(), [self = shared_from_this()] { self->StepHandshake(); });
+  QueueHandshakeStep();
+}
+
+void Connection::QueueHandshakeStep() {
+  io_.PostSlow([self = shared_from_this()] { self->StepHandshake(); });
 }
 
 void Connection::StepHandshake() {
@@ -76,8 +79,9 @@ void Connection::StepHandshake() {
   if (BIO_number_read(SSL_get_rbio(ssl_.get())) > kMaxHandshakeBytes) {
     return FinishHandshake(Unavailable("it sent too much before the end of the handshake"));
   }
-  if (error == SSL_ERROR_WANT_READ) return Wait(net_, Step::kReadable, &Connection::StepHandshake);
-  if (error == SSL_ERROR_WANT_WRITE) return Wait(net_, Step::kWritable, &Connection::StepHandshake);
+  constexpr auto kNext = &Connection::QueueHandshakeStep;
+  if (error == SSL_ERROR_WANT_READ) return Wait(net_, Step::kReadable, kNext);
+  if (error == SSL_ERROR_WANT_WRITE) return Wait(net_, Step::kWritable, kNext);
   FinishHandshake(HandshakeError(error, errno));
 }
 

@@ -88,6 +88,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   Status StartTls(SslPtr ssl);
+  void QueueHandshakeStep();
   void StepHandshake();
   void FinishHandshake(Status status);
   Status HandshakeError(int result, int error) const;

@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <chrono>
+#include <optional>
 #include <unordered_set>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "base/host_port.h"
 #include "base/repeats.h"
 #include "tls/greeting.h"
+#include "tls/hello_queue.h"
 #include "tls/unfinished.h"
 
 namespace swarm::tls {
@@ -36,7 +38,9 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
         options_(std::move(options)),
         context_(std::move(context)),
         listener_(io.context()),
-        pause_(io.context()) {
+        pause_(io.context()),
+        hellos_(HelloQueue::DefaultCapacity(), options_.handshake_timeout,
+                [this](const std::string& address, const Status& why) { Refuse(address, why); }) {
     error_code ignored;
     listener_.assign(listener.Release(), ignored);
   }
@@ -71,6 +75,7 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
     error_code ignored;
     listener_.close(ignored);
     pause_.cancel();
+    hellos_.Clear();
     Unfinished::One one;
     while (unfinished_.TakeAny(one)) GiveUp(one, {Code::kCancelled, "stopping"});
   }
@@ -107,14 +112,18 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
     });
   }
 
-  void Greet(Fd fd) {
+  Unfinished::Id AddUnfinished(Unfinished::One one) {
     if (unfinished_.size() >= options_.max_handshakes) {
       GiveUpWorst(unfinished_, "it did not finish its handshake while many came");
     }
+    return unfinished_.Add(std::move(one));
+  }
+
+  void Greet(Fd fd) {
     TuneTcp(fd.get());
     auto address = PeerAddress(fd.get());
     auto greeting = std::make_shared<Greeting>(io_, std::move(fd));
-    const auto id = unfinished_.Add({std::move(address), greeting, nullptr});
+    const auto id = AddUnfinished({std::move(address), greeting, nullptr});
     greeting->Start(options_.handshake_timeout,
                     [core = shared_from_this(), id](Result<Greeting::Kind> kind) {
                       core->Greeted(id, std::move(kind));
@@ -138,19 +147,37 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
   }
 
   void Greeted(Unfinished::Id id, Result<Greeting::Kind> kind) {
-    auto* one = unfinished_.Find(id);
-    if (one == nullptr) return;  // given up
-    Fd fd = std::exchange(one->greeting, nullptr)->TakeSocket();
-    if (const Status status = Admit(kind); !status.ok()) {
-      return Refuse(unfinished_.Take(id).address, status);
+    Unfinished::One one = unfinished_.Take(id);
+    if (!one.greeting) return;  // given up
+    Fd fd = one.greeting->TakeSocket();
+    if (const Status status = Admit(kind); !status.ok()) return Refuse(one.address, status);
+    if (*kind == Greeting::Kind::kPlaintext) {
+      return ShakeHands(std::make_shared<ServedConnection>(io_, std::move(fd)), one.address);
     }
-    auto connection = std::make_shared<ServedConnection>(io_, std::move(fd));
-    if (*kind == Greeting::Kind::kTls) {
-      if (const Status status = connection->UseServerTls(*context_); !status.ok()) {
-        return Refuse(unfinished_.Take(id).address, status);
-      }
-    }
-    one->connection = connection;
+    hellos_.Add({std::move(fd), std::move(one.address), Now()});
+    AnswerHelloLater();
+  }
+
+  // One at a time, and behind the steps of the handshakes that have begun.
+  void AnswerHelloLater() {
+    if (hellos_.empty() || std::exchange(answering_, true)) return;
+    io_.PostSlow([core = shared_from_this()] {
+      core->answering_ = false;
+      core->AnswerHello();
+      core->AnswerHelloLater();
+    });
+  }
+
+  void AnswerHello() {
+    std::optional<HelloQueue::Peer> peer = hellos_.Take(Now());
+    if (!peer) return;
+    const auto connection = std::make_shared<ServedConnection>(io_, std::move(peer->socket));
+    const Status status = connection->UseServerTls(*context_);
+    status.ok() ? ShakeHands(connection, peer->address) : Refuse(peer->address, status);
+  }
+
+  void ShakeHands(const std::shared_ptr<ServedConnection>& connection, const std::string& address) {
+    const auto id = AddUnfinished({address, nullptr, connection});
     connection->Handshake(
         options_.handshake_timeout,
         [core = shared_from_this(), id](const Status& status) { core->ShookHands(id, status); });
@@ -216,11 +243,13 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<const TlsContext> context_;
   boost::asio::posix::stream_descriptor listener_;
   boost::asio::steady_timer pause_;
+  HelloQueue hellos_;
   Unfinished unfinished_;
   Unfinished strangers_;  // of open_
   Repeats refusals_;
   std::unordered_set<std::shared_ptr<ServedConnection>> open_;
   bool waiting_ = false;
+  bool answering_ = false;  // a call of AnswerHello is queued
   bool stopped_ = false;
 };
 

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <span>
@@ -26,13 +28,19 @@ class IoThread {
   bool InThread() const { return std::this_thread::get_id() == thread_.get_id(); }
   // Runs `fn` on the thread and waits for it; [any] but the thread itself.
   void RunAndWait(const std::function<void()>& fn);
+  // [io] For work that can take milliseconds, such as a step of a handshake. It runs later and in
+  // order. However much of it waits, the sockets are served in between.
+  void PostSlow(std::function<void()> job);
   // [io] Space for one read, valid until the callback that uses it returns.
   std::span<char> scratch() { return scratch_; }
 
  private:
+  void RunSlow(std::chrono::steady_clock::duration budget);
+
   std::array<char, 64 << 10> scratch_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
+  std::deque<std::function<void()>> slow_;  // after the context: its jobs own sockets
   std::thread thread_;
 };
 

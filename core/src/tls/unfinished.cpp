@@ -13,11 +13,6 @@ Unfinished::Id Unfinished::Add(One one) {
   return last_;
 }
 
-Unfinished::One* Unfinished::Find(Id id) {
-  const auto found = ones_.find(id);
-  return found == ones_.end() ? nullptr : &found->second;
-}
-
 Unfinished::One Unfinished::Take(Id id) {
   const auto node = ones_.extract(id);
   if (node.empty()) return {};

@@ -27,8 +27,6 @@ class Unfinished {
   };
 
   Id Add(One one);
-  // Null when it has been taken.
-  One* Find(Id id);
   // Empty pointers when it has been taken before.
   One Take(Id id);
   // Any; false when there is none.

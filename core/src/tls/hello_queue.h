@@ -1,0 +1,51 @@
+// Peers that have sent the first message of a handshake and wait for the answer.
+//
+// After a restart of a manager, thousands of agents may come at once, and each gives up after a few
+// seconds. In the order of arrival, each would be answered just as it gives up. So the newest is
+// answered first, and nothing is computed for a peer that has gone.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+#include "tls/sockets.h"
+
+namespace swarm::tls {
+
+// Threading: everything on the IoThread.
+class HelloQueue {
+ public:
+  struct Peer {
+    Fd socket;
+    std::string address;
+    SteadyTime since;
+  };
+  // Says why a peer's socket is closed without an answer. Cancelled: the peer has closed it.
+  using DroppedFn = Function<void(const std::string& address, const Status& why)>;
+
+  HelloQueue(std::size_t capacity, Duration patience, DroppedFn dropped);
+  // As many peers as a large cluster has, but few enough to leave descriptors for other uses.
+  static std::size_t DefaultCapacity();
+
+  // If the queue is full, the oldest peer is dropped.
+  void Add(Peer peer);
+  // Returns the newest peer that is still there, and drops those that have waited too long.
+  std::optional<Peer> Take(SteadyTime now);
+  void Clear() { peers_.clear(); }
+  bool empty() const { return peers_.empty(); }
+
+ private:
+  void DropOldest();
+
+  const std::size_t capacity_;
+  const Duration patience_;
+  DroppedFn dropped_;
+  std::deque<Peer> peers_;  // oldest first
+};
+
+}  // namespace swarm::tls
