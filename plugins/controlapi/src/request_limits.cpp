@@ -2,13 +2,14 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/duration.pb.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdint>
 #include <string>
 #include <unordered_map>
-#include <vector>
 
 #include "constraint/spread.h"
 #include "errors.h"
@@ -17,12 +18,16 @@
 #include "swarm/check.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/control.pb.h"
+#include "text/utf8.h"
 
 namespace swarm::controlapi {
 namespace {
 
+using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedInputStream;
 
 constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMaxEntries = 16'384;
@@ -126,66 +131,87 @@ std::string CheckEnum(const FieldDescriptor& field, int value) {
   return text;
 }
 
-std::string CheckFields(const Message& message);
+std::string CheckFields(const Descriptor& type, std::string_view encoded);
 
-std::string CheckList(const Message& message, const FieldDescriptor& field) {
-  const int count = message.GetReflection()->FieldSize(message, &field);
-  const std::uint64_t limit = LimitOf(field, kMaxEntries);
-  if (static_cast<std::uint64_t>(count) > limit) {
-    return Beyond("has " + std::to_string(count) + " entries", limit, "use fewer");
+std::string CheckPart(const FieldDescriptor& field, std::string_view encoded) {
+  const Descriptor& type = *field.message_type();
+  if (&type == google::protobuf::Duration::descriptor()) {
+    google::protobuf::Duration duration;
+    duration.ParseFromArray(encoded.data(), static_cast<int>(encoded.size()));
+    return CheckDuration(field, duration.seconds());
   }
-  if (field.is_map() || field.message_type() == nullptr) return "";
-  for (int i = 0; i < count; ++i) {
-    const std::string wrong =
-        CheckFields(message.GetReflection()->GetRepeatedMessage(message, &field, i));
-    if (!wrong.empty()) return "[" + std::to_string(i) + "]" + wrong;
-  }
-  return "";
-}
-
-std::string CheckPart(const FieldDescriptor& field, const Message& part) {
-  if (part.GetDescriptor() == google::protobuf::Duration::descriptor()) {
-    return CheckDuration(field, static_cast<const google::protobuf::Duration&>(part).seconds());
-  }
-  if (part.GetDescriptor() == pb::Annotations::descriptor()) {
-    // Each method has SwarmKit's answer to a name that is missing.
-    const std::string& name = static_cast<const pb::Annotations&>(part).name();
-    if (!name.empty() && IsBlankText(name)) return ".name is blank; choose a name";
-  }
-  if (std::string wrong = CheckFields(part); !wrong.empty()) return wrong;
-  const std::uint64_t limit = LimitOf(field, 0);
-  if (limit == 0 || part.ByteSizeLong() <= limit) return "";
-  return Beyond("has " + std::to_string(part.ByteSizeLong()) + " bytes", limit,
+  if (std::string wrong = CheckFields(type, encoded); !wrong.empty()) return wrong;
+  const std::uint64_t limit = field.is_repeated() ? 0 : LimitOf(field, 0);
+  if (limit == 0 || encoded.size() <= limit) return "";
+  return Beyond("has " + std::to_string(encoded.size()) + " bytes", limit,
                 "use fewer or shorter labels and options");
 }
 
-std::string CheckField(const Message& message, const FieldDescriptor& field) {
-  if (field.is_repeated()) return CheckList(message, field);
-  const auto& of = *message.GetReflection();
-  switch (field.cpp_type()) {
-    case FieldDescriptor::CPPTYPE_MESSAGE:
-      return CheckPart(field, of.GetMessage(message, &field));
-    case FieldDescriptor::CPPTYPE_ENUM:
-      return CheckEnum(field, of.GetEnumValue(message, &field));
-    case FieldDescriptor::CPPTYPE_UINT32:
-      return CheckNumber(field, of.GetUInt32(message, &field));
-    case FieldDescriptor::CPPTYPE_UINT64:
-      return CheckNumber(field, of.GetUInt64(message, &field));
-    case FieldDescriptor::CPPTYPE_INT64:
+std::string CheckBytes(const FieldDescriptor& field, std::string_view bytes) {
+  static const FieldDescriptor* const kName =
+      pb::Annotations::descriptor()->FindFieldByNumber(pb::Annotations::kNameFieldNumber);
+  const FieldDescriptor::Type type = field.type();
+  if (type == FieldDescriptor::TYPE_MESSAGE) return CheckPart(field, bytes);
+  if (type != FieldDescriptor::TYPE_STRING) return "";
+  if (!text::IsUtf8(bytes)) return " is not UTF-8 text";
+  // Each method has SwarmKit's answer to a name that is missing.
+  const bool blank = &field == kName && !bytes.empty() && IsBlankText(bytes);
+  return blank ? " is blank; choose a name" : "";
+}
+
+std::string CheckVarint(const FieldDescriptor& field, std::uint64_t value) {
+  if (field.is_repeated()) return "";
+  switch (field.type()) {
+    case FieldDescriptor::TYPE_ENUM:
+      return CheckEnum(field, static_cast<int>(value));
+    case FieldDescriptor::TYPE_UINT32:
+    case FieldDescriptor::TYPE_UINT64:
+      return CheckNumber(field, value);
+    case FieldDescriptor::TYPE_INT64:
       // A negative number means "unlimited", or the method refuses it.
-      return CheckNumber(field, std::max<std::int64_t>(of.GetInt64(message, &field), 0));
+      return static_cast<std::int64_t>(value) < 0 ? "" : CheckNumber(field, value);
     default:
       return "";
   }
 }
 
-// No message of the protocol contains itself, so the depth does not depend on the request.
-std::string CheckFields(const Message& message) {
-  std::vector<const FieldDescriptor*> fields;
-  message.GetReflection()->ListFields(message, &fields);
-  for (const FieldDescriptor* field : fields) {
-    const std::string wrong = CheckField(message, *field);
-    if (!wrong.empty()) return "." + field->name() + wrong;
+// Reads the value that follows `tag`. `field` is null if the message has none of that number.
+std::string CheckValue(const FieldDescriptor* field, std::uint32_t tag, std::string_view encoded,
+                       CodedInputStream& in) {
+  const auto wire_type = WireFormatLite::GetTagWireType(tag);
+  std::uint64_t number = 0;
+  int size = 0;
+  if (field != nullptr && wire_type == WireFormatLite::WIRETYPE_VARINT) {
+    return in.ReadVarint64(&number) ? CheckVarint(*field, number) : "";
+  }
+  if (field != nullptr && wire_type == WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+    if (!in.ReadVarintSizeAsInt(&size) || !in.Skip(size)) return "";
+    return CheckBytes(*field, encoded.substr(in.CurrentPosition() - size, size));
+  }
+  WireFormatLite::SkipField(&in, tag);
+  return "";
+}
+
+// `encoded` is what protobuf has just made of a message: it has only the fields that are set, and
+// the entries of a list follow each other. Asking the message about each of its fields takes
+// several times as long. No message of the protocol contains itself, so the depth does not depend
+// on the request, and no request that writes has a list of numbers, which would be one value here.
+std::string CheckFields(const Descriptor& type, std::string_view encoded) {
+  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(encoded.data()),
+                      static_cast<int>(encoded.size()));
+  for (std::uint32_t tag = in.ReadTag(); tag != 0;) {
+    const FieldDescriptor* field = type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
+    const bool list = field != nullptr && field->is_repeated();
+    std::string wrong;
+    std::uint64_t count = 0;
+    for (const std::uint32_t first = tag; tag == first; tag = in.ReadTag(), ++count) {
+      const std::string of_value = CheckValue(wrong.empty() ? field : nullptr, tag, encoded, in);
+      if (!of_value.empty()) wrong = list ? "[" + std::to_string(count) + "]" + of_value : of_value;
+    }
+    if (const std::uint64_t limit = list ? LimitOf(*field, kMaxEntries) : count; count > limit) {
+      wrong = Beyond("has " + std::to_string(count) + " entries", limit, "use fewer");
+    }
+    if (field != nullptr && !wrong.empty()) return "." + field->name() + wrong;
   }
   return "";
 }
@@ -255,8 +281,11 @@ std::string CheckTasks(const pb::ServiceSpec& spec, const pb::Service* stored, c
 }  // namespace
 
 Status CheckFieldLimits(const Message& request, std::string_view name) {
-  const std::string wrong = CheckFields(request);
-  return wrong.empty() ? Status::Ok() : Refusal(name, wrong.substr(1));
+  const std::string wrong = CheckFields(*request.GetDescriptor(), request.SerializeAsString());
+  if (wrong.empty()) return Status::Ok();
+  // This error quotes the broken text, and no other may contain it.
+  SWARM_RETURN_IF_ERROR(text::CheckUtf8(request));
+  return Refusal(name, wrong.substr(1));
 }
 
 Status CheckTaskLimits(const pb::ServiceSpec& spec, const pb::Service* stored, const Reader& view) {

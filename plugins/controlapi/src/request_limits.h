@@ -10,8 +10,9 @@
 
 namespace swarm::controlapi {
 
-// Checks every list, duration, size and number of a request that writes. `name` is the name of the
-// object, if the request has one.
+// Checks every list, duration, size and number of a request that writes, and that its texts are
+// UTF-8: not every manager can read other text. `name` is the name of the object, if the request
+// has one.
 Status CheckFieldLimits(const google::protobuf::Message& request, std::string_view name);
 
 // Checks the number and the size of the service's tasks, alone and with those of the other

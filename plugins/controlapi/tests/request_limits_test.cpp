@@ -85,6 +85,35 @@ TEST_F(RequestLimitsTest, TheRefusalNamesTheField) {
   EXPECT_THAT(Create(spec), testing::HasSubstr("update-maxfailureratio"));
 }
 
+TEST_F(RequestLimitsTest, MapsAreListsAndBrokenTextIsRefusedFirst) {
+  pb::ServiceSpec spec = ASpec("web");
+  auto& labels = *spec.mutable_annotations()->mutable_labels();
+  for (int i = 0; i <= 16'384; ++i) labels[std::to_string(i)] = "";
+  EXPECT_THAT(Create(spec), testing::HasSubstr("spec.annotations.labels has 16385 entries"));
+  (*spec.mutable_task()->mutable_container()->mutable_labels())["a"] = "caf\xe9";
+  const std::string broken = "spec.task.container.labels.value is not UTF-8 text";
+  EXPECT_THAT(Create(spec), testing::StartsWith(broken));
+  labels.clear();
+  EXPECT_THAT(Create(spec), testing::StartsWith(broken));
+}
+
+TEST_F(RequestLimitsTest, FieldsOfANewerClientHideNoOthers) {
+  pb::ServiceSpec spec = ASpec("web");
+  pb::TaskSpec& task = *spec.mutable_task();
+  auto& unknown = *task.GetReflection()->MutableUnknownFields(&task);
+  unknown.AddLengthDelimited(1000, "\xff");
+  unknown.AddGroup(1001)->AddVarint(1, 1);
+  unknown.AddFixed64(1002, 1);
+  unknown.AddVarint(pb::TaskSpec::kPlacementFieldNumber, 1);
+  task.mutable_resources()->mutable_limits()->set_memory_bytes((std::int64_t{1} << 60) + 1);
+  EXPECT_THAT(Create(spec), testing::HasSubstr("memory_bytes is 1152921504606846977"));
+  task.clear_resources();
+  spec.mutable_endpoint()->add_ports()->set_protocol(static_cast<pb::PortConfig::Protocol>(-1));
+  EXPECT_THAT(Create(spec), testing::HasSubstr("ports[0].protocol is -1; use one of"));
+  spec.clear_endpoint();
+  EXPECT_EQ(Create(spec), "");
+}
+
 TEST_F(RequestLimitsTest, ARefusalDoesNotQuoteAllOfALongValue) {
   pb::ServiceSpec spec = ASpec("web");
   spec.mutable_task()->mutable_container()->set_image(std::string(100'000, 'X'));
