@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace swarm::runtime {
@@ -37,14 +38,16 @@ TimerQueue::~TimerQueue() {
 }
 
 void TimerQueue::Add(const std::shared_ptr<PendingTimer>& timer, SteadyTime when) {
-  bool first = false;
+  bool earlier = false;
   {
     const std::lock_guard lock(mutex_);
     timer->key = {when, next_++};
     timers_.emplace(timer->key, timer);
-    first = timers_.begin()->second == timer;
+    // Most timers are deadlines that are cancelled in time, and each is later than the last.
+    earlier = when < looks_at_;
+    if (earlier) looks_at_ = when;
   }
-  if (first) wake_.notify_one();
+  if (earlier) wake_.notify_one();
 }
 
 void TimerQueue::Remove(const PendingTimer& timer) {
@@ -56,22 +59,25 @@ void TimerQueue::Remove(const PendingTimer& timer) {
   timers_.erase(found);
 }
 
+void TimerQueue::Sleep(std::unique_lock<std::mutex>& lock, SteadyTime now) {
+  // A time that has not come stays, also if its timer is gone: those that follow need no wake-up.
+  if (looks_at_ <= now) looks_at_ = SteadyTime::max();
+  if (!timers_.empty()) looks_at_ = std::min(looks_at_, timers_.begin()->first.first);
+  if (looks_at_ == SteadyTime::max()) return wake_.wait(lock);
+  wake_.wait_until(lock, std::chrono::steady_clock::time_point(looks_at_.time_since_epoch()));
+}
+
 void TimerQueue::Run() {
   std::vector<std::shared_ptr<PendingTimer>> due;
   std::unique_lock lock(mutex_);
   while (!closing_) {
-    if (timers_.empty()) {
-      wake_.wait(lock);
-      continue;
-    }
     const SteadyTime now = SteadyNow();
     while (!timers_.empty() && timers_.begin()->first.first <= now) {
       due.push_back(std::move(timers_.begin()->second));
       timers_.erase(timers_.begin());
     }
     if (due.empty()) {
-      wake_.wait_until(lock, std::chrono::steady_clock::time_point(
-                                 timers_.begin()->first.first.time_since_epoch()));
+      Sleep(lock, now);
       continue;
     }
     lock.unlock();

@@ -42,13 +42,16 @@ class TimerQueue {
 
  private:
   void Run();
+  void Sleep(std::unique_lock<std::mutex>& lock, SteadyTime now);
 
   std::mutex mutex_;
   std::condition_variable wake_;
   std::map<PendingTimer::Key, std::shared_ptr<PendingTimer>> timers_;  // guarded by mutex_
   std::uint64_t next_ = 0;                                             // guarded by mutex_
-  bool closing_ = false;                                               // guarded by mutex_
-  std::thread thread_;                                                 // last: it uses the rest
+  // Guarded by mutex_. The thread looks at the timers by then, without being woken.
+  SteadyTime looks_at_ = SteadyTime::max();
+  bool closing_ = false;  // guarded by mutex_
+  std::thread thread_;    // last: it uses the rest
 };
 
 // Hands the timer's function to its loop, which runs it unless it is cancelled before.

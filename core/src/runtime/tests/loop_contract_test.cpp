@@ -210,6 +210,19 @@ TEST_P(LoopContractTest, TimersRunOnTheLoopInOrderOfTime) {
   EXPECT_TRUE(on_loop);
 }
 
+TEST_P(LoopContractTest, TimersBeforeAndAfterACancelledOneRun) {
+  auto loop = NewLoop();
+  std::atomic<int> count = 0;
+  int expected = 0;
+  for (const Duration cancelled :
+       {Duration(10ms), Duration(std::chrono::hours(1)), Duration(10ms)}) {
+    loop->After(cancelled, [] {}).reset();
+    const auto timer = loop->After(20ms, [&] { ++count; });
+    ++expected;
+    ASSERT_TRUE(Until([&] { return count.load() == expected; }));
+  }
+}
+
 TEST_P(LoopContractTest, DestroyedTimerNeverRuns) {
   auto loop = NewLoop();
   std::atomic<bool> ran = false;
