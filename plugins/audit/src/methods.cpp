@@ -140,11 +140,19 @@ void AddEssentials(const pb::ContainerSpec& container, api::AuditRecord* record)
 
 bool Created(const ParsedCall& parsed, api::AuditRecord* record) {
   const Message* made = Child(parsed.response, record->kind());
-  const Message* holder = made != nullptr ? made : parsed.request;
-  SetObject(holder, record);
-  if (const auto* spec = dynamic_cast<const pb::ServiceSpec*>(Child(holder, "spec"))) {
-    AddEssentials(spec->task().container(), record);
-  }
+  SetObject(made != nullptr ? made : parsed.request, record);
+  return true;
+}
+
+// Services are created in the thousands, so their fields are not looked up by name.
+bool ServiceCreated(const ParsedCall& parsed, api::AuditRecord* record) {
+  const auto* request = static_cast<const pb::CreateServiceRequest*>(parsed.request);
+  const auto* response = static_cast<const pb::CreateServiceResponse*>(parsed.response);
+  if (request == nullptr && response == nullptr) return true;
+  if (response != nullptr) record->set_id(response->service().id());
+  const pb::ServiceSpec& spec = response != nullptr ? response->service().spec() : request->spec();
+  SetNameAndStack(&spec.annotations(), record);
+  AddEssentials(spec.task().container(), record);
   return true;
 }
 
@@ -321,7 +329,7 @@ Rules MakeRules() {
   const MethodRule task_stream{"task", TaskEntered, &Parse<api::TaskStreamRequest>, nullptr,
                                Table::kTask};
   return {
-      SWARM_CONTROL_RULE(CreateService, "service", Created),
+      SWARM_CONTROL_RULE(CreateService, "service", ServiceCreated),
       SWARM_CONTROL_RULE(UpdateService, "service", SpecUpdated, Table::kService),
       SWARM_CONTROL_RULE(RemoveService, "service", Removed, Table::kService),
       SWARM_CONTROL_RULE(RemoveTask, "task", TaskRemoved, Table::kTask),
@@ -429,7 +437,8 @@ std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
     record.set_kind(rule->kind);
     const MessagePtr response = ok && rule->response ? rule->response(call.response) : nullptr;
     // The answer says all about a new object, and parsing is most of the cost of a record.
-    const bool needed = !response || rule->describe != Created;
+    const bool needed =
+        !response || (rule->describe != Created && rule->describe != ServiceCreated);
     if (needed && rule->request) request = rule->request(call.request);
     if (rule->describe && !rule->describe({call, request.get(), response.get()}, &record)) {
       return std::nullopt;
