@@ -1,0 +1,23 @@
+"""The Docker Engine of tools/newer-engine."""
+from client import call
+from contender import Server
+from hosts import ROOT, Host, run, wait_until
+
+
+def start_engine(host: Host, *settings: str) -> Server:
+    """`settings` are variables for tests/support/own-root. The engine may not answer yet."""
+    folder = host.folder / "engine"
+    folder.mkdir()
+    programs = run(ROOT / "tools/newer-engine", "--where")
+    run("env", *settings, ROOT / "tests/support/own-root", programs, folder)
+    api = str(folder / "docker.sock")
+    # With the variable, its swarm takes the engine's image and asks no registry.
+    return Server(api, host.start(
+        "engine", "env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1", "nsenter", f"--mount={folder}/own/mnt",
+        "dockerd", "--data-root", folder / "data", "--exec-root", folder / "exec",
+        "--pidfile", folder / "pid", "--host", "unix://" + api, "--cgroup-parent", "/" + host.cgroup))
+
+
+def load_image(host: Host, engine: Server) -> None:
+    wait_until(lambda: call(engine.api, "GET", "/version"), starting=True)
+    call(engine.api, "POST", "/images/load?quiet=1", host.image.read_bytes())

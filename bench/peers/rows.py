@@ -1,0 +1,54 @@
+"""The rows that can be measured, who takes part in each, and how their figures are shown."""
+from dataclasses import dataclass
+
+CONTENDERS = {"swarmd": "swarmd", "before": "swarmd before", "docker": "Docker", "nomad": "Nomad",
+              "crun": "bare crun"}
+OURS = ("swarmd", "before")
+ORCHESTRATORS = (*OURS, "docker", "nomad")
+
+
+@dataclass(frozen=True)
+class Sizes:
+    containers: int = 50
+    services: int = 2000
+    tasks: int = 5000
+
+
+@dataclass(frozen=True)
+class Figure:
+    name: str
+    # Fields of Sizes in braces are filled in.
+    title: str
+    unit: str
+    more_is_better: bool = False
+    plotted: bool = True
+
+
+@dataclass(frozen=True)
+class Row:
+    contenders: tuple[str, ...]
+    rounds: int
+    figures: tuple[Figure, ...]
+
+
+FAILED_CALLS = Figure("failed", "calls that fail meanwhile, of 100 a second", "", plotted=False)
+ROWS = {
+    "containers": Row(tuple(CONTENDERS), 3, (
+        Figure("seconds", "{containers:,} containers, from the request until all run", "s"),
+        Figure("megabytes", "memory that each of them adds", "MB", plotted=False))),
+    "containers-docker": Row(OURS, 3, (
+        Figure("seconds", "{containers:,} containers with the executor `docker`", "s"),)),
+    "create": Row(ORCHESTRATORS, 5, (
+        Figure("rate", "create services with one task, 64 clients", "a second", more_is_better=True),)),
+    "create-one": Row(ORCHESTRATORS, 3, (
+        Figure("rate", "create services with one task, one client", "a second", more_is_better=True),)),
+    "list": Row(ORCHESTRATORS, 3, (Figure("milliseconds", "list {tasks:,} tasks", "ms"),)),
+    "kill": Row(ORCHESTRATORS, 3, (
+        Figure("seconds", "the leader is killed, until the next write", "s"), FAILED_CALLS)),
+    "stop": Row(OURS, 3, (
+        Figure("seconds", "the leader is stopped, longest time without a write", "s", plotted=False),
+        FAILED_CALLS)),
+    "memory": Row(ORCHESTRATORS, 3, (
+        Figure("megabytes", "resident memory of an idle node", "MB"),
+        Figure("anonymous", "of that, what is not mapped from files", "MB", plotted=False))),
+}

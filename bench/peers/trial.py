@@ -1,0 +1,68 @@
+"""One round of one row for one contender. sandbox.py runs this program in new namespaces; it prints JSON."""
+import json
+import os
+import resource
+import signal
+import sys
+import threading
+from pathlib import Path
+from typing import Callable
+
+import experiments
+from contender import Orchestrator
+from crun import Crun
+from hosts import Hosts
+from nomad import Nomad
+from rows import Sizes
+from swarms import Docker, Swarmd
+
+
+def orchestrator(name: str, row: str, hosts: Hosts, build: Path) -> Orchestrator:
+    if name == "docker":
+        return Docker(hosts)
+    if name == "nomad":
+        return Nomad(hosts)
+    return Swarmd(hosts, build, "docker" if row == "containers-docker" else "oci")
+
+
+def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]:
+    by_row: dict[str, Callable[[], dict[str, float]]] = {
+        "containers": lambda: experiments.containers(contender, sizes.containers),
+        "containers-docker": lambda: experiments.containers(contender, sizes.containers),
+        "create": lambda: experiments.create(contender, sizes.services, 64),
+        "create-one": lambda: experiments.create(contender, (sizes.services + 3) // 4, 1),
+        "list": lambda: experiments.list_tasks(contender, sizes.tasks),
+        "kill": lambda: experiments.failover(contender, signal.SIGKILL),
+        "stop": lambda: experiments.failover(contender, signal.SIGTERM),
+        "memory": lambda: experiments.idle_memory(contender),
+    }
+    return by_row[row]()
+
+
+def end_with_input() -> None:
+    os.read(0, 1)
+    os._exit(1)
+
+
+def main() -> None:
+    if (os.getppid(), os.getpid()) != (1, 2):
+        sys.exit("this program needs namespaces of its own: run bench/against-peers")
+    threading.Thread(target=end_with_input, daemon=True).start()
+    # Each call that waits for an election has a connection.
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    hosts, request = Hosts(Path(sys.argv[1])), json.loads(sys.argv[2])
+    name, row, sizes = request["contender"], request["row"], Sizes(**request["sizes"])
+    if name == "crun":
+        crun = Crun(hosts)
+        # Nothing of crun stays beside a container, so there is no memory to report.
+        figures = {"seconds": experiments.containers(crun, sizes.containers)["seconds"]}
+        version = crun.version()
+    else:
+        contender = orchestrator(name, row, hosts, Path(request["build"]))
+        figures = measure(contender, row, sizes)
+        version = contender.version()
+    print(json.dumps({"version": version, "figures": figures}))
+
+
+if __name__ == "__main__":
+    main()
