@@ -10,7 +10,7 @@ swarm_add_plugin(dockerapi
           src/swarm/cluster.cpp src/swarm/events.cpp src/swarm/logs.cpp src/swarm/networks.cpp
           src/swarm/nodes.cpp src/swarm/objects.cpp src/swarm/routes.cpp src/swarm/secrets.cpp
           src/swarm/service_spec.cpp src/swarm/services.cpp src/swarm/shapes.cpp src/swarm/streams.cpp
-          src/swarm/system.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
+          src/swarm/system.cpp src/swarm/task_parts.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
           src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
           ${rights} ${tasks}
   LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic

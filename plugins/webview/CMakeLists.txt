@@ -21,4 +21,4 @@ swarm_add_plugin(webview
 swarm_compile_alone(webview_lib ${assets})
 set_source_files_properties(${assets} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 swarm_add_test(webview_test LABEL unit SOURCES tests/failed_logins_test.cpp tests/lists_test.cpp
-  LINK webview_lib swarm_fakes)
+  LINK webview_lib swarm_fakes swarm_test_support)

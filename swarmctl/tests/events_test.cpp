@@ -5,6 +5,7 @@
 
 #include "fake_manager.h"
 #include "objects.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
 
 namespace swarm::ctl {
@@ -220,6 +221,40 @@ TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
   EXPECT_THAT(seen[2], HasSubstr("25.0%"));
   EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "old figures are unknown";
   EXPECT_EQ(manager_->calls["GetUsage"], 2);
+}
+
+constexpr const char* kLargeSummary = R"(
+  services { service_id: "s" tasks: 90000 running: 80000 } nodes { node_id: "n1" running: 70000 }
+  sample { id: "t7" slot: 7 service_id: "s" service_annotations { name: "web" }
+           desired_state: RUNNING status { state: PENDING err: "no node" } })";
+
+TEST_F(TopTest, AsksForNoMoreThanASampleOfALargeCluster) {
+  Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(kLargeSummary));
+  const auto seen = Typed({"1", "2", "q"}, {24, 80});
+  ASSERT_EQ(seen.size(), 3U);
+  EXPECT_THAT(seen[0], HasSubstr("1 service; 80000 tasks running\n"));
+  EXPECT_THAT(seen[0], HasSubstr("a sample of 1 of 90000 tasks\n"));
+  EXPECT_THAT(seen[1], HasSubstr("70000"));
+  EXPECT_THAT(seen[2], testing::ContainsRegex("80000/11 +no node"));
+  EXPECT_EQ(manager_->calls["ListTasks"], 0);
+  EXPECT_THAT(Request<swarmd::v1::GetUsageRequest>("GetUsage").task_ids(),
+              testing::ElementsAre("t7"));
+}
+
+TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
+  pb::ListTasksResponse many;
+  while (many.tasks_size() <= 5000) many.add_tasks()->set_id(std::to_string(many.tasks_size()));
+  Answer("ListTasks", many);
+  manager_->answers["GetTaskSummary"] = [this](const Payload&) -> Result<Payload> {
+    const int call = manager_->calls["GetTaskSummary"];
+    if (call > 2) return Status(Code::kUnimplemented, "unknown service");
+    return Payload::Of(Make<swarmd::v1::GetTaskSummaryResponse>(call == 1 ? "" : kLargeSummary));
+  };
+  const auto seen = Typed(std::vector<std::string>(4), {24, 80});
+  EXPECT_THAT(seen[0], HasSubstr("; 0 tasks running"));
+  EXPECT_THAT(seen[1], HasSubstr("; 80000 tasks running"));
+  EXPECT_THAT(seen[4], HasSubstr("; 0 tasks running"));
+  EXPECT_EQ(manager_->calls["GetTaskSummary"], 3);
 }
 
 TEST_F(TopTest, PrintsAllOnceElsewhere) {

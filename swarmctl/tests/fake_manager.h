@@ -97,6 +97,8 @@ class FakeManager final : public Channel {
     const auto found = answers.find(name);
     if (name == silent) {
       unanswered.push_back(std::move(done));
+    } else if (found == answers.end() && name == "GetTaskSummary") {
+      done(Status(Code::kUnimplemented, "unknown service swarmd.v1.TaskLists"));
     } else if (found == answers.end()) {
       done(Status(Code::kNotFound, "object not found"));
     } else {

@@ -4,10 +4,12 @@
 
 #include <cstdlib>
 
+#include "base/long_lists.h"
 #include "fake_manager.h"
 #include "objects.h"
 #include "pki/certificate.h"
 #include "pki/root_ca.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 
 namespace swarm::ctl {
@@ -562,6 +564,37 @@ TEST_F(OutputTest, ListsServicesWithWhatRuns) {
   Answer("ListNodes", pb::ListNodesResponse());
   EXPECT_EQ(replicas("web"), "1/3");
   EXPECT_EQ(replicas("api"), "0/1");
+}
+
+TEST_F(OutputTest, ListsServicesWithoutTasksOrNodesIfTheLeaderHasASummary) {
+  Answer("ListServices", Make<pb::ListServicesResponse>(R"(
+    services { id: "s1" spec { annotations { name: "web" } replicated { replicas: 90000 } } }
+    services { id: "s2" spec { annotations { name: "agent" } global {} } })"));
+  Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(R"(
+    services { service_id: "s1" running: 81000 } services { service_id: "s2" running: 4 wanted: 5 })"));
+  const std::string out = Run({"service", "ls"}).out;
+  EXPECT_NE(out.find("81000/90000"), std::string::npos) << out;
+  EXPECT_NE(out.find("global 4/5"), std::string::npos) << out;
+  const std::map<std::string, int> calls = {{"ListServices", 1}, {"GetTaskSummary", 1}};
+  EXPECT_EQ(manager_->calls, calls);
+}
+
+TEST_F(OutputTest, ReadsALongListOfTasksInParts) {
+  const auto part = [](const std::string& id) {
+    return Payload::Of(Make<pb::ListTasksResponse>("tasks { id: '" + id + "' }"));
+  };
+  manager_->answers["ListTasks"] = [&](const Payload&) -> Result<Payload> {
+    if (manager_->calls["ListTasks"] > 3) return part("whole");
+    return Status(Code::kOutOfRange, std::string(base::kReferralToParts));
+  };
+  manager_->stream = {part("a"), part("b")};
+  EXPECT_EQ(Run({"task", "ls", "-q"}).out, "a\nb\n");
+  manager_->stream_end = {Code::kUnavailable, "the leader is gone"};
+  EXPECT_NE(Run({"task", "ls", "-q"}).exit_code, 0);
+  // Through a follower of an earlier release.
+  manager_->stream.clear();
+  manager_->stream_end = {Code::kUnimplemented, "unknown service"};
+  EXPECT_EQ(Run({"task", "ls", "-q"}).out, "whole\n");
 }
 
 TEST_F(OutputTest, TellsTheUnlockKey) {

@@ -103,6 +103,14 @@ void Call::Send(Payload message, Function<void(bool)> done) {
   });
 }
 
+void Call::SendUnframed(std::string bytes, Function<void(bool)> done) {
+  mailbox_->Post([self = shared_from_this(), bytes = std::move(bytes),
+                  done = std::move(done)](bool open) mutable {
+    if (!open) return done(false);
+    self->Queue(std::move(bytes), std::move(done), false);
+  });
+}
+
 Status Call::Receive(std::span<const char> data) {
   if (end_ || requests_ended_) return Status::Ok();  // nobody listens any more
   const std::size_t before = unread_.size();
@@ -139,12 +147,12 @@ void Call::DeliverRead() {
   }
 }
 
-void Call::Queue(std::string bytes, Function<void(bool)> done) {
+void Call::Queue(std::string bytes, Function<void(bool)> done, bool framed) {
   if (end_ || carrier_ == nullptr) {
     if (done) done(false);
     return;
   }
-  queue_.push_back({std::move(bytes), std::move(done)});
+  queue_.push_back({std::move(bytes), std::move(done), framed});
   carrier_->Ready(stream_);
 }
 
@@ -192,6 +200,7 @@ std::size_t Call::Output(std::span<char> into) {
       filled += take;
       sent_of_first_ += take;
     };
+    if (!first.framed && sent_of_first_ == 0) sent_of_first_ = kPrefixBytes;
     if (sent_of_first_ < kPrefixBytes) {
       put(Prefix(first.bytes.size()).data(), kPrefixBytes, sent_of_first_);
     }

@@ -48,6 +48,8 @@ class SWARM_EXPORT Call final : public std::enable_shared_from_this<Call> {
   UnaryReply Reply();
   // [any] The handle of a streaming call, to be made once; ends the call when it is dropped.
   ServerStreamPtr Stream();
+  // [any] Like Send of that handle, for a piece of a message. The first piece has its prefix.
+  void SendUnframed(std::string bytes, Function<void(bool)> done);
 
   // [io] Data of the request. Not OK: the call has been ended with that.
   Status Receive(std::span<const char> data);
@@ -76,6 +78,7 @@ class SWARM_EXPORT Call final : public std::enable_shared_from_this<Call> {
   struct Outgoing {
     std::string bytes;
     Function<void(bool)> done;
+    bool framed = true;
   };
 
   // [any]
@@ -86,7 +89,7 @@ class SWARM_EXPORT Call final : public std::enable_shared_from_this<Call> {
   void PostEnd(Status status);
   // [io]
   void DeliverRead();
-  void Queue(std::string bytes, Function<void(bool)> done);
+  void Queue(std::string bytes, Function<void(bool)> done, bool framed = true);
   void SetEnd(Status status);
   void DropQueue();
 

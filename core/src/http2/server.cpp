@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "http2/deadlines.h"
+#include "http2/long_list.h"
 #include "http2/session.h"
 #include "runtime/thread_pool.h"
 
@@ -73,6 +74,12 @@ class Server::Core final : public Host, public std::enable_shared_from_this<Core
     // All that one turn of this thread brings is handed over together, because waking a worker
     // costs more than a short call.
     if (dispatched_.empty()) mailbox_->PostNothing();
+    if (MayBeLongList(*call)) {
+      dispatched_.emplace_back([target = options_.target, mailbox = mailbox_, call, request] {
+        ServeLongList(*target, mailbox, call, request);
+      });
+      return;
+    }
     dispatched_.emplace_back(
         [target = options_.target, call = std::move(call), request = std::move(request)]() mutable {
           auto reply = call->Reply();

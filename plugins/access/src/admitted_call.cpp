@@ -3,6 +3,8 @@
 #include <atomic>
 #include <utility>
 
+#include "base/long_lists.h"
+
 namespace swarm::access {
 
 class AdmittedContext::Callback {
@@ -19,10 +21,12 @@ class AdmittedContext::Callback {
 
 AdmittedContext::AdmittedContext(CallContextPtr inner, const Caller& caller)
     : inner_(std::move(inner)) {
-  // The only key that clients send. Others would pass for a manager's word.
-  const auto resume = inner_->metadata().find("swarm-resume");
-  if (resume != inner_->metadata().end()) metadata_.insert(*resume);
   NameCaller(caller, &metadata_);
+  // The only keys that clients send. Others would pass for a manager's word.
+  for (const char* key : {"swarm-resume", base::kReadsPartsKey}) {
+    const auto entry = inner_->metadata().find(key);
+    if (entry != inner_->metadata().end()) metadata_.insert(*entry);
+  }
 }
 
 void AdmittedContext::OnCancel(Function<void()> fn) noexcept {

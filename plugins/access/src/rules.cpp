@@ -4,6 +4,7 @@
 
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -45,6 +46,10 @@ constexpr Rule kRules[] = {
      Visible<pb::SubscribeLogsMessage>},
     {"docker.swarmkit.v1.Health/Check", kViewer},
     {"docker.swarmkit.v1.CA/GetRootCACertificate", kViewer},
+    {"swarmd.v1.TaskLists/GetTaskSummary", kViewer, nullptr,
+     Visible<swarmd::v1::GetTaskSummaryResponse>},
+    {"swarmd.v1.TaskLists/ListTasksInParts", kViewer, nullptr, Visible<swarmd::v1::TaskListPart>},
+    {"swarmd.v1.TaskLists/ListTasksOfContainer", kViewer, nullptr, Visible<pb::ListTasksResponse>},
     {"swarmd.v1.Usage/GetUsage", kViewer, nullptr, Visible<swarmd::v1::GetUsageResponse>},
     {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
      Visible<swarmd::v1::ListRecordsResponse>},

@@ -8,6 +8,7 @@
 #include "ownership.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -212,6 +213,21 @@ Status Fill(const Viewpoint& from, const pb::SubscribeLogsMessage& in,
   return Status::Ok();
 }
 
+// The size of the whole list is left out: it is not that of the visible tasks.
+Status Fill(const Viewpoint& from, const v1::TaskListPart& in, v1::TaskListPart* out) {
+  ShowAll(from, in.tasks(), out->mutable_tasks());
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::GetTaskSummaryResponse& in,
+            v1::GetTaskSummaryResponse* out) {
+  ShowAll(from, in.services(), out->mutable_services());
+  ShowAll(from, in.sample(), out->mutable_sample());
+  // They count the tasks of all stacks.
+  if (from.caller.stacks.empty()) *out->mutable_nodes() = in.nodes();
+  return Status::Ok();
+}
+
 Status Fill(const Viewpoint& from, const v1::GetUsageResponse& in, v1::GetUsageResponse* out) {
   ShowAll(from, in.services(), out->mutable_services());
   ShowAll(from, in.tasks(), out->mutable_tasks());
@@ -288,6 +304,8 @@ SWARM_VISIBLE(pb::ListVolumesResponse);
 SWARM_VISIBLE(pb::UpdateServiceResponse);
 SWARM_VISIBLE(pb::WatchMessage);
 SWARM_VISIBLE(pb::SubscribeLogsMessage);
+SWARM_VISIBLE(v1::TaskListPart);
+SWARM_VISIBLE(v1::GetTaskSummaryResponse);
 SWARM_VISIBLE(v1::GetUsageResponse);
 SWARM_VISIBLE(v1::ListRecordsResponse);
 SWARM_VISIBLE(v1::ListImagesResponse);

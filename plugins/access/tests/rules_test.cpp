@@ -6,9 +6,11 @@
 #include "guard_fixture.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "swarmkit/v1/watch.pb.h"
+#include "visibility.h"
 
 namespace swarm::access {
 namespace {
@@ -185,6 +187,20 @@ TEST_F(RulesTest, ATasksErrorShowsAViewerNoValues) {
   EXPECT_THAT(Call(*As("viewer"), list, {}).answer,
               HasSubstr(R"(bad "KEY=<hidden>"; data: user=<hidden>,pass=<hidden>: code=13)"));
   EXPECT_THAT(Call(*As("ci"), list, {}).answer, HasSubstr("user=VALUE,pass=VALUE: code=13"));
+}
+
+TEST_F(RulesTest, CountsAndSizesOfOtherStacksStayHidden) {
+  using swarmd::v1::GetTaskSummaryResponse;
+  const Caller caller{Caller::Kind::kGrant, "ci", "", "", Role::kViewer, {"shop"}};
+  const Viewpoint from{caller, nullptr, store_.Read()};
+  const auto summary = Visible<GetTaskSummaryResponse>(
+      from, Payload::Of(Parsed<GetTaskSummaryResponse>(
+                "services { stack: 'blog' } services { stack: 'shop' } nodes { running: 7 }")));
+  EXPECT_EQ(summary.value().value_or(Payload()).Bytes(),
+            Parsed<GetTaskSummaryResponse>("services { stack: 'shop' }").SerializeAsString());
+  const auto part = Visible<swarmd::v1::TaskListPart>(
+      from, Payload::Of(Parsed<swarmd::v1::TaskListPart>("following_bytes: 9")));
+  EXPECT_EQ(part.value().value_or(Payload()).Bytes(), "");
 }
 
 TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {

@@ -25,6 +25,7 @@ Backend::Backend(Store& store, Consensus* consensus, Runtime& runtime, std::stri
       gatekeepers_(std::move(gatekeepers)),
       docker_plugins_(std::move(docker_plugins)),
       task_counts_(std::make_unique<TaskCounts>(store, runtime)),
+      task_lists_(std::make_unique<TaskLists>(runtime)),
       random_(runtime.NewRandom()) {}
 
 void Backend::WhenCurrent(Function<void(Status)> done) const {

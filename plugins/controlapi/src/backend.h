@@ -18,6 +18,7 @@
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 #include "task_counts.h"
+#include "task_lists.h"
 
 namespace swarm::controlapi {
 
@@ -40,6 +41,7 @@ class Backend {
   const std::string& docker_plugins() const { return docker_plugins_; }
   const Gatekeepers& gatekeepers() const { return gatekeepers_; }
   TaskCounts& task_counts() const { return *task_counts_; }
+  TaskLists& task_lists() const { return *task_lists_; }
   // Calls `done` with OK once the store is sure to be at least as new as any answer that a client
   // got before this call, or with an error when another manager leads or may lead. Calls it within
   // this call when this is the only manager, else on a loop of `askers`.
@@ -60,6 +62,7 @@ class Backend {
   const Gatekeepers gatekeepers_;
   const std::string docker_plugins_;
   const std::unique_ptr<TaskCounts> task_counts_;
+  const std::unique_ptr<TaskLists> task_lists_;
   std::mutex random_mutex_;
   std::unique_ptr<Random> random_;  // guarded by random_mutex_
 };

@@ -33,11 +33,14 @@ UnaryReply Registrar::Checked(const std::shared_ptr<Backend>& backend,
 void Registrar::Add(std::string_view method, std::shared_ptr<UnaryHandler> handler) {
   std::string name(method);
   if (!method.starts_with('/')) name = "/docker.swarmkit.v1.Control/" + name;
-  auto registration = router_.Register(name, std::move(handler));
+  Keep(name, router_.Register(name, std::move(handler)));
+}
+
+void Registrar::Keep(std::string_view method, Result<std::unique_ptr<Registration>> registration) {
   if (registration.ok()) {
     registrations_.push_back(std::move(*registration));
   } else if (failure_.ok()) {
-    failure_ = registration.status().WithContext("registering " + name);
+    failure_ = registration.status().WithContext("registering " + std::string(method));
   }
 }
 

@@ -37,15 +37,41 @@ class Registrar {
   // A method answered from the store. Never with what a later leader has changed already.
   template <class Request>
   void Read(std::string_view method, Result<Payload> (*fn)(const Backend&, const Request&)) {
-    ReadWith<Request>(method, [fn](const Backend& backend, const auto& request, UnaryReply reply) {
-      reply(fn(backend, *request));
-    });
+    ReadWith<Request>(method,
+                      [fn](const Backend& backend, const CallContextPtr&, const auto& request,
+                           UnaryReply reply) { reply(fn(backend, *request)); });
   }
   // The same for an answer that takes a while. `fn` may use the backend until it has replied.
   template <class Request>
   void Read(std::string_view method,
             void (*fn)(const Backend&, std::shared_ptr<const Request>, UnaryReply)) {
+    ReadWith<Request>(
+        method, [fn](const Backend& backend, const CallContextPtr&, auto request,
+                     UnaryReply reply) { fn(backend, std::move(request), std::move(reply)); });
+  }
+  // The same for an answer that depends on the call, which may be null.
+  template <class Request>
+  void Read(std::string_view method, void (*fn)(const Backend&, const CallContextPtr&,
+                                                std::shared_ptr<const Request>, UnaryReply)) {
     ReadWith<Request>(method, fn);
+  }
+  // The same for an answer of many messages. `fn` may use the backend until it returns.
+  template <class Request>
+  void ReadInParts(std::string_view method,
+                   void (*fn)(const Backend&, std::shared_ptr<const Request>, ServerStreamPtr)) {
+    const auto open = [fn, backend = backend_, gate = gate_](
+                          ServerStreamPtr stream, std::shared_ptr<const Request> request) {
+      Gate::Pass pass = Gate::Enter(gate);
+      if (!pass) return stream->Finish(Stopping());
+      if (Status bad = CheckFiltersNotBlank(request->filters()); !bad.ok())
+        return stream->Finish(bad);
+      backend->WhenCurrent([fn, backend, pass = std::move(pass), request = std::move(request),
+                            stream = std::move(stream)](Status current) mutable {
+        if (!current.ok()) return stream->Finish(std::move(current));
+        fn(*backend, std::move(request), std::move(stream));
+      });
+    };
+    Keep(method, router_.Register(method, MakeServerStreamHandler<Request>(open)));
   }
 
   // A method that writes.
@@ -57,8 +83,6 @@ class Registrar {
                 CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
               Gate::Pass pass = Gate::Enter(gate);
               if (!pass) return reply(Stopping());
-              // Not every manager can read other text.
-              if (Status text = text::CheckUtf8(*request); !text.ok()) return reply(text);
               if (Status limits = CheckFieldLimits(*request, NameIn(*request)); !limits.ok()) {
                 return reply(limits);
               }
@@ -88,17 +112,18 @@ class Registrar {
   void ReadWith(std::string_view method, Fn fn) {
     Add(method,
         MakeUnaryHandler<Request>([fn, backend = backend_, gate = gate_](
-                                      CallContextPtr, std::shared_ptr<const Request> request,
+                                      CallContextPtr call, std::shared_ptr<const Request> request,
                                       UnaryReply reply) {
           Gate::Pass pass = Gate::Enter(gate);
           if (!pass) return reply(Stopping());
           if constexpr (requires { request->filters(); }) {
             if (Status bad = CheckFiltersNotBlank(request->filters()); !bad.ok()) return reply(bad);
           }
-          backend->WhenCurrent([fn, backend, pass = std::move(pass), request = std::move(request),
+          backend->WhenCurrent([fn, backend, pass = std::move(pass), call = std::move(call),
+                                request = std::move(request),
                                 reply = std::move(reply)](Status current) mutable {
             if (!current.ok()) return reply(std::move(current));
-            fn(*backend, std::move(request),
+            fn(*backend, call, std::move(request),
                [pass = std::move(pass), reply = std::move(reply)](Result<Payload> answer) mutable {
                  reply(std::move(answer));
                });
@@ -107,6 +132,7 @@ class Registrar {
   }
   // `method`: of Control, or a full name that begins with "/".
   void Add(std::string_view method, std::shared_ptr<UnaryHandler> handler);
+  void Keep(std::string_view method, Result<std::unique_ptr<Registration>> registration);
 
   Router& router_;
   const std::shared_ptr<Backend> backend_;

@@ -1,19 +1,25 @@
 // Reading and removing tasks.
+#include <cstddef>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "filters.h"
+#include "base/long_lists.h"
 #include "registrar.h"
-#include "service/up_to_date.h"
 #include "swarm/store_errors.h"
+#include "swarmd/v1/task_lists.pb.h"
 #include "swarmkit/v1/control.pb.h"
-#include "task_answer.h"
+#include "task_summary.h"
 
 namespace swarm::controlapi {
 namespace {
 
-using Filters = pb::ListTasksRequest::Filters;
+using ContainerRequest = swarmd::v1::ListTasksOfContainerRequest;
+
+constexpr std::size_t kShortestContainerPrefix = 4;
+constexpr std::size_t kMostTasksOfContainer = 100;
 
 Result<Payload> GetTask(const Backend& backend, const pb::GetTaskRequest& request) {
   if (request.task_id().empty()) return InvalidRequest();
@@ -24,46 +30,51 @@ Result<Payload> GetTask(const Backend& backend, const pb::GetTaskRequest& reques
   return Payload::Of(std::move(response));
 }
 
-bool StillWanted(const Reader& view, const Task& task) {
-  const auto service = view.Get<pb::Service>(task.service_id);
-  if (!service) return false;
-  return services::IsUpToDate(*service, task, view.Get<pb::Node>(task.node_id).get());
+bool ReadsParts(const CallContextPtr& call) {
+  return call && call->metadata().contains(base::kReadsPartsKey);
 }
 
-bool Fits(const Filters& f, const Reader& view, const Task& task) {
-  static const pb::Annotations kNone;
-  const auto& labels = (task.service_annotations ? *task.service_annotations : kNone).labels();
-  if (!f.names().empty() || !f.name_prefixes().empty()) {
-    const std::string name = TaskName(task);
-    if (!FitsAny(f.names(), name) || !FitsPrefix(f.name_prefixes(), name)) return false;
-  }
-  return FitsPrefix(f.id_prefixes(), task.id) && FitsLabels(f.labels(), labels) &&
-         FitsAny(f.service_ids(), task.service_id) && FitsAny(f.node_ids(), task.node_id) &&
-         (f.runtimes().empty() || FitsAny(f.runtimes(), RuntimeName(*task.spec))) &&
-         FitsEnum(f.desired_states(), task.desired_state) &&
-         (!f.up_to_date() || StillWanted(view, task));
+void ListTasks(const Backend& backend, const CallContextPtr& call, TaskLists::Request request,
+               UnaryReply reply) {
+  backend.task_lists().Answer(backend.store().Read(), std::move(request), ReadsParts(call),
+                              std::move(reply));
 }
 
-Result<Payload> ListTasks(const Backend& backend, const pb::ListTasksRequest& request) {
-  const Filters& f = request.filters();
-  const By by = Query()
-                    .Or(f.names(), By::Name)
-                    .Or(f.name_prefixes(), By::NamePrefix)
-                    .Or(f.id_prefixes(), By::IdPrefix)
-                    .Or(f.service_ids(), By::Service)
-                    .Or(f.runtimes(), By::Runtime)
-                    .Or(f.node_ids(), By::Node)
-                    .OrEnum<pb::TaskState>(f.desired_states(), By::DesiredState)
-                    .Done();
-  const ViewPtr view = backend.store().Read();
-  std::vector<TaskPtr> found;
-  if (by.kind == By::Kind::kAll) found.reserve(view->Count(Table::kTask));
-  const Status status = view->FindTasks(by, [&](const TaskPtr& task) {
-    if (!request.has_filters() || Fits(f, *view, *task)) found.push_back(task);
+void ListTasksInParts(const Backend& backend, TaskLists::Request request, ServerStreamPtr stream) {
+  const bool with_size = ReadsParts(stream->context());
+  backend.task_lists().Send(backend.store().Read(), std::move(request), with_size,
+                            std::move(stream));
+}
+
+pb::ListTasksResponse TasksOfContainer(const std::string& prefix, const View& view,
+                                       const TaskCounts& counts) {
+  std::vector<TaskPtr> tasks = counts.WithContainer(prefix, kMostTasksOfContainer);
+  // Our own executors name a container as its task, some with a word and a dash before that.
+  const std::string of_task = prefix.substr(prefix.rfind('-') + 1);
+  std::size_t candidates = tasks.size();
+  (void)view.FindTasks(By::IdPrefix(of_task), [&](const TaskPtr& task) {
+    if (candidates++ == kMostTasksOfContainer) return false;
+    const std::string_view id =
+        task->status.container ? task->status.container->container_id : std::string_view();
+    if (id.starts_with(prefix) && id.ends_with(task->id)) tasks.push_back(task);
     return true;
   });
-  if (!status.ok()) return ListError(status);
-  return AnswerWithTasks(found);
+  pb::ListTasksResponse response;
+  for (const TaskPtr& task : tasks) TaskToProto(*task, response.add_tasks());
+  return response;
+}
+
+void ListTasksOfContainer(const Backend& backend, std::shared_ptr<const ContainerRequest> request,
+                          UnaryReply reply) {
+  if (request->id_prefix().size() < kShortestContainerPrefix) {
+    return reply(
+        Status(Code::kInvalidArgument,
+               "id_prefix is too short; give at least 4 characters of the container's ID"));
+  }
+  backend.task_counts().WhenCounted([&store = backend.store(), request = std::move(request),
+                                     reply = std::move(reply)](const TaskCounts& counts) mutable {
+    reply(Payload::Of(TasksOfContainer(request->id_prefix(), *store.Read(), counts)));
+  });
 }
 
 void RemoveTask(Call call, std::shared_ptr<const pb::RemoveTaskRequest> request) {
@@ -85,6 +96,11 @@ void RemoveTask(Call call, std::shared_ptr<const pb::RemoveTaskRequest> request)
 void RegisterTasks(Registrar& registrar) {
   registrar.Read<pb::GetTaskRequest>("GetTask", GetTask);
   registrar.Read<pb::ListTasksRequest>("ListTasks", ListTasks);
+  registrar.ReadInParts<pb::ListTasksRequest>(base::kListTasksInParts, ListTasksInParts);
+  registrar.Read<ContainerRequest>("/swarmd.v1.TaskLists/ListTasksOfContainer",
+                                   ListTasksOfContainer);
+  registrar.Read<swarmd::v1::GetTaskSummaryRequest>("/swarmd.v1.TaskLists/GetTaskSummary",
+                                                    GetTaskSummary);
   registrar.Write<pb::RemoveTaskRequest>("RemoveTask", RemoveTask);
 }
 

@@ -28,7 +28,7 @@ class FakeRouter final : public Router {
   }
   Result<std::unique_ptr<Registration>> Register(std::string_view,
                                                  std::shared_ptr<StreamHandler>) noexcept override {
-    return Status(Code::kUnimplemented, "no streams here");
+    return std::unique_ptr<Registration>(std::make_unique<Entry>(*this, "a stream"));
   }
   std::map<std::string, std::shared_ptr<UnaryHandler>> handlers;
 

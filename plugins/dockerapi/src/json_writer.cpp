@@ -14,6 +14,7 @@
 
 #include "base/encoding.h"
 #include "base/json.h"
+#include "json_list.h"
 #include "json_message.h"
 #include "mount_options/tmpfs.h"
 #include "swarm/times.h"
@@ -233,6 +234,30 @@ void ObjectWriter::Fields(const WireMessage& message, const Descriptor& type, co
 void ObjectWriter::Fields(const Message& message, const Shape& shape) {
   const std::string bytes = message.SerializeAsString();
   Fields(WireMessage(bytes), *message.GetDescriptor(), shape);
+}
+
+void ListItemWriter::Append(const WireMessage& message, std::string& out) {
+  constexpr std::size_t kMostBytes = 4 << 20;
+  constexpr std::size_t kBytesOfAnEntry = 128;
+  if (remembered_bytes_ > kMostBytes) {
+    texts_.clear();
+    remembered_bytes_ = 0;
+  }
+  ObjectWriter object(out);
+  for (const CompiledField& field : CompiledShape(type_, shape_)) {
+    if (field.number != shared_field_) {
+      AppendField(message, field, object);
+      continue;
+    }
+    const WireMessage::Entry value = message.Get(field.number);
+    auto known = texts_.find(value.bytes);
+    if (known == texts_.end()) {
+      known = texts_.emplace(value.bytes, "").first;
+      AppendValue(field, value, known->second);
+      remembered_bytes_ += value.bytes.size() + known->second.size() + kBytesOfAnEntry;
+    }
+    object.QuotedKey(field.key) += known->second;
+  }
 }
 
 void Append(const Message& message, const Shape& shape, std::string& out) {

@@ -148,12 +148,17 @@ class MemoryControl final : public Channel {
     calls_.emplace_back(name, request);
     const CallHandler handler = handlers_[name];
     lock.unlock();
-    done(handler ? handler(request) : Handle(name, request));
+    if (!handler && name == "ListTasksOfContainer") {
+      done(Status(Code::kUnimplemented, "unknown service"));
+    } else {
+      done(handler ? handler(request) : Handle(name, request));
+    }
     return nullptr;
   }
 
   std::shared_ptr<ClientStream> Open(std::string_view method,
                                      CallOptions options) noexcept override {
+    if (method.ends_with("InParts")) return OpenParts();
     if (method.ends_with("Logs")) {
       pb::SubscribeLogsMessage logs;
       logs.add_messages()->set_data("out\n");
@@ -172,6 +177,32 @@ class MemoryControl final : public Channel {
   }
 
  private:
+  // Without a handler it answers like a Docker Engine. The handler is called for each part, and
+  // ends the list with an empty part or an error.
+  std::shared_ptr<ClientStream> OpenParts() {
+    std::unique_lock lock(mutex_);
+    const CallHandler handler = handlers_["ListTasksInParts"];
+    lock.unlock();
+    return std::make_shared<PartStream>(handler);
+  }
+
+  class PartStream final : public ClientStream {
+   public:
+    explicit PartStream(CallHandler next) : next_(std::move(next)) {}
+    void Send(Payload, Function<void(bool)> done) noexcept override { done(true); }
+    void CloseSend() noexcept override {}
+    void Cancel() noexcept override {}
+    void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
+      if (!next_) return done(Status(Code::kUnimplemented, "unknown service"));
+      const Result<Payload> part = next_(Payload());
+      if (!part.ok()) return done(part.status());
+      done(part->ByteSize() == 0 ? std::nullopt : std::optional(*part));
+    }
+
+   private:
+    const CallHandler next_;
+  };
+
   // Has the message, then an empty one, and then ends.
   class Stream final : public ClientStream {
    public:

@@ -340,6 +340,48 @@ TEST_F(SwarmRoutesTest, TasksAreListedAndInspectedAlike) {
   Expect(400, R"(GET /tasks?filters={"desired-state":["happy"]})");
 }
 
+TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
+  const auto serve = [this](int parts, const Status& end) {
+    rig_.OnCall("ListTasksInParts",
+                [sent = std::make_shared<int>(0), parts, end](const Payload&) -> Result<Payload> {
+                  if (*sent == parts * 100) return end.ok() ? Result<Payload>(Payload()) : end;
+                  pb::ListTasksResponse part;
+                  while (part.tasks_size() < 100) {
+                    pb::Task* task = part.add_tasks();
+                    task->set_slot(static_cast<std::uint64_t>(++*sent));
+                    task->mutable_spec()->mutable_container()->set_image(std::to_string(*sent % 3));
+                  }
+                  return Payload::Of(std::move(part));
+                });
+  };
+  serve(20, Status::Ok());
+  const Response whole = Expect(200, "GET /tasks");
+  ASSERT_TRUE(whole.ended_in_order());
+  const json tasks = json::parse(whole.Unchunked());
+  ASSERT_EQ(tasks.size(), 2000U);
+  for (std::size_t i = 0; i < tasks.size(); ++i) {
+    ASSERT_EQ(tasks[i]["Slot"], i + 1);
+    ASSERT_EQ(tasks[i]["Spec"]["ContainerSpec"]["Image"], std::to_string((i + 1) % 3));
+  }
+  serve(20, {Code::kUnavailable, "the leader is gone"});
+  EXPECT_FALSE(Expect(200, "GET /tasks").ended_in_order());
+  serve(1, {Code::kUnavailable, "the leader is gone"});
+  Expect(503, "GET /tasks");
+  serve(0, Status::Ok());
+  EXPECT_EQ(Expect(200, "GET /tasks").body, "[]\n");
+}
+
+TEST_F(SwarmRoutesTest, AContainerIsFoundWithoutAListOfAllTasks) {
+  pb::ListTasksResponse found;
+  pb::Task* task = found.add_tasks();
+  task->set_id("t1");
+  task->mutable_spec()->mutable_container()->set_image("i");
+  task->mutable_status()->mutable_container()->set_container_id("abcdef01");
+  rig_.OnCall("ListTasksOfContainer", [found](const Payload&) { return Payload::Of(found); });
+  EXPECT_EQ(json::parse(Expect(200, "GET /containers/abcd/json").body)["Id"], "abcdef01");
+  EXPECT_THAT(rig_.TakeCalls(), Not(Contains(StartsWith("ListTasks "))));
+}
+
 TEST_F(SwarmRoutesTest, LogsHaveFramesUnlessTheTaskHasATerminal) {
   const Response framed = Expect(200, "GET /services/web/logs?stdout=1&tail=5&follow=1");
   EXPECT_EQ(framed.Unchunked(), std::string("\1\0\0\0\0\0\0\4out\n", 12));

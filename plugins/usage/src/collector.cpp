@@ -41,14 +41,30 @@ Collector::~Collector() {
 }
 
 void Collector::Begin() {
+  FollowStore();
+  Tick();
+}
+
+void Collector::FollowStore() {
+  WatchOptions options{{Table::kNode, Table::kTask}};
+  if (metrics_.shown()) options.tables.push_back(Table::kService);
+  auto [view, subscription] = store_.ReadAndWatch(
+      std::move(options), *loop_, [this](const CommitPtr& commit) { OnCommit(*commit); });
+  subscription_ = std::move(subscription);
+  reports_.Begin(*view);
   if (metrics_.shown()) {
-    auto [view, subscription] = store_.ReadAndWatch(
-        {{Table::kService, Table::kTask}}, *loop_,
-        [this](const CommitPtr& commit) { published_->OnCommit(*commit, clock_.SteadyNow()); });
-    subscription_ = std::move(subscription);
     published_ = std::make_unique<UsageMetrics>(metrics_, *view, options_.named_metrics);
   }
-  Tick();
+}
+
+void Collector::OnCommit(const Commit& commit) {
+  // A store need not know what a task was before.
+  const bool unknown = std::ranges::any_of(commit.events, [](const Event& event) {
+    return event.task && event.change == Change::kUpdate && !event.old_task;
+  });
+  if (unknown) return FollowStore();
+  reports_.OnCommit(commit);
+  if (published_) published_->OnCommit(commit, clock_.SteadyNow());
 }
 
 Payload Collector::Schedule() const {

@@ -41,6 +41,8 @@ class Collector : public std::enable_shared_from_this<Collector> {
     SteadyTime accepted_from = SteadyTime::min();  // earlier reports are dropped unread
   };
 
+  void FollowStore();
+  void OnCommit(const Commit& commit);
   void Read(const std::string& node_id, const Reporter& reporter);
   void OnReport(const std::string& node_id, std::uint64_t serial,
                 const std::optional<Payload>& message);

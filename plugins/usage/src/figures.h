@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -19,6 +20,37 @@ struct Figures {
 
   std::optional<double> cpus;
   std::optional<std::uint64_t> memory_bytes;
+};
+
+// A sum from which parts can be taken out again.
+class FigureSum {
+ public:
+  void Add(const Figures& part) { Change(part, 1); }
+  void Remove(const Figures& part) { Change(part, -1); }
+  std::uint32_t parts() const { return static_cast<std::uint32_t>(parts_); }
+  Figures figures() const {
+    Figures sum;
+    if (with_cpus_ > 0) sum.cpus = nano_cpus_ / kNanos;
+    if (with_memory_ > 0) sum.memory_bytes = memory_bytes_;
+    return sum;
+  }
+
+ private:
+  static constexpr double kNanos = 1e9;
+
+  void Change(const Figures& part, int sign) {
+    parts_ += sign;
+    if (part.cpus) with_cpus_ += sign;
+    if (part.memory_bytes) with_memory_ += sign;
+    nano_cpus_ += sign * std::round(part.cpus.value_or(0) * kNanos);
+    memory_bytes_ += static_cast<std::uint64_t>(sign) * part.memory_bytes.value_or(0);
+  }
+
+  int parts_ = 0;
+  int with_cpus_ = 0;
+  int with_memory_ = 0;
+  double nano_cpus_ = 0;  // a whole number, so that no error of rounding builds up
+  std::uint64_t memory_bytes_ = 0;
 };
 
 // The newest values, in a ring.

@@ -95,18 +95,6 @@ void Query::ForRunning(const By& tasks, Visit visit) {
   });
 }
 
-TaskTotal Query::Total(const By& tasks) {
-  TaskTotal total;
-  ForRunning(tasks, [&total](const Task&, const NodeReport*, const TaskReport* report) {
-    ++total.running;
-    if (report == nullptr) return;
-    ++total.measured;
-    total.figures.Add(report->figures);
-  });
-  if (total.running == 0) total.figures = {0.0, 0};
-  return total;
-}
-
 std::vector<TaskSample> Query::SamplesOf(const std::string& service_id) {
   std::vector<TaskSample> out;
   ForRunning(By::Service(service_id), [&out](const Task& task, const NodeReport* node,
@@ -136,7 +124,7 @@ void Query::AddServices(const api::GetUsageRequest& request, Duration step,
     row->set_service_id(service->id());
     row->set_name(service->spec().annotations().name());
     row->set_stack(std::move(stack));
-    const TaskTotal total = Total(By::Service(service->id()));
+    const TaskTotal total = reports_.TotalOfService(service->id());
     SetFigures(total.figures, row->mutable_usage());
     row->set_running_tasks(total.running);
     row->set_measured_tasks(total.measured);
@@ -154,7 +142,7 @@ void Query::AddNodes(const api::GetUsageRequest& request, Duration step,
     row->set_hostname(node->description().hostname());
     const NodeState state = StateOf(node->id());
     if (state.report != nullptr) SetFigures(state.report->machine, row->mutable_machine());
-    const TaskTotal total = Total(By::Node(node->id()));
+    const TaskTotal total = reports_.TotalOfNode(node->id());
     if (state.up) SetFigures(total.figures, row->mutable_tasks());
     row->set_running_tasks(total.running);
     row->set_measured_tasks(total.measured);

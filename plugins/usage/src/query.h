@@ -10,13 +10,6 @@
 
 namespace swarm::usage {
 
-// The sum of some tasks. It is 0 if none runs, and unknown if none that runs is measured.
-struct TaskTotal {
-  Figures figures;
-  std::uint32_t running = 0;
-  std::uint32_t measured = 0;
-};
-
 // Borrows both arguments. Threading: one user at a time.
 class Query {
  public:
@@ -25,7 +18,6 @@ class Query {
   // `step` is the distance of the histories' values.
   api::GetUsageResponse Answer(const api::GetUsageRequest& request, Duration step);
   std::vector<TaskSample> SamplesOf(const std::string& service_id);
-  TaskTotal Total(const By& tasks);
 
  private:
   // `node` and `report` are null if the task is not measured.

@@ -35,6 +35,13 @@ const typename Map::mapped_type* FindIn(const Map& map, const std::string& key) 
   return found == map.end() ? nullptr : &found->second;
 }
 
+// `measured` may be null.
+TaskTotal TotalOf(std::uint64_t running, const FigureSum* measured) {
+  if (running == 0) return {{0.0, 0}, 0, 0};
+  const FigureSum sum = measured != nullptr ? *measured : FigureSum();
+  return {sum.figures(), static_cast<std::uint32_t>(running), sum.parts()};
+}
+
 void Extend(const View& view, Table table, FiguresById present, std::size_t most,
             Histories* histories) {
   for (auto it = histories->begin(); it != histories->end();) {
@@ -56,22 +63,53 @@ const TaskReport* NodeReport::Find(const std::string& task_id) const {
   return found != tasks.end() && IdOf(*found) == task_id ? &*found : nullptr;
 }
 
-Figures NodeReport::SumOfTasks() const {
-  Figures sum;
-  for (const TaskReport& task : tasks) sum.Add(task.figures);
-  return sum;
+void Reports::OnCommit(const Commit& commit) {
+  for (const Event& event : commit.events) {
+    running_.Apply(event);
+    if (event.table == Table::kNode) {
+      const std::string& id = static_cast<const pb::Node&>(*event.object).id();
+      if (!running_.IsUp(id)) DropNode(id);
+    } else if (event.table == Table::kTask &&
+               (event.change == Change::kRemove || IsTerminal(event.task->status.state))) {
+      DropTask(*event.task);
+    }
+  }
+}
+
+void Reports::DropNode(const std::string& node_id) {
+  const auto node = nodes_.extract(node_id);
+  if (!node) return;
+  for (const TaskReport& task : node.mapped().tasks) TakeFromService(task);
+}
+
+void Reports::DropTask(const Task& task) {
+  const auto found = nodes_.find(task.node_id);
+  if (found == nodes_.end()) return;
+  NodeReport& node = found->second;
+  const TaskReport* report = node.Find(task.id);
+  if (report == nullptr) return;
+  TakeFromService(*report);
+  node.sum.Remove(report->figures);
+  node.tasks.erase(node.tasks.begin() + (report - node.tasks.data()));
+}
+
+void Reports::TakeFromService(const TaskReport& report) {
+  const auto service = services_.find(report.task->service_id);
+  service->second.Remove(report.figures);
+  if (service->second.parts() == 0) services_.erase(service);
 }
 
 void Reports::Take(const View& view, const std::string& node_id, const api::UsageReport& report,
                    SteadyTime now, WallTime wall_now) {
-  if (!view.GetMessage(Table::kNode, node_id)) return;
+  const auto node = view.Get<pb::Node>(node_id);
+  if (!node || node->status().state() == pb::NodeStatus::DOWN) return;
   std::vector<TaskReport> tasks;
   tasks.reserve(static_cast<std::size_t>(report.tasks_size()));
   for (const api::UsageReport::Task& reported : report.tasks()) {
     TaskPtr task = view.GetTask(reported.id());
     if (!task || task->node_id != node_id || task->status.state != pb::RUNNING) continue;
     const Figures figures = Plausible(reported.usage());
-    if (!figures.known()) continue;
+    if (!figures.known() || task->service_id.empty()) continue;
     const api::UsageCounters& c = reported.counters();
     tasks.push_back({std::move(task), figures, c.cpu_nanoseconds(), c.processes(),
                      ValueIf(c.has_network_received_bytes(), c.network_received_bytes()),
@@ -82,13 +120,21 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
   std::ranges::sort(tasks, {}, IdOf);
   tasks.erase(std::ranges::unique(tasks, {}, IdOf).begin(), tasks.end());
   tasks.shrink_to_fit();
-  nodes_[node_id] = {now, wall_now, Plausible(report.machine()), std::move(tasks)};
+  FigureSum sum;
+  for (const TaskReport& task : tasks) {
+    sum.Add(task.figures);
+    services_[task.task->service_id].Add(task.figures);
+  }
+  DropNode(node_id);
+  nodes_[node_id] = {now, wall_now, Plausible(report.machine()), std::move(tasks), sum};
 }
 
 void Reports::DropStale(SteadyTime now, Duration max_age, Duration max_idle_age) {
-  std::erase_if(nodes_, [&](const auto& node) {
-    return now - node.second.time > (node.second.tasks.empty() ? max_idle_age : max_age);
-  });
+  std::vector<std::string> stale;
+  for (const auto& [id, node] : nodes_) {
+    if (now - node.time > (node.tasks.empty() ? max_idle_age : max_age)) stale.push_back(id);
+  }
+  for (const std::string& id : stale) DropNode(id);
 }
 
 void Reports::ExtendHistories(const View& view, WallTime now) {
@@ -96,11 +142,20 @@ void Reports::ExtendHistories(const View& view, WallTime now) {
   FiguresById nodes;
   FiguresById services;
   for (const auto& [id, node] : nodes_) {
-    nodes[id] = node.machine.known() ? node.machine : node.SumOfTasks();
-    for (const TaskReport& task : node.tasks) services[task.task->service_id].Add(task.figures);
+    nodes[id] = node.machine.known() ? node.machine : node.sum.figures();
   }
+  for (const auto& [id, sum] : services_) services[id] = sum.figures();
   Extend(view, Table::kNode, std::move(nodes), view.Count(Table::kNode), &node_histories_);
   Extend(view, Table::kService, std::move(services), kMostServiceHistories, &service_histories_);
+}
+
+TaskTotal Reports::TotalOfService(const std::string& service_id) const {
+  return TotalOf(running_.OfService(service_id), FindIn(services_, service_id));
+}
+
+TaskTotal Reports::TotalOfNode(const std::string& node_id) const {
+  const NodeReport* node = OfNode(node_id);
+  return TotalOf(running_.OnNode(node_id), node != nullptr ? &node->sum : nullptr);
 }
 
 const NodeReport* Reports::OfNode(const std::string& node_id) const {

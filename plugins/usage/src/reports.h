@@ -12,6 +12,7 @@
 #include "figures.h"
 #include "swarm/store.h"
 #include "swarmd/v1/usage.pb.h"
+#include "task_counts/running_tasks.h"
 
 namespace swarm::usage {
 
@@ -28,15 +29,22 @@ struct TaskReport {
   std::optional<std::uint64_t> disk_written_bytes;
 };
 
+// The sum of some tasks. It is 0 if none runs, and unknown if none that runs is measured.
+struct TaskTotal {
+  Figures figures;
+  std::uint32_t running = 0;
+  std::uint32_t measured = 0;
+};
+
 struct NodeReport {
   // Null if the task is not measured.
   const TaskReport* Find(const std::string& task_id) const;
-  Figures SumOfTasks() const;
 
   SteadyTime time;
   WallTime wall_time;
   Figures machine;
   std::vector<TaskReport> tasks;  // sorted by ID
+  FigureSum sum;                  // of `tasks`
 };
 
 // Its memory is bounded by the store: one entry for each node and running task, and a History for
@@ -46,6 +54,11 @@ class Reports {
  public:
   static constexpr std::size_t kMostServiceHistories = 20'000;
 
+  // The commits continue from `view`. The figures of a task that ends, and those of a node that
+  // goes down, are dropped at once.
+  void Begin(const View& view) { running_.Begin(view); }
+  void OnCommit(const Commit& commit);
+
   // Replaces the node's report. Tasks that the store does not have running there are left out.
   void Take(const View& view, const std::string& node_id, const api::UsageReport& report,
             SteadyTime now, WallTime wall_now);
@@ -53,6 +66,10 @@ class Reports {
   void DropStale(SteadyTime now, Duration max_age, Duration max_idle_age);
   // Adds the present figures to all histories, and drops those of objects that are gone.
   void ExtendHistories(const View& view, WallTime now);
+
+  // These look at no task.
+  TaskTotal TotalOfService(const std::string& service_id) const;
+  TaskTotal TotalOfNode(const std::string& node_id) const;
 
   // Each is null if there is none.
   const NodeReport* OfNode(const std::string& node_id) const;
@@ -64,6 +81,12 @@ class Reports {
   WallTime history_end() const { return history_end_; }
 
  private:
+  void DropNode(const std::string& node_id);
+  void DropTask(const Task& task);
+  void TakeFromService(const TaskReport& report);
+
+  task_counts::RunningTasks running_;
+  std::unordered_map<std::string, FigureSum> services_;
   std::unordered_map<std::string, NodeReport> nodes_;
   std::unordered_map<std::string, History> node_histories_;
   std::unordered_map<std::string, History> service_histories_;

@@ -17,28 +17,6 @@ bool HasFailed(const Task& task) {
   return task.status.state == pb::COMPLETE && !of_job && !MayComplete(*task.spec);
 }
 
-std::uint64_t MissingTasks(const View& view, const pb::Service& service) {
-  const pb::ServiceSpec& spec = service.spec();
-  if (!spec.has_replicated() && !spec.has_global()) return 0;
-  // A task that has completed and is not to be restarted has done what was wanted.
-  const bool may_complete = MayComplete(spec.task());
-  std::unordered_set<std::uint64_t> served_slots;
-  std::uint64_t waiting = 0;
-  (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
-    const bool wanted = task->desired_state <= pb::RUNNING;
-    if ((wanted && task->status.state == pb::RUNNING) ||
-        (may_complete && task->status.state == pb::COMPLETE)) {
-      served_slots.insert(task->slot);
-    } else if (wanted) {
-      ++waiting;
-    }
-    return true;
-  });
-  if (spec.has_global()) return waiting;
-  const std::uint64_t replicas = spec.replicated().replicas();
-  return replicas - std::min<std::uint64_t>(replicas, served_slots.size());
-}
-
 }  // namespace
 
 ServiceHealth::ServiceHealth(const View& view) {
@@ -46,6 +24,44 @@ ServiceHealth::ServiceHealth(const View& view) {
     changed_.insert(static_cast<const pb::Service&>(*service).id());
     return true;
   });
+  (void)view.FindTasks(By::All(), [this](const TaskPtr& task) {
+    Count(*task, 1);
+    return true;
+  });
+}
+
+void ServiceHealth::Count(const Task& task, int change) {
+  const bool wanted = task.desired_state <= pb::RUNNING;
+  const bool runs = wanted && task.status.state == pb::RUNNING;
+  const bool completed = task.status.state == pb::COMPLETE;
+  if (!wanted && !completed) return;
+  Tasks& tasks = tasks_[task.service_id];
+  if (wanted && !runs) (completed ? tasks.wanted_but_completed : tasks.waiting) += change;
+  if (runs || completed) {
+    Slot& slot = tasks.slots[task.slot];
+    const bool ran = slot.running > 0;
+    (runs ? slot.running : slot.completed) += change;
+    if (ran != (slot.running > 0)) tasks.running_slots += change;
+    if (slot.running == 0 && slot.completed == 0) tasks.slots.erase(task.slot);
+  }
+  if (tasks.slots.empty() && tasks.waiting == 0) tasks_.erase(task.service_id);
+}
+
+std::uint64_t ServiceHealth::MissingTasks(const pb::Service& service) const {
+  static const Tasks kNone;
+  const pb::ServiceSpec& spec = service.spec();
+  const auto found = tasks_.find(service.id());
+  const Tasks& tasks = found == tasks_.end() ? kNone : found->second;
+  // A task that has completed and is not to be restarted has done what was wanted.
+  const bool may_complete = MayComplete(spec.task());
+  if (spec.has_global()) {
+    return static_cast<std::uint64_t>(tasks.waiting +
+                                      (may_complete ? 0 : tasks.wanted_but_completed));
+  }
+  const std::uint64_t served =
+      may_complete ? tasks.slots.size() : static_cast<std::uint64_t>(tasks.running_slots);
+  const std::uint64_t replicas = spec.replicated().replicas();
+  return replicas - std::min(replicas, served);
 }
 
 std::uint64_t ServiceHealth::OnCommit(const Commit& commit, SteadyTime now) {
@@ -54,7 +70,11 @@ std::uint64_t ServiceHealth::OnCommit(const Commit& commit, SteadyTime now) {
     if (event.table == Table::kService) {
       changed_.insert(static_cast<const pb::Service&>(*event.object).id());
     }
-    if (event.table != Table::kTask || event.task->service_id.empty()) continue;
+    if (event.table != Table::kTask) continue;
+    const bool removed = event.change == Change::kRemove;
+    if (event.old_task && !removed) Count(*event.old_task, -1);
+    Count(*event.task, removed ? -1 : 1);
+    if (event.task->service_id.empty()) continue;
     changed_.insert(event.task->service_id);
     if (event.change != Change::kUpdate || !event.old_task) continue;
     // A task that is killed because it was told to stop has not failed by itself.
@@ -76,7 +96,7 @@ void ServiceHealth::Refresh(const View& view, SteadyTime now) {
   for (const std::string& id : std::exchange(changed_, {})) {
     const auto service = view.Get<pb::Service>(id);
     if (!service) failures_.erase(id);
-    if (const std::uint64_t count = service ? MissingTasks(view, *service) : 0; count > 0) {
+    if (const std::uint64_t count = service ? MissingTasks(*service) : 0; count > 0) {
       missing_[id] = count;
     } else {
       missing_.erase(id);

@@ -11,7 +11,7 @@
 
 namespace swarm::usage {
 
-// It looks only at services that have changed, so a quiet cluster costs nothing however large.
+// It follows the commits, so a refresh looks at no task, and only at services that have changed.
 // Threading: one user at a time.
 class ServiceHealth {
  public:
@@ -35,6 +35,21 @@ class ServiceHealth {
   // The times of the newest failures, by slot.
   using Failures = std::unordered_map<std::string, std::vector<SteadyTime>>;
 
+  struct Slot {
+    int running = 0;
+    int completed = 0;
+  };
+  struct Tasks {
+    std::unordered_map<std::uint64_t, Slot> slots;  // those with a task that runs or has completed
+    std::int64_t running_slots = 0;
+    std::int64_t waiting = 0;
+    std::int64_t wanted_but_completed = 0;
+  };
+
+  void Count(const Task& task, int change);
+  std::uint64_t MissingTasks(const pb::Service& service) const;
+
+  std::unordered_map<std::string, Tasks> tasks_;  // by service
   std::unordered_set<std::string> changed_;
   std::unordered_map<std::string, Failures> failures_;  // by service
   std::unordered_map<std::string, std::uint64_t> missing_;

@@ -1,7 +1,5 @@
 #include "usage_metrics.h"
 
-#include "query.h"
-
 namespace swarm::usage {
 namespace {
 
@@ -61,7 +59,7 @@ void UsageMetrics::PublishTotals(const Reports& reports) {
   Figures tasks;
   Figures machines;
   for (const auto& [id, node] : reports.nodes()) {
-    tasks.Add(node.SumOfTasks());
+    tasks.Add(node.sum.figures());
     machines.Add(node.machine);
   }
   Set({"swarm_usage_measured_tasks", "Tasks whose usage the leader knows"},
@@ -77,10 +75,9 @@ void UsageMetrics::PublishTotals(const Reports& reports) {
 }
 
 void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
-  Query query(view, reports);
   for (const auto& service : FirstObjects<pb::Service>(view, named_)) {
     const decltype(MetricName::labels) labels = {{"service", service->spec().annotations().name()}};
-    const TaskTotal total = query.Total(By::Service(service->id()));
+    const TaskTotal total = reports.TotalOfService(service->id());
     const auto missing = health_.missing().find(service->id());
     Set({"swarm_service_running_tasks", "Tasks of the service that run", labels}, total.running);
     Set({"swarm_service_missing_tasks", "Tasks that the service lacks", labels},

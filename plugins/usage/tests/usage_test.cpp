@@ -8,8 +8,10 @@
 
 #include "collector.h"
 #include "fakes/world.h"
+#include "query.h"
 #include "rpc/loopback.h"
 #include "rpc/router.h"
+#include "support/counting_store.h"
 #include "swarm/rpc_typed.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_usage;
@@ -162,9 +164,38 @@ TEST_F(UsageTest, FiguresOfASilentOrLostNodeAreDropped) {
   EXPECT_EQ(Web().usage().cpus(), 0.5);
   world_.sim().RunFor(30s);
   EXPECT_FALSE(Web().usage().has_cpus());
-  EXPECT_THAT(Web().history().cpus(), ElementsAre(1, 1, 1, -1, -1, -1));
+  EXPECT_THAT(Web().history().cpus(), ElementsAre(0.5, 0.5, 0.5, -1, -1, -1));
   world_.sim().RunFor(10min);
   EXPECT_FALSE(Web().has_history());
+}
+
+TEST_F(UsageTest, TheFiguresOfATaskThatEndsLeaveTheSums) {
+  AddRunning("w3", "a", 3);
+  world_.Start(swarm_plugin_usage);
+  Report("a", {{"w1", 0.1}, {"w3", 0.2}});
+  world_.SetState("w3", pb::FAILED);
+  EXPECT_EQ(Web().running_tasks(), 2U);
+  EXPECT_EQ(Web().measured_tasks(), 1U);
+  EXPECT_EQ(Web().usage().cpus(), 0.1);
+  EXPECT_EQ(Get().nodes(0).tasks().memory_bytes(), 100U);
+}
+
+TEST_F(UsageTest, SumsAndMetricsLookAtNoTask) {
+  KeptMetrics metrics;
+  Reports reports;
+  reports.Begin(*world_.view());
+  reports.Take(*world_.view(), "a", ReportOf({{"w1", 0.5}}), world_.sim().Now(), {});
+  UsageMetrics published(metrics, *world_.view(), 10);
+  std::size_t tasks = 0;
+  const test::CountingView view(world_.view(), tasks);
+  api::GetUsageRequest request;
+  request.set_services(true);
+  request.set_nodes(true);
+  EXPECT_EQ(Query(view, reports).Answer(request, 1s).services(1).running_tasks(), 2U);
+  reports.ExtendHistories(view, {});
+  published.Publish(view, reports, world_.sim().Now());
+  EXPECT_EQ(metrics["swarm_service_cpus web"], 0.5);
+  EXPECT_EQ(tasks, 0U);
 }
 
 TEST_F(UsageTest, TheHistoryKeepsTheNewestValues) {
@@ -246,10 +277,13 @@ TEST_F(UsageTest, NodesReportLessOftenWhenThereAreTooManyTasks) {
 TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
   KeptMetrics metrics;
   Reports reports;
+  reports.Begin(*world_.view());
   UsageMetrics published(metrics, *world_.view(), 10);
   const auto loop = world_.runtime().NewLoop("test", LoopKind::kShared);
-  const auto watch = world_.store().Watch(
-      {}, *loop, [&](const CommitPtr& commit) { published.OnCommit(*commit, world_.sim().Now()); });
+  const auto watch = world_.store().Watch({}, *loop, [&](const CommitPtr& commit) {
+    reports.OnCommit(*commit);
+    published.OnCommit(*commit, world_.sim().Now());
+  });
   const auto now = [&](const std::string& name) {
     published.Publish(*world_.view(), reports, world_.sim().Now());
     return metrics[name];

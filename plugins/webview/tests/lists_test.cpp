@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "fakes/reference_store.h"
+#include "support/counting_store.h"
 #include "swarm/simulation.h"
 
 namespace swarm::webview {
@@ -146,6 +147,20 @@ TEST_F(ListsTest, ShowsOnePartOfAListAtATime) {
   const Json beyond = TasksOfService(Look(), "web", {.search = "", .offset = 99});
   EXPECT_EQ(beyond["total"], 5);
   EXPECT_TRUE(beyond["items"].empty());
+}
+
+TEST_F(ListsTest, PagesLookAtNoTaskOfTheStore) {
+  AddNode("n1", pb::NodeStatus::READY);
+  AddToStack("web", "shop");
+  std::size_t tasks = 0;
+  const test::CountingView view(store_.Read(), tasks);
+  const Snapshot cluster{view, tally_, caller_};
+  EXPECT_EQ(Overview(cluster)["running"], 3);
+  EXPECT_EQ(Stacks(cluster, {})["total"], 1);
+  EXPECT_EQ(Services(cluster, "", {})["total"], 3);
+  EXPECT_EQ(Nodes(cluster, {})["items"][0]["running"], 3);
+  EXPECT_EQ(TasksOfService(cluster, "web", {})["total"], 5);
+  EXPECT_EQ(tasks, 0U);
 }
 
 TEST_F(ListsTest, WrongNumbersAreRefused) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/long_lists.h"
+
 namespace swarm::ctl {
 namespace {
 
@@ -13,6 +15,16 @@ std::string FullName(const std::string& method) {
 std::optional<SteadyTime> Deadline(const ClientOptions& options) {
   if (!options.timeout) return std::nullopt;
   return options.clock() + *options.timeout;
+}
+
+// The parts of a list, one behind the other, are the list.
+Result<Payload> JoinParts(Result<Answers> parts) {
+  if (!parts.ok()) return parts.status();
+  for (std::string bytes;;) {
+    SWARM_ASSIGN_OR_RETURN(const std::optional<Payload> part, parts->Next());
+    if (!part) return Payload::FromBytes(std::move(bytes));
+    bytes += part->Bytes();
+  }
 }
 
 }  // namespace
@@ -61,6 +73,19 @@ Result<std::shared_ptr<Mailbox<Result<Payload>>>> Client::Begin(const std::strin
 }
 
 Result<Payload> Client::Wait(const std::string& method, Payload request) {
+  if (FullName(method) == base::kListTasks) {
+    SWARM_RETURN_IF_ERROR(Reach());
+    CallOptions options = Options();
+    options.metadata.emplace(base::kReadsPartsKey, "true");
+    const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+    channel_->Call(base::kListTasks, std::move(options), request,
+                   [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+    Result<Payload> list = box->Take();
+    if (!base::IsReferralToParts(list.status())) return list;
+    list = JoinParts(Open(base::kListTasksInParts, request));
+    // A follower of an earlier release passes the referral on, but cannot follow it.
+    if (list.status().code() != Code::kUnimplemented) return list;
+  }
   SWARM_ASSIGN_OR_RETURN(const auto box, Begin(method, std::move(request)));
   return box->Take();
 }

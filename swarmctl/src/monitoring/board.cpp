@@ -8,6 +8,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "services/service_summary.h"
+#include "tasks/task_summary.h"
 #include "tasks/task_table.h"
 
 namespace swarm::ctl {
@@ -72,6 +73,7 @@ void Board::Apply(const Feed::News& news) {
     nodes_.clear();
     services_.clear();
     tasks_.clear();
+    summary_.reset();
   }
   for (const Feed::Change& change : news.changes) {
     const pb::Object& object = change.event.object();
@@ -79,6 +81,40 @@ void Board::Apply(const Feed::News& news) {
     if (object.has_service()) Put(change.event, object.service(), &services_);
     if (object.has_task()) Put(change.event, object.task(), &tasks_);
   }
+}
+
+void Board::SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary) {
+  Counts& counts = summary_.emplace();
+  for (const auto& row : summary.services()) {
+    counts.services[row.service_id()] = CountsOf(row);
+    counts.running += row.running();
+    counts.tasks += row.tasks();
+  }
+  for (const auto& row : summary.nodes()) counts.nodes[row.node_id()] = row.running();
+  tasks_.clear();
+  for (const pb::Task& task : summary.sample()) tasks_[task.id()] = task;
+}
+
+Board::Counts Board::CountOwnTasks() const {
+  Counts out;
+  out.tasks = tasks_.size();
+  for (const auto& [id, task] : tasks_) {
+    const bool up = IsUp(task.node_id());
+    const auto service = services_.find(task.service_id());
+    if (service != services_.end()) {
+      CountTask(service->second, task, up, &out.services[service->first]);
+    }
+    if (!up || task.status().state() != pb::RUNNING) continue;
+    ++out.nodes[task.node_id()];
+    ++out.running;
+  }
+  return out;
+}
+
+std::string Board::SampleNote() const {
+  if (!summary_ || summary_->tasks <= tasks_.size()) return "";
+  return "a sample of " + std::to_string(tasks_.size()) + " of " + std::to_string(summary_->tasks) +
+         " tasks";
 }
 
 Board::Row Board::UsageCells(const ::swarmd::v1::UsageFigures& usage, bool partial) {
@@ -163,14 +199,13 @@ std::vector<pb::Task*> Board::SortedTasks() {
 }
 
 std::vector<Board::Row> Board::NodeRows() {
-  std::map<std::string, int> running;
-  for (const auto& [id, task] : tasks_) {
-    if (task.status().state() == pb::RUNNING) ++running[task.node_id()];
-  }
+  Counts all = counts();
+  // A grant that is limited to stacks gets no counts of nodes.
+  const bool known = !all.nodes.empty() || all.running == 0;
   std::vector<Row> out;
   for (const auto& [id, node] : nodes_) {
     const pb::ManagerStatus& manager = node.manager_status();
-    const int count = IsUp(id) ? running[id] : 0;
+    const auto count = static_cast<std::int64_t>(all.nodes[id]);
     out.push_back(WithUsage(
         {NameOf(node),
          pb::NodeStatus::State_Name(node.status().state()),
@@ -178,7 +213,7 @@ std::vector<Board::Row> Board::NodeRows() {
          !node.has_manager_status() ? std::string()
          : manager.leader()         ? "LEADER"
                             : pb::RaftMemberStatus::Reachability_Name(manager.reachability()),
-         {std::to_string(count), Padded(count)},
+         {known ? std::to_string(count) : "-", Padded(count)},
          node.status().addr()},
         id));
   }
@@ -188,24 +223,22 @@ std::vector<Board::Row> Board::NodeRows() {
 std::vector<Board::Row> Board::ServiceRows() {
   const std::vector<pb::Task*> tasks = SortedTasks();
   const auto reasons = ReasonsOf(tasks);
-  std::map<std::string, TaskCounts> counts;
+  Counts all = counts();
   std::map<std::string, std::string> problems;
   for (const pb::Task* task : tasks) {
-    const auto service = services_.find(task->service_id());
-    if (service == services_.end()) continue;
-    CountTask(service->second, *task, IsUp(task->node_id()), &counts[service->first]);
     const auto reason = reasons.find(task->id());
     const bool wanted = task->desired_state() <= pb::COMPLETE && reason != reasons.end();
-    if (wanted) problems.try_emplace(service->first, reason->second);
+    if (wanted) problems.try_emplace(task->service_id(), reason->second);
   }
   std::vector<Row> out;
   for (const auto& [id, service] : services_) {
     const pb::UpdateStatus& update = service.update_status();
     const std::string state = pb::UpdateStatus::UpdateState_Name(update.state());
-    out.push_back(WithUsage({service.spec().annotations().name(), ReplicasText(service, counts[id]),
-                             service.has_update_status() ? state : std::string(),
-                             service.spec().task().container().image(), problems[id]},
-                            id));
+    out.push_back(
+        WithUsage({service.spec().annotations().name(), ReplicasText(service, all.services[id]),
+                   service.has_update_status() ? state : std::string(),
+                   service.spec().task().container().image(), problems[id]},
+                  id));
   }
   return out;
 }
@@ -248,14 +281,11 @@ std::vector<Board::Row> Board::Rows(View view, WallTime now) {
 std::string Board::Summary() const {
   const auto down = std::count_if(nodes_.begin(), nodes_.end(),
                                   [this](const auto& node) { return !IsUp(node.first); });
-  const auto running = std::count_if(tasks_.begin(), tasks_.end(), [this](const auto& task) {
-    return task.second.status().state() == pb::RUNNING && IsUp(task.second.node_id());
-  });
   const auto count = [](auto number, const std::string& thing) {
     return std::to_string(number) + " " + thing + (number == 1 ? "" : "s");
   };
   return count(nodes_.size(), "node") + ", " + std::to_string(down) + " down; " +
-         count(services_.size(), "service") + "; " + count(running, "task") + " running";
+         count(services_.size(), "service") + "; " + count(counts().running, "task") + " running";
 }
 
 std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
@@ -286,6 +316,10 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
     const std::string name = " " + std::to_string(i + 1) + " " + kNames[i] + " ";
     views += i == view ? kReversed + name + kPlain : name;
   }
+  if (const std::string sample = SampleNote(); view_ == View::kTasks && !sample.empty()) {
+    constexpr std::size_t kViewsWidth = 32;
+    if (kViewsWidth + sample.size() <= size.columns) views += "  " + sample;
+  }
   lines.insert(lines.begin(), {Shortened(note.empty() ? Summary() : note, size.columns), views});
   lines.resize(size.rows - 1);
   lines.push_back(Shortened(kHelp, size.columns));
@@ -304,6 +338,9 @@ std::string Board::Listing(std::size_t width, WallTime now) {
     }
     table.Narrow(width, kExpendable);
     out += (out.empty() ? "" : "\n") + table.Text();
+  }
+  if (const std::string sample = SampleNote(); !sample.empty()) {
+    out += "\nThis is " + sample + "; `swarmctl task ls` lists all.\n";
   }
   return out;
 }

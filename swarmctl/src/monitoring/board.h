@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -9,9 +10,11 @@
 
 #include "manager/feed.h"
 #include "output/full_screen.h"
+#include "services/service_summary.h"
 #include "swarm/runtime.h"
 
 namespace swarmd::v1 {
+class GetTaskSummaryResponse;
 class GetUsageResponse;
 class UsageFigures;
 }  // namespace swarmd::v1
@@ -22,6 +25,11 @@ namespace swarm::ctl {
 class Board {
  public:
   void Apply(const Feed::News& news);
+  // For a large cluster: the leader's counts, and its sample in place of all tasks. They hold until
+  // the news begin anew.
+  void SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary);
+  const std::map<std::string, pb::Service>& services() const { return services_; }
+  const std::map<std::string, pb::Task>& tasks() const { return tasks_; }
   // From the first call on there are columns for CPU and memory.
   void SetUsage(const ::swarmd::v1::GetUsageResponse& usage);
   // What was typed, perhaps several keys. False: the user wants to leave.
@@ -43,6 +51,17 @@ class Board {
   };
   using Row = std::vector<Cell>;
 
+  struct Counts {
+    std::map<std::string, TaskCounts> services;
+    std::map<std::string, std::uint64_t> nodes;  // of running tasks
+    std::uint64_t running = 0;
+    std::uint64_t tasks = 0;
+  };
+
+  Counts CountOwnTasks() const;
+  Counts counts() const { return summary_ ? *summary_ : CountOwnTasks(); }
+  // Empty if the board has all tasks.
+  std::string SampleNote() const;
   static Row UsageCells(const ::swarmd::v1::UsageFigures& usage, bool partial);
   // Puts the usage of an object before the last cell of its row.
   Row WithUsage(Row row, const std::string& id) const;
@@ -60,6 +79,7 @@ class Board {
   std::map<std::string, pb::Node> nodes_;
   std::map<std::string, pb::Service> services_;
   std::map<std::string, pb::Task> tasks_;
+  std::optional<Counts> summary_;
   std::optional<std::map<std::string, Row>> usage_;  // by the ID of any object
 
   View view_ = View::kTasks;

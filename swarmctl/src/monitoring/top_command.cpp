@@ -1,6 +1,7 @@
 // swarmctl top.
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "monitoring/board.h"
 #include "monitoring/usage.h"
 #include "output/listing.h"
+#include "tasks/task_summary.h"
 
 namespace swarm::ctl {
 namespace {
@@ -23,11 +25,99 @@ constexpr int kRestPerLook = 4;
 // Figures are unknown if the leader has not renewed them within this time.
 constexpr Duration kUsagePatience = 10s;
 
+// With more tasks, the board gets the leader's counts and a sample.
+constexpr std::size_t kMostFollowedTasks = 5000;
+constexpr std::uint32_t kSampleSize = 2000;
+
+// Gives the board its nodes, services and tasks. Once it runs, it does not wait for a summary,
+// because the keys must work while the leader is silent.
+class BoardSource {
+ public:
+  BoardSource(Invocation& run, Board& board) : run_(run), board_(board) {}
+
+  Status Begin() {
+    const auto summary = run_.client.CallService<Summary>(kGetTaskSummary, SummaryRequest());
+    has_summaries_ = summary.status().code() != Code::kUnimplemented;
+    if (has_summaries_ && !summary.ok()) return summary.status();
+    std::uint64_t tasks = 0;
+    if (summary.ok()) {
+      for (const auto& service : summary->services()) tasks += service.tasks();
+    }
+    Follow(tasks > kMostFollowedTasks);
+    SWARM_RETURN_IF_ERROR(Update());
+    return answer_ ? TakeSummary() : failure_;
+  }
+
+  Status Update() {
+    if (has_summaries_ && !samples_ && board_.tasks().size() > kMostFollowedTasks) Follow(true);
+    SWARM_ASSIGN_OR_RETURN(const Feed::News news, feed_->Take());
+    board_.Apply(news);
+    if (!samples_) return Status::Ok();
+    if (!answer_ && (news.anew || run_.environment.steady() >= next_)) {
+      SWARM_RETURN_IF_ERROR(AskForSummary());
+    }
+    // A board that begins anew has no counts until the summary comes.
+    const Duration patience = news.anew ? kRedrawInterval : Duration(0);
+    return answer_ && answer_->Wait(patience) ? TakeSummary() : failure_;
+  }
+
+  bool listens() const { return feed_->listens(); }
+  bool samples() const { return samples_; }
+
+ private:
+  using SummaryRequest = ::swarmd::v1::GetTaskSummaryRequest;
+  using Summary = ::swarmd::v1::GetTaskSummaryResponse;
+
+  void Follow(bool samples) {
+    samples_ = samples;
+    Feed::Options options{{"node", "service"}, true, false};
+    if (!samples) options.kinds.emplace_back("task");
+    feed_ = std::make_unique<Feed>(run_.client, std::move(options), run_.environment.now);
+  }
+
+  Status AskForSummary() {
+    SummaryRequest request;
+    // Otherwise the services that a grant does not show would have a share of the sample.
+    for (const auto& [id, service] : board_.services()) request.add_service_ids(id);
+    request.set_nodes(true);
+    request.set_sample_size(kSampleSize);
+    next_ = run_.environment.steady() + kPollInterval;
+    SWARM_ASSIGN_OR_RETURN(answer_,
+                           run_.client.Begin(kGetTaskSummary, Payload::Of(std::move(request))));
+    return Status::Ok();
+  }
+
+  Status TakeSummary() {
+    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
+    // A Docker Engine or an earlier release leads now.
+    if (reply.status().code() == Code::kUnimplemented) {
+      has_summaries_ = false;
+      Follow(false);
+      return Status::Ok();
+    }
+    failure_ = reply.status();
+    if (!reply.ok()) return failure_;
+    SWARM_ASSIGN_OR_RETURN(const auto summary, reply->As<Summary>());
+    board_.SetSummary(*summary);
+    return Status::Ok();
+  }
+
+  Invocation& run_;
+  Board& board_;
+  std::unique_ptr<Feed> feed_;
+  bool has_summaries_ = false;
+  bool samples_ = false;
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  Status failure_;                                    // of the last call
+  SteadyTime next_ = SteadyTime::min();
+};
+
 // Gives the board the newest usage, as often as nodes report it. The keys must work while the
 // leader is silent, so it does not block as other calls do.
 class UsagePoller {
  public:
-  UsagePoller(Invocation& run, Board& board) : run_(run), board_(board) {}
+  UsagePoller(Invocation& run, Board& board, const BoardSource& source)
+      : run_(run), board_(board), source_(source) {}
 
   void Poll(Duration patience) {
     const SteadyTime now = run_.environment.steady();
@@ -48,7 +138,10 @@ class UsagePoller {
     ::swarmd::v1::GetUsageRequest all;
     all.set_nodes(true);
     all.set_services(true);
-    all.set_tasks(true);
+    if (source_.samples()) {
+      for (const auto& [id, task] : board_.tasks()) all.add_task_ids(id);
+    }
+    all.set_tasks(!source_.samples() || !all.task_ids().empty());
     asked_ = now;
     next_ = now + kPollInterval;
     const auto begun = run_.client.Begin(kGetUsage, Payload::Of(std::move(all)));
@@ -69,6 +162,7 @@ class UsagePoller {
 
   Invocation& run_;
   Board& board_;
+  const BoardSource& source_;
   std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
   SteadyTime asked_;
   SteadyTime next_ = SteadyTime::min();
@@ -78,12 +172,11 @@ class UsagePoller {
 Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("top"));
   const auto steady = [&run] { return run.environment.steady(); };
-  Feed feed(run.client, {{"node", "service", "task"}, true, false}, run.environment.now);
   Board board;
+  BoardSource source(run, board);
   SteadyTime began = steady();
-  SWARM_ASSIGN_OR_RETURN(const Feed::News first, feed.Take());
-  board.Apply(first);
-  UsagePoller usage(run, board);
+  SWARM_RETURN_IF_ERROR(source.Begin());
+  UsagePoller usage(run, board, source);
   usage.Poll(kUsagePatience);
   const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
   if (!screen) {
@@ -91,7 +184,7 @@ Status Top(Invocation& run) {
     return Status::Ok();
   }
   const auto rest = [&] {
-    return std::max<Duration>(feed.listens() ? kRedrawInterval : kPollInterval,
+    return std::max<Duration>(source.listens() ? kRedrawInterval : kPollInterval,
                               (steady() - began) * kRestPerLook);
   };
   SteadyTime next = steady() + rest();
@@ -102,15 +195,14 @@ Status Top(Invocation& run) {
     if (!keys || !board.Type(*keys)) return Status::Ok();
     if (steady() < next) continue;
     began = steady();
-    const auto news = feed.Take();
-    if (news.ok()) {
-      board.Apply(*news);
+    const Status updated = source.Update();
+    if (updated.ok()) {
       usage.Poll(Duration(0));
-    } else if (news.status().code() != Code::kUnavailable) {
-      return news.status();
+    } else if (updated.code() != Code::kUnavailable) {
+      return updated;
     }
     // What was known last stays on the screen.
-    note = news.ok() ? "" : "no manager answers; this is how it was";
+    note = updated.ok() ? "" : "no manager answers; this is how it was";
     next = steady() + rest();
   }
 }
@@ -120,6 +212,8 @@ constexpr const char* kAboutTop =
     "column,\n"
     "and r the other way round; a shows ended tasks too; arrows, Page Up and Page Down scroll; q\n"
     "quits. If the output is no terminal, it prints everything once.\n"
+    "Of more than 5,000 tasks it lists a sample, with a slot in trouble of each service that has\n"
+    "one. The counts are those of all tasks.\n"
     "CPU and memory are those of `stats`. They are left out if the leader collects none.";
 
 }  // namespace

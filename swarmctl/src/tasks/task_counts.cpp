@@ -1,5 +1,7 @@
 #include "tasks/task_counts.h"
 
+#include "tasks/task_summary.h"
+
 namespace swarm::ctl {
 namespace {
 
@@ -37,10 +39,8 @@ Result<Counts> CountAll(Client& client, const Services& services) {
   return out;
 }
 
-}  // namespace
-
-Result<Counts> CountTasks(Client& client, const Services& services) {
-  if (services.empty()) return Counts();
+// For a manager that counts the tasks of nodes that are down as running.
+Result<Counts> CountWithoutSummary(Client& client, const Services& services) {
   SWARM_ASSIGN_OR_RETURN(Counts counts, CountAll(client, services));
   SWARM_ASSIGN_OR_RETURN(const auto nodes,
                          client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
@@ -56,6 +56,21 @@ Result<Counts> CountTasks(Client& client, const Services& services) {
     if (told && counted != counts.end() && counted->second.running > 0) --counted->second.running;
   }
   return counts;
+}
+
+}  // namespace
+
+Result<Counts> CountTasks(Client& client, const Services& services) {
+  if (services.empty()) return Counts();
+  swarmd::v1::GetTaskSummaryRequest request;
+  for (const pb::Service& service : services) request.add_service_ids(service.id());
+  const auto summary =
+      client.CallService<swarmd::v1::GetTaskSummaryResponse>(kGetTaskSummary, request);
+  if (summary.status().code() == Code::kUnimplemented) return CountWithoutSummary(client, services);
+  if (!summary.ok()) return summary.status();
+  Counts out;
+  for (const auto& row : summary->services()) out[row.service_id()] = CountsOf(row);
+  return out;
 }
 
 }  // namespace swarm::ctl

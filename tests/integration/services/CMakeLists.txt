@@ -8,3 +8,5 @@ swarm_add_test(automation_integration_test LABEL integration WAITS TIMEOUT 300 S
 swarm_add_test(jobs_test LABEL integration WAITS TIMEOUT 300 SOURCES jobs_test.cpp LINK swarm_test_cluster)
 swarm_add_test(labels_test LABEL integration WAITS TIMEOUT 300 SOURCES labels_test.cpp
   LINK swarm_test_cluster swarm_test_registry)
+swarm_add_test(long_lists_test LABEL integration TIMEOUT 300 SOURCES long_lists_test.cpp
+  LINK swarm_test_minted swarm_base)

@@ -1,6 +1,13 @@
 // The routes of /tasks.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "json_list.h"
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
+#include "swarm/streams.h"
+#include "swarm/task_parts.h"
 #include "wire_message.h"
 
 namespace swarm::dockerapi {
@@ -19,24 +26,61 @@ bool FitsServiceLabels(const Filters& filters, const WireMessage& task) {
          filters.FitsLabels(annotations.labels());
 }
 
-// `reply` is a ListTasksResponse.
-std::string TasksAsJson(const Payload& reply, const Filters& filters) {
-  const std::string bytes = reply.Bytes();
-  const WireMessage listed(bytes);
-  std::string json;
-  // The text is rarely longer than this, and growing would copy megabytes.
-  json.reserve(bytes.size() * 3);
-  {
-    ArrayWriter out(json);
+// The JSON of a list, a piece at a time. It borrows the filters.
+class TaskListText {
+ public:
+  TaskListText(Manager manager, pb::ListTasksRequest request, const Filters& filters)
+      : parts_(std::move(manager), std::move(request)), filters_(filters) {}
+
+  bool ended() const { return ended_; }
+
+  Async<Result<std::string>> NextPiece() {
+    constexpr std::size_t kPieceBytes = 64 << 10;
+    std::string piece = std::exchange(begun_, true) ? "" : "[";
+    while (!ended_ && piece.size() < kPieceBytes) {
+      SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> part, co_await parts_.Next());
+      ended_ = !part;
+      if (part) AppendPart(part->Bytes(), piece);
+    }
+    if (ended_) piece += ']';
+    co_return piece;
+  }
+
+ private:
+  void AppendPart(const std::string& bytes, std::string& json) {
+    // The text is rarely longer than this.
+    json.reserve(json.size() + bytes.size() * 3);
+    const WireMessage listed(bytes);
     for (const WireMessage::Entry& entry : listed.entries()) {
+      if (entry.number != pb::ListTasksResponse::kTasksFieldNumber) continue;
       const WireMessage task(entry.bytes);
-      if (entry.number == pb::ListTasksResponse::kTasksFieldNumber &&
-          FitsServiceLabels(filters, task)) {
-        ObjectWriter(out.Next()).Fields(task, *pb::Task::descriptor(), kTaskShape);
-      }
+      if (!FitsServiceLabels(filters_, task)) continue;
+      if (std::exchange(has_tasks_, true)) json += ',';
+      writer_.Append(task, json);
     }
   }
-  return json;
+
+  TaskParts parts_;
+  const Filters& filters_;
+  ListItemWriter writer_{*pb::Task::descriptor(), kTaskShape, pb::Task::kSpecFieldNumber};
+  bool begun_ = false;
+  bool has_tasks_ = false;
+  bool ended_ = false;
+};
+
+// Makes each piece while the one before it is on its way.
+Async<Status> WriteTaskList(TaskListText& text, std::string piece, Exchange& client) {
+  for (bool last = false; !last;) {
+    last = text.ended();
+    if (last) piece += '\n';
+    const Future<bool> writing = WritePiece(client, std::exchange(piece, ""));
+    if (!last) {
+      SWARM_CO_ASSIGN_OR_RETURN(piece, co_await text.NextPiece());
+    }
+    const bool written = co_await writing;
+    if (!written) break;
+  }
+  co_return Status::Ok();
 }
 
 AsyncResponse ListTasks(Api& api, const Call& call) {
@@ -58,10 +102,12 @@ AsyncResponse ListTasks(Api& api, const Call& call) {
   // Docker hides the tasks of plugins and of attached containers.
   if (!filters.Has("runtime")) wanted->add_runtimes("container");
   wanted->set_up_to_date(filters.Has("_up-to-date"));
-  const Payload request = Payload::Of(std::move(list));
-  SWARM_CO_ASSIGN_OR_RETURN(const Payload reply,
-                            co_await api.manager.CallEncoded("ListTasks", request));
-  co_return JsonResponse(TasksAsJson(reply, filters));
+  TaskListText text(api.manager, std::move(list), filters);
+  SWARM_CO_ASSIGN_OR_RETURN(std::string first, co_await text.NextPiece());
+  if (text.ended()) co_return JsonResponse(std::move(first));
+  const std::string type = "application/json";
+  Async<Status> writer = WriteTaskList(text, std::move(first), *call.exchange);
+  co_return co_await StreamResponse(api, call, type, std::move(writer));
 }
 
 AsyncResponse InspectTask(Api& api, const Call& call) {

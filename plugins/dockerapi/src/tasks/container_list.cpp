@@ -7,6 +7,7 @@
 #include <limits>
 #include <list>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "engines/finder.h"
 #include "filters.h"
 #include "swarm/objects.h"
+#include "swarm/task_parts.h"
 #include "tasks/container_view.h"
 
 namespace swarm::dockerapi {
@@ -125,12 +127,16 @@ class ContainerListing {
     }
     const Status listed = co_await tasks;
     // The containers of engines are listed without a leader too.
-    if (!listed.ok() && !api_.engines.any()) co_return listed;
+    if (!listed.ok() && (!api_.engines.any() || row_bytes_ > kMostRowBytes)) co_return listed;
+    if (!listed.ok()) rows_.clear();
     if (rows_.empty() && !bounded_by_task_) co_return of_engines;
     co_return Merge(base::ParseJson(of_engines.body));
   }
 
  private:
+  // The rows are sorted, so all of them wait in memory.
+  static constexpr std::size_t kMostRowBytes = 256 << 20;
+
   struct Row {
     std::int64_t created;
     std::string json;
@@ -204,27 +210,38 @@ class ContainerListing {
   Async<Status> AddTasks() {
     if (!filters_.FitsFlag("is-task", true)) co_return Status::Ok();
     Manager manager = ManagerForContainers(api_);
-    const auto listing_nodes = ListAll<Nodes>(manager);
-    SWARM_CO_ASSIGN_OR_RETURN(const auto tasks, co_await ListAll<Tasks>(manager));
-    SWARM_CO_ASSIGN_OR_RETURN(const auto listed_nodes, co_await listing_nodes);
-    std::map<std::string_view, ObjectPtr<Nodes>> nodes;
+    SWARM_CO_ASSIGN_OR_RETURN(const auto listed_nodes, co_await ListAll<Nodes>(manager));
     for (const pb::Node& node : listed_nodes->nodes()) {
-      nodes.emplace(node.id(), ObjectPtr<Nodes>(listed_nodes, &node));
+      nodes_.emplace(node.id(), ObjectPtr<Nodes>(listed_nodes, &node));
     }
+    const ContainerFilter filter(filters_);
+    TaskParts parts(manager, pb::ListTasksRequest());
+    for (;;) {
+      SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> part, co_await parts.Next());
+      if (!part) co_return Status::Ok();
+      SWARM_CO_RETURN_IF_ERROR(AddRows(*part, filter));
+    }
+  }
+
+  Status AddRows(const Payload& part, const ContainerFilter& filter) {
+    SWARM_ASSIGN_OR_RETURN(const auto tasks, part.As<pb::ListTasksResponse>());
     const bool all = QueryFlag(call_.request, "all") || limit_ > 0 || filters_.Has("status");
     const ShownTasks shown(api_);
-    const ContainerFilter filter(filters_);
     const WallTime now = api_.clock.Now();
     for (const pb::Task& task : tasks->tasks()) {
       const std::int64_t created = task.meta().created_at().seconds();
       if (!shown.Contains(task) || !FitsAge(created)) continue;
-      const TaskContainer one{ObjectPtr<Tasks>(tasks, &task), nodes[task.node_id()]};
+      const TaskContainer one{ObjectPtr<Tasks>(tasks, &task), nodes_[task.node_id()]};
       if ((!all && one.state() != TaskContainer::State::kRunning) || !filter.Fits(one)) continue;
       Row& row = rows_[one.id()];
       row = {created, ""};
       AppendListedContainer(one, now, row.json);
+      row_bytes_ += row.json.size();
     }
-    co_return Status::Ok();
+    if (row_bytes_ <= kMostRowBytes) return Status::Ok();
+    return {Code::kResourceExhausted,
+            "the list of containers has more than 256 MiB, which is the limit; filter it, or list "
+            "tasks with `docker service ps`"};
   }
 
   Response Merge(const Json& of_engines) {
@@ -258,6 +275,8 @@ class ContainerListing {
   std::int64_t since_ = std::numeric_limits<std::int64_t>::min();
   bool bounded_by_task_ = false;     // so the engines do not know the bound
   std::map<std::string, Row> rows_;  // of tasks, by the ID of the container
+  std::size_t row_bytes_ = 0;
+  std::map<std::string, ObjectPtr<Nodes>> nodes_;
 };
 
 AsyncResponse ListAllContainers(Api& api, const Call& call) {

@@ -7,6 +7,7 @@
 #include "engines/engines.h"
 #include "rights/client.h"
 #include "swarm/objects.h"
+#include "swarmd/v1/task_lists.pb.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -37,13 +38,26 @@ std::string_view TaskIdIn(std::string_view text) {
   return IsTaskIdPrefix(text) ? text : std::string_view();
 }
 
-// Adds the tasks that `name` means, of those whose IDs begin with `id_prefix`.
-Async<Status> AddTasksCalled(Api& api, const std::string& name, std::string id_prefix,
-                             std::vector<TaskContainer>* found) {
+// Returns some tasks, among them those that `name` means.
+Async<Result<std::shared_ptr<const pb::ListTasksResponse>>> CandidatesFor(Manager& manager,
+                                                                          const std::string& name) {
   pb::ListTasksRequest list;
-  if (!id_prefix.empty()) list.mutable_filters()->add_id_prefixes(std::move(id_prefix));
+  if (IsEngineIdPrefix(name)) {
+    swarmd::v1::ListTasksOfContainerRequest request;
+    request.set_id_prefix(name);
+    const auto found = co_await manager.Call<pb::ListTasksResponse>(
+        "/swarmd.v1.TaskLists/ListTasksOfContainer", std::move(request));
+    // A Docker Engine or an earlier release has no index of containers, and lists all tasks.
+    if (found.status().code() != Code::kUnimplemented) co_return found;
+  } else {
+    list.mutable_filters()->add_id_prefixes(std::string(TaskIdIn(name)));
+  }
+  co_return co_await List<Tasks>(manager, std::move(list));
+}
+
+Async<Status> AddTasksCalled(Api& api, const std::string& name, std::vector<TaskContainer>* found) {
   Manager manager = ManagerForContainers(api);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await List<Tasks>(manager, std::move(list)));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await CandidatesFor(manager, name));
   const ShownTasks shown(api);
   for (const pb::Task& task : listed->tasks()) {
     if (!shown.Contains(task)) continue;
@@ -137,10 +151,8 @@ Async<Result<TaskContainer>> FindTaskContainer(Api& api, const std::string& text
   // Inspected containers have a slash before their names.
   const std::string name = text.starts_with('/') ? text.substr(1) : text;
   if (!MayNameTaskContainer(name)) co_return NoSuchContainer(api, text);
-  // The store has no index of the IDs that engines give their containers.
-  const std::string id_prefix(IsEngineIdPrefix(name) ? "" : TaskIdIn(name));
   std::vector<TaskContainer> found;
-  SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, id_prefix, &found));
+  SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, &found));
   if (found.empty()) co_return NoSuchContainer(api, text);
   if (found.size() > 1) {
     co_return Status(Code::kInvalidArgument, "multiple IDs found with provided prefix: " + name);

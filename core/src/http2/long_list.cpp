@@ -1,0 +1,162 @@
+#include "http2/long_list.h"
+
+#include <cstdint>
+#include <limits>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/long_lists.h"
+#include "swarmd/v1/task_lists.pb.h"
+
+namespace swarm::http2 {
+namespace {
+
+// No library of protobuf parses more.
+constexpr std::uint64_t kLongestMessage = std::numeric_limits<std::int32_t>::max();
+// The size of a list that is filtered for a grant is known only at its end, so it waits in memory.
+constexpr std::uint64_t kLongestGathered = 128 << 20;
+
+Status ListTooLong(std::uint64_t limit) {
+  return {Code::kResourceExhausted,
+          "the list of tasks has more than " + std::to_string((limit + 1) >> 20) +
+              " MiB, which is the limit for one answer; filter it by service or node, or read it "
+              "in parts, with ListTasksInParts or Docker's API"};
+}
+
+// The client's call, as one of `method` by a caller that reads parts.
+class ReadsParts final : public CallContext {
+ public:
+  ReadsParts(CallContextPtr inner, std::string method)
+      : inner_(std::move(inner)), method_(std::move(method)), metadata_(inner_->metadata()) {
+    metadata_.emplace(base::kReadsPartsKey, "true");
+  }
+
+  const std::string& method() const noexcept override { return method_; }
+  Listener listener() const noexcept override { return inner_->listener(); }
+  const std::optional<Identity>& caller() const noexcept override { return inner_->caller(); }
+  const std::string& remote_address() const noexcept override { return inner_->remote_address(); }
+  const Metadata& metadata() const noexcept override { return metadata_; }
+  std::optional<SteadyTime> deadline() const noexcept override { return inner_->deadline(); }
+  void OnCancel(Function<void()> fn) noexcept override { inner_->OnCancel(std::move(fn)); }
+  bool cancelled() const noexcept override { return inner_->cancelled(); }
+
+ private:
+  const CallContextPtr inner_;
+  const std::string method_;
+  Metadata metadata_;
+};
+
+// A call of ListTasksInParts whose messages reach the client as one.
+class JoinedParts final : public ServerStream {
+ public:
+  JoinedParts(std::shared_ptr<Mailbox> mailbox, std::shared_ptr<Call> call, ServerStreamPtr client,
+              Payload request)
+      : mailbox_(std::move(mailbox)),
+        call_(std::move(call)),
+        client_(std::move(client)),
+        context_(std::make_shared<ReadsParts>(client_->context(), base::kListTasksInParts)),
+        request_(std::move(request)) {}
+
+  const CallContextPtr& context() const noexcept override { return context_; }
+
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override {
+    std::unique_lock lock(mutex_);
+    std::optional<Payload> request = std::exchange(request_, std::nullopt);
+    lock.unlock();
+    mailbox_->Post([request = std::move(request), done = std::move(done)](bool) mutable {
+      done(std::move(request));
+    });
+  }
+
+  void Send(Payload part, Function<void(bool)> done) noexcept override {
+    std::unique_lock lock(mutex_);
+    Result<std::string> bytes = Take(part);
+    lock.unlock();
+    if (!bytes.ok()) client_->Finish(bytes.status());
+    if (bytes.ok() && !bytes->empty()) {
+      return call_->SendUnframed(*std::move(bytes), std::move(done));
+    }
+    const bool taken = bytes.ok() && !context_->cancelled();
+    mailbox_->Post([taken, done = std::move(done)](bool open) mutable { done(taken && open); });
+  }
+
+  void Finish(Status status) noexcept override {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(ended_, true)) return;
+    lock.unlock();
+    // Nothing changes the members any more.
+    if (status.ok() && !announced_) {
+      call_->SendUnframed(PrefixOf(bytes_), [](bool) {});
+      for (std::string& part : gathered_) call_->SendUnframed(std::move(part), [](bool) {});
+    } else if (status.ok() && bytes_ != *announced_) {
+      status = {Code::kInternal, "the list of tasks ended too early; ask again"};
+    }
+    client_->Finish(std::move(status));
+  }
+
+ private:
+  static std::string PrefixOf(std::uint64_t bytes) { return {Prefix(bytes).data(), kPrefixBytes}; }
+
+  // Returns what is to be sent now.
+  Result<std::string> Take(const Payload& part) {
+    if (ended_) return Status(Code::kCancelled, "the call has ended");
+    if (!std::exchange(begun_, true)) {
+      const auto first = part.As<swarmd::v1::TaskListPart>();
+      if (first.ok() && (*first)->has_following_bytes()) {
+        announced_ = (*first)->following_bytes();
+        if (*announced_ > kLongestMessage) return ListTooLong(kLongestMessage);
+        return PrefixOf(*announced_);
+      }
+    }
+    std::string bytes = part.Bytes();
+    bytes_ += bytes.size();
+    const std::uint64_t limit = announced_.value_or(kLongestGathered);
+    if (bytes_ > limit) return ListTooLong(limit);
+    if (announced_) return bytes;
+    gathered_.push_back(std::move(bytes));
+    return std::string();
+  }
+
+  const std::shared_ptr<Mailbox> mailbox_;
+  const std::shared_ptr<Call> call_;
+  const ServerStreamPtr client_;
+  const CallContextPtr context_;
+
+  std::mutex mutex_;  // guards the rest
+  std::optional<Payload> request_;
+  bool begun_ = false;
+  bool ended_ = false;
+  std::optional<std::uint64_t> announced_;
+  std::uint64_t bytes_ = 0;            // of the parts so far
+  std::vector<std::string> gathered_;  // if no size was announced
+};
+
+}  // namespace
+
+bool MayBeLongList(Call& call) {
+  return call.method() == base::kListTasks &&
+         !call.context()->metadata().contains(base::kReadsPartsKey);
+}
+
+void ServeLongList(CallTarget& target, std::shared_ptr<Mailbox> mailbox, std::shared_ptr<Call> call,
+                   const Payload& request) {
+  ServerStreamPtr client = call->Stream();
+  auto context = std::make_shared<ReadsParts>(client->context(), base::kListTasks);
+  auto reply = [&target, mailbox = std::move(mailbox), call = std::move(call),
+                client = std::move(client), request](const Result<Payload>& answer) {
+    if (!base::IsReferralToParts(answer.status())) {
+      if (answer.ok()) client->Send(*answer, [](bool) {});
+      return client->Finish(answer.status());
+    }
+    auto parts = std::make_shared<JoinedParts>(mailbox, call, client, request);
+    mailbox->Post([&target, parts = std::move(parts)](bool open) {
+      if (open) target.Stream(parts);
+    });
+  };
+  target.Unary(std::move(context), request, std::move(reply));
+}
+
+}  // namespace swarm::http2

@@ -1,0 +1,51 @@
+// How many tasks of each service, and on each node, run. The counts follow the store's events, so
+// that no question has to look at tasks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "swarm/store.h"
+
+namespace swarm::task_counts {
+
+// A task keeps its last state while its node is down or removed, but does not count then. Nor does
+// a task without a service, which only holds an address for a standalone container.
+// Threading: one user at a time.
+class RunningTasks {
+ public:
+  RunningTasks() = default;
+  RunningTasks(const RunningTasks&) = delete;
+  RunningTasks& operator=(const RunningTasks&) = delete;
+
+  // Forgets what it had, and counts what `view` has.
+  void Begin(const View& view);
+  // Takes every event of tasks and nodes after that view. An update of a task needs its old_task.
+  void Apply(const Event& event);
+
+  std::uint64_t OfService(const std::string& id) const;
+  std::uint64_t OnNode(const std::string& id) const;
+  bool IsUp(const std::string& node_id) const;
+
+ private:
+  struct OfOneService {
+    std::int64_t anywhere = 0;
+    std::int64_t on_nodes_up = 0;
+  };
+  struct OnOneNode {
+    bool up = false;
+    std::int64_t tasks = 0;
+    std::vector<std::pair<OfOneService*, std::int64_t>> services;  // sorted
+  };
+
+  void Count(const Task& task, std::int64_t change);
+  void SetUp(const std::string& node_id, bool up);
+
+  std::unordered_map<std::string, OfOneService> services_;
+  std::unordered_map<std::string, OnOneNode> nodes_;
+};
+
+}  // namespace swarm::task_counts

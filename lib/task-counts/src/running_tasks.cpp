@@ -1,0 +1,80 @@
+#include "task_counts/running_tasks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace swarm::task_counts {
+namespace {
+
+bool Runs(const Task& task) { return task.status.state == pb::RUNNING && !task.service_id.empty(); }
+
+bool IsDown(const pb::Node& node) { return node.status().state() == pb::NodeStatus::DOWN; }
+
+}  // namespace
+
+void RunningTasks::Begin(const View& view) {
+  nodes_.clear();
+  services_.clear();
+  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    SetUp(node.id(), !IsDown(node));
+    return true;
+  });
+  (void)view.FindTasks(By::All(), [this](const TaskPtr& task) {
+    Count(*task, 1);
+    return true;
+  });
+}
+
+void RunningTasks::Apply(const Event& event) {
+  const bool removed = event.change == Change::kRemove;
+  if (event.table == Table::kNode) {
+    const auto& node = static_cast<const pb::Node&>(*event.object);
+    SetUp(node.id(), !removed && !IsDown(node));
+  } else if (event.table == Table::kTask) {
+    if (event.old_task && !removed) Count(*event.old_task, -1);
+    Count(*event.task, removed ? -1 : 1);
+  }
+}
+
+std::uint64_t RunningTasks::OfService(const std::string& id) const {
+  const auto found = services_.find(id);
+  return found == services_.end() ? 0 : static_cast<std::uint64_t>(found->second.on_nodes_up);
+}
+
+std::uint64_t RunningTasks::OnNode(const std::string& id) const {
+  return IsUp(id) ? static_cast<std::uint64_t>(nodes_.at(id).tasks) : 0;
+}
+
+bool RunningTasks::IsUp(const std::string& node_id) const {
+  const auto found = nodes_.find(node_id);
+  return found != nodes_.end() && found->second.up;
+}
+
+void RunningTasks::Count(const Task& task, std::int64_t change) {
+  if (!Runs(task)) return;
+  OfOneService& service = services_[task.service_id];
+  OnOneNode& node = nodes_[task.node_id];
+  auto share = std::ranges::lower_bound(node.services, &service, {},
+                                        [](const auto& entry) { return entry.first; });
+  if (share == node.services.end() || share->first != &service) {
+    share = node.services.emplace(share, &service, 0);
+  }
+  share->second += change;
+  node.tasks += change;
+  service.anywhere += change;
+  if (node.up) service.on_nodes_up += change;
+  if (share->second == 0) node.services.erase(share);
+  if (service.anywhere == 0) services_.erase(task.service_id);
+  if (node.tasks == 0 && !node.up) nodes_.erase(task.node_id);
+}
+
+void RunningTasks::SetUp(const std::string& node_id, bool up) {
+  OnOneNode& node = nodes_[node_id];
+  if (std::exchange(node.up, up) != up) {
+    for (const auto& [service, tasks] : node.services) service->on_nodes_up += up ? tasks : -tasks;
+  }
+  if (node.tasks == 0 && !up) nodes_.erase(node_id);
+}
+
+}  // namespace swarm::task_counts

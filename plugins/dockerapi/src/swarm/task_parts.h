@@ -1,0 +1,29 @@
+// Reads a list of tasks a part at a time, so that its length does not matter.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "manager.h"
+
+namespace swarm::dockerapi {
+
+// Threading: [loop].
+class TaskParts {
+ public:
+  TaskParts(Manager manager, pb::ListTasksRequest request)
+      : manager_(std::move(manager)), request_(Payload::Of(std::move(request))) {}
+
+  // Returns the next part, which is a ListTasksResponse, or nothing after the last. A leader that
+  // is a Docker Engine or of an earlier release gives the whole list as one part.
+  Async<Result<std::optional<Payload>>> Next();
+
+ private:
+  Manager manager_;
+  const Payload request_;
+  std::shared_ptr<ClientStream> stream_;
+  bool ended_ = false;
+};
+
+}  // namespace swarm::dockerapi
