@@ -27,6 +27,20 @@ void Must(bool good, const char* what) {
 constexpr Duration kQuiet = std::chrono::minutes(20);
 
 std::string ServiceId(std::uint64_t number) { return "service" + std::to_string(number); }
+std::string NodeId(std::uint64_t number) { return "node" + std::to_string(number); }
+
+Status CreateService(Transaction& tx, const std::string& id, std::uint64_t replicas) {
+  auto service = std::make_shared<pb::Service>();
+  service->set_id(id);
+  service->mutable_spec_version();
+  auto& spec = *service->mutable_spec();
+  spec.mutable_annotations()->set_name(id);
+  spec.mutable_task()->mutable_container()->set_image("image:1");
+  spec.mutable_task()->mutable_resources()->mutable_reservations()->set_nano_cpus(100'000'000);
+  spec.mutable_replicated()->set_replicas(replicas);
+  spec.mutable_update()->set_parallelism(replicas / 10 + 1);
+  return tx.Create(std::move(service));
+}
 
 }  // namespace
 
@@ -55,8 +69,7 @@ class Engines final : public ComponentLogic {
   }
 
   void Write() {
-    if (writing_ || waiting_.empty()) return;
-    writing_ = true;
+    if (waiting_.empty()) return;
     auto ids = std::make_shared<std::vector<std::string>>(std::exchange(waiting_, {}));
     const auto change = [this, now = ToTaskTime(context_.Now())](Transaction& tx,
                                                                  const std::string& id) {
@@ -69,21 +82,18 @@ class Engines final : public ComponentLogic {
       if (changed->status.state == pb::RUNNING) ++started_;
       return tx.UpdateTask(std::move(changed));
     };
-    context_.Batch(ForEach(std::move(ids), change), [this](const Status& status) {
-      Must(status.ok(), "a state was not written");
-      writing_ = false;
-      Write();
-    });
+    context_.Batch(ForEach(std::move(ids), change),
+                   [](const Status& status) { Must(status.ok(), "a state was not written"); });
   }
 
   ComponentContext& context_;
   std::uint64_t& started_;
   std::vector<std::string> waiting_;
-  bool writing_ = false;
 };
 
-Cluster::Cluster(std::uint64_t nodes, std::uint64_t services, const std::string& strategy)
+Cluster::Cluster(std::uint64_t nodes, std::uint64_t services, std::string strategy)
     : services_(services),
+      strategy_(std::move(strategy)),
       machine_(simulation_.AddMachine("manager")),
       consensus_(machine_.runtime()),
       store_(machine_.runtime(), consensus_, Logger()),
@@ -93,6 +103,11 @@ Cluster::Cluster(std::uint64_t nodes, std::uint64_t services, const std::string&
   simulation_.Settle();
   context_.Provide<Store>(kStoreRole, store_);
   AddNodes(nodes);
+  StartLeader();
+  simulation_.Settle();
+}
+
+void Cluster::StartLeader() {
   Start({"orchestrator", {Table::kCluster, Table::kNode, Table::kService, Table::kTask}},
         [](ComponentContext& context) {
           return std::make_unique<orchestrator::Orchestrator>(context);
@@ -101,20 +116,29 @@ Cluster::Cluster(std::uint64_t nodes, std::uint64_t services, const std::string&
          {Table::kCluster, Table::kNetwork, Table::kNode, Table::kService, Table::kTask}},
         [](ComponentContext& context) { return std::make_unique<allocator::Allocator>(context); });
   Start({"scheduler", {Table::kNode, Table::kService, Table::kTask, Table::kVolume}},
-        [strategy](ComponentContext& context) {
+        [this](ComponentContext& context) {
           scheduler::SchedulerOptions options;
-          options.strategy = strategy;
+          options.strategy = strategy_;
           return std::make_unique<scheduler::Scheduler>(context, options);
         });
   Start({"engines", {Table::kTask}},
         [this](ComponentContext& context) { return std::make_unique<Engines>(context, started_); });
 }
 
-Cluster::~Cluster() {
-  while (!components_.empty()) {
+void Cluster::StopComponents(std::size_t kept) {
+  while (components_.size() > kept) {
     components_.back()->Stop([] {});
     components_.pop_back();
   }
+}
+
+void Cluster::ChangeLeader() {
+  StopComponents();
+  StartLeader();
+}
+
+Cluster::~Cluster() {
+  StopComponents();
   consensus_.Stop();
   store_.Stop();
 }
@@ -123,7 +147,6 @@ void Cluster::Start(ComponentOptions options,
                     Function<std::unique_ptr<ComponentLogic>(ComponentContext& context)> make) {
   components_.push_back(MakeComponent(context_, std::move(options), std::move(make)).value());
   components_.back()->Start([](const Status& status) { Must(status.ok(), "no component"); });
-  simulation_.Settle();
 }
 
 void Cluster::Write(TransactionFn fn) {
@@ -136,7 +159,7 @@ void Cluster::AddNodes(std::uint64_t count) {
   Write([first = nodes_, end = nodes_ + count](Transaction& tx) {
     for (std::uint64_t i = first; i < end; ++i) {
       auto node = std::make_shared<pb::Node>();
-      node->set_id("node" + std::to_string(i));
+      node->set_id(NodeId(i));
       node->mutable_status()->set_state(pb::NodeStatus::READY);
       auto& resources = *node->mutable_description()->mutable_resources();
       resources.set_nano_cpus(1'000'000'000'000'000);
@@ -150,34 +173,50 @@ void Cluster::AddNodes(std::uint64_t count) {
 
 double Cluster::SecondsUntilStarted(std::uint64_t tasks) {
   const std::clock_t begin = std::clock();
-  Must(simulation_.RunUntil([this, tasks] { return started_ >= tasks; }, std::chrono::hours(10)),
+  Must(simulation_.RunUntil([this, all = started_ + tasks] { return started_ >= all; },
+                            std::chrono::hours(10)),
        "not all tasks run");
+  simulation_.Settle();
   return static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC;
 }
 
-double Cluster::Create(std::uint64_t tasks) {
+std::uint64_t Cluster::Create(std::uint64_t tasks) {
   tasks_ = tasks;
   Write([this](Transaction& tx) {
     for (std::uint64_t i = 0; i < services_; ++i) {
-      auto service = std::make_shared<pb::Service>();
-      service->set_id(ServiceId(i));
-      service->mutable_spec_version();
-      auto& spec = *service->mutable_spec();
-      spec.mutable_annotations()->set_name(ServiceId(i));
-      spec.mutable_task()->mutable_container()->set_image("image:1");
-      spec.mutable_task()->mutable_resources()->mutable_reservations()->set_nano_cpus(100'000'000);
       const std::uint64_t replicas = tasks_ / services_ + (i < tasks_ % services_ ? 1 : 0);
-      spec.mutable_replicated()->set_replicas(replicas);
-      spec.mutable_update()->set_parallelism(replicas / 10 + 1);
-      SWARM_RETURN_IF_ERROR(tx.Create(std::move(service)));
+      SWARM_RETURN_IF_ERROR(CreateService(tx, ServiceId(i), replicas));
     }
     return Status::Ok();
   });
-  return SecondsUntilStarted(tasks_);
+  return tasks_;
 }
 
-double Cluster::Update() {
-  const std::uint64_t before = started_;
+std::uint64_t Cluster::AddService(const std::string& id, std::uint64_t replicas) {
+  Write([id, replicas](Transaction& tx) { return CreateService(tx, id, replicas); });
+  return replicas;
+}
+
+std::uint64_t Cluster::LoseNodes(std::uint64_t count) {
+  std::uint64_t tasks = 0;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    (void)store_.Read()->FindTasks(By::Node(NodeId(i)), [&tasks](const TaskPtr& task) {
+      if (task->desired_state == pb::RUNNING) ++tasks;
+      return true;
+    });
+  }
+  Write([count](Transaction& tx) {
+    for (std::uint64_t i = 0; i < count; ++i) {
+      auto node = std::make_shared<pb::Node>(*tx.Get<pb::Node>(NodeId(i)));
+      node->mutable_status()->set_state(pb::NodeStatus::DOWN);
+      SWARM_RETURN_IF_ERROR(tx.Update(std::move(node)));
+    }
+    return Status::Ok();
+  });
+  return tasks;
+}
+
+std::uint64_t Cluster::Update() {
   Write([this](Transaction& tx) {
     for (std::uint64_t i = 0; i < services_; ++i) {
       auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>(ServiceId(i)));
@@ -189,7 +228,7 @@ double Cluster::Update() {
     }
     return Status::Ok();
   });
-  return SecondsUntilStarted(before + tasks_);
+  return tasks_;
 }
 
 Cluster::Moved Cluster::Rebalance() {
@@ -202,6 +241,7 @@ Cluster::Moved Cluster::Rebalance() {
           options.patience = std::chrono::minutes(10);
           return std::make_unique<rebalancer::Rebalancer>(context, options);
         });
+  simulation_.Settle();
   const std::uint64_t before = started_;
   std::uint64_t last = started_;
   const std::clock_t begin = std::clock();

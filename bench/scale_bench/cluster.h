@@ -2,6 +2,7 @@
 // run takes is the processor's work alone.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -20,14 +21,32 @@ class Engines;
 class Cluster {
  public:
   // Ends the program with a message if something does not work.
-  Cluster(std::uint64_t nodes, std::uint64_t services, const std::string& strategy);
+  Cluster(std::uint64_t nodes, std::uint64_t services, std::string strategy);
   ~Cluster();
 
-  // Seconds of processor time until the services have so many tasks in all, and all of them run.
-  double Create(std::uint64_t tasks);
-  // The same until all tasks have been replaced by those of a new version, a tenth at a time.
-  double Update();
-  // As many nodes again join. The same until the rebalancer has nothing more to move to them.
+  Simulation& simulation() { return simulation_; }
+  Store& store() { return store_; }
+  // Tasks that have begun to run, ever.
+  std::uint64_t started() const { return started_; }
+
+  // The following write a change, and do not wait for it. They return how many tasks must start.
+  // The services get so many tasks in all.
+  std::uint64_t Create(std::uint64_t tasks);
+  // One more service, which Update leaves alone.
+  std::uint64_t AddService(const std::string& id, std::uint64_t replicas);
+  // All tasks are replaced by those of a new version, a tenth at a time.
+  std::uint64_t Update();
+  // The first nodes go down.
+  std::uint64_t LoseNodes(std::uint64_t count);
+  void AddNodes(std::uint64_t count);
+  // Leaves only the orchestrator running.
+  void StopAllButOrchestrator() { StopComponents(1); }
+  // Stops the components and starts them again, as a change of leader does. Does not wait either.
+  void ChangeLeader();
+
+  // Seconds of processor time until so many more tasks have started, and nothing else is due.
+  double SecondsUntilStarted(std::uint64_t tasks);
+  // As many nodes again join. Waits until the rebalancer has nothing more to move to them.
   struct Moved {
     double seconds;
     std::uint64_t tasks;
@@ -38,13 +57,14 @@ class Cluster {
   void Start(ComponentOptions options,
              Function<std::unique_ptr<ComponentLogic>(ComponentContext& context)> make);
   void Write(TransactionFn fn);
-  void AddNodes(std::uint64_t count);
-  double SecondsUntilStarted(std::uint64_t tasks);
+  void StartLeader();
+  void StopComponents(std::size_t kept = 0);
 
   const std::uint64_t services_;
+  const std::string strategy_;
   std::uint64_t nodes_ = 0;
   std::uint64_t tasks_ = 0;
-  std::uint64_t started_ = 0;  // tasks that have begun to run, ever
+  std::uint64_t started_ = 0;
   Simulation simulation_{1};
   Machine& machine_;
   fakes::MemoryConsensus consensus_;

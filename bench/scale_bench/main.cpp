@@ -2,6 +2,7 @@
 //
 //   scale_bench [--svg FILE]                      up to 100,000 tasks and 10,000 nodes
 //   scale_bench --tasks N --nodes N [--strategy S]   one measurement
+//   scale_bench --tasks N --nodes N --services N     the steps of bench/million-tasks
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -21,6 +22,7 @@ constexpr std::uint64_t kServices = 10;
 struct Options {
   std::uint64_t tasks = 0;
   std::uint64_t nodes = 1'000;
+  std::uint64_t services = 0;
   std::string strategy = "spread";
   std::string svg;
 };
@@ -35,7 +37,9 @@ struct Cost {
 Cost Measure(std::uint64_t tasks, std::uint64_t nodes, const std::string& strategy) {
   Cluster cluster(nodes, kServices, strategy);
   const double count = static_cast<double>(tasks);
-  Cost cost{cluster.Create(tasks) * 1e6 / count, cluster.Update() * 1e6 / count, 0};
+  const double create = cluster.SecondsUntilStarted(cluster.Create(tasks));
+  const double update = cluster.SecondsUntilStarted(cluster.Update());
+  Cost cost{create * 1e6 / count, update * 1e6 / count, 0};
   const Cluster::Moved moved = cluster.Rebalance();
   cost.move = moved.tasks > 0 ? moved.seconds * 1e6 / static_cast<double>(moved.tasks) : 0;
   std::printf("%8llu tasks on %6llu nodes: create %6.1f, update %6.1f, move %6.1f us a task\n",
@@ -43,6 +47,19 @@ Cost Measure(std::uint64_t tasks, std::uint64_t nodes, const std::string& strate
               cost.create, cost.update, cost.move);
   std::fflush(stdout);
   return cost;
+}
+
+void MeasureSteps(const Options& options) {
+  Cluster cluster(options.nodes, options.services, options.strategy);
+  const auto measure = [&cluster](const char* step, std::uint64_t tasks) {
+    std::printf("%-28s %6.2f s\n", step, cluster.SecondsUntilStarted(tasks));
+    std::fflush(stdout);
+  };
+  measure("created", cluster.Create(options.tasks));
+  measure("updated", cluster.Update());
+  measure("a tenth of the nodes lost", cluster.LoseNodes(options.nodes / 10));
+  cluster.ChangeLeader();
+  measure("a new leader", 0);
 }
 
 Panel Series(std::string title, std::string x_name, const std::vector<std::uint64_t>& sizes,
@@ -58,6 +75,10 @@ Panel Series(std::string title, std::string x_name, const std::vector<std::uint6
 }
 
 int Run(const Options& options) {
+  if (options.tasks > 0 && options.services > 0) {
+    MeasureSteps(options);
+    return 0;
+  }
   if (options.tasks > 0) {
     (void)Measure(options.tasks, options.nodes, options.strategy);
     return 0;
@@ -88,13 +109,16 @@ int main(int argc, char** argv) {
       options.tasks = std::strtoull(value, nullptr, 10);
     } else if (value && flag == "--nodes") {
       options.nodes = std::strtoull(value, nullptr, 10);
+    } else if (value && flag == "--services") {
+      options.services = std::strtoull(value, nullptr, 10);
     } else if (value && flag == "--strategy") {
       options.strategy = value;
     } else if (value && flag == "--svg") {
       options.svg = value;
     } else {
       std::fprintf(stderr,
-                   "usage: scale_bench [--svg FILE] [--strategy NAME] [--tasks N [--nodes N]]\n");
+                   "usage: scale_bench [--svg FILE] [--strategy NAME] "
+                   "[--tasks N [--nodes N] [--services N]]\n");
       return 2;
     }
   }

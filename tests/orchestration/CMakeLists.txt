@@ -11,3 +11,5 @@ swarm_add_test(orchestration_steps_test LABEL simulation TIMEOUT 1800
 swarm_add_test(orchestration_threads_test LABEL integration TSAN
   SOURCES components_threads_test.cpp
   LINK orchestrator_lib scheduler_lib allocator_lib swarm_fakes swarm_core_internal)
+swarm_add_test(orchestration_load_test LABEL simulation TIMEOUT 1800
+  SOURCES load_simulation_test.cpp LINK scale_cluster)

@@ -18,6 +18,8 @@ namespace {
 using google::protobuf::util::MessageDifferencer;
 
 constexpr Duration kRetry = std::chrono::minutes(5);
+// A round is written before the next begins, so a task that comes meanwhile waits for this many.
+constexpr std::size_t kTasksOfRound = 400;
 constexpr const char* kPredefinedLabel = "com.docker.swarm.predefined";
 constexpr std::uint32_t kDefaultSubnetSize = 24;
 
@@ -86,15 +88,8 @@ std::string DropLargestNetworks(const Reader& reader, std::set<std::string>* ids
 
 }  // namespace
 
-Allocator::Allocator(ComponentContext& context) : context_(context) {}
-
-void Allocator::Begin(const ViewPtr& view) {
-  ReadPools(*view);
-  Restore(*view);
-  if (FindCluster(*view)) MakePredefinedNetworks();
-  ArmRetry();
-  Pump();
-}
+Allocator::Allocator(ComponentContext& context)
+    : ScanningLogic(context.loop()), context_(context) {}
 
 void Allocator::ReadPools(const Reader& reader) {
   const auto cluster = FindCluster(reader);
@@ -119,9 +114,9 @@ void Allocator::Report(const char* what, const std::string& id, const Status& st
                          {{what, id}, {"error", status.message()}});
 }
 
-// All that is stored is taken before anything new is given.
-void Allocator::Restore(const Reader& reader) {
-  (void)reader.FindMessages(Table::kNetwork, By::All(), [this](const MessagePtr& message) {
+void Allocator::BeforeScan(const View& view) {
+  ReadPools(view);
+  (void)view.FindMessages(Table::kNetwork, By::All(), [this](const MessagePtr& message) {
     const auto& network = static_cast<const pb::Network&>(*message);
     if (IsAllocated(network)) {
       Report("network.id", network.id(), ledger_.networks().Restore(network));
@@ -130,26 +125,33 @@ void Allocator::Restore(const Reader& reader) {
     }
     return true;
   });
-  (void)reader.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     Report("node.id", node.id(), ledger_.RestoreNode(node));
     nodes_.insert(node.id());
     return true;
   });
-  (void)reader.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
+  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
     Report("service.id", service.id(), ledger_.RestoreService(service));
     services_.insert(service.id());
     return true;
   });
-  (void)reader.FindTasks(By::All(), [this](const TaskPtr& task) {
-    if (IsTerminal(task->status.state)) return true;
-    Report("task.id", task->id, ledger_.RestoreTask(*task));
-    (void)usage_.Set(*task);
-    if (task->status.state < pb::PENDING) tasks_.insert(task->id);
-    return true;
-  });
+}
+
+void Allocator::OnScanned(const TaskPtr& task, const View&) {
+  if (IsTerminal(task->status.state)) return;
+  if (task->status.state < pb::PENDING) MakeDue(GroupOf(*task)).tasks.insert(task->id);
+  if (!task->extras || task->extras->networks.empty()) return;
+  Report("task.id", task->id, ledger_.RestoreTask(*task));
+  (void)usage_.Set(*task);
+}
+
+void Allocator::AfterScan(const View& view) {
   ledger_.Resume();
+  if (FindCluster(view)) MakePredefinedNetworks();
+  ArmRetry();
+  Pump();
 }
 
 // Networks that every engine has, so that services can name them.
@@ -178,7 +180,7 @@ void Allocator::MakePredefinedNetworks() {
       });
 }
 
-void Allocator::OnCommit(const Commit& commit) {
+void Allocator::Follow(const Commit& commit) {
   for (const Event& event : commit.events) {
     switch (event.table) {
       case Table::kCluster:
@@ -257,18 +259,23 @@ void Allocator::OnTask(const Event& event) {
   const Task& task = *event.task;
   const bool gone = event.change == Change::kRemove;
   if (gone || IsTerminal(task.status.state)) {
-    tasks_.erase(task.id);
     StopWaiting(task);
     freed_ = ledger_.FreeTask(task.id) || freed_;
     nodes_.merge(usage_.Remove(task.id));
     return;
   }
   if (task.extras && !task.extras->networks.empty()) nodes_.merge(usage_.Set(task));
-  if (IsGivenUp(task)) tasks_.insert(task.id);
+  if (IsGivenUp(task)) MakeDue(GroupOf(task)).tasks.insert(task.id);
   if (!IsWanted(task)) return;
   // Its waiting is written already: only a change elsewhere can help.
   if (event.change == Change::kUpdate && !task.status.err.empty()) return;
-  tasks_.insert(task.id);
+  MakeDue(GroupOf(task)).tasks.insert(task.id);
+}
+
+Allocator::Due& Allocator::MakeDue(const TaskGroup& group) {
+  const auto [due, added] = due_.try_emplace(group);
+  if (added) fresh_.push_back(group);
+  return due->second;
 }
 
 void Allocator::WakeAll() {
@@ -277,17 +284,18 @@ void Allocator::WakeAll() {
   for (auto& [id, why] : std::exchange(waiting_services_, {})) services_.insert(id);
   nodes_.merge(waiting_nodes_);
   waiting_nodes_.clear();
-  for (const auto& [group, tasks] : waiting_tasks_) woken_.insert(group);
+  for (const auto& [group, tasks] : waiting_tasks_) MakeDue(group).woken = true;
 }
 
 void Allocator::WakeTasksOf(const std::string& service_id) {
   for (auto found = waiting_tasks_.lower_bound({service_id, 0});
        found != waiting_tasks_.end() && found->first.first == service_id; ++found) {
-    woken_.insert(found->first);
+    MakeDue(found->first).woken = true;
   }
 }
 
 void Allocator::StopWaiting(const Task& task) {
+  if (waiting_tasks_.empty()) return;
   const auto found = waiting_tasks_.find(GroupOf(task));
   if (found == waiting_tasks_.end()) return;
   found->second.erase(task.id);
@@ -307,8 +315,7 @@ void Allocator::Pump() {
   if (busy_) return;
   freed_ = ledger_.TakeFreed() || freed_;
   if (std::exchange(freed_, false)) WakeAll();
-  if (networks_.empty() && services_.empty() && nodes_.empty() && tasks_.empty() && woken_.empty())
-    return;
+  if (networks_.empty() && services_.empty() && nodes_.empty() && due_.empty()) return;
   auto round = std::make_shared<Round>();
   round->now = ToTaskTime(context_.Now());
   const ViewPtr view = context_.Read();
@@ -319,7 +326,13 @@ void Allocator::Pump() {
     AllocateNodes(view, round.get());
     AllocateTasks(view, round.get());
   }
-  if (!round->empty()) Write(std::move(round));
+  if (!round->empty()) return Write(std::move(round));
+  if (due_.empty()) return;
+  busy_ = true;
+  context_.loop().Post([this] {
+    busy_ = false;
+    Pump();
+  });
 }
 
 void Allocator::AllocateNetworks(const ViewPtr& view, Round* round) {
@@ -398,26 +411,50 @@ void Allocator::AllocateNodes(const ViewPtr& view, Round* round) {
 }
 
 void Allocator::AllocateTasks(const ViewPtr& view, Round* round) {
-  for (const std::string& id : std::exchange(tasks_, {})) {
-    if (const TaskPtr task = view->GetTask(id)) AllocateTask(view, task, round);
+  for (TaskGroup& group : std::exchange(fresh_, {})) {
+    const auto waiting = waiting_tasks_.find(group);
+    const std::size_t size = due_.at(group).tasks.size() +
+                             (waiting == waiting_tasks_.end() ? 0 : waiting->second.size());
+    turns_.Push(std::move(group), size);
   }
-  for (const TaskGroup& group : std::exchange(woken_, {})) RetryGroup(view, group, round);
+  for (std::size_t left = kTasksOfRound; left > 0;) {
+    const auto turn = turns_.Pop();
+    if (!turn) return;
+    Due& due = due_.at(turn->item);
+    const std::size_t work = ServeGroup(view, turn->item, due, left, round);
+    turns_.Charge(*turn, work);
+    left -= work;
+    if (due.tasks.empty() && !due.woken && !due.retried) {
+      due_.erase(turn->item);
+    } else {
+      fresh_.push_back(turn->item);
+    }
+  }
 }
 
 // Every address that becomes free wakes all groups, and one may have 100,000 tasks on a full
 // network. If one of them gets no further, the others would not either.
-void Allocator::RetryGroup(const ViewPtr& view, const TaskGroup& group, Round* round) {
+std::size_t Allocator::ServeGroup(const ViewPtr& view, const TaskGroup& group, Due& due,
+                                  std::size_t most, Round* round) {
+  std::size_t looks = 0;
+  for (; looks < most && !due.tasks.empty(); ++looks) {
+    const TaskPtr task = view->GetTask(due.tasks.extract(due.tasks.begin()).value());
+    if (task) AllocateTask(view, task, round);
+  }
   // Attachments have no service, and each needs something else.
   const bool alike = !group.first.empty();
-  for (std::string id;;) {
+  if (!due.retried && std::exchange(due.woken, false)) due.retried = "";
+  for (; looks < most && due.retried; ++looks) {
+    const std::string last = *std::exchange(due.retried, std::nullopt);
     const auto waiting = waiting_tasks_.find(group);
-    if (waiting == waiting_tasks_.end()) return;
-    const auto next = waiting->second.upper_bound(id);
-    if (next == waiting->second.end()) return;
-    id = *next;
+    if (waiting == waiting_tasks_.end()) break;
+    const auto next = waiting->second.upper_bound(last);
+    if (next == waiting->second.end()) break;
+    std::string id = *next;
     const TaskPtr task = view->GetTask(id);
-    if (task && !AllocateTask(view, task, round) && alike) return;
+    if (!task || AllocateTask(view, task, round) || !alike) due.retried = std::move(id);
   }
+  return looks;
 }
 
 bool Allocator::AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round) {

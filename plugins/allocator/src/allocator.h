@@ -9,10 +9,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "base/fair_queue.h"
+#include "base/task_scan.h"
 #include "ledger.h"
 #include "node_usage.h"
 #include "swarm/component.h"
@@ -22,12 +26,9 @@ namespace swarm::allocator {
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // Threading: [loop].
-class Allocator final : public ComponentLogic {
+class Allocator final : public base::ScanningLogic {
  public:
   explicit Allocator(ComponentContext& context);
-
-  void Begin(const ViewPtr& view) override;
-  void OnCommit(const Commit& commit) override;
 
  private:
   struct Round;  // what is to be written at once
@@ -35,7 +36,20 @@ class Allocator final : public ComponentLogic {
   using TaskGroup = std::pair<std::string, std::uint64_t>;
   static TaskGroup GroupOf(const Task& task) { return {task.service_id, task.spec_version}; }
 
-  void Restore(const Reader& reader);
+  // What a group needs a turn for.
+  struct Due {
+    std::set<std::string> tasks;
+    bool woken = false;  // its waiting tasks are to be looked at
+    // While that is under way: the last one that was.
+    std::optional<std::string> retried;
+  };
+
+  // All that is stored is taken before anything new is given.
+  void BeforeScan(const View& view) override;
+  void OnScanned(const TaskPtr& task, const View& view) override;
+  void AfterScan(const View& view) override;
+  void Follow(const Commit& commit) override;
+
   void ReadPools(const Reader& reader);
   void MakePredefinedNetworks();
   void Report(const char* what, const std::string& id, const Status& status);
@@ -54,7 +68,10 @@ class Allocator final : public ComponentLogic {
   void AllocateServices(const ViewPtr& view, Round* round);
   void AllocateNodes(const ViewPtr& view, Round* round);
   void AllocateTasks(const ViewPtr& view, Round* round);
-  void RetryGroup(const ViewPtr& view, const TaskGroup& group, Round* round);
+  Due& MakeDue(const TaskGroup& group);
+  // Looks at `most` tasks at most, and returns at how many.
+  std::size_t ServeGroup(const ViewPtr& view, const TaskGroup& group, Due& due, std::size_t most,
+                         Round* round);
   // Returns false if the task goes on waiting for the reason that it shows already.
   bool AllocateTask(const ViewPtr& view, const TaskPtr& task, Round* round);
   void StopWaiting(const Task& task);
@@ -72,15 +89,17 @@ class Allocator final : public ComponentLogic {
   std::set<std::string> networks_;
   std::set<std::string> services_;
   std::set<std::string> nodes_;
-  std::set<std::string> tasks_;
+  std::map<TaskGroup, Due> due_;
+  // Each of those is in one of these.
+  std::vector<TaskGroup> fresh_;  // its size is not known yet
+  base::FairQueue<TaskGroup> turns_;
   // Looked at in vain.
   std::set<std::string> waiting_networks_;
   std::map<std::string, Status> waiting_services_;  // and why
   std::set<std::string> waiting_nodes_;
   std::map<TaskGroup, std::set<std::string>> waiting_tasks_;
-  std::set<TaskGroup> woken_;  // their waiting tasks are to be looked at
-  bool freed_ = false;         // something that others may wait for
-  bool busy_ = false;
+  bool freed_ = false;  // something that others may wait for
+  bool busy_ = false;   // with a write, or until the loop has served others
   std::unique_ptr<Timer> retry_;
 };
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <unordered_map>
 #include <utility>
 
 #include "constraint/constraint.h"
@@ -55,38 +56,37 @@ bool BeingReplaced(const Reader& reader, const Task& task) {
   return found;
 }
 
-// The constraints of a node's tasks, read once for each service.
+// The constraints of tasks, read once for each service.
 class Constraints {
  public:
   explicit Constraints(const Reader& reader) : reader_(reader) {}
 
   bool Allow(const Task& task, const pb::Node& node) {
-    const Verdict& verdict = ForService(task.service_id, node);
+    const Rules& rules = RulesOf(task.service_id);
     // The task's own constraints may be out of date: a change that its node still meets does not
     // replace it. But an update that is under way replaces tasks at its own pace.
-    if (verdict.exists && verdict.allowed) return true;
-    if (verdict.exists && !verdict.updating && !BeingReplaced(reader_, task)) return false;
+    if (rules.exists && constraint::Match(rules.constraints, node)) return true;
+    if (rules.exists && !rules.updating && !BeingReplaced(reader_, task)) return false;
     return constraint::Match(ParseConstraints(*task.spec), node);
   }
 
  private:
-  struct Verdict {
+  struct Rules {
     bool exists = false;
-    bool allowed = false;
+    std::vector<constraint::Constraint> constraints;
     bool updating = false;
   };
-  const Verdict& ForService(const std::string& id, const pb::Node& node) {
-    const auto [entry, missing] = verdicts_.try_emplace(id);
+  const Rules& RulesOf(const std::string& id) {
+    const auto [entry, missing] = rules_.try_emplace(id);
     const auto service = missing && !id.empty() ? reader_.Get<pb::Service>(id) : nullptr;
     if (service) {
-      entry->second = {true, constraint::Match(ParseConstraints(service->spec().task()), node),
-                       UpdateUnderWay(*service)};
+      entry->second = {true, ParseConstraints(service->spec().task()), UpdateUnderWay(*service)};
     }
     return entry->second;
   }
 
   const Reader& reader_;
-  std::map<std::string, Verdict> verdicts_;  // by service
+  std::unordered_map<std::string, Rules> rules_;  // by service
 };
 
 // What a node has left.
@@ -166,33 +166,72 @@ Status RejectOne(Transaction& tx, const std::string& task_id, TaskTime now) {
 
 }  // namespace
 
-std::vector<TaskPtr> FindMisplaced(const Reader& reader, const pb::Node& node) {
-  std::vector<TaskPtr> out;
-  // A drained node's tasks are shut down anyway, and a paused one keeps what it has.
-  if (node.spec().availability() != pb::NodeSpec::ACTIVE) return out;
-  Constraints constraints(reader);
-  const Leftover whole(node.description().resources());
-  Leftover leftover = whole;
-  const bool forbids_default =
-      constraint::IgnoresImages(node) && constraint::RequiresImages(FindCluster(reader).get());
-  (void)reader.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
-    if (!Judged(*task)) return true;
+// Finds the wanted tasks that their nodes do not fit any more. Constraints are those of a task's
+// service as it is now. Resources go to the tasks in the order in which they are shown, and only to
+// those that the scheduler has assigned.
+class Enforcer::Inspection {
+ public:
+  struct Misplaced {
+    NodePtr node;
+    std::vector<TaskPtr> tasks;
+  };
+
+  explicit Inspection(const Reader& reader)
+      : reader_(reader),
+        constraints_(reader),
+        images_required_(constraint::RequiresImages(FindCluster(reader).get())) {}
+
+  // Uses this state of the node instead of the reader's.
+  void Add(const NodePtr& node) { nodes_.emplace(node->id(), PlaceOf(node)); }
+  void Look(const TaskPtr& task) {
+    if (!Judged(*task) || task->node_id.empty()) return;
+    const auto [found, missing] = nodes_.try_emplace(task->node_id);
+    if (missing) found->second = PlaceOf(reader_.Get<pb::Node>(task->node_id));
+    Place* place = found->second.get();
+    if (!place || Fits(*task, *place)) return;
+    Misplaced& misplaced = misplaced_[task->node_id];
+    misplaced.node = place->node;
+    misplaced.tasks.push_back(task);
+  }
+  const std::map<std::string, Misplaced>& misplaced() const { return misplaced_; }
+
+ private:
+  struct Place {
+    NodePtr node;
+    bool forbids_default;
+    Leftover leftover;
+  };
+  std::unique_ptr<Place> PlaceOf(const NodePtr& node) const {
+    // A drained node's tasks are shut down anyway, and a paused one keeps what it has.
+    if (!node || node->spec().availability() != pb::NodeSpec::ACTIVE) return nullptr;
+    return std::make_unique<Place>(Place{node, images_required_ && constraint::IgnoresImages(*node),
+                                         Leftover(node->description().resources())});
+  }
+  bool Fits(const Task& task, Place& place) {
+    if (place.forbids_default && constraint::AwaitsDefaultExecutor(task)) return false;
+    if (!constraints_.Allow(task, *place.node)) return false;
+    if (task.status.state >= pb::ASSIGNED) return place.leftover.Take(task);
     // What the scheduler has not confirmed yet takes nothing from those that run.
-    const bool waits = task->status.state < pb::ASSIGNED;
-    const bool fits = !(forbids_default && constraint::AwaitsDefaultExecutor(*task)) &&
-                      constraints.Allow(*task, node) &&
-                      (waits ? Leftover(whole).Take(*task) : leftover.Take(*task));
-    if (!fits) out.push_back(task);
-    return true;
-  });
-  return out;
+    return Leftover(place.node->description().resources()).Take(task);
+  }
+
+  const Reader& reader_;
+  Constraints constraints_;
+  const bool images_required_;
+  std::unordered_map<std::string, std::unique_ptr<Place>> nodes_;  // null: keeps what it has
+  std::map<std::string, Misplaced> misplaced_;                     // by node
+};
+
+Enforcer::Enforcer(ComponentContext& context) : context_(context) {}
+Enforcer::~Enforcer() = default;
+
+void Enforcer::OnScanned(const TaskPtr& task, const View& view) {
+  if (!scan_) scan_ = std::make_unique<Inspection>(view);
+  scan_->Look(task);
 }
 
-void Enforcer::Begin(const View& view) {
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    Check(static_cast<const pb::Node&>(*message), view);
-    return true;
-  });
+void Enforcer::AfterScan() {
+  if (scan_) Reject(*std::exchange(scan_, nullptr));
 }
 
 void Enforcer::OnNode(const Event& event, const View& view) {
@@ -200,12 +239,22 @@ void Enforcer::OnNode(const Event& event, const View& view) {
   const auto& node = static_cast<const pb::Node&>(*event.object);
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
   if (before && constraint::SamePlace(node, *before)) return;
-  Check(node, view);
+  Check(std::static_pointer_cast<const pb::Node>(event.object), view);
 }
 
-void Enforcer::Check(const pb::Node& node, const View& view) {
-  const std::vector<TaskPtr> misplaced = FindMisplaced(view, node);
-  if (!misplaced.empty()) Reject(node, misplaced);
+void Enforcer::Check(const NodePtr& node, const View& view) {
+  Inspection inspection(view);
+  inspection.Add(node);
+  (void)view.FindTasks(By::Node(node->id()), [&inspection](const TaskPtr& task) {
+    inspection.Look(task);
+    return true;
+  });
+  Reject(inspection);
+}
+
+void Enforcer::Reject(const Inspection& inspection) {
+  for (const auto& [id, misplaced] : inspection.misplaced())
+    Reject(*misplaced.node, misplaced.tasks);
 }
 
 void Enforcer::Reject(const pb::Node& node, const std::vector<TaskPtr>& tasks) {
@@ -227,7 +276,7 @@ void Enforcer::Reject(const pb::Node& node, const std::vector<TaskPtr>& tasks) {
                                             {{"node.id", id}, {"error", status.ToString()}});
                    } else if (*stale) {
                      const ViewPtr view = context_.Read();
-                     if (const auto node = view->Get<pb::Node>(id)) Check(*node, *view);
+                     if (const auto node = view->Get<pb::Node>(id)) Check(node, *view);
                    }
                  });
 }

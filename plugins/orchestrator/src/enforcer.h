@@ -3,6 +3,7 @@
 // REJECTED, as if the node itself had done it, so that the restart policy decides what follows.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,23 +12,24 @@
 
 namespace swarm::orchestrator {
 
-// The wanted tasks of the node that it does not fit any more. Constraints are those of the task's
-// service as it is now; resources go to the tasks in the order of their ids, and only to those that
-// the scheduler has assigned.
-std::vector<TaskPtr> FindMisplaced(const Reader& reader, const pb::Node& node);
-
 // Threading: [loop].
 class Enforcer {
  public:
-  explicit Enforcer(ComponentContext& context) : context_(context) {}
-  void Begin(const View& view);
+  explicit Enforcer(ComponentContext& context);
+  ~Enforcer();
+  // For a new leader: each task of the view, in the order of the ids; then the end of them.
+  void OnScanned(const TaskPtr& task, const View& view);
+  void AfterScan();
   void OnNode(const Event& event, const View& view);
 
  private:
-  void Check(const pb::Node& node, const View& view);
+  class Inspection;
+  void Reject(const Inspection& inspection);
+  void Check(const NodePtr& node, const View& view);
   void Reject(const pb::Node& node, const std::vector<TaskPtr>& tasks);
 
   ComponentContext& context_;
+  std::unique_ptr<Inspection> scan_;
 };
 
 }  // namespace swarm::orchestrator

@@ -84,6 +84,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
   Slot tasks;
   (void)view->FindTasks(By::Node(node_id), [&](const TaskPtr& task) {
     if (task->service_id == service->id()) tasks.push_back(task);
+    tools_.queue.Reads(1);
     return true;
   });
   std::vector<Op> ops;

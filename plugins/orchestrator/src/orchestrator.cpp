@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/availability.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "service/limits.h"
@@ -33,15 +34,17 @@ Predecessor PredecessorOf(const View& view, const Task& next, Mode mode) {
 }  // namespace
 
 Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
-    : context_(context),
-      restarts_(context, parts_,
+    : ScanningLogic(context.loop()),
+      context_(context),
+      queue_(context),
+      writes_(context),
+      restarts_(context, parts_, queue_, writes_,
                 [this](const std::string& service_id, const std::string& task_id) {
                   QueueRestart(service_id, task_id);
                 }),
-      updates_(UpdateTools{context, parts_, restarts_, queue_,
+      updates_(UpdateTools{context, parts_, restarts_, queue_, writes_,
                            [this](const std::string& service_id) { QueueReconcile(service_id); },
                            std::move(author)}),
-      writes_(context),
       tools_{context, parts_, queue_, restarts_, updates_, writes_, nullptr},
       replicated_(tools_),
       global_(tools_),
@@ -49,12 +52,52 @@ Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
       reaper_(context),
       enforcer_(context) {}
 
-void Orchestrator::Begin(const ViewPtr& view) {
-  tools_.cluster = FindCluster(*view);
-  reaper_.Begin(*view, tools_.cluster.get());
-  RepairTasks(*view);
-  enforcer_.Begin(*view);
-  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
+void Orchestrator::BeforeScan(const View& view) {
+  tools_.cluster = FindCluster(view);
+  if (tools_.cluster) reaper_.OnCluster(*tools_.cluster);
+  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    findings_.modes.emplace(service.id(), ModeOf(service));
+    return true;
+  });
+  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    if (!IsInvalid(&node) && !constraint::HasOutage(node.description())) {
+      findings_.sound_nodes.insert(node.id());
+    }
+    return true;
+  });
+}
+
+// Nothing is written before the end, because a restart depends on all tasks of its slot.
+void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
+  reaper_.OnScanned(*task, view);
+  enforcer_.OnScanned(task, view);
+  if (task->service_id.empty()) return;
+  const auto service = findings_.modes.find(task->service_id);
+  if (service == findings_.modes.end()) return findings_.orphans.push_back(task->id);
+  const Mode mode = service->second;
+  if (mode == Mode::kOther) return;
+  // Only what limits restarts needs its history. That of jobs is read when it is needed.
+  if (!IsJob(mode) && task->has_spec_version && task->spec->restart().max_attempts() > 0) {
+    findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
+  }
+  if (!IsWanted(*task)) return;
+  // Each job is reconciled anyway, which finds what has ended or is lost.
+  const bool sound =
+      IsJob(mode) || (!IsTerminal(task->status.state) &&
+                      (task->node_id.empty() || findings_.sound_nodes.contains(task->node_id)));
+  if (!sound || task->desired_state == pb::READY) findings_.to_repair.emplace_back(task, mode);
+}
+
+void Orchestrator::AfterScan(const View& view) {
+  Findings findings = std::exchange(findings_, {});
+  reaper_.AfterScan(view);
+  for (const auto& [service_id, slots] : findings.replaced) RebuildHistory(slots);
+  for (const auto& [task, mode] : findings.to_repair) RepairTask(task, mode, view);
+  Delete(std::move(findings.orphans));
+  enforcer_.AfterScan();
+  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
     NoteMode(service);
     QueueReconcile(service.id());
@@ -62,11 +105,12 @@ void Orchestrator::Begin(const ViewPtr& view) {
   });
 }
 
-void Orchestrator::OnCommit(const Commit& commit) {
+void Orchestrator::Follow(const Commit& commit) {
   const ViewPtr view = context_.Read();
   // Tasks before services: a reconcile must see what was restarted.
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {
+      queue_.OnTask(event);
       restarts_.OnTask(event);
       updates_.OnTask(event);
       OnTask(event, *view);
@@ -101,6 +145,7 @@ void Orchestrator::OnService(const Event& event) {
     updates_.Cancel(service.id());
     RemoveTasks(service.id());
     restarts_.Forget(service.id());
+    reaper_.Forget(service.id());
     parts_.Forget(service.id());
     tools_.over_limit.erase(service.id());
     again_.erase(service.id());
@@ -159,6 +204,7 @@ void Orchestrator::OnNode(const Event& event, const View& view) {
 void Orchestrator::NodeLost(const std::string& node_id, bool removed, const View& view) {
   std::vector<std::string> gone;
   (void)view.FindTasks(By::Node(node_id), [&](const TaskPtr& task) {
+    if (!removed && !IsWanted(*task) && !IsOfJob(*task)) return true;
     const auto service = view.Get<pb::Service>(task->service_id);
     if (!service) return true;
     if (IsJob(ModeOf(*service))) {
@@ -177,29 +223,6 @@ void Orchestrator::NodeLost(const std::string& node_id, bool removed, const View
   Delete(std::move(gone));
 }
 
-void Orchestrator::RepairTasks(const View& view) {
-  std::vector<std::string> orphans;
-  std::map<std::string, std::map<SlotKey, Slot>> replaced;
-  (void)view.FindTasks(By::All(), [&](const TaskPtr& task) {
-    if (task->service_id.empty()) return true;
-    const auto service = view.Get<pb::Service>(task->service_id);
-    if (!service) {
-      orphans.push_back(task->id);
-      return true;
-    }
-    const Mode mode = ModeOf(*service);
-    if (mode == Mode::kOther) return true;
-    RepairTask(task, mode, view);
-    // Only what limits restarts needs its history. That of jobs is read when it is needed.
-    if (!IsJob(mode) && task->has_spec_version && task->spec->restart().max_attempts() > 0) {
-      replaced[task->service_id][SlotOf(*task)].push_back(task);
-    }
-    return true;
-  });
-  for (const auto& [service_id, slots] : replaced) RebuildHistory(slots);
-  Delete(std::move(orphans));
-}
-
 void Orchestrator::RepairTask(const TaskPtr& task, Mode mode, const View& view) {
   Event event;
   event.table = Table::kTask;
@@ -215,7 +238,7 @@ void Orchestrator::ResumeDelay(const TaskPtr& task, Mode mode, const View& view)
   const Duration delay = RestartSupervisor::DelayAfter(IsJob(mode) && old.last ? *old.last : *task);
   const WallTime due = ToWallTime(TaskTimestamp(*task)) + delay;
   const Duration left = std::min<Duration>(delay, due - context_.Now());
-  restarts_.StartLater(task->id, std::max(left, Duration::zero()), old.stopping);
+  restarts_.StartLater(task->service_id, task->id, std::max(left, Duration::zero()), old.stopping);
 }
 
 void Orchestrator::RebuildHistory(const std::map<SlotKey, Slot>& slots) {
@@ -236,18 +259,29 @@ void Orchestrator::RebuildHistory(const std::map<SlotKey, Slot>& slots) {
 
 void Orchestrator::QueueRestart(const std::string& service_id, const std::string& task_id) {
   auto& wanted = restart_wanted_[service_id];
-  wanted.insert(task_id);
-  if (wanted.size() > 1) return;
-  queue_.Add(service_id, [this, service_id](Function<void()> release) {
-    Restart(service_id, std::move(release));
-  });
+  if (wanted.insert(task_id).second && wanted.size() == 1) AddRestart(service_id);
+}
+
+void Orchestrator::AddRestart(const std::string& service_id) {
+  queue_.Add(
+      service_id, ServiceQueue::Kind::kRestart,
+      [this, service_id](Function<void()> release) { Restart(service_id, std::move(release)); });
 }
 
 void Orchestrator::Restart(const std::string& service_id, Function<void()> release) {
-  const auto wanted = restart_wanted_.extract(service_id);
+  auto wanted = restart_wanted_.extract(service_id);
   const auto service = context_.Read()->Get<pb::Service>(service_id);
   if (!service || wanted.empty()) return release();
-  const std::vector<std::string> ids(wanted.mapped().begin(), wanted.mapped().end());
+  std::set<std::string>& rest = wanted.mapped();
+  std::vector<std::string> ids;
+  // Each restart is two changes.
+  while (ids.size() < kPortion / 2 && !rest.empty()) {
+    ids.push_back(std::move(rest.extract(rest.begin()).value()));
+  }
+  if (!rest.empty()) {
+    restart_wanted_.insert(std::move(wanted));
+    AddRestart(service_id);
+  }
   switch (ModeOf(*service)) {
     case Mode::kReplicated:
       return restarts_.Restart(service, tools_.cluster, ids, std::move(release));
@@ -264,9 +298,9 @@ void Orchestrator::Restart(const std::string& service_id, Function<void()> relea
 
 void Orchestrator::QueueReconcile(const std::string& service_id) {
   if (!reconcile_wanted_.insert(service_id).second) return;
-  queue_.Add(service_id, [this, service_id](Function<void()> release) {
-    Reconcile(service_id, std::move(release));
-  });
+  queue_.Add(
+      service_id, ServiceQueue::Kind::kReconcile,
+      [this, service_id](Function<void()> release) { Reconcile(service_id, std::move(release)); });
 }
 
 // A reconcile reads all tasks of the service, so the events of many tasks must share one. A large
@@ -291,7 +325,11 @@ void Orchestrator::Reconcile(const std::string& service_id, Function<void()> rel
   if (!service) return release();
   // After writing, look again until there is nothing left to do.
   auto done = [this, service_id, release = std::move(release)](bool settled) mutable {
-    if (!settled) Later(service_id);
+    if (tools_.unfinished.erase(service_id) > 0) {
+      QueueReconcile(service_id);
+    } else if (!settled) {
+      Later(service_id);
+    }
     release();
   };
   switch (ModeOf(*service)) {
@@ -309,35 +347,31 @@ void Orchestrator::Reconcile(const std::string& service_id, Function<void()> rel
 
 void Orchestrator::QueueNode(const std::string& service_id, const std::string& node_id) {
   auto& wanted = nodes_wanted_[service_id];
-  wanted.insert(node_id);
-  if (wanted.size() > 1) return;
-  queue_.Add(service_id, [this, service_id](Function<void()> release) {
-    ReconcileNodes(service_id, std::move(release));
-  });
+  if (wanted.insert(node_id).second && wanted.size() == 1) AddNodes(service_id);
+}
+
+void Orchestrator::AddNodes(const std::string& service_id) {
+  queue_.Add(service_id, ServiceQueue::Kind::kRestart,
+             [this, service_id](Function<void()> release) {
+               ReconcileNodes(service_id, std::move(release));
+             });
 }
 
 void Orchestrator::ReconcileNodes(const std::string& service_id, Function<void()> release) {
-  const auto found = nodes_wanted_.find(service_id);
-  if (found == nodes_wanted_.end()) return release();
-  if (found->second.empty()) {
-    nodes_wanted_.erase(found);
-    return release();
-  }
-  const std::string node_id = *found->second.begin();
-  found->second.erase(found->second.begin());
+  auto wanted = nodes_wanted_.extract(service_id);
   const auto service = context_.Read()->Get<pb::Service>(service_id);
-  if (!service || ModeOf(*service) != Mode::kGlobal) {
-    nodes_wanted_.erase(found);
-    return release();
+  if (!service || ModeOf(*service) != Mode::kGlobal) return release();
+  std::set<std::string>& rest = wanted.mapped();
+  const std::string node_id = std::move(rest.extract(rest.begin()).value());
+  if (!rest.empty()) {
+    nodes_wanted_.insert(std::move(wanted));
+    AddNodes(service_id);
   }
-  global_.ReconcileNode(service, node_id,
-                        [this, service_id, release = std::move(release)]() mutable {
-                          ReconcileNodes(service_id, std::move(release));
-                        });
+  global_.ReconcileNode(service, node_id, std::move(release));
 }
 
 void Orchestrator::RemoveTasks(const std::string& service_id) {
-  queue_.Add(service_id, [this, service_id](Function<void()> release) {
+  queue_.Add(service_id, ServiceQueue::Kind::kRemove, [this, service_id](Function<void()> release) {
     std::vector<std::string> ids;
     (void)context_.Read()->FindTasks(By::Service(service_id), [&ids](const TaskPtr& task) {
       if (task->desired_state < pb::REMOVE) ids.push_back(task->id);
@@ -346,15 +380,17 @@ void Orchestrator::RemoveTasks(const std::string& service_id) {
     const auto remove = [](Transaction& tx, const std::string& id) {
       return RaiseDesired(tx, id, pb::REMOVE);
     };
-    context_.Batch(ForEach(std::move(ids), remove),
-                   [this, service_id, release = std::move(release)](const Status& status) mutable {
-                     if (!status.ok()) {
-                       context_.logger().Warn(
-                           "tasks of a removed service not written",
-                           {{"service.id", service_id}, {"error", status.ToString()}});
-                     }
-                     release();
-                   });
+    const std::size_t count = ids.size();
+    queue_.Writes(service_id, count);
+    writes_.Batch(count, ForEach(std::move(ids), remove),
+                  [this, service_id, release = std::move(release)](const Status& status) mutable {
+                    if (!status.ok()) {
+                      context_.logger().Warn(
+                          "tasks of a removed service not written",
+                          {{"service.id", service_id}, {"error", status.ToString()}});
+                    }
+                    release();
+                  });
   });
 }
 

@@ -7,8 +7,11 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
+#include <utility>
 #include <vector>
 
+#include "base/task_scan.h"
 #include "enforcer.h"
 #include "global.h"
 #include "jobs.h"
@@ -21,16 +24,27 @@
 namespace swarm::orchestrator {
 
 // Threading: [loop].
-class Orchestrator final : public ComponentLogic {
+class Orchestrator final : public base::ScanningLogic {
  public:
   explicit Orchestrator(ComponentContext& context, audit::Author author = {});
-
-  void Begin(const ViewPtr& view) override;
-  void OnCommit(const Commit& commit) override;
 
   RestartSupervisor& restarts() { return restarts_; }
 
  private:
+  // What the scan of a new leader has found so far.
+  struct Findings {
+    std::unordered_map<std::string, Mode> modes;  // of all services
+    std::unordered_set<std::string> sound_nodes;  // no task is lost there
+    std::vector<std::string> orphans;
+    std::vector<std::pair<TaskPtr, Mode>> to_repair;
+    std::map<std::string, std::map<SlotKey, Slot>> replaced;
+  };
+
+  void BeforeScan(const View& view) override;
+  void OnScanned(const TaskPtr& task, const View& view) override;
+  void AfterScan(const View& view) override;
+  void Follow(const Commit& commit) override;
+
   void OnCluster(ClusterPtr cluster);
   void OnService(const Event& event);
   void NoteMode(const pb::Service& service);
@@ -40,7 +54,6 @@ class Orchestrator final : public ComponentLogic {
   void NodeLost(const std::string& node_id, bool removed, const View& view);
 
   // Repair after a change of leader.
-  void RepairTasks(const View& view);
   void RepairTask(const TaskPtr& task, Mode mode, const View& view);
   void ResumeDelay(const TaskPtr& task, Mode mode, const View& view);
   void RebuildHistory(const std::map<SlotKey, Slot>& slots);
@@ -50,8 +63,10 @@ class Orchestrator final : public ComponentLogic {
   void QueueReconcile(const std::string& service_id);
   void QueueReconcileAfterEvents(const std::string& service_id);
   void QueueNode(const std::string& service_id, const std::string& node_id);
+  void AddRestart(const std::string& service_id);
   void Restart(const std::string& service_id, Function<void()> release);
   void Reconcile(const std::string& service_id, Function<void()> release);
+  void AddNodes(const std::string& service_id);
   void ReconcileNodes(const std::string& service_id, Function<void()> release);
   void RemoveTasks(const std::string& service_id);
   void Delete(std::vector<std::string> task_ids);
@@ -60,15 +75,16 @@ class Orchestrator final : public ComponentLogic {
   ComponentContext& context_;
   PartsCache parts_;
   ServiceQueue queue_;
+  TaskWrites writes_;
   RestartSupervisor restarts_;
   UpdateSupervisor updates_;
-  TaskWrites writes_;
   Tools tools_;
   Replicated replicated_;
   Global global_;
   Jobs jobs_;
   Reaper reaper_;
   Enforcer enforcer_;
+  Findings findings_;
 
   // Those that a node concerns as soon as it is there.
   std::set<std::string> global_services_;

@@ -11,6 +11,7 @@ namespace swarm::orchestrator {
 namespace {
 
 constexpr std::size_t kBatch = 1000;
+constexpr std::size_t kMostAtOnce = 2 * kBatch;
 constexpr Duration kPause = std::chrono::milliseconds(250);
 
 // Wanted by nobody and on no node.
@@ -27,19 +28,31 @@ bool Historic(const Task& task) {
 
 }  // namespace
 
-void Reaper::Begin(const View& view, const pb::Cluster* cluster) {
-  if (cluster) OnCluster(*cluster);
-  std::set<std::string> doomed;
-  (void)view.FindTasks(By::All(), [&](const TaskPtr& task) {
-    if (Removable(*task)) {
-      doomed.insert(task->id);
-    } else if (!task->service_id.empty() && Historic(*task)) {
-      dirty_.insert({task->service_id, SlotOf(*task)});
-    }
-    return true;
-  });
-  Delete(std::move(doomed));
-  if (!dirty_.empty()) Arm();
+void Reaper::OnScanned(const Task& task, const View& view) {
+  if (Removable(task)) doomed_.insert(task.id);
+  if (task.service_id.empty()) return;
+  const auto [found, first] = scanned_.try_emplace(task.service_id);
+  Scanned& scanned = found->second;
+  if (const auto service = first ? view.Get<pb::Service>(task.service_id) : nullptr) {
+    scanned.limit = LimitOf(service.get());
+    scanned.slots = std::min(service->spec().replicated().replicas(), services::kMaxTasks);
+  }
+  if (Historic(task)) with_history_.insert(task.service_id);
+  if (scanned.limit < 0) return;
+  bool dirty = Historic(task);
+  // Most slots have history, and few have too much.
+  if (task.slot != 0 && task.slot <= scanned.slots) {
+    if (scanned.tasks.size() <= task.slot) scanned.tasks.resize(task.slot + 1);
+    dirty = ++scanned.tasks[task.slot] > scanned.limit;
+  }
+  if (dirty) dirty_.insert({task.service_id, SlotOf(task)});
+}
+
+void Reaper::AfterScan(const View& view) {
+  scanned_.clear();
+  std::erase_if(with_history_,
+                [&view](const std::string& id) { return !view.Get<pb::Service>(id); });
+  Arm(!doomed_.empty());
 }
 
 void Reaper::OnCluster(const pb::Cluster& cluster) {
@@ -49,9 +62,12 @@ void Reaper::OnCluster(const pb::Cluster& cluster) {
 void Reaper::OnTask(const Event& event) {
   const Task& task = *event.task;
   if (event.change == Change::kRemove) return;
-  // A new task may make another one too old; one that has ended may be too old itself.
+  // A task that has ended may be too old, and a new one may make another one so.
+  if (Historic(task) && !task.service_id.empty()) with_history_.insert(task.service_id);
   const bool matters = event.change == Change::kCreate || Historic(task);
-  if (matters && !task.service_id.empty()) dirty_.insert({task.service_id, SlotOf(task)});
+  if (matters && with_history_.contains(task.service_id)) {
+    dirty_.insert({task.service_id, SlotOf(task)});
+  }
   if (Removable(task)) doomed_.insert(task.id);
   Arm();
 }
@@ -70,10 +86,17 @@ void Reaper::OnServiceUpdate(const Event& event, const View& view) {
   Arm();
 }
 
-void Reaper::Arm() {
+std::int64_t Reaper::LimitOf(const pb::Service* service) const {
+  if (!service || ModeOf(*service) == Mode::kOther) return -1;
+  const std::uint64_t attempts = service->spec().task().restart().max_attempts();
+  if (attempts == 0) return limit_;
+  return static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
+}
+
+void Reaper::Arm(bool at_once) {
   const std::size_t size = dirty_.size() + doomed_.size();
-  if (size == 0) return;
-  const bool now = size > kBatch;
+  if (size == 0 || writing_) return;
+  const bool now = at_once || size > kBatch;
   if (timer_ && (immediate_ || !now)) return;
   immediate_ = now;
   timer_ = context_.loop().After(now ? Duration::zero() : kPause, [this] { Tick(); });
@@ -82,23 +105,24 @@ void Reaper::Arm() {
 void Reaper::Tick() {
   const auto ended = std::exchange(timer_, nullptr);
   immediate_ = false;
-  std::set<std::string> doomed = std::exchange(doomed_, {});
   const ViewPtr view = context_.Read();
-  for (auto it = dirty_.begin(); it != dirty_.end();) {
-    it = Trim(*view, *it, doomed) ? dirty_.erase(it) : std::next(it);
+  for (std::size_t i = 0; i < kMostAtOnce && !dirty_.empty(); ++i) {
+    Trim(*view, dirty_.extract(dirty_.begin()).value());
   }
-  Delete(std::move(doomed));
+  std::vector<std::string> ids;
+  while (ids.size() < kMostAtOnce && !doomed_.empty()) {
+    ids.push_back(std::move(doomed_.extract(doomed_.begin()).value()));
+  }
+  Delete(std::move(ids));
+  Arm();
 }
 
-bool Reaper::Trim(const View& view, const DirtySlot& dirty, std::set<std::string>& doomed) {
+void Reaper::Trim(const View& view, const DirtySlot& dirty) {
   const auto service = view.Get<pb::Service>(dirty.service_id);
-  const Mode mode = service ? ModeOf(*service) : Mode::kOther;
-  if (mode == Mode::kOther) return true;
-  std::int64_t limit = limit_;
-  const std::uint64_t attempts = service->spec().task().restart().max_attempts();
-  if (attempts > 0)
-    limit = static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
-  if (limit < 0) return true;
+  if (!service) Forget(dirty.service_id);
+  const std::int64_t limit = LimitOf(service.get());
+  if (limit < 0) return;
+  const Mode mode = ModeOf(*service);
   Slot tasks;
   // Slot 0 of a replicated job is noted with the nodes of its tasks, as if it was a global one's.
   const SlotKey slot = mode == Mode::kReplicatedJob ? SlotKey{dirty.slot.number, ""} : dirty.slot;
@@ -107,11 +131,11 @@ bool Reaper::Trim(const View& view, const DirtySlot& dirty, std::set<std::string
     return true;
   });
   if (IsJob(mode)) {
-    for (const TaskPtr& task : JobHistoryBeyond(*service, tasks, limit)) doomed.insert(task->id);
-    return true;
+    for (const TaskPtr& task : JobHistoryBeyond(*service, tasks, limit)) doomed_.insert(task->id);
+    return;
   }
   auto excess = static_cast<std::int64_t>(tasks.size()) - limit;
-  if (excess <= 0) return true;
+  if (excess <= 0) return;
   std::stable_sort(tasks.begin(), tasks.end(), [](const TaskPtr& a, const TaskPtr& b) {
     return TaskTimestamp(*a) < TaskTimestamp(*b);
   });
@@ -120,20 +144,16 @@ bool Reaper::Trim(const View& view, const DirtySlot& dirty, std::set<std::string
   const bool wanted =
       std::any_of(tasks.begin(), tasks.end(), [](const TaskPtr& task) { return IsWanted(*task); });
   const TaskPtr kept = wanted || limit == 0 ? nullptr : LastOf(*service, tasks, view);
-  int others = 0;
   for (const TaskPtr& task : tasks) {
     if (excess <= 0) break;
     if (Historic(*task) && task != kept) {
-      doomed.insert(task->id);
+      doomed_.insert(task->id);
       --excess;
-    } else {
-      ++others;
     }
   }
-  return others <= 1;
 }
 
-void Reaper::Delete(std::set<std::string> task_ids) {
+void Reaper::Delete(std::vector<std::string> task_ids) {
   if (task_ids.empty()) return;
   const auto remove = [](Transaction& tx, const std::string& id) {
     const TaskPtr task = tx.GetTask(id);
@@ -141,9 +161,11 @@ void Reaper::Delete(std::set<std::string> task_ids) {
     const bool unused = task && (Removable(*task) || Historic(*task));
     return unused ? tx.Delete(Table::kTask, id) : Status::Ok();
   };
-  std::vector<std::string> ids(task_ids.begin(), task_ids.end());
-  context_.Batch(ForEach(std::move(ids), remove), [this](const Status& status) {
+  writing_ = true;
+  context_.Batch(ForEach(std::move(task_ids), remove), [this](const Status& status) {
     if (!status.ok()) context_.logger().Warn("tasks not reaped", {{"error", status.ToString()}});
+    writing_ = false;
+    Arm();
   });
 }
 

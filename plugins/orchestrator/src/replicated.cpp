@@ -11,23 +11,30 @@ namespace swarm::orchestrator {
 namespace {
 
 struct Groups {
-  std::map<std::uint64_t, Slot> live;  // what an update is about
+  std::vector<Slot> live;              // what an update is about, by number
   std::map<std::uint64_t, Slot> dead;  // slots with nothing of that: their history
 };
 
 Groups GroupBySlot(Tools& tools, const pb::Service& service, const View& view) {
-  std::map<std::uint64_t, Slot> all;
+  std::vector<std::pair<std::uint64_t, TaskPtr>> all;
   (void)view.FindTasks(By::Service(service.id()), [&all](const TaskPtr& task) {
-    all[task->slot].push_back(task);
+    all.emplace_back(task->slot, task);
     return true;
   });
+  std::stable_sort(all.begin(), all.end(),
+                   [](const auto& a, const auto& b) { return a.first < b.first; });
   Groups groups;
-  for (auto& [number, tasks] : all) {
+  Slot tasks;
+  for (auto next = all.begin(); next != all.end(); tasks.clear()) {
+    const std::uint64_t number = next->first;
+    for (; next != all.end() && next->first == number; ++next) {
+      tasks.push_back(std::move(next->second));
+    }
     Slot live = tools.Updatable(service, tasks);
     if (live.empty()) {
-      groups.dead.emplace(number, std::move(tasks));
+      groups.dead.emplace_hint(groups.dead.end(), number, tasks);
     } else {
-      groups.live.emplace(number, std::move(live));
+      groups.live.push_back(std::move(live));
     }
   }
   return groups;
@@ -39,8 +46,10 @@ bool HasRunning(const Slot& slot) {
 }
 
 void PlanCreations(Tools& tools, std::uint64_t count, Groups& groups, std::vector<Op>& ops) {
+  auto live = groups.live.begin();
   for (std::uint64_t number = 1; count > 0; ++number) {
-    if (groups.live.contains(number)) continue;
+    while (live != groups.live.end() && live->front()->slot < number) ++live;
+    if (live != groups.live.end() && live->front()->slot == number) continue;
     // A slot that is used again keeps its history.
     groups.dead.erase(number);
     ops.push_back({Op::Kind::kCreate, tools.context.NewId(), SlotKey{number, ""}});
@@ -93,9 +102,7 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
   const ViewPtr view = tools_.context.Read();
   Groups groups = GroupBySlot(tools_, *service, *view);
   const std::uint64_t wanted = service->spec().replicated().replicas();
-  std::vector<Slot> slots;
-  slots.reserve(groups.live.size());
-  for (const auto& [number, slot] : groups.live) slots.push_back(slot);
+  std::vector<Slot>& slots = groups.live;
 
   std::vector<Op> ops;
   if (slots.size() > wanted) {
@@ -111,9 +118,11 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
   PlanDeletions(groups, ops);
 
   tools_.updates.Update(service, tools_.cluster, slots);
-  const bool settled = ops.empty();
+  // Tasks that were removed leave history to delete. Those that were only added leave nothing.
+  const bool complete = ops.empty() || (groups.dead.empty() && slots.size() < wanted &&
+                                        slots.size() + ops.size() == wanted);
   tools_.Run(service, std::move(ops),
-             [settled, done = std::move(done)](bool) mutable { done(settled); });
+             [complete, done = std::move(done)](bool ok) mutable { done(ok && complete); });
 }
 
 }  // namespace swarm::orchestrator

@@ -16,7 +16,7 @@ std::vector<Slot> OrderForScaling(std::vector<Slot> slots);
 class Replicated {
  public:
   explicit Replicated(Tools& tools) : tools_(tools) {}
-  // `done`: whether nothing had to be written; otherwise look again.
+  // `done`: whether nothing is left to do; otherwise look again.
   void Reconcile(const ServicePtr& service, Function<void(bool settled)> done);
 
  private:

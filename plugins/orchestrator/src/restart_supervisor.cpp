@@ -75,9 +75,13 @@ struct RestartSupervisor::Replacement {
 };
 
 RestartSupervisor::RestartSupervisor(
-    ComponentContext& context, PartsCache& parts,
+    ComponentContext& context, PartsCache& parts, ServiceQueue& queue, TaskWrites& writes,
     Function<void(const std::string&, const std::string&)> restart_again)
-    : context_(context), parts_(parts), restart_again_(std::move(restart_again)) {}
+    : context_(context),
+      parts_(parts),
+      queue_(queue),
+      writes_(writes),
+      restart_again_(std::move(restart_again)) {}
 
 Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   // A job's task that did not fail was lost with its node; to wait would gain nothing.
@@ -94,25 +98,28 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
   for (const std::string& id : task_ids) {
     const TaskPtr task = view->GetTask(id);
     if (!task || !IsWanted(*task)) continue;
+    const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
+    const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
+    const bool drained = node && node->spec().availability() == pb::NodeSpec::DRAIN;
+    // Its replacement is the first start, which the restart policy has no say in.
+    const bool stranded = node && constraint::IsStranded(*task, *node);
+    const Duration delay = drained || stranded ? Duration::zero() : DelayAfter(*task);
     if (const auto found = delayed_.find(id); found != delayed_.end()) {
       found->second.restart_after = true;
-      continue;
+      // Nodes that fail together are noticed one by one, so a replacement may get one of them. Its
+      // own replacement waits for a whole delay, and need not wait for the rest of this one too.
+      if (!down || delay <= Duration::zero() || !OldTaskStopped(found->second)) continue;
     }
     Replacement next;
     next.old_id = id;
     next.slot = SlotOf(*task, mode);
-    const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
-    // Its replacement is the first start, which the restart policy has no say in.
-    const bool stranded = node && constraint::IsStranded(*task, *node);
     next.counts = !stranded;
     const bool again =
         IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
                     : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
     if (again) {
-      const bool drained = node && node->spec().availability() == pb::NodeSpec::DRAIN;
-      const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
       next.new_id = context_.NewId();
-      next.delay = drained || stranded ? Duration::zero() : DelayAfter(*task);
+      next.delay = delay;
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
     }
     plan->push_back(std::move(next));
@@ -132,20 +139,21 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     next.done = true;
     return Status::Ok();
   };
-  context_.Batch(ForEach(plan, std::move(replace)),
-                 [this, plan, done = std::move(done)](Status status) mutable {
-                   if (!status.ok()) {
-                     context_.logger().Warn("restart not written", {{"error", status.ToString()}});
-                   }
-                   // A batch that failed half-way: what was not written is a task that does not
-                   // exist.
-                   for (const Replacement& next : *plan) {
-                     if (!next.done || next.new_id.empty()) continue;
-                     if (next.counts && !IsOfJob(*next.task)) Record(*next.task, context_.Now());
-                     StartLater(next.new_id, next.delay, next.wait_for);
-                   }
-                   done();
-                 });
+  queue_.Writes(service->id(), plan->size());
+  writes_.Batch(2 * plan->size(), ForEach(plan, std::move(replace)),
+                [this, plan, done = std::move(done)](Status status) mutable {
+                  if (!status.ok()) {
+                    context_.logger().Warn("restart not written", {{"error", status.ToString()}});
+                  }
+                  // A batch that failed half-way: what was not written is a task that does not
+                  // exist.
+                  for (const Replacement& next : *plan) {
+                    if (!next.done || next.new_id.empty()) continue;
+                    if (next.counts && !IsOfJob(*next.task)) Record(*next.task, context_.Now());
+                    StartLater(next.task->service_id, next.new_id, next.delay, next.wait_for);
+                  }
+                  done();
+                });
 }
 
 bool RestartSupervisor::ShouldRestart(const Task& task) {
@@ -192,11 +200,11 @@ void RestartSupervisor::Record(const Task& replacement, WallTime when) {
   if (ToDuration(policy.window()) > Duration::zero()) history.times.push_back(when);
 }
 
-void RestartSupervisor::StartLater(const std::string& task_id, Duration delay,
-                                   const TaskPtr& old_task) {
+void RestartSupervisor::StartLater(const std::string& service_id, const std::string& task_id,
+                                   Duration delay, const TaskPtr& old_task) {
   Delayed delayed;
   if (const auto before = TakeDelayed(task_id)) delayed.restart_after = before->restart_after;
-  if (const TaskPtr task = context_.Read()->GetTask(task_id)) delayed.service_id = task->service_id;
+  delayed.service_id = service_id;
   if (old_task) {
     delayed.old_task_id = old_task->id;
     delayed.old_node_id = old_task->node_id;
@@ -245,15 +253,26 @@ std::optional<RestartSupervisor::Delayed> RestartSupervisor::TakeDelayed(
 void RestartSupervisor::Promote(std::string task_id) {
   const std::optional<Delayed> delayed = TakeDelayed(task_id);
   if (!delayed) return;
-  context_.Update([task_id](Transaction& tx) { return Release(tx, task_id); },
-                  [this, task_id, service_id = delayed->service_id,
-                   again = delayed->restart_after](Status status) {
-                    if (!status.ok()) {
-                      context_.logger().Warn("task not started",
-                                             {{"task.id", task_id}, {"error", status.ToString()}});
-                    }
-                    if (again) restart_again_(service_id, task_id);
-                  });
+  auto done = [this, task_id, service_id = delayed->service_id,
+               again = delayed->restart_after](const Status& status) {
+    if (!status.ok()) {
+      context_.logger().Warn("task not started",
+                             {{"task.id", task_id}, {"error", status.ToString()}});
+    }
+    if (again) restart_again_(service_id, task_id);
+  };
+  writes_.Batch(
+      1,
+      [task_id](Transaction& tx) -> Result<bool> {
+        SWARM_RETURN_IF_ERROR(Release(tx, task_id));
+        return false;
+      },
+      [this, task_id, done = std::move(done)](const Status& status) mutable {
+        if (status.ok()) return done(status);
+        // The batch may have failed because of another task.
+        context_.Update([task_id](Transaction& tx) { return Release(tx, task_id); },
+                        std::move(done));
+      });
 }
 
 void RestartSupervisor::OnTask(const Event& event) {
@@ -261,6 +280,7 @@ void RestartSupervisor::OnTask(const Event& event) {
   const bool gone = event.change == Change::kRemove;
   if (!gone && !IsTerminal(event.task->status.state)) return;
   if (gone) (void)TakeDelayed(id);
+  if (waiting_for_task_.empty()) return;
   for (const std::string& task_id : WaitersOf(waiting_for_task_, id)) Promote(task_id);
 }
 

@@ -13,9 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "service_queue.h"
 #include "swarm/component.h"
 #include "swarm/store.h"
 #include "task_rules.h"
+#include "task_writes.h"
 
 namespace swarm::orchestrator {
 
@@ -25,11 +27,11 @@ class RestartSupervisor {
   // `restart_again` is asked to queue a restart of a task that failed during its delayed start,
   // or whose executor has become unavailable.
   RestartSupervisor(
-      ComponentContext& context, PartsCache& parts,
+      ComponentContext& context, PartsCache& parts, ServiceQueue& queue, TaskWrites& writes,
       Function<void(const std::string& service_id, const std::string& task_id)> restart_again);
 
   // Shuts the tasks of one service down and makes those replacements that the policy allows.
-  // Tasks that are gone or not wanted any more are skipped.
+  // Tasks that are gone or not wanted any more are skipped. Only for work of the service's queue.
   void Restart(const ServicePtr& service, const ClusterPtr& cluster,
                const std::vector<std::string>& task_ids, Function<void()> done);
 
@@ -38,7 +40,8 @@ class RestartSupervisor {
 
   // Starts a task that is held after `delay`, and, if `old_task` is given, not before that one has
   // stopped, its node is lost, or its grace period is well over.
-  void StartLater(const std::string& task_id, Duration delay, const TaskPtr& old_task);
+  void StartLater(const std::string& service_id, const std::string& task_id, Duration delay,
+                  const TaskPtr& old_task);
 
   // Takes a restart into account that happened before this leader.
   void Record(const Task& replacement, WallTime when);
@@ -80,6 +83,8 @@ class RestartSupervisor {
 
   ComponentContext& context_;
   PartsCache& parts_;
+  ServiceQueue& queue_;
+  TaskWrites& writes_;
   Function<void(const std::string&, const std::string&)> restart_again_;
   std::optional<Duration> stop_timeout_;
   std::unordered_map<std::string, Delayed> delayed_;  // by new task

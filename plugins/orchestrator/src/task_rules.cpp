@@ -13,10 +13,17 @@ namespace {
 
 using google::protobuf::util::MessageDifferencer;
 
-template <class T>
-std::shared_ptr<const T> Share(const T& wanted, const std::shared_ptr<const T>& last) {
+// `wanted` is a part of `owner`, which never changes, so it needs no copy.
+template <class T, class Owner>
+std::shared_ptr<const T> Share(const Owner& owner, const T& wanted,
+                               const std::shared_ptr<const T>& last) {
   if (last && MessageDifferencer::Equals(wanted, *last)) return last;
-  return std::make_shared<const T>(wanted);
+  return {owner, &wanted};
+}
+
+bool HasVersionOf(const pb::Service& service, const Task& task) {
+  return service.has_spec_version() && task.has_spec_version &&
+         service.spec_version().index() == task.spec_version;
 }
 
 const pb::Driver* LogDriverOf(const pb::TaskSpec& spec, const pb::Cluster* cluster) {
@@ -81,8 +88,27 @@ bool IsLost(const Task& task, const Reader& reader) {
 }
 
 bool IsUpToDate(const pb::Service& service, const Task& task, const View& view) {
+  if (HasVersionOf(service, task)) return true;
   const auto node = task.node_id.empty() ? nullptr : view.Get<pb::Node>(task.node_id);
   return services::IsUpToDate(service, task, node.get());
+}
+
+bool UpToDate::operator()(const Task& task, const View& view) {
+  constexpr std::size_t kMostAnswers = 256;
+  if (HasVersionOf(*service_, task)) return true;
+  if (answers_.size() >= kMostAnswers) answers_.clear();
+  const auto [known, missing] =
+      answers_.try_emplace(Key(task.spec, task.endpoint, task.service_annotations,
+                               task.desired_state, task.status.state),
+                           Answer::kYes);
+  if (missing && !services::IsUpToDate(*service_, task, nullptr)) {
+    // Only a task with another placement may be up to date because of its node.
+    const bool same =
+        MessageDifferencer::Equals(service_->spec().task().placement(), task.spec->placement());
+    known->second = same ? Answer::kNo : Answer::kAskNode;
+  }
+  if (known->second == Answer::kAskNode) return IsUpToDate(*service_, task, view);
+  return known->second == Answer::kYes;
 }
 
 TaskPtr LastOf(const pb::Service& service, const Slot& tasks, const View& view) {
@@ -106,12 +132,12 @@ SharedPartsPtr PartsCache::For(const ServicePtr& service, const ClusterPtr& clus
   const SharedParts* last = entry.parts.get();
   const pb::ServiceSpec& spec = service->spec();
   auto parts = std::make_shared<SharedParts>();
-  parts->spec = Share(spec.task(), last ? last->spec : nullptr);
-  parts->annotations = Share(spec.annotations(), last ? last->annotations : nullptr);
+  parts->spec = Share(service, spec.task(), last ? last->spec : nullptr);
+  parts->annotations = Share(service, spec.annotations(), last ? last->annotations : nullptr);
   // The allocator fills in ports and addresses.
-  pb::Endpoint endpoint;
-  if (spec.has_endpoint()) *endpoint.mutable_spec() = spec.endpoint();
-  parts->endpoint = Share(endpoint, last ? last->endpoint : nullptr);
+  const auto endpoint = std::make_shared<pb::Endpoint>();
+  if (spec.has_endpoint()) *endpoint->mutable_spec() = spec.endpoint();
+  parts->endpoint = Share(endpoint, *endpoint, last ? last->endpoint : nullptr);
   parts->extras = ExtrasFor(*service, cluster.get(), last ? last->extras : nullptr);
   parts->has_spec_version = service->has_spec_version();
   parts->spec_version = service->spec_version().index();

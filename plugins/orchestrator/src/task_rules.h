@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "swarm/function.h"
@@ -59,6 +62,23 @@ bool IsLost(const Task& task, const Reader& reader);
 
 // Whether the task still is what its service asks for; its node is looked up.
 bool IsUpToDate(const pb::Service& service, const Task& task, const View& view);
+
+// The same for many tasks of one service. Comparing specifications is slow, and most tasks share
+// theirs, so answers are kept.
+class UpToDate {
+ public:
+  explicit UpToDate(ServicePtr service) : service_(std::move(service)) {}
+  bool operator()(const Task& task, const View& view);
+
+ private:
+  // All that the answer depends on, but the node.
+  using Key = std::tuple<std::shared_ptr<const pb::TaskSpec>, std::shared_ptr<const pb::Endpoint>,
+                         std::shared_ptr<const pb::Annotations>, pb::TaskState, pb::TaskState>;
+  enum class Answer : unsigned char { kYes, kNo, kAskNode };
+
+  const ServicePtr service_;
+  std::map<Key, Answer> answers_;
+};
 
 // Whose turn it was last in a slot of which nothing is wanted any more, or null. That is the one
 // made last, however long those before it took to stop; unless that one was given up for an older

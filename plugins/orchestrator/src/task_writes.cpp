@@ -7,8 +7,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// Plans of more changes have a batch of their own, so that nobody waits for them.
-constexpr std::size_t kSmall = 16;
+// The changes that the store puts into one entry of the log.
+constexpr std::size_t kEntryChanges = 200;
 
 bool SameVersion(const pb::Service& planned, const pb::Service& current) {
   const auto run = [](const pb::Service& s) { return s.job_status().job_iteration().index(); };
@@ -41,67 +41,60 @@ Status Apply(Transaction& tx, const Op& op, const SharedParts& parts, const std:
 
 }  // namespace
 
-struct TaskWrites::Batch {
-  struct Item {
+void TaskWrites::Add(Plan plan) {
+  struct Progress {
     Plan plan;
     std::size_t written = 0;
-    bool given_up = false;
-    Status failure;
-
-    bool ended() const { return given_up || written == plan.ops.size(); }
-    // Makes the next change, or gives up.
-    void Next(Transaction& tx, TaskTime now) {
-      const auto current = tx.Get<pb::Service>(plan.service->id());
-      given_up = !current || !SameVersion(*plan.service, *current);
-      if (given_up) return;
-      failure = Apply(tx, plan.ops[written], *plan.parts, plan.service->id(), now);
-      given_up = !failure.ok();
-      if (!given_up) ++written;
-    }
   };
-  std::vector<Item> items;
-  std::size_t at = 0;
-  TaskTime now;
-
-  // Whether there may be more.
-  bool Step(Transaction& tx) {
-    while (at < items.size() && items[at].ended()) ++at;
-    if (at == items.size()) return false;
-    items[at].Next(tx, now);
-    return true;
-  }
-};
-
-void TaskWrites::Add(Plan plan) {
-  if (plan.ops.size() > kSmall) {
-    std::vector<Plan> alone;
-    alone.push_back(std::move(plan));
-    return Write(std::move(alone));
-  }
-  if (small_.empty()) {
-    context_.loop().Post([this] { Write(std::exchange(small_, {})); });
-  }
-  small_.push_back(std::move(plan));
+  const auto progress = std::make_shared<Progress>(Progress{std::move(plan)});
+  Batch(
+      progress->plan.ops.size(),
+      [progress, now = ToTaskTime(context_.Now())](Transaction& tx) -> Result<bool> {
+        const Plan& planned = progress->plan;
+        const std::string& id = planned.service->id();
+        const auto current = tx.Get<pb::Service>(id);
+        if (!current || !SameVersion(*planned.service, *current)) return false;
+        SWARM_RETURN_IF_ERROR(Apply(tx, planned.ops[progress->written], *planned.parts, id, now));
+        return ++progress->written < planned.ops.size();
+      },
+      [this, progress](const Status& status) {
+        Plan& planned = progress->plan;
+        if (!status.ok()) {
+          context_.logger().Warn(
+              "tasks of a service not written",
+              {{"service.id", planned.service->id()}, {"error", status.ToString()}});
+        }
+        planned.done(status.ok() && progress->written == planned.ops.size());
+      });
 }
 
-void TaskWrites::Write(std::vector<Plan> plans) {
-  auto batch = std::make_shared<Batch>();
-  batch->now = ToTaskTime(context_.Now());
-  for (Plan& plan : plans) batch->items.push_back({std::move(plan), 0, false, {}});
-  context_.Batch([batch](Transaction& tx) -> Result<bool> { return batch->Step(tx); },
-                 [this, batch](const Status& status) { Report(*batch, status); });
+void TaskWrites::Batch(std::size_t changes, BatchStep step, Function<void(Status)> done) {
+  if (changes_ + changes > kEntryChanges) Write();
+  if (!std::exchange(armed_, true)) {
+    context_.loop().Post([this] {
+      armed_ = false;
+      Write();
+    });
+  }
+  gathered_.push_back({std::move(step), std::move(done), {}});
+  changes_ += changes;
 }
 
-void TaskWrites::Report(Batch& batch, const Status& status) {
-  for (Batch::Item& item : batch.items) {
-    const Status& failure = status.ok() ? item.failure : status;
-    if (!failure.ok()) {
-      context_.logger().Warn(
-          "tasks of a service not written",
-          {{"service.id", item.plan.service->id()}, {"error", failure.ToString()}});
-    }
-    item.plan.done(failure.ok() && item.written == item.plan.ops.size());
-  }
+void TaskWrites::Write() {
+  if (gathered_.empty()) return;
+  changes_ = 0;
+  const auto parts = std::make_shared<std::vector<Part>>(std::exchange(gathered_, {}));
+  context_.Batch(
+      [parts, next = std::size_t{0}](Transaction& tx) mutable -> Result<bool> {
+        Part& part = (*parts)[next];
+        const Result<bool> more = part.step(tx);
+        if (more.ok() && *more) return true;
+        part.status = more.status();
+        return ++next < parts->size();
+      },
+      [parts](const Status& status) {
+        for (Part& part : *parts) part.done(status.ok() ? part.status : status);
+      });
 }
 
 }  // namespace swarm::orchestrator

@@ -30,7 +30,7 @@ class TaskWrites {
   struct Plan {
     ServicePtr service;
     std::shared_ptr<const SharedParts> parts;
-    std::vector<Op> ops;
+    std::vector<Op> ops;  // not empty
     Function<void(bool ok)> done;
   };
 
@@ -38,14 +38,22 @@ class TaskWrites {
   // Writes the changes in order, as far as the service keeps the version that was planned for, and
   // calls `done` with whether all is as planned. What fails for one service fails for no other.
   void Add(Plan plan);
+  // Like ComponentContext::Batch, for about so many changes. An error of a step ends the steps, but
+  // undoes nothing. An error of the store may be due to another service.
+  void Batch(std::size_t changes, BatchStep step, Function<void(Status)> done);
 
  private:
-  struct Batch;
-  void Write(std::vector<Plan> plans);
-  void Report(Batch& batch, const Status& status);
+  struct Part {
+    BatchStep step;
+    Function<void(Status)> done;
+    Status status;
+  };
+  void Write();
 
   ComponentContext& context_;
-  std::vector<Plan> small_;  // wait for the others that the same events lead to
+  std::vector<Part> gathered_;  // wait for the others that the same events lead to
+  std::size_t changes_ = 0;     // of those
+  bool armed_ = false;
 };
 
 }  // namespace swarm::orchestrator

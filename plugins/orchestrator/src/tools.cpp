@@ -9,9 +9,9 @@ namespace swarm::orchestrator {
 
 std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existing,
                                std::uint64_t missing) {
-  // The next portion follows after a pause, in which the allocator and the scheduler serve others.
-  constexpr std::uint64_t kPortionTasks = 10'000;
-  constexpr std::uint64_t kPortionBytes = std::uint64_t{32} << 20;
+  // The largest portions are followed by a pause, because they are long turns of the loop.
+  constexpr std::uint64_t kMostTasks = 10'000;
+  constexpr std::uint64_t kMostBytes = std::uint64_t{32} << 20;
   if (missing == 0) return 0;
   const std::size_t bytes = services::TaskBytes(service.spec(), *context.Read());
   const std::uint64_t allowed = services::AllowedTasks(bytes);
@@ -26,7 +26,11 @@ std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existin
          {"task.bytes", std::to_string(bytes)},
          {"limit", std::to_string(allowed)}});
   }
-  return std::min({missing, room, kPortionTasks, kPortionBytes / bytes});
+  const std::uint64_t most = std::min({missing, room, kMostTasks, kMostBytes / bytes});
+  // Before each portion all tasks of the service are read, so portions grow with the service.
+  const std::uint64_t portion = std::max<std::uint64_t>(kPortion, existing / 4);
+  if (portion < most) unfinished.insert(service.id());
+  return std::min(portion, most);
 }
 
 void Tools::LimitCreations(const pb::Service& service, std::uint64_t existing,
@@ -40,7 +44,12 @@ void Tools::LimitCreations(const pb::Service& service, std::uint64_t existing,
 
 void Tools::Run(const ServicePtr& service, std::vector<Op> ops, Function<void(bool ok)> done) {
   if (ops.empty()) return done(true);
-  writes.Add({service, parts.For(service, cluster), std::move(ops), std::move(done)});
+  queue.Writes(service->id(), ops.size());
+  writes.Add({service, parts.For(service, cluster), std::move(ops),
+              [this, service, done = std::move(done)](bool ok) mutable {
+                if (!ok) unfinished.erase(service->id());
+                done(ok);
+              }});
 }
 
 Slot Tools::Updatable(const pb::Service& service, const Slot& tasks) {

@@ -27,6 +27,8 @@ struct Tools {
   ClusterPtr cluster;
   // The services that have been reported as beyond the limits.
   std::set<std::string> over_limit{};
+  // The services whose next portion of tasks is to follow without a pause.
+  std::set<std::string> unfinished{};
 
   // How many of the `missing` tasks to create now, for a service that has `existing` ones. It is
   // one portion at most, and stays within the limits of a service.

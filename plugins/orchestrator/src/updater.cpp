@@ -70,7 +70,8 @@ Updater::Updater(UpdateTools tools, ServicePtr service, ClusterPtr cluster,
       service_(std::move(service)),
       cluster_(std::move(cluster)),
       id_(service_->id()),
-      finished_(std::move(finished)) {}
+      finished_(std::move(finished)),
+      up_to_date_(service_) {}
 
 bool Updater::Begin(const std::vector<Slot>& slots) {
   const auto state = service_->update_status().state();
@@ -82,7 +83,7 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   for (const Slot& slot : slots) {
     Slot kept = slot.size() == 1 ? slot : WithoutSurplus(*view, slot, surplus);
     if (kept.size() == 2) handing_over_.insert(SlotOf(*kept[0]));
-    if (kept.size() > 1 || !IsUpToDate(*service_, *kept[0], *view)) {
+    if (kept.size() > 1 || !up_to_date_(*kept[0], *view)) {
       pending_.push_back(std::move(kept));
     } else if (kept[0]->status.state < pb::ASSIGNED) {
       additional_.insert(kept[0]->id);
@@ -132,10 +133,10 @@ void Updater::Keep(const pb::Service& service) {
 // one slot. One of them may be what is wanted now, another one serves until that runs; the others
 // are in the way.
 Slot Updater::WithoutSurplus(const View& view, const Slot& slot,
-                             std::vector<std::string>& surplus) const {
+                             std::vector<std::string>& surplus) {
   TaskPtr next;
   for (const TaskPtr& task : slot) {
-    if (IsUpToDate(*service_, *task, view)) Prefer(next, task);
+    if (up_to_date_(*task, view)) Prefer(next, task);
   }
   TaskPtr old;
   for (const TaskPtr& task : slot) {
@@ -154,21 +155,30 @@ Slot Updater::WithoutSurplus(const View& view, const Slot& slot,
 
 void Updater::ShutDown(std::vector<std::string> task_ids) {
   if (task_ids.empty()) return;
-  tools_.queue.Add(id_, [ids = std::move(task_ids), id = id_,
-                         &context = tools_.context](Function<void()> release) mutable {
-    const auto shut_down = [](Transaction& tx, const std::string& task_id) {
-      return RaiseDesired(tx, task_id, pb::SHUTDOWN);
-    };
-    context.Batch(ForEach(std::move(ids), shut_down),
-                  [id, logger = context.logger(),
-                   release = std::move(release)](const Status& status) mutable {
-                    if (!status.ok()) {
-                      logger.Warn("tasks of earlier updates not shut down",
-                                  {{"service.id", id}, {"error", status.ToString()}});
-                    }
-                    release();
-                  });
-  });
+  // One turn in the queue serves all that come until it begins.
+  const bool queued = !to_shut_down_->empty();
+  to_shut_down_->insert(to_shut_down_->end(), task_ids.begin(), task_ids.end());
+  if (queued) return;
+  tools_.queue.Add(
+      id_, ServiceQueue::Kind::kUpdate,
+      [wanted = to_shut_down_, id = id_, &context = tools_.context, &queue = tools_.queue,
+       &writes = tools_.writes](Function<void()> release) mutable {
+        const auto shut_down = [](Transaction& tx, const std::string& task_id) {
+          return RaiseDesired(tx, task_id, pb::SHUTDOWN);
+        };
+        std::vector<std::string> ids = std::exchange(*wanted, {});
+        const std::size_t count = ids.size();
+        queue.Writes(id, count);
+        writes.Batch(count, ForEach(std::move(ids), shut_down),
+                     [id, logger = context.logger(),
+                      release = std::move(release)](const Status& status) mutable {
+                       if (!status.ok()) {
+                         logger.Warn("tasks of earlier updates not shut down",
+                                     {{"service.id", id}, {"error", status.ToString()}});
+                       }
+                       release();
+                     });
+      });
 }
 
 void Updater::Fill() {
@@ -184,10 +194,11 @@ void Updater::Fill() {
     return;
   }
   if (std::exchange(start_queued_, true)) return;
-  tools_.queue.Add(id_, [weak = weak_from_this()](Function<void()> release) {
-    if (const auto self = weak.lock()) return self->StartSlots(std::move(release));
-    release();
-  });
+  tools_.queue.Add(id_, ServiceQueue::Kind::kUpdate,
+                   [weak = weak_from_this()](Function<void()> release) {
+                     if (const auto self = weak.lock()) return self->StartSlots(std::move(release));
+                     release();
+                   });
 }
 
 // What is wanted in the slot now: tasks may have been restarted since the update began.
@@ -211,7 +222,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   handing_over_.erase(active->key);
   TaskPtr existing;
   for (const TaskPtr& task : live) {
-    if (IsUpToDate(*service_, *task, view)) Prefer(existing, task);
+    if (up_to_date_(*task, view)) Prefer(existing, task);
   }
   bool serves = false;
   for (const TaskPtr& task : live) {
@@ -252,7 +263,10 @@ void Updater::StartSlots(Function<void()> release) {
   const ViewPtr view = tools_.context.Read();
   const ServicePtr current = view->Get<pb::Service>(id_);
   auto slots = std::make_shared<std::vector<ActivePtr>>();
-  for (const Slot& slot : std::exchange(ready_, {})) {
+  // Each slot is two changes.
+  for (std::size_t taken = 0; taken < kPortion / 2 && !ready_.empty(); ++taken) {
+    const Slot slot = std::move(ready_.front());
+    ready_.pop_front();
     if (ActivePtr active = current ? Plan(*view, slot) : nullptr) {
       slots->push_back(std::move(active));
     } else {
@@ -261,6 +275,7 @@ void Updater::StartSlots(Function<void()> release) {
       SlotDone();
     }
   }
+  if (!ready_.empty()) Fill();
   if (slots->empty()) return release();
   auto replace = [id = id_, parts = tools_.parts.For(service_, cluster_),
                   now = ToTaskTime(tools_.context.Now())](Transaction& tx,
@@ -272,8 +287,9 @@ void Updater::StartSlots(Function<void()> release) {
     if (!active->create) return Status::Ok();
     return tx.CreateTask(NewTask(*parts, active->new_id, id, active->key, true, now));
   };
-  tools_.context.Batch(
-      ForEach(slots, std::move(replace)),
+  tools_.queue.Writes(id_, slots->size());
+  tools_.writes.Batch(
+      2 * slots->size(), ForEach(slots, std::move(replace)),
       [weak = weak_from_this(), slots, release = std::move(release)](Status status) mutable {
         const auto self = weak.lock();
         if (!self) return release();
@@ -282,7 +298,11 @@ void Updater::StartSlots(Function<void()> release) {
               "update not written", {{"service.id", self->id_}, {"error", status.ToString()}});
         }
         // Trying again would fail again.
-        if (!self->over() && status.message().starts_with(store_errors::kTooLarge)) {
+        const auto written = [&self](const ActivePtr& active) {
+          return IsWritten(*self->tools_.context.Read(), *active);
+        };
+        if (!self->over() && status.message().starts_with(store_errors::kTooLarge) &&
+            !std::ranges::all_of(*slots, written)) {
           self->Pause(self->rolling_back_ ? UpdateState::ROLLBACK_PAUSED : UpdateState::PAUSED,
                       "update paused: a task is too large to be stored; make the service smaller");
         }
@@ -291,11 +311,19 @@ void Updater::StartSlots(Function<void()> release) {
       });
 }
 
+bool Updater::IsWritten(const View& view, const Active& active) {
+  if (active.create) return view.GetTask(active.new_id) != nullptr;
+  return active.start_first || std::ranges::none_of(active.old_ids, [&view](const std::string& id) {
+           const TaskPtr old = view.GetTask(id);
+           return old && IsWanted(*old);
+         });
+}
+
 void Updater::Started(const std::vector<ActivePtr>& slots) {
   for (const ActivePtr& active : slots) {
     const TaskPtr task = tools_.context.Read()->GetTask(active->new_id);
     if (task && !active->start_id.empty()) {
-      tools_.restarts.StartLater(active->start_id, Duration::zero(),
+      tools_.restarts.StartLater(id_, active->start_id, Duration::zero(),
                                  active->start_first ? nullptr : active->wait_for);
     }
     if (over()) {
@@ -344,7 +372,7 @@ void Updater::SkipSlotsWithoutNode() {
   if (version_runs_ || !pending_.empty()) {
     for (const std::string& id : std::exchange(skippable_, {})) {
       // Nothing was stopped or started, so there is no reason for the delay.
-      if (waiting_.erase(id) > 0) Later(Duration::zero(), &Updater::WorkerFree);
+      if (waiting_.erase(id) > 0) FreeWorkerAfter(Duration::zero());
     }
   }
   while (surplus_ > 0 && !blocked_.empty()) {
@@ -375,13 +403,25 @@ void Updater::OnTask(const Event& event) {
   if (FindsNoNode(task)) LookForWaitingLater();
   // Its node was removed: it will be given up, which is no failure either.
   if (task.status.state == pb::ORPHANED) return;
-  if (task.status.state == pb::RUNNING) {
-    running_since_.try_emplace(task.id, tools_.context.SteadyNow());
-  }
+  if (task.status.state == pb::RUNNING) Monitor(task.id);
   if (IsTerminal(task.status.state)) TaskEnded(task);
   if (!over() && task.status.state >= pb::RUNNING && waiting_.contains(task.id)) {
     NewTaskRuns(task.id);
   }
+}
+
+// A task that has run for longer than it is monitored cannot fail the update, so it is forgotten.
+void Updater::Monitor(const std::string& task_id) {
+  const SteadyTime now = tools_.context.SteadyNow();
+  while (!monitored_.empty() && now - monitored_.front()->second > monitor_) {
+    const auto oldest = monitored_.front();
+    if (oldest->first == task_id || waiting_.contains(oldest->first)) break;
+    taking_over_.erase(oldest->first);
+    running_since_.erase(oldest);
+    monitored_.pop_front();
+  }
+  const auto [since, added] = running_since_.try_emplace(task_id, now);
+  if (added) monitored_.push_back(since);
 }
 
 // The slot's turn may be far off, or over because its new task failed and was restarted since; or
@@ -396,7 +436,7 @@ void Updater::HandOver(const Task& task) {
   const auto awaited = other ? waiting_.find(last->second) : waiting_.end();
   if (!handing_over_.contains(key) && awaited == waiting_.end()) return;
   const ViewPtr view = tools_.context.Read();
-  if (!IsUpToDate(*service_, task, *view)) return;
+  if (!up_to_date_(task, *view)) return;
   ShutDown(OthersIn(*view, key, task.id));
   handing_over_.erase(key);
   if (awaited == waiting_.end()) return;
@@ -419,12 +459,17 @@ std::vector<std::string> Updater::OthersIn(const View& view, const SlotKey& key,
 void Updater::NewTaskRuns(const std::string& task_id) {
   const auto found = waiting_.find(task_id);
   const ActivePtr active = found->second;
+  const auto last = last_awaited_.find(active->key);
+  if (last != last_awaited_.end() && last->second == task_id) last_awaited_.erase(last);
   waiting_.erase(found);
+  if (!active->start_first) return SlotDone();
   const ViewPtr view = tools_.context.Read();
   const TaskPtr task = view->GetTask(active->new_id);
-  const bool runs = task && task->status.state == pb::RUNNING;
-  if (active->start_first && !runs) handing_over_.insert(active->key);
-  if (active->start_first && runs) ShutDown(OthersIn(*view, active->key, active->new_id));
+  if (task && task->status.state == pb::RUNNING) {
+    ShutDown(OthersIn(*view, active->key, active->new_id));
+  } else {
+    handing_over_.insert(active->key);
+  }
   SlotDone();
 }
 
@@ -439,7 +484,7 @@ void Updater::GivenUp(const std::string& task_id) {
   const ViewPtr view = tools_.context.Read();
   TaskPtr next;
   for (const TaskPtr& task : WantedIn(*view, active->key)) {
-    if (IsUpToDate(*service_, *task, *view)) Prefer(next, task);
+    if (up_to_date_(*task, *view)) Prefer(next, task);
   }
   if (!next) return SlotDone();
   active->new_id = next->id;
@@ -461,7 +506,18 @@ void Updater::Later(Duration delay, void (Updater::*then)()) {
 }
 
 void Updater::SlotDone() {
-  if (!over()) Later(delay_, &Updater::WorkerFree);
+  if (!over()) FreeWorkerAfter(delay_);
+}
+
+void Updater::FreeWorkerAfter(Duration delay) {
+  if (delay > Duration::zero()) return Later(delay, &Updater::WorkerFree);
+  if (freed_++ == 0) Later(delay, &Updater::WorkersFree);
+}
+
+void Updater::WorkersFree() {
+  workers_ += freed_;
+  busy_ -= std::exchange(freed_, 0);
+  Fill();
 }
 
 void Updater::WorkerFree() {

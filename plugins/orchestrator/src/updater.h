@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "audit/author.h"
@@ -16,6 +17,7 @@
 #include "service_queue.h"
 #include "swarm/component.h"
 #include "task_rules.h"
+#include "task_writes.h"
 
 namespace swarm::orchestrator {
 
@@ -33,6 +35,7 @@ struct UpdateTools {
   PartsCache& parts;
   RestartSupervisor& restarts;
   ServiceQueue& queue;
+  TaskWrites& writes;
   std::function<void(const std::string& service_id)> reconcile;
   audit::Author author;
 };
@@ -75,7 +78,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   using ActivePtr = std::shared_ptr<Active>;
 
   // What is wanted now, if it is there, and then what serves until it runs, if that is needed.
-  Slot WithoutSurplus(const View& view, const Slot& slot, std::vector<std::string>& surplus) const;
+  Slot WithoutSurplus(const View& view, const Slot& slot, std::vector<std::string>& surplus);
   void ShutDown(std::vector<std::string> task_ids);
   void Fill();
   void StartSlots(Function<void()> release);
@@ -92,7 +95,12 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void FollowPlacement(const Task& task);
   void SkipSlotsWithoutNode();
   void SlotDone();
+  void FreeWorkerAfter(Duration delay);
   void WorkerFree();
+  void WorkersFree();
+  void Monitor(const std::string& task_id);
+  // Whether the changes of the slot are in the store.
+  static bool IsWritten(const View& view, const Active& active);
   void MonitoringOver();
   void TaskEnded(const Task& task);
   void AllDone();
@@ -117,6 +125,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   const ClusterPtr cluster_;
   const std::string id_;
   Function<void(const Updater*)> finished_;
+  UpToDate up_to_date_;
   pb::UpdateConfig config_;
   Duration delay_{};
   Duration monitor_{};
@@ -125,17 +134,23 @@ class Updater : public std::enable_shared_from_this<Updater> {
 
   Stage stage_ = Stage::kReplacing;
   std::deque<Slot> pending_;
-  std::vector<Slot> ready_;  // to be written by the next StartSlots
+  std::deque<Slot> ready_;  // to be written by StartSlots
   bool start_queued_ = false;
+  // Shared with the work in the queue, which goes on if this update ends.
+  const std::shared_ptr<std::vector<std::string>> to_shut_down_ =
+      std::make_shared<std::vector<std::string>>();
   std::size_t workers_ = 0;  // that may still begin a slot
   std::size_t busy_ = 0;     // slots under way, delays included
+  std::size_t freed_ = 0;    // of those, the ones that are done and have no delay
   std::size_t dirty_count_ = 0;
   std::map<std::string, ActivePtr> waiting_;     // new tasks not yet running
   std::map<SlotKey, std::string> last_awaited_;  // finds those by slot; may name one that runs
-  std::set<std::string> taking_over_;            // every new task of this update
+  std::set<std::string> taking_over_;            // new tasks, until their monitoring ends
   // Where an up-to-date task is on its way, but not awaited, and others serve until it runs.
   std::set<SlotKey> handing_over_;
-  std::map<std::string, SteadyTime> running_since_;
+  using RunningSince = std::map<std::string, SteadyTime>;
+  RunningSince running_since_;
+  std::deque<RunningSince::iterator> monitored_;  // the same, oldest first
   std::set<std::string> failed_;
 
   // A slot whose new task finds no node holds the update up only if the service has lost a running
@@ -163,7 +178,7 @@ class UpdateSupervisor {
 
  private:
   const UpdateTools tools_;
-  std::map<std::string, std::shared_ptr<Updater>> updaters_;
+  std::unordered_map<std::string, std::shared_ptr<Updater>> updaters_;
 };
 
 }  // namespace swarm::orchestrator

@@ -131,7 +131,7 @@ class ReaperAloneTest : public ReaperTest {
   class Only final : public ComponentLogic {
    public:
     explicit Only(ComponentContext& context) : reaper(context) {}
-    void Begin(const ViewPtr& view) override { reaper.Begin(*view, FindCluster(*view).get()); }
+    void Begin(const ViewPtr& view) override { reaper.OnCluster(*FindCluster(*view)); }
     void OnCommit(const Commit& commit) override {
       for (const Event& event : commit.events) {
         if (event.table == Table::kTask) reaper.OnTask(event);

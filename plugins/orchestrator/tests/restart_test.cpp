@@ -230,6 +230,25 @@ TEST_F(RestartTest, ANewLeaderKnowsHowOftenTasksWereRestarted) {
   EXPECT_FALSE(Replaced());
 }
 
+TEST_F(RestartTest, AReplacementOnANodeThatIsLostTooDoesNotWaitForTwoDelays) {
+  Make([](pb::RestartPolicy& policy) { policy.mutable_delay()->set_seconds(10); });
+  for (const char* node : {"n1", "n2"}) {
+    world_.AddNode(node);
+    world_.EditTask(Only()->id, [node](Task& task) {
+      task.node_id = node;
+      task.status.state = pb::ASSIGNED;
+    });
+    world_.sim().RunFor(1s);
+    world_.EditNode(node, [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+  }
+  EXPECT_EQ(Only()->node_id, "");
+  world_.sim().RunFor(10s);
+  EXPECT_EQ(Only()->desired_state, pb::READY);
+  world_.sim().RunFor(1s);
+  EXPECT_EQ(Only()->desired_state, pb::RUNNING);
+  EXPECT_EQ(world_.Tasks("web").size(), 3u);
+}
+
 // An update may take a task over that waits for its start already.
 TEST_F(RestartTest, TheLastOrderToWaitIsTheOneThatCounts) {
   Make([](pb::RestartPolicy&) {}, 0);
@@ -242,9 +261,9 @@ TEST_F(RestartTest, TheLastOrderToWaitIsTheOneThatCounts) {
   }
   world_.AddTask("next", "", [](Task& task) { task.desired_state = pb::READY; });
   RestartSupervisor& restarts = orchestrator_->restarts();
-  restarts.StartLater("next", 0s, world_.GetTask("first"));
+  restarts.StartLater("", "next", 0s, world_.GetTask("first"));
   world_.sim().RunFor(1s);
-  restarts.StartLater("next", 10s, world_.GetTask("second"));
+  restarts.StartLater("", "next", 10s, world_.GetTask("second"));
   world_.SetState("first", pb::SHUTDOWN);
   world_.sim().RunFor(5s);
   EXPECT_EQ(world_.GetTask("next")->desired_state, pb::READY);

@@ -9,7 +9,8 @@
 namespace swarm::rebalancer {
 namespace {
 
-constexpr std::size_t kServicesAtOnce = 100;
+// How many nodes and tasks a search looks at before other loops get their turn.
+constexpr std::uint64_t kLooksAtOnce = 10'000;
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kRefusal = std::chrono::minutes(10);
 // For this long after a failure, a slot is expected to fail again.
@@ -28,12 +29,11 @@ bool IsOpen(const pb::Node& node) {
 }  // namespace
 
 Rebalancer::Rebalancer(ComponentContext& context, Options options)
-    : context_(context), options_(options) {}
+    : ScanningLogic(context.loop()), context_(context), options_(options) {}
 
-void Rebalancer::Begin(const ViewPtr& view) {
-  loads_.Begin(*view);
+void Rebalancer::AfterScan(const View& view) {
   const SteadyTime now = context_.SteadyNow();
-  (void)view->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if (IsOpen(node)) open_since_[node.id()] = now;
     return true;
@@ -42,7 +42,7 @@ void Rebalancer::Begin(const ViewPtr& view) {
   Expect(options_.steady);
 }
 
-void Rebalancer::OnCommit(const Commit& commit) {
+void Rebalancer::Follow(const Commit& commit) {
   bool moved = false;
   for (const Event& event : commit.events) {
     loads_.OnEvent(event);
@@ -115,10 +115,12 @@ void Rebalancer::BeginSearch() {
 void Rebalancer::GoOn() {
   Search& search = *search_;
   const WallTime wall = context_.Now();
-  const std::size_t end = std::min(search.next + kServicesAtOnce, search.services.size());
-  for (; search.next < end; ++search.next) {
+  for (std::uint64_t looks = 0; looks < kLooksAtOnce && search.next < search.services.size();
+       ++search.next, ++looks) {
     const auto service = search.view->Get<pb::Service>(search.services[search.next]);
     if (!service || !MayMove(*service, wall)) continue;
+    looks +=
+        search.loads.nodes.size() + std::min(service->spec().replicated().replicas(), kLooksAtOnce);
     auto moves =
         FindMoves(*service, *search.view, search.loads, search.leaving, RulesFor(service->id()));
     if (moves.empty()) continue;
@@ -168,7 +170,7 @@ bool Rebalancer::BeginPlanned() {
       const auto good = Confirm(planned, *service, *view, loads_, uncounted, rules);
       if (!good || uncounted.contains(good->task->id)) continue;
       if (!failing_.empty() && !Confirm(*good, *service, *view, loads_, leaving, rules)) continue;
-      Begin(*good);
+      BeginMove(*good);
       return true;
     }
     next = planned_.erase(next);
@@ -224,7 +226,7 @@ std::uint64_t Rebalancer::MovesOf(const std::string& service_id) const {
       }));
 }
 
-void Rebalancer::Begin(const Proposal& proposal) {
+void Rebalancer::BeginMove(const Proposal& proposal) {
   const TaskPtr old = proposal.task;
   last_service_ = old->service_id;
   const SteadyTime now = context_.SteadyNow();

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/task_scan.h"
 #include "move.h"
 #include "spread.h"
 #include "swarm/component.h"
@@ -26,12 +27,9 @@ struct Options {
 };
 
 // Threading: [loop].
-class Rebalancer final : public ComponentLogic {
+class Rebalancer final : public base::ScanningLogic {
  public:
   Rebalancer(ComponentContext& context, Options options);
-
-  void Begin(const ViewPtr& view) override;
-  void OnCommit(const Commit& commit) override;
 
  private:
   using Plan = std::map<std::string, std::deque<Proposal>>;  // by service
@@ -53,6 +51,11 @@ class Rebalancer final : public ComponentLogic {
   };
   using EntryPtr = std::shared_ptr<Entry>;
 
+  void BeforeScan(const View& view) override { loads_.SetNodes(view); }
+  void OnScanned(const TaskPtr& task, const View&) override { loads_.Count(*task, 1); }
+  void AfterScan(const View& view) override;
+  void Follow(const Commit& commit) override;
+
   void OnNode(const Event& event);
   void OnTask(const Event& event);
   void Tick();
@@ -60,7 +63,7 @@ class Rebalancer final : public ComponentLogic {
   void GoOn();
   // Whether one began, or has to wait for its service's earlier ones.
   bool BeginPlanned();
-  void Begin(const Proposal& proposal);
+  void BeginMove(const Proposal& proposal);
   std::set<std::string> Leaving() const;
   // Adds the tasks of failing slots.
   std::set<std::string> WithFailing(std::set<std::string> task_ids, const Reader& reader) const;

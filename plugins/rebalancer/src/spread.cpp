@@ -40,6 +40,12 @@ bool Stays(const Task& task, const std::set<std::string>& leaving) {
          !IsTerminal(task.status.state) && !leaving.contains(task.id);
 }
 
+// Most changes of a task are steps towards RUNNING.
+bool CountsAlike(const Task& a, const Task& b) {
+  return a.node_id == b.node_id && a.spec == b.spec && a.desired_state == b.desired_state &&
+         IsTerminal(a.status.state) == IsTerminal(b.status.state);
+}
+
 std::uint64_t Amount(std::int64_t value) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(value, 0));
 }
@@ -209,22 +215,19 @@ class Places {
 
 }  // namespace
 
-void LoadTable::Begin(const Reader& reader) {
-  nodes_.clear();
-  used_.clear();
+void LoadTable::SetNodes(const Reader& reader) {
   (void)reader.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     auto node = std::static_pointer_cast<const pb::Node>(message);
     nodes_[node->id()] = node;
-    return true;
-  });
-  (void)reader.FindTasks(By::All(), [this](const TaskPtr& task) {
-    Count(*task, 1);
     return true;
   });
 }
 
 void LoadTable::OnEvent(const Event& event) {
   if (event.table == Table::kTask) {
+    if (event.change == Change::kUpdate && event.old_task &&
+        CountsAlike(*event.old_task, *event.task))
+      return;
     if (event.old_task) Count(*event.old_task, -1);
     if (event.change != Change::kRemove) Count(*event.task, 1);
     if (event.change == Change::kRemove && !event.old_task) Count(*event.task, -1);

@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "swarm/store.h"
@@ -36,7 +37,9 @@ struct Loads {
 // move would take too long.
 class LoadTable {
  public:
-  void Begin(const Reader& reader);
+  void SetNodes(const Reader& reader);
+  // Adds a task, or with -1 takes it away.
+  void Count(const Task& task, int sign);
   void OnEvent(const Event& event);
 
   // Tasks in `leaving` are not counted, for example because others are to run in their place.
@@ -54,10 +57,9 @@ class LoadTable {
     std::uint64_t memory = 0;
     std::map<std::string, std::uint64_t> by_service;  // of `tasks`
   };
-  void Count(const Task& task, int sign);
 
   std::map<std::string, std::shared_ptr<const pb::Node>> nodes_;
-  std::map<std::string, Used> used_;  // by node
+  std::unordered_map<std::string, Used> used_;  // by node
 };
 
 struct Rules {

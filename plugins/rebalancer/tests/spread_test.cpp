@@ -13,11 +13,17 @@
 namespace swarm::rebalancer {
 namespace {
 
-Loads Measure(const Reader& reader) {
+LoadTable LoadTableOf(const Reader& reader) {
   LoadTable table;
-  table.Begin(reader);
-  return table.Now(reader, {});
+  table.SetNodes(reader);
+  (void)reader.FindTasks(By::All(), [&table](const TaskPtr& task) {
+    table.Count(*task, 1);
+    return true;
+  });
+  return table;
 }
+
+Loads Measure(const Reader& reader) { return LoadTableOf(reader).Now(reader, {}); }
 
 class SpreadTest : public testing::Test {
  protected:
@@ -222,8 +228,7 @@ TEST(SpreadPropertyTest, MovesEnd) {
              FindMoves(*world.Service(id), *world.view(), loads, {}, rules)) {
           found = true;
           ++moves;
-          LoadTable table;
-          table.Begin(*world.view());
+          const LoadTable table = LoadTableOf(*world.view());
           EXPECT_TRUE(Confirm(move, *world.Service(id), *world.view(), table, {}, rules));
           world.EditTask(move.task->id, [&move](Task& task) { task.node_id = move.to; });
           const auto after = Unevenness(*world.view(), services);

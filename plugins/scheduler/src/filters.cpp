@@ -212,15 +212,21 @@ void Verdicts::Set(NodeIndex node, Verdict verdict) {
     if (part >= parts.size()) parts.resize(part + 1);
     parts[part] += by;
   };
-  const auto count = [&](const Verdict& v, int by) {
+  const auto count = [&](const Refusal& v, int by) {
     if (v.filter == Filter::kNone) return;
     if (v.filter == Filter::kJudge) return count_part(refused_, v.part, by);
     counts_[static_cast<std::size_t>(v.filter)] += by;
     if (v.filter == Filter::kConstraints) count_part(unmet_, v.part, by);
     if (v.filter == Filter::kPlugins) count_part(missing_, v.part, by);
   };
-  count(verdict, 1);
-  count(std::exchange(by_node_[node], std::move(verdict)), -1);
+  const Refusal refusal{verdict.filter, static_cast<std::uint32_t>(verdict.part)};
+  count(refusal, 1);
+  count(std::exchange(by_node_[node], refusal), -1);
+  if (verdict.filter == Filter::kUnavailable) {
+    unavailable_[node] = std::move(verdict.unavailable);
+  } else {
+    unavailable_.erase(node);
+  }
 }
 
 std::string Verdicts::Unmet(const pb::Placement& placement) const {
@@ -257,8 +263,7 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
   if (refuses(Filter::kImages)) add(pipeline.executor().Advice(Lack::kImages));
   if (refuses(Filter::kUnavailable)) {
     constexpr std::size_t kLongest = 400;
-    const auto first = std::ranges::find(by_node_, Filter::kUnavailable, &Verdict::filter);
-    const pb::NodeDescription& node = first->unavailable->description();
+    const pb::NodeDescription& node = unavailable_.begin()->second->description();
     const auto outage = constraint::OutageOf(node, pipeline.executor().name());
     out += base::StatusText("; executor " + std::string(outage->executor) + " on " +
                                 node.hostname() + ": " + std::string(outage->reason),

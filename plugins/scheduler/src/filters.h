@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -103,7 +104,13 @@ class Verdicts {
   std::string Missing(const Pipeline& pipeline) const;
 
  private:
-  std::vector<Verdict> by_node_;
+  // Each group that waits has one for every node, so it is small.
+  struct Refusal {
+    Filter filter = Filter::kNone;
+    std::uint32_t part = 0;
+  };
+  std::vector<Refusal> by_node_;
+  std::map<NodeIndex, NodePtr> unavailable_;
   std::vector<int> unmet_;    // nodes, by constraint
   std::vector<int> missing_;  // nodes, by plugin
   std::vector<int> refused_;  // nodes, by judge

@@ -96,7 +96,12 @@ void NodeState::Count(const Task& task, ServiceNumber service, int sign) {
   for (const HostPort& port : HostPortsOf(task)) Add(ports_, port, sign);
   if (task.desired_state <= pb::COMPLETE) {
     active_ += static_cast<std::uint32_t>(sign);
-    Add(active_by_service_, service, static_cast<std::uint32_t>(sign));
+    auto found = std::ranges::lower_bound(active_by_service_, std::pair(service, 0U));
+    if (found == active_by_service_.end() || found->first != service) {
+      found = active_by_service_.emplace(found, service, 0);
+    }
+    found->second += static_cast<std::uint32_t>(sign);
+    if (found->second == 0) active_by_service_.erase(found);
   }
 }
 
@@ -167,8 +172,8 @@ std::uint32_t NodeState::TaskCountOf(const std::string& service_id) const noexce
 }
 
 std::uint32_t NodeState::ActiveOf(ServiceNumber service) const {
-  const auto found = active_by_service_.find(service);
-  return found == active_by_service_.end() ? 0 : found->second;
+  const auto found = std::ranges::lower_bound(active_by_service_, std::pair(service, 0U));
+  return found == active_by_service_.end() || found->first != service ? 0 : found->second;
 }
 
 void NodeState::RecordFailure(const FailureKey& key, SteadyTime now) {

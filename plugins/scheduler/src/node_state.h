@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "constraint/needs.h"
@@ -104,7 +104,8 @@ class NodeState final : public NodeFacts {
   double cost_ = 0;
   std::uint32_t active_ = 0;
   bool ignores_images_ = false;
-  std::unordered_map<ServiceNumber, std::uint32_t> active_by_service_;
+  // Sorted. A large cluster has about as many entries as tasks, so they must be small.
+  std::vector<std::pair<ServiceNumber, std::uint32_t>> active_by_service_;
   std::map<HostPort, int> ports_;  // counted: two tasks may overlap while one stops
   std::map<FailureKey, std::vector<SteadyTime>> failures_;
 };

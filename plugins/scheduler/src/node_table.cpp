@@ -1,5 +1,6 @@
 #include "node_table.h"
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -79,7 +80,7 @@ void NodeTable::Renew(const TaskPtr& task) {
 }
 
 void NodeTable::RankAnew() {
-  for (const auto& [id, entry] : nodes_) Reorder(*entry);
+  for (const NodeState* node : All()) Reorder(Get(node->node().id()));
 }
 
 void NodeTable::ForgetIfUnused(const std::string& id, Entry& entry) {
@@ -106,6 +107,7 @@ const std::vector<NodeState*>& NodeTable::All() {
     for (const auto& [id, entry] : nodes_) {
       if (entry->present) all_.push_back(&entry->state);
     }
+    std::ranges::sort(all_, {}, &NodeState::index);
   }
   return all_;
 }

@@ -50,7 +50,7 @@ class NodeTable {
   // The ranking has changed.
   void RankAnew();
 
-  // In the order of their ids.
+  // In the order of their indices.
   const std::vector<NodeState*>& All();
   // What a node must be like to be found.
   struct Search {
@@ -85,7 +85,7 @@ class NodeTable {
 
   Random& random_;
   const Options options_;
-  std::map<std::string, std::unique_ptr<Entry>> nodes_;
+  std::unordered_map<std::string, std::unique_ptr<Entry>> nodes_;
   std::size_t present_ = 0;
   NodeOrder order_;
   // Made when it is first needed, and again after nodes came or went.

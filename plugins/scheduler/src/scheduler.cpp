@@ -14,6 +14,11 @@ bool CountsAlike(const Task& a, const Task& b) {
          (a.desired_state <= pb::COMPLETE) == (b.desired_state <= pb::COMPLETE);
 }
 
+// Whether the task takes something from a node.
+bool IsOnNode(const Task& task) {
+  return task.status.state > pb::PENDING && !IsTerminal(task.status.state) && !task.node_id.empty();
+}
+
 Stopwatch WatchOf(const SchedulerOptions& options, ComponentContext& context) {
   if (options.stopwatch) return options.stopwatch;
   return [&context] { return context.SteadyNow(); };
@@ -22,7 +27,8 @@ Stopwatch WatchOf(const SchedulerOptions& options, ComponentContext& context) {
 }  // namespace
 
 Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
-    : context_(context),
+    : ScanningLogic(context.loop()),
+      context_(context),
       debounce_(options.debounce),
       node_id_(options.node_id),
       round_times_(options.round_times),
@@ -32,28 +38,27 @@ Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
       nodes_(context.random(),
              {&strategy_, &services_, !options.filters.empty() || !options.rankings.empty()}) {}
 
-void Scheduler::Begin(const ViewPtr& view) {
-  (void)view->FindMessages(Table::kCluster, By::All(), [this](const MessagePtr& message) {
+void Scheduler::BeforeScan(const View& view) {
+  (void)view.FindMessages(Table::kCluster, By::All(), [this](const MessagePtr& message) {
     OnCluster(static_cast<const pb::Cluster&>(*message));
     return true;
   });
-  (void)view->FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    nodes_.Set(std::static_pointer_cast<const pb::Node>(message));
-    return true;
-  });
-  (void)view->FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& message) {
+  (void)view.FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& message) {
     volumes_.Set(std::static_pointer_cast<const pb::Volume>(message));
     return true;
   });
-  (void)view->FindTasks(By::All(), [this](const TaskPtr& task) {
-    const pb::TaskState state = task->status.state;
-    if (state < pb::PENDING || IsTerminal(state)) return true;
-    if (state != pb::PENDING) {
-      Track(task);
-    } else if (task->desired_state <= pb::COMPLETE) {
-      Wait(task);
-    }
-    // Nobody waits for the others: the orchestrator or the reaper ends them.
+}
+
+void Scheduler::OnScanned(const TaskPtr& task, const View&) {
+  if (IsOnNode(*task)) Count(task, 1);
+  // Nobody waits for tasks that are not wanted: the orchestrator or the reaper ends them.
+  if (task->status.state == pb::PENDING && task->desired_state <= pb::COMPLETE) Wait(task);
+}
+
+void Scheduler::AfterScan(const View& view) {
+  // After their tasks, so that each node is ranked once.
+  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+    nodes_.Set(std::static_pointer_cast<const pb::Node>(message));
     return true;
   });
   // The last leader may have left volumes on nodes that do not use them.
@@ -61,7 +66,7 @@ void Scheduler::Begin(const ViewPtr& view) {
   Arm();
 }
 
-void Scheduler::OnCommit(const Commit& commit) {
+void Scheduler::Follow(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {
       OnTask(event);
@@ -82,28 +87,30 @@ void Scheduler::OnTask(const Event& event) {
   const TaskPtr& task = event.task;
   const pb::TaskState state = task->status.state;
   const bool gone = event.change == Change::kRemove;
-  const Task* before = event.old_task.get();
+  const TaskPtr& before = gone ? task : event.old_task;
+  TaskPtr counted = before && IsOnNode(*before) ? before : nullptr;
   if (!gone && state == pb::PENDING) {
+    Recount(counted, nullptr);
     // What only got another explanation waits already.
     const bool news = !before || before->status.state != pb::PENDING ||
                       before->desired_state != task->desired_state;
     if (news || task->node_id.empty()) Wait(task);
     return;
   }
-  if (!before || before->status.state == pb::PENDING) StopWaiting(*task);
-  if (gone) return Release(task->id);
-  if (state < pb::PENDING) return;
-  if (!IsTerminal(state)) {
-    if (!task->node_id.empty()) Track(task);
-    return;
+  if (before && before->status.state == pb::PENDING) {
+    if (auto decided = assigning_.extract(task->id)) {
+      counted = std::move(decided.mapped());
+    } else {
+      StopWaiting(*before);
+    }
   }
-  const bool failed = state == pb::FAILED || state == pb::REJECTED;
-  if (failed && tracked_.contains(std::string_view(task->id)) && HadAChoice(*task)) {
+  const bool failed = !gone && (state == pb::FAILED || state == pb::REJECTED);
+  if (failed && counted && HadAChoice(*task)) {
     if (NodeState* node = nodes_.Find(task->node_id)) {
       node->RecordFailure(FailureKeyOf(*task), context_.SteadyNow());
     }
   }
-  Release(task->id);
+  Recount(counted, !gone && IsOnNode(*task) ? task : nullptr);
 }
 
 void Scheduler::OnNode(const Event& event) {
@@ -147,7 +154,7 @@ bool Scheduler::HadAChoice(const Task& task) const {
 
 void Scheduler::Wait(const TaskPtr& task) {
   // A decision about it is under way.
-  if (tracked_.contains(std::string_view(task->id))) return;
+  if (assigning_.contains(task->id)) return;
   if (task->desired_state > pb::COMPLETE) {
     StopWaiting(*task);
     if (task->desired_state < pb::REMOVE) shut_down_.insert(task->id);
@@ -172,30 +179,11 @@ void Scheduler::StopWaiting(const Task& task) {
   if (!task.node_id.empty()) preassigned_.Remove(task);
 }
 
-void Scheduler::Track(const TaskPtr& task) {
-  const auto found = tracked_.find(std::string_view(task->id));
-  if (found == tracked_.end()) {
-    Count(task, 1);
-    tracked_.insert(task);
-    return;
-  }
-  const bool alike = CountsAlike(**found, *task);
-  if (!alike) Count(*found, -1);
-  // The set keeps its element's place: the id is the same, only the newer value is kept.
-  auto node = tracked_.extract(found);
-  node.value() = task;
-  tracked_.insert(std::move(node));
-  if (alike) return nodes_.Renew(task);
-  Count(task, 1);
-  work_ = true;
-}
-
-void Scheduler::Release(std::string_view task_id) {
-  const auto found = tracked_.find(task_id);
-  if (found == tracked_.end()) return;
-  Count(*found, -1);
-  tracked_.erase(found);
-  work_ = true;
+void Scheduler::Recount(const TaskPtr& before, const TaskPtr& after) {
+  if (before && after && CountsAlike(*before, *after)) return nodes_.Renew(after);
+  if (before) Count(before, -1);
+  if (after) Count(after, 1);
+  work_ = work_ || before != nullptr;
 }
 
 void Scheduler::Count(const TaskPtr& task, int sign) {

@@ -7,9 +7,10 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
+#include "base/task_scan.h"
 #include "decision.h"
 #include "filters.h"
 #include "node_table.h"
@@ -37,29 +38,16 @@ struct SchedulerOptions {
 };
 
 // Threading: [loop].
-class Scheduler final : public ComponentLogic {
+class Scheduler final : public base::ScanningLogic {
  public:
   // The strategy must exist.
   Scheduler(ComponentContext& context, const SchedulerOptions& options);
 
-  void Begin(const ViewPtr& view) override;
-  void OnCommit(const Commit& commit) override;
-
  private:
-  struct TaskIdHash {
-    using is_transparent = void;
-    std::size_t operator()(std::string_view id) const { return std::hash<std::string_view>()(id); }
-    std::size_t operator()(const TaskPtr& task) const { return (*this)(task->id); }
-  };
-  struct TaskIdEqual {
-    using is_transparent = void;
-    static std::string_view Id(const TaskPtr& task) { return task->id; }
-    static std::string_view Id(std::string_view id) { return id; }
-    template <class A, class B>
-    bool operator()(const A& a, const B& b) const {
-      return Id(a) == Id(b);
-    }
-  };
+  void BeforeScan(const View& view) override;
+  void OnScanned(const TaskPtr& task, const View& view) override;
+  void AfterScan(const View& view) override;
+  void Follow(const Commit& commit) override;
 
   void OnTask(const Event& event);
   void OnNode(const Event& event);
@@ -72,9 +60,8 @@ class Scheduler final : public ComponentLogic {
   // The task waits for a node, or for its node to be confirmed, or to be reported shut down.
   void Wait(const TaskPtr& task);
   void StopWaiting(const Task& task);
-  // Counts the task on its node, in place of what was counted for it before.
-  void Track(const TaskPtr& task);
-  void Release(std::string_view task_id);
+  // Counts `after` on its node in place of `before`. Either may be null.
+  void Recount(const TaskPtr& before, const TaskPtr& after);
   void Count(const TaskPtr& task, int sign);
   FailureKey FailureKeyOf(const Task& task);
   Surroundings surroundings() { return {&volumes_, &filters_, images_required_}; }
@@ -95,15 +82,18 @@ class Scheduler final : public ComponentLogic {
   void WatchPlugins();
   void ReportShutDown(const View& view);
   void SchedulePreassigned(const View& view, const News& news);
+  // The following take a number of tasks to place or to explain at most, and return whether the
+  // group needs another turn for more.
   // First attempt for a group, or for the tasks that joined it since.
-  void Try(Group& group);
+  bool Try(Group& group, std::size_t most);
   // Another attempt, for which only the nodes that changed matter.
-  void Retry(Group& group, const std::vector<NodeTable::Changed>& changed);
+  bool Retry(Group& group, const std::vector<NodeTable::Changed>& changed, std::size_t most);
   // Gives the group's tasks to the nodes of the list, or to any.
-  void Place(Group& group, const Pipeline& pipeline, const std::vector<NodeState*>* only);
+  bool Place(Group& group, const Pipeline& pipeline, const std::vector<NodeState*>* only,
+             std::size_t most);
+  bool Explain(Group& group, std::size_t most);
   void Assign(const TaskPtr& task, NodeState& node, const Pipeline& pipeline,
               std::string_view message);
-  void Explain(Group& group);
   void ExplainTask(const TaskPtr& task, const std::string& text);
   void Write();
   void Written(std::vector<Decision>& decisions, const std::vector<std::string>& unused_volumes,
@@ -119,7 +109,9 @@ class Scheduler final : public ComponentLogic {
   ServiceNumbers services_;
   NodeTable nodes_;
   VolumeTable volumes_;
-  std::unordered_set<TaskPtr, TaskIdHash, TaskIdEqual> tracked_;
+  // Tasks that are counted on a node before the store has them there. The key is part of the value.
+  // All others are counted as the last event had them, so they need no record.
+  std::unordered_map<std::string_view, TaskPtr> assigning_;
   WaitingGroups waiting_;
   PreassignedTasks preassigned_;
   std::set<std::string> shut_down_;  // before they had a node

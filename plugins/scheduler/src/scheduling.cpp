@@ -1,4 +1,5 @@
 // How the scheduler places the tasks that wait, and writes what it has decided.
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -15,6 +16,11 @@ constexpr std::string_view kConfirmed = "scheduler confirmed task can run on pre
 constexpr std::string_view kNoNode = "no suitable node";
 constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 constexpr Duration kPauseAfterTrouble = std::chrono::seconds(30);
+
+// A round is written before the next begins, so a task that comes meanwhile waits for this many.
+constexpr std::size_t kTasksOfRound = 400;
+// A look at so many nodes takes about as long as placing and writing a task.
+constexpr std::size_t kNodesLikeATask = 64;
 
 // Explanations of few tasks are always true; those of very many are brought up to date less often
 // the more there are, since each is a write.
@@ -49,10 +55,15 @@ void Scheduler::Schedule() {
   ReportShutDown(*view);
   SchedulePreassigned(*view, news);
   RetryStuck(news);
-  for (const GroupKey& key : waiting_.TakeFresh()) {
-    if (Group* group = waiting_.Find(key)) Try(*group);
-    waiting_.DropIfEmpty(key);
-  }
+  waiting_.ServeDue(kTasksOfRound, [this](Group& group, std::size_t most) {
+    const std::size_t decided = decisions_.size();
+    const bool was_stuck = group.stuck != nullptr;
+    const bool unfinished = Try(group, most);
+    const std::size_t judged = !was_stuck && group.stuck ? nodes_.size() : 0;
+    return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesLikeATask,
+                                 unfinished};
+  });
+  work_ = waiting_.AnyDue();
   WatchPlugins();
   // A plugin may let tasks that wait follow those that were placed.
   if (std::exchange(placed_, false) && !filters_.empty() &&
@@ -73,18 +84,22 @@ Scheduler::News Scheduler::TakeNews() {
 void Scheduler::RetryStuck(const News& news) {
   const bool explain = std::exchange(explain_, false);
   if (news.nodes.empty() && !news.volumes && !news.plugins && !news.rules && !explain) return;
-  waiting_.VisitStuck([&](const GroupKey&, Group& group) {
+  const std::size_t end = decisions_.size() + kTasksOfRound;
+  waiting_.VisitStuck([&](const GroupKey& key, Group& group) {
+    const std::size_t most = end - std::min(end, decisions_.size());
+    bool unfinished = false;
     const Pipeline& pipeline = group.stuck->pipeline;
     // What concerns all nodes: the rules, a volume, or the answers of a plugin.
     if (news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
         (news.plugins && pipeline.IsHindered())) {
       group.stuck = nullptr;
-      Try(group);
+      unfinished = true;
     } else if (!news.nodes.empty()) {
-      Retry(group, news.nodes);
+      unfinished = Retry(group, news.nodes, most);
     } else if (explain) {
-      Explain(group);
+      unfinished = Explain(group, most);
     }
+    if (unfinished) waiting_.MakeDue(key, group);
   });
 }
 
@@ -132,21 +147,22 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
   }
 }
 
-void Scheduler::Try(Group& group) {
+bool Scheduler::Try(Group& group, std::size_t most) {
   if (!group.stuck) {
     const TaskPtr any = group.tasks.begin()->second;
     auto stuck = std::make_unique<Group::Stuck>(any, services_.Of(any->service_id), surroundings());
-    Place(group, stuck->pipeline, nullptr);
-    if (group.tasks.empty()) return;
+    if (Place(group, stuck->pipeline, nullptr, most)) return true;
+    if (group.tasks.empty()) return false;
     for (const NodeState* node : nodes_.All()) {
       stuck->verdicts.Set(node->index(), stuck->pipeline.Judge(*node));
     }
     group.stuck = std::move(stuck);
   }
-  Explain(group);
+  return Explain(group, most);
 }
 
-void Scheduler::Retry(Group& group, const std::vector<NodeTable::Changed>& changed) {
+bool Scheduler::Retry(Group& group, const std::vector<NodeTable::Changed>& changed,
+                      std::size_t most) {
   Group::Stuck& stuck = *group.stuck;
   std::vector<NodeState*> fit;
   for (const NodeTable::Changed& node : changed) {
@@ -158,15 +174,21 @@ void Scheduler::Retry(Group& group, const std::vector<NodeTable::Changed>& chang
     // All others fail, but where there are levels to balance they count.
     const pb::Placement& placement = group.tasks.begin()->second->spec->placement();
     const std::vector<NodeState*>& nodes = SpreadsOverLabels(placement) ? nodes_.All() : fit;
-    Place(group, stuck.pipeline, &nodes);
+    if (Place(group, stuck.pipeline, &nodes, most)) {
+      // Some node may still take a task.
+      group.stuck = nullptr;
+      return true;
+    }
     for (const NodeState* node : nodes) {
       stuck.verdicts.Set(node->index(), stuck.pipeline.Judge(*node));
     }
   }
-  Explain(group);
+  return Explain(group, most);
 }
 
-void Scheduler::Place(Group& group, const Pipeline& pipeline, const std::vector<NodeState*>* only) {
+bool Scheduler::Place(Group& group, const Pipeline& pipeline, const std::vector<NodeState*>* only,
+                      std::size_t most) {
+  if (most == 0) return true;
   const TaskPtr any = group.tasks.begin()->second;
   PlacementRequest request{any->spec->placement(),
                            pipeline,
@@ -179,12 +201,10 @@ void Scheduler::Place(Group& group, const Pipeline& pipeline, const std::vector<
                              const auto next = group.tasks.extract(group.tasks.begin());
                              Assign(next.mapped(), node, pipeline, kAssigned);
                            }};
-  const std::uint64_t count = group.tasks.size();
-  if (only) {
-    (void)PlacementTree(request, *only).Place(count);
-  } else {
-    (void)PlaceTasks(request, nodes_, count);
-  }
+  const std::uint64_t count = std::min(group.tasks.size(), most);
+  const std::uint64_t placed =
+      only ? PlacementTree(request, *only).Place(count) : PlaceTasks(request, nodes_, count);
+  return placed == count && !group.tasks.empty();
 }
 
 void Scheduler::Assign(const TaskPtr& task, NodeState& node, const Pipeline& pipeline,
@@ -200,13 +220,13 @@ void Scheduler::Assign(const TaskPtr& task, NodeState& node, const Pipeline& pip
   }
   Count(counted, 1);
   placed_ = true;
-  tracked_.insert(counted);
+  assigning_.emplace(counted->id, counted);
   decisions_.push_back(
       {Decision::Kind::kAssign, task, std::move(counted), node.shared(), std::string(message)});
 }
 
-void Scheduler::Explain(Group& group) {
-  if (group.tasks.empty()) return;
+bool Scheduler::Explain(Group& group, std::size_t most) {
+  if (group.tasks.empty()) return false;
   std::string text(kNoNode);
   if (const std::string why = group.stuck->verdicts.Explain(group.stuck->pipeline.judges());
       !why.empty()) {
@@ -214,27 +234,37 @@ void Scheduler::Explain(Group& group) {
             group.stuck->verdicts.Unmet(group.tasks.begin()->second->spec->placement()) +
             group.stuck->verdicts.Missing(group.stuck->pipeline);
   }
-  for (const std::string& id : std::exchange(group.unexplained, {})) {
-    const auto task = group.tasks.find(id);
-    if (task != group.tasks.end()) ExplainTask(task->second, text);
+  if (group.explanation.empty()) {
+    group.explanation = text;
+    group.explained_at = context_.SteadyNow();
   }
-  if (group.explanation == text) return;
+  for (; most > 0 && !group.unexplained.empty(); group.unexplained.pop_back()) {
+    const auto task = group.tasks.find(group.unexplained.back());
+    if (task == group.tasks.end()) continue;
+    ExplainTask(task->second, text);
+    // Should the reason return to the earlier one, this task needs that again.
+    group.mixed = group.mixed || text != group.explanation;
+    --most;
+  }
+  if (!group.unexplained.empty()) return true;
+  group.unexplained.shrink_to_fit();
+  if (group.explanation == text && !group.mixed) return false;
   const SteadyTime now = context_.SteadyNow();
   const SteadyTime due = group.explained_at + PauseBetweenExplanations(group.tasks.size());
-  if (!group.explanation.empty() && now < due) {
-    if (explain_timer_) return;
+  if (now < due) {
+    if (explain_timer_) return false;
     explain_timer_ = context_.loop().After(due - now, [this] {
       const auto ended = std::exchange(explain_timer_, nullptr);
       explain_ = work_ = true;
       Arm();
     });
-    return;
+    return false;
   }
-  if (!group.explanation.empty()) {
-    for (const auto& [id, task] : group.tasks) ExplainTask(task, text);
-  }
+  for (const auto& [id, task] : group.tasks) group.unexplained.push_back(id);
   group.explanation = std::move(text);
   group.explained_at = now;
+  group.mixed = false;
+  return true;
 }
 
 void Scheduler::ExplainTask(const TaskPtr& task, const std::string& text) {
@@ -274,8 +304,8 @@ void Scheduler::Written(std::vector<Decision>& decisions,
     // Part of a batch that failed later on.
     if (current && current->status.state >= pb::ASSIGNED) continue;
     if (assign) {
-      const auto counted = tracked_.find(std::string_view(decision.task->id));
-      if (counted != tracked_.end() && *counted == decision.counted) Release(decision.task->id);
+      if (const auto undone = assigning_.extract(decision.task->id))
+        Recount(undone.mapped(), nullptr);
     }
     if (!current || current->status.state != pb::PENDING) continue;
     StopWaiting(*current);

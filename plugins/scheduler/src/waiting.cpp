@@ -12,11 +12,11 @@ GroupKey KeyOf(const Task& task) {
 }  // namespace
 
 bool WaitingGroups::Add(const TaskPtr& task) {
-  GroupKey key = KeyOf(*task);
+  const GroupKey key = KeyOf(*task);
   Group& group = services_[key.first][key];
   if (!group.tasks.insert_or_assign(task->id, task).second) return false;
   group.unexplained.push_back(task->id);
-  fresh_.insert(std::move(key));
+  MakeDue(key, group);
   return true;
 }
 
@@ -30,9 +30,26 @@ void WaitingGroups::Remove(const Task& task) {
 
 void WaitingGroups::RemoveService(const std::string& service_id) { services_.erase(service_id); }
 
-std::vector<GroupKey> WaitingGroups::TakeFresh() {
-  const std::set<GroupKey> fresh = std::exchange(fresh_, {});
-  return {fresh.begin(), fresh.end()};
+void WaitingGroups::MakeDue(const GroupKey& key, Group& group) {
+  if (!std::exchange(group.due, true)) fresh_.push_back(key);
+}
+
+void WaitingGroups::ServeDue(std::size_t most_work,
+                             Function<Served(Group& group, std::size_t most_work)> serve) {
+  for (GroupKey& key : std::exchange(fresh_, {})) {
+    if (const Group* group = Find(key)) due_.Push(std::move(key), group->tasks.size());
+  }
+  for (std::size_t work = 0; work < most_work;) {
+    const auto turn = due_.Pop();
+    if (!turn) return;
+    Group* group = Find(turn->item);
+    if (!group || !std::exchange(group->due, false)) continue;
+    const Served served = serve(*group, most_work - work);
+    due_.Charge(*turn, served.work);
+    work += served.work;
+    if (served.unfinished) MakeDue(turn->item, *group);
+    DropIfEmpty(turn->item);
+  }
 }
 
 Group* WaitingGroups::Find(const GroupKey& key) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/fair_queue.h"
 #include "filters.h"
 #include "node_table.h"
 
@@ -30,8 +31,10 @@ struct Group {
   std::map<std::string, TaskPtr> tasks;  // by id
   std::unique_ptr<Stuck> stuck;          // null: not tried yet
   std::string explanation;               // of most tasks
-  std::vector<std::string> unexplained;  // that joined since
+  std::vector<std::string> unexplained;  // that joined since, or still have an earlier one
   SteadyTime explained_at;
+  bool mixed = false;  // some tasks got another one
+  bool due = false;    // it waits for its turn
 };
 
 // Threading: [loop].
@@ -42,8 +45,16 @@ class WaitingGroups {
   void Remove(const Task& task);
   void RemoveService(const std::string& service_id);
 
-  // Groups that got tasks since the last call.
-  std::vector<GroupKey> TakeFresh();
+  // The group needs another turn. One that gets tasks does so by itself.
+  void MakeDue(const GroupKey& key, Group& group);
+  bool AnyDue() const { return !fresh_.empty() || !due_.empty(); }
+  // Gives turns to the groups that are due, until `most_work` is done.
+  // `serve` returns the work that it did, and whether the group needs another turn.
+  struct Served {
+    std::size_t work;
+    bool unfinished;
+  };
+  void ServeDue(std::size_t most_work, Function<Served(Group& group, std::size_t most_work)> serve);
   // Null when the group has no tasks any more.
   Group* Find(const GroupKey& key);
   // Calls `visit` for every group that is stuck, then drops those that have no tasks left.
@@ -66,7 +77,8 @@ class WaitingGroups {
   using Groups = std::map<GroupKey, Group>;
 
   std::unordered_map<std::string, Groups> services_;  // none is empty
-  std::set<GroupKey> fresh_;
+  std::vector<GroupKey> fresh_;                       // due, but their size is not known yet
+  base::FairQueue<GroupKey> due_;
 };
 
 // Tasks whose node is given: they wait for that one only.

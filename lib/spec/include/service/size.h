@@ -1,0 +1,23 @@
+// How large a service is, for queues in which small services do not wait behind large ones.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "service/limits.h"
+#include "swarm/store.h"
+
+namespace swarm::services {
+
+// About how many tasks the service has or will have. A removed one may have had many.
+inline std::uint64_t SizeOf(const Reader& reader, std::string_view service_id) {
+  constexpr std::uint64_t kOfRemoved = 1000;
+  const auto service = reader.Get<pb::Service>(service_id);
+  if (!service) return kOfRemoved;
+  const pb::ServiceSpec& spec = service->spec();
+  if (spec.has_global() || spec.has_global_job()) return reader.Count(Table::kNode);
+  return std::min(kMaxTasks, std::max(WantedTasks(spec), WantedTasks(service->previous_spec())));
+}
+
+}  // namespace swarm::services

@@ -1,0 +1,126 @@
+// Many tasks at once: a small service passes them, and only a few thousand are under way at a time.
+// Waiting is measured in the changes of tasks that are written meanwhile, not in time.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t kNodes = 100;
+constexpr std::uint64_t kServices = 30;
+constexpr std::uint64_t kTasks = 30'000;
+constexpr std::int64_t kMostUnderWay = 3'100;
+// About what the tasks that are under way need to start: six changes, if they replace others.
+constexpr std::uint64_t kMostChangesOfOthers = 6 * kMostUnderWay;
+
+class LoadTest : public testing::Test {
+ protected:
+  ~LoadTest() override { loop_->Stop(); }
+
+  static bool IsUnderWay(const TaskPtr& task) { return task && task->status.state < pb::ASSIGNED; }
+  void OnCommit(const Commit& commit) {
+    for (const Event& event : commit.events) {
+      if (!event.task || event.change == Change::kRemove) continue;
+      ++changes_;
+      under_way_ += (IsUnderWay(event.task) ? 1 : 0) - (IsUnderWay(event.old_task) ? 1 : 0);
+      most_under_way_ = std::max(most_under_way_, under_way_);
+      if (event.task->status.state == pb::RUNNING) ++running_[event.task->service_id];
+    }
+  }
+  bool Until(const std::function<bool()>& condition) {
+    return cluster_.simulation().RunUntil(condition, 1h);
+  }
+  void Finish(std::uint64_t tasks) { (void)cluster_.SecondsUntilStarted(tasks); }
+
+  // Adds small services one after another while `tasks` others are being started.
+  void ExpectSmallServicesToPass(std::uint64_t tasks) {
+    constexpr std::uint64_t kSmall = 4;
+    constexpr std::uint64_t kReplicas = 3;
+    const std::uint64_t all = cluster_.started() + tasks + kSmall * kReplicas;
+    for (std::uint64_t i = 0; i < kSmall; ++i) {
+      ASSERT_TRUE(Until([this, enough = changes_ + 2'000] { return changes_ >= enough; }));
+      const std::string id = "small" + std::to_string(i);
+      const std::uint64_t before = changes_;
+      cluster_.AddService(id, kReplicas);
+      ASSERT_TRUE(Until([&] { return running_[id] == kReplicas; }));
+      EXPECT_LT(changes_ - before, kMostChangesOfOthers) << id;
+    }
+    EXPECT_LT(cluster_.started(), all - tasks / 4) << "the others were nearly done";
+    Finish(all - cluster_.started());
+    EXPECT_EQ(cluster_.started(), all);
+    EXPECT_LE(most_under_way_, kMostUnderWay);
+  }
+  std::map<std::string, std::uint64_t> RunningByNode() {
+    std::map<std::string, std::uint64_t> out;
+    (void)cluster_.store().Read()->FindTasks(By::All(), [&out](const TaskPtr& task) {
+      if (task->status.state == pb::RUNNING) ++out[task->node_id];
+      return true;
+    });
+    return out;
+  }
+
+  bench::Cluster cluster_{kNodes, kServices, "spread"};
+  std::uint64_t changes_ = 0;
+  std::int64_t under_way_ = 0;
+  std::int64_t most_under_way_ = 0;
+  std::map<std::string, std::uint64_t> running_;  // by service
+  std::unique_ptr<Loop> loop_ =
+      cluster_.simulation().AddMachine("observer").runtime().NewLoop("observer", LoopKind::kShared);
+  std::unique_ptr<Subscription> watch_ = cluster_.store().Watch(
+      {{Table::kTask}}, *loop_, [this](const CommitPtr& commit) { OnCommit(*commit); });
+};
+
+TEST_F(LoadTest, SmallServicesPassTasksThatAreBeingCreated) {
+  ExpectSmallServicesToPass(cluster_.Create(kTasks));
+}
+
+TEST_F(LoadTest, SmallServicesPassTasksThatAreBeingUpdated) {
+  Finish(cluster_.Create(kTasks));
+  ExpectSmallServicesToPass(cluster_.Update());
+}
+
+TEST_F(LoadTest, SmallServicesPassTasksOfLostNodes) {
+  Finish(cluster_.Create(kTasks));
+  ExpectSmallServicesToPass(cluster_.LoseNodes(kNodes / 2));
+}
+
+TEST_F(LoadTest, TasksThatGetNowhereOnlySlowLargeServicesDown) {
+  cluster_.StopAllButOrchestrator();
+  cluster_.Create(kTasks);
+  cluster_.simulation().RunFor(1s);
+  const std::int64_t before = under_way_;
+  EXPECT_LE(before, kMostUnderWay);
+  cluster_.AddService("small", 3);
+  cluster_.simulation().Settle();
+  EXPECT_EQ(under_way_, before + 3);
+  cluster_.simulation().RunFor(1min);
+  EXPECT_EQ(cluster_.store().Read()->Count(Table::kTask), kTasks + 3);
+}
+
+// With so many tasks, the components read them in parts, and commits arrive in between.
+TEST_F(LoadTest, ANewLeaderMissesNothingThatHappensWhileItReadsTheTasks) {
+  Finish(cluster_.Create(kTasks));
+  cluster_.ChangeLeader();
+  // The new nodes get all replacements, if the scheduler has counted the tasks of the others.
+  cluster_.AddNodes(kNodes / 4);
+  Finish(cluster_.LoseNodes(kNodes / 4));
+  cluster_.simulation().RunFor(1min);
+  EXPECT_EQ(cluster_.started(), kTasks + kTasks / 4);
+  const auto running = RunningByNode();
+  EXPECT_EQ(running.size(), kNodes);
+  for (const auto& [node, tasks] : running) EXPECT_EQ(tasks, kTasks / kNodes) << node;
+}
+
+}  // namespace
+}  // namespace swarm::test
