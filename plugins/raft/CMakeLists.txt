@@ -2,7 +2,8 @@
 add_subdirectory(core)
 swarm_add_plugin(raft
   SOURCES src/address_finder.cpp src/applying.cpp src/cluster_object.cpp src/driver.cpp
-          src/election_timing.cpp src/health_check.cpp src/joining.cpp src/leading.cpp
+          src/election_timing.cpp src/health_check.cpp src/joining.cpp src/leader_watch.cpp
+          src/leading.cpp
           src/member_disk.cpp src/member_table.cpp src/membership_service.cpp src/options.cpp
           src/peer.cpp src/profile.cpp src/profile_keeper.cpp src/profile_plan.cpp
           src/raft_consensus.cpp src/receiver.cpp src/rpc_transport.cpp src/timing_rpc.cpp

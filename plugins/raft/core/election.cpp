@@ -24,6 +24,16 @@ bool Raft::HasUnappliedConfChange() const {
 
 void Raft::Campaign() { Stand(options_.pre_vote ? CampaignKind::kPreVote : CampaignKind::kVote); }
 
+void Raft::SuspectLeader() {
+  if (role_ != Role::kFollower || leader_ == kNobody || !options_.pre_vote) return;
+  ForgetLeader();
+  if (leader_ != kNobody) return;
+  const bool insists = options_.variant.has(Fault::kTrustsItsSuspicion);
+  Stand(insists ? CampaignKind::kTransfer : CampaignKind::kPreVote);
+  // It ends before the election timeout, so that a member that cannot win holds nobody up.
+  if (role_ == Role::kPreCandidate) suspicion_ticks_ = options_.election_ticks / 2;
+}
+
 void Raft::Stand(CampaignKind kind) {
   if (!fault_.empty() || role_ == Role::kLeader || !Promotable()) return;
   // Who may vote is about to change: an election by the old rule could make a second leader.
@@ -44,24 +54,41 @@ void Raft::StartCampaign(CampaignKind kind) {
     role_ = Role::kCandidate;
     ++ties_;
   }
+  for (const RaftId voter : configuration().voters.All()) AskForVote(voter, kind);
+}
+
+void Raft::AskForVote(RaftId voter, CampaignKind kind) {
+  const bool pre_vote = kind == CampaignKind::kPreVote;
   const Term asked = pre_vote ? term_ + 1 : term_;
-  const Position last = log_.Last();
-  for (const RaftId voter : configuration().voters.All()) {
-    if (voter == id()) {
-      // Its own vote counts once it is written.
-      Send({.type = pre_vote ? MessageType::kPreVoteResponse : MessageType::kVoteResponse,
-            .to = voter,
-            .term = asked});
-      continue;
-    }
-    Message request{.type = pre_vote ? MessageType::kPreVote : MessageType::kVote,
-                    .to = voter,
-                    .term = asked,
-                    .log_term = last.term,
-                    .index = last.index};
-    if (kind == CampaignKind::kTransfer) request.context = kCampaignTransfer;
-    Send(std::move(request));
+  if (voter == id()) {
+    // Its own vote counts once it is written.
+    return Send({.type = pre_vote ? MessageType::kPreVoteResponse : MessageType::kVoteResponse,
+                 .to = voter,
+                 .term = asked});
   }
+  const Position last = log_.Last();
+  Message request{.type = pre_vote ? MessageType::kPreVote : MessageType::kVote,
+                  .to = voter,
+                  .term = asked,
+                  .log_term = last.term,
+                  .index = last.index};
+  if (kind == CampaignKind::kTransfer) request.context = kCampaignTransfer;
+  Send(std::move(request));
+}
+
+// When a leader ends, all members suspect it at the same moment, and would split the votes. So of
+// two that meet, only the one that precedes the other goes on.
+bool Raft::IsRival(const Message& request) const {
+  return suspicion_ticks_ > 0 && request.type == MessageType::kPreVote &&
+         request.term == term_ + 1 && request.from != id() &&
+         configuration().voters.Contains(request.from);
+}
+
+// The newer log precedes, and of equal logs the lower id.
+bool Raft::Precedes(const Message& request) const {
+  const Position last = log_.Last();
+  if (request.index == last.index && request.log_term == last.term) return id() < request.from;
+  return !log_.IsUpToDate({request.index, request.log_term});
 }
 
 void Raft::AnswerVote(const Message& message) {
@@ -71,11 +98,20 @@ void Raft::AnswerVote(const Message& message) {
                     (pre_vote && message.term > term_) || options_.variant.has(Fault::kForgetsVote);
   const bool complete = log_.IsUpToDate({message.index, message.log_term}) ||
                         options_.variant.has(Fault::kIgnoresCandidatesLog);
-  const bool granted = free && complete;
+  const bool rival = IsRival(message);
+  const bool granted = free && complete && !(rival && Precedes(message));
   Send({.type = pre_vote ? MessageType::kPreVoteResponse : MessageType::kVoteResponse,
         .to = message.from,
         .term = granted ? message.term : term_,
         .reject = !granted});
+  if (rival && role_ == Role::kPreCandidate) {
+    if (granted) {
+      role_ = Role::kFollower;
+    } else {
+      // It has ignored the first request if it still believed in the leader then.
+      AskForVote(message.from, CampaignKind::kPreVote);
+    }
+  }
   if (pre_vote) return;
   if (granted) {
     election_elapsed_ = 0;

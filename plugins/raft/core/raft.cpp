@@ -94,6 +94,7 @@ void Raft::Reset(Term term) {
   if (term_ != term) {
     term_ = term;
     vote_ = kNobody;
+    suspicion_ticks_ = 0;
   }
   leader_ = kNobody;
   election_elapsed_ = 0;
@@ -132,6 +133,7 @@ void Raft::BecomeFollower(Term term, RaftId leader) {
 void Raft::Tick() {
   if (!fault_.empty()) return;
   ++election_elapsed_;
+  if (suspicion_ticks_ > 0) --suspicion_ticks_;
   if (role_ == Role::kLeader) {
     TickLeader();
   } else if (Promotable() && election_elapsed_ >= TimeToStand()) {
@@ -262,6 +264,7 @@ StepResult Raft::StepOther(Message& message) {
       if (!follower) BecomeFollower(message.term, message.from);
       election_elapsed_ = 0;
       ties_ = 0;
+      suspicion_ticks_ = 0;
       leader_ = message.from;
       if (message.type == MessageType::kAppend) HandleAppend(message);
       if (message.type == MessageType::kHeartbeat) HandleHeartbeat(message);

@@ -108,6 +108,10 @@ class Raft {
   void TransferLeadership(RaftId to);
   // No longer bound to the leader it knows: votes for a candidate at once.
   void ForgetLeader();
+  // The leader seems to have ended: forgets it, and asks for pre-votes at once. Members that still
+  // hear the leader do not answer, so it takes a majority's suspicion to replace it. Without
+  // pre_vote this does nothing.
+  void SuspectLeader();
   // A message to this member got lost.
   void ReportUnreachable(RaftId id);
   // What became of the last snapshot sent to it.
@@ -179,6 +183,9 @@ class Raft {
   bool HasUnappliedConfChange() const;
   void Stand(CampaignKind kind);
   void StartCampaign(CampaignKind kind);
+  void AskForVote(RaftId voter, CampaignKind kind);
+  bool IsRival(const Message& request) const;
+  bool Precedes(const Message& request) const;
   void BecomeLeader();
   void AnswerVote(const Message& message);
   void CountVote(const Message& message);
@@ -235,6 +242,8 @@ class Raft {
   // How often this member stood for election, or else whether it refused somebody who did, since it
   // last heard of a leader or gave its vote away.
   int ties_ = 0;
+  // For so many more ticks this member takes part in the election that follows a suspicion.
+  int suspicion_ticks_ = 0;
 
   // While leading:
   RaftId transferee_;  // kNobody: none

@@ -15,6 +15,7 @@ enum class Fault : std::uint8_t {
   kLeadsBeforeWritten,    // leads by others' votes before the disk has its own
   kChangesTogether,       // begins a conf change before the one before is applied
   kTrustsItsLeadership,   // takes itself for the leader without asking anybody
+  kTrustsItsSuspicion,    // has the others give up a leader that only it cannot reach
 };
 
 class Variant {

@@ -2,9 +2,11 @@
 #include "driver.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "cluster_object.h"
+#include "peer.h"
 #include "swarm/store_errors.h"
 
 namespace swarm::raft {
@@ -28,6 +30,7 @@ Driver::Driver(Runtime& runtime, MemberOptions options, Logger log, Function<voi
       fatal_(std::move(fatal)),
       loop_(runtime.NewLoop("raft", LoopKind::kShared)),
       timing_(options_, log_, loop_),
+      watch_(runtime.clock(), loop_, [this](const Status& why) { SuspectLeader(why); }),
       random_(runtime.NewRandom()),
       ids_(runtime.clock().Now()),
       disk_(runtime, options_.log, log_, loop_, *this, *options_.metrics) {}
@@ -102,6 +105,11 @@ void Driver::Tick() {
   core_->Tick();
   LeaveIfStuck();
   Turn();
+  // Nobody has taken over in time.
+  if (yielding_ && core_->transferee() == kNobody) {
+    yielding_ = false;
+    table_.SetLeader(core_->id(), true);
+  }
   ProbeIfDue();
 }
 
@@ -112,6 +120,24 @@ void Driver::ProbeIfDue() {
   if (leads_ || now < next_probe_) return;
   next_probe_ = now + kProbePause;
   transport_->Probe(core_->leader() == kNobody ? table_.Others() : table_.Silent());
+}
+
+void Driver::WatchLeader() {
+  if (leader_starts_ && !removed_ && !LeaderStarts()) {
+    leader_starts_ = false;
+    table_.SetLeader(core_->leader(), true);
+  }
+  // Only with pre-vote can a suspicion do no harm.
+  const bool follows = core_->role() == Role::kFollower && core_->timing().pre_vote && !removed_;
+  watch_.Follow(*transport_, follows ? core_->leader() : kNobody, core_->term());
+}
+
+void Driver::SuspectLeader(const Status& why) {
+  if (removed_ || failed_) return;
+  log_.Info("The leader refuses connections and may have ended",
+            {{"leader", table_.NodeOf(core_->leader())}, {"error", why.message()}});
+  core_->SuspectLeader();
+  Turn();
 }
 
 // A store that hangs in one change hangs for good: somebody else should lead.
@@ -163,12 +189,14 @@ void Driver::WatchRemoval(Function<void()> fn) {
 // All the work there is. Nothing that is called from here may come back here.
 void Driver::Turn() {
   do {
+    if (hold_ != nullptr && !AwaitsCommit()) ProposeWaiting();
     while (core_->HasReady() && !failed_) Handle(core_->TakeReady());
     if (!core_->fault().empty()) return Break();
     if (failed_) return;
     LeadIfCaughtUp();
     disk_.WriteNext();
   } while (AskWhoLeads() || core_->HasReady());
+  WatchLeader();
 }
 
 void Driver::Handle(Ready ready) {
@@ -218,12 +246,17 @@ void Driver::OnDiskFull(const Status& why) {
 }
 
 void Driver::Say(std::vector<Message> messages) {
+  std::map<RaftId, std::deque<Message>> joined;
   for (Message& message : messages) {
     if (message.type == MessageType::kSnapshot) {
       SendSnapshot(std::move(message));
     } else {
-      transport_->Send(std::move(message));
+      std::deque<Message>& queue = joined[message.to];
+      Enqueue(queue, std::move(message));
     }
+  }
+  for (auto& [to, queue] : joined) {
+    for (Message& message : queue) transport_->Send(std::move(message));
   }
 }
 
@@ -266,12 +299,15 @@ void Driver::Fail(const Status& why) {
 
 std::optional<RaftId> Driver::Heir() const {
   std::optional<RaftId> heir;
-  Index most;
+  std::pair<Index, bool> best;
+  const std::vector<RaftId> silent = table_.Silent();
   for (const auto& [id, progress] : core_->members()) {
-    if (id == core_->id() || progress.learner() || !progress.recently_active()) continue;
-    if (heir && progress.match() <= most) continue;
+    if (id == core_->id() || progress.learner() || std::ranges::count(silent, id) > 0) continue;
+    // The core forgets who was active after each election timeout, so that only breaks ties.
+    const std::pair rank(progress.match(), progress.recently_active());
+    if (heir && rank <= best) continue;
     heir = id;
-    most = progress.match();
+    best = rank;
   }
   return heir;
 }
@@ -286,7 +322,12 @@ Status Driver::TransferLeadership() {
   }
   WithCore([this] {
     const std::optional<RaftId> heir = Heir();
-    if (leads_ && heir) core_->TransferLeadership(*heir);
+    if (!leads_ || !heir) return;
+    if (hold_ != nullptr) ProposeWaiting();
+    // Proposals are refused from now on, so calls should wait for the next leader.
+    yielding_ = true;
+    table_.SetLeader(core_->id(), false);
+    core_->TransferLeadership(*heir);
   });
   return Status::Ok();
 }
@@ -297,6 +338,7 @@ void Driver::HandOver(Function<void()> done) {
     const bool can = core_ != nullptr && leads_ && !failed_;
     const std::optional<RaftId> heir = can ? Heir() : std::nullopt;
     if (!heir) return done();
+    if (hold_ != nullptr) ProposeWaiting();
     handed_over_ = std::move(done);
     // Not for ever: a member that dies just now takes nothing over.
     hand_over_timer_ = loop_->After(options_.election_timeout, [this] {
@@ -313,6 +355,7 @@ void Driver::Stop() {
   proposals_.Resign();
   if (transport_ != nullptr) transport_->Stop();
   loop_->Stop();
+  watch_.Close();
   disk_.Stop(core_ != nullptr && !failed_ ? hard_state_ : HardState());
   handed_over_ = nullptr;
   on_removed_ = nullptr;

@@ -17,6 +17,7 @@
 #include "consensus/proposals.h"
 #include "core/raft.h"
 #include "election_timing.h"
+#include "leader_watch.h"
 #include "member_disk.h"
 #include "member_table.h"
 #include "options.h"
@@ -114,6 +115,9 @@ class Driver final : private MemberDisk::Owner {
   void ScheduleTick();
   void Tick();
   void ProbeIfDue();
+  void WatchLeader();
+  bool LeaderStarts() const;
+  void SuspectLeader(const Status& why);
   void Say(std::vector<Message> messages);
   void SendSnapshot(Message message);
   void Break();
@@ -132,6 +136,8 @@ class Driver final : private MemberDisk::Owner {
   void AnnounceAddress();
   void StepDown();
   void TakeProposals();
+  bool AwaitsCommit() const;
+  bool ProposeWaiting();
   void ProposeBatch(consensus::Batch& batch);
   void Refuse(std::vector<consensus::Refusal> refusals);
   void RefuseUnwritten(const Status& why);
@@ -166,6 +172,7 @@ class Driver final : private MemberDisk::Owner {
   // [loop]
   const std::shared_ptr<Loop> loop_;
   ElectionTiming timing_;
+  LeaderWatch watch_;
   std::unique_ptr<Random> random_;
   consensus::RequestIds ids_;
   std::unique_ptr<Raft> core_;
@@ -177,9 +184,12 @@ class Driver final : private MemberDisk::Owner {
   SteadyTime next_probe_;
   HardState hard_state_;
 
-  bool leads_ = false;  // the store knows
-  Index caught_up_at_;  // of a core that leads: its first entry
+  bool leads_ = false;          // the store knows
+  bool leader_starts_ = false;  // another member leads, but is sent no calls yet
+  bool yielding_ = false;       // it leads, but sends no new calls to its store
+  Index caught_up_at_;          // of a core that leads: its first entry
   std::deque<Own> own_;
+  std::unique_ptr<Timer> hold_;  // set while new proposals wait for the commit of earlier ones
   // Who wants to know whether this member still leads: those who came before the round that is
   // under way, and those who wait for the next.
   std::uint64_t round_ = 0;

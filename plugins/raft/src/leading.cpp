@@ -1,5 +1,6 @@
 // Leadership as the store sees it, and its proposals.
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -11,6 +12,8 @@ namespace {
 
 // What one turn takes from the queue at most.
 constexpr std::size_t kMaxBatchBytes = 4 << 20;
+// How long new proposals wait for the commit of earlier ones at most.
+constexpr Duration kMaxHold = std::chrono::milliseconds(5);
 
 Status LostLeader() { return {Code::kUnavailable, std::string(store_errors::kLostLeader)}; }
 
@@ -33,8 +36,17 @@ void Driver::OnSoftState(const SoftState& soft) {
   } else {
     StepDown();
   }
-  table_.SetLeader(soft.leader, leads_);
+  const bool follows = soft.role == Role::kFollower && soft.leader != kNobody;
+  leader_starts_ = follows && LeaderStarts();
+  table_.SetLeader(soft.leader, follows ? !leader_starts_ : leads_);
   timing_.OnLeader();
+}
+
+// Until its first entry is committed, a Docker Engine or an earlier release fails the calls that it
+// is sent. A member that lags cannot tell, and does not wait.
+bool Driver::LeaderStarts() const {
+  const Log& log = core_->log();
+  return log.Last().term == core_->term() && log.TermAt(log.committed()) != core_->term();
 }
 
 void Driver::TellRole(const SoftState& soft) const {
@@ -80,6 +92,7 @@ void Driver::StepDown() {
     change.deadline.reset();
     if (change.done) change.done(store_errors::Make(store_errors::kLostLeader));
   }
+  yielding_ = false;
   if (!std::exchange(leads_, false)) return;
   next_asking_.insert(next_asking_.end(), std::make_move_iterator(asking_.begin()),
                       std::make_move_iterator(asking_.end()));
@@ -122,13 +135,29 @@ void Driver::Propose(ProposalEpoch epoch, Sequence sequence, std::string changes
   loop_->Post([this] { TakeProposals(); });
 }
 
-// Posts itself, so that others have a turn on the loop.
+// A batch costs every member calls and a sync, however small it is. So what comes while one is
+// under way shares the next, whose message also tells the followers of the commit.
 void Driver::TakeProposals() {
+  const auto propose = [this] {
+    if (ProposeWaiting()) Turn();
+  };
+  if (!AwaitsCommit()) return propose();
+  hold_ = loop_->After(kMaxHold, propose);
+}
+
+bool Driver::AwaitsCommit() const {
+  return !alone() && !own_.empty() && own_.back().index > core_->log().committed();
+}
+
+// The rest is taken later, so that others have a turn on the loop. True: the core may have work.
+bool Driver::ProposeWaiting() {
+  hold_.reset();
   consensus::Batch batch = proposals_.Take(kMaxBatchBytes);
-  if (batch.empty()) return;
+  if (batch.empty()) return false;
   if (!batch.proposals.empty()) ProposeBatch(batch);
   if (batch.refusal) Refuse({*std::move(batch.refusal)});
   loop_->Post([this] { TakeProposals(); });
+  return !batch.proposals.empty();
 }
 
 void Driver::ProposeBatch(consensus::Batch& batch) {
@@ -151,7 +180,6 @@ void Driver::ProposeBatch(consensus::Batch& batch) {
     own_.push_back({index, proposal.epoch, proposal.sequence});
     index = index + 1;
   }
-  Turn();
 }
 
 // The log has lost what its disk did not take.

@@ -97,7 +97,7 @@ LeaderInfo MemberTable::Leader() const {
   const bool self = leader_ == RaftId(self_.raft_id()) && leader_ != RaftId();
   const auto found = members_.find(leader_);
   // One that does not know its own group yet knows at least who writes to it.
-  if (leader_ != RaftId() && (!self || ready_) && found != members_.end()) {
+  if (leader_ != RaftId() && ready_ && found != members_.end()) {
     const Member leader = Describe(leader_, found->second, now);
     return {self, leader.node_id, leader.address, 0};
   }

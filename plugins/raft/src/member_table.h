@@ -24,7 +24,7 @@ class MemberTable {
 
   void SetSelf(const docker::swarmkit::v1::RaftMember& self);
   void SetMembership(const consensus::Membership& membership);
-  // 0: nobody. `ready`: if that is this member, it takes proposals.
+  // 0: nobody. `ready`: it takes proposals, as far as this member knows.
   void SetLeader(RaftId leader, bool ready);
   void SetActive(RaftId id, bool active);
 

@@ -178,9 +178,15 @@ std::shared_ptr<Channel> Peer::channel() {
   return connected.ok() ? *connected : nullptr;
 }
 
+std::string Peer::address() {
+  const std::lock_guard lock(mutex_);
+  return address_;
+}
+
 // Heartbeats are sent all the time, so they also notice a snapshot that stands still.
 void Peer::Send(Message message) {
   if (message.type == MessageType::kSnapshot) return SendSnapshot(std::move(message));
+  if (message.type == MessageType::kPreVote) RedialIfRefused();
   std::unique_lock lock(mutex_);
   if (stopped_) return;
   if (const std::shared_ptr<SnapshotStream> snapshot = snapshot_.lock()) {
@@ -224,13 +230,22 @@ void Peer::SendUnary(const std::shared_ptr<Channel>& channel, Message message) {
 }
 
 // [mutex_]
-void Peer::Note(const Status& outcome) { failing_ = !outcome.ok(); }
+void Peer::Note(const Status& outcome) { last_try_ = outcome.code(); }
 
 void Peer::Heard() {
   std::shared_ptr<Channel> dropped;  // its end may call back
   const std::lock_guard lock(mutex_);
-  if (sending_ || sending_snapshot_ || probing_ || !std::exchange(failing_, false)) return;
-  dropped.swap(channel_);
+  if (sending_ || sending_snapshot_ || probing_) return;
+  if (std::exchange(last_try_, Code::kOk) != Code::kOk) dropped.swap(channel_);
+}
+
+// A channel that was refused fails all calls for up to 5 s, even if the member is back. Probes and
+// pre-votes are rare enough to get a new one.
+void Peer::RedialIfRefused() {
+  std::unique_lock lock(mutex_);
+  const bool refused = last_try_ == Code::kUnavailable;
+  lock.unlock();
+  if (refused) Heard();
 }
 
 void Peer::OnSent(const Status& outcome) {
@@ -270,6 +285,7 @@ void Peer::OnSnapshotSent(const Status& outcome) {
 }
 
 void Peer::Probe() {
+  RedialIfRefused();
   std::unique_lock lock(mutex_);
   if (stopped_ || std::exchange(probing_, true)) return;
   const Result<std::shared_ptr<Channel>> channel = Connect(lock);

@@ -43,6 +43,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   // The last messages still leave; then nothing is told any more.
   void Stop();
   std::shared_ptr<Channel> channel();
+  std::string address();
 
  private:
   void SendNext(std::unique_lock<std::mutex> lock);
@@ -52,6 +53,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   void OnSnapshotSent(const Status& outcome);
   void OnProbed(const Status& outcome);
   void Note(const Status& outcome);
+  void RedialIfRefused();
   void Tell(const Status& outcome);
   Result<std::shared_ptr<Channel>> Connect(std::unique_lock<std::mutex>& lock);
 
@@ -66,7 +68,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   bool sending_snapshot_ = false;
   std::weak_ptr<SnapshotStream> snapshot_;  // on its way
   bool probing_ = false;
-  bool failing_ = false;  // the last try
+  Code last_try_ = Code::kOk;
   bool stopped_ = false;
 };
 

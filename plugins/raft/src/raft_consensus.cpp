@@ -21,6 +21,7 @@ class NoTransport final : public Transport {
   void Send(Message) override {}
   void Probe(const std::vector<RaftId>&) override {}
   void AskTiming(RaftId, Function<void(TimingAnswer)> done) override { done({}); }
+  std::shared_ptr<Channel> NewChannel(RaftId) override { return nullptr; }
   void Stop() override {}
 };
 

@@ -54,14 +54,16 @@ Status CheckSnapshot(const Message& message) {
 // streams, so what is small is not sent to another thread.
 class Assembly : public std::enable_shared_from_this<Assembly> {
  public:
-  Assembly(std::shared_ptr<Receiver> receiver, ServerStreamPtr stream)
+  Assembly(std::weak_ptr<Receiver> receiver, ServerStreamPtr stream)
       : receiver_(std::move(receiver)), stream_(std::move(stream)) {}
 
   void ReadNext() {
     stream_->Read([self = shared_from_this()](std::optional<::swarm::Payload> frame) {
       self->large_ = self->large_ || (frame && frame->ByteSize() > kLargeFrame);
       if (!self->large_) return self->OnFrame(std::move(frame));
-      self->receiver_->Aside(
+      const auto receiver = self->receiver_.lock();
+      if (!receiver) return;
+      receiver->Aside(
           [self, frame = std::move(frame)]() mutable { self->OnFrame(std::move(frame)); });
     });
   }
@@ -102,7 +104,9 @@ class Assembly : public std::enable_shared_from_this<Assembly> {
     if (!begun_) {
       return stream_->Finish({Code::kInvalidArgument, "a stream without a raft message"});
     }
-    receiver_->Process(
+    const auto receiver = receiver_.lock();
+    if (!receiver) return;
+    receiver->Process(
         *stream_->context(), std::move(whole_), [self = shared_from_this()](Status outcome) {
           if (!outcome.ok()) return self->stream_->Finish(std::move(outcome));
           self->stream_->Send(::swarm::Payload::Of(pb::StreamRaftMessageResponse()), [](bool) {});
@@ -110,7 +114,8 @@ class Assembly : public std::enable_shared_from_this<Assembly> {
         });
   }
 
-  const std::shared_ptr<Receiver> receiver_;
+  // A follower's LeaderWatch keeps a stream open, which may outlast this member.
+  const std::weak_ptr<Receiver> receiver_;
   const ServerStreamPtr stream_;
   raftpb::Message whole_;
   bool begun_ = false;
@@ -121,9 +126,7 @@ class StreamOfRaft final : public StreamHandler {
  public:
   explicit StreamOfRaft(std::weak_ptr<Receiver> receiver) : receiver_(std::move(receiver)) {}
   void Open(ServerStreamPtr stream) noexcept override {
-    if (auto receiver = receiver_.lock()) {
-      std::make_shared<Assembly>(std::move(receiver), std::move(stream))->ReadNext();
-    }
+    std::make_shared<Assembly>(receiver_, std::move(stream))->ReadNext();
   }
 
  private:

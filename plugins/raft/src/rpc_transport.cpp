@@ -102,6 +102,13 @@ std::shared_ptr<Channel> RpcTransport::ChannelTo(RaftId id) {
   return peer ? peer->channel() : nullptr;
 }
 
+std::shared_ptr<Channel> RpcTransport::NewChannel(RaftId member) {
+  const std::shared_ptr<Peer> peer = Find(member);
+  if (!peer) return nullptr;
+  Result<std::shared_ptr<Channel>> channel = parts_->dial(peer->address());
+  return channel.ok() ? *std::move(channel) : nullptr;
+}
+
 void RpcTransport::Stop() {
   std::map<RaftId, std::shared_ptr<Peer>> peers;
   std::map<RaftId, std::shared_ptr<Peer>> strangers;

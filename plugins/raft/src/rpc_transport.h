@@ -23,6 +23,7 @@ class RpcTransport final : public Transport, public std::enable_shared_from_this
   void Send(Message message) override;
   void Probe(const std::vector<RaftId>& members) override;
   void AskTiming(RaftId member, Function<void(TimingAnswer)> done) override;
+  std::shared_ptr<Channel> NewChannel(RaftId member) override;
   void Stop() override;
 
   // [any] A message of that member has come in.

@@ -2,10 +2,12 @@
 // what got lost.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "core/types.h"
 #include "swarm/function.h"
+#include "swarm/rpc.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/raft.pb.h"
 #include "timing_rpc.h"
@@ -36,6 +38,8 @@ class Transport {
   // [any] Asks a member how it times elections; `done` on any thread, once, in a few seconds at
   // most. Silent also when there is no such member.
   virtual void AskTiming(RaftId member, Function<void(TimingAnswer)> done) = 0;
+  // A connection of its own to a member; null: no such member, or its address makes no sense.
+  virtual std::shared_ptr<Channel> NewChannel(RaftId member) = 0;
   virtual void Stop() = 0;
 };
 

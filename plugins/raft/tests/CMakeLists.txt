@@ -13,7 +13,7 @@ swarm_add_test(raft_scripts_test NO_MAIN LABEL unit
 # Whole groups, with the variants that only tests may have.
 swarm_add_test(raft_simulation_test LABEL simulation TIMEOUT 36000
   SOURCES simulation/oracle.cpp simulation/profiles.cpp simulation/sim_member.cpp simulation/simulation.cpp
-          simulation/simulation_test.cpp simulation/steps.cpp
+          simulation/simulation_test.cpp simulation/steps.cpp simulation/suspicions.cpp
   LINK swarm_raft_core_variants)
 
 # Single rules.

@@ -317,6 +317,19 @@ TEST_F(PeerTest, OneThatIsHeardAfterAFailureIsDialledAnew) {
   EXPECT_EQ(dialled_.size(), 2u);
 }
 
+TEST_F(PeerTest, ProbesAndPreVotesDoNotWaitForAChannelThatWasRefused) {
+  peer_->Probe();
+  channel_->Answer(Status(Code::kDeadlineExceeded, "slow"));
+  peer_->Probe();
+  EXPECT_EQ(dialled_.size(), 1u) << "it may still be connecting";
+  channel_->Answer(Status(Code::kUnavailable, "gone"));
+  peer_->Probe();
+  EXPECT_EQ(dialled_.size(), 2u);
+  channel_->Answer(Status(Code::kUnavailable, "gone"));
+  peer_->Send({.type = MessageType::kPreVote, .to = RaftId(2), .from = RaftId(1), .term = Term(2)});
+  EXPECT_EQ(dialled_.size(), 3u);
+}
+
 TEST_F(PeerTest, AProbeTellsWhetherItIsUp) {
   peer_->Probe();
   peer_->Probe();

@@ -12,6 +12,7 @@ namespace {
 namespace pb = ::docker::swarmkit::v1;
 using std::chrono_literals::operator""s;
 using std::chrono_literals::operator""ms;
+using std::chrono_literals::operator""us;
 
 class RaftGroupTest : public ::testing::Test {
  protected:
@@ -84,6 +85,126 @@ TEST_F(RaftGroupTest, TheOthersGoOnWithoutTheLeader) {
   rig_->Start(leader);
   ASSERT_TRUE(rig_->Agree());
   EXPECT_EQ(rig_->state(leader).content().size(), 2u);
+}
+
+// No election timeout passes in the whole test, so only the closed connections can be the cause.
+TEST_F(RaftGroupTest, ALeaderThatEndsIsReplacedBeforeTheElectionTimeout) {
+  for (const int members : {3, 5}) {
+    Make(members, {.election_timeout = 10s});
+    for (int round = 0; round < 10; ++round) {
+      ASSERT_TRUE(rig_->CommitOne());
+      ASSERT_TRUE(rig_->Agree());
+      const int leader = rig_->Leader();
+      // The followers' logs differ in some rounds.
+      rig_->Propose(leader, round);
+      rig_->simulation().RunFor(round * 200us);
+      rig_->Crash(leader);
+      ASSERT_TRUE(rig_->RunUntil([&] { return rig_->Leader() >= 0; }, 500ms)) << round;
+      rig_->Start(leader);
+    }
+    EXPECT_EQ(rig_->Check(), "");
+  }
+}
+
+TEST_F(RaftGroupTest, ProposalsThatComeDuringACommitShareTheNextSync) {
+  Make(3);
+  ASSERT_TRUE(rig_->CommitOne());
+  ASSERT_TRUE(rig_->Agree());
+  rig_->net().SetDelay(2ms, 2ms);
+  const int leader = rig_->Leader();
+  const std::uint64_t before = rig_->acknowledged();
+  const std::uint64_t syncs = rig_->machine(leader).disk().sync_count();
+  for (int i = 0; i < 30; ++i) {
+    rig_->Propose(leader, 1);
+    rig_->simulation().RunFor(100us);
+  }
+  ASSERT_TRUE(rig_->RunUntil([&] { return rig_->acknowledged() == before + 30; }));
+  // Each of the two batches syncs the log and its mark at most.
+  EXPECT_LE(rig_->machine(leader).disk().sync_count() - syncs, 4u);
+}
+
+TEST_F(RaftGroupTest, ProposalsThatWaitForACommitAreNotLostInAHandOver) {
+  Make(3);
+  ASSERT_TRUE(rig_->CommitOne());
+  ASSERT_TRUE(rig_->Agree());
+  rig_->net().SetDelay(2ms, 2ms);
+  const int leader = rig_->Leader();
+  const std::size_t before = rig_->state(leader).content().size();
+  for (int i = 0; i < 2; ++i) {
+    rig_->Propose(leader, 1);
+    rig_->simulation().RunFor(100us);
+  }
+  ASSERT_TRUE(rig_->raft(leader).TransferLeadership().ok());
+  ASSERT_TRUE(rig_->RunUntil([&] { return rig_->Leader() >= 0 && rig_->Leader() != leader; }));
+  ASSERT_TRUE(rig_->Agree());
+  EXPECT_EQ(rig_->state(leader).content().size(), before + 2);
+}
+
+TEST_F(RaftGroupTest, BrokenConnectionsDeposeNobody) {
+  Make(3);
+  const int leader = rig_->Leader();
+  const int elections = rig_->elections();
+  const int one = (leader + 1) % 3;
+  const int other = (leader + 2) % 3;
+  const auto reset = [&](int follower) {
+    rig_->net().BreakConnections(rig_->machine(leader), GroupRig::NodeId(follower));
+    rig_->net().BreakConnections(rig_->machine(follower), GroupRig::NodeId(leader));
+  };
+  reset(one);
+  reset(other);
+  rig_->simulation().RunFor(3s);
+  // Now one follower's new connections are refused too.
+  rig_->net().Partition(rig_->machine(leader), rig_->machine(one));
+  reset(one);
+  reset(other);
+  EXPECT_TRUE(rig_->RunUntil([&] { return rig_->raft(one).Leader().node_id.empty(); }, 300ms));
+  rig_->simulation().RunFor(5s);
+  rig_->net().HealAll();
+  ASSERT_TRUE(rig_->CommitOne());
+  ASSERT_TRUE(rig_->Agree());
+  EXPECT_EQ(rig_->Leader(), leader);
+  EXPECT_EQ(rig_->elections(), elections);
+}
+
+// Without pre-vote, one follower's suspicion would cost the group its leader.
+TEST_F(RaftGroupTest, ACompatibleGroupWaitsForTheElectionTimeout) {
+  Make(3, {.foreign = {2}});
+  ASSERT_TRUE(rig_->CommitOne());
+  rig_->Crash(rig_->Leader());
+  EXPECT_FALSE(rig_->RunUntil([&] { return rig_->Leader() >= 0; }, 5s));
+  EXPECT_TRUE(rig_->CommitOne());
+}
+
+TEST_F(RaftGroupTest, LeadershipDoesNotGoToAMemberThatHasJustEnded) {
+  for (const int step : {1, 2}) {
+    Make(5);
+    ASSERT_TRUE(rig_->CommitOne());
+    ASSERT_TRUE(rig_->Agree());
+    const int leader = rig_->Leader();
+    rig_->Crash((leader + step) % 5);
+    rig_->Crash((leader + step + 2) % 5);
+    rig_->simulation().RunFor(150ms);
+    EXPECT_EQ(rig_->raft(leader).TransferLeadership(), Status::Ok());
+    EXPECT_TRUE(
+        rig_->RunUntil([&] { return rig_->Leader() >= 0 && rig_->Leader() != leader; }, 500ms));
+  }
+}
+
+TEST_F(RaftGroupTest, ALeaderTakesCallsAgainIfNobodyTakesOver) {
+  Make(3);
+  ASSERT_TRUE(rig_->CommitOne());
+  ASSERT_TRUE(rig_->Agree());
+  const int leader = rig_->Leader();
+  // Of equal members, the one with the lower id is chosen. It does not hear of that.
+  const int one = (leader + 1) % 3;
+  const int other = (leader + 2) % 3;
+  rig_->simulation().RunFor(150ms);
+  const int heir = rig_->IdOf(one) < rig_->IdOf(other) ? one : other;
+  rig_->net().Partition(rig_->machine(leader), rig_->machine(heir));
+  EXPECT_EQ(rig_->raft(leader).TransferLeadership(), Status::Ok());
+  EXPECT_TRUE(rig_->RunUntil([&] { return !rig_->raft(leader).Leader().self; }, 10ms));
+  EXPECT_TRUE(rig_->RunUntil([&] { return rig_->raft(leader).Leader().self; }, 2s));
+  EXPECT_TRUE(rig_->CommitOne());
 }
 
 TEST_F(RaftGroupTest, AStoppedLeaderHandsOverWithoutAnElectionTimeout) {

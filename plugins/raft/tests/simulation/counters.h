@@ -37,11 +37,15 @@ struct Counters {
   std::uint64_t heartbeats_slowed = 0;
   std::uint64_t foreign_added = 0;
   std::uint64_t switches_in_peace = 0;
+  std::uint64_t true_suspicions = 0;
+  std::uint64_t false_suspicions = 0;
+  std::uint64_t leaders_kept_despite_suspicion = 0;
+  std::uint64_t elections_without_a_tick = 0;
 
   std::uint64_t faults() const { return crashes + partitions + clock_jumps + disks_full; }
 
   using Named = std::pair<std::string_view, std::uint64_t Counters::*>;
-  static constexpr std::array<Named, 28> kAll = {{
+  static constexpr std::array<Named, 32> kAll = {{
       {"steps", &Counters::steps},
       {"acknowledged", &Counters::acknowledged},
       {"proposals_dropped", &Counters::proposals_dropped},
@@ -70,6 +74,10 @@ struct Counters {
       {"heartbeats_slowed", &Counters::heartbeats_slowed},
       {"foreign_added", &Counters::foreign_added},
       {"switches_in_peace", &Counters::switches_in_peace},
+      {"true_suspicions", &Counters::true_suspicions},
+      {"false_suspicions", &Counters::false_suspicions},
+      {"leaders_kept_despite_suspicion", &Counters::leaders_kept_despite_suspicion},
+      {"elections_without_a_tick", &Counters::elections_without_a_tick},
   }};
 
   void Add(const Counters& other) {

@@ -171,6 +171,11 @@ void SimMember::TransferTo(RaftId to) {
   Did();
 }
 
+void SimMember::SuspectLeader() {
+  raft_->SuspectLeader();
+  Did();
+}
+
 void SimMember::ReportUnreachable(RaftId id) {
   raft_->ReportUnreachable(id);
   Did();

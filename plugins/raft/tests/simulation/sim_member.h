@@ -59,6 +59,7 @@ class SimMember {
   Proposed Propose(Payload payload);
   Proposed Change(const ConfChange& change);
   void TransferTo(RaftId to);
+  void SuspectLeader();
   // As the store does it, it takes work only once it has applied all that was there when it was
   // elected.
   bool serves() const;

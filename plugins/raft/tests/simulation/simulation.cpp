@@ -159,7 +159,10 @@ void Simulation::Heal() {
     HealRound();
     RetireRemoved();
     SimMember* leader = Leader();
-    if (last_write && Agreed(*last_write)) return SwitchInPeace();
+    if (last_write && Agreed(*last_write)) {
+      SwitchInPeace();
+      return SuspectInPeace();
+    }
     if (!leader || (last_write && round % 40 != 0)) continue;
     last_write = "last " + std::to_string(round);
     if (leader->Propose(MakePayload(*last_write)).result != StepResult::kOk) last_write.reset();
@@ -171,6 +174,11 @@ bool Simulation::HealRound() {
   for (const auto& member : members_) {
     if (member->up()) member->Tick();
   }
+  return Settle();
+}
+
+// Does all work and delivers all messages, while no time passes. True: there is more.
+bool Simulation::Settle() {
   bool busy = true;
   for (int i = 0; busy && i < 50 && !Violated(); ++i) {
     busy = false;
@@ -186,6 +194,7 @@ bool Simulation::HealRound() {
     }
     std::vector<Message> messages;
     messages.swap(network_);
+    busy = busy || !messages.empty();
     for (Message& message : messages) Deliver(std::move(message));
   }
   return busy;

@@ -89,6 +89,12 @@ class Simulation : private World {
   void SwitchInPeace();
   bool SwitchOnce(SimMember& leader, const MemberSet& voters);
 
+  // suspicions.cpp: members that take their leader for dead, rightly or not
+  void StepSuspicion();
+  void SuspectInPeace();
+  void SuspectFalsely(const SimMember& leader, const std::vector<SimMember*>& followers);
+  void SuspectRightly(SimMember& leader, const std::vector<SimMember*>& followers);
+
   void AddMember(std::vector<RaftId> voters, bool foreign = false);
   void Deliver(Message message);
   void Lose(const Message& message);
@@ -100,6 +106,7 @@ class Simulation : private World {
   void Heal();
   void Stuck(std::string why) { stuck_ = std::move(why); }
   bool HealRound();
+  bool Settle();
   bool Agreed(const std::string& last_write);
 
   const SimulationOptions options_;

@@ -1,4 +1,5 @@
-// Raft groups under faults. SWARM_RAFT_SEED runs one seed only, SWARM_SOAK a million.
+// Raft groups under faults. SWARM_RAFT_SEED runs one seed only, SWARM_RUNS so many, and SWARM_SOAK
+// a million.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -16,7 +17,11 @@ constexpr std::uint64_t kUsualSeeds = 200;
 #else
 constexpr std::uint64_t kUsualSeeds = 600;
 #endif
-std::uint64_t Seeds() { return std::getenv("SWARM_SOAK") ? 1'000'000 : kUsualSeeds; }
+
+std::uint64_t Seeds() {
+  if (const char* runs = std::getenv("SWARM_RUNS")) return std::strtoull(runs, nullptr, 10);
+  return std::getenv("SWARM_SOAK") ? 1'000'000 : kUsualSeeds;
+}
 
 SimulationResult RunSeed(std::uint64_t seed, Fault fault = Fault::kNone,
                          ProfileFault profile_fault = ProfileFault::kNone) {
@@ -87,7 +92,8 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedFaultTest,
                          ::testing::Values(Fault::kCommitsEarlierTerms, Fault::kForgetsVote,
                                            Fault::kIgnoresCandidatesLog, Fault::kSaysBeforeWritten,
                                            Fault::kLeadsBeforeWritten, Fault::kChangesTogether,
-                                           Fault::kTrustsItsLeadership));
+                                           Fault::kTrustsItsLeadership,
+                                           Fault::kTrustsItsSuspicion));
 
 // The same of the leader that keeps the group's timing profile.
 class PlantedProfileFaultTest : public ::testing::TestWithParam<ProfileFault> {};

@@ -9,6 +9,7 @@ void Simulation::Step() {
   if (profiles_ && dice_.PerMille(30)) return StepProfile();
   const bool overtime = counters_.steps > options_.steps;
   if (hasty_ && !overtime && dice_.PerMille(20)) return StopNewLeader();
+  if (dice_.PerMille(30)) StepSuspicion();
   const std::uint64_t dice = dice_.Below(1000);
   if (dice < 450) {
     // Even the largest group's heartbeats have to get through.

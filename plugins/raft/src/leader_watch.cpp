@@ -1,0 +1,93 @@
+#include "leader_watch.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/backoff.h"
+#include "health_check.h"
+#include "swarm/bind.h"
+
+namespace swarm::raft {
+namespace {
+
+// Every release waits for the first frame of this call, and none is ever sent.
+constexpr char kWatchedCall[] = "/docker.swarmkit.v1.Raft/StreamRaftMessage";
+constexpr Duration kWatchCheckTimeout = std::chrono::seconds(2);
+// The least time between two connections that work.
+constexpr Duration kShortestWatch = std::chrono::milliseconds(100);
+// After a connection that did not work. A process that is just ending may still accept one.
+constexpr base::Backoff kWatchBackoff(std::chrono::milliseconds(10), std::chrono::seconds(2));
+// A message that the leader sent before its end may arrive after a suspicion, and undo it. But
+// a leader that goes on sending is alive, and only cannot be reached from here.
+constexpr int kMaxSuspicions = 3;
+
+// Nothing listens at the address. After any other error the leader may be busy or the network may
+// be at fault, and the election timeout decides.
+bool IsRefusedConnection(const Status& error) {
+  return error.code() == Code::kUnavailable && error.message().ends_with(" refused");
+}
+
+}  // namespace
+
+LeaderWatch::LeaderWatch(const Clock& clock, std::shared_ptr<Loop> loop,
+                         Function<void(const Status&)> suspect)
+    : clock_(clock), loop_(std::move(loop)), suspect_(std::move(suspect)) {}
+
+// Returns a callback for any thread. It runs `fn` on the loop, unless the connection was closed.
+template <class Fn>
+auto LeaderWatch::WhileOpen(Fn fn) {
+  const std::weak_ptr<Loop> loop = loop_;
+  return Bind(loop, loop, [this, closings = closings_, fn = std::move(fn)](const auto& outcome) {
+    if (closings == closings_) fn(outcome);
+  });
+}
+
+void LeaderWatch::Follow(Transport& transport, RaftId leader, Term term) {
+  if (leader == leader_ && term == term_) return;
+  transport_ = &transport;
+  leader_ = leader;
+  if (std::exchange(term_, term) != term) suspicions_ = 0;
+  failures_ = 0;
+  Close();
+  if (leader != kNobody) Connect();
+}
+
+void LeaderWatch::Close() {
+  ++closings_;
+  pause_.reset();
+  call_.reset();
+  channel_.reset();
+}
+
+// A new channel, because one that has failed waits before it tries again.
+void LeaderWatch::Connect() {
+  channel_ = transport_->NewChannel(leader_);
+  if (!channel_) return ConnectAfter(kWatchBackoff.At(failures_++));
+  CheckHealth(channel_, kWatchCheckTimeout,
+              WhileOpen([this](const Status& health) { OnChecked(health); }));
+}
+
+void LeaderWatch::ConnectAfter(Duration pause) {
+  Close();
+  pause_ = loop_->After(pause, [this] {
+    const auto fired = std::move(pause_);
+    Connect();
+  });
+}
+
+void LeaderWatch::OnChecked(const Status& health) {
+  if (!health.ok()) {
+    ConnectAfter(kWatchBackoff.At(failures_++));
+    if (!IsRefusedConnection(health) || suspicions_ == kMaxSuspicions) return;
+    ++suspicions_;
+    return suspect_(health);
+  }
+  suspicions_ = 0;
+  failures_ = 0;
+  call_ = channel_->Open(kWatchedCall, {});
+  call_->Read(WhileOpen([this, earliest = clock_.SteadyNow() + kShortestWatch](const auto&) {
+    ConnectAfter(earliest - clock_.SteadyNow());
+  }));
+}
+
+}  // namespace swarm::raft
