@@ -10,6 +10,7 @@ struct LeaderScope::State : std::enable_shared_from_this<State> {
   const Logger logger;
   const NodeInfo node;
   Function<void(Status)> failed;
+  Function<void()> started;
   std::optional<LeaderEpoch> wanted;
   std::optional<LeaderEpoch> begun;  // the epoch the scope was last started for, until it stopped
   bool stopping = false;
@@ -26,8 +27,9 @@ struct LeaderScope::State : std::enable_shared_from_this<State> {
   }
 
   void Started(LeaderEpoch epoch, const Status& status) {
-    if (status.ok() || closed || wanted != epoch) return;
-    failed(status);
+    if (closed || wanted != epoch) return;
+    if (!status.ok()) return failed(status);
+    if (started) started();
   }
 
   void StopScope(Function<void()> done) {
@@ -43,9 +45,11 @@ struct LeaderScope::State : std::enable_shared_from_this<State> {
 };
 
 LeaderScope::LeaderScope(host::ScopeRunner& runner, Logger logger, NodeInfo node,
-                         Function<void(Status)> failed)
+                         Function<void(Status)> failed, Function<void()> started)
     : state_(
-          std::make_shared<State>(runner, std::move(logger), std::move(node), std::move(failed))) {}
+          std::make_shared<State>(runner, std::move(logger), std::move(node), std::move(failed))) {
+  state_->started = std::move(started);
+}
 
 LeaderScope::~LeaderScope() { state_->closed = true; }
 

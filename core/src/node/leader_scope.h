@@ -15,9 +15,9 @@ namespace swarm::node {
 // Threading: everything on the host's loop, also the callbacks.
 class SWARM_EXPORT LeaderScope {
  public:
-  // `failed`: the scope of an epoch that still lasts could not start; why.
+  // `failed`: the scope of an epoch that still lasts could not start; why. `started`: it has.
   LeaderScope(host::ScopeRunner& runner, Logger logger, NodeInfo node,
-              Function<void(Status)> failed);
+              Function<void(Status)> failed, Function<void()> started = nullptr);
   ~LeaderScope();
 
   void OnLeadership(std::optional<LeaderEpoch> epoch);

@@ -233,17 +233,10 @@ void Node::Life::ShutDown(const Status& why) {
   for (WorkerDuty* duty : Duties()) {
     add([duty](Function<void()> next) { duty->EndDuty(std::move(next)); });
   }
-  add([this](Function<void()> next) {
-    leadership_.reset();
-    removed_.reset();
-    leader_ ? leader_->Stop(std::move(next)) : next();
-  });
-  add([this](Function<void()> next) {
-    leader_calls_.End();
-    host_->manager().Stop(std::move(next));
-  });
+  AddManagerSteps();
   add([this](Function<void()> next) {
     StopListeners();
+    leader_calls_.End();
     if (managers_) managers_->SetLocal(nullptr);
     loopback_.reset();
     if (state_.departs) {
@@ -260,6 +253,30 @@ void Node::Life::ShutDown(const Status& why) {
     if (setup_.on_closed) setup_.on_closed(why);
   });
   NextStep();
+}
+
+// Leadership moves while everything still runs, and calls end before what answers them.
+void Node::Life::AddManagerSteps() {
+  steps_.emplace_back([this](Function<void()> next) {
+    if (role_.phase != RolePhase::kManaging) return next();
+    auto* consensus = host_->manager().FindAs<Consensus>(kConsensusRole);
+    rpc::Forwarder* calls = leader_calls_.forwarder();
+    if (consensus == nullptr || calls == nullptr) return next();
+    hand_over_ = std::make_unique<HandOver>(*loop_, runtime_.clock(), logger_, *calls, *consensus);
+    hand_over_->GiveUpLeadership(std::move(next));
+  });
+  steps_.emplace_back([this](Function<void()> next) {
+    leadership_.reset();
+    removed_.reset();
+    leader_ ? leader_->Stop(std::move(next)) : next();
+  });
+  steps_.emplace_back(
+      [this](Function<void()> next) { hand_over_ ? hand_over_->Drain(std::move(next)) : next(); });
+  steps_.emplace_back([this](Function<void()> next) {
+    hand_over_.reset();
+    leader_calls_.Refuse();
+    host_->manager().Stop(std::move(next));
+  });
 }
 
 void Node::Life::NextStep() {

@@ -12,6 +12,7 @@
 #include "node/departure.h"
 #include "node/forced_start.h"
 #include "node/guests.h"
+#include "node/hand_over.h"
 #include "node/known_managers.h"
 #include "node/leader_scope.h"
 #include "node/log_marker.h"
@@ -80,6 +81,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Ready();
   Status Readiness() const;
   void ShutDown(const Status& why);
+  void AddManagerSteps();
   void NextStep();
 
   // membership_actions.cpp carries out what membership_state.h decides.
@@ -129,6 +131,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   Status PrepareManager();
   void OnManagerStarted(const Status& status);
   void Manage();
+  void SetStage(rpc::Stage stage);
   void StandBy();
   std::string OwnAddressForOthers();
   bool HasLeader() const;
@@ -190,8 +193,9 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::vector<std::pair<std::string, Executor*>> executors_;
   Agent* agent_ = nullptr;
 
-  bool removes_tasks_ = false;  // the node was asked to stop in that way
-  std::deque<Step> steps_;      // the rest of the shutdown
+  bool removes_tasks_ = false;           // the node was asked to stop in that way
+  std::unique_ptr<HandOver> hand_over_;  // only during the shutdown
+  std::deque<Step> steps_;               // the rest of the shutdown
 };
 
 }  // namespace swarm::node

@@ -176,12 +176,18 @@ void Node::Life::Manage() {
                       host_->manager().FindAs<Proxy>(Proxy::kRole));
   leader_ = std::make_unique<LeaderScope>(
       host_->leader(), logger_, info_,
-      Then([this](const Status& status) { Fail(status.WithContext("manager stopped")); }));
+      Then([this](const Status& status) { Fail(status.WithContext("manager stopped")); }), [this] {
+        if (!stopping()) SetStage(rpc::Stage::kServing);
+      });
   if (auto* store = host_->manager().FindAs<Store>(kStoreRole)) {
+    SetStage(rpc::Stage::kHolding);
     removed_ = std::make_unique<RemovedNodes>(*store, *loop_, router_, *listeners_);
     const auto changed = [this](std::optional<LeaderEpoch> epoch) {
       if (stopping() || !leader_) return;
       metrics_.leader->Set(epoch ? 1 : 0);
+      const rpc::Stage leading =
+          config_.node.safe_mode ? rpc::Stage::kServing : rpc::Stage::kStarting;
+      SetStage(epoch ? leading : rpc::Stage::kHolding);
       if (!config_.node.safe_mode) return leader_->OnLeadership(epoch);
       if (epoch) logger_.Warn("leading in safe mode: no component is started");
     };
@@ -191,6 +197,11 @@ void Node::Life::Manage() {
   if (auto* consensus = host_->manager().FindAs<Consensus>(kConsensusRole)) {
     consensus->WatchRemoval(Then([this] { OnRole({RoleEvent::kRemoved}); }));
   }
+}
+
+// Consensus names this manager as the leader before its store and its components are ready.
+void Node::Life::SetStage(rpc::Stage stage) {
+  if (rpc::Forwarder* calls = leader_calls_.forwarder()) calls->SetStage(stage);
 }
 
 bool Node::Life::HasLeader() const {

@@ -34,13 +34,16 @@ Status GrpcConnection::Explain(const grpc::Status& status,
   Status out = FromGrpc(status);
   const bool late = out.code() == Code::kDeadlineExceeded;
   if (!late && out.code() != Code::kUnavailable) return out;
+  // gRPC says this only of a call that it has not sent.
+  const bool unsent = out.message().starts_with("failed to connect");
   // The call may have arrived. Why another connection cannot be made now would hide that.
-  if (IsLostConnection(out.message())) {
+  if (!unsent && IsLostConnection(out.message())) {
     return {out.code(), "the connection to " + address_ + " was lost"};
   }
   if (Has(context.debug_error_string(), "received from peer")) return out;
   const Status why = last_error_();
   if (why.ok() && !Has(out.message(), "failed to connect")) return out;
+  if (!late && !unsent) return {out.code(), "the connection to " + address_ + " was lost"};
   const std::string unconnected =
       "failed to connect to " + address_ + (why.ok() ? "" : ": " + why.message());
   return {out.code(), late ? out.message() + ": " + unconnected : unconnected, why.cause()};

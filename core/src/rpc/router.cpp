@@ -7,6 +7,7 @@
 
 #include "rpc/call_meter.h"
 #include "rpc/filter_chain.h"
+#include "rpc/forwarding/rules.h"
 
 namespace swarm::rpc {
 namespace {
@@ -70,6 +71,12 @@ class EffectiveStream final : public ServerStream {
   const ServerStreamPtr inner_;
   const CallContextPtr context_;
 };
+
+// A call that another manager has forwarded is meant for the leader, as it was where it began.
+bool IsForLeader(const Method& method, const CallContext& context) {
+  return method.answer(context.listener()) == Answer::LEADER ||
+         (method.local == Answer::LEADER && HasRedirect(context.metadata()));
+}
 
 class RegistrationImpl final : public Registration {
  public:
@@ -424,7 +431,7 @@ void RouterImpl::Stream(ServerStreamPtr stream) noexcept {
 
 void RouterImpl::Serve(const Entry& entry, CallContextPtr context, Payload request,
                        UnaryReply reply) const {
-  if (entry.slot->method.answer(context->listener()) == Answer::LEADER) {
+  if (IsForLeader(entry.slot->method, *context)) {
     if (const auto use = proxy()) {
       return use->proxy().Unary(std::move(context), std::move(request), std::move(reply),
                                 entry.here_unary);
@@ -434,7 +441,7 @@ void RouterImpl::Serve(const Entry& entry, CallContextPtr context, Payload reque
 }
 
 void RouterImpl::Serve(const Entry& entry, ServerStreamPtr stream) const {
-  if (entry.slot->method.answer(stream->context()->listener()) == Answer::LEADER) {
+  if (IsForLeader(entry.slot->method, *stream->context())) {
     if (const auto use = proxy()) return use->proxy().Stream(std::move(stream), entry.here_stream);
   }
   entry.here_stream->Open(std::move(stream));

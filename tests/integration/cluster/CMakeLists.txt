@@ -11,6 +11,9 @@ swarm_with_other_builds(three_managers_test release)
 swarm_add_test(manager_faults_test LABEL integration TIMEOUT 14400
   SOURCES manager_faults_test.cpp
   LINK swarm_test_cluster swarm_test_object_load swarm_core_internal)
+swarm_add_test(failover_test LABEL integration WAITS TIMEOUT 900 SOURCES failover_test.cpp
+  LINK swarm_test_cluster swarm_test_etcd swarm_core_internal)
+swarm_with_other_builds(failover_test asan tsan)
 # The clients whose answers are checked for linearizability.
 add_library(swarm_test_object_load STATIC object_load.cpp)
 target_include_directories(swarm_test_object_load PUBLIC .)

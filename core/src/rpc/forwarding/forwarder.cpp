@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -13,8 +14,11 @@
 
 #include "base/backoff.h"
 #include "rpc/forwarding/rules.h"
+#include "rpc/forwarding/stream_attempt.h"
 #include "rpc/forwarding/stream_bridge.h"
+#include "rpc/method_table.h"
 #include "swarm/bind.h"
+#include "swarm/store_errors.h"
 
 namespace swarm::rpc {
 namespace {
@@ -31,6 +35,8 @@ constexpr Duration kLongestPause = milliseconds(500);
 // that does not may still answer.
 constexpr Duration kCheckPause = milliseconds(250);
 constexpr Duration kDeposedPatience = std::chrono::seconds(2);
+// How long calls wait for a new leader's components. Most serve long before the last has started.
+constexpr Duration kComponentsPatience = std::chrono::seconds(1);
 // Callers with a deadline are answered this much before it, so that they hear the reason.
 constexpr Duration kAnswerAhead = milliseconds(100);
 
@@ -38,7 +44,17 @@ bool SomebodyLeads(const Route& route) {
   return route.kind == Route::Kind::kHere || route.kind == Route::Kind::kManager;
 }
 
-Status Stopped() { return {Code::kUnavailable, "this manager is stopping; ask another one"}; }
+Status NotReady() {
+  return {Code::kUnavailable, "this manager is taking leadership over or giving it up; try again"};
+}
+
+// A read is made again if its leader could not confirm that it still leads.
+bool IsUnconfirmedRead(const CallContext& context, const Status& outcome) {
+  return store_errors::Is(outcome, store_errors::kLostLeader) && OnlyReads(context.method());
+}
+
+// Calls are counted by the copies of a ticket that they hold.
+using Ticket = std::shared_ptr<const int>;
 
 // A call on its way to whoever leads.
 struct LeaderCall {
@@ -46,13 +62,14 @@ struct LeaderCall {
   SteadyTime give_up;
   // The last leader that was tried, what came of it, and when it is tried again.
   std::string tried;
+  std::string address;
   Status outcome;
   SteadyTime next_try;
   base::Backoff backoff{kAskPause, kLongestPause};
   // The leader that has the call fell silent and is no longer waited for.
   std::atomic<bool> abandoned = false;
 
-  Function<void()> answer_here;
+  Function<void(Ticket)> answer_here;
   Function<void(std::shared_ptr<Channel>, CallOptions)> forward;
   Function<void(Status)> refuse;
 };
@@ -68,16 +85,55 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
         finder_(&finder),
         loop_(runtime.NewLoop("forwarder", LoopKind::kShared)) {}
 
+  // Null if new calls are refused.
+  Ticket Admit() const {
+    const std::lock_guard lock(mutex_);
+    return stopped_ || draining_ ? nullptr : admitted_;
+  }
+
   void Begin(const LeaderCallPtr& call) {
     const auto deadline = call->context->deadline();
     call->give_up = deadline ? *deadline - kAnswerAhead : clock_.SteadyNow() + kLeaderPatience;
     Direct(call);
   }
 
-  // Whether this manager answers the call itself. Most do, and then nothing has to be kept of it.
+  // Whether this manager answers the call itself, and at once.
   bool AnswersHere(const CallContext& context) const {
-    return !stopped() && !context.cancelled() && RouteOf(context).kind == Route::Kind::kHere;
+    return !context.cancelled() && RouteOf(context).kind == Route::Kind::kHere &&
+           EnterHere(context) != nullptr;
   }
+
+  void SetStage(Stage stage) {
+    {
+      const std::lock_guard lock(mutex_);
+      stage_ = stage;
+      leaving_ = leaving_ || stage == Stage::kLeaving;
+      components_due_ = clock_.SteadyNow() + kComponentsPatience;
+    }
+    AskSoon();
+  }
+
+  void Drain() {
+    {
+      const std::lock_guard lock(mutex_);
+      draining_ = true;
+    }
+    AskSoon();
+  }
+
+  bool answering() const {
+    const std::lock_guard lock(mutex_);
+    return answering_.use_count() > 1;
+  }
+
+  bool idle() const {
+    const std::lock_guard lock(mutex_);
+    return admitted_.use_count() == 1 && waiting_.empty();
+  }
+
+  // Passes a stream on. `view` returns the caller's stream as one attempt is to see it.
+  void BeginStream(const ServerStreamPtr& stream, std::shared_ptr<StreamHandler> here,
+                   std::function<ServerStreamPtr(Function<bool(const Status&)> retry)> view);
 
   // The leader has the call until Returned. `abandon` ends the call, from any thread.
   void Sent(const LeaderCallPtr& call, Function<void()> abandon) {
@@ -111,12 +167,19 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       const bool led = SomebodyLeads(RouteOf(*call->context));
       call->give_up = clock_.SteadyNow() + (led ? kLeaderPatience : kDeposedPatience);
     }
-    const bool safe = NeverArrived(outcome) ||
+    const bool safe = NeverArrived(outcome) || IsUnconfirmedRead(*call->context, outcome) ||
                       (outcome.code() == Code::kUnavailable && OnlyReads(call->context->method()));
-    if (!safe || clock_.SteadyNow() >= call->give_up || stopped()) return false;
-    ForgetChannel();
+    if (!safe || !HasTime(*call)) return false;
+    ForgetChannel(call->address);
     call->outcome = outcome;
     call->next_try = clock_.SteadyNow() + call->backoff.Next();
+    Wait(call);
+    return true;
+  }
+
+  // The same for the outcome of a handler of this manager.
+  bool RetryHere(const LeaderCallPtr& call, const Status& outcome) {
+    if (!IsUnconfirmedRead(*call->context, outcome) || !HasTime(*call)) return false;
     Wait(call);
     return true;
   }
@@ -131,7 +194,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       waiting.swap(waiting_);
       sent.swap(sent_);
     }
-    for (const auto& call : waiting) call->refuse(Stopped());
+    for (const auto& call : waiting) call->refuse(ManagerStops(*call->context));
     loop_->Stop();
     ask_timer_.reset();
     check_timer_.reset();
@@ -148,7 +211,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   Route RouteOf(const CallContext& context) const {
     const std::shared_lock lock(finder_mutex_);
-    return finder_ == nullptr ? Route::Nowhere(Stopped()) : finder_->Find(context);
+    return finder_ == nullptr ? Route::Nowhere(ManagerStops(context)) : finder_->Find(context);
   }
 
   bool stopped() const {
@@ -156,17 +219,41 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     return stopped_;
   }
 
+  bool leaving() const {
+    const std::lock_guard lock(mutex_);
+    return leaving_ || draining_;
+  }
+
+  bool HasTime(const LeaderCall& call) const {
+    return clock_.SteadyNow() < call.give_up && !stopped();
+  }
+
+  // Null while the call has to wait for this manager.
+  Ticket EnterHere(const CallContext& context) const {
+    const std::lock_guard lock(mutex_);
+    const bool ready = stage_ == Stage::kServing ||
+                       (stage_ == Stage::kStarting &&
+                        (IsControl(context.method()) || clock_.SteadyNow() >= components_due_));
+    return ready ? answering_ : nullptr;
+  }
+
+  void WaitForLeader(const LeaderCallPtr& call, Status why) {
+    if (!Admit()) return call->refuse(ManagerStops(*call->context));
+    if (clock_.SteadyNow() >= call->give_up) return call->refuse(std::move(why));
+    Wait(call);
+  }
+
   void Direct(const LeaderCallPtr& call) {
-    if (stopped() || call->context->cancelled()) return call->refuse(Stopped());
+    if (stopped() || call->context->cancelled()) return call->refuse(ManagerStops(*call->context));
     Route route = RouteOf(*call->context);
     switch (route.kind) {
       case Route::Kind::kHere:
-        return call->answer_here();
+        if (Ticket ticket = EnterHere(*call->context)) return call->answer_here(std::move(ticket));
+        return WaitForLeader(call, NotReady());
       case Route::Kind::kNowhere:
         return call->refuse(std::move(route.why));
       case Route::Kind::kLater:
-        if (clock_.SteadyNow() >= call->give_up) return call->refuse(std::move(route.why));
-        return Wait(call);
+        return WaitForLeader(call, std::move(route.why));
       case Route::Kind::kManager:
         break;
     }
@@ -184,10 +271,14 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
         if (std::exchange(asking_, true)) return;
       }
     }
-    if (stopped()) return call->refuse(Stopped());
+    if (stopped()) return call->refuse(ManagerStops(*call->context));
     loop_->Post(Bind(weak_from_this(), [this] {
       ask_timer_ = loop_->After(kAskPause, Bind(weak_from_this(), [this] { AskAgain(); }));
     }));
+  }
+
+  void AskSoon() {
+    loop_->Post(Bind(weak_from_this(), [this] { AskAgain(); }));
   }
 
   // [loop]
@@ -247,9 +338,10 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   void Forward(const LeaderCallPtr& call, const Route& route) {
     if (Status first = CheckNotForwarded(call->context->metadata()); !first.ok()) {
-      return call->refuse(std::move(first));
+      return call->refuse(leaving() ? ManagerStops(*call->context) : std::move(first));
     }
     if (std::exchange(call->tried, route.node_id) != route.node_id) call->backoff.Reset();
+    call->address = route.address;
     Result<std::shared_ptr<Channel>> channel = ChannelTo(route.address);
     if (!channel.ok()) return call->refuse(channel.status());
     CallOptions options;
@@ -282,8 +374,10 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     return channel;
   }
 
-  void ForgetChannel() {
+  // Late refusals of the former leader do not cost the connection to the next.
+  void ForgetChannel(const std::string& address) {
     const std::lock_guard lock(mutex_);
+    if (address != address_) return;
     channel_.reset();
     address_.clear();
   }
@@ -296,6 +390,13 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   mutable std::mutex mutex_;  // guards what follows, and is held across no call
   bool stopped_ = false;
+  bool leaving_ = false;
+  bool draining_ = false;
+  Stage stage_ = Stage::kServing;
+  SteadyTime components_due_;
+  const Ticket admitted_ = std::make_shared<const int>();  // of those that idle waits for
+  const Ticket answering_ =
+      std::make_shared<const int>();  // of unary calls that a handler here has
   std::string address_;
   std::shared_ptr<Channel> channel_;
   std::vector<LeaderCallPtr> waiting_;
@@ -311,19 +412,34 @@ Forwarder::Forwarder(Runtime& runtime, Network& network, RouteFinder& finder)
     : state_(std::make_shared<State>(runtime, network, finder)) {}
 Forwarder::~Forwarder() { Stop(); }
 
+void Forwarder::SetStage(Stage stage) { state_->SetStage(stage); }
+bool Forwarder::answering() const { return state_->answering(); }
+void Forwarder::Drain() { state_->Drain(); }
+bool Forwarder::idle() const { return state_->idle(); }
 void Forwarder::Stop() { state_->Stop(); }
 
 void Forwarder::Unary(CallContextPtr context, Payload request, UnaryReply reply,
                       std::shared_ptr<UnaryHandler> here) noexcept {
-  if (state_->AnswersHere(*context)) {
-    return here->Handle(std::move(context), std::move(request), std::move(reply));
-  }
+  Ticket admitted = state_->Admit();
+  if (!admitted) return reply(ManagerStops(*context));
   auto call = std::make_shared<LeaderCall>();
-  auto answer = std::make_shared<UnaryReply>(std::move(reply));
-  call->context = context;
+  auto answer = std::make_shared<UnaryReply>(
+      [reply = std::move(reply), admitted = std::move(admitted)](Result<Payload> result) mutable {
+        std::exchange(reply, nullptr)(std::move(result));
+        admitted.reset();
+      });
+  call->context = std::move(context);
   call->refuse = [answer](Status why) { (*answer)(std::move(why)); };
-  call->answer_here = [context, request, answer, here = std::move(here)] {
-    here->Handle(context, request, std::move(*answer));
+  call->answer_here = [state = state_, weak = std::weak_ptr(call), request, answer,
+                       here = std::move(here)](Ticket answering) {
+    const auto self = weak.lock();  // whoever calls this has it
+    here->Handle(
+        self->context, request,
+        [state, self, answer, answering = std::move(answering)](Result<Payload> result) mutable {
+          answering.reset();
+          if (!result.ok() && state->RetryHere(self, result.status())) return;
+          (*answer)(std::move(result));
+        });
   };
   call->forward = [state = state_, weak = std::weak_ptr(call), request, answer](
                       const std::shared_ptr<Channel>& channel, CallOptions options) {
@@ -345,20 +461,53 @@ void Forwarder::Unary(CallContextPtr context, Payload request, UnaryReply reply,
 }
 
 void Forwarder::Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> here) noexcept {
+  const CallContext& context = *stream->context();
+  Ticket admitted = state_->Admit();
+  if (!admitted) return stream->Finish(ManagerStops(context));
+  if (!OnlyReads(context.method())) {
+    // Such a stream may never end, so a stop does not wait for it.
+    admitted.reset();
+    // Most are of agents and are answered here. Then nothing has to be kept of them.
+    if (state_->AnswersHere(context)) return here->Open(std::move(stream));
+  }
+  const Method* method = MethodTable::Get().Find(context.method());
+  if (method == nullptr || method->client_streaming || !method->server_streaming) {
+    // What the caller sends is not kept, so there is only one attempt.
+    return state_->BeginStream(stream, std::move(here), [stream](const auto&) { return stream; });
+  }
+  stream->Read([state = state_, stream, admitted = std::move(admitted),
+                here = std::move(here)](const std::optional<Payload>& request) mutable {
+    state->BeginStream(
+        stream, here, [stream, request, admitted](Function<bool(const Status&)> retry) {
+          return std::make_shared<StreamAttempt>(stream, request, std::move(retry), admitted);
+        });
+    admitted.reset();
+  });
+}
+
+void Forwarder::State::BeginStream(
+    const ServerStreamPtr& stream, std::shared_ptr<StreamHandler> here,
+    std::function<ServerStreamPtr(Function<bool(const Status&)> retry)> view) {
   auto call = std::make_shared<LeaderCall>();
   call->context = stream->context();
   call->refuse = [stream](Status why) { stream->Finish(std::move(why)); };
-  call->answer_here = [stream, here = std::move(here)] { here->Open(stream); };
-  call->forward = [state = state_, weak = std::weak_ptr(call), stream](
+  call->answer_here = [state = shared_from_this(), weak = std::weak_ptr(call), view,
+                       here = std::move(here)](const Ticket&) {
+    here->Open(view([state, self = weak.lock()](const Status& outcome) {
+      return state->RetryHere(self, outcome);
+    }));
+  };
+  call->forward = [state = shared_from_this(), weak = std::weak_ptr(call), view = std::move(view)](
                       const std::shared_ptr<Channel>& channel, CallOptions options) {
     const auto self = weak.lock();  // whoever calls this has it
-    auto leader = channel->Open(stream->context()->method(), std::move(options));
-    const auto bridge = std::make_shared<StreamBridge>(stream, channel, std::move(leader),
-                                                       [state, self] { state->Returned(self); });
+    auto leader = channel->Open(self->context->method(), std::move(options));
+    const auto bridge = std::make_shared<StreamBridge>(
+        view([state, self](const Status& outcome) { return state->Retry(self, outcome); }), channel,
+        std::move(leader), [state, self] { state->Returned(self); });
     bridge->Begin();
     state->Sent(self, [state, self, bridge] { bridge->End(state->FellSilent(self)); });
   };
-  state_->Begin(call);
+  Begin(call);
 }
 
 }  // namespace swarm::rpc

@@ -17,6 +17,8 @@ void LeaderCalls::Begin(RouteFinder* finder, Proxy* proxy) {
   }
 }
 
+void LeaderCalls::Refuse() { forwarder_ ? forwarder_->Stop() : End(); }
+
 void LeaderCalls::End() {
   router_.SetProxy(nullptr);
   forwarder_.reset();

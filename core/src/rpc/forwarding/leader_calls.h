@@ -26,6 +26,11 @@ class SWARM_EXPORT LeaderCalls {
   // From now on `finder` says where calls go, or `proxy` takes them there. Null for the role that
   // the configured plugin does not have; without either, this manager answers everything.
   void Begin(RouteFinder* finder, Proxy* proxy);
+  // Null unless there is a `finder`. Valid until End.
+  Forwarder* forwarder() { return forwarder_.get(); }
+  // [blocking] As End, but with a `finder` calls are refused until End, in words that let other
+  // managers try the next leader.
+  void Refuse();
   // [blocking] Both may be destroyed afterwards. Idempotent.
   void End();
 

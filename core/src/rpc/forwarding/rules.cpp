@@ -10,6 +10,7 @@ namespace {
 
 constexpr char kRedirect[] = "redirect";
 constexpr char kSecondHop[] = "more than one redirect to leader from: ";
+constexpr char kStops[] = "this manager is stopping; ask another one";
 
 }  // namespace
 
@@ -45,10 +46,17 @@ Status CheckNotForwarded(const Metadata& metadata) {
   return {Code::kResourceExhausted, kSecondHop + ("[" + from + "]")};
 }
 
+bool HasRedirect(const Metadata& metadata) { return metadata.contains(kRedirect); }
+
 bool NeverArrived(const Status& outcome) {
   const std::string& text = outcome.message();
   if (outcome.code() == Code::kResourceExhausted) return text.starts_with(kSecondHop);
   if (outcome.code() != Code::kUnavailable) return false;
+  // A leader says these while it starts or stops, before any handler has done anything.
+  if (text == "the control API of this manager is stopping" ||
+      (text.starts_with('/') && text.find(" is not served here now") != std::string::npos)) {
+    return true;
+  }
   for (const char* part : {"failed to connect", "connection refused", "Connection refused",
                            "is closing", "the connection is unavailable", "connection error"}) {
     if (text.find(part) != std::string::npos) return true;
@@ -56,10 +64,25 @@ bool NeverArrived(const Status& outcome) {
   return false;
 }
 
+// An earlier release tries the next leader after the refusal of a second hop, and a Docker Engine
+// after an error with the words "is closing".
+Status ManagerStops(const CallContext& call) {
+  const Status second_hop = CheckNotForwarded(call.metadata());
+  if (second_hop.ok()) return {Code::kUnavailable, kStops};
+  return {second_hop.code(), second_hop.message() + "; the former leader is closing"};
+}
+
+bool IsControl(std::string_view method) {
+  return method.starts_with("/docker.swarmkit.v1.Control/") ||
+         method.starts_with("/swarmd.v1.TaskLists/");
+}
+
 bool OnlyReads(std::string_view method) {
-  constexpr std::string_view kControl = "/docker.swarmkit.v1.Control/";
-  if (!method.starts_with(kControl)) return false;
-  method.remove_prefix(kControl.size());
+  const bool known = IsControl(method) || method.starts_with("/docker.swarmkit.v1.CA/") ||
+                     method.starts_with("/swarmd.v1.Usage/") ||
+                     method.starts_with("/swarmd.v1.Images/");
+  if (!known) return false;
+  method.remove_prefix(method.rfind('/') + 1);
   return method.starts_with("Get") || method.starts_with("List");
 }
 

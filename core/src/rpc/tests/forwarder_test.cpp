@@ -8,12 +8,14 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "fake_call.h"
 #include "rpc/call_target.h"
 #include "simulation/virtual_network.h"
 #include "swarm/simulation.h"
+#include "swarm/store_errors.h"
 
 namespace swarm::rpc {
 namespace {
@@ -23,6 +25,7 @@ using namespace std::chrono_literals;
 constexpr char kHeartbeat[] = "/docker.swarmkit.v1.Dispatcher/Heartbeat";
 constexpr char kListServices[] = "/docker.swarmkit.v1.Control/ListServices";
 constexpr char kCreateService[] = "/docker.swarmkit.v1.Control/CreateService";
+constexpr char kListInParts[] = "/swarmd.v1.TaskLists/ListTasksInParts";
 
 class ScriptedRoutes final : public RouteFinder {
  public:
@@ -60,6 +63,15 @@ class Here final : public UnaryHandler, public StreamHandler {
     reply(Payload::FromBytes("answered here"));
   }
   void Open(ServerStreamPtr stream) noexcept override { stream->Finish(Status::Ok()); }
+};
+
+// Handlers that answer when the test tells them to.
+class SlowHere final : public UnaryHandler {
+ public:
+  void Handle(CallContextPtr, Payload, UnaryReply reply) noexcept override {
+    replies.push_back(std::move(reply));
+  }
+  std::vector<UnaryReply> replies;
 };
 
 class CallersStream final : public ServerStream {
@@ -105,11 +117,11 @@ class ForwarderTest : public testing::Test {
   void Elect(const std::string& name) { routes_.route = Route::To(name, name + ":4242"); }
 
   void Call() { Call(call_.Context()); }
-  void Call(CallContextPtr context) {
+  void Call(CallContextPtr context, std::shared_ptr<UnaryHandler> here = std::make_shared<Here>()) {
     reply_.reset();
     forwarder_.Unary(
         std::move(context), Payload::FromBytes("hello"),
-        [this](Result<Payload> reply) { reply_ = std::move(reply); }, std::make_shared<Here>());
+        [this](Result<Payload> reply) { reply_ = std::move(reply); }, std::move(here));
   }
   bool Answered(Duration limit) {
     return simulation_.RunUntil([this] { return reply_.has_value(); }, limit);
@@ -314,6 +326,102 @@ TEST_F(ForwarderTest, AStreamEndsIfItsLeaderFallsSilent) {
   ASSERT_TRUE(simulation_.RunUntil([&] { return stream->end.has_value(); }, 5s));
   EXPECT_EQ(stream->end->code(), Code::kUnavailable);
   stream->read = nullptr;
+}
+
+TEST_F(ForwarderTest, AListInPartsIsRepeatedOnlyBeforeItsFirstPart) {
+  Elect("m2");
+  call_.method = kListInParts;
+  const auto stream = std::make_shared<CallersStream>(call_);
+  forwarder_.Stream(stream, std::make_shared<Here>());
+  std::exchange(stream->read, nullptr)(Payload::FromBytes("all tasks"));
+  ASSERT_TRUE(simulation_.RunUntil([&] { return !leaders_["m2"].streams.empty(); }, 5s));
+  leaders_["m2"].streams[0]->Finish({Code::kUnavailable, "Socket closed"});
+  Elect("m3");
+  auto& streams = leaders_["m3"].streams;
+  ASSERT_TRUE(simulation_.RunUntil([&] { return !streams.empty(); }, 5s));
+  std::string asked;
+  streams[0]->Read(
+      [&](const std::optional<Payload>& message) { asked = message ? message->Bytes() : ""; });
+  ASSERT_TRUE(simulation_.RunUntil([&] { return asked == "all tasks"; }, 5s));
+  EXPECT_FALSE(forwarder_.idle());
+  streams[0]->Send(Payload::FromBytes("a part"), [](bool) {});
+  streams[0]->Finish({Code::kUnavailable, "Socket closed"});
+  ASSERT_TRUE(simulation_.RunUntil([&] { return stream->end && forwarder_.idle(); }, 5s));
+  EXPECT_EQ(stream->received, std::vector<std::string>{"a part"});
+  EXPECT_EQ(streams.size(), 1U);
+}
+
+TEST_F(ForwarderTest, OnlyAReadIsRepeatedAfterThisManagerHasLostLeadership) {
+  const Status lost = store_errors::Make(store_errors::kLostLeader);
+  for (const auto& [method, answer] : {std::pair<const char*, std::string>(kListServices, "hello"),
+                                       {kCreateService, lost.ToString()}}) {
+    routes_.route = Route::Here();
+    call_.method = method;
+    const auto here = std::make_shared<SlowHere>();
+    Call(call_.Context(), here);
+    Elect("m2");
+    std::exchange(here->replies, {}).at(0)(lost);
+    ASSERT_TRUE(Answered(1s));
+    EXPECT_EQ(Answer(), answer);
+  }
+}
+
+TEST_F(ForwarderTest, CallsWaitForWhatANewLeaderStarts) {
+  routes_.route = Route::Here();
+  forwarder_.SetStage(Stage::kHolding);
+  call_.method = kCreateService;
+  Call();
+  EXPECT_FALSE(Answered(5s));
+  forwarder_.SetStage(Stage::kStarting);
+  ASSERT_TRUE(Answered(1ms)) << "the control API needs no component";
+  call_.method = kHeartbeat;
+  Call();
+  EXPECT_FALSE(Answered(500ms));
+  forwarder_.SetStage(Stage::kServing);
+  ASSERT_TRUE(Answered(1ms));
+  EXPECT_EQ(Answer(), "answered here");
+}
+
+TEST_F(ForwarderTest, AHeldCallIsToldWhyInTheEnd) {
+  routes_.route = Route::Here();
+  forwarder_.SetStage(Stage::kHolding);
+  Call();
+  ASSERT_TRUE(Answered(31s));
+  EXPECT_EQ(Answer(),
+            "Unavailable: this manager is taking leadership over or giving it up; try again");
+}
+
+TEST_F(ForwarderTest, ALeaderThatLeavesEndsItsCallsAndPassesNewOnesOn) {
+  routes_.route = Route::Here();
+  const auto here = std::make_shared<SlowHere>();
+  Call(call_.Context(), here);
+  forwarder_.SetStage(Stage::kLeaving);
+  EXPECT_TRUE(forwarder_.answering());
+  std::exchange(here->replies, {}).at(0)(Payload::FromBytes("begun before"));
+  EXPECT_EQ(Answer(), "begun before");
+  Call();
+  EXPECT_FALSE(Answered(1s));
+  EXPECT_FALSE(forwarder_.answering());
+  Elect("m2");
+  forwarder_.Drain();
+  EXPECT_FALSE(forwarder_.idle());
+  ASSERT_TRUE(Answered(1s));
+  EXPECT_EQ(Answer(), "hello");
+  EXPECT_TRUE(forwarder_.idle());
+  Call();
+  EXPECT_EQ(Answer(), "Unavailable: this manager is stopping; ask another one");
+}
+
+TEST_F(ForwarderTest, ALeaderThatLeavesSendsForwardedCallsBackInWordsThatEveryManagerKnows) {
+  routes_.route = Route::Here();
+  forwarder_.SetStage(Stage::kLeaving);
+  call_.metadata = {{"redirect", "@"}};
+  Call();
+  Elect("m2");
+  ASSERT_TRUE(Answered(1s));
+  EXPECT_EQ(Answer(),
+            "ResourceExhausted: more than one redirect to leader from: [@]; the former leader is "
+            "closing");
 }
 
 TEST_F(ForwarderTest, AWaitingCallIsAnsweredAtTheStop) {

@@ -203,6 +203,19 @@ TEST_F(RouterTest, TheProxyDecidesOnlyWhatTheLeaderAnswers) {
   router_.SetProxy(nullptr);
 }
 
+// Only so can a leader hold the call while it hands leadership over.
+TEST_F(RouterTest, TheProxyAlsoDecidesWhatAnotherManagerHasForwarded) {
+  TestProxy proxy;
+  router_.SetProxy(&proxy);
+  const auto get = router_.Register(kGetNode, std::make_shared<Answering>());
+  FakeCall call;
+  call.method = kGetNode;
+  call.peer = Manager();
+  call.metadata = {{"redirect", "@"}};
+  EXPECT_EQ(*Call(call), "leader");
+  router_.SetProxy(nullptr);
+}
+
 TEST_F(RouterTest, WhatOnlyTheLeaderServesIsPassedOnAlsoByBuildsWithoutIt) {
   TestProxy proxy;
   router_.SetProxy(&proxy);
