@@ -104,9 +104,9 @@ plugins:
     # SwarmKit's flag. If this is set, the group always uses SwarmKit's timing. 0: not set. Allowed:
     # 0 to 6000.
     election_tick: 0
-    # Number of log entries after which a snapshot of the store replaces them. 0: never. -1: the
-    # value in the cluster object, which is 10000 unless `docker swarm update --snapshot-interval`
-    # changed it. Allowed: -1 to 1000000000.
+    # Number of log entries after which a snapshot of the store replaces them. A store of more than
+    # 4 MiB may wait longer. 0: never. -1: the value in the cluster object, which is 10000 unless
+    # `docker swarm update --snapshot-interval` changed it. Allowed: -1 to 1000000000.
     snapshot_interval: -1
     # Number of older snapshots to keep for manual recovery. -1: the value in the cluster object,
     # which is 0 unless `docker swarm update --max-snapshots` changed it. Allowed: -1 to 1000.
@@ -150,8 +150,8 @@ plugins:
     # # The --max-request-bytes of etcd. Entries and snapshots are split into pieces of half of it.
     # # Allowed: 16KiB to 16MiB.
     # max_request_bytes: 1.5MiB
-    # # Number of log entries after which a snapshot of the store replaces them. Allowed: 1 to
-    # # 1000000.
+    # # Number of log entries after which a snapshot of the store replaces them. A store of more
+    # # than 4 MiB may wait longer. Allowed: 1 to 1000000.
     # snapshot_interval: 10000
     # # Number of log entries before a snapshot to keep, for managers that lag behind and clients
     # # that resume a watch. Allowed: 0 to 1000000.
@@ -200,6 +200,9 @@ plugins:
     # Shortest time between two messages on one assignment stream. The first change is sent at once;
     # later changes are sent together. Allowed: 0s to 1m.
     assignment_interval: 20ms
+    # Messages a second on all assignment streams together. Beyond this, nodes take turns, and each
+    # gets its changes in fewer messages. Allowed: 1 to 1000000.
+    assignment_rate: 1000
     # Time after which the tasks of a DOWN node are marked ORPHANED. Allowed: 1ms to 10000h.
     orphan_after: 24h
     # How often the list of managers is compared with the list that agents have. Allowed: 1ms to 1h.
@@ -232,6 +235,9 @@ plugins:
     # Time that a manager has to send the first message of a session, or to answer a heartbeat.
     # Allowed: 1ms to 1h.
     rpc_timeout: 5s
+    # How long the report of a state before RUNNING waits for the task's next state, which then
+    # replaces it. Allowed: 0s to 10s.
+    report_delay: 250ms
     # How often the agent asks the executors what this node offers. Allowed: 100ms to 24h.
     describe_interval: 20s
     # Time without an answer after which an executor gets no new tasks, and those that it has not

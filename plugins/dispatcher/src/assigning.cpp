@@ -20,25 +20,6 @@ std::shared_ptr<const pb::Secret> WithValue(const AssignmentSet::Wish& wish,
 
 }  // namespace
 
-Payload Assignee::Next() {
-  if (tasks_only) {
-    pb::TasksMessage message;
-    set.TakeAllTasks(&message);
-    return Payload::Of(std::move(message));
-  }
-  pb::AssignmentsMessage message;
-  if (sequence == 0) {
-    message.set_type(pb::AssignmentsMessage::COMPLETE);
-  } else {
-    message.set_type(pb::AssignmentsMessage::INCREMENTAL);
-    message.set_applies_to(std::to_string(sequence));
-  }
-  message.set_results_in(std::to_string(++sequence));
-  set.TakeChanges(&message);
-  if (set.has_changes()) feed->Wake();
-  return Payload::Of(std::move(message));
-}
-
 bool Assignee::HasNews() const {
   const bool begun = tasks_only || sequence > 0;
   return begun ? set.has_changes() : !set.waits();
@@ -67,7 +48,7 @@ void Hub::Assign(ServerStreamPtr stream, const std::string& session_id, bool tas
   assignee->set.Load(*view);
   assignee->feed =
       std::make_shared<Feed>(FeedParts(parts_.options.assignment_interval), std::move(stream),
-                             [raw = assignee.get()] { return raw->Next(); });
+                             [this, raw = assignee.get()] { return NextMessage(*raw); });
   (*record)->assignees.push_back(assignee);
   assignee->feed->Begin([this, id = (*record)->id](const std::shared_ptr<Feed>& feed) {
     if (NodeRecord* owner = Find(id)) {
@@ -76,6 +57,20 @@ void Hub::Assign(ServerStreamPtr stream, const std::string& session_id, bool tas
   });
   AskDrivers(assignee);
   if (tasks_only || assignee->HasNews()) assignee->feed->Wake();
+}
+
+Payload Hub::NextMessage(Assignee& assignee) {
+  if (assignee.tasks_only) return Payload::FromBytes(assignee.set.TakeAllTasks(task_writer_));
+  const bool complete = assignee.sequence == 0;
+  pb::AssignmentsMessage head;
+  head.set_type(complete ? pb::AssignmentsMessage::COMPLETE : pb::AssignmentsMessage::INCREMENTAL);
+  if (!complete) head.set_applies_to(std::to_string(assignee.sequence));
+  head.set_results_in(std::to_string(++assignee.sequence));
+  std::string message = head.SerializeAsString();
+  const std::size_t tasks = assignee.set.TakeChanges(complete, task_writer_, message);
+  if (!complete) assignments_.OnSent(assignee.set.node_id(), tasks);
+  if (assignee.set.has_changes()) assignee.feed->Wake();
+  return Payload::FromBytes(std::move(message));
 }
 
 void Hub::AskDrivers(const std::shared_ptr<Assignee>& assignee) {
@@ -104,8 +99,9 @@ void Hub::OnValue(const std::shared_ptr<Assignee>& assignee, const AssignmentSet
   if (assignee->HasNews()) assignee->feed->Wake();
 }
 
-void Hub::Touch(const std::shared_ptr<Assignee>& assignee) {
-  if (!std::exchange(assignee->touched, true)) touched_.push_back(assignee);
+void Hub::Touch(const std::shared_ptr<Assignee>& assignee, std::uint64_t size) {
+  if (!assignee->touched) touched_.push_back(assignee);
+  assignee->touched = std::min(size, assignee->touched.value_or(size));
 }
 
 Feed::Parts Hub::FeedParts(Duration interval) const {

@@ -6,6 +6,7 @@
 
 #include "constraint/eligibility.h"
 #include "constraint/needs.h"
+#include "task_wire/field_writer.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -123,7 +124,7 @@ void AssignmentSet::Release(const std::vector<Key>& keys) {
   }
 }
 
-void AssignmentSet::ReleaseTask(Assigned* assigned) {
+void AssignmentSet::ReleaseTask(const Assigned* assigned) {
   if (!assigned->holds) return;
   assigned->holds = false;
   Release(DependenciesOf(*assigned->task->spec));
@@ -164,16 +165,16 @@ bool AssignmentSet::has_changes() const {
       changes_, [this](const auto& change) { return !IsHeldBack(change.first, change.second); });
 }
 
-void AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
-  if (task->status.state < pb::ASSIGNED) return;
+bool AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
+  if (task->status.state < pb::ASSIGNED) return false;
   // It would run without its image. The orchestrator rejects it, unless it is to stop: then only
   // the agent can end it.
   if (forbids_default_ && task->desired_state < pb::SHUTDOWN &&
       constraint::AwaitsDefaultExecutor(*task)) {
-    return;
+    return false;
   }
-  auto [found, fresh] = tasks_.try_emplace(task->id);
-  Assigned& assigned = found->second;
+  const auto [found, fresh] = tasks_.insert({task});
+  const Assigned& assigned = *found;
   // The agent makes the states above ASSIGNED itself, so it need not be told of them.
   bool tell = fresh || task->status.state == pb::ASSIGNED || !SameForAgent(*assigned.task, *task);
   if (IsTerminal(task->status.state)) {
@@ -188,14 +189,16 @@ void AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
   if (task->desired_state > pb::RUNNING) waiting_.erase(task->id);
   assigned.task = task;
   if (tell) changes_[{Type::kTask, task->id}] = Item{false, task};
+  return tell;
 }
 
-void AssignmentSet::OnTaskRemoved(const Task& task) {
-  auto found = tasks_.find(task.id);
-  if (found == tasks_.end()) return;
-  ReleaseTask(&found->second);
+bool AssignmentSet::OnTaskRemoved(const TaskPtr& task) {
+  const auto found = tasks_.find({task});
+  if (found == tasks_.end()) return false;
+  ReleaseTask(&*found);
   tasks_.erase(found);
-  changes_[{Type::kTask, task.id}] = Item{true, {}};
+  changes_[{Type::kTask, task->id}] = Item{true, {}};
+  return true;
 }
 
 void AssignmentSet::OnVolume(const Reader& reader, const pb::Volume& volume) {
@@ -218,9 +221,9 @@ void AssignmentSet::OnVolume(const Reader& reader, const pb::Volume& volume) {
 }
 
 void AssignmentSet::WithdrawAll() {
-  for (auto& [id, assigned] : std::exchange(tasks_, {})) {
+  for (const Assigned& assigned : std::exchange(tasks_, {})) {
     ReleaseTask(&assigned);
-    changes_[{Type::kTask, id}] = Item{true, {}};
+    changes_[{Type::kTask, assigned.task->id}] = Item{true, {}};
   }
   for (auto& [id, volume] : std::exchange(volumes_, {})) Release(volume.secrets);
 }
@@ -241,12 +244,11 @@ void AssignmentSet::Publish(const Reader& reader, const pb::Volume& volume,
   changes_[{Type::kVolume, volume.id()}] = Item{remove, MakeVolumeAssignment(volume, status)};
 }
 
-void AssignmentSet::Fill(const Key& key, const Item& item, pb::AssignmentChange* out) {
-  out->set_action(item.remove ? pb::AssignmentChange::REMOVE : pb::AssignmentChange::UPDATE);
-  pb::Assignment* to = out->mutable_assignment();
-  if (auto* task = std::get_if<TaskPtr>(&item.content)) {
-    TaskToProto(**task, to->mutable_task());
-  } else if (auto* secret = std::get_if<std::shared_ptr<const pb::Secret>>(&item.content)) {
+pb::AssignmentChange AssignmentSet::ChangeOf(const Key& key, const Item& item) {
+  pb::AssignmentChange out;
+  out.set_action(item.remove ? pb::AssignmentChange::REMOVE : pb::AssignmentChange::UPDATE);
+  pb::Assignment* to = out.mutable_assignment();
+  if (auto* secret = std::get_if<std::shared_ptr<const pb::Secret>>(&item.content)) {
     *to->mutable_secret() = **secret;
   } else if (auto* config = std::get_if<std::shared_ptr<const pb::Config>>(&item.content)) {
     *to->mutable_config() = **config;
@@ -260,29 +262,44 @@ void AssignmentSet::Fill(const Key& key, const Item& item, pb::AssignmentChange*
   } else {
     to->mutable_config()->set_id(key.id);
   }
+  return out;
 }
 
-void AssignmentSet::TakeChanges(pb::AssignmentsMessage* out) {
+std::size_t AssignmentSet::TakeChanges(bool complete, task_wire::TaskWriter& writer,
+                                       std::string& out) {
   // Tasks share their specification here, but each has a copy in a message.
   constexpr std::size_t kEnoughBytes = 1 << 20;
+  constexpr int kChanges = pb::AssignmentsMessage::kChangesFieldNumber;
+  task_wire::FieldWriter fields(out);
+  std::size_t tasks = 0;
   // An agent ends the tasks that a complete message does not name.
-  const bool all = out->type() == pb::AssignmentsMessage::COMPLETE;
-  std::size_t bytes = 0;
-  for (auto change = changes_.begin(); change != changes_.end() && bytes < kEnoughBytes;) {
+  for (auto change = changes_.begin();
+       change != changes_.end() && (complete || out.size() < kEnoughBytes);) {
     if (IsHeldBack(change->first, change->second)) {
       ++change;
       continue;
     }
-    pb::AssignmentChange* added = out->add_changes();
-    Fill(change->first, change->second, added);
-    if (!all) bytes += added->ByteSizeLong();
+    if (const auto* task = std::get_if<TaskPtr>(&change->second.content)) {
+      fields.Nested(kChanges, [&] {
+        fields.Nested(pb::AssignmentChange::kAssignmentFieldNumber,
+                      [&] { writer.Append(pb::Assignment::kTaskFieldNumber, **task, out); });
+      });
+      ++tasks;
+    } else {
+      fields.Message(kChanges, ChangeOf(change->first, change->second));
+    }
     change = changes_.erase(change);
   }
+  return tasks;
 }
 
-void AssignmentSet::TakeAllTasks(pb::TasksMessage* out) {
-  for (const auto& [id, assigned] : tasks_) TaskToProto(*assigned.task, out->add_tasks());
+std::string AssignmentSet::TakeAllTasks(task_wire::TaskWriter& writer) {
+  std::string out;
+  for (const Assigned& assigned : tasks_) {
+    writer.Append(pb::TasksMessage::kTasksFieldNumber, *assigned.task, out);
+  }
   changes_.clear();
+  return out;
 }
 
 }  // namespace swarm::dispatcher

@@ -4,18 +4,22 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "swarm/store.h"
 #include "swarmkit/v1/dispatcher.pb.h"
+#include "task_wire/writer.h"
 
 namespace swarm::dispatcher {
 
@@ -26,12 +30,14 @@ class AssignmentSet {
  public:
   explicit AssignmentSet(std::string node_id) : node_id_(std::move(node_id)) {}
 
+  const std::string& node_id() const { return node_id_; }
+
   // Everything the node has, as the changes of a first message.
   void Load(const Reader& reader);
 
-  // `reader` finds the dependencies.
-  void OnTask(const Reader& reader, const TaskPtr& task);
-  void OnTaskRemoved(const Task& task);
+  // `reader` finds the dependencies. Both return whether the node is to be told of the task.
+  bool OnTask(const Reader& reader, const TaskPtr& task);
+  bool OnTaskRemoved(const TaskPtr& task);
   void OnVolume(const Reader& reader, const pb::Volume& volume);
   // The node is to have nothing any more.
   void WithdrawAll();
@@ -49,11 +55,12 @@ class AssignmentSet {
   bool waits() const { return !waiting_.empty(); }
 
   bool has_changes() const;
-  // Moves the changes into `out`: dependencies before the tasks that use them. An incremental
-  // message gets about 1 MiB of them, and the others stay.
-  void TakeChanges(pb::AssignmentsMessage* out);
-  // For peers of the older protocol, which are sent all tasks each time.
-  void TakeAllTasks(pb::TasksMessage* out);
+  // Appends the changes to `out`, an encoded AssignmentsMessage: dependencies before the tasks that
+  // use them. Unless it is `complete`, it gets about 1 MiB of them, and the others stay. Returns
+  // the number of tasks that it updates.
+  std::size_t TakeChanges(bool complete, task_wire::TaskWriter& writer, std::string& out);
+  // An encoded TasksMessage, for peers of the older protocol, which are sent all tasks each time.
+  std::string TakeAllTasks(task_wire::TaskWriter& writer);
 
  private:
   // In the order in which they are sent.
@@ -63,9 +70,14 @@ class AssignmentSet {
     std::string id;
     friend auto operator<=>(const Key&, const Key&) = default;
   };
+  // The task's id is its key, so that a million tasks need no second copy of their ids.
   struct Assigned {
-    TaskPtr task;
-    bool holds = false;  // its dependencies
+    mutable TaskPtr task;
+    mutable bool holds = false;  // its dependencies
+    bool operator==(const Assigned& other) const { return task->id == other.task->id; }
+  };
+  struct HashOfId {
+    std::size_t operator()(const Assigned& a) const { return std::hash<std::string>()(a.task->id); }
   };
   struct PublishedVolume {
     pb::VolumePublishStatus::State state;
@@ -84,14 +96,15 @@ class AssignmentSet {
   void WishFor(const Reader& reader, const TaskPtr& task);
   // Whether the change has to wait for the value of a secret.
   bool IsHeldBack(const Key& key, const Item& item) const;
-  void ReleaseTask(Assigned* assigned);
+  void ReleaseTask(const Assigned* assigned);
   void Publish(const Reader& reader, const pb::Volume& volume,
                const pb::VolumePublishStatus& status, PublishedVolume* known);
-  static void Fill(const Key& key, const Item& item, pb::AssignmentChange* out);
+  // Not for updates of tasks.
+  static pb::AssignmentChange ChangeOf(const Key& key, const Item& item);
 
   std::string node_id_;
   bool forbids_default_ = false;  // the node's default executor ignores images, which it must not
-  std::unordered_map<std::string, Assigned> tasks_;
+  std::unordered_set<Assigned, HashOfId> tasks_;
   std::map<Key, std::uint32_t> users_;  // of secrets and configs
   std::map<std::string, PublishedVolume, std::less<>> volumes_;
   std::map<Key, Item> changes_;

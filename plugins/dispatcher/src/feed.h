@@ -29,6 +29,8 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void Begin(std::function<void(const std::shared_ptr<Feed>&)> gone);
   // There is something to send: calls `next` for it as soon as possible.
   void Wake();
+  // Whether a call of `next` is due.
+  bool awake() const { return awake_; }
   // Ends the stream after what is queued. With `last`, a message goes first.
   void Finish(Status status, std::optional<Payload> last = std::nullopt);
 

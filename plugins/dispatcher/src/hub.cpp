@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/cluster_name.h"
+#include "service/size.h"
 #include "swarm/times.h"
 
 namespace swarm::dispatcher {
@@ -25,10 +26,20 @@ Hub::Hub(Parts parts)
           parts_.metrics.GetHistogram({"swarm_dispatcher_scheduling_delay_seconds",
                                        "Time from the creation of a task until it runs"})),
       random_(parts_.runtime.NewRandom()),
-      period_(parts_.options.heartbeat_period) {
-  writes_ = std::make_shared<WriteQueue>(
+      writes_(NewWriteQueue()),
+      bulk_writes_(NewWriteQueue()),
+      assignments_(
+          {parts_.loop, parts_.runtime.clock(), parts_.options.assignment_rate, *bulk_writes_}),
+      period_(parts_.options.heartbeat_period) {}
+
+std::shared_ptr<WriteQueue> Hub::NewWriteQueue() const {
+  return std::make_shared<WriteQueue>(
       WriteQueue::Parts{parts_.loop, parts_.weak_loop, parts_.runtime.clock(), parts_.log,
                         parts_.writer, parts_.node.node_id, parts_.options.flush_interval});
+}
+
+std::uint64_t Hub::SizeOfService(const Reader& view, const Task& task) {
+  return task.service_id.empty() ? 1 : services::SizeOf(view, task.service_id);
 }
 
 void Hub::Start() {
@@ -58,6 +69,7 @@ void Hub::Stop() {
   if (std::exchange(stopped_, true)) return;
   subscription_.reset();
   poll_.reset();
+  assignments_.Stop();
   // Whom the agents turn to next may have become a manager since the list was last compared.
   common_ = WithManagers();
   const Status why(Code::kAborted, "node must disconnect");
@@ -72,7 +84,9 @@ void Hub::Stop() {
   for (auto& [id, record] : dismissed_) record->EndStreams(why);
   dismissed_.clear();
   down_.clear();
-  writes_->Stop({Code::kAborted, "dispatcher is stopped"});
+  for (const auto& writes : {writes_, bulk_writes_}) {
+    writes->Stop({Code::kAborted, "dispatcher is stopped"});
+  }
 }
 
 void Hub::ReadCluster(const pb::Cluster& cluster) {
@@ -123,7 +137,11 @@ pb::SessionMessage Hub::WithManagers() const {
 
 void Hub::PollManagers() {
   PublishCommon(WithManagers());
-  poll_ = parts_.loop.After(parts_.options.manager_poll, [this] { PollManagers(); });
+  const SteadyTime due = parts_.runtime.clock().SteadyNow() + parts_.options.manager_poll;
+  poll_ = parts_.loop.After(parts_.options.manager_poll, [this, due] {
+    CheckForStall(due);
+    PollManagers();
+  });
 }
 
 void Hub::PublishCommon(pb::SessionMessage common) {
@@ -159,10 +177,11 @@ void Hub::OnCommit(const Commit& commit) {
     }
   }
   for (auto& assignee : std::exchange(touched_, {})) {
-    assignee->touched = false;
+    const std::uint64_t size = *std::exchange(assignee->touched, std::nullopt);
     AskDrivers(assignee);
-    if (assignee->HasNews()) assignee->feed->Wake();
+    if (assignee->HasNews()) assignments_.Add(assignee, size);
   }
+  assignments_.Serve();
 }
 
 void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& view) {
@@ -171,12 +190,10 @@ void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& vi
   if (!record) return;
   for (auto& assignee : record->assignees) {
     if (IsOlder(commit, assignee->since)) continue;
-    if (event.change == Change::kRemove) {
-      assignee->set.OnTaskRemoved(*event.task);
-    } else {
-      assignee->set.OnTask(view, event.task);
-    }
-    Touch(assignee);
+    const bool told = event.change == Change::kRemove ? assignee->set.OnTaskRemoved(event.task)
+                                                      : assignee->set.OnTask(view, event.task);
+    // Otherwise at most its secrets are withdrawn, which is not urgent.
+    Touch(assignee, told ? SizeOfService(view, *event.task) : services::kMaxTasks);
   }
 }
 

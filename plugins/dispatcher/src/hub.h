@@ -5,11 +5,13 @@
 // Threading: [loop], the dispatcher's own.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "assignment_queue.h"
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
@@ -20,6 +22,7 @@
 #include "swarm/plugin.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
+#include "task_wire/writer.h"
 #include "write_queue.h"
 
 namespace swarm::dispatcher {
@@ -69,7 +72,10 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void OnTaskEvent(const Event& event, const Commit& commit, const Reader& view);
   void OnNodeEvent(const Event& event);
   void OnVolumeEvent(const Event& event, const Commit& commit, const Reader& view);
-  void Touch(const std::shared_ptr<Assignee>& assignee);
+  // `size`: of the service that the change is for.
+  void Touch(const std::shared_ptr<Assignee>& assignee, std::uint64_t size = 0);
+  static std::uint64_t SizeOfService(const Reader& view, const Task& task);
+  std::shared_ptr<WriteQueue> NewWriteQueue() const;
 
   // sessions.cpp: registration, heartbeats, nodes that are gone
   Result<std::string> CallerOf(const CallContext& context) const;
@@ -84,6 +90,10 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // How long the node may be silent.
   Duration Grace(const NodeRecord& record, Duration period) const;
   void Arm(NodeRecord* record, Duration grace);
+  // The node has called with a valid session.
+  void OnHeard(NodeRecord* record, Duration grace);
+  // A timer that was `due` has fired.
+  void CheckForStall(SteadyTime due);
   void OnDeadline(const std::string& node_id);
   void ReportDown(const std::string& node_id, std::string_view message);
   void Drop(const std::string& node_id, const Status& why);
@@ -95,6 +105,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
 
   // assigning.cpp
   void Assign(ServerStreamPtr stream, const std::string& session_id, bool tasks_only);
+  Payload NextMessage(Assignee& assignee);
   // Has the values made that its tasks wait for.
   void AskDrivers(const std::shared_ptr<Assignee>& assignee);
   void OnValue(const std::shared_ptr<Assignee>& assignee, const AssignmentSet::Wish& wish,
@@ -107,7 +118,11 @@ class Hub : public std::enable_shared_from_this<Hub> {
   const std::shared_ptr<Gauge> node_count_;
   const std::shared_ptr<Histogram> scheduling_delay_;
   std::unique_ptr<Random> random_;
-  std::shared_ptr<WriteQueue> writes_;
+  const std::shared_ptr<WriteQueue> writes_;
+  // For the tasks of large services, so that all other reports pass them.
+  const std::shared_ptr<WriteQueue> bulk_writes_;
+  AssignmentQueue assignments_;
+  task_wire::TaskWriter task_writer_;
   std::unique_ptr<Subscription> subscription_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> nodes_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know
@@ -115,6 +130,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
   pb::SessionMessage common_;  // what every session is told alike
   Duration period_{};
+  SteadyTime none_down_before_;  // until then, silence may be this leader's fault
+  SteadyTime stalled_until_;
   std::unique_ptr<Timer> poll_;
   std::vector<std::shared_ptr<Assignee>> touched_;  // during one commit
   bool stopped_ = false;

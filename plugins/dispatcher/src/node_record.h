@@ -22,9 +22,10 @@ struct Assignee {
   Index since;              // the version the set was loaded from: older events are in it
   bool tasks_only = false;  // the older protocol: all tasks each time
   std::uint64_t sequence = 0;
-  bool touched = false;
+  // During a commit that concerns the node: the size of the smallest service that it changes.
+  std::optional<std::uint64_t> touched;
+  std::uint64_t queued = 0;  // a bit for each size of service with which it waits for its turn
 
-  Payload Next();
   // Whether there is something that may be sent now.
   bool HasNews() const;
 };
@@ -40,6 +41,7 @@ struct NodeRecord {
   SteadyTime deadline;
   SteadyTime fires_at;
   std::unique_ptr<Timer> timer;
+  bool awaited = false;  // has not called since this leader began, or since it stood still
 
   std::int64_t attempts = 0;
   std::optional<SteadyTime> window_start;

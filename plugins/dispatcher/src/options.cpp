@@ -38,6 +38,10 @@ constexpr SettingDescriptor kSettings[] = {
      "Shortest time between two messages on one assignment stream. The first change is sent at "
      "once; later changes are sent together",
      0, 60'000 * kMillisecond},
+    {"assignment_rate", SettingType::kInteger, "1000",
+     "Messages a second on all assignment streams together. Beyond this, nodes take turns, and "
+     "each gets its changes in fewer messages",
+     1, 1'000'000},
     {"orphan_after", SettingType::kDuration, "24h",
      "Time after which the tasks of a DOWN node are marked ORPHANED", kMillisecond, 10'000 * kHour},
     {"manager_poll", SettingType::kDuration, "200ms",
@@ -59,6 +63,7 @@ Options Options::From(const Settings& settings) {
   o.rate_limit_attempts = settings.GetInteger("rate_limit_attempts");
   o.flush_interval = settings.GetDuration("flush_interval");
   o.assignment_interval = settings.GetDuration("assignment_interval");
+  o.assignment_rate = settings.GetInteger("assignment_rate");
   o.orphan_after = settings.GetDuration("orphan_after");
   o.manager_poll = settings.GetDuration("manager_poll");
   o.manager_weight = settings.GetInteger("manager_weight");

@@ -17,6 +17,7 @@ struct Options {
   std::int64_t rate_limit_attempts = 0;
   Duration flush_interval{};
   Duration assignment_interval{};
+  std::int64_t assignment_rate = 0;
   Duration orphan_after{};
   Duration manager_poll{};
   std::int64_t manager_weight = 0;

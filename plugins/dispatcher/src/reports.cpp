@@ -1,5 +1,6 @@
 // What agents report of their tasks and volumes.
 #include <utility>
+#include <vector>
 
 #include "base/status_text.h"
 #include "base/task_times.h"
@@ -12,8 +13,14 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
                            UnaryReply reply) {
   auto record = Check(context, request.session_id());
   if (!record.ok()) return reply(record.status());
+  assignments_.OnReport((*record)->id);
   ViewPtr view = parts_.store.Read();
-  std::vector<std::pair<const std::string*, pb::TaskStatus>> accepted;  // with the task's id
+  struct Accepted {
+    const std::string& task_id;
+    pb::TaskStatus status;
+    WriteQueue* queue;
+  };
+  std::vector<Accepted> accepted;
   for (const auto& update : request.updates()) {
     if (!update.has_status()) continue;
     TaskPtr task = view->GetTask(update.task_id());
@@ -21,19 +28,27 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
     if (task->node_id != (*record)->id) {
       return reply(Status(Code::kPermissionDenied, "cannot update a task not assigned this node"));
     }
+    // The reports of one task stay in order, also if its service changes its size.
+    WriteQueue* queue = writes_->HasTask(task->id)        ? writes_.get()
+                        : bulk_writes_->HasTask(task->id) ? bulk_writes_.get()
+                                                          : nullptr;
+    if (queue == nullptr) {
+      // After each reconnection agents report everything again: what is known costs no write.
+      if (task->status.state > update.status().state() || SameReport(*task, update.status())) {
+        continue;
+      }
+      queue = SizeOfService(*view, *task) < kLargeService ? writes_.get() : bulk_writes_.get();
+    }
     pb::TaskStatus status = update.status();
     status.set_message(base::StatusText(status.message()));
     status.set_err(base::StatusText(status.err()));
-    // After each reconnection agents report everything again: what is known costs no write.
-    bool news = writes_->HasTask(task->id) ||
-                (task->status.state <= status.state() && !SameReport(*task, status));
-    if (news) accepted.emplace_back(&update.task_id(), std::move(status));
+    accepted.push_back({update.task_id(), std::move(status), queue});
     if (task->status.state < pb::RUNNING && update.status().state() == pb::RUNNING) {
       scheduling_delay_->Observe(parts_.runtime.clock().Now() -
                                  base::BoundedTime(task->created_at));
     }
   }
-  for (auto& [task_id, status] : accepted) writes_->ReportTask(*task_id, std::move(status));
+  for (Accepted& one : accepted) one.queue->ReportTask(one.task_id, std::move(one.status));
   reply(Payload::Of(pb::UpdateTaskStatusResponse()));
 }
 

@@ -15,6 +15,8 @@ constexpr std::string_view kHeartbeatFailureUnknown =
 
 // A removed node has this long to hear that its tasks are to end.
 constexpr Duration kFarewell = std::chrono::seconds(5);
+// A timer that is this late, or half a period, shows that the manager has stood still.
+constexpr Duration kShortestStall = std::chrono::seconds(1);
 // Between two tries to give up the tasks of a lost node.
 constexpr Duration kOrphanRetry = std::chrono::minutes(1);
 
@@ -122,7 +124,7 @@ void Hub::Register(const std::string& node_id, ServerStreamPtr stream) {
     report.state = pb::NodeStatus::READY;
     writes_->ReportNode(node_id, std::move(report));
   }
-  Arm(record.get(), Grace(*record, period_));
+  OnHeard(record.get(), Grace(*record, period_));
   OpenSession(record.get(), std::move(stream));
 }
 
@@ -156,7 +158,7 @@ void Hub::Heartbeat(const CallContext& context, const pb::HeartbeatRequest& requ
   auto record = Check(context, request.session_id());
   if (!record.ok()) return reply(record.status());
   Duration period = DrawPeriod();
-  Arm(*record, Grace(**record, period));
+  OnHeard(*record, Grace(**record, period));
   pb::HeartbeatResponse response;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period);
   response.mutable_period()->set_seconds(seconds.count());
@@ -169,6 +171,7 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   record = std::make_unique<NodeRecord>();
   record->id = node->id();
   record->node = node;
+  record->awaited = true;
   CountNodes();
   NodeReport report;
   report.state = pb::NodeStatus::UNKNOWN;
@@ -194,13 +197,37 @@ void Hub::Arm(NodeRecord* record, Duration grace) {
   record->timer = parts_.loop.After(grace, [this, id = record->id] { OnDeadline(id); });
 }
 
+// Thousands of nodes cannot all connect at once. While they keep returning, those that are silent
+// may only be waiting for their turn. Each node counts once, so this ends.
+void Hub::OnHeard(NodeRecord* record, Duration grace) {
+  Arm(record, grace);
+  if (!std::exchange(record->awaited, false)) return;
+  none_down_before_ =
+      std::max(none_down_before_, parts_.runtime.clock().SteadyNow() +
+                                      Times(period_, parts_.options.grace_multiplier));
+}
+
+// Heartbeats may still be unread, and agents that got no answer have given up their sessions.
+void Hub::CheckForStall(SteadyTime due) {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  if (now - due < std::max(period_ / 2, kShortestStall) || due < stalled_until_) return;
+  stalled_until_ = now;
+  parts_.log.Warn("This manager has stood still; nodes get more time for their heartbeats",
+                  {{"ms", std::to_string((now - due) / std::chrono::milliseconds(1))}});
+  none_down_before_ =
+      std::max(none_down_before_, now + Times(period_, parts_.options.grace_multiplier));
+  for (auto& [id, record] : nodes_) record->awaited = true;
+}
+
 void Hub::OnDeadline(const std::string& node_id) {
   NodeRecord* record = Find(node_id);
   if (!record) return;
   // The timer, which holds `node_id`, is destroyed on the way.
   const std::string id = node_id;
   auto timer = std::move(record->timer);
-  Duration left = record->deadline - parts_.runtime.clock().SteadyNow();
+  CheckForStall(record->fires_at);
+  const Duration left =
+      std::max(record->deadline, none_down_before_) - parts_.runtime.clock().SteadyNow();
   if (left > Duration::zero()) return Arm(record, left);
   parts_.log.Warn("A node stopped reporting", {{"node.id", id}});
   ReportDown(id, record->session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);

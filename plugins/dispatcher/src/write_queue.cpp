@@ -193,6 +193,10 @@ bool WriteQueue::HasNode(const std::string& node_id) const {
   return pending_.nodes.contains(node_id) || (flight_ && flight_->reports.nodes.contains(node_id));
 }
 
+std::size_t WriteQueue::task_count() const {
+  return pending_.tasks.size() + (flight_ ? flight_->reports.tasks.size() : 0);
+}
+
 void WriteQueue::ReportNode(const std::string& node_id, NodeReport report, Durable done) {
   if (stopped_) return;
   NodeReport& slot = pending_.nodes[node_id];

@@ -54,6 +54,8 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
   // Whether a report is on its way to the store, which then says less than is known.
   bool HasTask(const std::string& task_id) const;
   bool HasNode(const std::string& node_id) const;
+  // Reports of tasks that are on their way.
+  std::size_t task_count() const;
 
   // Drops what is pending; nothing is called back any more, except for outcomes of nodes' reports,
   // which all fail with `why`.

@@ -1,0 +1,79 @@
+#include "assignment_queue.h"
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+
+namespace swarm::dispatcher {
+namespace {
+
+// The messages of this time may be sent at once.
+constexpr Duration kBurst = std::chrono::seconds(1);
+constexpr Duration kServeInterval = std::chrono::milliseconds(10);
+// Tasks that were sent and whose reports are not written yet. Beyond this, large services wait, so
+// that they fill no queue on the way through the agents and back.
+constexpr std::size_t kMostUnderWay = 5000;
+// A node that takes longer is lost, or its tasks take long to stop.
+constexpr Duration kLongestAnswer = std::chrono::seconds(1);
+
+}  // namespace
+
+AssignmentQueue::AssignmentQueue(Parts parts)
+    : parts_(parts), next_message_(parts.clock.SteadyNow() - kBurst) {}
+
+void AssignmentQueue::Add(const std::shared_ptr<Assignee>& assignee, std::uint64_t size) {
+  const std::uint64_t bit = std::bit_floor(std::max<std::uint64_t>(size, 1));
+  // A message has all changes of its node, so a place among smaller services is as good.
+  if ((assignee->queued & (bit | (bit - 1))) != 0) return;
+  assignee->queued |= bit;
+  queue_.Push({assignee, bit}, size);
+}
+
+void AssignmentQueue::Serve() {
+  const SteadyTime now = parts_.clock.SteadyNow();
+  next_message_ = std::max(next_message_, now - kBurst);
+  ExpireUnanswered(now);
+  const auto may_go = [this](std::uint64_t size) {
+    return size < kLargeService || unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay;
+  };
+  while (next_message_ < now) {
+    const auto turn = queue_.Pop(may_go);
+    if (!turn) break;
+    const auto assignee = turn->item.assignee.lock();
+    if (!assignee) continue;
+    assignee->queued &= ~turn->item.bit;
+    if (!assignee->HasNews() || assignee->feed->awake()) continue;
+    queue_.Charge(*turn, 1);
+    next_message_ += Duration(std::chrono::seconds(1)) / parts_.rate;
+    assignee->feed->Wake();
+  }
+  if (queue_.empty() || timer_) return;
+  timer_ = parts_.loop.After(kServeInterval, [this] {
+    auto fired = std::move(timer_);
+    Serve();
+  });
+}
+
+void AssignmentQueue::OnSent(const std::string& node_id, std::size_t tasks) {
+  if (tasks == 0) return;
+  const SteadyTime now = parts_.clock.SteadyNow();
+  const auto [node, first] = unanswered_.try_emplace(node_id, Unanswered{now});
+  if (first) unanswered_order_.emplace_back(now, node_id);
+  node->second.tasks += tasks;
+  unanswered_tasks_ += tasks;
+}
+
+void AssignmentQueue::OnReport(const std::string& node_id) {
+  if (const auto node = unanswered_.extract(node_id)) unanswered_tasks_ -= node.mapped().tasks;
+}
+
+void AssignmentQueue::ExpireUnanswered(SteadyTime now) {
+  for (; !unanswered_order_.empty(); unanswered_order_.pop_front()) {
+    const auto& [since, node_id] = unanswered_order_.front();
+    if (now - since < kLongestAnswer) return;
+    const auto node = unanswered_.find(node_id);
+    if (node != unanswered_.end() && node->second.since == since) OnReport(node_id);
+  }
+}
+
+}  // namespace swarm::dispatcher

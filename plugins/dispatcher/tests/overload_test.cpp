@@ -1,0 +1,209 @@
+// Very many tasks and nodes: messages are shared, small services pass large ones, and no node is
+// taken for dead because the manager is busy.
+#include <span>
+
+#include "rig.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+class OverloadTest : public testing::Test {
+ protected:
+  struct Node {
+    std::string id;
+    std::string session;
+    std::unique_ptr<Received<pb::AssignmentsMessage>> stream;
+  };
+
+  void SetUp() override {
+    rig_.Start();
+    for (const auto& [id, replicas] : {std::pair("small", 3U), std::pair("large", 100'000U)}) {
+      pb::Service service;
+      service.set_id(id);
+      service.mutable_spec()->mutable_annotations()->set_name(id);
+      service.mutable_spec()->mutable_replicated()->set_replicas(replicas);
+      rig_.Put(service);
+    }
+  }
+  void Connect(int count) {
+    for (int i = 0; i < count; ++i) {
+      Node& node = nodes_.emplace_back();
+      node.id = "n" + std::to_string(i);
+      node.session = rig_.Connect(node.id);
+      node.stream = rig_.Assignments(node.id, node.session);
+      node.stream->Take();
+    }
+  }
+  // In one commit. Returns the id of the last task.
+  std::string Assign(const std::string& service, const Node& node, int count = 1) {
+    const int first = std::exchange(tasks_, tasks_ + count);
+    const auto spec = SpecWith({});
+    const auto annotations = std::make_shared<const pb::Annotations>();
+    rig_.Write([&](Transaction& tx) {
+      for (int i = first; i < tasks_; ++i) {
+        auto task = std::make_shared<Task>(MakeTask(TaskId(i), node.id, pb::ASSIGNED));
+        task->service_id = service;
+        task->spec = spec;
+        task->service_annotations = annotations;
+        SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(task)));
+      }
+      return Status::Ok();
+    });
+    return TaskId(tasks_ - 1);
+  }
+  static std::string TaskId(int number) { return "t" + std::to_string(number); }
+  static bool WasSent(const Node& node, const std::string& task_id) {
+    return std::ranges::any_of(node.stream->messages, [&](const auto& message) {
+      return Changes(*message).contains("+task:" + task_id);
+    });
+  }
+
+  Rig rig_{Rig::Texts{{"assignment_rate", "10"}}};
+  std::vector<Node> nodes_;
+  int tasks_ = 0;
+};
+
+TEST_F(OverloadTest, BeyondTheRateNodesTakeTurnsAndGetEachTaskOnce) {
+  Connect(20);
+  for (int round = 0; round < 30; ++round) {
+    for (const Node& node : nodes_) Assign("large", node);
+    rig_.sim.RunFor(100ms);
+  }
+  rig_.sim.RunFor(2100ms);
+  std::size_t messages = 0;
+  for (const Node& node : nodes_) {
+    int changes = 0;
+    for (const auto& message : node.stream->messages) changes += message->changes_size();
+    EXPECT_EQ(changes, 30) << node.id;
+    messages += node.stream->messages.size();
+  }
+  EXPECT_LE(messages, 61U) << "10 at once, and 10 in each second";
+}
+
+TEST_F(OverloadTest, ASmallServiceIsSentBeforeTheNodesThatWaitForALargeOne) {
+  Connect(60);
+  for (const Node& node : nodes_) Assign("large", node);
+  const std::string small = Assign("small", nodes_.back());
+  rig_.sim.RunFor(200ms);
+  EXPECT_TRUE(WasSent(nodes_.back(), small));
+  EXPECT_TRUE(nodes_[20].stream->messages.empty());
+}
+
+TEST_F(OverloadTest, SmallServicesDoNotKeepALargeOneWaiting) {
+  Connect(60);
+  for (const Node& node : std::span(nodes_).subspan(1)) Assign("small", node);
+  const std::string large = Assign("large", nodes_[0]);
+  rig_.sim.RunFor(200ms);
+  EXPECT_TRUE(WasSent(nodes_[0], large));
+}
+
+TEST_F(OverloadTest, ALargeServiceWaitsUntilNodesAnswerButNotForASilentNode) {
+  Connect(4);
+  const std::string last = Assign("large", nodes_[0], 5000);
+  const std::string held = Assign("large", nodes_[1], 5000);
+  EXPECT_TRUE(WasSent(nodes_[2], Assign("small", nodes_[2])));
+  rig_.sim.RunFor(500ms);
+  EXPECT_FALSE(WasSent(nodes_[1], held));
+  ASSERT_TRUE(rig_.Report(nodes_[0].id, nodes_[0].session, last, pb::RUNNING).ok());
+  rig_.sim.RunFor(20ms);
+  EXPECT_TRUE(WasSent(nodes_[1], held));
+
+  const std::string behind_silent = Assign("large", nodes_[3]);
+  rig_.sim.RunFor(900ms);
+  EXPECT_FALSE(WasSent(nodes_[3], behind_silent));
+  rig_.sim.RunFor(200ms);
+  EXPECT_TRUE(WasSent(nodes_[3], behind_silent));
+}
+
+TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
+  Connect(2);
+  const Node& busy = nodes_[0];
+  Assign("large", busy, 5000);
+  pb::UpdateTaskStatusRequest all;
+  all.set_session_id(busy.session);
+  for (int i = 0; i < tasks_; ++i) {
+    auto* update = all.add_updates();
+    update->set_task_id(TaskId(i));
+    update->mutable_status()->set_state(pb::RUNNING);
+  }
+  // They are tried again after a second.
+  rig_.store.consensus().RefuseNext({Code::kUnavailable, "not now"});
+  ASSERT_TRUE(rig_.Call<pb::UpdateTaskStatusResponse>(busy.id, "UpdateTaskStatus", all).ok());
+  const std::string held = Assign("large", nodes_[1]);
+  const std::string small = Assign("small", busy);
+  ASSERT_TRUE(rig_.Report(busy.id, busy.session, small, pb::RUNNING).ok());
+  rig_.sim.RunFor(900ms);
+  EXPECT_EQ(rig_.store.Read()->GetTask(small)->status.state, pb::RUNNING);
+  EXPECT_FALSE(WasSent(nodes_[1], held));
+  rig_.sim.RunFor(200ms);
+  EXPECT_EQ(rig_.store.Read()->GetTask(TaskId(4999))->status.state, pb::RUNNING);
+  EXPECT_TRUE(WasSent(nodes_[1], held));
+}
+
+TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {
+  Rig rig;
+  for (int i = 0; i < 10; ++i) rig.PutNode("n" + std::to_string(i));
+  rig.PutNode("dead");
+  rig.Start();
+  for (int i = 0; i < 10; ++i) {
+    rig.sim.RunFor(10s);
+    const std::string id = "n" + std::to_string(i);
+    EXPECT_EQ(rig.NodeStatus(id).state(), pb::NodeStatus::UNKNOWN) << id;
+    rig.Session(id);
+  }
+  rig.sim.RunFor(14s);
+  EXPECT_EQ(rig.NodeStatus("n0").state(), pb::NodeStatus::READY) << "it may be connecting again";
+  rig.Session("n0");
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN) << "a node counts only once";
+  EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
+}
+
+// To the dispatcher, a jump of this clock looks like a process that has not run for so long.
+class StallingRuntime final : public Runtime, public Clock {
+ public:
+  explicit StallingRuntime(Runtime& base) : base_(base) {}
+  WallTime Now() const noexcept override { return base_.clock().Now(); }
+  SteadyTime SteadyNow() const noexcept override { return base_.clock().SteadyNow() + stalled; }
+  const Clock& clock() const noexcept override { return *this; }
+  FileSystem& files() noexcept override { return base_.files(); }
+  std::unique_ptr<Loop> NewLoop(std::string_view name, LoopKind kind) noexcept override {
+    return base_.NewLoop(name, kind);
+  }
+  std::unique_ptr<Random> NewRandom() noexcept override { return base_.NewRandom(); }
+
+  Duration stalled{};
+
+ private:
+  Runtime& base_;
+};
+
+TEST(BusyLeaderTest, ALeaderThatHasStoodStillGivesNodesTheirTimeAgain) {
+  Rig rig;
+  StallingRuntime runtime(rig.runtime);
+  fakes::FakeContext context(runtime);
+  const PluginDescriptor& plugin = swarm_plugin_dispatcher;
+  context.router_part = &rig.router;
+  context.values = fakes::SettingReader::Read({plugin.settings, plugin.setting_count},
+                                              CalmDispatcher({}).settings);
+  context.Provide<Store>(kStoreRole, rig.store);
+  rig.instances.push_back(*plugin.units[0].create(context));
+  rig.instances.back()->Start([](const Status& started) { EXPECT_TRUE(started.ok()); });
+  rig.Settle();
+  const std::string session = rig.Connect("alive");
+  rig.Connect("dead");
+  rig.sim.RunFor(14500ms);
+  runtime.stalled = 20s;
+  rig.sim.RunFor(10s);
+  EXPECT_TRUE(rig.Beat("alive", session).ok());
+  rig.sim.RunFor(14s);
+  EXPECT_TRUE(rig.Beat("alive", session).ok());
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::READY);
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(rig.NodeStatus("alive").state(), pb::NodeStatus::READY);
+  rig.Stop();
+}
+
+}  // namespace
+}  // namespace swarm::dispatcher
