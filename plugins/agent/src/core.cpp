@@ -55,7 +55,8 @@ void Core::Start(Function<void(Status)> done) {
   writer_ = std::make_shared<TaskWriter>(TaskWriter::Parts{parts_.loop, parts_.weak_loop,
                                                            parts_.runtime, parts_.log, p.state_dir,
                                                            parts_.options.writer_idle});
-  reporter_ = std::make_shared<Reporter>(parts_.weak_loop, parts_.log);
+  reporter_ = std::make_shared<Reporter>(parts_.loop, parts_.weak_loop, parts_.log,
+                                         parts_.options.report_delay);
   MakeVolumes();
   worker_ = std::make_shared<Worker>(Worker::Parts{
       parts_.loop, parts_.weak_loop, clock, parts_.log, parts_.options, p.node_id, p.executors,

@@ -20,6 +20,10 @@ constexpr SettingDescriptor kSettings[] = {
     {"rpc_timeout", SettingType::kDuration, "5s",
      "Time that a manager has to send the first message of a session, or to answer a heartbeat",
      kMillisecond, kHour},
+    {"report_delay", SettingType::kDuration, "250ms",
+     "How long the report of a state before RUNNING waits for the task's next state, which then "
+     "replaces it",
+     0, 10'000 * kMillisecond},
     {"describe_interval", SettingType::kDuration, "20s",
      "How often the agent asks the executors what this node offers", 100 * kMillisecond,
      24 * kHour},
@@ -59,6 +63,7 @@ Options Options::From(const Settings& settings) {
   o.backoff_initial = settings.GetDuration("backoff_initial");
   o.backoff_maximum = settings.GetDuration("backoff_maximum");
   o.rpc_timeout = settings.GetDuration("rpc_timeout");
+  o.report_delay = settings.GetDuration("report_delay");
   o.describe_interval = settings.GetDuration("describe_interval");
   o.unavailable_after = settings.GetDuration("unavailable_after");
   o.retry_initial = settings.GetDuration("retry_initial");

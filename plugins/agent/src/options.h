@@ -12,6 +12,7 @@ struct Options {
   Duration backoff_initial{};
   Duration backoff_maximum{};
   Duration rpc_timeout{};
+  Duration report_delay{};
   Duration describe_interval{};
   Duration unavailable_after{};
   Duration retry_initial{};

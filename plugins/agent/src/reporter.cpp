@@ -22,7 +22,18 @@ void Reporter::Report(const std::string& task_id, const pb::TaskStatus& status) 
   } else if (status.state() >= slot->second.state()) {
     slot->second = status;
   }
-  Send();
+  // Even without a delay, the reports of one turn of the loop share a call.
+  SendAfter(status.state() < pb::RUNNING && status.err().empty() ? delay_ : Duration::zero());
+}
+
+void Reporter::SendAfter(Duration delay) {
+  if (!channel_ || due_ || (timer_ && timer_delay_ <= delay)) return;
+  timer_delay_ = delay;
+  timer_ = loop_.After(delay, [this] {
+    auto fired = std::move(timer_);
+    due_ = true;
+    Send();
+  });
 }
 
 void Reporter::Forget(const std::string& task_id) { pending_.erase(task_id); }
@@ -34,12 +45,14 @@ void Reporter::Begin(std::shared_ptr<Channel> channel, std::string session_id,
   session_id_ = std::move(session_id);
   failed_ = std::move(failed);
   one_by_one_ = false;
-  Send();
+  SendAfter(Duration::zero());
 }
 
 void Reporter::End() {
   generation_ += 1;
   channel_.reset();
+  timer_.reset();
+  due_ = false;
   if (call_) std::exchange(call_, nullptr)->Cancel();
   for (auto& [id, status] : std::exchange(sent_, {})) {
     if (pending_.try_emplace(id, std::move(status)).second) order_.push_back(id);
@@ -47,7 +60,7 @@ void Reporter::End() {
 }
 
 void Reporter::Send() {
-  if (!channel_ || !sent_.empty() || order_.empty()) return;
+  if (!channel_ || !sent_.empty() || !due_) return;
   pb::UpdateTaskStatusRequest request;
   request.set_session_id(session_id_);
   std::size_t limit = one_by_one_ ? 1 : kMaxBatch;
@@ -62,6 +75,7 @@ void Reporter::Send() {
     bytes += update->ByteSizeLong();
     sent_.emplace_back(std::move(entry.key()), std::move(entry.mapped()));
   }
+  due_ = !order_.empty();
   if (sent_.empty()) return;
   CallOptions options;
   options.timeout = kTimeout;
@@ -89,6 +103,8 @@ void Reporter::OnReply(std::uint64_t generation, const Status& status) {
       sent_.clear();
     } else {
       one_by_one_ = true;
+      due_ = true;
+      timer_.reset();
       for (auto& [id, value] : std::exchange(sent_, {})) {
         if (pending_.try_emplace(id, std::move(value)).second) order_.push_back(id);
       }

@@ -75,7 +75,9 @@ bool StampIfChanged(const pb::TaskStatus& before, WallTime now, pb::TaskStatus* 
   using google::protobuf::util::MessageDifferencer;
   *status->mutable_timestamp() = before.timestamp();
   if (!before.has_timestamp()) status->clear_timestamp();
-  if (MessageDifferencer::Equals(before, *status)) return false;
+  // Comparing whole messages is slow, and most steps change the state.
+  if (before.state() == status->state() && MessageDifferencer::Equals(before, *status))
+    return false;
   constexpr std::int64_t kSecond = 1'000'000'000;
   std::int64_t nanos = now.time_since_epoch().count();
   auto seconds = nanos / kSecond;

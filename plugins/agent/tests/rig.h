@@ -243,7 +243,8 @@ class Rig {
   FakeExecutor executor;
   FakeExecutor other;
   AgentParameters parameters;
-  fakes::SettingReader::Texts settings;  // that differ from their defaults
+  // Those that differ from their defaults. Without a delay, tests see every state of a task.
+  fakes::SettingReader::Texts settings = {{"report_delay", "0s"}};
   Network* network = nullptr;
   Logger log;
   attachment::TaskObserver* observer = nullptr;

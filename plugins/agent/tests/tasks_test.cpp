@@ -330,6 +330,33 @@ TEST(AgentTasksTest, ReportsGatherWhileACallIsUnderWay) {
   for (const auto& task : tasks) EXPECT_EQ(rig.manager.Newest(task.id()).state(), pb::RUNNING);
 }
 
+TEST(AgentTasksTest, TasksThatStartAtOnceAreReportedOnceAndInOneCall) {
+  Rig rig;
+  rig.settings.erase("report_delay");
+  rig.Start();
+  rig.Assign({MakeTask("a"), MakeTask("b"), MakeTask("c")});
+  EXPECT_THAT(StatesOf(rig, "c"), ElementsAre(pb::RUNNING)) << "it has not waited";
+  rig.sim.RunFor(1s);
+  EXPECT_EQ(rig.manager.calls, 1);
+  EXPECT_EQ(rig.manager.reports.size(), 3U);
+}
+
+TEST(AgentTasksTest, AStateBeforeRunningIsReportedIfItLasts) {
+  Rig rig;
+  rig.settings.erase("report_delay");
+  rig.executor.automatic = false;
+  rig.Start();
+  rig.Assign({MakeTask("t")});
+  rig.sim.RunFor(200ms);
+  rig.Change(MakeTask("later"));
+  EXPECT_EQ(rig.manager.calls, 0);
+  rig.sim.RunFor(60ms);
+  EXPECT_THAT(StatesOf(rig, "t"), ElementsAre(pb::PREPARING)) << "other tasks do not put it off";
+  rig.executor.tasks["t"].End(StepResult::Failed({Code::kNotFound, "no such image"}));
+  rig.sim.Settle();
+  EXPECT_THAT(StatesOf(rig, "t"), ElementsAre(pb::PREPARING, pb::REJECTED));
+}
+
 TEST(AgentTasksTest, UnknownTaskIsTakenAsToldAndOtherErrorsEndTheSession) {
   Rig rig;
   rig.Start();
