@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agents.h"
@@ -70,6 +71,7 @@ Result<std::vector<Plan>> ReadPlans(const std::vector<std::string>& arguments) {
   }
   if (common.work.empty()) return Status(Code::kInvalidArgument, "run it with bench/million-tasks");
   if (sizes.empty()) sizes = {10'000, 100'000, 1'000'000};
+  std::ranges::sort(sizes);
   std::vector<Plan> plans;
   for (const std::int64_t tasks : sizes) {
     Plan& plan = plans.emplace_back(common);
@@ -79,6 +81,20 @@ Result<std::vector<Plan>> ReadPlans(const std::vector<std::string>& arguments) {
     if (plan.limit == 0) plan.limit = 60 + tasks / 500 + plan.agents / 50;
   }
   return plans;
+}
+
+// Prints the costs. `before` are those of a smaller run. Larger tables miss the caches more often,
+// so a cost may grow a little.
+Status CheckLinear(const Costs& before, const Costs& costs) {
+  constexpr double kMostGrowth = 2;
+  Status status;
+  for (const auto& [name, cost] : costs) {
+    std::printf("%-20s %7.0f for each task on the manager\n", name.c_str(), cost);
+    const auto earlier = before.find(name);
+    if (earlier == before.end() || cost <= kMostGrowth * earlier->second) continue;
+    status = {Code::kOutOfRange, "\"" + name + "\" has more than doubled since the size before"};
+  }
+  return status;
 }
 
 int Main(const std::vector<std::string>& arguments) {
@@ -99,11 +115,15 @@ int Main(const std::vector<std::string>& arguments) {
   }
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   int code = 0;
+  Costs before;
   for (const Plan& plan : *plans) {
-    const Status status = RunPhases(plan);
-    if (status.ok()) continue;
-    std::fprintf(stderr, "FAILED: %s\n", status.message().c_str());
-    code = 1;
+    Costs costs;
+    for (const Status& status : {RunPhases(plan, &costs), CheckLinear(before, costs)}) {
+      if (status.ok()) continue;
+      std::fprintf(stderr, "FAILED: %s\n", status.message().c_str());
+      code = 1;
+    }
+    before = std::move(costs);
   }
   return code;
 }

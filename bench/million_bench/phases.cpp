@@ -20,6 +20,8 @@ namespace {
 // What a phase has to say besides the columns that all have.
 using Remark = Result<std::string>;
 
+constexpr double kLongestSmallService = 1;  // seconds
+
 std::string Fixed(double value, int digits) {
   std::string text(32, '\0');
   text.resize(
@@ -33,8 +35,8 @@ std::string Rate(std::int64_t tasks, double seconds) {
 
 class Phases {
  public:
-  explicit Phases(const Plan& plan)
-      : plan_(plan), cluster_(plan.build, plan.work + "/cluster", plan.limit) {}
+  Phases(const Plan& plan, Costs& costs)
+      : plan_(plan), costs_(costs), cluster_(plan.build, plan.work + "/cluster", plan.limit) {}
 
   Status RunAll() {
     SWARM_RETURN_IF_ERROR(cluster_.StartManager());
@@ -43,6 +45,7 @@ class Phases {
         "phase     wall s  processor s      manager MB   taken   new       small service s\n"
         "                  manager  agents  peak  final  as dead sessions  median  longest");
     SWARM_RETURN_IF_ERROR(Measure("join", &Phases::Join));
+    megabytes_without_tasks_ = Megabytes(cluster_.manager(), "VmRSS");
     SWARM_RETURN_IF_ERROR(Measure("create", &Phases::Create));
     for (const auto& [name, phase] :
          {std::pair("idle", &Phases::Idle), std::pair("lists", &Phases::Lists),
@@ -50,7 +53,10 @@ class Phases {
           std::pair("restart", &Phases::Restart)}) {
       if (std::ranges::count(plan_.phases, name) > 0) SWARM_RETURN_IF_ERROR(Measure(name, phase));
     }
-    return Verify();
+    SWARM_RETURN_IF_ERROR(Verify());
+    if (slow_phases_.empty()) return {};
+    return {Code::kDeadlineExceeded,
+            "a small service took longer than a second in:" + slow_phases_};
   }
 
   std::string log_path() const { return cluster_.log_path(); }
@@ -100,7 +106,16 @@ class Phases {
         timed ? Fixed(small->back(), 2).c_str() : "-", remark.ok() ? remark->c_str() : "FAILED");
     SWARM_RETURN_IF_ERROR(remark.status());
     SWARM_RETURN_IF_ERROR(small.status());
+    if (timed && small->back() > kLongestSmallService) slow_phases_ += std::string(" ") + name;
+    if (phase == &Phases::Create || phase == &Phases::Update) NoteCosts(name, manager);
     return down.status();
+  }
+
+  void NoteCosts(const std::string& phase, double seconds) {
+    const double million_tasks = static_cast<double>(plan_.tasks) / 1e6;
+    const double megabytes = Megabytes(cluster_.manager(), "VmHWM") - megabytes_without_tasks_;
+    costs_[phase + ", microseconds"] = seconds / million_tasks;
+    costs_[phase + ", bytes"] = megabytes / million_tasks;
   }
 
   Remark Join() {
@@ -220,6 +235,7 @@ class Phases {
   }
 
   const Plan& plan_;
+  Costs& costs_;
   Cluster cluster_;
   NodeWatch nodes_;
   std::optional<SmallServices> small_;
@@ -227,6 +243,8 @@ class Phases {
   std::size_t image_ = 0;
   std::int64_t lost_agents_ = 0;
   std::int64_t lost_tasks_ = 0;  // the manager still counts them as running
+  double megabytes_without_tasks_ = 0;
+  std::string slow_phases_;
   // Of the present phase.
   Steady::time_point start_;
   std::int64_t sessions_before_ = 0;
@@ -245,10 +263,10 @@ void PrintEndOfLog(const std::string& path) {
 
 }  // namespace
 
-Status RunPhases(const Plan& plan) {
+Status RunPhases(const Plan& plan, Costs* costs) {
   std::printf("\n%s tasks in %s services on %s agents\n", std::to_string(plan.tasks).c_str(),
               std::to_string(plan.services).c_str(), std::to_string(plan.agents).c_str());
-  Phases phases(plan);
+  Phases phases(plan, *costs);
   const Status status = phases.RunAll();
   if (!status.ok()) PrintEndOfLog(phases.log_path());
   std::error_code error;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,11 @@ struct Plan {
   std::vector<std::string> phases = {"idle", "lists", "update", "lose", "restart"};
 };
 
-// An error if a live agent was taken for dead, a task was lost or a phase did not end.
-Status RunPhases(const Plan& plan);
+// What the manager needs for one task, by names such as "create, microseconds".
+using Costs = std::map<std::string, double>;
+
+// An error if a live agent was taken for dead, a small service took longer than a second, a task
+// was lost or a phase did not end. `costs` gets those of the phases that have ended.
+Status RunPhases(const Plan& plan, Costs* costs);
 
 }  // namespace swarm::bench
