@@ -35,7 +35,9 @@ inline constexpr SettingDescriptor kSettings[] = {
      "The --max-request-bytes of etcd. Entries and snapshots are split into pieces of half of it",
      16 << 10, 16 << 20},
     {"snapshot_interval", SettingType::kInteger, "10000",
-     "Number of log entries after which a snapshot of the store replaces them", 1, 1'000'000},
+     "Number of log entries after which a snapshot of the store replaces them. A store of more "
+     "than 4 MiB may wait longer",
+     1, 1'000'000},
     {"log_entries_for_slow_followers", SettingType::kInteger, "500",
      "Number of log entries before a snapshot to keep, for managers that lag behind and clients "
      "that resume a watch",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/snapshot_cost.h"
 #include "encryption.h"
 
 namespace swarm::etcd {
@@ -21,7 +22,9 @@ bool Snapshotter::IsDue(const records::Position& position, const records::Group&
   if (HasExposedKeys(group)) return true;
   const std::uint64_t interval = context_.options.snapshot_interval;
   const std::uint64_t entries = position.index() - last_.value.position().index();
-  return interval != 0 && (entries >= interval || HasOutgrown(position));
+  const std::uint64_t bytes = position.bytes() - last_.value.position().bytes();
+  return interval != 0 && (entries >= interval || HasOutgrown(position)) &&
+         consensus::IsWorthASnapshot(bytes, last_.value.size());
 }
 
 bool Snapshotter::HasOutgrown(const records::Position& position) const {

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "consensus/log_range.h"
+#include "consensus/snapshot_cost.h"
 #include "swarm/bind.h"
 
 namespace swarm::raft {
@@ -112,6 +113,8 @@ void MemberDisk::BeginWith(const wal::SnapshotMark& mark, const std::vector<Raft
   // Every snapshot was split once before it came here, so this cannot fail.
   groups_ = {{mark.index, {mark.term, consensus::SplitSnapshot(data, voters)->membership}}};
   snapshot_index_ = applied_ = mark.index;
+  snapshot_bytes_ = data.size();
+  bytes_since_snapshot_ = 0;
   entries_.Reset(MakeReference(mark, voters));
   held_bytes_ = 0;
 }
@@ -332,9 +335,10 @@ bool MemberDisk::MissesSnapshot() const {
 
 void MemberDisk::SnapshotIfDue() {
   if (snapshotting_ || stopping_ || applied_ < next_snapshot_try_) return;
-  // A large store waits for more, so that snapshots do not cost more than the log.
-  const bool large = bytes_since_snapshot_ >= std::max(kSnapshotAfterBytes, 2 * snapshot_bytes_);
-  const bool due = rules_.interval > 0 && (large || applied_ - snapshot_index_ >= rules_.interval);
+  const bool long_log =
+      bytes_since_snapshot_ >= kSnapshotAfterBytes || applied_ - snapshot_index_ >= rules_.interval;
+  const bool due = rules_.interval > 0 && long_log &&
+                   consensus::IsWorthASnapshot(bytes_since_snapshot_, snapshot_bytes_);
   if (!due && !MissesSnapshot() && !rotation_.NeedsSnapshot(applied_)) return;
   snapshotting_ = true;
   // The store may answer after this object is gone.
@@ -368,11 +372,12 @@ void MemberDisk::MarkSnapshot(OwnSnapshot snapshot, std::string store) {
   RunOn(*loop_, &MemberDisk::OnSnapshotFailed, marked);
 }
 
-void MemberDisk::SaveSnapshot(OwnSnapshot snapshot, const std::string& store) {
+void MemberDisk::SaveSnapshot(OwnSnapshot snapshot, std::string store) {
   snapshot.key = snapshot_key_;
   const SteadyTime begun = runtime_.clock().SteadyNow();
-  const Status saved = snapshots_->Save({snapshot.mark, snapshot.voters, snapshot.head, store},
-                                        [this] { return stopping_.load(); });
+  store.insert(0, snapshot.head);
+  const Status saved = snapshots_->SaveInPlace({snapshot.mark, snapshot.voters, std::move(store)},
+                                               [this] { return stopping_.load(); });
   if (!saved.ok()) return RunOn(*loop_, &MemberDisk::OnSnapshotFailed, saved);
   snapshot_times_->Observe(runtime_.clock().SteadyNow() - begun);
   RunOn(*disk_, &MemberDisk::ReleaseLog, std::move(snapshot));

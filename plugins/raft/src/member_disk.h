@@ -131,10 +131,10 @@ class MemberDisk {
   bool MissesSnapshot() const;
   void SnapshotIfDue();
   void OnCaptured(Result<StoreImage> image);
-  void MarkSnapshot(OwnSnapshot snapshot, std::string store);         // [disk]
-  void SaveSnapshot(OwnSnapshot snapshot, const std::string& store);  // [background]
-  void ReleaseLog(OwnSnapshot snapshot);                              // [disk]
-  void CollectGarbage(const OwnSnapshot& snapshot);                   // [background]
+  void MarkSnapshot(OwnSnapshot snapshot, std::string store);  // [disk]
+  void SaveSnapshot(OwnSnapshot snapshot, std::string store);  // [background]
+  void ReleaseLog(OwnSnapshot snapshot);                       // [disk]
+  void CollectGarbage(const OwnSnapshot& snapshot);            // [background]
   void OnSnapshotSaved(const OwnSnapshot& snapshot);
   void OnSnapshotFailed(const Status& why);
 
@@ -194,7 +194,7 @@ class MemberDisk {
   consensus::SnapshotRules rules_;
   Index snapshot_index_;
   std::uint64_t bytes_since_snapshot_ = 0;  // of the entries that were applied
-  std::uint64_t snapshot_bytes_ = 0;        // of the last one that this member made
+  std::uint64_t snapshot_bytes_ = 0;        // of the last one
   Index next_snapshot_try_;
   bool snapshotting_ = false;
   std::unique_ptr<Timer> snapshot_retry_;

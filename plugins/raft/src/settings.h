@@ -24,9 +24,9 @@ inline constexpr SettingDescriptor kSettings[] = {
      "SwarmKit's flag. If this is set, the group always uses SwarmKit's timing. 0: not set",
      0, 6'000},
     {"snapshot_interval", SettingType::kInteger, "-1",
-     "Number of log entries after which a snapshot of the store replaces them. 0: never. -1: the "
-     "value in the cluster object, which is 10000 unless `docker swarm update --snapshot-interval` "
-     "changed it",
+     "Number of log entries after which a snapshot of the store replaces them. A store of more "
+     "than 4 MiB may wait longer. 0: never. -1: the value in the cluster object, which is 10000 "
+     "unless `docker swarm update --snapshot-interval` changed it",
      -1, 1'000'000'000},
     {"keep_old_snapshots", SettingType::kInteger, "-1",
      "Number of older snapshots to keep for manual recovery. -1: the value in the cluster object, "

@@ -26,10 +26,11 @@ class FakeStore final : public ReplicatedState {
   void OnFollower() noexcept override {}
   void OnRefused(ProposalEpoch, Sequence, Status) noexcept override {}
   void Capture(Function<void(Result<StoreImage>)> done) noexcept override {
-    done(StoreImage{at, "the store at " + std::to_string(at.value())});
+    done(StoreImage{at, "the store at " + std::to_string(at.value()) + padding});
   }
 
   Index at;
+  std::string padding;
 };
 
 // A member without a core: entries are made here, and count as committed once they are written.
@@ -110,6 +111,7 @@ class TestMember final : public MemberDisk::Owner {
       return true;
     });
   }
+  void GrowStoreBy(std::size_t bytes) { store_.padding.append(bytes, ' '); }
   // All that can happen soon.
   void Settle() { simulation_.RunFor(std::chrono::seconds(1)); }
   bool RunUntil(const std::function<bool()>& condition) {
@@ -413,6 +415,27 @@ TEST(MemberDiskTest, LargeEntriesMakeASnapshotDueBeforeTheInterval) {
   EXPECT_GT(first, Index(10));
   apply_and_write(100);
   EXPECT_EQ(member.disk().entries().FirstIndex(), first);
+}
+
+TEST(MemberDiskTest, ALargeStoreWaitsForHalfItsSizeInEntriesAlsoAfterARestart) {
+  TestMember member;
+  member.options.snapshot_interval = 10;
+  member.GrowStoreBy(6 << 20);
+  ASSERT_EQ(member.Start(), Status::Ok());
+  const auto snapshot_after = [&member](int mebibytes) {
+    const Entry large{kTerm, member.written, EntryType::kNormal,
+                      MakePayload(std::string(1 << 20, 'x'))};
+    for (int i = 0; i < mebibytes; ++i) member.disk().Applied(large, member.found.membership);
+    member.Add(20);
+    member.Settle();
+    return member.disk().entries().LatestSnapshot()->position.index;
+  };
+  const Index first = snapshot_after(0);
+  EXPECT_EQ(snapshot_after(2), first);
+  const Index second = snapshot_after(1);
+  EXPECT_GT(second, first);
+  ASSERT_EQ(member.Start(), Status::Ok());
+  EXPECT_EQ(snapshot_after(0), second);
 }
 
 }  // namespace
