@@ -26,6 +26,9 @@
 #include "registry/token.h"
 #include "swarm/check.h"
 #include "swarm/task.h"
+#include "task_wire/field_writer.h"
+#include "task_wire/reader.h"
+#include "task_wire/writer.h"
 #include "template/expand.h"
 #include "text/utf8.h"
 
@@ -104,9 +107,16 @@ void Template(std::string_view input) {
 void Generic(std::string_view input) { Ignore(generic::Parse(input)); }
 
 void Message(std::string_view input) {
+  const TaskPtr read = task_wire::TaskReader().Read(input);
   docker::swarmkit::v1::Task task;
   if (!task.ParseFromArray(input.data(), static_cast<int>(input.size()))) return;
   const auto compact = TaskFromProto(task);
+  SWARM_CHECK(read != nullptr, "our reader takes every task that protobuf takes");
+  std::string ours;
+  task_wire::TaskWriter().Append(1, *read, ours);
+  std::string theirs;
+  task_wire::FieldWriter(theirs).Message(1, TaskToProto(compact));
+  SWARM_CHECK(ours == theirs, "our reader and writer agree with protobuf's");
   const auto again = TaskFromProto(TaskToProto(compact));
   SWARM_CHECK(again.id == compact.id && again.status.state == compact.status.state,
               "a task survives the way through its compact form");

@@ -40,8 +40,7 @@ std::string StorePieces::Next(std::size_t size) {
     if (next_ < messages_.size()) {
       wal::PutBytes(out, messages_[next_].field, messages_[next_].object->SerializeAsString());
     } else {
-      wal::PutBytes(out, pb::StoreSnapshot::kTasksFieldNumber,
-                    TaskToProto(*tasks_[next_ - messages_.size()]).SerializeAsString());
+      writer_.Append(pb::StoreSnapshot::kTasksFieldNumber, *tasks_[next_ - messages_.size()], out);
     }
   }
   return out;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "swarm/store.h"
+#include "task_wire/writer.h"
 
 namespace swarm::backup {
 
@@ -28,6 +29,7 @@ class StorePieces {
   std::vector<Message> messages_;
   std::vector<TaskPtr> tasks_;
   std::size_t next_ = 0;  // counts the messages, then the tasks
+  task_wire::TaskWriter writer_;
 };
 
 }  // namespace swarm::backup
