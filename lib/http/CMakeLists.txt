@@ -9,6 +9,7 @@ swarm_add_library(swarm_http_server
           src/server/sockets.cpp src/server/stream.cpp src/server/wire.cpp)
 target_link_libraries(swarm_http_server PRIVATE OpenSSL::SSL Boost::boost Boost::system swarm_base)
 swarm_compile_alone(swarm_http_server src/server/sockets.cpp)
+swarm_optimise(swarm_http_server)
 # The names of Asio's templates would add many megabytes of debug information to each program.
 set_source_files_properties(src/server/sockets.cpp PROPERTIES
   SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS -g0)

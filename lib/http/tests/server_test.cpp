@@ -32,13 +32,14 @@ class HttpServerTest : public testing::Test {
     return promise.get_future().get();
   }
   // A connection on which bytes are sent as they are.
-  int Connect() const {
+  int Connect() const { return Connect(address_); }
+  static int Connect(const std::string& address) {
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in to{};
     to.sin_family = AF_INET;
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     to.sin_port =
-        htons(static_cast<std::uint16_t>(std::stoi(address_.substr(address_.rfind(':') + 1))));
+        htons(static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
     EXPECT_EQ(connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to), 0);
     return fd;
   }
@@ -155,6 +156,28 @@ TEST_F(HttpServerTest, BeyondTheLimitTheOldestIdleClientGoesAndAStreamStays) {
   EXPECT_EQ(ReadAll(stream), "\r\n0\r\n\r\n");
   for (const int fd : idle) close(fd);
   close(stream);
+}
+
+TEST_F(HttpServerTest, ALimitOfTimeReplacesALongerAndAShorterOne) {
+  using std::chrono::milliseconds;
+  // Returns how long the server has kept a client that says `text`.
+  const auto kept = [this](milliseconds idle, milliseconds request, const std::string& text) {
+    Server server{
+        *runtime_,
+        {.name = "test",
+         .handler = [](const std::shared_ptr<Exchange>& exchange) { exchange->Reply({}); },
+         .limits = {.idle = idle, .request = request}}};
+    const SteadyTime begun = runtime_->clock().SteadyNow();
+    const int fd = Connect(server.Listen("127.0.0.1:0").value());
+    Say(fd, text);
+    ReadAll(fd);
+    close(fd);
+    server.Stop();
+    return runtime_->clock().SteadyNow() - begun;
+  };
+  EXPECT_GE(kept(std::chrono::hours(1), milliseconds(20), "GET /wait"), milliseconds(20));
+  EXPECT_GE(kept(milliseconds(100), milliseconds(20), "GET / HTTP/1.1\r\nHost: a\r\n\r\n"),
+            milliseconds(100));
 }
 
 TEST_F(HttpServerTest, AStreamBeyondTheLimitIsRefused) {

@@ -27,8 +27,9 @@ ServerOptions WithDefaults(ServerOptions options) {
 
 }  // namespace
 
-ServerState::ServerState(ServerOptions given, const Clock& clock)
-    : options(WithDefaults(std::move(given))),
+ServerState::ServerState(ServerOptions given, const Clock& given_clock)
+    : clock(given_clock),
+      options(WithDefaults(std::move(given))),
       clients(options.log_name, options.limits.clients, clock, options.logger),
       handshakes(options.log_name + " over TLS", kMostHandshakes, clock, options.logger) {}
 
@@ -168,8 +169,24 @@ void Connection::Identify(const ServerTls& tls) {
       tls.identify({stream_->address, stream_->Certificate(), stream_->certified(), disconnect});
 }
 
+// Each request replaces the limit five times, so the timer is only set when it would come too late.
 void Connection::SetDeadline(std::optional<Duration> limit) {
-  deadline_ = limit ? server_.sockets->After(*limit, [this] { Close(); }) : nullptr;
+  deadline_.reset();
+  if (!limit) return;
+  deadline_ = server_.clock.SteadyNow() + *limit;
+  if (timer_ == nullptr || *deadline_ < timer_due_) SetTimer(*limit);
+}
+
+void Connection::SetTimer(Duration delay) {
+  timer_due_ = *deadline_;
+  timer_ = server_.sockets->After(delay, [this] { CloseIfLate(); });
+}
+
+void Connection::CloseIfLate() {
+  timer_.reset();
+  if (!deadline_) return;
+  const Duration left = *deadline_ - server_.clock.SteadyNow();
+  left > Duration::zero() ? SetTimer(left) : Close();
 }
 
 void Connection::Receive(Step next) {
@@ -209,7 +226,7 @@ void Connection::Detach() {
   stream_.reset();
   request_.reset();
   ticket_.reset();
-  deadline_.reset();
+  timer_.reset();
   for (Piece& piece : std::exchange(pieces_, {})) piece.done(false);
   if (auto gone = std::exchange(on_gone_, nullptr)) gone();
 }

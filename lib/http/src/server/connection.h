@@ -18,8 +18,9 @@ class Connection;
 
 // What the connections of one server share. Threading: [io].
 struct ServerState {
-  ServerState(ServerOptions given, const Clock& clock);
+  ServerState(ServerOptions given, const Clock& given_clock);
 
+  const Clock& clock;
   const ServerOptions options;
   const std::shared_ptr<Sockets> sockets = Sockets::Make();
   base::ConnectionLimit clients;
@@ -51,6 +52,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // Closes the connection after this time. It replaces the limit that was set before.
   void SetDeadline(std::optional<Duration> limit);
+  void SetTimer(Duration delay);
+  void CloseIfLate();
   // These close the connection if they fail, and otherwise go on with `next`.
   void Receive(Step next);
   void Send(std::string bytes, Step next);
@@ -80,7 +83,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string host_;
   std::shared_ptr<AcceptedStream> stream_;  // null once it is closed or handed over
   base::ConnectionLimit::Ticket ticket_;
-  std::unique_ptr<Timer> deadline_;
+  std::optional<SteadyTime> deadline_;
+  std::unique_ptr<Timer> timer_;  // never later than the deadline
+  SteadyTime timer_due_;
   std::string input_;
   std::unique_ptr<Parser> parser_;
   std::shared_ptr<ServerRequest> request_;  // null once it has its whole response
