@@ -26,7 +26,7 @@ target_include_directories(swarm_api SYSTEM PUBLIC
 target_link_libraries(swarm_api PUBLIC protobuf::libprotobuf)
 target_compile_definitions(swarm_api PUBLIC
   "SWARM_API_EXPORT=__attribute__((visibility(\"default\")))")
-# The code is machine-made and large: -O1 halves its build at no measurable cost.
+# The code is machine-made and large: -O1 halves its build.
 target_compile_options(swarm_api PRIVATE -w -O1 -g0)
 # It is not instrumented, like the protobuf library that it works with: that would take longer than
 # all of our own code.
@@ -51,6 +51,11 @@ if(SWARM_BUILT_ONCE)
     <google/protobuf/map.h> <google/protobuf/map_entry.h> <google/protobuf/map_field_inl.h>
     <google/protobuf/reflection_ops.h> <google/protobuf/repeated_field.h>
     <google/protobuf/unknown_field_set.h> <google/protobuf/wire_format.h>)
+  # Every write copies, measures and encodes these messages. With -O1 each look at a list is a call.
+  set(stored objects specs types)
+  list(TRANSFORM stored REPLACE ".+" "${CMAKE_CURRENT_BINARY_DIR}/swarmkit/v1/\\0.pb.cc")
+  set_source_files_properties(${stored} PROPERTIES
+    SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O2;-fno-semantic-interposition")
 endif()
 install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
   COMPONENT libraries NAMELINK_COMPONENT headers)
