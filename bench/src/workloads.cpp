@@ -55,19 +55,19 @@ Status RemoveAll(const TargetSpec& target, const std::vector<std::string>& ids) 
       [](int, const std::string&) { return Status::Ok(); });
 }
 
-Result<std::shared_ptr<const pb::ListTasksResponse>> TasksOf(Client& client,
-                                                             const std::string& service) {
+Result<std::shared_ptr<const pb::ListTasksResponse>> TasksOf(
+    Client& client, const std::vector<std::string>& services) {
   pb::ListTasksRequest request;
-  request.mutable_filters()->add_service_ids(service);
+  request.mutable_filters()->mutable_service_ids()->Add(services.begin(), services.end());
   return client.Call<pb::ListTasksResponse>("/docker.swarmkit.v1.Control/ListTasks", request);
 }
 
-// Waits until `count` tasks of the service are at `state` (or until none is left, for count 0).
-Status AwaitTasks(Client& client, const std::string& service, int count, pb::TaskState state,
-                  std::chrono::milliseconds poll) {
+// Waits until `count` tasks of the services are at `state` (or until none is left, for count 0).
+Status AwaitTasks(Client& client, const std::vector<std::string>& services, int count,
+                  pb::TaskState state, std::chrono::milliseconds poll) {
   const auto limit = SteadyNow::now() + kPatience;
   while (SteadyNow::now() < limit) {
-    SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, service));
+    SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, services));
     if (count == 0 && list->tasks().empty()) return Status::Ok();
     const auto reached =
         std::count_if(list->tasks().begin(), list->tasks().end(), [&](const auto& t) {
@@ -77,7 +77,7 @@ Status AwaitTasks(Client& client, const std::string& service, int count, pb::Tas
     std::this_thread::sleep_for(poll);
   }
   return {Code::kDeadlineExceeded,
-          "tasks of service " + service + " did not get there in 10 minutes"};
+          "tasks of service " + services.front() + " did not get there in 10 minutes"};
 }
 
 // A service of `count` tasks at the state; its id.
@@ -88,18 +88,19 @@ Result<std::string> MakeTasks(Client& client, const WorkloadOptions& options) {
       const auto reply,
       client.Call<pb::CreateServiceResponse>("/docker.swarmkit.v1.Control/CreateService", request));
   SWARM_RETURN_IF_ERROR(
-      AwaitTasks(client, reply->service().id(), options.count, options.state, options.poll));
+      AwaitTasks(client, {reply->service().id()}, options.count, options.state, options.poll));
   return reply->service().id();
 }
 
 Status RemoveTasks(const TargetSpec& target, Client& client, const std::string& id) {
   SWARM_RETURN_IF_ERROR(RemoveAll(target, {id}));
-  return AwaitTasks(client, id, 0, pb::NEW, std::chrono::milliseconds(20));
+  return AwaitTasks(client, {id}, 0, pb::NEW, std::chrono::milliseconds(20));
 }
 
 }  // namespace
 
-Result<double> CreateRate(Network&, const TargetSpec& target, const WorkloadOptions& options) {
+Result<double> CreateRate(Network& network, const TargetSpec& target,
+                          const WorkloadOptions& options) {
   std::vector<std::string> ids(static_cast<std::size_t>(options.count));
   LoadGenerator clients;
   SWARM_RETURN_IF_ERROR(ConnectClients(clients, target, options.clients));
@@ -119,6 +120,10 @@ Result<double> CreateRate(Network&, const TargetSpec& target, const WorkloadOpti
       }));
   const double rate = options.count / Seconds(SteadyNow::now() - begin);
   SWARM_RETURN_IF_ERROR(RemoveAll(target, ids));
+  // Else this target would still remove tasks while the next one is measured.
+  Client client(network, target);
+  SWARM_RETURN_IF_ERROR(client.status());
+  SWARM_RETURN_IF_ERROR(AwaitTasks(client, ids, 0, pb::NEW, std::chrono::milliseconds(100)));
   return rate;
 }
 
@@ -163,7 +168,7 @@ Result<double> ListMillis(Network& network, const TargetSpec& target,
   Client client(network, target);
   SWARM_ASSIGN_OR_RETURN(const std::string id, MakeTasks(client, options));
   const auto begin = SteadyNow::now();
-  SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, id));
+  SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, {id}));
   const double millis = Seconds(SteadyNow::now() - begin) * 1000;
   if (list->tasks_size() < options.count) {
     return Status(Code::kInternal, target.name + ": ListTasks returned too few tasks");
