@@ -341,6 +341,8 @@ TEST_F(SwarmRoutesTest, TasksAreListedAndInspectedAlike) {
 }
 
 TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
+  // With these, the list has 10 MB.
+  static const std::string kImage(5000, 'i');
   const auto serve = [this](int parts, const Status& end) {
     rig_.OnCall("ListTasksInParts",
                 [sent = std::make_shared<int>(0), parts, end](const Payload&) -> Result<Payload> {
@@ -349,7 +351,8 @@ TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
                   while (part.tasks_size() < 100) {
                     pb::Task* task = part.add_tasks();
                     task->set_slot(static_cast<std::uint64_t>(++*sent));
-                    task->mutable_spec()->mutable_container()->set_image(std::to_string(*sent % 3));
+                    task->mutable_spec()->mutable_container()->set_image(kImage +
+                                                                         std::to_string(*sent % 3));
                   }
                   return Payload::Of(std::move(part));
                 });
@@ -361,12 +364,14 @@ TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
   ASSERT_EQ(tasks.size(), 2000U);
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     ASSERT_EQ(tasks[i]["Slot"], i + 1);
-    ASSERT_EQ(tasks[i]["Spec"]["ContainerSpec"]["Image"], std::to_string((i + 1) % 3));
+    ASSERT_EQ(tasks[i]["Spec"]["ContainerSpec"]["Image"], kImage + std::to_string((i + 1) % 3));
   }
   serve(20, {Code::kUnavailable, "the leader is gone"});
   EXPECT_FALSE(Expect(200, "GET /tasks").ended_in_order());
   serve(1, {Code::kUnavailable, "the leader is gone"});
   Expect(503, "GET /tasks");
+  serve(10, Status::Ok());
+  EXPECT_THAT(Expect(200, "GET /tasks").head, HasSubstr("Content-Length"));
   serve(0, Status::Ok());
   EXPECT_EQ(Expect(200, "GET /tasks").body, "[]\n");
 }

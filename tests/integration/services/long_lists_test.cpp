@@ -45,8 +45,8 @@ TEST(LongListsTest, EveryClientGetsItsTasks) {
   TestNode& leader = cluster["leader"];
   const auto create = [&leader](const std::string& stack, int replicas) {
     leader.GoodCtl({"service", "create", "--name", stack, "--image", "busybox", "--replicas",
-                    std::to_string(replicas), "--constraint", "node.labels.none==x", "--label",
-                    "com.docker.stack.namespace=" + stack});
+                    std::to_string(replicas), "--env", "A=" + std::string(400, 'a'), "--constraint",
+                    "node.labels.none==x", "--label", "com.docker.stack.namespace=" + stack});
   };
   create("shop", 500);
   create("blog", kTasks - 500);

@@ -13,6 +13,10 @@
 namespace swarm::dockerapi {
 namespace {
 
+// A longer list is streamed, which ends the client's connection.
+constexpr std::size_t kLongestWholeList = 8 << 20;
+constexpr std::size_t kPieceBytes = 64 << 10;
+
 Result<Filters> TaskFilters(const Request& request) {
   return Filters::Read(request.Query("filters"), {"id", "name", "label", "service", "node",
                                                   "desired-state", "runtime", "_up-to-date"});
@@ -34,12 +38,14 @@ class TaskListText {
 
   bool ended() const { return ended_; }
 
-  Async<Result<std::string>> NextPiece() {
-    constexpr std::size_t kPieceBytes = 64 << 10;
+  // Only the last piece is shorter than `bytes`.
+  Async<Result<std::string>> NextPiece(std::size_t bytes) {
     std::string piece = std::exchange(begun_, true) ? "" : "[";
-    while (!ended_ && piece.size() < kPieceBytes) {
+    while (!ended_ && piece.size() < bytes) {
       SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> part, co_await parts_.Next());
       ended_ = !part;
+      // Growing step by step would copy megabytes.
+      if (part && piece.size() > kPieceBytes) piece.reserve(bytes);
       if (part) AppendPart(part->Bytes(), piece);
     }
     if (ended_) piece += ']';
@@ -75,7 +81,7 @@ Async<Status> WriteTaskList(TaskListText& text, std::string piece, Exchange& cli
     if (last) piece += '\n';
     const Future<bool> writing = WritePiece(client, std::exchange(piece, ""));
     if (!last) {
-      SWARM_CO_ASSIGN_OR_RETURN(piece, co_await text.NextPiece());
+      SWARM_CO_ASSIGN_OR_RETURN(piece, co_await text.NextPiece(kPieceBytes));
     }
     const bool written = co_await writing;
     if (!written) break;
@@ -103,7 +109,7 @@ AsyncResponse ListTasks(Api& api, const Call& call) {
   if (!filters.Has("runtime")) wanted->add_runtimes("container");
   wanted->set_up_to_date(filters.Has("_up-to-date"));
   TaskListText text(api.manager, std::move(list), filters);
-  SWARM_CO_ASSIGN_OR_RETURN(std::string first, co_await text.NextPiece());
+  SWARM_CO_ASSIGN_OR_RETURN(std::string first, co_await text.NextPiece(kLongestWholeList));
   if (text.ended()) co_return JsonResponse(std::move(first));
   const std::string type = "application/json";
   Async<Status> writer = WriteTaskList(text, std::move(first), *call.exchange);
