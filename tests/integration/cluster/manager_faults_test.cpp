@@ -9,7 +9,6 @@
 #include <deque>
 #include <iostream>
 #include <numeric>
-#include <set>
 
 #include "object_load.h"
 #include "rpc/network.h"
@@ -184,19 +183,30 @@ class ManagerFaultsTest : public testing::Test {
     EXPECT_TRUE(load_->AwaitEveryManager(60s)) << "writes through all managers";
   }
 
-  // Every member leads once, answering from its own state. Whoever led is killed.
+  // The third member misses a write, so only `next` can be elected when the leader is killed.
+  void ReplaceLeader(int leader, int next) {
+    const int third = kManagers - leader - next;
+    Node(third).Kill();
+    ASSERT_TRUE(Eventually([&] { return load_->WriteOnce(leader, 10s); }, 60s));
+    Node(leader).Kill();
+    ASSERT_TRUE(Node(third).Start());
+    ASSERT_TRUE(AwaitLeader());
+    ASSERT_TRUE(Node(leader).Start());
+  }
+
+  // Every member leads once, answering from its own state.
   void ReadFromEveryMember() {
-    std::set<int> seen;
-    for (int tries = 0; tries < 60 && seen.size() < kManagers; ++tries) {
+    int next = 0;
+    for (int tries = 0; tries < 60 && next < kManagers; ++tries) {
       ASSERT_TRUE(AwaitLeader());
       const int leader = Leader();
-      if (leader < 0 || !load_->ReadAll(leader)) continue;
-      if (Leader() == leader) seen.insert(leader);
-      Node(leader).Kill();
-      ASSERT_TRUE(AwaitLeader());
-      ASSERT_TRUE(Node(leader).Start());
+      if (leader == next) {
+        if (load_->ReadAll(leader) && Leader() == leader) ++next;
+      } else if (leader >= 0) {
+        ASSERT_NO_FATAL_FAILURE(ReplaceLeader(leader, next));
+      }
     }
-    EXPECT_EQ(seen.size(), static_cast<std::size_t>(kManagers)) << "not every member led";
+    EXPECT_EQ(next, kManagers) << "not every member led";
   }
 
   void ExpectRight() {
