@@ -47,6 +47,11 @@ class CountingExecutor final : public Executor {
   AgentCounters& counters_;
 };
 
+// A real node computes its handshake on a processor of its own. Here thousands share one thread,
+// and if all dialled at once, each would time out in that thread's queue. The others back off.
+constexpr int kMostDialling = 48;
+std::atomic<int> dialling = 0;
+
 // What the core of a node is to its agent. Like the core, it dials anew for each session.
 class NodeCore final : public ManagerSource, public AgentEvents {
  public:
@@ -54,6 +59,8 @@ class NodeCore final : public ManagerSource, public AgentEvents {
       : network_(network), address_(std::move(address)), counters_(counters) {}
 
   std::shared_ptr<Channel> Select() noexcept override {
+    if (dialling >= kMostDialling) return nullptr;
+    if (!std::exchange(dialling_, true)) ++dialling;
     DialOptions options;
     options.server_name = "swarm-manager";
     auto channel = network_.Dial(address_, std::move(options));
@@ -63,19 +70,26 @@ class NodeCore final : public ManagerSource, public AgentEvents {
   void SetManagers(std::vector<Peer>) noexcept override {}
 
   void OnSession() noexcept override {
+    EndDialling();
     if (!std::exchange(in_session_, true)) ++counters_.in_session;
     ++counters_.sessions_opened;
   }
   void OnSessionEnd(const Status&) noexcept override {
+    EndDialling();
     if (std::exchange(in_session_, false)) --counters_.in_session;
   }
   void OnNode(const pb::Node&) noexcept override {}
   void OnRootCa(const std::string&) noexcept override {}
 
  private:
+  void EndDialling() {
+    if (std::exchange(dialling_, false)) --dialling;
+  }
+
   Network& network_;
   const std::string address_;
   AgentCounters& counters_;
+  bool dialling_ = false;
   bool in_session_ = false;
 };
 
