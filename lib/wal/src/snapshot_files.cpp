@@ -174,6 +174,8 @@ Status SnapshotFiles::Write(const std::string& path, std::string_view bytes,
   SWARM_RETURN_IF_ERROR(file->Truncate(0));
   for (std::size_t at = 0; at < bytes.size(); at += kPiece) {
     if (stop && stop()) return Status(Code::kCancelled, "snapshot " + path + ": stopped");
+    // The log's syncs would otherwise wait behind one of the whole file.
+    if (at > 0) SWARM_RETURN_IF_ERROR(file->Sync());
     SWARM_RETURN_IF_ERROR(file->Write(at, bytes.substr(at, kPiece)));
   }
   return file->Sync();

@@ -11,7 +11,7 @@
 namespace swarm::store {
 namespace {
 
-// Objects written to a snapshot before other work of the loop gets a turn.
+// Objects written to a snapshot before a stop is noticed.
 constexpr std::size_t kCaptureStep = 512;
 
 Status Stopped() { return {Code::kUnavailable, std::string(store_errors::kStopped)}; }
@@ -41,7 +41,7 @@ struct StoreImpl::Core : std::enable_shared_from_this<StoreImpl::Core> {
             consensus, runtime.clock(), std::move(logger), watchers, limits, [this] { Wake(); },
             metrics),
         loop(runtime.NewLoop("store", LoopKind::kShared)),
-        capture_loop(runtime.NewLoop("store-capture", LoopKind::kShared)) {}
+        capture_loop(runtime.NewLoop("store-capture", LoopKind::kBlocking)) {}
 
   // While it lives the loop is at one piece of work.
   class Work {
@@ -85,6 +85,7 @@ struct StoreImpl::Core : std::enable_shared_from_this<StoreImpl::Core> {
   Pipeline pipeline;  // of the loop
   // After what they run on, so that they end first.
   const std::unique_ptr<Loop> loop;
+  // Of its own thread: writing a million tasks takes seconds, and so may releasing their version.
   const std::unique_ptr<Loop> capture_loop;
 };
 
