@@ -80,12 +80,16 @@ void UsageReporter::OnSchedule(const Result<std::optional<Payload>>& message) {
     return;
   }
   backoff_.Reset();
-  const bool first = interval_ == Duration::zero();
+  const Duration before = interval_;
   interval_ = std::max<Duration>(std::chrono::milliseconds((*schedule)->interval_milliseconds()),
                                  kShortestUsageInterval);
   idle_interval_ = std::chrono::milliseconds((*schedule)->idle_interval_milliseconds());
   ReadSchedule();
-  if (first) BeginRound();
+  if (before == Duration::zero()) return BeginRound();
+  if (interval_ <= before) return;
+  // The leader asks for fewer reports. Nodes would otherwise go on to send theirs close together.
+  const Duration wait = parts_.runtime.NewRandom()->Between(Duration::zero(), interval_);
+  timer_ = parts_.loop.After(wait, [this] { BeginRound(); });
 }
 
 void UsageReporter::BeginRound() {

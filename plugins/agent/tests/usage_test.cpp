@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <random>
+#include <set>
 
 #include "swarm/simulation.h"
 #include "swarmd/v1/usage.pb.h"
@@ -29,11 +30,14 @@ struct UsageLeader final : Channel, ClientStream, std::enable_shared_from_this<U
   }
   void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
     if (!collects) return done(Status(Code::kUnimplemented, "unknown service"));
-    if (std::exchange(scheduled, true)) return;
+    reader = std::move(done);
+    if (!std::exchange(scheduled, true)) Schedule(5000);
+  }
+  void Schedule(std::uint32_t milliseconds) {
     ::swarmd::v1::UsageSchedule schedule;
-    schedule.set_interval_milliseconds(5000);
-    schedule.set_idle_interval_milliseconds(30'000);
-    done(std::optional(Payload::Of(std::move(schedule))));
+    schedule.set_interval_milliseconds(milliseconds);
+    schedule.set_idle_interval_milliseconds(6 * milliseconds);
+    std::exchange(reader, nullptr)(std::optional(Payload::Of(std::move(schedule))));
   }
   void CloseSend() noexcept override {}
   void Cancel() noexcept override {}
@@ -42,6 +46,7 @@ struct UsageLeader final : Channel, ClientStream, std::enable_shared_from_this<U
   bool slow = false;
   bool scheduled = false;
   int opened = 0;
+  Function<void(Result<std::optional<Payload>>)> reader;
   std::vector<::swarmd::v1::UsageReport> reports;
 };
 
@@ -90,6 +95,21 @@ TEST_F(UsageReporterTest, ARateTakesTwoSamples) {
   EXPECT_EQ(leader_->reports[0].tasks(0).usage().memory_bytes(), 100U);
   EXPECT_NEAR(leader_->reports[1].tasks(0).usage().cpus(), 0.5, 0.01);
   EXPECT_FALSE(leader_->reports[1].has_machine());
+}
+
+TEST_F(UsageReporterTest, ALongerIntervalBeginsAtARandomTime) {
+  RunFor(1s);
+  std::set<Duration::rep> tenths;
+  for (int node = 0; node < 50; ++node) {
+    reporter_->Begin(leader_);
+    sim_.RunFor(1s);
+    leader_->reports.clear();
+    leader_->Schedule(100'000);
+    const SteadyTime told = sim_.Now();
+    ASSERT_TRUE(sim_.RunUntil([this] { return !leader_->reports.empty(); }, 101s));
+    tenths.insert((sim_.Now() - told) / 10s);
+  }
+  EXPECT_GE(tenths.size(), 8U);
 }
 
 TEST_F(UsageReporterTest, NothingIsMeasuredForALeaderThatCollectsNothing) {
