@@ -12,7 +12,7 @@ constexpr Duration kBurst = std::chrono::seconds(1);
 constexpr Duration kServeInterval = std::chrono::milliseconds(10);
 // Tasks that were sent and whose reports are not written yet. Beyond this, large services wait, so
 // that they fill no queue on the way through the agents and back.
-constexpr std::size_t kMostUnderWay = 5000;
+constexpr std::size_t kMostUnderWay = 2500;
 // A node that takes longer is lost, or its tasks take long to stop.
 constexpr Duration kLongestAnswer = std::chrono::seconds(1);
 

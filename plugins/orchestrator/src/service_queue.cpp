@@ -11,7 +11,7 @@ namespace {
 
 // Enough to keep the allocator and the scheduler busy, and few enough to pass through them in a
 // fraction of a second.
-constexpr std::size_t kMostUnderWay = 2000;
+constexpr std::size_t kMostUnderWay = 1000;
 // A class of the queue begins at this size.
 constexpr std::uint64_t kLargeService = 32;
 // A task that takes longer waits for something that does not say so, such as a plugin.
