@@ -18,6 +18,9 @@ constexpr int kMissedReports = 3;
 // Even with a very short interval, a busy node or leader may be this late.
 constexpr Duration kAllowedDelay = std::chrono::seconds(2);
 constexpr Duration kLongestInterval = std::chrono::hours(1);
+// Messages to thousands of nodes at once would hold up all other calls for a second.
+constexpr int kSchedulesAtOnce = 10;
+constexpr Duration kSchedulePause = std::chrono::milliseconds(20);
 
 std::uint32_t Milliseconds(Duration time) {
   return static_cast<std::uint32_t>(time / std::chrono::milliseconds(1));
@@ -123,7 +126,7 @@ void Collector::Tick() {
                      interval_ * kIdleFactor * kMissedReports + kAllowedDelay);
   reports_.ExtendHistories(*view, clock_.Now());
   if (published_) published_->Publish(*view, reports_, now);
-  AdaptInterval();
+  if (outdated_.empty()) AdaptInterval();
 }
 
 void Collector::AdaptInterval() {
@@ -134,11 +137,22 @@ void Collector::AdaptInterval() {
   // The interval shrinks late, so that a count near a threshold does not change it back and forth.
   if (needed <= present && needed > present / 2) return;
   const auto most = static_cast<double>(kLongestInterval / options_.interval);
-  const double factor = std::clamp(std::ceil(needed), 1.0, most);
+  // Each change is a message to every node, so it grows by half at least.
+  const double least = needed > present ? std::floor(present * 1.5) : 1.0;
+  const double factor = std::min(std::max(std::ceil(needed), least), most);
   const Duration interval = options_.interval * static_cast<std::int64_t>(factor);
   if (std::exchange(interval_, interval) == interval) return;
-  const Payload schedule = Schedule();
-  for (const auto& [id, reporter] : reporters_) reporter.stream->Send(schedule, [](bool) {});
+  for (const auto& [id, reporter] : reporters_) outdated_.push_back(id);
+  SendSchedules();
+}
+
+void Collector::SendSchedules() {
+  for (int i = 0; i < kSchedulesAtOnce && !outdated_.empty(); ++i, outdated_.pop_back()) {
+    const auto found = reporters_.find(outdated_.back());
+    if (found != reporters_.end()) found->second.stream->Send(Schedule(), [](bool) {});
+  }
+  if (!outdated_.empty())
+    schedule_timer_ = loop_->After(kSchedulePause, [this] { SendSchedules(); });
 }
 
 api::GetUsageResponse Collector::Answer(const api::GetUsageRequest& request) const {

@@ -49,6 +49,7 @@ class Collector : public std::enable_shared_from_this<Collector> {
   Payload Schedule() const;
   void Tick();
   void AdaptInterval();
+  void SendSchedules();
 
   const std::shared_ptr<Loop> loop_;
   const Clock& clock_;
@@ -62,6 +63,8 @@ class Collector : public std::enable_shared_from_this<Collector> {
   std::unique_ptr<UsageMetrics> published_;  // null: nobody reads metrics
   std::unique_ptr<Subscription> subscription_;
   std::unique_ptr<Timer> timer_;
+  std::vector<std::string> outdated_;  // nodes that still have an earlier schedule
+  std::unique_ptr<Timer> schedule_timer_;
 };
 
 }  // namespace swarm::usage

@@ -274,6 +274,22 @@ TEST_F(UsageTest, NodesReportLessOftenWhenThereAreTooManyTasks) {
   EXPECT_EQ(NextInterval("a"), 1000U);
 }
 
+TEST_F(UsageTest, NodesAreToldOfANewIntervalAFewAtATime) {
+  world_.Start(swarm_plugin_usage, {{"interval", "1s"}, {"tasks_per_second", "1"}});
+  Report("a", {{"w1", 1}});
+  Report("b", {{"w2", 1}});
+  while (streams_.size() < 100) Connect("n" + std::to_string(streams_.size()));
+  const auto told = std::make_shared<int>(0);
+  for (const auto& [node, stream] : streams_) {
+    ASSERT_EQ(NextInterval(node), 1000U);
+    stream->Read([told](const auto&) { ++*told; });
+  }
+  world_.sim().RunFor(1010ms);
+  EXPECT_EQ(*told, 10);
+  world_.sim().RunFor(200ms);
+  EXPECT_EQ(*told, 100);
+}
+
 TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
   KeptMetrics metrics;
   Reports reports;
