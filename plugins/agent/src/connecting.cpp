@@ -45,7 +45,7 @@ void Core::OnRegistered() {
   });
   volume_reports_->Begin(session_->channel(), session_id_);
   // A new manager may have missed what the last one was told.
-  worker_->ReportAll();
+  worker_->ReportWhatWasMissed();
   logs_->Begin(session_->channel());
   streams_->Begin(session_->channel());
   usage_->Begin(session_->channel());

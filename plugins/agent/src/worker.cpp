@@ -28,6 +28,13 @@ std::string Encode(const pb::Task& task) {
   return out;
 }
 
+// The status without what a manager adds.
+std::string AsReported(pb::TaskStatus status) {
+  status.clear_applied_by();
+  status.clear_applied_at();
+  return status.SerializeAsString();
+}
+
 std::vector<std::string> VolumesOf(const pb::Task& task) {
   std::vector<std::string> out;
   for (const auto& attached : task.volumes()) out.push_back(attached.id());
@@ -89,12 +96,14 @@ void Worker::Apply(const pb::AssignmentsMessage& message) {
   parts_.dependencies->Apply(message, complete);
   // Before the tasks, which must not take a volume that is on its way out.
   parts_.volumes->Apply(message, complete);
+  const bool compare = complete && std::exchange(compare_statuses_, false);
   std::unordered_set<std::string_view> listed;
   for (const auto& change : message.changes()) {
     if (!change.assignment().has_task()) continue;
     const pb::Task& task = change.assignment().task();
     if (change.action() == pb::AssignmentChange::UPDATE) {
       listed.insert(task.id());
+      if (compare) ReportIfMissed(task);
       Assign(task);
     } else if (!complete) {
       Remove(task.id());
@@ -331,8 +340,11 @@ UsageSources Worker::UsageSourcesOfTasks() const {
   return sources;
 }
 
-void Worker::ReportAll() {
-  for (const auto& [id, entry] : tasks_) parts_.report(id, entry.status);
+void Worker::ReportIfMissed(const pb::Task& stored) {
+  const auto found = tasks_.find(stored.id());
+  if (found == tasks_.end()) return;
+  const pb::TaskStatus& status = found->second.status;
+  if (AsReported(status) != AsReported(stored.status())) parts_.report(stored.id(), status);
 }
 
 void Worker::Remove(const std::string& id) {

@@ -59,8 +59,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void Apply(const pb::AssignmentsMessage& message);
   // What the task has waited for may be there.
   void Continue(const std::string& id);
-  // Reports every task anew.
-  void ReportAll();
+  // The next complete message says what the manager knows. Statuses that differ are reported anew.
+  void ReportWhatWasMissed() { compare_statuses_ = true; }
 
   // Removes every task and accepts no more; `done` runs once all are gone.
   void Leave(Function<void()> done);
@@ -90,6 +90,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   };
 
   void Assign(const pb::Task& task);
+  void ReportIfMissed(const pb::Task& stored);
   void TellKeepers();
   void TellNetworks();
   void Resolve(const std::string& id, Entry* entry, pb::Task task);
@@ -118,6 +119,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::unordered_map<std::string, Entry> tasks_;
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
   bool refusing_ = false;
+  bool compare_statuses_ = false;
   bool networks_told_ = false;
   std::vector<Function<void()>> when_ended_;
 };

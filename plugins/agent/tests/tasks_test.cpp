@@ -304,15 +304,24 @@ TEST(AgentTasksTest, OlderManagersAreAskedForTasks) {
   EXPECT_TRUE(rig.executor.tasks["a"].closed);
 }
 
-TEST(AgentTasksTest, NewSessionHearsOfEveryTask) {
+TEST(AgentTasksTest, NewSessionHearsOfEveryStatusThatItsManagerLacks) {
   Rig rig;
   rig.Start();
-  rig.Assign({MakeTask("a"), MakeTask("b")});
+  pb::Task known = MakeTask("known");
+  pb::Task outdated = MakeTask("outdated");
+  rig.Assign({known, outdated, MakeTask("missed")});
+  *known.mutable_status() = rig.manager.Newest("known");
+  known.mutable_status()->set_applied_by("leader");
+  known.mutable_status()->mutable_applied_at()->set_seconds(1);
+  *outdated.mutable_status() = rig.manager.Newest("outdated");
+  outdated.mutable_status()->set_err("an error that has passed");
   rig.manager.reports.clear();
   rig.manager.sessions.back()->Finish({Code::kAborted, "node must disconnect"});
   rig.sim.RunFor(1s);
-  EXPECT_EQ(rig.manager.Newest("a").state(), pb::RUNNING);
-  EXPECT_EQ(rig.manager.Newest("b").state(), pb::RUNNING);
+  rig.Assign({known, outdated, MakeTask("missed")});
+  EXPECT_THAT(StatesOf(rig, "known"), ElementsAre());
+  EXPECT_THAT(StatesOf(rig, "outdated"), ElementsAre(pb::RUNNING));
+  EXPECT_THAT(StatesOf(rig, "missed"), ElementsAre(pb::RUNNING));
 }
 
 TEST(AgentTasksTest, ReportsGatherWhileACallIsUnderWay) {
