@@ -16,6 +16,8 @@ constexpr int kMostLooks = 256;
 // making.
 constexpr int kFirstLooks = 32;
 constexpr std::size_t kMostServiceOrders = 256;
+// Each order has all nodes, and all orders are freed in one turn of the loop.
+constexpr std::size_t kMostNodesInOrders = 128'000;
 
 double CostOf(PlacementRanking& ranking, const NodeFacts& node) {
   const double cost = ranking.CostOf(node);
@@ -113,7 +115,8 @@ const std::vector<NodeState*>& NodeTable::All() {
 }
 
 ServiceOrder& NodeTable::OrderOf(ServiceNumber service) {
-  if (by_service_.size() >= kMostServiceOrders) by_service_.clear();
+  const std::size_t orders = by_service_.size();
+  if (orders >= kMostServiceOrders || orders * present_ >= kMostNodesInOrders) by_service_.clear();
   ServiceOrder& order = by_service_.emplace(service, service).first->second;
   for (const auto& [id, entry] : nodes_) {
     if (entry->ordered) order.Add(entry->item);
