@@ -4,6 +4,8 @@
 #include <bit>
 #include <chrono>
 
+#include "service/size.h"
+
 namespace swarm::dispatcher {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr Duration kBurst = std::chrono::seconds(1);
 constexpr Duration kServeInterval = std::chrono::milliseconds(10);
 // Tasks that were sent and whose reports are not written yet. Beyond this, large services wait, so
 // that they fill no queue on the way through the agents and back.
-constexpr std::size_t kMostUnderWay = 2500;
+constexpr std::size_t kMostUnderWay = 1000;
 // A node that takes longer is lost, or its tasks take long to stop.
 constexpr Duration kLongestAnswer = std::chrono::seconds(1);
 
@@ -34,7 +36,9 @@ void AssignmentQueue::Serve() {
   next_message_ = std::max(next_message_, now - kBurst);
   ExpireUnanswered(now);
   const auto may_go = [this](std::uint64_t size) {
-    return size < kLargeService || unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay;
+    return size < services::kLargeService ||
+           (large_messages_ * (std::chrono::seconds(1) / kServeInterval) < parts_.rate &&
+            unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay);
   };
   while (next_message_ < now) {
     const auto turn = queue_.Pop(may_go);
@@ -44,12 +48,14 @@ void AssignmentQueue::Serve() {
     assignee->queued &= ~turn->item.bit;
     if (!assignee->HasNews() || assignee->feed->awake()) continue;
     queue_.Charge(*turn, 1);
+    if (turn->of.least >= services::kLargeService) ++large_messages_;
     next_message_ += Duration(std::chrono::seconds(1)) / parts_.rate;
     assignee->feed->Wake();
   }
-  if (queue_.empty() || timer_) return;
+  if (timer_ || (queue_.empty() && large_messages_ == 0)) return;
   timer_ = parts_.loop.After(kServeInterval, [this] {
     auto fired = std::move(timer_);
+    large_messages_ = 0;
     Serve();
   });
 }

@@ -19,9 +19,6 @@
 
 namespace swarm::dispatcher {
 
-// Services count as large from this many tasks on. A class of the fair queue begins here.
-inline constexpr std::uint64_t kLargeService = 32;
-
 class AssignmentQueue {
  public:
   struct Parts {
@@ -59,6 +56,9 @@ class AssignmentQueue {
   std::unordered_map<std::string, Unanswered> unanswered_;  // by node
   std::deque<std::pair<SteadyTime, std::string>> unanswered_order_;
   std::size_t unanswered_tasks_ = 0;
+  // Sent for large services since the timer last fired. They get the share of one interval, however
+  // late it fires. So a busy manager sends fewer and fuller messages, which cost less for a task.
+  std::int64_t large_messages_ = 0;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -3,6 +3,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/cluster_name.h"
@@ -13,6 +14,9 @@ namespace swarm::dispatcher {
 namespace {
 
 using google::protobuf::util::MessageDifferencer;
+
+// One entry of the log. All other commits wait behind what is under way.
+constexpr std::size_t kBulkBatchSize = 200;
 
 bool IsOlder(const Commit& commit, Index since) { return commit.index && *commit.index <= since; }
 
@@ -26,16 +30,16 @@ Hub::Hub(Parts parts)
           parts_.metrics.GetHistogram({"swarm_dispatcher_scheduling_delay_seconds",
                                        "Time from the creation of a task until it runs"})),
       random_(parts_.runtime.NewRandom()),
-      writes_(NewWriteQueue()),
-      bulk_writes_(NewWriteQueue()),
+      writes_(NewWriteQueue(std::numeric_limits<std::size_t>::max())),
+      bulk_writes_(NewWriteQueue(kBulkBatchSize)),
       assignments_(
           {parts_.loop, parts_.runtime.clock(), parts_.options.assignment_rate, *bulk_writes_}),
       period_(parts_.options.heartbeat_period) {}
 
-std::shared_ptr<WriteQueue> Hub::NewWriteQueue() const {
-  return std::make_shared<WriteQueue>(
-      WriteQueue::Parts{parts_.loop, parts_.weak_loop, parts_.runtime.clock(), parts_.log,
-                        parts_.writer, parts_.node.node_id, parts_.options.flush_interval});
+std::shared_ptr<WriteQueue> Hub::NewWriteQueue(std::size_t batch_size) const {
+  return std::make_shared<WriteQueue>(WriteQueue::Parts{
+      parts_.loop, parts_.weak_loop, parts_.runtime.clock(), parts_.log, parts_.writer,
+      parts_.node.node_id, parts_.options.flush_interval, batch_size});
 }
 
 std::uint64_t Hub::SizeOfService(const Reader& view, const Task& task) {

@@ -75,7 +75,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // `size`: of the service that the change is for.
   void Touch(const std::shared_ptr<Assignee>& assignee, std::uint64_t size = 0);
   static std::uint64_t SizeOfService(const Reader& view, const Task& task);
-  std::shared_ptr<WriteQueue> NewWriteQueue() const;
+  std::shared_ptr<WriteQueue> NewWriteQueue(std::size_t batch_size) const;
 
   // sessions.cpp: registration, heartbeats, nodes that are gone
   Result<std::string> CallerOf(const CallContext& context) const;

@@ -6,6 +6,7 @@
 #include "base/task_times.h"
 #include "generation/volumes.h"
 #include "hub.h"
+#include "service/size.h"
 
 namespace swarm::dispatcher {
 
@@ -33,11 +34,12 @@ void Hub::UpdateTaskStatus(const CallContext& context, const pb::UpdateTaskStatu
                         : bulk_writes_->HasTask(task->id) ? bulk_writes_.get()
                                                           : nullptr;
     if (queue == nullptr) {
-      // After each reconnection agents report everything again: what is known costs no write.
+      // A Docker Engine reports everything again in each session: what is known costs no write.
       if (task->status.state > update.status().state() || SameReport(*task, update.status())) {
         continue;
       }
-      queue = SizeOfService(*view, *task) < kLargeService ? writes_.get() : bulk_writes_.get();
+      queue = SizeOfService(*view, *task) < services::kLargeService ? writes_.get()
+                                                                    : bulk_writes_.get();
     }
     pb::TaskStatus status = update.status();
     status.set_message(base::StatusText(status.message()));

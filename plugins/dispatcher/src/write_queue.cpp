@@ -3,7 +3,6 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "constraint/availability.h"
@@ -17,7 +16,6 @@ namespace {
 
 using google::protobuf::util::MessageDifferencer;
 
-constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 // After a refused batch.
 constexpr Duration kRetryInterval = std::chrono::seconds(1);
 
@@ -166,7 +164,9 @@ WriteQueue::Reports WriteQueue::Reports::Take(std::size_t most) {
   if (size() <= most) return std::exchange(*this, {});
   Reports some;
   MoveSome(&nodes, most, &some.nodes);
-  MoveSome(&tasks, most - some.size(), &some.tasks);
+  for (; some.size() < most && !task_order.empty(); task_order.pop_front()) {
+    some.tasks.insert(tasks.extract(task_order.front()));
+  }
   MoveSome(&volumes, most - some.size(), &some.volumes);
   return some;
 }
@@ -178,12 +178,13 @@ void WriteQueue::Reports::PutBack(Reports older) {
   }
   for (auto& [id, status] : older.tasks) {
     auto [slot, absent] = tasks.try_emplace(id, std::move(status));
+    if (absent) task_order.push_front(id);
     if (!absent && status.state() > slot->second.state()) slot->second = std::move(status);
   }
   for (auto& [id, node_ids] : older.volumes) volumes[id].merge(node_ids);
 }
 
-WriteQueue::WriteQueue(Parts parts) : parts_(std::move(parts)), most_(kAll) {}
+WriteQueue::WriteQueue(Parts parts) : parts_(std::move(parts)), most_(parts_.batch_size) {}
 
 bool WriteQueue::HasTask(const std::string& task_id) const {
   return pending_.tasks.contains(task_id) || (flight_ && flight_->reports.tasks.contains(task_id));
@@ -209,6 +210,7 @@ void WriteQueue::ReportNode(const std::string& node_id, NodeReport report, Durab
 void WriteQueue::ReportTask(const std::string& task_id, pb::TaskStatus status) {
   if (stopped_) return;
   auto [slot, fresh] = pending_.tasks.try_emplace(task_id, std::move(status));
+  if (fresh) pending_.task_order.push_back(task_id);
   if (!fresh && status.state() >= slot->second.state()) slot->second = std::move(status);
   Schedule();
 }
@@ -223,7 +225,8 @@ void WriteQueue::Schedule() {
   if (flight_ || timer_ || pending_.size() == 0) return;
   const Duration interval = refused_ && !too_large_ ? kRetryInterval : parts_.interval;
   Duration wait{};
-  if (last_flush_) wait = *last_flush_ + interval - parts_.clock.SteadyNow();
+  const bool full = !refused_ && pending_.size() >= parts_.batch_size;
+  if (last_flush_ && !full) wait = *last_flush_ + interval - parts_.clock.SteadyNow();
   if (wait <= Duration::zero()) return Flush();
   timer_ = parts_.loop.After(wait, [this] {
     auto fired = std::move(timer_);
@@ -248,7 +251,7 @@ void WriteQueue::OnFlushed(const Status& status) {
   auto flight = std::exchange(flight_, nullptr);
   auto waiting = std::exchange(waiting_in_flight_, {});
   if (status.ok()) {
-    most_ = kAll;
+    most_ = parts_.batch_size;
     if (std::exchange(refused_, false)) parts_.log.Info("What nodes report is written again");
   } else {
     for (const auto& [node_id, done] : waiting) flight->reports.nodes.erase(node_id);
@@ -269,11 +272,11 @@ void WriteQueue::Keep(Reports refused, const Status& why) {
   too_large_ = why.message().starts_with(store_errors::kTooLarge);
   if (too_large_ && refused.size() == 1 && !refused.tasks.empty() &&
       ReduceToState(&refused.tasks.begin()->second)) {
-    most_ = kAll;
+    most_ = parts_.batch_size;
     return pending_.PutBack(std::move(refused));
   }
   if (!for_now && refused.size() <= 1) {
-    most_ = kAll;
+    most_ = parts_.batch_size;
     if (refused.size() == 0) return;
     const std::string& id = !refused.nodes.empty()   ? refused.nodes.begin()->first
                             : !refused.tasks.empty() ? refused.tasks.begin()->first

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -41,6 +42,7 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
     WriterPtr writer;
     std::string leader_node_id;
     Duration interval;
+    std::size_t batch_size;  // reports, at most
   };
   explicit WriteQueue(Parts parts);
 
@@ -65,6 +67,8 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
   struct Reports {
     std::unordered_map<std::string, NodeReport> nodes;
     std::unordered_map<std::string, pb::TaskStatus> tasks;
+    // While they are pending: the keys of `tasks`, oldest first.
+    std::deque<std::string> task_order;
     std::unordered_map<std::string, std::unordered_set<std::string>> volumes;  // to their nodes
 
     std::size_t size() const { return nodes.size() + tasks.size() + volumes.size(); }

@@ -51,6 +51,16 @@ class OverloadTest : public testing::Test {
     });
     return TaskId(tasks_ - 1);
   }
+  Status ReportAllRunning(const Node& node) {
+    pb::UpdateTaskStatusRequest all;
+    all.set_session_id(node.session);
+    for (int i = 0; i < tasks_; ++i) {
+      auto* update = all.add_updates();
+      update->set_task_id(TaskId(i));
+      update->mutable_status()->set_state(pb::RUNNING);
+    }
+    return rig_.Call<pb::UpdateTaskStatusResponse>(node.id, "UpdateTaskStatus", all).status();
+  }
   static std::string TaskId(int number) { return "t" + std::to_string(number); }
   static bool WasSent(const Node& node, const std::string& task_id) {
     return std::ranges::any_of(node.stream->messages, [&](const auto& message) {
@@ -119,16 +129,9 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   Connect(2);
   const Node& busy = nodes_[0];
   Assign("large", busy, 5000);
-  pb::UpdateTaskStatusRequest all;
-  all.set_session_id(busy.session);
-  for (int i = 0; i < tasks_; ++i) {
-    auto* update = all.add_updates();
-    update->set_task_id(TaskId(i));
-    update->mutable_status()->set_state(pb::RUNNING);
-  }
   // They are tried again after a second.
   rig_.store.consensus().RefuseNext({Code::kUnavailable, "not now"});
-  ASSERT_TRUE(rig_.Call<pb::UpdateTaskStatusResponse>(busy.id, "UpdateTaskStatus", all).ok());
+  ASSERT_TRUE(ReportAllRunning(busy).ok());
   const std::string held = Assign("large", nodes_[1]);
   const std::string small = Assign("small", busy);
   ASSERT_TRUE(rig_.Report(busy.id, busy.session, small, pb::RUNNING).ok());
@@ -138,6 +141,35 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   rig_.sim.RunFor(200ms);
   EXPECT_EQ(rig_.store.Read()->GetTask(TaskId(4999))->status.state, pb::RUNNING);
   EXPECT_TRUE(WasSent(nodes_[1], held));
+}
+
+TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {
+  Connect(8);
+  const auto served = [this] {
+    return std::ranges::count_if(nodes_, [](const Node& n) { return !n.stream->messages.empty(); });
+  };
+  rig_.sim.RunFor(1s);
+  for (const Node& node : std::span(nodes_).first(4)) Assign("large", node);
+  EXPECT_EQ(served(), 1);
+  for (const Node& node : std::span(nodes_).last(4)) Assign("small", node);
+  EXPECT_EQ(served(), 5);
+  rig_.sim.RunFor(35ms);
+  EXPECT_EQ(served(), 8);
+}
+
+TEST_F(OverloadTest, ReportsOfALargeServiceAreWrittenOldestFirst) {
+  Connect(1);
+  Assign("large", nodes_[0], 1000);
+  ASSERT_TRUE(ReportAllRunning(nodes_[0]).ok());
+  rig_.sim.RunFor(20ms);
+  const ViewPtr view = rig_.store.Read();
+  std::vector<std::uint64_t> versions;
+  for (int i = 0; i < tasks_; ++i) {
+    const TaskPtr task = view->GetTask(TaskId(i));
+    ASSERT_EQ(task->status.state, pb::RUNNING) << task->id;
+    versions.push_back(task->version);
+  }
+  EXPECT_TRUE(std::ranges::is_sorted(versions));
 }
 
 TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {

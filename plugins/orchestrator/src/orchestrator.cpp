@@ -382,7 +382,7 @@ void Orchestrator::RemoveTasks(const std::string& service_id) {
     };
     const std::size_t count = ids.size();
     queue_.Writes(service_id, count);
-    writes_.Batch(count, ForEach(std::move(ids), remove),
+    writes_.Batch(service_id, count, ForEach(std::move(ids), remove),
                   [this, service_id, release = std::move(release)](const Status& status) mutable {
                     if (!status.ok()) {
                       context_.logger().Warn(

@@ -22,15 +22,6 @@ pb::RestartPolicy PolicyOf(const pb::TaskSpec& spec) {
   return any;
 }
 
-std::vector<std::string> WaitersOf(const std::set<std::pair<std::string, std::string>>& waiting,
-                                   const std::string& id) {
-  std::vector<std::string> out;
-  for (auto it = waiting.lower_bound({id, ""}); it != waiting.end() && it->first == id; ++it) {
-    out.push_back(it->second);
-  }
-  return out;
-}
-
 // Whether an up-to-date task is on its way, or there, in the place of one that has to end: it was
 // to serve only until that runs, and two successors would be one too many.
 bool HasSuccessor(const View& view, const pb::Service& service, const Task& task) {
@@ -73,6 +64,17 @@ struct RestartSupervisor::Replacement {
   bool done = false;
   std::shared_ptr<Task> task;
 };
+
+void RestartSupervisor::Waiters::Remove(const std::string& awaited, const std::string& task_id) {
+  const auto found = by_awaited_.find(awaited);
+  found->second.erase(task_id);
+  if (found->second.empty()) by_awaited_.erase(found);
+}
+
+std::set<std::string> RestartSupervisor::Waiters::Of(const std::string& awaited) const {
+  const auto found = by_awaited_.find(awaited);
+  return found == by_awaited_.end() ? std::set<std::string>() : found->second;
+}
 
 RestartSupervisor::RestartSupervisor(
     ComponentContext& context, PartsCache& parts, ServiceQueue& queue, TaskWrites& writes,
@@ -140,7 +142,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     return Status::Ok();
   };
   queue_.Writes(service->id(), plan->size());
-  writes_.Batch(2 * plan->size(), ForEach(plan, std::move(replace)),
+  writes_.Batch(service->id(), 2 * plan->size(), ForEach(plan, std::move(replace)),
                 [this, plan, done = std::move(done)](Status status) mutable {
                   if (!status.ok()) {
                     context_.logger().Warn("restart not written", {{"error", status.ToString()}});
@@ -234,8 +236,8 @@ void RestartSupervisor::DelayOver(std::string task_id) {
   const Duration left = delayed.until - context_.SteadyNow();
   if (OldTaskStopped(delayed) || left <= Duration::zero()) return Promote(task_id);
   delayed.over = true;
-  waiting_for_task_.emplace(delayed.old_task_id, task_id);
-  waiting_for_node_.emplace(delayed.old_node_id, task_id);
+  waiting_for_task_.Add(delayed.old_task_id, task_id);
+  waiting_for_node_.Add(delayed.old_node_id, task_id);
   delayed.timer = context_.loop().After(left, [this, task_id] { Promote(task_id); });
 }
 
@@ -244,8 +246,8 @@ std::optional<RestartSupervisor::Delayed> RestartSupervisor::TakeDelayed(
   auto found = delayed_.extract(task_id);
   if (found.empty()) return std::nullopt;
   if (found.mapped().over) {
-    waiting_for_task_.erase({found.mapped().old_task_id, task_id});
-    waiting_for_node_.erase({found.mapped().old_node_id, task_id});
+    waiting_for_task_.Remove(found.mapped().old_task_id, task_id);
+    waiting_for_node_.Remove(found.mapped().old_node_id, task_id);
   }
   return std::move(found.mapped());
 }
@@ -262,7 +264,7 @@ void RestartSupervisor::Promote(std::string task_id) {
     if (again) restart_again_(service_id, task_id);
   };
   writes_.Batch(
-      1,
+      delayed->service_id, 1,
       [task_id](Transaction& tx) -> Result<bool> {
         SWARM_RETURN_IF_ERROR(Release(tx, task_id));
         return false;
@@ -280,8 +282,7 @@ void RestartSupervisor::OnTask(const Event& event) {
   const bool gone = event.change == Change::kRemove;
   if (!gone && !IsTerminal(event.task->status.state)) return;
   if (gone) (void)TakeDelayed(id);
-  if (waiting_for_task_.empty()) return;
-  for (const std::string& task_id : WaitersOf(waiting_for_task_, id)) Promote(task_id);
+  for (const std::string& task_id : waiting_for_task_.Of(id)) Promote(task_id);
 }
 
 void RestartSupervisor::OnNode(const Event& event) {
@@ -289,7 +290,7 @@ void RestartSupervisor::OnNode(const Event& event) {
   const bool lost =
       event.change == Change::kRemove || node.status().state() == pb::NodeStatus::DOWN;
   if (!lost && !constraint::HasOutage(node.description())) return;
-  for (const std::string& task_id : WaitersOf(waiting_for_node_, node.id())) {
+  for (const std::string& task_id : waiting_for_node_.Of(node.id())) {
     if (lost || OldTaskStopped(delayed_.at(task_id))) Promote(task_id);
   }
   if (lost) return;

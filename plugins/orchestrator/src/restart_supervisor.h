@@ -71,7 +71,19 @@ class RestartSupervisor {
     std::deque<WallTime> times;
   };
   struct Replacement;
-  using Waiting = std::set<std::pair<std::string, std::string>>;
+  // New tasks, by the id of what they wait for.
+  class Waiters {
+   public:
+    void Add(const std::string& awaited, const std::string& task_id) {
+      by_awaited_[awaited].insert(task_id);
+    }
+    void Remove(const std::string& awaited, const std::string& task_id);
+    // A copy, so that they can be removed one by one.
+    std::set<std::string> Of(const std::string& awaited) const;
+
+   private:
+    std::unordered_map<std::string, std::set<std::string>> by_awaited_;
+  };
 
   bool Exhausted(const Task& task, const pb::RestartPolicy& policy);
   // By value: they end the timer whose callback holds the original.
@@ -89,8 +101,8 @@ class RestartSupervisor {
   std::optional<Duration> stop_timeout_;
   std::unordered_map<std::string, Delayed> delayed_;  // by new task
   // Old tasks whose end is waited for, and their nodes: to the new task.
-  Waiting waiting_for_task_;
-  Waiting waiting_for_node_;
+  Waiters waiting_for_task_;
+  Waiters waiting_for_node_;
   std::unordered_map<std::string, std::map<SlotKey, History>> history_;  // by service
 };
 

@@ -12,8 +12,6 @@ namespace {
 // Enough to keep the allocator and the scheduler busy, and few enough to pass through them in a
 // fraction of a second.
 constexpr std::size_t kMostUnderWay = 1000;
-// A class of the queue begins at this size.
-constexpr std::uint64_t kLargeService = 32;
 // A task that takes longer waits for something that does not say so, such as a plugin.
 constexpr Duration kLongestStart = std::chrono::seconds(2);
 constexpr std::uint64_t kWorkOfTurn = 2000;
@@ -26,7 +24,7 @@ bool IsStarting(const Task& task) {
 }  // namespace
 
 ServiceQueue::Lane ServiceQueue::LaneOf(std::uint64_t size) {
-  return size < kLargeService ? kSmall : kLarge;
+  return size < services::kLargeService ? kSmall : kLarge;
 }
 
 void ServiceQueue::Add(const std::string& service_id, Kind kind, Work work) {

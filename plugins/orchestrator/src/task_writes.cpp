@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "service/size.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -48,7 +49,7 @@ void TaskWrites::Add(Plan plan) {
   };
   const auto progress = std::make_shared<Progress>(Progress{std::move(plan)});
   Batch(
-      progress->plan.ops.size(),
+      progress->plan.service->id(), progress->plan.ops.size(),
       [progress, now = ToTaskTime(context_.Now())](Transaction& tx) -> Result<bool> {
         const Plan& planned = progress->plan;
         const std::string& id = planned.service->id();
@@ -68,22 +69,34 @@ void TaskWrites::Add(Plan plan) {
       });
 }
 
-void TaskWrites::Batch(std::size_t changes, BatchStep step, Function<void(Status)> done) {
-  if (changes_ + changes > kEntryChanges) Write();
-  if (!std::exchange(armed_, true)) {
-    context_.loop().Post([this] {
-      armed_ = false;
-      Write();
-    });
-  }
-  gathered_.push_back({std::move(step), std::move(done), {}});
-  changes_ += changes;
+void TaskWrites::Batch(const std::string& service_id, std::size_t changes, BatchStep step,
+                       Function<void(Status)> done) {
+  const bool large = services::SizeOf(*context_.Read(), service_id) >= services::kLargeService;
+  (large ? large_ : small_).push_back({changes, std::move(step), std::move(done), {}});
+  Arm();
 }
 
-void TaskWrites::Write() {
-  if (gathered_.empty()) return;
-  changes_ = 0;
-  const auto parts = std::make_shared<std::vector<Part>>(std::exchange(gathered_, {}));
+void TaskWrites::Arm() {
+  if (std::exchange(armed_, true)) return;
+  context_.loop().Post([this] {
+    armed_ = false;
+    while (!small_.empty()) Write(small_, [] {});
+    if (large_.empty() || std::exchange(writing_large_, true)) return;
+    Write(large_, [this] {
+      writing_large_ = false;
+      Arm();
+    });
+  });
+}
+
+void TaskWrites::Write(std::deque<Part>& queue, Function<void()> then) {
+  const auto parts = std::make_shared<std::vector<Part>>();
+  std::size_t changes = 0;
+  do {
+    changes += queue.front().changes;
+    parts->push_back(std::move(queue.front()));
+    queue.pop_front();
+  } while (!queue.empty() && changes + queue.front().changes <= kEntryChanges);
   context_.Batch(
       [parts, next = std::size_t{0}](Transaction& tx) mutable -> Result<bool> {
         Part& part = (*parts)[next];
@@ -92,8 +105,9 @@ void TaskWrites::Write() {
         part.status = more.status();
         return ++next < parts->size();
       },
-      [parts](const Status& status) {
+      [parts, then = std::move(then)](const Status& status) mutable {
         for (Part& part : *parts) part.done(status.ok() ? part.status : status);
+        then();
       });
 }
 

@@ -1,7 +1,12 @@
 // Planned changes of services' tasks, and how they are written: small ones of several services that
 // come together share a batch, and so entries of the log.
+//
+// Every commit waits behind the changes that the store and the components have not digested yet. So
+// large services have one batch under way at a time, and their other changes wait here.
 #pragma once
 
+#include <cstddef>
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,19 +45,25 @@ class TaskWrites {
   void Add(Plan plan);
   // Like ComponentContext::Batch, for about so many changes. An error of a step ends the steps, but
   // undoes nothing. An error of the store may be due to another service.
-  void Batch(std::size_t changes, BatchStep step, Function<void(Status)> done);
+  void Batch(const std::string& service_id, std::size_t changes, BatchStep step,
+             Function<void(Status)> done);
 
  private:
   struct Part {
+    std::size_t changes;
     BatchStep step;
     Function<void(Status)> done;
     Status status;
   };
-  void Write();
+  void Arm();
+  // Writes the first parts of the queue, and calls `then` after their `done`.
+  void Write(std::deque<Part>& queue, Function<void()> then);
 
   ComponentContext& context_;
-  std::vector<Part> gathered_;  // wait for the others that the same events lead to
-  std::size_t changes_ = 0;     // of those
+  // By the size of their services. They wait for the others that the same events lead to.
+  std::deque<Part> small_;
+  std::deque<Part> large_;
+  bool writing_large_ = false;
   bool armed_ = false;
 };
 

@@ -169,7 +169,7 @@ void Updater::ShutDown(std::vector<std::string> task_ids) {
         std::vector<std::string> ids = std::exchange(*wanted, {});
         const std::size_t count = ids.size();
         queue.Writes(id, count);
-        writes.Batch(count, ForEach(std::move(ids), shut_down),
+        writes.Batch(id, count, ForEach(std::move(ids), shut_down),
                      [id, logger = context.logger(),
                       release = std::move(release)](const Status& status) mutable {
                        if (!status.ok()) {
@@ -289,7 +289,7 @@ void Updater::StartSlots(Function<void()> release) {
   };
   tools_.queue.Writes(id_, slots->size());
   tools_.writes.Batch(
-      2 * slots->size(), ForEach(slots, std::move(replace)),
+      id_, 2 * slots->size(), ForEach(slots, std::move(replace)),
       [weak = weak_from_this(), slots, release = std::move(release)](Status status) mutable {
         const auto self = weak.lock();
         if (!self) return release();

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "audit/author.h"
@@ -143,9 +144,9 @@ class Updater : public std::enable_shared_from_this<Updater> {
   std::size_t busy_ = 0;     // slots under way, delays included
   std::size_t freed_ = 0;    // of those, the ones that are done and have no delay
   std::size_t dirty_count_ = 0;
-  std::map<std::string, ActivePtr> waiting_;     // new tasks not yet running
+  std::unordered_map<std::string, ActivePtr> waiting_;  // new tasks not yet running
   std::map<SlotKey, std::string> last_awaited_;  // finds those by slot; may name one that runs
-  std::set<std::string> taking_over_;            // new tasks, until their monitoring ends
+  std::unordered_set<std::string> taking_over_;  // new tasks, until their monitoring ends
   // Where an up-to-date task is on its way, but not awaited, and others serve until it runs.
   std::set<SlotKey> handing_over_;
   using RunningSince = std::map<std::string, SteadyTime>;

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "fakes/memory_consensus.h"
 #include "orchestrator_world.h"
 
 namespace swarm::orchestrator {
@@ -15,6 +16,25 @@ std::map<pb::TaskState, int> ByDesired(const std::vector<TaskPtr>& tasks) {
   std::map<pb::TaskState, int> out;
   for (const TaskPtr& task : tasks) ++out[task->desired_state];
   return out;
+}
+
+TEST(ReplicatedTest, AnotherWriteWaitsForOnlyOneBatchOfLargeServices) {
+  World world;
+  for (const char* id : {"a", "b", "c"}) world.AddService(id, 150);
+  world.store().consensus().Hold();
+  StartOrchestrator(world);
+  std::size_t tasks_before = 0;
+  world.store().writer()->Update(
+      [&tasks_before](Transaction& tx) {
+        tasks_before = tx.Count(Table::kTask);
+        return Status::Ok();
+      },
+      [](const Result<Index>&) {});
+  world.sim().Settle();
+  world.store().consensus().StopHolding();
+  world.sim().Settle();
+  EXPECT_EQ(tasks_before, 150U);
+  EXPECT_EQ(world.view()->Count(Table::kTask), 450U);
 }
 
 // Pinned by SwarmKit.
