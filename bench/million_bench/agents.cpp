@@ -47,9 +47,9 @@ class CountingExecutor final : public Executor {
   AgentCounters& counters_;
 };
 
-// A real node computes its handshake on a processor of its own. Here thousands share one thread,
-// and if all dialled at once, each would time out in that thread's queue. The others back off.
-constexpr int kMostDialling = 48;
+// A real node computes its handshake and reads its first assignments on a processor of its own.
+// Here thousands share one thread, and all would wait in that thread's queue. The others back off.
+constexpr int kMostDialling = 12;
 std::atomic<int> dialling = 0;
 
 // What the core of a node is to its agent. Like the core, it dials anew for each session.

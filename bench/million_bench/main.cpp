@@ -12,6 +12,11 @@
 #include "base/strings.h"
 #include "phases.h"
 
+// jemalloc reads this. With huge pages, the agents leave more of the processors to the manager.
+extern "C" {
+__attribute__((visibility("default"))) const char* malloc_conf = "thp:always";
+}
+
 namespace swarm::bench {
 namespace {
 
