@@ -167,14 +167,19 @@ Result<double> ListMillis(Network& network, const TargetSpec& target,
                           const WorkloadOptions& options) {
   Client client(network, target);
   SWARM_ASSIGN_OR_RETURN(const std::string id, MakeTasks(client, options));
-  const auto begin = SteadyNow::now();
-  SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, {id}));
-  const double millis = Seconds(SteadyNow::now() - begin) * 1000;
-  if (list->tasks_size() < options.count) {
-    return Status(Code::kInternal, target.name + ": ListTasks returned too few tasks");
+  // During the first calls, the scheduler may still be writing why the tasks wait.
+  std::vector<double> millis(21);
+  for (double& one : millis) {
+    const auto begin = SteadyNow::now();
+    SWARM_ASSIGN_OR_RETURN(const auto list, TasksOf(client, {id}));
+    one = Seconds(SteadyNow::now() - begin) * 1000;
+    if (list->tasks_size() < options.count) {
+      return Status(Code::kInternal, target.name + ": ListTasks returned too few tasks");
+    }
   }
   SWARM_RETURN_IF_ERROR(RemoveTasks(target, client, id));
-  return millis;
+  std::ranges::sort(millis);
+  return millis[millis.size() / 2];
 }
 
 Result<double> TaskMemory::Round(WorkloadOptions options) {
