@@ -62,14 +62,11 @@ bool Raft::SendSnapshot(RaftId to, Progress& progress) {
   if (!progress.recently_active()) return false;
   SnapshotRef snapshot = log_.LatestSnapshot();
   if (!snapshot) return false;
+  // Writing the present members into an older snapshot would not be safe. Its receiver applies the
+  // changes since then on top, and could win an election in a group that never existed.
+  const bool must_list = options_.snapshots_list_their_receiver && !options_.variant.rules_2021();
+  if (must_list && !snapshot->conf_state.Lists(to)) return false;
   progress.BecomeSnapshot(snapshot->position.index);
-  const bool current = options_.current_members_in_snapshots && !options_.variant.rules_2021() &&
-                       !configuration().voters.joint();
-  if (current && snapshot->conf_state != configuration().ToState()) {
-    Snapshot patched = *snapshot;
-    patched.conf_state = configuration().ToState();
-    snapshot = std::make_shared<const Snapshot>(std::move(patched));
-  }
   Send({.type = MessageType::kSnapshot, .to = to, .snapshot = std::move(snapshot)});
   return true;
 }

@@ -65,9 +65,9 @@ struct Options {
   // Hand out committed entries only once they are written here, for owners that write and apply
   // independently of each other.
   bool apply_written_only = false;
-  // Snapshots are sent with the configuration that is in force, not the one they were taken in:
-  // peers refuse one that does not list them. The joint configurations aside.
-  bool current_members_in_snapshots = true;
+  // Peers refuse a snapshot that does not list them, so a new member waits for one that does. The
+  // owner has to take it.
+  bool snapshots_list_their_receiver = true;
 
   // Uniform in [0, bound).
   std::function<std::uint64_t(std::uint64_t bound)> random;

@@ -1,5 +1,7 @@
 #include "core/types.h"
 
+#include <algorithm>
+
 namespace swarm::raft {
 namespace {
 
@@ -17,6 +19,11 @@ std::size_t EncodedBytes(const Entry& entry) {
                       VarintBytes(entry.term.value()) + VarintBytes(entry.index.value());
   if (entry.data) bytes += 1 + VarintBytes(entry.data->size()) + entry.data->size();
   return bytes;
+}
+
+bool ConfState::Lists(RaftId member) const {
+  const auto in = [member](const auto& ids) { return std::ranges::count(ids, member) > 0; };
+  return in(voters) || in(learners) || in(voters_outgoing);
 }
 
 }  // namespace swarm::raft

@@ -68,6 +68,7 @@ struct ConfState {
   std::vector<RaftId> learners_next{};
   bool auto_leave = false;
 
+  bool Lists(RaftId member) const;
   friend bool operator==(const ConfState&, const ConfState&) = default;
 };
 

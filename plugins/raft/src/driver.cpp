@@ -269,8 +269,9 @@ void Driver::SendSnapshot(Message message) {
                 {{"error", loaded.status().message()}});
       return ReportSnapshot(message.to, false);
     }
-    Snapshot full = *message.snapshot;
+    Snapshot full;
     full.position = {loaded->mark.index, loaded->mark.term};
+    full.conf_state = {.voters = std::move(loaded->voters)};
     full.data = MakePayload(std::move(loaded->data));
     message.snapshot = std::make_shared<const Snapshot>(std::move(full));
     log_.Info("Sends a member a snapshot", {{"member", table_.NodeOf(message.to)},

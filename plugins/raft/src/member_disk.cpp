@@ -328,13 +328,18 @@ void MemberDisk::SpareMemory() {
 }
 
 // The group has grown, and its new members need entries that are neither in memory nor in a
-// snapshot.
+// snapshot that lists them.
 bool MemberDisk::MissesSnapshot() const {
-  return !alone_ && entries_.FirstIndex() > Index(1) && entries_.LatestSnapshot() == nullptr;
+  if (alone_ || entries_.FirstIndex() <= Index(1)) return false;
+  const SnapshotRef snapshot = entries_.LatestSnapshot();
+  if (snapshot == nullptr) return true;
+  const auto listed = [&](std::uint64_t id) { return snapshot->conf_state.Lists(RaftId(id)); };
+  return applied_ > snapshot_index_ &&
+         !std::ranges::all_of(groups_.rbegin()->second.members.voters, listed);
 }
 
 void MemberDisk::SnapshotIfDue() {
-  if (snapshotting_ || stopping_ || applied_ < next_snapshot_try_) return;
+  if (snapshotting_ || stopping_ || (applied_ < next_snapshot_try_ && !MissesSnapshot())) return;
   const bool long_log =
       bytes_since_snapshot_ >= kSnapshotAfterBytes || applied_ - snapshot_index_ >= rules_.interval;
   const bool due = rules_.interval > 0 && long_log &&

@@ -292,7 +292,7 @@ TEST(LeaderTest, AGroupOfProposalsIsOneAppend) {
       << "shared with the log, not copied";
 }
 
-TEST(LeaderTest, ASnapshotListsTheCurrentMembers) {
+TEST(LeaderTest, ANewcomerWaitsForASnapshotThatListsItAndGetsItUnchanged) {
   Peer peer({.log = {1, 1}, .hard_state = {Term(1), kNobody, Index(3)}});
   peer.Lead();
   peer.Acknowledge(2);
@@ -302,9 +302,22 @@ TEST(LeaderTest, ASnapshotListsTheCurrentMembers) {
   peer.storage.Compact(Index(3));  // its snapshot is from before the newcomer
   Message reject = Answer(4, 2, peer.raft->members().at(RaftId(4)).next().value() - 1);
   reject.reject = true;
-  const std::vector<Message> said = Only(MessageType::kSnapshot, peer.Hear(reject));
+  EXPECT_TRUE(Only(MessageType::kSnapshot, peer.Hear(reject)).empty());
+
+  peer.storage.SetSnapshot(std::make_shared<const Snapshot>(
+      Snapshot{peer.raft->log().Last(), {.voters = Ids({1, 2, 3, 4})}, MakePayload("s")}));
+  peer.raft->ProposeConfChange(ConfChange{.member = RaftId(5)});
+  peer.Work();
+  ASSERT_EQ(peer.raft->members().at(RaftId(4)).state(), ProgressState::kSnapshot);
+  peer.Acknowledge(2);
+  peer.Acknowledge(3);
+  ASSERT_TRUE(peer.raft->configuration().voters.Contains(RaftId(5)));
+  peer.raft->ReportSnapshot(RaftId(4), false);
+  Message alive = Answer(4, 2, 0);
+  alive.type = MessageType::kHeartbeatResponse;
+  const std::vector<Message> said = Only(MessageType::kSnapshot, peer.Hear(alive));
   ASSERT_EQ(said.size(), 1u);
-  EXPECT_THAT(said[0].snapshot->conf_state.voters, ::testing::Contains(RaftId(4)));
+  EXPECT_EQ(said[0].snapshot->conf_state.voters, Ids({1, 2, 3, 4}));
   EXPECT_EQ(said[0].index, Index());
   EXPECT_EQ(said[0].log_term, Term());
 }

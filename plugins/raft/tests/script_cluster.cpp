@@ -118,7 +118,7 @@ ScriptCluster::Error ScriptCluster::AddNodes(const Directive& directive) {
   options.apply_written_only = directive.Flag("async-storage-writes");
   options.check_conf_changes = !directive.Flag("disable-conf-change-validation");
   options.step_down_on_removal = directive.Flag("step-down-on-removal");
-  options.current_members_in_snapshots = false;
+  options.snapshots_list_their_receiver = false;
   if (const Argument* reads = directive.Find("read-only"))
     options.lease_reads = reads->values.front() == "lease-based";
   // Nobody stands for election unless the script says so.

@@ -515,6 +515,19 @@ TEST_F(RaftGroupTest, ALongStoppedMemberCatchesUpWithASnapshot) {
   EXPECT_TRUE(rig_->Agree());
 }
 
+// The second member is needed for every commit, so no further entry can make a snapshot due.
+TEST_F(RaftGroupTest, NewcomersGetASnapshotThatIsTakenForThem) {
+  rig_ = std::make_unique<GroupRig>(1, 3, GroupRig::Settings{.snapshot_interval = 30});
+  rig_->Start(0);
+  for (int i = 0; i < 35; ++i) ASSERT_TRUE(rig_->CommitOne());
+  for (const int newcomer : {1, 2}) {
+    rig_->Start(newcomer, 0);
+    ASSERT_TRUE(rig_->RunUntil([&] { return rig_->state(newcomer).restores() > 0; }));
+    ASSERT_TRUE(rig_->CommitOne());
+  }
+  EXPECT_TRUE(rig_->Agree());
+}
+
 // Pinned by SwarmKit: `docker swarm update --snapshot-interval` is followed while the group runs.
 TEST_F(RaftGroupTest, TheClusterObjectSaysWhenASnapshotIsDue) {
   Make(3, {.snapshot_interval = std::nullopt});

@@ -145,6 +145,11 @@ bool SimMember::HasRoomFor(const Write& write) {
 
 void SimMember::Tick() {
   if (raft_->role() != Role::kLeader) Hurry(true);
+  // As the product does it: a new member needs a snapshot that lists it.
+  if (const SnapshotRef last = storage_.LatestSnapshot(); last && !settings_.variant.rules_2021()) {
+    const auto listed = [&last](RaftId voter) { return last->conf_state.Lists(voter); };
+    if (!std::ranges::all_of(conf_state_.voters, listed)) TakeSnapshot();
+  }
   raft_->Tick();
   Did();
 }
