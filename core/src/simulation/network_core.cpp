@@ -216,7 +216,10 @@ void NetworkCore::Close() {
   closed_ = true;
   const auto points = std::exchange(points_, {});
   const auto calls = Calls();
-  for (const ConnectionPtr& connection : Connections()) {
+  // Also those that have just broken: the messages that they still hold keep them alive.
+  for (const auto& weak : std::exchange(connections_, {})) {
+    const ConnectionPtr connection = weak.lock();
+    if (!connection) continue;
     connection->broken = true;
     connection->calls.clear();
     auto held = std::exchange(connection->held, {});
