@@ -13,3 +13,7 @@ if(SWARM_SANITIZE MATCHES "thread")
   target_sources(swarmd PRIVATE src/tsan_options.cpp)
   swarm_compile_alone(swarmd src/tsan_options.cpp)
 endif()
+if(NOT SWARM_SANITIZE)
+  swarm_add_test(heap_test LABEL unit TIMEOUT 60 SOURCES src/allocator.cpp tests/heap_test.cpp
+    LINK swarm_malloc)
+endif()

@@ -16,7 +16,6 @@
 #include <string_view>
 #include <utility>
 
-#include "allocator.h"
 #include "base/open_files.h"
 #include "default_executor.h"
 #include "flags.h"
@@ -193,7 +192,6 @@ int main(int argc, char** argv) {
   auto parsed = swarm::daemon::ParseFlags(argc, argv);
   if (parsed.exit) return parsed.code;
   swarm::base::RaiseOpenFileLimit();
-  swarm::daemon::UseHugePagesForLargeHeap();
   const int code = swarm::daemon::Program(std::move(parsed.flags)).Run();
   swarm::EndProcess(code);
 }
