@@ -195,5 +195,19 @@ TEST_F(MixedManagersTest, EachCatchesUpFromTheOthersSnapshots) {
   EXPECT_THAT(leader->log().substr(said), HasSubstr("Sends a member a snapshot"));
 }
 
+// A newer engine refuses a snapshot that does not list it, and without the engine nothing commits.
+TEST_F(MixedManagersTest, AnEngineJoinsASingleManagerWhoseLogIsCompacted) {
+  TestEngine& engine = group_.AddEngine(/*newest=*/true);
+  TestNode& first = group_.AddNodeWith(BesideEngines(
+      "m1", {"consensus: {use: raft, snapshot_interval: 20, log_entries_for_slow_followers: 1}"}));
+  ASSERT_TRUE(group_.Enter(first));
+  CreateMany(first, "before", 30);
+  ASSERT_TRUE(group_.Enter(engine));
+  ASSERT_TRUE(group_.AwaitManagers(2));
+  EXPECT_THAT(first.log(), HasSubstr("Sends a member a snapshot"));
+  CreateMany(engine, "after", 1);
+  ExpectServices();
+}
+
 }  // namespace
 }  // namespace swarm::test
