@@ -84,7 +84,7 @@ void Board::Apply(const Feed::News& news) {
 }
 
 void Board::SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary) {
-  Counts& counts = summary_.emplace();
+  Counts& counts = summary_.emplace(Counts{});
   for (const auto& row : summary.services()) {
     counts.services[row.service_id()] = CountsOf(row);
     counts.running += row.running();
