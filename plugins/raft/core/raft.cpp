@@ -223,6 +223,11 @@ void Raft::AnswerStale(const Message& message) {
   } else if (message.type == MessageType::kPreVote && !options_.variant.rules_2021()) {
     Send(
         {.type = MessageType::kPreVoteResponse, .to = message.from, .term = term_, .reject = true});
+  } else if (message.type == MessageType::kVote && leader_ == kNobody &&
+             !options_.variant.rules_2021()) {
+    // The only member that can win may have no other way to learn the term: pre-votes do not raise
+    // it, and members that have not applied its addition do not ask it for votes.
+    Send({.type = MessageType::kVoteResponse, .to = message.from, .term = term_, .reject = true});
   }
 }
 

@@ -164,7 +164,17 @@ TEST(VotingTest, AStaleLeaderLearnsTheTermFromTheAnswer) {
     EXPECT_EQ(said[0].term, Term(7));
     EXPECT_EQ(said[0].index, Index());
   }
-  EXPECT_TRUE(peer.Hear(Vote(2, 3, 9, 3)).empty()) << "other messages of the past are dropped";
+}
+
+TEST(VotingTest, WhileNobodyLeadsAStaleCandidateLearnsTheTermFromTheAnswer) {
+  Peer peer({.hard_state = {Term(9), kNobody, Index(1)}});
+  const std::vector<Message> said = peer.Hear(Vote(2, 5, 1, 1));
+  ASSERT_EQ(said.size(), 1u);
+  EXPECT_EQ(said[0].type, MessageType::kVoteResponse);
+  EXPECT_EQ(said[0].term, Term(9));
+  EXPECT_TRUE(said[0].reject);
+  peer.Hear(Heartbeat(3, 9));
+  EXPECT_TRUE(peer.Hear(Vote(2, 6, 1, 1)).empty()) << "the leader tells it";
 }
 
 TEST(VotingTest, RefusesAPreVoteOfThePastUnlessOfTheRulesOf2021) {
