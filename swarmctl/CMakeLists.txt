@@ -23,6 +23,9 @@ add_executable(swarmctl src/main.cpp)
 target_link_libraries(swarmctl PRIVATE swarm_ctl swarm_core_internal swarm_warnings)
 set_target_properties(swarmctl PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
 install(TARGETS swarmctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT swarmctl)
+if(SWARM_SANITIZE MATCHES "thread")
+  target_sources(swarmctl PRIVATE ${CMAKE_SOURCE_DIR}/swarmd/src/tsan_options.cpp)
+endif()
 
 swarm_add_test(swarmctl_test LABEL unit
   SOURCES tests/arguments_test.cpp tests/completion_test.cpp tests/compose_test.cpp tests/convergence_test.cpp

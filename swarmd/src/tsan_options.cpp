@@ -1,4 +1,4 @@
-// Only in a build with ThreadSanitizer.
+// For swarmd and swarmctl, only in a build with ThreadSanitizer.
 //
 // It symbolizes a report before it compares it with the suppressions, and the node stands still for
 // seconds meanwhile, so a group of managers loses its leader. Our suppressions name libraries and

@@ -51,8 +51,7 @@ def against(preset: str, environment: dict[str, str]) -> Selection:
 
 
 def sanitizer_stage(preset: str, summary: str) -> Stage:
-    # A program stands still while a report is symbolized, also a suppressed one, and addr2line is slow.
-    symbolizer = f"external_symbolizer_path={shutil.which('llvm-symbolizer')}"
+    symbolizer = f"external_symbolizer_path={shutil.which('addr2line')}"
     options = {
         "ASAN_OPTIONS": f"{symbolizer}:detect_stack_use_after_return=1:strict_string_checks=1",
         "UBSAN_OPTIONS": f"{symbolizer}:print_stacktrace=1",
