@@ -34,6 +34,12 @@ Hub::Hub(Parts parts)
       bulk_writes_(NewWriteQueue(kBulkBatchSize)),
       assignments_(
           {parts_.loop, parts_.runtime.clock(), parts_.options.assignment_rate, *bulk_writes_}),
+      priority_(
+          parts_.loop, [this] { return parts_.runtime.clock().SteadyNow(); },
+          [this](bool paused) {
+            bulk_writes_->SetPaused(paused);
+            assignments_.SetLargePaused(paused);
+          }),
       period_(parts_.options.heartbeat_period) {}
 
 std::shared_ptr<WriteQueue> Hub::NewWriteQueue(std::size_t batch_size) const {
@@ -47,7 +53,8 @@ std::uint64_t Hub::SizeOfService(const Reader& view, const Task& task) {
 }
 
 void Hub::Start() {
-  WatchOptions options{{Table::kCluster, Table::kNode, Table::kTask, Table::kVolume}};
+  WatchOptions options{
+      {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kVolume}};
   auto [view, subscription] =
       parts_.store.ReadAndWatch(std::move(options), parts_.loop, [this](CommitPtr commit) {
         if (!stopped_) OnCommit(*commit);
@@ -74,6 +81,7 @@ void Hub::Stop() {
   subscription_.reset();
   poll_.reset();
   assignments_.Stop();
+  priority_.Stop();
   // Whom the agents turn to next may have become a manager since the list was last compared.
   common_ = WithManagers();
   const Status why(Code::kAborted, "node must disconnect");
@@ -158,6 +166,7 @@ void Hub::PublishCommon(pb::SessionMessage common) {
 
 void Hub::OnCommit(const Commit& commit) {
   ViewPtr view = parts_.store.Read();
+  priority_.OnCommit(commit, *view);
   for (const Event& event : commit.events) {
     switch (event.table) {
       case Table::kTask:

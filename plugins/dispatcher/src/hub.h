@@ -15,6 +15,7 @@
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
+#include "service/small_service_priority.h"
 #include "swarm/bind.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
@@ -122,6 +123,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // For the tasks of large services, so that all other reports pass them.
   const std::shared_ptr<WriteQueue> bulk_writes_;
   AssignmentQueue assignments_;
+  services::SmallServicePriority priority_;
   task_wire::TaskWriter task_writer_;
   std::unique_ptr<Subscription> subscription_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> nodes_;

@@ -221,8 +221,13 @@ void WriteQueue::ReportUnpublished(const std::string& volume_id, const std::stri
   Schedule();
 }
 
+void WriteQueue::SetPaused(bool paused) {
+  paused_ = paused;
+  Schedule();
+}
+
 void WriteQueue::Schedule() {
-  if (flight_ || timer_ || pending_.size() == 0) return;
+  if (paused_ || flight_ || timer_ || pending_.size() == 0) return;
   const Duration interval = refused_ && !too_large_ ? kRetryInterval : parts_.interval;
   Duration wait{};
   const bool full = !refused_ && pending_.size() >= parts_.batch_size;

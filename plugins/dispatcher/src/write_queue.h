@@ -58,6 +58,8 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
   bool HasNode(const std::string& node_id) const;
   // Reports of tasks that are on their way.
   std::size_t task_count() const;
+  // Reports gather during a pause. A batch that is scheduled already is still written.
+  void SetPaused(bool paused);
 
   // Drops what is pending; nothing is called back any more, except for outcomes of nodes' reports,
   // which all fail with `why`.
@@ -93,6 +95,7 @@ class WriteQueue : public std::enable_shared_from_this<WriteQueue> {
   std::size_t most_;                // reports in the next batch
   bool refused_ = false;            // the last batch
   bool too_large_ = false;          // why it was refused; waiting would not help
+  bool paused_ = false;
   bool stopped_ = false;
   std::optional<SteadyTime> last_flush_;
   std::unique_ptr<Timer> timer_;

@@ -3,6 +3,7 @@
 #include <span>
 
 #include "rig.h"
+#include "service/small_service_priority.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -111,7 +112,9 @@ TEST_F(OverloadTest, ALargeServiceWaitsUntilNodesAnswerButNotForASilentNode) {
   Connect(4);
   const std::string last = Assign("large", nodes_[0], 5000);
   const std::string held = Assign("large", nodes_[1], 5000);
-  EXPECT_TRUE(WasSent(nodes_[2], Assign("small", nodes_[2])));
+  const std::string small = Assign("small", nodes_[2]);
+  EXPECT_TRUE(WasSent(nodes_[2], small));
+  ASSERT_TRUE(rig_.Report(nodes_[2].id, nodes_[2].session, small, pb::RUNNING).ok());
   rig_.sim.RunFor(500ms);
   EXPECT_FALSE(WasSent(nodes_[1], held));
   ASSERT_TRUE(rig_.Report(nodes_[0].id, nodes_[0].session, last, pb::RUNNING).ok());
@@ -141,6 +144,23 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   rig_.sim.RunFor(200ms);
   EXPECT_EQ(rig_.store.Read()->GetTask(TaskId(4999))->status.state, pb::RUNNING);
   EXPECT_TRUE(WasSent(nodes_[1], held));
+}
+
+TEST_F(OverloadTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
+  Connect(3);
+  const std::string reported =
+      Assign("large", nodes_[0], services::SmallServicePriority::kLeastTasks);
+  const std::string small = Assign("small", nodes_[1]);
+  ASSERT_TRUE(rig_.Report(nodes_[0].id, nodes_[0].session, reported, pb::RUNNING).ok());
+  const std::string held = Assign("large", nodes_[2]);
+  rig_.sim.RunFor(500ms);
+  EXPECT_TRUE(WasSent(nodes_[1], small));
+  EXPECT_FALSE(WasSent(nodes_[2], held));
+  EXPECT_EQ(rig_.store.Read()->GetTask(reported)->status.state, pb::ASSIGNED);
+  ASSERT_TRUE(rig_.Report(nodes_[1].id, nodes_[1].session, small, pb::RUNNING).ok());
+  rig_.sim.RunFor(20ms);
+  EXPECT_TRUE(WasSent(nodes_[2], held));
+  EXPECT_EQ(rig_.store.Read()->GetTask(reported)->status.state, pb::RUNNING);
 }
 
 TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {

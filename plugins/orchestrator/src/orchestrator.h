@@ -17,6 +17,7 @@
 #include "jobs.h"
 #include "reaper.h"
 #include "replicated.h"
+#include "service/small_service_priority.h"
 #include "swarm/component.h"
 #include "task_writes.h"
 #include "tools.h"
@@ -76,6 +77,7 @@ class Orchestrator final : public base::ScanningLogic {
   PartsCache parts_;
   ServiceQueue queue_;
   TaskWrites writes_;
+  services::SmallServicePriority priority_;
   RestartSupervisor restarts_;
   UpdateSupervisor updates_;
   Tools tools_;

@@ -94,6 +94,11 @@ void ServiceQueue::ForgetSlowTasks() {
   });
 }
 
+void ServiceQueue::SetLargePaused(bool paused) {
+  large_paused_ = paused;
+  Arm();
+}
+
 void ServiceQueue::Arm() {
   if (ready_.empty() || std::exchange(armed_, true)) return;
   context_.loop().Post([this] { Run(); });
@@ -101,8 +106,10 @@ void ServiceQueue::Arm() {
 
 void ServiceQueue::Run() {
   for (work_ = 0; work_ < kWorkOfTurn;) {
-    const auto turn =
-        ready_.Pop([this](std::uint64_t size) { return under_way_[LaneOf(size)] < kMostUnderWay; });
+    const auto turn = ready_.Pop([this](std::uint64_t size) {
+      const Lane lane = LaneOf(size);
+      return under_way_[lane] < kMostUnderWay && (lane == kSmall || !large_paused_);
+    });
     if (!turn) break;
     Service& service = services_.at(turn->item);
     Waiting next = std::move(service.works.front());

@@ -47,6 +47,7 @@ class TaskWrites {
   // undoes nothing. An error of the store may be due to another service.
   void Batch(const std::string& service_id, std::size_t changes, BatchStep step,
              Function<void(Status)> done);
+  void SetLargePaused(bool paused);
 
  private:
   struct Part {
@@ -64,6 +65,7 @@ class TaskWrites {
   std::deque<Part> small_;
   std::deque<Part> large_;
   bool writing_large_ = false;
+  bool large_paused_ = false;
   bool armed_ = false;
 };
 

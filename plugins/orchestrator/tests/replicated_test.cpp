@@ -37,6 +37,22 @@ TEST(ReplicatedTest, AnotherWriteWaitsForOnlyOneBatchOfLargeServices) {
   EXPECT_EQ(world.view()->Count(Table::kTask), 450U);
 }
 
+TEST(ReplicatedTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
+  constexpr std::size_t kMany = services::SmallServicePriority::kLeastTasks;
+  World world;
+  StartOrchestrator(world);
+  world.AddService("many", kMany);
+  world.sim().RunFor(1min);
+  ASSERT_EQ(world.view()->Count(Table::kTask), kMany);
+  world.AddService("small", 1);
+  world.AddService("large", 100);
+  world.sim().RunFor(500ms);
+  EXPECT_TRUE(world.Tasks("large").empty());
+  ASSERT_EQ(world.Tasks("small").size(), 1U);
+  world.SetState(world.Tasks("small")[0]->id, pb::RUNNING);
+  EXPECT_EQ(world.Tasks("large").size(), 100U);
+}
+
 // Pinned by SwarmKit.
 TEST(ReplicatedTest, MakesTheTasksOfAServiceThatWasThereBefore) {
   World world;
