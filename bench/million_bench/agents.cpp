@@ -48,7 +48,7 @@ class CountingExecutor final : public Executor {
 };
 
 // A real node computes its handshake and reads its first assignments on a processor of its own.
-// Here thousands share one thread, and all would wait in that thread's queue. The others back off.
+// Here thousands share a few threads, and all would wait in their queues. The others back off.
 constexpr int kMostDialling = 12;
 std::atomic<int> dialling = 0;
 
@@ -114,7 +114,8 @@ Result<AgentCounters*> AgentCounters::Map(int descriptor) {
 
 Status RunAgents(const AgentGroup& group) {
   SWARM_ASSIGN_OR_RETURN(AgentCounters * counters, AgentCounters::Map(kCountersDescriptor));
-  const auto runtime = MakeRuntime();
+  // On one thread, each step of a task would wait for the returning agents of other nodes.
+  const auto runtime = MakeRuntime({.threads = 4});
   rpc::NetworkOptions options;
   options.io = rpc::MakeIoThread();
   SWARM_ASSIGN_OR_RETURN(const auto authority, rpc::MakeNetwork(options)->Dial(group.address, {}));
