@@ -40,9 +40,16 @@ TEST(ReplicatedTest, AnotherWriteWaitsForOnlyOneBatchOfLargeServices) {
 TEST(ReplicatedTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
   constexpr std::size_t kMany = services::SmallServicePriority::kLeastTasks;
   World world;
+  world.AddTask("first", "");
+  world.Write([first = world.GetTask("first")](Transaction& tx) {
+    for (std::size_t i = 1; i < kMany; ++i) {
+      auto task = std::make_shared<Task>(*first);
+      task->id = std::to_string(i);
+      SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(task)));
+    }
+    return Status::Ok();
+  });
   StartOrchestrator(world);
-  world.AddService("many", kMany);
-  world.sim().RunFor(1min);
   ASSERT_EQ(world.view()->Count(Table::kTask), kMany);
   world.AddService("small", 1);
   world.AddService("large", 100);
