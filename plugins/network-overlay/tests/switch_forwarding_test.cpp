@@ -188,8 +188,11 @@ TEST_F(SwitchForwardingTest, PassesEachChainThatDropsByDefaultAndLeavesTheOperat
   EXPECT_EQ(node_->Maintain(), Status::Ok());
   EXPECT_FALSE(TaskReaches(hosts_->Ip(1)));
   EXPECT_EQ(node_->firewall_problem(), "");
+  // The operator's rules name the switch, whose random name may begin with "swarmd" too.
+  const auto has_rules_of_switch = HasSubstr(R"(comment "swarmd")");
+  EXPECT_THAT(hosts_->Rules(0), has_rules_of_switch);
   node_->Remove();
-  EXPECT_THAT(hosts_->Rules(0), Not(HasSubstr("swarmd")));
+  EXPECT_THAT(hosts_->Rules(0), Not(has_rules_of_switch));
   EXPECT_EQ(hosts_->Shell(0, "nft list ruleset | grep -c swarm; nft flush ruleset"), "2\n");
 }
 

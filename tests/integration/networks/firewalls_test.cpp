@@ -110,7 +110,7 @@ class FirewallsTest : public ::testing::Test {
   // The rules for tasks have been added, and have let packets through in both directions.
   void ExpectOpen(const std::string& when, const std::string& rules = "nft list ruleset") const {
     SCOPED_TRACE(when);
-    EXPECT_TRUE(Eventually([&] { return Try(rules + " | grep -q swarmd").code == 0; }, 60s));
+    EXPECT_TRUE(Eventually([&] { return Try(rules + " | grep -qw swarmd").code == 0; }, 60s));
     EXPECT_TRUE(PortSays("task"));
     EXPECT_TRUE(TaskHears("neighbour"));
     EXPECT_TRUE(Hears(hosts_->On(1), kNode, "8080", "task", "tcp4"));
