@@ -51,6 +51,16 @@ std::string AttachmentEvent(const std::string& network, const std::string& membe
   return Wrap(wire::NETWORK_EVENT, event);
 }
 
+// Most engines before release 29 take the endpoint of a BEGIN for enabled, whatever it says. They
+// understand a CHANGE only if it disables an endpoint.
+wire::EventType EventTypeOf(std::string_view table, const Entry& entry) {
+  if (entry.deleted) return wire::DELETE;
+  wire::EndpointState state;
+  const bool disabled =
+      table == "endpoint_table" && state.ParseFromString(entry.value) && state.service_disabled();
+  return disabled ? wire::CHANGE : wire::BEGIN;
+}
+
 void AddRecords(const std::string& network, const std::string& member, const Attached& attached,
                 std::uint64_t after, SteadyTime now, Pieces* out) {
   wire::TableEvent event;
@@ -60,7 +70,7 @@ void AddRecords(const std::string& network, const std::string& member, const Att
     event.set_table_name(name);
     for (const auto& [key, entry] : table) {
       if (entry.time <= after) continue;
-      event.set_type(entry.deleted ? wire::DELETE : wire::BEGIN);
+      event.set_type(EventTypeOf(name, entry));
       event.set_l_time(entry.time);
       event.set_key(key);
       event.set_value(entry.value);

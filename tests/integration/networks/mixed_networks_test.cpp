@@ -108,6 +108,9 @@ class MixedNetworksTest : public ::testing::Test {
     place.insert(place.end(), {"/bin/sh", "-c", script});
     return Execute(place).out;
   }
+  bool Resolves(int node, const std::string& name) {
+    return !Shell(tasks_[node], "busybox nslookup " + name + " 127.0.0.11 | grep 10.9.0.").empty();
+  }
   void ExpectAnswer(const Words& from, const std::string& host, const std::string& port,
                     const std::string& answer) {
     const std::string ask = "busybox nc -w 3 " + host + " " + port;
@@ -170,9 +173,7 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
   }
 
   // Engines forget a member that they hold for dead, and do not ask for its records again.
-  const auto named = [this] {
-    return !Shell(tasks_[3], "busybox nslookup tasks.s1 127.0.0.11 | grep 10.9.0.").empty();
-  };
+  const auto named = [this] { return Resolves(3, "tasks.s1"); };
   ASSERT_TRUE(Eventually(named));
   hosts_[1]->Cut();
   EXPECT_TRUE(Eventually([&] { return !named(); }, 90s));
@@ -180,6 +181,27 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
   // Its routes have gone with the link.
   for (const int other : {0, 2, 3}) ASSERT_TRUE(hosts_[1]->ConnectTo(*hosts_[other]));
   ExpectAllPairs();
+}
+
+TEST_F(MixedNetworksTest, EnginesStopUsingOurTaskBeforeItEnds) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster());
+  Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "back"});
+  // The tasks ignore this signal, so one that is told to stop keeps its record.
+  ASSERT_NO_FATAL_FAILURE(
+      ServeEverywhere({"--stop-signal", "SIGCONT", "--stop-grace-period", "10m"}));
+  ExpectAllReach("s1", "s1");
+
+  Docker({"service", "scale", "--detach", "s1=0"});
+  for (int node = kOurs; node < kNodes; ++node) {
+    SCOPED_TRACE("from " + Service(node));
+    EXPECT_TRUE(Eventually([&] { return !Resolves(node, "tasks.s1"); }, 60s));
+    EXPECT_TRUE(Eventually([&] { return Resolves(node, "tasks.s0"); }, 60s));
+    ExpectAnswer(tasks_[node], addresses_[1], "80", "s1");
+  }
+
+  // The cluster's end does not wait for the grace period.
+  Docker({"service", "rm", Service(0), Service(2), Service(3)});
+  for (const Words& task : tasks_) Shell({}, "kill -KILL " + task.back());
 }
 
 TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {
