@@ -244,7 +244,16 @@ TEST_F(OverlayTest, NoRequestFailsWhileAServiceChanges) {
                     "--wait", "--timeout", "60s", "--args", "httpd,-f,-p,80,-h,/"});
   CreateService("client", "dnsrr");
   ASSERT_TRUE(Runs("client")) << manager_.Ctl({"task", "ls", "--all"}).out << Logs();
-  const std::string ask = std::string(kGet) + " | nc -w 5 tasks.web 80 | grep -qx 1";
+  ASSERT_TRUE(FindEachOtherSoon("client", "client")) << Logs();
+  // An engine ignores that another engine's task is stopping if their periodic sync over TCP
+  // brings the news before gossip over UDP does: https://github.com/moby/libnetwork/pull/2617.
+  // No manager can prevent that, so from here on they use UDP only.
+  for (auto& engine : engines_) {
+    const Finished blocked = Execute(engine->OnItsHost() + Words{"ip", "rule", "add", "ipproto",
+                                                                 "6", "dport", "7946", "prohibit"});
+    ASSERT_EQ(blocked.code, 0) << blocked.err;
+  }
+  const std::string ask = std::string(kGet) + " | nc -w 5 tasks.web 80 2> /tmp/error | grep -qx 1";
   for (auto& engine : engines_) {
     ASSERT_TRUE(Eventually(
         [&] {
@@ -256,7 +265,8 @@ TEST_F(OverlayTest, NoRequestFailsWhileAServiceChanges) {
     ASSERT_EQ(engine
                   ->Docker({"exec", "--detach", *ids.begin(), "sh", "-c",
                             "while :; do if " + ask +
-                                "; then echo >> /tmp/good; else date >> /tmp/failed; fi; done"})
+                                "; then echo >> /tmp/good; "
+                                "else echo $(date) $(cat /tmp/error) >> /tmp/failed; fi; done"})
                   .code,
               0);
   }
