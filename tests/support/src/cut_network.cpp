@@ -33,14 +33,15 @@ std::optional<std::string> CutNetwork::Unavailable() {
 
 CutNetwork::CutNetwork(int hosts, const std::string& folder, std::string subnet)
     : hosts_(hosts), subnet_(std::move(subnet)) {
+  // This may throw, so it comes before there is a namespace to leak.
+  const std::string cleaner = SourceDirectory() + "/tests/support/clean-network";
   // Making the first namespace is what reserves the number.
   for (int number = 0; number < 10'000 && prefix_.empty(); ++number) {
     const std::string prefix = "swarm-cut-" + std::to_string(number) + "-";
     if (Run({"ip", "netns", "add", prefix + "hub"})) prefix_ = prefix;
   }
   if (prefix_.empty()) throw std::runtime_error("cannot make a network namespace");
-  guardian_ = std::make_unique<Guardian>(std::vector<std::string>{
-      SourceDirectory() + "/tests/support/clean-network", folder, prefix_});
+  guardian_ = std::make_unique<Guardian>(std::vector<std::string>{cleaner, folder, prefix_});
   if (!Make()) throw std::runtime_error("cannot connect network namespaces");
 }
 
