@@ -211,6 +211,13 @@ TEST_F(RunTest, WordsAMissingSocketAsKnownAndSaysWhatToDo) {
   EXPECT_EQ(err.find("Usage:"), std::string::npos);
 }
 
+TEST_F(RunTest, DoesNotTakeASlowHandshakeForAWrongSocket) {
+  Refuse("ListNodes",
+         {Code::kUnavailable, "failed to connect to unix:/x: TLS handshake: it took too long"});
+  const std::string err = Run({"-s", "/x", "node", "ls"}).err;
+  EXPECT_NE(err.find("\nthe program behind /x did not answer in time"), std::string::npos) << err;
+}
+
 TEST_F(RunTest, SaysWhoMayUseASocket) {
   Refuse("ListNodes", {Code::kUnavailable,
                        "failed to connect to all addresses: unix:/dev/null: Permission denied"});

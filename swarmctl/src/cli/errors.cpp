@@ -66,6 +66,11 @@ std::string ConnectionHint(const std::string& text, const std::string& socket) {
     return "nobody listens on " + socket +
            ": the swarmd it belongs to has ended, or the engine is no manager of a swarm";
   }
+  if (Has(lower, "took too long")) {
+    return "the program behind " + socket +
+           " did not answer in time: check whether it is suspended or the machine is overloaded, "
+           "and run the command again";
+  }
   if (Has(lower, "handshake") || Has(lower, "tls") || Has(lower, "ssl") ||
       Has(lower, "wrong version number")) {
     return socket +
