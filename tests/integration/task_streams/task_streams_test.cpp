@@ -243,11 +243,13 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
   CreateService("box", "node.hostname==worker", {"--image", "box:1"});
   CreateProcessService("plain", "worker");
 
-  // Each waits for its input, which ends only when all have started. There is one manager so far,
-  // because so many programs that start at once can keep two of them from hearing each other.
+  // Each waits for its input, which ends only when all have started. They start in tens and with
+  // one manager, because more load can make a handshake or a manager's heartbeat time out.
   EXPECT_EQ(Good(Script(R"sh(mkfifo gate; exec 3<> gate 4< gate; : > started
-    for i in $(seq 100); do ctl exec -i box -- sh -c "echo $i; cat" <&4 3>&- >> started & pids+=($!); done
-    until [ $(wc -l < started) = 100 ]; do for pid in ${pids[@]}; do kill -0 $pid; done; sleep 0.1; done
+    for i in $(seq 100); do
+      ctl exec -i box -- sh -c "echo $i; cat" <&4 3>&- >> started & pids+=($!)
+      until (( i % 10 || $(wc -l < started) == i )); do for pid in ${pids[@]}; do kill -0 $pid; done; sleep 0.1; done
+    done
     exec 3>&-; for pid in ${pids[@]}; do wait $pid; done; sort -u started | wc -l)sh")),
             "100\n");
 
