@@ -22,6 +22,8 @@ target_compile_features(swarm_core PUBLIC cxx_std_20)
 swarm_without_descriptor(swarm_core)
 swarm_precompile(swarm_core)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
+# A program's RUNPATH does not apply to the libraries of its libraries.
+set_target_properties(swarm_core PROPERTIES INSTALL_RPATH "$ORIGIN")
 
 # What plugins and their tests link. The simulation is a static library, so only tests that use it get it.
 add_library(swarm_core_and_simulation INTERFACE)
