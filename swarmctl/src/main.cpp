@@ -77,7 +77,7 @@ int interrupts[2] = {-1, -1};  // a pipe that the signal handler writes to
 bool Pause(swarm::Duration duration) {
   if (interrupts[0] < 0) {
     if (pipe(interrupts) != 0) return true;
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int) {
       const char byte = 0;
       [[maybe_unused]] const ssize_t written = write(interrupts[1], &byte, 1);

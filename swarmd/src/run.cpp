@@ -43,7 +43,7 @@ class Signals {
     SWARM_CHECK(pipe2(pipe_, O_CLOEXEC) == 0, "a pipe is there for the signals");
     Handle(SIGPIPE, [](int) {});
     for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) {
-      struct sigaction present {};
+      struct sigaction present{};
       // Ignored from the start, as nohup does: it stays so.
       if (sigaction(number, nullptr, &present) == 0 && present.sa_handler == SIG_IGN) continue;
       Handle(number, Pass);
@@ -76,7 +76,7 @@ class Signals {
   static constexpr unsigned char kEnd = 0;  // no signal has this number
 
   static void Handle(int number, void (*handler)(int)) {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = handler;
     action.sa_flags = SA_RESTART;
     sigaction(number, &action, nullptr);

@@ -82,9 +82,8 @@ TEST(RebalancingTest, ANewNodeGetsItsPart) {
   world.AddWeb(6);
   world.sim().RunFor(1min);
   world.AddNode("c");
-  const std::size_t least = world.LeastUntil([&] {
-    return world.Counts() == Counts{{"a", 2}, {"b", 2}, {"c", 2}};
-  });
+  const std::size_t least =
+      world.LeastUntil([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}, {"c", 2}}; });
   EXPECT_GE(least, 5u) << "one at a time";
   world.sim().RunFor(1min);
   EXPECT_TRUE(world.OneTaskInEachSlot());

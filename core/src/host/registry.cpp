@@ -29,7 +29,7 @@ Status Refused(std::string text) { return {Code::kFailedPrecondition, std::move(
 
 // Whoever can change `path`, the file or its folder, could run code with this program's rights.
 Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view what) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) != 0)
     return Refused("cannot examine its " + std::string(what) + " " + path.string());
   std::string who;
@@ -58,7 +58,7 @@ Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view
 Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
   const int handle = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
   if (handle < 0) return Refused("it cannot be read");
-  struct stat info {};
+  struct stat info{};
   const bool regular = ::fstat(handle, &info) == 0 && S_ISREG(info.st_mode);
   const std::size_t size = regular ? static_cast<std::size_t>(info.st_size) : 0;
   void* image = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, handle, 0);

@@ -265,13 +265,13 @@ void Node::Life::ForgetLog() {
     logger_.Warn("the log was not removed", {{"error", removed.message()}});
     return Then([this] { OnRole({RoleEvent::kStopped}); })();
   }
-  identities_->SaveLogKeys(
-      config_.node.state_dir, {}, Then([this](const Status& saved) {
-        if (!saved.ok()) {
-          logger_.Warn("the key of the log was not removed", {{"error", saved.message()}});
-        }
-        OnRole({RoleEvent::kStopped});
-      }));
+  identities_->SaveLogKeys(config_.node.state_dir, {}, Then([this](const Status& saved) {
+                             if (!saved.ok()) {
+                               logger_.Warn("the key of the log was not removed",
+                                            {{"error", saved.message()}});
+                             }
+                             OnRole({RoleEvent::kStopped});
+                           }));
 }
 
 }  // namespace swarm::node

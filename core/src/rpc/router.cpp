@@ -94,7 +94,7 @@ struct RouterImpl::Slot {
       : method(described), service(std::move(part_of)) {}
 
   template <class Handler>
-  std::shared_ptr<Handler> Current(std::shared_ptr<Handler> Slot::*where) {
+  std::shared_ptr<Handler> Current(std::shared_ptr<Handler> Slot::* where) {
     std::lock_guard lock(mutex);
     return this->*where;
   }
@@ -230,7 +230,7 @@ RouterImpl::~RouterImpl() = default;
 template <class Handler>
 Result<std::unique_ptr<Registration>> RouterImpl::RegisterIn(
     std::string_view name, std::shared_ptr<Handler> handler,
-    std::shared_ptr<Handler> Slot::*where) {
+    std::shared_ptr<Handler> Slot::* where) {
   constexpr bool kUnary = std::is_same_v<Handler, UnaryHandler>;
   const Method* method = MethodTable::Get().Find(name);
   if (method == nullptr || handler == nullptr || method->unary() != kUnary) {

@@ -80,7 +80,7 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public 
   template <class Handler>
   Result<std::unique_ptr<Registration>> RegisterIn(std::string_view method,
                                                    std::shared_ptr<Handler> handler,
-                                                   std::shared_ptr<Handler> Slot::*where);
+                                                   std::shared_ptr<Handler> Slot::* where);
   std::shared_ptr<const Self> self() const;
   std::shared_ptr<ProxyUse> proxy() const;
   // Unimplemented when no .proto file describes the method.

@@ -34,14 +34,14 @@ struct RpcServer::State {
       return tls::ListenTcp(address);
     }
     auto fd = tls::ListenUnix({options.unix_path, options.mode, options.group});
-    struct stat info {};
+    struct stat info{};
     if (fd.ok() && stat(options.unix_path.c_str(), &info) == 0) socket_inode = info.st_ino;
     return fd;
   }
 
   // Unless another process has replaced the file.
   void RemoveSocketFile() {
-    struct stat info {};
+    struct stat info{};
     const std::string& path = options.unix_path;
     if (path.empty() || stat(path.c_str(), &info) != 0 || info.st_ino != socket_inode) return;
     unlink(path.c_str());

@@ -93,7 +93,7 @@ class LinuxFile final : public File {
     return out;
   }
   Result<std::uint64_t> Size() noexcept override {
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd_.get(), &info) != 0) return Error(errno, "stat", path_);
     return static_cast<std::uint64_t>(info.st_size);
   }
@@ -167,11 +167,11 @@ class LinuxFileSystem final : public FileSystem {
       return Status(Code::kInvalidArgument, "open " + name + ": a lock needs a file to write to");
     }
     SWARM_ASSIGN_OR_RETURN(base::Fd fd, OpenDescriptor(name, options));
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd.get(), &info) != 0) return Error(errno, "stat", path);
     if (S_ISDIR(info.st_mode)) return Error(EISDIR, "open", path);
     if (options.lock) {
-      struct flock lock {};
+      struct flock lock{};
       lock.l_type = F_WRLCK;
       lock.l_whence = SEEK_SET;
       if (fcntl(fd.get(), F_OFD_SETLK, &lock) != 0) {
@@ -221,7 +221,7 @@ class LinuxFileSystem final : public FileSystem {
     return names;
   }
   bool Exists(std::string_view path) noexcept override {
-    struct stat info {};
+    struct stat info{};
     return stat(std::string(path).c_str(), &info) == 0;
   }
   Status SyncDirectory(std::string_view path) noexcept override {
@@ -232,7 +232,7 @@ class LinuxFileSystem final : public FileSystem {
 
  private:
   static bool IsDirectory(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     return stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
   }
 };

@@ -19,7 +19,7 @@ constexpr std::chrono::steady_clock::duration kMaxSlowTurn = std::chrono::millis
 // OpenSSL writes without MSG_NOSIGNAL, so a peer that closes would end the process. The handler
 // does nothing, and programs that plugins start do not inherit it, as they would SIG_IGN.
 void SurviveBrokenPipes() {
-  struct sigaction action {};
+  struct sigaction action{};
   sigaction(SIGPIPE, nullptr, &action);
   if (action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN) return;
   action.sa_handler = [](int) {};

@@ -73,7 +73,7 @@ Status MakeParent(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos || slash == 0) return Status::Ok();
   const std::string parent = path.substr(0, slash);
-  struct stat info {};
+  struct stat info{};
   if (stat(parent.c_str(), &info) == 0) return Status::Ok();
   SWARM_RETURN_IF_ERROR(MakeParent(parent));
   if (mkdir(parent.c_str(), 0700) != 0 && errno != EEXIST) {
@@ -146,7 +146,7 @@ Result<Fd> ListenUnix(const UnixSocketOptions& options) {
   if (!fd) return Failed("cannot make a socket for " + options.path, errno);
   int bound = bind(fd.get(), Plain(&address), sizeof(address));
   if (bound != 0 && errno == EADDRINUSE) {
-    struct stat info {};
+    struct stat info{};
     if (stat(options.path.c_str(), &info) == 0 && !S_ISSOCK(info.st_mode)) {
       return Status(Code::kAlreadyExists, "cannot listen on " + options.path +
                                               ": a file that is no socket is in the way");

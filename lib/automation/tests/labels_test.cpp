@@ -51,10 +51,7 @@ TEST(LabelsTest, SaysWhatIsWrongWithAValue) {
     EXPECT_EQ(labels.Finish().code(), Code::kInvalidArgument);
     return labels.Finish().message();
   };
-  EXPECT_EQ(error("c",
-                  [](Labels& l) {
-                    return l.Choice("a", {"x", "y", "z"});
-                  }),
+  EXPECT_EQ(error("c", [](Labels& l) { return l.Choice("a", {"x", "y", "z"}); }),
             "label swarm.try.a of service web is \"c\"; use x, y or z");
   EXPECT_EQ(error("yes", [](Labels& l) { return l.Flag("a"); }),
             "label swarm.try.a of service web is \"yes\"; use true or false");

@@ -97,7 +97,7 @@ Fd MemoryFile(std::string_view content) {
 
 std::string ReadMemoryFile(const Fd& file, std::size_t limit) {
   // A child that has gone to the background shares the file's position, which must not move.
-  struct stat status {};
+  struct stat status{};
   if (fstat(file.get(), &status) != 0) return {};
   std::string out(std::min(static_cast<std::size_t>(status.st_size), limit), '\0');
   out.resize(std::max<ssize_t>(pread(file.get(), out.data(), out.size(), 0), 0));

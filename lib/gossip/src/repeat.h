@@ -19,8 +19,7 @@ class Repeat {
     Arm(random.Between(Duration::zero(), period_()));
   }
   Repeat(Loop& loop, Random& random, Duration period, std::function<void()> fn)
-      : Repeat(
-            loop, random, [period] { return period; }, std::move(fn)) {}
+      : Repeat(loop, random, [period] { return period; }, std::move(fn)) {}
 
  private:
   void Arm(Duration pause) {

@@ -149,10 +149,7 @@ TEST_F(FuzzTest, DamagedMessagesDoNoHarm) {
   }
   cluster_[0].Put(kNetwork, "table", "after", "all");
   EXPECT_TRUE(cluster_.sim().RunUntil(
-      [&] {
-        return cluster_[1].Knows({kNetwork, "table", "after", "all", "m0"});
-      },
-      10s));
+      [&] { return cluster_[1].Knows({kNetwork, "table", "after", "all", "m0"}); }, 10s));
 }
 
 TEST_F(FuzzTest, ManyMembersAndRecordsAreNotAllKept) {

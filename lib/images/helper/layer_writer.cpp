@@ -32,7 +32,7 @@ void CheckLength(const std::string& path) {
 
 // The type of what is at the path, or 0.
 mode_t TypeAt(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return lstat(path.c_str(), &status) == 0 ? status.st_mode & S_IFMT : 0;
 }
 

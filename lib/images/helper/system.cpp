@@ -46,7 +46,7 @@ void DiskWriter::Count(std::uint64_t bytes) {
   unchecked_ += bytes;
   if (unchecked_ < kBetweenChecks) return;
   unchecked_ = 0;
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (fstatvfs(on_disk_, &disk) != 0 || disk.f_blocks == 0) return;
   if (disk.f_bavail * disk.f_frsize < reserve_ + bytes) Fail(kHelperDiskFull, "no space is left");
 }

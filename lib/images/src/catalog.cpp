@@ -136,7 +136,7 @@ Status Catalog::OpenImage(const std::string& file) {
   for (std::string index; words >> index;) {
     if (registry::IsDigest(index)) entry.indexes.push_back(index);
   }
-  struct stat status {};
+  struct stat status{};
   stat(RecordOf(manifest).c_str(), &status);
   entry.last_used =
       WallTime(std::chrono::seconds(status.st_mtim.tv_sec) + Duration(status.st_mtim.tv_nsec));

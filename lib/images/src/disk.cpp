@@ -45,7 +45,7 @@ std::string Disk::NewName() {
 }
 
 Disk::Space Disk::Look() const {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (statvfs(folder_.c_str(), &disk) != 0) return {};
   const std::uint64_t block = disk.f_frsize;
   return {(disk.f_blocks - disk.f_bfree) * block, disk.f_bavail * block,
@@ -82,7 +82,7 @@ Status SystemError(std::string_view action, const std::string& path) {
 }
 
 std::optional<std::uint64_t> SizeOfFile(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (stat(path.c_str(), &status) != 0) return std::nullopt;
   return status.st_size;
 }

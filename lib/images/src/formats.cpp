@@ -316,8 +316,7 @@ std::string WriteSavedImage(const SavedImage& image) {
 
 std::string Printable(std::string_view text, std::size_t longest) {
   std::string out(text.substr(0, longest));
-  std::replace_if(
-      out.begin(), out.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  std::replace_if(out.begin(), out.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
   return text.size() > longest ? out + "..." : out;
 }
 

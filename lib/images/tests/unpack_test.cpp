@@ -14,7 +14,7 @@ namespace {
 using enum TarEntry::Type;
 
 struct stat StatusOf(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   EXPECT_EQ(lstat(path.c_str(), &status), 0) << path;
   return status;
 }

@@ -118,7 +118,7 @@ Json Question(const pb::SecretSpec& secret, const Task& task) {
 
 Result<std::string> SocketOf(const std::string& driver, const std::string& folder) {
   const std::string socket = folder + "/" + driver + ".sock";
-  struct stat found {};
+  struct stat found{};
   const bool plain = driver.find('/') == std::string::npos;
   if (plain && stat(socket.c_str(), &found) == 0 && S_ISSOCK(found.st_mode)) return socket;
   const std::string where =

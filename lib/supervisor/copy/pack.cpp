@@ -25,7 +25,7 @@ constexpr int kBlockBytes = 64 * 1024;
 constexpr int kDeepestFolder = 500;
 
 bool IsKernelFolder(const base::Fd& folder) {
-  struct statfs system {};
+  struct statfs system{};
   return fstatfs(folder.get(), &system) == 0 &&
          (system.f_type == PROC_SUPER_MAGIC || system.f_type == SYSFS_MAGIC);
 }
@@ -42,7 +42,7 @@ class Packer {
 
   // `place` was opened with O_PATH. `path` is for messages, and `name` for the archive.
   void Add(const base::Fd& place, const std::string& path, const std::string& name, int depth) {
-    struct stat info {};
+    struct stat info{};
     if (fstat(place.get(), &info) != 0) Fail(errno, "read", path);
     if (S_ISSOCK(info.st_mode)) return;
     const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(archive_entry_new(),

@@ -55,7 +55,7 @@ void EnterContainer(int mounts) {
 
 void Describe(const std::string& path) {
   namespace fs = std::filesystem;
-  struct stat info {};
+  struct stat info{};
   if (lstat(path.c_str(), &info) != 0) Fail(errno, "find", path);
   std::string target;
   if (S_ISLNK(info.st_mode)) {

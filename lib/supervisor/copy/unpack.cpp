@@ -54,7 +54,7 @@ std::string BelowFolder(const char* name) {
 
 void RefuseOtherKind(archive_entry* entry, const std::filesystem::path& path) {
   const bool folder = archive_entry_filetype(entry) == AE_IFDIR;
-  struct stat info {};
+  struct stat info{};
   // A folder may be unpacked into a link to a folder, and a file may replace any link.
   const int found = folder ? stat(path.c_str(), &info) : lstat(path.c_str(), &info);
   if (found != 0 || S_ISDIR(info.st_mode) == folder) return;

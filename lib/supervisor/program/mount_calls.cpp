@@ -11,7 +11,7 @@
 namespace swarm::supervisor {
 
 bool IsFolder(const base::Fd& tree) {
-  struct stat info {};
+  struct stat info{};
   return fstat(tree.get(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
@@ -43,7 +43,7 @@ base::Fd CloneTree(const std::string& path, bool recursive) {
 std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place) {
   if (mount.kind == PlanMount::Kind::kTmpfs) return {};
   const bool make = mount.kind == PlanMount::Kind::kVolume || mount.create_source;
-  struct stat info {};
+  struct stat info{};
   if (make && stat(mount.source.c_str(), &info) != 0) {
     if (!MakeFolders(mount.source, 0755)) return WithErrno("cannot make " + mount.source);
     if (mount.kind == PlanMount::Kind::kVolume && geteuid() == 0 &&
@@ -62,7 +62,7 @@ std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* p
 
 // Mount points are made where they are missing, and stay.
 std::string MakeTarget(const Place& place) {
-  struct stat info {};
+  struct stat info{};
   if (stat(place.target.c_str(), &info) == 0) {
     if (S_ISDIR(info.st_mode) == place.folder) return {};
     return "cannot mount on " + place.target + ": it is " +

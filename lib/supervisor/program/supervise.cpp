@@ -70,7 +70,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
   const base::Fd lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return Fail("lock");
-  struct flock whole {};
+  struct flock whole{};
   whole.l_type = F_WRLCK;
   if (fcntl(lock.get(), F_OFD_SETLK, &whole) != 0) return kAlreadyStarted;
   for (const char* file : {"/pid", "/exit", "/error"}) {

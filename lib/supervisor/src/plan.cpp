@@ -24,16 +24,20 @@ class Writer {
   void operator()(std::uint64_t number) { (*this)(std::to_string(number)); }
   void operator()(bool flag) { (*this)(static_cast<std::int64_t>(flag)); }
   template <class T>
-  requires std::is_enum_v<T>
-  void operator()(T value) { (*this)(static_cast<std::int64_t>(value)); }
+    requires std::is_enum_v<T>
+  void operator()(T value) {
+    (*this)(static_cast<std::int64_t>(value));
+  }
   template <class T>
   void operator()(const std::vector<T>& list) {
     (*this)(static_cast<std::int64_t>(list.size()));
     for (const T& item : list) (*this)(item);
   }
   template <class T>
-  requires requires(Writer& w, const T& t) { Fields(w, t); }
-  void operator()(const T& item) { Fields(*this, item); }
+    requires requires(Writer& w, const T& t) { Fields(w, t); }
+  void operator()(const T& item) {
+    Fields(*this, item);
+  }
 
   std::string out;
 };
@@ -62,7 +66,7 @@ class Reader {
     flag = number != 0;
   }
   template <class T>
-  requires std::is_enum_v<T>
+    requires std::is_enum_v<T>
   void operator()(T& value) {
     std::int64_t number = 0;
     Number(number);
@@ -78,8 +82,10 @@ class Reader {
     for (std::int64_t i = 0; i < size && good_; ++i) (*this)(list.emplace_back());
   }
   template <class T>
-  requires requires(Reader& r, T& t) { Fields(r, t); }
-  void operator()(T& item) { Fields(*this, item); }
+    requires requires(Reader& r, T& t) { Fields(r, t); }
+  void operator()(T& item) {
+    Fields(*this, item);
+  }
 
  private:
   void Fail() {

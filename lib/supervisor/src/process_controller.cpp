@@ -30,7 +30,7 @@ Status CheckSources(const std::string& encoded, const std::string& own_folder) {
   const std::optional<Plan> plan = DecodePlan(encoded);
   SWARM_CHECK(plan.has_value(), "a plan is read as written");
   for (const PlanMount& mount : plan->mounts) {
-    struct stat info {};
+    struct stat info{};
     if (mount.kind != PlanMount::Kind::kBind || mount.create_source) continue;
     if (mount.source.starts_with(own_folder + "/")) continue;
     if (stat(mount.source.c_str(), &info) != 0) {

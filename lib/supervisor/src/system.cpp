@@ -50,7 +50,7 @@ bool WriteAtomically(const std::string& path, const std::string& text, bool dura
 bool MakeFolders(const std::string& path, unsigned mode) {
   if (mkdir(path.c_str(), mode) == 0) return true;
   if (errno == EEXIST) {
-    struct stat info {};
+    struct stat info{};
     if (stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)) return true;
     errno = ENOTDIR;
     return false;

@@ -87,7 +87,7 @@ Status TaskFolder::Create() {
 
 bool TaskFolder::Locked() const {
   const base::Fd lock(open(file("lock").c_str(), O_RDWR | O_CLOEXEC));
-  struct flock whole {};
+  struct flock whole{};
   whole.l_type = F_WRLCK;
   return lock && fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }

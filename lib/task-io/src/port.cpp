@@ -95,8 +95,8 @@ Status NothingListens(std::uint16_t port) {
 }
 
 bool IsOwnNetwork(const base::Fd& network) {
-  struct stat own {};
-  struct stat other {};
+  struct stat own{};
+  struct stat other{};
   return stat("/proc/thread-self/ns/net", &own) == 0 && fstat(network.get(), &other) == 0 &&
          own.st_ino == other.st_ino;
 }

@@ -85,9 +85,8 @@ class CrashRun : public LogFixture {
     for (std::uint64_t i = 0; i < calls && !crashed_; ++i) {
       if (Pick(3) == 0) log().Prepare(1 + Pick(1500));
       if (Pick(8) == 0) {
-        static_cast<void>(Call(Phase::kMarking, [&] {
-          return log().MarkSnapshot({Index(0), Term(0)}, {});
-        }));
+        static_cast<void>(
+            Call(Phase::kMarking, [&] { return log().MarkSnapshot({Index(0), Term(0)}, {}); }));
         continue;
       }
       const bool tight = Pick(5) == 0;

@@ -150,7 +150,7 @@ bool Show(const Viewpoint& from, const pb::WatchMessage::Event& event,
 }
 
 template <class Row>
-requires requires(const Row& row) { row.stack(); }
+  requires requires(const Row& row) { row.stack(); }
 bool Show(const Viewpoint& from, const Row& row, Row* out) {
   if (!from.caller.Sees(row.stack())) return false;
   *out = row;

@@ -319,11 +319,9 @@ MethodRule Rule(const char* kind, MethodRule::Describer describe,
   return {kind, describe, &Parse<Request>, &Parse<Response>, table};
 }
 
-#define SWARM_CONTROL_RULE(method, ...)                              \
-  {                                                                  \
-    "/docker.swarmkit.v1.Control/" #method,                          \
-        Rule<pb::method##Request, pb::method##Response>(__VA_ARGS__) \
-  }
+#define SWARM_CONTROL_RULE(method, ...)    \
+  {"/docker.swarmkit.v1.Control/" #method, \
+   Rule<pb::method##Request, pb::method##Response>(__VA_ARGS__)}
 
 Rules MakeRules() {
   const MethodRule task_stream{"task", TaskEntered, &Parse<api::TaskStreamRequest>, nullptr,

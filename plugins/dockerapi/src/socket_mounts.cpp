@@ -69,13 +69,13 @@ MountEntry DeletedMountOf(const std::string& path) {
 
 // Returns a number for the process's namespace of this kind, or 0 if it is hidden.
 ino_t NamespaceOf(const std::string& process, const char* kind) {
-  struct stat status {};
+  struct stat status{};
   return stat((process + "/ns/" + kind).c_str(), &status) == 0 ? status.st_ino : 0;
 }
 
 // Runs in a child of a process with threads, so it makes only system calls. Returns errno or 0.
 int ReplaceMount(int mount_namespace, int tree, const char* folder, const char* name) {
-  struct stat old {};
+  struct stat old{};
   if (setns(mount_namespace, CLONE_NEWNS) != 0 || chdir(folder) != 0 || lstat(name, &old) != 0) {
     return errno;
   }

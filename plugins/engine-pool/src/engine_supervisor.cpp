@@ -122,9 +122,8 @@ void EngineSupervisor::StartWorker() {
   events.ready = after_start([this] {
     if (guest_) Handle({.kind = SupervisionEvent::kWorkerReady, .node_id = guest_->node_id()});
   });
-  events.ended = after_start([this](const Status& why) {
-    Handle({SupervisionEvent::kWorkerFailed, why});
-  });
+  events.ended =
+      after_start([this](const Status& why) { Handle({SupervisionEvent::kWorkerFailed, why}); });
   auto started = on_loop([this](Result<std::unique_ptr<Guest>> guest) {
     const Status status = guest.status();
     if (status.ok()) guest_ = *std::move(guest);

@@ -179,8 +179,7 @@ void HostService::Offer(const std::string& worker, const own::OfferEnginesReques
   const auto random = std::shared_ptr<Random>(host_.runtime().NewRandom());
   context_.Update(
       [worker, request, taken, random](Transaction& tx) {
-        return OfferEngines(
-            tx, worker, request, [&random] { return NewId(*random); }, taken.get());
+        return OfferEngines(tx, worker, request, [&random] { return NewId(*random); }, taken.get());
       },
       [taken, reply = std::move(reply)](const Status& status) mutable {
         if (!status.ok()) return reply(status);

@@ -84,8 +84,7 @@ class PoolCluster final : private Router {
   bool InContact(const Node& node) const { return node.alive && !node.cut && !leader_.empty(); }
   bool Delivers(const Node& node, const char* lost);
   void Serve(const Node& from, const std::string& method, const Payload& request, UnaryReply reply);
-  void Write(
-      TransactionFn change, UnaryReply reply = [](const Result<Payload>&) {});
+  void Write(TransactionFn change, UnaryReply reply = [](const Result<Payload>&) {});
   Payload ListNodes();
   std::vector<std::shared_ptr<Worker>> RunningWorkers();
   void Tick();

@@ -48,7 +48,7 @@ void EndOnSignals() {
       default:
         break;
     }
-    struct sigaction action {};
+    struct sigaction action{};
     if (sigaction(signal, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
     action.sa_handler = [](int received) { _exit(128 + received); };
     sigaction(signal, &action, nullptr);
@@ -56,7 +56,7 @@ void EndOnSignals() {
 }
 
 int ErrorOf(const char* path) {
-  struct stat found {};
+  struct stat found{};
   if (stat(path, &found) != 0) return errno;
   if (S_ISDIR(found.st_mode)) return EISDIR;
   return faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0 ? 0 : errno;

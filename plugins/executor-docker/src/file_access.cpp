@@ -47,7 +47,7 @@ FileAccess FileAccessOf(const json& info, const std::string& socket) {
     if (name == "name=rootless") out.rootless = true;
     if (name == "name=userns") ReadRemappedRoot(Text(At(info, "DockerRootDir")), &out);
   }
-  struct stat found {};
+  struct stat found{};
   if (out.rootless && stat(socket.c_str(), &found) == 0) {
     out.root_uid = found.st_uid;
     out.root_gid = found.st_gid;

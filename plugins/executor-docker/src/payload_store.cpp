@@ -24,7 +24,7 @@ Status SystemError(const std::string& what) {
 namespace fs = std::filesystem;
 
 bool InMemory(const std::string& folder) {
-  struct statfs found {};
+  struct statfs found{};
   return statfs(folder.c_str(), &found) == 0 &&
          (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
 }

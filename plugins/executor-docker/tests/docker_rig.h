@@ -77,9 +77,7 @@ class DockerRig final : public conformance::VirtualRig {
     machine.proc = engine_.files + "/proc";
     executor_ = std::make_unique<DockerExecutor>(
         runtime_, Logger(), options_,
-        [this]() -> Result<Connection> {
-          return Connection{nullptr, engine_.Connect()};
-        },
+        [this]() -> Result<Connection> { return Connection{nullptr, engine_.Connect()}; },
         std::move(machine), allowance_);
     executor_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
   }

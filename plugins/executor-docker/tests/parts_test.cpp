@@ -289,7 +289,7 @@ TEST(PayloadTest, TheArchiveIsOneThatTarReads) {
   EXPECT_EQ(std::system(("cd '" + folder + "' && tar xpf a.tar").c_str()), 0);
   std::ifstream in(folder + "/run/secrets/key");
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(in), {}), "hush");
-  struct stat found {};
+  struct stat found{};
   ASSERT_EQ(::stat((folder + "/run/secrets/key").c_str(), &found), 0);
   EXPECT_EQ(found.st_mode & 07777, 0400u);
   if (::geteuid() == 0) {
@@ -328,7 +328,7 @@ class PayloadStoreTest : public testing::Test {
     return store_->Put(task_, *PayloadsOf(task_, &given), access);
   }
   static struct stat Find(const std::string& path) {
-    struct stat found {};
+    struct stat found{};
     EXPECT_EQ(::stat(path.c_str(), &found), 0) << path;
     return found;
   }

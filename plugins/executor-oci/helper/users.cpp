@@ -22,7 +22,7 @@ constexpr off_t kLargestDatabase = 10 << 20;
 template <class Entry, class Visit>
 void ForEachEntry(const char* path, Entry* (*next)(FILE*), Visit visit) {
   const base::Fd place = OpenInImage(path);
-  struct stat info {};
+  struct stat info{};
   if (!place || fstat(place.get(), &info) != 0) return;
   if (!S_ISREG(info.st_mode) || info.st_size > kLargestDatabase) return;
   FILE* file = fopen(("/proc/self/fd/" + std::to_string(place.get())).c_str(), "re");

@@ -19,7 +19,7 @@ bool IsPerContainer(const std::string& path) {
 
 // Returns whether there is a device at or below the path. Links in folders are not followed.
 bool AddDevices(const privileges::Device& asked, bool follow, std::vector<DeviceNode>* out) {
-  struct stat info {};
+  struct stat info{};
   if ((follow ? stat : lstat)(asked.on_host.c_str(), &info) != 0) return false;
   if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) {
     std::erase_if(*out, [&](const DeviceNode& known) { return known.path == asked.in_container; });

@@ -105,7 +105,7 @@ Status OciExecutor::Preflight() {
   if (!rules.groups.usable()) {
     return refuse("containers need control groups, but " + rules.groups.Describe());
   }
-  struct statfs disk {};
+  struct statfs disk{};
   if (statfs(rules.state_dir.c_str(), &disk) == 0 &&
       (disk.f_type == OVERLAYFS_SUPER_MAGIC || disk.f_type == NFS_SUPER_MAGIC)) {
     return refuse(rules.state_dir +

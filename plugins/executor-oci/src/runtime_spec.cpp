@@ -47,7 +47,7 @@ std::vector<json> KernelMounts(bool privileged) {
 
 // crun gives a bind mount only the flags that it is told, so those of its source are repeated.
 void AddRestrictions(const PlanMount& mount, Words* options) {
-  struct statvfs source {};
+  struct statvfs source{};
   const std::string& path = mount.device.empty() ? mount.source : mount.device;
   // Other devices are files in /dev or names of servers, whose flags mean nothing for the volume.
   const bool bound = mount.device.empty() || mount.options.find("bind") != std::string::npos;

@@ -47,7 +47,7 @@ TEST_P(FieldsTest, TheMachinesNullDeviceKeepsItsOwner) {
   check.mutable_interval()->set_nanos(1'000'000);
   Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
   ASSERT_TRUE(StartUp().status.ok());
-  struct stat null {};
+  struct stat null{};
   ASSERT_EQ(stat("/dev/null", &null), 0);
   EXPECT_NE(null.st_uid, 4242u);
 }

@@ -109,7 +109,9 @@ TEST_F(DialerTest, WhoDoesNotAnswerIsGivenUp) {
 
 TEST_F(DialerTest, WhoIsNotThereIsTold) {
   std::uint16_t port = 0;
-  { port = Server("").port(); }
+  {
+    port = Server("").port();
+  }
   const auto answers = Ask(port, {"127.0.0.1", "nowhere"});
   EXPECT_EQ(answers[0].frame.status().message(), "it cannot be reached: Connection refused");
   EXPECT_EQ(answers[1].frame.status().message(), "not an address: nowhere");

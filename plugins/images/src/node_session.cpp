@@ -64,9 +64,8 @@ void NodeSession::OnImagesChanged() {
 }
 
 void NodeSession::ReadNext() {
-  timer_ = context_.loop->After(kSessionTimeout, [this] {
-    Fail({Code::kDeadlineExceeded, "the leader is silent"});
-  });
+  timer_ = context_.loop->After(
+      kSessionTimeout, [this] { Fail({Code::kDeadlineExceeded, "the leader is silent"}); });
   stream_->Read(context_.OnLoop(
       [this, generation = generation_](const Result<std::optional<Payload>>& message) {
         if (generation == generation_) OnMessage(message);

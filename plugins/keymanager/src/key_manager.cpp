@@ -69,21 +69,20 @@ void KeyManager::ArmRotation() {
 }
 
 void KeyManager::Write(bool rotate) {
-  context_.Update(
-      [drawn = Draw(context_.random()), rotate](Transaction& tx) {
-        return Change(tx, drawn, rotate);
-      },
-      [this, rotate](const Status& status) {
-        if (!status.ok()) {
-          context_.logger().Warn("network keys not written", {{"error", status.ToString()}});
-          retry_ = context_.loop().After(kRetry, [this, rotate] {
-            const auto fired = std::move(retry_);
-            Write(rotate);
-          });
-        } else if (rotate) {
-          context_.logger().Info("network keys rotated", {});
-        }
-      });
+  context_.Update([drawn = Draw(context_.random()),
+                   rotate](Transaction& tx) { return Change(tx, drawn, rotate); },
+                  [this, rotate](const Status& status) {
+                    if (!status.ok()) {
+                      context_.logger().Warn("network keys not written",
+                                             {{"error", status.ToString()}});
+                      retry_ = context_.loop().After(kRetry, [this, rotate] {
+                        const auto fired = std::move(retry_);
+                        Write(rotate);
+                      });
+                    } else if (rotate) {
+                      context_.logger().Info("network keys rotated", {});
+                    }
+                  });
 }
 
 }  // namespace swarm::keymanager

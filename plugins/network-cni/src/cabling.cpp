@@ -20,7 +20,7 @@ constexpr std::string_view kEnding = ".json";
 // Says which namespace a path means at the moment. Numbers are used again after a restart of the
 // machine. Empty if there is none.
 std::string SpaceAt(FileSystem& files, const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (stat(path.c_str(), &info) != 0) return "";
   const auto boot = ReadFile(files, "/proc/sys/kernel/random/boot_id");
   return (boot.ok() ? boot->substr(0, 36) : "") + " " + std::to_string(info.st_dev) + ":" +

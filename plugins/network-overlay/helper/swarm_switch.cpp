@@ -48,8 +48,8 @@ bool Lock(int file, LockPart part, short type) {
 
 // Another file there would belong to a later switch.
 bool StillAt(const std::string& path, int file) {
-  struct stat there {};
-  struct stat own {};
+  struct stat there{};
+  struct stat own{};
   return stat(path.c_str(), &there) == 0 && fstat(file, &own) == 0 && there.st_ino == own.st_ino &&
          there.st_dev == own.st_dev;
 }

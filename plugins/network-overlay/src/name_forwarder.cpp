@@ -39,7 +39,7 @@ bool OpenSocketIn(const NamespacePath& from, Socket& socket,
   };
   if (from.path.empty()) return open().ok() && socket.is_open();
   const auto space = links::NetworkNamespace::At(from.path);
-  struct stat info {};
+  struct stat info{};
   const bool opened = space.ok() && fstat(space->fd(), &info) == 0 && info.st_ino == from.inode &&
                       space->Inside(open).ok() && socket.is_open();
   if (!opened || to.address().to_string() != kEngineResolver) return opened;

@@ -117,7 +117,7 @@ Status SavedTasks::Write(const std::string& name, const std::string& content) {
 }
 
 std::uint64_t InodeOf(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   return stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }
 

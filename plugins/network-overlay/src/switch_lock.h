@@ -17,7 +17,7 @@ inline constexpr const char* kIngressPortsFile = "ports";
 enum class LockPart : unsigned char { kOwner = 0, kHolder = 1, kNames = 2 };
 
 inline struct flock LockRange(LockPart part, short type) {
-  struct flock range {};
+  struct flock range{};
   range.l_type = type;
   range.l_whence = SEEK_SET;
   range.l_start = static_cast<off_t>(part);

@@ -237,9 +237,8 @@ Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEn
     SWARM_ASSIGN_OR_RETURN(const links::Link link, links.Find(interface));
     return links.AddAddress(link.index, OwnTwin(address));
   };
-  SWARM_RETURN_IF_ERROR(kernel.host.Inside([&] {
-    return add(kernel.host_links, name, {ends.host, 30});
-  }));
+  SWARM_RETURN_IF_ERROR(
+      kernel.host.Inside([&] { return add(kernel.host_links, name, {ends.host, 30}); }));
   return kernel.inside.Inside([&] {
     SWARM_RETURN_IF_ERROR(EnableIpv6("lo"));
     SWARM_RETURN_IF_ERROR(add(kernel.links, kUplink, {ends.inside, 30}));

@@ -202,14 +202,12 @@ TEST_F(RunsTest, AScheduleBeginsWhenItIsGiven) {
   world_.AddJob("backup", {});
   world_.sim().RunFor(48h);
   world_.Lead();
-  world_.UpdateService("backup", [](pb::ServiceSpec& spec) {
-    SchedulesWorld::Label(spec, {{"", "0 * * * *"}});
-  });
+  world_.UpdateService(
+      "backup", [](pb::ServiceSpec& spec) { SchedulesWorld::Label(spec, {{"", "0 * * * *"}}); });
   world_.sim().RunFor(10s);
   const std::string daily = world_.DailyIn(-1h);
-  world_.UpdateService("backup", [&](pb::ServiceSpec& spec) {
-    SchedulesWorld::Label(spec, {{"", daily}});
-  });
+  world_.UpdateService("backup",
+                       [&](pb::ServiceSpec& spec) { SchedulesWorld::Label(spec, {{"", daily}}); });
   // Each update of a job is a run, too.
   const std::uint64_t iteration = world_.Iteration("backup");
   world_.sim().RunFor(10s);
@@ -223,9 +221,8 @@ TEST_F(RunsTest, AWrongScheduleIsNone) {
   world_.AddRestarted("web", {{"", "* * * * * *"}});
   world_.sim().RunFor(1h);
   EXPECT_EQ(world_.Restarts("web"), 0u);
-  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
-    SchedulesWorld::Label(spec, {{"", "* * * * *"}});
-  });
+  world_.UpdateService(
+      "web", [](pb::ServiceSpec& spec) { SchedulesWorld::Label(spec, {{"", "* * * * *"}}); });
   world_.SetUpdate("web", pb::UpdateStatus::COMPLETED);
   EXPECT_TRUE(world_.Until([&] { return world_.Restarts("web") == 1; }, 2min));
 }

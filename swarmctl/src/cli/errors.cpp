@@ -50,7 +50,7 @@ std::string GroupOf(const struct stat& info) {
 // Why nobody answers, judged by what is at the path.
 std::string ConnectionHint(const std::string& text, const std::string& socket) {
   const std::string lower = ToLower(text);
-  struct stat info {};
+  struct stat info{};
   const bool there = stat(socket.c_str(), &info) == 0;
   if (Has(lower, "permission denied")) {
     return "only the owner and the group" + (there ? " \"" + GroupOf(info) + "\"" : std::string()) +

@@ -12,7 +12,7 @@ struct Row : Key {
 
   // clang needs this before the functions that use it.
   template <class Value>
-  constexpr Row With(Value Key::*member, Value value) const {
+  constexpr Row With(Value Key::* member, Value value) const {
     Row row = *this;
     row.*member = value;
     return row;

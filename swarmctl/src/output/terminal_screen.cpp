@@ -45,7 +45,7 @@ class Terminal final : public FullScreen {
   Terminal() {
     tcgetattr(STDIN_FILENO, &before_);
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
-      struct sigaction action {};
+      struct sigaction action{};
       action.sa_handler = OnSignal;
       sigaction(kSignals[i], &action, &actions_[i]);
     }

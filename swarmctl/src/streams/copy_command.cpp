@@ -155,7 +155,7 @@ class Copy {
   }
 
   static Result<CopyEnd> StatLocal(const std::string& path, bool follow) {
-    struct stat info {};
+    struct stat info{};
     if (lstat(path.c_str(), &info) != 0) {
       if (errno == ENOENT) return CopyEnd{path, PathKind::kAbsent};
       return SystemError("cannot use " + path);

@@ -53,10 +53,10 @@ LocalTerminal::~LocalTerminal() {
 }
 
 void LocalTerminal::Catch(int signal_number, void (*handler)(int), int flags) {
-  struct sigaction before {};
+  struct sigaction before{};
   sigaction(signal_number, nullptr, &before);
   if (before.sa_handler == SIG_IGN) return;  // as under nohup
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = handler;
   action.sa_flags = flags;
   sigaction(signal_number, &action, nullptr);

@@ -51,7 +51,7 @@ class Packer {
 
   Status Add(const std::string& path, const std::string& name) {
     if (stopped_) return Status::Ok();
-    struct stat info {};
+    struct stat info{};
     if (lstat(path.c_str(), &info) != 0) return SystemError("cannot read " + path);
     if (!S_ISREG(info.st_mode) && !S_ISDIR(info.st_mode) && !S_ISLNK(info.st_mode)) {
       skipped_(path);

@@ -118,7 +118,7 @@ class Unpacker {
       return Status::Ok();
     }
     if (errno != EEXIST) return SystemError("cannot create " + Shown(names));
-    struct stat info {};
+    struct stat info{};
     if (fstatat(parent, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(info.st_mode)) {
       return Status::Ok();
     }

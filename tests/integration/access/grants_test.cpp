@@ -217,9 +217,7 @@ TEST_F(GrantsTest, TheFolderIsPrivateAndEndsWithItsTimeOrTheRoot) {
 
   Grant("brief", {"--role", "viewer", "--expires", "1s"});
   EXPECT_TRUE(Eventually(
-      [&] {
-        return As("brief", {"node", "ls"}).err.find("has expired") != std::string::npos;
-      },
+      [&] { return As("brief", {"node", "ls"}).err.find("has expired") != std::string::npos; },
       60s));
 
   const Finished rotation = manager_->Ctl({"cluster", "update", "default", "--rotate-ca"});

@@ -63,11 +63,8 @@ TEST(AuditClusterTest, AChangeThroughOneManagerIsSeenFromAnotherAndAfterARestart
   EXPECT_THAT(partial.out, HasSubstr("CreateService"));
   EXPECT_THAT(partial.err, HasSubstr("the records of manager n2 are missing: it does not answer"));
   ASSERT_TRUE(cluster["n2"].StartAsEntered());
-  EXPECT_TRUE(Eventually(
-      [&] {
-        return testing::Value(Records(third, {"--object", "web"}), both);
-      },
-      60s));
+  EXPECT_TRUE(
+      Eventually([&] { return testing::Value(Records(third, {"--object", "web"}), both); }, 60s));
 }
 
 TEST(AuditClusterTest, ADeployerSeesItsStacksOnlyAndItsRefusalsAreRecorded) {

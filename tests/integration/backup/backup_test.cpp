@@ -109,9 +109,8 @@ TEST_F(BackupTest, ANodeThatHasLeftDoesNotBringTheClusterBack) {
   ASSERT_TRUE(manager.Stop());
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   manager.GoodCtl({"leave", "--force"});
-  ASSERT_TRUE(Eventually([&] {
-    return manager.Ctl({"node", "ls"}).err.find("swarmctl init") != std::string::npos;
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return manager.Ctl({"node", "ls"}).err.find("swarmctl init") != std::string::npos; }));
   ASSERT_TRUE(manager.Stop());
 
   const std::string marker = manager.state() + "/restored-backup";

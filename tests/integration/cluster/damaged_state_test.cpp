@@ -355,9 +355,8 @@ TEST(DamagedGroupTest, OneOfThreeManagersIsReplacedAsItsRefusalSays) {
   }
   // Without m1, a write needs its log. After that it has the data itself.
   ASSERT_TRUE(group["m1"].Stop());
-  ASSERT_TRUE(Eventually([&] {
-    return group["m3"].Ctl({"node", "update", "m2", "--label-add", "a=b"}).code == 0;
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return group["m3"].Ctl({"node", "update", "m2", "--label-add", "a=b"}).code == 0; }));
   for (const char* name : {"m3", "m2"}) group[name].Kill();
   ASSERT_TRUE(group["m3"].Start({"--force-new-cluster"})) << group["m3"].log();
   EXPECT_THAT(group["m3"].Ctl({"config", "ls"}).out, HasSubstr("kept"));

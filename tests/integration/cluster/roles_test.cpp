@@ -65,11 +65,7 @@ class RolesTest : public testing::Test {
     EXPECT_TRUE(ManagerIs(group_[through], name, "REACHABLE")) << group_.Logs();
     EXPECT_TRUE(
         Eventually([&] { return NodeColumn(group_[through], name, "Status") == "READY"; }, 60s));
-    EXPECT_TRUE(Eventually(
-        [&] {
-          return group_[name].Ctl({"node", "ls"}).code == 0;
-        },
-        60s))
+    EXPECT_TRUE(Eventually([&] { return group_[name].Ctl({"node", "ls"}).code == 0; }, 60s))
         << group_[name].log();
   }
 

@@ -79,7 +79,7 @@ TEST_P(MountedSocketTest, ReachesTheClusterAlsoAfterRestarts) {
           [&] { return Get(socket, "/services").find(R"("Name":"tool")") != std::string::npos; },
           60s))
           << when << ": " << socket << ": " << Get(socket, "/services");
-      struct statvfs mount {};
+      struct statvfs mount{};
       EXPECT_EQ(statvfs(socket.c_str(), &mount), 0);
       EXPECT_EQ((mount.f_flag & ST_RDONLY) != 0, read_only) << when;
     }

@@ -63,10 +63,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
         StartsWith(id_));
     Finished logs;
     EXPECT_TRUE(Eventually(
-        [&] {
-          return (logs = manager_->Docker({"logs", id_})).err.ends_with("warned\n");
-        },
-        60s))
+        [&] { return (logs = manager_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
         << logs.err;
     EXPECT_EQ(logs.out, "started\n");
   }

@@ -22,9 +22,7 @@ TEST(DockerCrashTest, KilledManagersKeepWhatTheyAcknowledgedAndWhatRuns) {
   reality.create = [](const std::string& service, int replicas) {
     return CreateService(service, replicas);
   };
-  CrashLoop(
-      node, [&] { return node.Start(); }, reality)
-      .Run();
+  CrashLoop(node, [&] { return node.Start(); }, reality).Run();
 }
 
 }  // namespace

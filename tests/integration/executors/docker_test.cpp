@@ -139,9 +139,8 @@ TEST_F(DockerTest, TasksWaitForAHungEngine) {
   ASSERT_TRUE(Settles(1)) << manager_.log();
   engine_.Freeze();
   ASSERT_EQ(manager_.Ctl({"service", "update", "web", "--replicas", "2"}).code, 0);
-  EXPECT_TRUE(Eventually([&] {
-    return manager_.Ctl({"task", "ls"}).out.find("PREPARING") != std::string::npos;
-  }));
+  EXPECT_TRUE(Eventually(
+      [&] { return manager_.Ctl({"task", "ls"}).out.find("PREPARING") != std::string::npos; }));
   EXPECT_EQ(manager_.TasksIn("RUNNING"), 1);
   engine_.Thaw();
   EXPECT_TRUE(Settles(2)) << manager_.log();

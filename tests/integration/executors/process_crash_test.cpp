@@ -49,13 +49,7 @@ TEST(ProcessCrashTest, KilledManagersKeepWhatTheyAcknowledgedAndWhatRuns) {
         "--image",         "any",    "--replicas", std::to_string(replicas),
         "--restart-delay", "100ms",  "--args",     "sleep," + processes.Mark(service)};
   };
-  CrashLoop(
-      manager,
-      [&] {
-        return manager.Start({"--executor", "process"});
-      },
-      reality)
-      .Run();
+  CrashLoop(manager, [&] { return manager.Start({"--executor", "process"}); }, reality).Run();
 }
 
 }  // namespace

@@ -171,9 +171,7 @@ TEST_F(EngineRolesTest, AnEngineTakesOverALockedDirectoryOfOurs) {
   EXPECT_EQ(Unlock(key), 200) << engine_->log();
   EXPECT_TRUE(Manages(true)) << engine_->log();
   EXPECT_TRUE(Eventually(
-      [&] {
-        return engine_->Docker({"service", "ls"}).out.find("kept") != std::string::npos;
-      },
+      [&] { return engine_->Docker({"service", "ls"}).out.find("kept") != std::string::npos; },
       60s))
       << engine_->log();
 }

@@ -54,11 +54,8 @@ class MixedServicesTest : public ::testing::Test {
       for (const std::string& id : Lines(Docker(std::string(kind) + " ls -q")))
         Docker(std::string(kind) + " rm " + id);
     }
-    EXPECT_TRUE(Eventually(
-        [] {
-          return ours_->Ctl({"task", "ls", "--all", "-q"}).out.empty();
-        },
-        60s))
+    EXPECT_TRUE(
+        Eventually([] { return ours_->Ctl({"task", "ls", "--all", "-q"}).out.empty(); }, 60s))
         << ours_->Ctl({"task", "ls", "--all"}).out;
     EXPECT_TRUE(Eventually([] { return below_->Containers().empty(); })) << "containers are left";
     Docker("network prune --force");

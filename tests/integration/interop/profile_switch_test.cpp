@@ -110,10 +110,7 @@ TEST_F(ProfileSwitchTest, AnEngineComesServesAndGoesUnderLoadAndNobodyIsElected)
     EXPECT_TRUE(
         Eventually([&] { return engine_->Info("{{.Swarm.ControlAvailable}}") == "true"; }, 120s));
     EXPECT_TRUE(Eventually(
-        [&] {
-          return CountOf("Ready", engine_->Docker({"node", "ls"}).out) == 4;
-        },
-        120s))
+        [&] { return CountOf("Ready", engine_->Docker({"node", "ls"}).out) == 4; }, 120s))
         << engine_->Docker({"node", "ls"}).out;
     const std::string name = "through-engine-" + std::to_string(round);
     const Finished created = engine_->Docker(
@@ -147,9 +144,8 @@ TEST_F(ProfileSwitchTest, AnEngineIsTurnedAwayWhileAManagerIsAwayAndToldWhich) {
   engine_->Docker({"swarm", "leave", "--force"});
 
   ASSERT_TRUE(cluster_.node(2).Start()) << cluster_.node(2).log();
-  ASSERT_TRUE(Eventually([&] {
-    return CountOf("REACHABLE", cluster_.node(0).Ctl({"node", "ls"}).out) == 3;
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return CountOf("REACHABLE", cluster_.node(0).Ctl({"node", "ls"}).out) == 3; }));
   Finished joined;
   EXPECT_TRUE(Eventually(
       [&] {

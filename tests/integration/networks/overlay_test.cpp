@@ -255,11 +255,8 @@ TEST_F(OverlayTest, NoRequestFailsWhileAServiceChanges) {
   }
   const std::string ask = std::string(kGet) + " | nc -w 5 tasks.web 80 2> /tmp/error | grep -qx 1";
   for (auto& engine : engines_) {
-    ASSERT_TRUE(Eventually(
-        [&] {
-          return Exec(*engine, "client", {"sh", "-c", ask}).code == 0;
-        },
-        Soon()))
+    ASSERT_TRUE(
+        Eventually([&] { return Exec(*engine, "client", {"sh", "-c", ask}).code == 0; }, Soon()))
         << Logs();
     const auto ids = RunningContainers(*engine, "client");
     ASSERT_EQ(engine

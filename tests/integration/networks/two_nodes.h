@@ -44,11 +44,8 @@ class TwoNodesTest : public LanTest {
   void ExpectAnswers(const Words& from, const std::string& way, const std::string& host,
                      const std::string& port) {
     SCOPED_TRACE(way + " " + host);
-    ExpectOutput(
-        [&] {
-          return Execute(from + Words{probe_, "ask", way, host, port, "16"}).out;
-        },
-        testing::MatchesRegex("n0 [0-9a-f.:]+\nn1 [0-9a-f.:]+\n"));
+    ExpectOutput([&] { return Execute(from + Words{probe_, "ask", way, host, port, "16"}).out; },
+                 testing::MatchesRegex("n0 [0-9a-f.:]+\nn1 [0-9a-f.:]+\n"));
   }
 };
 

@@ -141,7 +141,7 @@ TEST_F(ControlSocketTest, RefusesARequestOverFourMebibytes) {
 }
 
 TEST_F(ControlSocketTest, IsReachableByItsOwnerOnly) {
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(stat(manager_.socket().c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0007u, 0u);
 }

@@ -98,10 +98,7 @@ class TaskStreamsTest : public testing::Test {
     EXPECT_EQ(manager_->Ctl({"exec", service, "sh", "-c", probe}).code, 0);
     client->Signal(SIGKILL);
     EXPECT_TRUE(Eventually(
-        [&] {
-          return manager_->Ctl({"exec", service, "sh", "-c", probe}).code == 1;
-        },
-        kPatience))
+        [&] { return manager_->Ctl({"exec", service, "sh", "-c", probe}).code == 1; }, kPatience))
         << "the command outlives its client";
   }
 
@@ -147,11 +144,8 @@ class TaskStreamsTest : public testing::Test {
   void CheckShell(const std::string& service) {
     const Words tmux = {"tmux", "-f", "/dev/null", "-S", work_ / "tmux"};
     const Process server(tmux + Words{"-D"}, work_ / "tmux.log");
-    ASSERT_TRUE(Eventually(
-        [&] {
-          return Execute(tmux + Words{"-N", "list-sessions"}).code == 0;
-        },
-        kPatience));
+    ASSERT_TRUE(Eventually([&] { return Execute(tmux + Words{"-N", "list-sessions"}).code == 0; },
+                           kPatience));
     const auto type = [&](const std::string& keys) {
       Good(Execute(tmux + Words{"send-keys", keys, "Enter"}));
     };
@@ -290,11 +284,8 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
   EXPECT_THAT(ReadText(work_ / "at-leader"), HasSubstr("lost the connection to the manager"));
   ASSERT_TRUE(leader.StartAsEntered());
   for (const char* service : {"box", "near"}) {
-    EXPECT_TRUE(Eventually(
-        [&] {
-          return follower.Ctl({"exec", service, "id"}).code == 0;
-        },
-        kPatience));
+    EXPECT_TRUE(
+        Eventually([&] { return follower.Ctl({"exec", service, "id"}).code == 0; }, kPatience));
   }
 }
 

@@ -74,7 +74,7 @@ class ChildSignalsTest : public TransportTest {
     sigemptyset(&none);
     pthread_sigmask(SIG_SETMASK, &none, nullptr);
     for (int number = 1; number < NSIG; ++number) {
-      struct sigaction action {};
+      struct sigaction action{};
       if (sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN) {
         signal(number, SIG_DFL);
       }

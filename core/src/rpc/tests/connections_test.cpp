@@ -411,7 +411,7 @@ TEST_F(ConnectionsTest, TheSocketFileHasItsModeAndGoesWithItsServer) {
   options.mode = 0620;
   const std::string path = options.unix_path;
   Serve(std::move(options));
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(stat(path.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0620u);
   ASSERT_EQ(stat((folder_ + "/deep").c_str(), &info), 0);

@@ -153,7 +153,7 @@ class LinuxFilesTest : public testing::Test {
   }
   ~LinuxFilesTest() override { EXPECT_TRUE(runtime_->files().RemoveAll(root_).ok()); }
   static unsigned Mode(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     EXPECT_EQ(stat(path.c_str(), &info), 0);
     return info.st_mode & 07777U;
   }
@@ -174,7 +174,7 @@ TEST_F(LinuxFilesTest, PermissionsAreExact) {
 TEST_F(LinuxFilesTest, AFullFileIsResourceExhausted) {
   auto file = runtime_->files().Open(root_ + "/f", {.mode = OpenMode::kCreate});
   ASSERT_TRUE(file.ok());
-  struct rlimit old {};
+  struct rlimit old{};
   ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &old), 0);
   const auto handler = std::signal(SIGXFSZ, SIG_IGN);
   struct rlimit small = old;

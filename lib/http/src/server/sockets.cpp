@@ -274,8 +274,7 @@ class SocketStream final : public AcceptedStream,
     SSL_shutdown(tls_->native_handle());
     char* data = nullptr;
     const long size = BIO_get_mem_data(notice, &data);
-    Send(
-        {data, static_cast<std::size_t>(std::max(size, 0L))}, [](const Status&) {}, false);
+    Send({data, static_cast<std::size_t>(std::max(size, 0L))}, [](const Status&) {}, false);
   }
 
   // TCP resets a connection that is closed with unread bytes, and the peer may then lose the end of

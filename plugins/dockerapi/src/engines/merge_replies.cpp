@@ -144,8 +144,8 @@ Async<Json> ListLocalVolumes(Engines& engines, const Request& request) {
   const EngineReplies replies = co_await FanOut(engines, request);
   std::vector<std::string> failures;
   Json out;
-  out["Volumes"] = MergeNamedObjects(
-      engines, replies, "Volumes", [](const Json&) { return true; }, &failures);
+  out["Volumes"] =
+      MergeNamedObjects(engines, replies, "Volumes", [](const Json&) { return true; }, &failures);
   out["Warnings"] = failures.empty() ? Json() : Json(failures);
   co_return out;
 }

@@ -109,7 +109,7 @@ class EngineChooser {
   // Returns a reason if one of the wanted objects exists, but only on other engines.
   std::string Elsewhere(const char* kind, const std::vector<std::string>& wanted,
                         const EngineInventory& engine,
-                        std::set<std::string> EngineInventory::*objects) const {
+                        std::set<std::string> EngineInventory::* objects) const {
     for (const std::string& name : wanted) {
       const auto has = [&](const EngineInventory& one) { return (one.*objects).contains(name); };
       if (!name.empty() && !has(engine) && std::ranges::any_of(engines_, has)) {

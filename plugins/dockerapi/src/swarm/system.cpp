@@ -80,7 +80,7 @@ Json MachineInfo(WallTime now) {
   info["Name"] = std::string(kernel.nodename);
   info["KernelVersion"] = std::string(kernel.release);
   info["Architecture"] = std::string(kernel.machine);
-  struct sysinfo memory {};
+  struct sysinfo memory{};
   sysinfo(&memory);
   info["MemTotal"] = std::uint64_t{memory.totalram} * memory.mem_unit;
   info["NCPU"] = get_nprocs();

@@ -34,7 +34,7 @@ class PlacementTest : public testing::Test {
   void Label(std::size_t engine, const std::string& key, const std::string& value) {
     (*engines_[engine].node.mutable_description()->mutable_engine()->mutable_labels())[key] = value;
   }
-  void Wish(std::vector<classic::Expression> classic::Wishes::*kind, const std::string& text) {
+  void Wish(std::vector<classic::Expression> classic::Wishes::* kind, const std::string& text) {
     (requirements_.wishes.*kind).push_back(classic::ParseExpression(text).value());
   }
   void Constrain(const std::string& text) { Wish(&classic::Wishes::constraints, text); }

@@ -32,8 +32,10 @@ class NetlinkMessage {
     MustFit(nla_put(message_.get(), attribute, static_cast<int>(size), data) == 0);
   }
   template <class Value>
-  requires std::is_arithmetic_v<Value>
-  void Put(int attribute, Value value) { Put(attribute, &value, sizeof value); }
+    requires std::is_arithmetic_v<Value>
+  void Put(int attribute, Value value) {
+    Put(attribute, &value, sizeof value);
+  }
   void PutText(int attribute, const std::string& text) {
     Put(attribute, text.c_str(), text.size() + 1);
   }

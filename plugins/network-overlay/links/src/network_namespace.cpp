@@ -42,8 +42,8 @@ Result<NetworkNamespace> NetworkNamespace::Make() {
 }
 
 bool NetworkNamespace::Is(const NetworkNamespace& other) const {
-  struct stat own {};
-  struct stat others {};
+  struct stat own{};
+  struct stat others{};
   return fstat(fd(), &own) == 0 && fstat(other.fd(), &others) == 0 && own.st_ino == others.st_ino &&
          own.st_dev == others.st_dev;
 }

@@ -126,7 +126,7 @@ std::vector<std::string> NetworkNamespace::LookUp(const std::string& server,
                                                   const std::string& name) const {
   std::vector<std::string> out;
   Run([&] {
-    struct __res_state state {};
+    struct __res_state state{};
     if (res_ninit(&state) != 0) return;
     state.nscount = 1;
     state.nsaddr_list[0] = AddressOf(server, 53);
