@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that links in the Markdown files resolve, and that the pages list every plugin and label."""
+"""Checks the Markdown files: links resolve, lists are complete, and the version is that of the build."""
 import os
 import re
 import tempfile
@@ -11,6 +11,7 @@ from urllib.parse import unquote
 ROOT = Path(__file__).resolve().parents[2]
 PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
 LABEL = r"swarm\.[a-z][a-z0-9.-]*"
+VERSION = r"\d+\.\d+\.\d+"
 
 
 def files(top: Path, suffixes: tuple[str, ...], without: tuple[str, ...] = ()) -> Iterator[Path]:
@@ -91,6 +92,20 @@ def labels_of_the_product() -> set[str]:
     return found
 
 
+def unlinked_pages(index: Path) -> set[str]:
+    """Returns the names of the other pages in docs/ to which the index has no link."""
+    linked = {(index.parent / target.partition("#")[0]).resolve() for _, target in links(index)}
+    return {page.name for page in (ROOT / "docs").glob("*.md") if page not in linked and page != index}
+
+
+def matches(pattern: str, file: str) -> list[str]:
+    return re.findall(pattern, (ROOT / file).read_text(encoding="utf-8"), re.MULTILINE)
+
+
+def version_of_the_build() -> str:
+    return matches(rf"^project\(swarmd\s+VERSION ({VERSION})", "CMakeLists.txt")[0]
+
+
 class DocsTest(unittest.TestCase):
     maxDiff = None
 
@@ -110,9 +125,18 @@ class DocsTest(unittest.TestCase):
                 "b.md:3: #twice: no such heading"])
 
     def test_the_readme_links_every_page(self) -> None:
-        pages = {f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
-        linked = {target.partition("#")[0] for _, target in links(ROOT / "README.md")}
-        self.assertEqual(pages - linked, set(), "add these to the table in README.md")
+        self.assertEqual(unlinked_pages(ROOT / "README.md"), set(), "add these to a group in README.md")
+
+    def test_the_index_of_the_docs_links_every_page(self) -> None:
+        self.assertEqual(unlinked_pages(ROOT / "docs/README.md"), set(), "add these to docs/README.md")
+
+    def test_the_changelog_begins_with_the_version_of_the_build(self) -> None:
+        newest, *earlier = matches(r"^## ([^,\s]+)", "CHANGELOG.md")
+        self.assertEqual(newest, version_of_the_build())
+        self.assertNotIn(newest, earlier, "a release has one section")
+
+    def test_the_readme_names_the_version_of_the_build(self) -> None:
+        self.assertEqual(matches(rf"This is version ({VERSION})", "README.md"), [version_of_the_build()])
 
     def test_the_index_lists_every_plugin(self) -> None:
         plugins = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")}
