@@ -1,14 +1,30 @@
 # The page and the two libraries that it uses become constants of the plugin.
-find_path(SWARM_XTERM_DIR Terminal.js PATHS /usr/share/nodejs/xterm/lib NO_DEFAULT_PATH REQUIRED
-  DOC "The modules of xterm.js 3, from the package node-xterm")
-find_file(SWARM_ANSI_UP ansi_up.js PATHS /usr/share/javascript/ansi_up NO_DEFAULT_PATH REQUIRED
-  DOC "ansi_up 5, from the package libjs-ansi-up")
+set(SWARM_NODE_MODULES /usr/share/nodejs CACHE PATH
+  "The folder with xterm 3, or with xterm 5, xterm-addon-canvas and xterm-addon-fit")
+set(SWARM_ANSI_UP /usr/share/javascript/ansi_up/ansi_up.js CACHE FILEPATH "The script of ansi_up 5")
+# With these patterns, the next build notices a library that was installed or removed.
+file(GLOB xterm CONFIGURE_DEPENDS ${SWARM_NODE_MODULES}/xterm*/lib/xterm*.js)
+file(GLOB ansi_up CONFIGURE_DEPENDS ${SWARM_ANSI_UP})
+if(EXISTS ${SWARM_NODE_MODULES}/xterm/lib/addons/fit/fit.js)
+  set(xterm_version 3)
+elseif(xterm MATCHES "/xterm.js" AND xterm MATCHES "addon-canvas.js" AND xterm MATCHES "addon-fit.js")
+  set(xterm_version 5)
+else()
+  set(xterm_version 0)
+  message(NOTICE "The web view will have no terminal: xterm.js 3 or 5 is not in ${SWARM_NODE_MODULES}. "
+    "Install node-xterm, or set SWARM_NODE_MODULES.")
+endif()
+if(NOT ansi_up)
+  message(NOTICE "The web view will show output without colours: ${SWARM_ANSI_UP} is missing. "
+    "Install libjs-ansi-up, or set SWARM_ANSI_UP.")
+endif()
 file(GLOB page CONFIGURE_DEPENDS page/*)
 set(assets ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 add_custom_command(OUTPUT ${assets}
-  COMMAND ${CMAKE_COMMAND} -DPAGE=${CMAKE_CURRENT_SOURCE_DIR}/page -DXTERM=${SWARM_XTERM_DIR}
-          -DANSI_UP=${SWARM_ANSI_UP} -DOUTPUT=${assets} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  DEPENDS embed.cmake ${page} ${SWARM_XTERM_DIR}/Terminal.js ${SWARM_ANSI_UP}
+  COMMAND ${CMAKE_COMMAND} -DPAGE=${CMAKE_CURRENT_SOURCE_DIR}/page -DMODULES=${SWARM_NODE_MODULES}
+          -DXTERM_VERSION=${xterm_version} -DANSI_UP=${ansi_up} -DOUTPUT=${assets}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
+  DEPENDS embed.cmake ${page} ${xterm} ${ansi_up}
   COMMENT "Embedding the page of the web view")
 
 swarm_add_plugin(webview

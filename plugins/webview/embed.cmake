@@ -1,5 +1,5 @@
-# Writes OUTPUT, a source that defines Assets(), from the folder PAGE, the modules of xterm.js in the
-# folder XTERM, and the file ANSI_UP.
+# Writes OUTPUT, a source that defines Assets(), from the folder PAGE, xterm.js of XTERM_VERSION in the
+# folder MODULES, and the file ANSI_UP. For a missing library, the version is 0 or the file's name is empty.
 cmake_minimum_required(VERSION 3.22)
 set(types_html text/html)
 set(types_css text/css)
@@ -13,19 +13,38 @@ function(embed name content)
 endfunction()
 
 file(GLOB files ${PAGE}/*.html ${PAGE}/*.css ${PAGE}/*.js)
-foreach(file ${files} ${ANSI_UP} ${XTERM}/xterm.css)
+foreach(file ${files})
   file(READ ${file} content)
   get_filename_component(name ${file} NAME)
   embed(${name} "${content}")
 endforeach()
 
-# Debian 12's bundle for browsers lacks all modules but the first, so this makes one. page/terminal.js
+set(script "")
+if(ANSI_UP)
+  file(READ ${ANSI_UP} script)
+endif()
+embed(ansi_up.js "${script}")
+
+set(modules "")
+set(style "")
+if(XTERM_VERSION EQUAL 3)
+  file(GLOB_RECURSE modules RELATIVE ${MODULES} ${MODULES}/xterm/lib/*.js)
+  list(FILTER modules EXCLUDE REGEX "\\.test\\.js$|/addons/")
+  list(APPEND modules xterm/lib/addons/fit/fit.js)
+  file(READ ${MODULES}/xterm/lib/xterm.css style)
+elseif(XTERM_VERSION EQUAL 5)
+  foreach(name xterm xterm-addon-canvas xterm-addon-fit)
+    list(APPEND modules ${name}/lib/${name}.js)
+  endforeach()
+  file(READ ${MODULES}/xterm/css/xterm.css style)
+endif()
+embed(xterm.css "${style}")
+
+# Debian 12's bundle for browsers lacks all modules but the first, so this makes one. page/emulator.js
 # runs it.
-file(GLOB_RECURSE modules RELATIVE ${XTERM} ${XTERM}/*.js)
-list(FILTER modules EXCLUDE REGEX "\\.test\\.js$|^addons/")
-set(bundle "export default {\n")
-foreach(module ${modules} addons/fit/fit.js)
-  file(READ ${XTERM}/${module} content)
+set(bundle "export const version = ${XTERM_VERSION};\nexport const modules = {\n")
+foreach(module ${modules})
+  file(READ ${MODULES}/${module} content)
   string(REGEX REPLACE "//# sourceMappingURL=[^\n]*" "" content "${content}")
   string(APPEND bundle "'/${module}'(module, exports, require) {\n${content}\n},\n")
 endforeach()

@@ -8,10 +8,13 @@ const kLongestLine = 16384;
 // After a break, the output is asked for from this many seconds before its newest line, because the
 // lines of some nodes come later than those of others.
 const kOverlap = 30;
+// Control sequences, and commands such as those around a link.
+const kEscapes = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(\x07|\x1b\\)/g;
 
 // ansi_up reads the escape sequences. It would write HTML, so its fragments are taken before that.
 function coloured(text) {
   if (!text.includes('\x1b')) return [text];
+  if (!window.AnsiUp) return [text.replace(kEscapes, '')];
   const parts = [];
   const parser = new AnsiUp();
   parser.process_hyperlink = (link) => void parts.push(link.text);
@@ -47,7 +50,8 @@ class Output {
     this.status = make('span', {class: 'quiet grow', role: 'status'});
     this.element = make('section', {},
         make('div', {class: 'tools'}, this.search, this.status, button('Download', () => this.download())),
-        this.log);
+        this.log,
+        !window.AnsiUp && make('p', {class: 'quiet'}, 'No colours, because swarmd was built without ansi_up.'));
   }
 
   matches(line) {

@@ -1,34 +1,20 @@
 // A terminal in a task. Its output is one long response, and its input goes in short requests.
 
 import {button, make, replace} from './elements.js';
+import {makeEmulator} from './emulator.js';
 import {listen, pause, post} from './server.js';
 
 const kLargestInput = 16384;
 
-// Debian has xterm.js as CommonJS modules. The build collects them, and this function runs them.
-async function loadXterm() {
-  const {default: definitions} = await import('./xterm.js');
-  const loaded = {};
-  const load = (path) => {
-    if (!loaded[path]) {
-      const module = loaded[path] = {exports: {}};
-      const require = (name) => load(new URL(name + '.js', 'file://' + path).pathname);
-      definitions[path](module, module.exports, require);
-    }
-    return loaded[path].exports;
-  };
-  return {Terminal: load('/xterm.js'), fit: load('/addons/fit/fit.js').fit};
-}
-
 // Sends what is typed, one request at a time, so that it keeps its order.
 class Input {
-  constructor(terminal, onError) {
+  constructor({terminal, onData, onResize}, onError) {
     Object.assign(this, {terminal, onError, id: '', text: '', resized: false, busy: false});
-    terminal.on('data', (text) => {
+    onData((text) => {
       this.text += text;
       this.send();
     });
-    terminal.on('resize', () => {
+    onResize(() => {
       this.resized = true;
       this.send();
     });
@@ -52,22 +38,22 @@ class Input {
 
 // Returns how the command has ended, once it has.
 async function run(taskId, command, screen, signal, setStatus) {
-  const {Terminal, fit} = await loadXterm();
   const style = getComputedStyle(screen);
   const theme = {background: style.backgroundColor, foreground: style.color};
   for (const name of ['red', 'green', 'yellow', 'blue', 'magenta', 'cyan']) {
     theme[name] = style.getPropertyValue('--ansi-' + name).trim();
   }
-  const terminal = new Terminal({theme, fontFamily: style.fontFamily, fontSize: 13, screenReaderMode: true});
+  const emulator = await makeEmulator({theme, fontFamily: style.fontFamily, fontSize: 13, screenReaderMode: true});
+  const {terminal, fit} = emulator;
   const frame = make('div');
   screen.replaceChildren(frame);
   terminal.open(frame);
-  fit(terminal);
+  fit();
   // The terminal takes Tab, so the keyboard needs another way out.
   terminal.attachCustomKeyEventHandler((event) => !(event.key === 'Tab' && event.shiftKey));
-  const observer = new ResizeObserver(() => frame.isConnected && fit(terminal));
+  const observer = new ResizeObserver(() => frame.isConnected && fit());
   observer.observe(frame);
-  const input = new Input(terminal, (error) => setStatus('Input was lost: ' + error.message));
+  const input = new Input(emulator, (error) => setStatus('Input was lost: ' + error.message));
   signal.addEventListener('abort', () => {
     observer.disconnect();
     terminal.dispose();
@@ -85,9 +71,9 @@ async function run(taskId, command, screen, signal, setStatus) {
         setStatus('Connected. Shift+Tab leaves the terminal.');
         terminal.focus();
       } else if (name === 'output') {
-        terminal.write(decoder.decode(Uint8Array.from(atob(content), (c) => c.charCodeAt(0)), {stream: true}));
+        emulator.write(decoder.decode(Uint8Array.from(atob(content), (c) => c.charCodeAt(0)), {stream: true}));
         // xterm.js queues without a limit, so a command that prints without end is held back here.
-        while (terminal._core.writeBuffer.length > 4 && !signal.aborted) await pause(10);
+        while (emulator.queued() > 4 && !signal.aborted) await pause(10);
       } else if (name === 'exit') {
         outcome = 'The command has ended with the exit code ' + content + '.';
       } else if (name === 'end' && content) {
@@ -99,7 +85,7 @@ async function run(taskId, command, screen, signal, setStatus) {
   }
   screen.hidden = !input.id;
   input.id = '';
-  terminal.setOption('disableStdin', true);
+  emulator.disableInput();
   return outcome;
 }
 
@@ -127,7 +113,7 @@ export function terminalPanel(taskId, signal) {
     replace(status, 'Connecting …');
     const outcome = await run(taskId, command.value.trim().split(/\s+/), screen, session.signal,
                               (text) => replace(status, text)).catch((error) => error.message);
-    screen.hidden ||= session.signal.aborted;
+    screen.hidden ||= session.signal.aborted || !screen.firstChild;
     replace(status, session.signal.aborted ? 'Disconnected.' : outcome);
     setConnected(false);
   }}, command, connect, disconnect, status);
