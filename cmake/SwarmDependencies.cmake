@@ -1,7 +1,12 @@
-# Everything comes from Debian 12; ./test and ./quickstart install it.
+# Everything comes from the system's packages; tools/setup installs them.
 find_package(Threads REQUIRED)
-find_package(Boost 1.74 REQUIRED COMPONENTS filesystem system)
+find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS filesystem system)
 find_package(Protobuf REQUIRED)
+# gRPC would ask pkg-config for RE2, which takes twenty seconds where RE2 depends on Abseil.
+find_library(SWARM_RE2 re2 REQUIRED)
+add_library(re2::re2 UNKNOWN IMPORTED)
+set_target_properties(re2::re2 PROPERTIES IMPORTED_LOCATION ${SWARM_RE2})
+set(re2_FOUND TRUE)
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
