@@ -86,9 +86,11 @@ print('done')
 }
 
 TEST_F(DockerToolsTest, DockerComposeMakesWhatAStackTakes) {
-  const std::string command = "docker-compose -f " + SourceDirectory() +
-                              "/tests/stacks/git.yaml config | docker -H " + Socket() +
-                              " stack deploy -c - git";
+  // Compose 2 names the project and quotes ports. Docker's client refuses both before it calls us.
+  const std::string for_client = R"(sed '/^name:/d; /published:/s/"//g')";
+  const std::string command = "docker-compose -p git -f " + SourceDirectory() +
+                              "/tests/stacks/git.yaml config | " + for_client + " | docker -H " +
+                              Socket() + " stack deploy -c - git";
   const Finished done = Execute({"sh", "-c", command});
   EXPECT_EQ(done.code, 0) << done.out << done.err;
   EXPECT_THAT(manager_.Ctl({"stack", "services", "git"}).out, HasSubstr("git_git"));

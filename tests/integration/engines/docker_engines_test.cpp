@@ -190,9 +190,12 @@ volumes: {data: {}}
     return done.out;
   };
   compose({"up", "-d"});
-  DockerEngine& home = Has(first_, "shop_web_1") ? first_ : second_;
-  EXPECT_TRUE(Has(home, "shop_web_1") && Has(home, "shop_db_1"));
-  EXPECT_THAT(compose({"ps"}), ContainsRegex("shop_db_1 .* Up"));
+  const bool version1 = compose({"version", "--short"}).starts_with("1.");
+  const std::string web = version1 ? "shop_web_1" : "shop-web-1";
+  const std::string db = version1 ? "shop_db_1" : "shop-db-1";
+  DockerEngine& home = Has(first_, web) ? first_ : second_;
+  EXPECT_TRUE(Has(home, web) && Has(home, db));
+  EXPECT_THAT(compose({"ps"}), ContainsRegex(db + " .* Up"));
   EXPECT_THAT(compose({"logs", "--no-color"}), HasSubstr("web is here"));
   EXPECT_EQ(compose({"exec", "-T", "web", "ping", "-c1", "-w9", "-q", "db"}).find("PING db"), 0U);
   EXPECT_THAT(Good({"volume", "ls"}), HasSubstr("shop_data"));
