@@ -15,8 +15,8 @@ import sys
 from pathlib import Path
 from typing import Any, AsyncIterator, Iterator
 
-import grpc  # type: ignore[import]
-import swarm_executor_pb2 as pb  # type: ignore[import]
+import grpc  # type: ignore
+import swarm_executor_pb2 as pb  # type: ignore
 
 VERSION = "1"
 STATE = Path(os.environ["SWARM_EXECUTOR_STATE"])
