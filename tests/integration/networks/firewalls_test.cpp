@@ -87,6 +87,7 @@ class FirewallsTest : public ::testing::Test {
                        folder_ / "firewalld");
     ASSERT_TRUE(Eventually([this] { return Try("firewall-cmd --state").code == 0; }, 60s))
         << ReadText(folder_ / "firewalld");
+    firewalld2_ = !Shell("firewall-cmd --version").starts_with("1.");
   }
 
   // Of UDP, which waits for a dropped packet for a shorter time than TCP.
@@ -110,7 +111,10 @@ class FirewallsTest : public ::testing::Test {
   // The rules for tasks have been added, and have let packets through in both directions.
   void ExpectOpen(const std::string& when, const std::string& rules = "nft list ruleset") const {
     SCOPED_TRACE(when);
-    EXPECT_TRUE(Eventually([&] { return Try(rules + " | grep -qw swarmd").code == 0; }, 60s));
+    const std::string added = firewalld2_
+                                  ? "firewall-cmd --zone=trusted --list-interfaces | grep -q swarm"
+                                  : rules + " | grep -qw swarmd";
+    EXPECT_TRUE(Eventually([&] { return Try(added).code == 0; }, 60s));
     EXPECT_TRUE(PortSays("task"));
     EXPECT_TRUE(TaskHears("neighbour"));
     EXPECT_TRUE(Hears(hosts_->On(1), kNode, "8080", "task", "tcp4"));
@@ -141,6 +145,8 @@ class FirewallsTest : public ::testing::Test {
   std::optional<Process> machine_;
   std::optional<Process> server_;
   std::optional<Process> firewalld_;
+  // Debian 12 has version 1 and Debian 13 version 2. docs/networks.md says how they differ.
+  bool firewalld2_ = false;
   TestNode node_;
 };
 
@@ -167,8 +173,12 @@ TEST_F(FirewallsTest, Firewalld) {
   ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
   ASSERT_NO_FATAL_FAILURE(StartNode());
   ExpectOpen("firewalld was first");
-  // The host's own ports stay closed to tasks.
-  EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4242", "error: No route to host", "tcp4"));
+  // The host's own ports stay closed to tasks, except in the zone `trusted`.
+  if (firewalld2_) {
+    EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4243", "error: Connection refused", "tcp4"));
+  } else {
+    EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4242", "error: No route to host", "tcp4"));
+  }
 
   Shell(
       "echo '<policy target=\"CONTINUE\"><ingress-zone name=\"ANY\"/><egress-zone name=\"ANY\"/>"
@@ -179,8 +189,17 @@ TEST_F(FirewallsTest, Firewalld) {
   Shell(
       "firewall-cmd --policy=guard --add-rich-rule='rule port port=8080 protocol=udp reject' "
       "--add-rich-rule='rule port port=80 protocol=udp reject'");
-  EXPECT_TRUE(PortSays("error: Connection refused"));
   EXPECT_TRUE(TaskHears("error: Connection refused"));
+  if (firewalld2_) {
+    // It accepts published ports before it asks policies.
+    const std::string rule =
+        " ipv4 mangle FORWARD 0 -s " + std::string(kNeighbour) + " -o swarm+ -j DROP";
+    Shell("firewall-cmd --direct --add-rule" + rule);
+    EXPECT_TRUE(PortSays("error: timed out"));
+    Shell("firewall-cmd --direct --remove-rule" + rule);
+  } else {
+    EXPECT_TRUE(PortSays("error: Connection refused"));
+  }
   ExpectNothingStaysAfter(SIGTERM);
 }
 
@@ -196,7 +215,7 @@ TEST_F(FirewallsTest, FirewalldWithIptables) {
 // Debian 12 has version 1, which gets the chain by which version 2 is known.
 TEST_F(FirewallsTest, Firewalld2IsToldOfTheInterface) {
   ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
-  Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");
+  if (!firewalld2_) Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");
   ASSERT_NO_FATAL_FAILURE(StartNode());
   EXPECT_TRUE(TaskHears("neighbour"));
   EXPECT_THAT(Shell("firewall-cmd --zone=trusted --list-interfaces"), HasSubstr("swarm"));
