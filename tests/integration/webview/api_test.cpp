@@ -157,7 +157,7 @@ TEST(WebviewStartTest, ACertificateOpensThePageOverTls) {
   // An authority, and a certificate of its own for each side; "other" is signed by nobody.
   const Finished made = Execute({"sh", "-ec", R"(cd "$0"
 new="openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes"
-$new -x509 -subj /CN=authority -keyout ca.key -out ca.pem
+$new -x509 -subj /CN=authority -addext keyUsage=keyCertSign -keyout ca.key -out ca.pem
 $new -x509 -subj /CN=other -keyout other.key -out other.pem
 echo subjectAltName=IP:127.0.0.1 > names
 for who in server client; do
