@@ -2,6 +2,7 @@
 import glob
 import itertools
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -38,6 +39,8 @@ def prepare_packages(folder, build):
 
 def prepare_root(folder, codename, *ages, also=""):
     """Fetches a Debian with what these packages depend on, so the test must still have a way out."""
+    if codename == "bookworm" and platform.freedesktop_os_release().get("VERSION_CODENAME") != codename:
+        machines.skip("this machine is not Debian 12, so its packages cannot be installed there")
     packages = [file for age in ages for name in ("swarmd", "swarmctl")
                 for file in glob.glob("%s/shared/%s/%s_*.deb" % (folder, age, name))]
     os.symlink(output_of("clean-debian", codename, also, *packages), os.path.join(folder, codename))
