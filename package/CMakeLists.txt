@@ -1,5 +1,4 @@
-# What is installed beside the programs, and the Debian packages:
-#   cmake --build --preset release --target package
+# What is installed beside the programs, and the Debian packages, which tools/packages makes.
 # Components: swarmd, swarmctl, libraries, docs, headers; `sdk` is all that plugin authors need.
 
 # --- manuals and completion, from what the programs say of themselves ---
@@ -25,8 +24,6 @@ endforeach()
 
 # --- the service ---
 # Its files name places, which are known when it is installed.
-install(CODE "set(source \"${CMAKE_CURRENT_SOURCE_DIR}\")
-set(build \"${CMAKE_CURRENT_BINARY_DIR}\")" COMPONENT swarmd)
 install(SCRIPT install_service.cmake COMPONENT swarmd)
 
 # --- documentation ---

@@ -1,13 +1,19 @@
-# Installs the unit and the configuration of the service. `source`: this folder; `build`: for files
-# that are made here.
-set(bin ${CMAKE_INSTALL_PREFIX}/bin)
-set(doc ${CMAKE_INSTALL_PREFIX}/share/doc/swarmd)
-set(etc ${CMAKE_INSTALL_PREFIX}/etc)
-if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
+# Installs the unit and the configuration of the service.
+set(source ${CMAKE_CURRENT_LIST_DIR})
+# systemd takes no relative paths, but --prefix does. The prefix / arrives here as an empty text.
+get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+string(REGEX REPLACE "/$" "" prefix "${prefix}")
+set(bin ${prefix}/bin)
+set(doc ${prefix}/share/doc/swarmd)
+set(etc ${prefix}/etc)
+if(prefix STREQUAL "/usr")
   set(etc /etc)
 endif()
-configure_file(${source}/swarmd.service.in ${build}/swarmd.service @ONLY)
-file(INSTALL ${build}/swarmd.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
+# The unit is written in its place, because two installations may use one build folder at once.
+set(unit ${prefix}/lib/systemd/system/swarmd.service)
+message(STATUS "Installing: $ENV{DESTDIR}${unit}")
+configure_file(${source}/swarmd.service.in $ENV{DESTDIR}${unit} @ONLY NO_SOURCE_PERMISSIONS)
+list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${unit})
 # What an operator has changed stays.
 if(NOT EXISTS $ENV{DESTDIR}${etc}/swarmd/swarmd.yaml)
   # It may come to hold a join token.

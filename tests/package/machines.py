@@ -119,6 +119,36 @@ def bind_text(folder, path, text):
     run("mount", "--bind", file.name, path)
 
 
+def hide(path):
+    """From now on, this test finds that folder empty."""
+    run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", path)
+
+
+@contextlib.contextmanager
+def running(*words):
+    """Runs a server during the block, and prints the end of its log if the block fails."""
+    with tempfile.NamedTemporaryFile("a") as log:
+        server = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        try:
+            yield server
+        except Exception:
+            print("== %s\n%s" % (" ".join(words), run("tail", "-n", "40", log.name)))
+            raise
+        finally:
+            server.terminate()
+            server.wait(60)
+
+
+def output(*words):
+    """Returns what a command prints, also if it fails."""
+    return subprocess.run(words, capture_output=True, text=True, timeout=60).stdout
+
+
+def page(address):
+    """Returns the page at an HTTP address, or an empty text."""
+    return output("timeout", "5", "busybox", "wget", "-q", "-O", "-", address)
+
+
 def main(inside, usage, arguments, prepare=lambda *_: None, own_groups=False):
     """Runs `inside(FOLDER, ARGUMENT ...)` where machines can be made, and ends with what it returns. There
     is no way out of that network, so `prepare` runs before, with the same arguments. `arguments` lists how
