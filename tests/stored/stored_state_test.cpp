@@ -70,8 +70,10 @@ void ExpectObjects(const std::string& file, const google::protobuf::RepeatedPtrF
 class StoredStateTest : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
+    // Only root can unpack the layers of images, so this takes just the log and its keys.
     const Finished unpacked =
-        Execute({"tar", "--extract", "--file", Stored(".tar.xz"), "--directory", folder_ / ""});
+        Execute({"tar", "--extract", "--file", Stored(".tar.xz"), "--directory", folder_ / "",
+                 "--strip-components=1", "--wildcards", "*/raft", "*/certificates"});
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
   }
 
@@ -79,6 +81,12 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
   std::string name() const { return std::string(GetParam()).substr(2); }
   std::string Stored(const std::string& ending) const {
     return SourceDirectory() + "/tests/stored/" + GetParam() + ending;
+  }
+  // The folders of the third release share their lists, and have none of tasks.
+  static bool HasOwnLists() { return !std::string_view(GetParam()).starts_with("3/"); }
+  std::string List(const std::string& kind) const {
+    if (HasOwnLists()) return Stored("." + kind + ".json");
+    return SourceDirectory() + "/tests/stored/3/" + kind + ".json";
   }
 
   Result<LogKeys> ReadKeys() {
@@ -90,7 +98,7 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
     }
     SWARM_ASSIGN_OR_RETURN(
         const pki::KeyFile file,
-        pki::KeyFile::Parse(ReadText(folder_ / (name() + "/certificates/swarm-node.key")), kek));
+        pki::KeyFile::Parse(ReadText(folder_ / "certificates/swarm-node.key"), kek));
     return ca::ReadLogKeys(file, kek);
   }
 
@@ -98,7 +106,7 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
   Result<pb::StoreSnapshot> Read() {
     SWARM_ASSIGN_OR_RETURN(const LogKeys keys, ReadKeys());
     raft::MemberOptions options;
-    options.log.storage.directory = folder_ / (name() + "/raft");
+    options.log.storage.directory = folder_ / "raft";
     options.log.storage.key = keys.current;
     options.log.storage.pending_key = keys.pending;
     options.log.force_new_cluster = name() == "group";  // the others are not here
@@ -136,15 +144,19 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     const auto schedule = [](const pb::Resource& one) { return one.kind() == "swarm.schedule"; };
     EXPECT_EQ(Remove(*objects->mutable_tasks(), replaced), 1);
     EXPECT_EQ(Remove(*objects->mutable_resources(), schedule), 1);
-    ExpectObjects(Stored(".volume.json"), objects->volumes());
-    ExpectObjects(Stored(".engine.json"), objects->resources());
+    ExpectObjects(List("volume"), objects->volumes());
+    ExpectObjects(List("engine"), objects->resources());
   }
-  ExpectObjects(Stored(".service.json"), objects->services());
-  ExpectObjects(Stored(".task.json"), objects->tasks());
-  ExpectObjects(Stored(".node.json"), objects->nodes());
-  ExpectObjects(Stored(".network.json"), objects->networks());
-  ExpectObjects(Stored(".secret.json"), objects->secrets());
-  ExpectObjects(Stored(".config.json"), objects->configs());
+  ExpectObjects(List("service"), objects->services());
+  if (HasOwnLists()) {
+    ExpectObjects(List("task"), objects->tasks());
+  } else {
+    EXPECT_EQ(objects->tasks_size(), 3);
+  }
+  ExpectObjects(List("node"), objects->nodes());
+  ExpectObjects(List("network"), objects->networks());
+  ExpectObjects(List("secret"), objects->secrets());
+  ExpectObjects(List("config"), objects->configs());
 }
 
 std::string CaseName(const testing::TestParamInfo<const char*>& info) {
@@ -155,6 +167,7 @@ INSTANTIATE_TEST_SUITE_P(FirstRelease, StoredStateTest,
                          testing::Values("1/alone", "1/group", "1/locked"), CaseName);
 INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest, testing::Values("2/plain", "2/locked"),
                          CaseName);
+INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("3/raft"), CaseName);
 
 }  // namespace
 }  // namespace swarm::test

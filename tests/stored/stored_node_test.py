@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""Starts real nodes on all that release 0.2.0 has left in 3/. See README.md.
+
+usage: PYTHONPATH=tests/package stored_node_test.py BUILD      exit code 77: not possible on this machine
+"""
+import contextlib
+import json
+import os
+import subprocess
+import time
+from pathlib import Path
+
+import machines
+from machines import check, eventually, output, run
+
+STORED = Path(__file__).resolve().parent / "3"
+# The stored state names these addresses. They exist only in the network namespace of this test.
+NODE, ETCD = "10.77.0.1", "10.77.0.254"
+
+
+def stored(kind):
+    return json.loads((STORED / (kind + ".json")).read_text(encoding="utf-8"))
+
+
+def shown(*words):
+    return json.loads(run("swarmctl", *words, "--format", "json"))
+
+
+def is_past(moment):
+    return moment < time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+
+
+def expect(what, found, expected):
+    """Compares JSON. A later release may show more keys."""
+    if isinstance(expected, dict) and isinstance(found, dict):
+        for key, value in expected.items():
+            expect("%s.%s" % (what, key), found.get(key), value)
+    elif isinstance(expected, list) and isinstance(found, list) and len(found) == len(expected):
+        for index, value in enumerate(expected):
+            expect("%s[%d]" % (what, index), found[index], value)
+    else:
+        check(found == expected, "%s is %r, not %r" % (what, found, expected))
+
+
+def unpack(archive, *members):
+    # An attribute marks the folders of a layer that hide those below.
+    run("tar", "--extract", "--xattrs", "--xattrs-include=trusted.*", "--file", STORED / archive, *members)
+
+
+@contextlib.contextmanager
+def node(*flags):
+    with machines.running("swarmd", "--config", "n1.yaml", "--state-dir", os.path.abspath("n1"),
+                          "--hostname", "n1", "--listen-remote-api", NODE + ":4242",
+                          "--listen-control-api", os.environ["SWARM_SOCKET"], *flags) as server:
+        eventually("the node is ready",
+                   lambda: server.poll() is not None or "READY" in output("swarmctl", "node", "ls"))
+        check(server.poll() is None, "the node has ended")
+        yield
+
+
+def expect_objects():
+    for kind in ("service", "network", "secret", "config"):
+        found, expected = (sorted(objects, key=lambda one: one["id"])
+                           for objects in (shown(kind, "ls"), stored(kind)))
+        expect(kind, found, expected)
+    # The other fields describe the machine on which the node runs now.
+    expect("node", shown("node", "ls"),
+           [{key: one[key] for key in ("id", "spec", "role")} for one in stored("node")])
+
+
+def expect_grant():
+    unpack("raft.tar.xz", "ci")
+    grant, = stored("access")
+    valid = not is_past(grant["expires_at"])
+    expect("grant", shown("access", "ls"), [grant if valid else {**grant, "state": "EXPIRED"}])
+    if valid:
+        holder = ["swarmctl", "--socket", "tcp://%s:4242" % NODE, "--credentials", "ci"]
+        check("shop_web" in run(*holder, "service", "ls"), "the grant does not show its stack")
+        refused = subprocess.run([*holder, "access", "ls"], capture_output=True, text=True, timeout=60)
+        check(refused.returncode != 0 and "deployer" in refused.stderr,
+              "the grant is not held to its role: " + refused.stderr)
+
+
+def inside(task, script):
+    """The task may still be waiting to replace the one that ran when the state was stored."""
+    eventually(task + " runs", lambda: output("swarmctl", "exec", task, "--", "echo", "here") == "here\n")
+    return run("swarmctl", "exec", task, "--", "sh", "-c", script)
+
+
+def expect_application():
+    # The image's second layer replaces index.html, deletes /www/gone, and hides /old/a.
+    eventually("the port answers", lambda: machines.page("http://%s:8080" % NODE) == "two\n")
+    expect("the image", inside("shop_web.1", "echo /www/* /old/* $FROM_IMAGE"),
+           "/www/index.html /www/same /old/b yes\n")
+    expect("the secret and the config", inside("shop_web.1", "cat /run/secrets/key /conf"), "two\na=1")
+    expect("the volume", inside("shop_db.1", "cat /data/row"), "kept\n")
+    expect("the service's name", inside("shop_db.1", "wget -q -O - http://web"), "two\n")
+
+
+def expect_writes():
+    run("swarmctl", "service", "update", "shop_db", "--replicas", "2", "--wait")
+
+
+def backup():
+    Path("n1.yaml").write_text("plugins: {executor: [{use: sim}]}\n", encoding="utf-8")
+    # git does not keep the key's mode.
+    run("install", "--mode", "600", STORED / "cluster.backup", STORED / "cluster.backup.key", ".")
+    with node("--restore", "cluster.backup", "--restore-key-file", "cluster.backup.key"):
+        expect_objects()
+        expect_grant()
+        expect_writes()
+
+
+def cluster_in_etcd():
+    unpack("etcd.tar.xz")
+    address = "http://%s:2379" % ETCD
+    with machines.running("etcd", "--data-dir", "etcd", "--listen-client-urls", address,
+                          "--advertise-client-urls", address):
+        eventually("etcd is healthy", lambda: "true" in machines.page(address + "/health"))
+        with node():
+            expect_objects()
+            # This change is in etcd's log, after the snapshot that the restore wrote.
+            expect("node", shown("node", "ls"), [{"spec": {"annotations": {"labels": {"after": "restore"}}}}])
+            expect("audit", shown("audit")[:1], [{"method": "UpdateNode", "name": "n1"}])
+            expect_grant()
+            expect_writes()
+
+
+def state_folder():
+    unpack("raft.tar.xz")
+    with node():
+        expect_objects()
+        records = stored("audit")
+        expect("audit", shown("audit")[:len(records)], records)
+        expect_grant()
+        expect_application()
+        expect("image", shown("image", "ls"), stored("image"))
+        expect_writes()
+
+
+def main(folder, build):
+    if not is_past(stored("audit")[-1]["time"]):
+        machines.skip("this machine has a date at which the stored certificates are not valid yet")
+    machines.hide("/run")
+    for address in (NODE, ETCD):
+        run("ip", "address", "add", address + "/24", "dev", "bridge")
+    os.environ.update(PATH="%s/bin:%s" % (build, os.environ["PATH"]), SWARM_SOCKET="/run/swarmd.sock")
+    failed = False
+    # The last case leaves containers, which end with the namespaces.
+    for case in (backup, cluster_in_etcd, state_folder):
+        os.mkdir(os.path.join(folder, case.__name__))
+        os.chdir(os.path.join(folder, case.__name__))
+        try:
+            case()
+            print("passed:", case.__name__)
+        except (RuntimeError, subprocess.SubprocessError) as error:
+            print("FAILED: %s: %s %s" % (case.__name__, error, getattr(error, "stderr", "")))
+            failed = True
+    return failed
+
+
+if __name__ == "__main__":
+    machines.main(main, __doc__, [1], own_groups=True)
