@@ -22,8 +22,9 @@ class ExternalExecutorTest : public testing::Test {
                   folder_ / "usr"}));
     Good(Execute({"cmake", "--install", BuildDirectory() + "/sdk", "--component", "swarmd",
                   "--prefix", folder_ / "usr"}));
-    std::filesystem::copy(folder_ / "usr/share/swarmd/templates/executor-python", folder_ / "mine");
+    std::filesystem::copy(Templates() + "/executor-python", folder_ / "mine");
   }
+  virtual std::string Templates() const { return folder_ / "usr/share/swarmd/templates"; }
   std::string Program() const { return folder_ / "mine/executor.py"; }
   std::string Entry(const std::string& name) const {
     return "{use: external, name: " + name + ", command: [" + Program() + "]}";
@@ -64,7 +65,20 @@ class ExternalExecutorTest : public testing::Test {
   TemporaryFolder folder_;
 };
 
-TEST_F(ExternalExecutorTest, TheTemplatePassesTheConformanceCommand) {
+// The parameter is "installed", or an earlier release whose template must still work unchanged.
+class PythonTemplateTest : public ExternalExecutorTest,
+                           public testing::WithParamInterface<std::string> {
+ protected:
+  std::string Templates() const override {
+    if (GetParam() == "installed") return ExternalExecutorTest::Templates();
+    return SourceDirectory() + "/sdk/compatibility/" + GetParam();
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest, testing::Values("installed", "31b4383"),
+                         [](const auto& release) { return release.param; });
+
+TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
   // Each part has the time limit of one command.
   for (const char* part : {"ExecutorSuite.A*", "ExecutorSuite.*-*.A*", "ProgramSuite.*"}) {
     const Finished run = Conformance({std::string("--gtest_filter=") + part, Program()});
@@ -93,7 +107,7 @@ TEST_F(ExternalExecutorTest, WrongProgramsFailTheConformanceCommand) {
   EXPECT_EQ(Conformance({}).code, 2);
 }
 
-TEST_F(ExternalExecutorTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
+TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
   TestCluster cluster({.executor = Entry("python")});
   ASSERT_TRUE(cluster.StartNode("m"));
   TestNode& node = cluster["m"];
