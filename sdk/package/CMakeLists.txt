@@ -4,9 +4,9 @@ set(package ${CMAKE_INSTALL_LIBDIR}/cmake/swarmd)
 set(SWARMD_SDK_DIR share/swarmd/sdk)
 configure_package_config_file(swarmdConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfig.cmake
   INSTALL_DESTINATION ${package} PATH_VARS SWARMD_SDK_DIR)
-# Plugins fit one version exactly.
+# A plugin's sources fit every later SDK. The loader decides whether a binary fits.
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion.cmake
-  VERSION ${PROJECT_VERSION} COMPATIBILITY ExactVersion)
+  VERSION ${PROJECT_VERSION} COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfig.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion.cmake
   ${CMAKE_SOURCE_DIR}/cmake/SwarmTargets.cmake DESTINATION ${package} COMPONENT headers)

@@ -1,5 +1,5 @@
 // The SDK as a plugin author meets it: installed, the templates copied out and built against it,
-// the plugins loaded.
+// the plugins loaded. CMake takes this build's compiler from the environment variable CXX.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/wait.h>
@@ -22,6 +22,7 @@ namespace fs = std::filesystem;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
+using testing::Not;
 
 struct Finished {
   int code;
@@ -53,21 +54,33 @@ class OutsideTest : public testing::Test {
   }
   static void TearDownTestSuite() { fs::remove_all(folder_); }
 
-  // The folder with the plugin built from a template.
-  static std::string Build(const std::string& role, const std::string& copy) {
-    const std::string source = folder_ + "/" + copy;
+  // The folder with the plugin built from a template. Each template is built once.
+  static std::string Build(const std::string& role) {
+    const std::string source = folder_ + "/" + role;
     const std::string build = source + "/build";
+    if (fs::exists(source)) return build + "/plugins";
     fs::copy(folder_ + "/prefix/share/swarmd/templates/" + role, source,
              fs::copy_options::recursive);
     const Finished configured =
         Shell("cmake -G Ninja -S '" + source + "' -B '" + build + "' -DCMAKE_PREFIX_PATH='" +
               folder_ + "/prefix' -DCMAKE_CXX_FLAGS='-O0 -Werror' " + Launcher());
     EXPECT_EQ(configured.code, 0) << configured.output;
+    EXPECT_THAT(configured.output, Not(HasSubstr("the compilers differ")));
     const Finished built = Shell(
         // The folder's name is new in each run, and must not keep ccache from knowing the sources.
         "CCACHE_BASEDIR='" + folder_ + "' CCACHE_NOHASHDIR=true cmake --build '" + build + "'");
     EXPECT_EQ(built.code, 0) << built.output;
     return build + "/plugins";
+  }
+  // Configures a project with these lines. All use one folder, so CMake probes the compiler once.
+  static Finished Configure(const std::string& lines) {
+    const std::string source = folder_ + "/other";
+    fs::create_directory(source);
+    std::ofstream(source + "/CMakeLists.txt")
+        << "cmake_minimum_required(VERSION 3.22)\nproject(other CXX)\n"
+        << lines;
+    return Shell("cmake -G Ninja -S '" + source + "' -B '" + source +
+                 "/build' -DCMAKE_PREFIX_PATH='" + folder_ + "/prefix'");
   }
   static std::string Launcher() {
     return Shell("ccache --version").code == 0 ? "-DCMAKE_CXX_COMPILER_LAUNCHER=ccache" : "";
@@ -80,7 +93,7 @@ TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
   host::PluginRegistry registry;
   std::string path;
   for (const char* role : {"executor", "network", "proxy", "consensus", "component"})
-    path += (path.empty() ? "" : ", ") + Build(role, role);
+    path += (path.empty() ? "" : ", ") + Build(role);
   const auto find = [&registry](std::string_view name, const std::vector<std::string>& folders) {
     return registry.Load(name, folders);
   };
@@ -117,7 +130,7 @@ TEST_F(OutsideTest, ThePagesThatHeadersReferToAreInstalled) {
 }
 
 TEST_F(OutsideTest, PluginInstallsBesideTheCore) {
-  const std::string built = fs::path(Build("proxy", "proxy-again")).parent_path();
+  const std::string built = fs::path(Build("proxy")).parent_path();
   const Finished installed =
       Shell("cmake --install '" + built + "' --prefix '" + folder_ + "/prefix'");
   ASSERT_EQ(installed.code, 0) << installed.output;
@@ -142,19 +155,24 @@ TEST_F(OutsideTest, TheSuitesOfDispatcherAndControlBuildOutsideTheTree) {
   EXPECT_EQ(built.code, 0) << built.output;
 }
 
-// A wrong version of the SDK is refused by CMake, before anything is built.
-TEST_F(OutsideTest, OtherVersionIsRefused) {
-  const std::string source = folder_ + "/other";
-  fs::create_directory(source);
-  const std::string lists =
-      "cmake_minimum_required(VERSION 3.22)\nproject(other CXX)\n"
-      "find_package(swarmd 99 REQUIRED)\n";
-  std::FILE* file = std::fopen((source + "/CMakeLists.txt").c_str(), "w");
-  ASSERT_NE(file, nullptr);
-  std::fputs(lists.c_str(), file);
-  std::fclose(file);
-  const Finished configured = Shell("cmake -S '" + source + "' -B '" + source +
-                                    "/build' -DCMAKE_PREFIX_PATH='" + folder_ + "/prefix'");
+TEST_F(OutsideTest, AProjectThatAsksForAnEarlierReleaseGetsThisOne) {
+  for (const std::string version : {"0.1.0", "0.2", "0.2.0"}) {
+    const Finished configured = Configure("find_package(swarmd " + version + " REQUIRED)\n");
+    EXPECT_EQ(configured.code, 0) << configured.output;
+  }
+}
+
+TEST_F(OutsideTest, AnotherCompilerGetsAWarning) {
+  const Finished configured =
+      Configure("set(CMAKE_CXX_COMPILER_VERSION 99.1)\nfind_package(swarmd REQUIRED)\n");
+  EXPECT_EQ(configured.code, 0) << configured.output;
+  EXPECT_THAT(configured.output, HasSubstr("the compilers differ"));
+  EXPECT_THAT(configured.output, HasSubstr("-DCMAKE_CXX_COMPILER=/"));
+}
+
+// CMake refuses an SDK that is too old, before anything is built.
+TEST_F(OutsideTest, AProjectThatAsksForALaterReleaseIsRefused) {
+  const Finished configured = Configure("find_package(swarmd 99 REQUIRED)\n");
   EXPECT_NE(configured.code, 0);
   EXPECT_THAT(configured.output, HasSubstr("99"));
 }

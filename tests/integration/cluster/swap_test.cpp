@@ -2,7 +2,7 @@
 // plugins. The outside ones are the SDK's templates, built against the installed SDK.
 #include <gtest/gtest.h>
 
-#include <sstream>
+#include <filesystem>
 
 #include "support/test_cluster.h"
 
@@ -17,19 +17,28 @@ std::string Digests() {
 }
 
 // Installs the SDK and builds every template outside the tree; the folder with their modules.
+// CMake takes this build's compiler from the environment variable CXX. Folders and flags are those
+// of sdk_test, so that ccache compiles each template once for both suites.
 const std::string& OutsidePlugins() {
   static TemporaryFolder folder;
   static const std::string built = [] {
     const std::string prefix = folder / "prefix";
-    Finished step = Execute({"cmake", "--install", BuildDirectory(), "--prefix", prefix});
+    Finished step =
+        Execute({"cmake", "--install", BuildDirectory(), "--component", "sdk", "--prefix", prefix});
     EXPECT_EQ(step.code, 0) << step.err;
+    const std::string launcher =
+        Execute({"sh", "-c", "command -v ccache"}).code == 0 ? "ccache" : "";
     for (const char* name : {"executor", "proxy", "consensus"}) {
-      const std::string build = folder / std::string(name);
-      step = Execute({"cmake", "-G", "Ninja", "-S", prefix + "/share/swarmd/templates/" + name,
-                      "-B", build, "-DCMAKE_PREFIX_PATH=" + prefix, "-DCMAKE_BUILD_TYPE=Debug"});
+      const std::string source = folder / std::string(name);
+      const std::string build = source + "/build";
+      std::filesystem::copy(prefix + "/share/swarmd/templates/" + name, source);
+      step = Execute({"cmake", "-G", "Ninja", "-S", source, "-B", build,
+                      "-DCMAKE_PREFIX_PATH=" + prefix, "-DCMAKE_CXX_FLAGS=-O0 -Werror",
+                      "-DCMAKE_CXX_COMPILER_LAUNCHER=" + launcher});
       EXPECT_EQ(step.code, 0) << step.out << step.err;
       // Beside other suites, the compiler may need more than the minute that Execute allows.
-      Process compiler({"cmake", "--build", build}, build + ".log");
+      Process compiler({"cmake", "--build", build}, build + ".log",
+                       {{"CCACHE_BASEDIR", folder / ""}, {"CCACHE_NOHASHDIR", "true"}});
       EXPECT_EQ(compiler.Wait(std::chrono::minutes(10)), 0) << ReadText(build + ".log");
       Execute({"mkdir", "-p", folder / "plugins"});
       Execute(
