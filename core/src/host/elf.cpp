@@ -22,7 +22,7 @@ Status Damaged() { return {Code::kInvalidArgument, "a damaged shared object"}; }
 
 // A structure at an offset, or nothing when it reaches past the end.
 template <class T>
-std::optional<T> At(std::string_view image, std::uint64_t offset) {
+std::optional<T> ReadAt(std::string_view image, std::uint64_t offset) {
   if (offset > image.size() || image.size() - offset < sizeof(T)) return std::nullopt;
   T out;
   std::memcpy(&out, image.data() + offset, sizeof(T));
@@ -38,7 +38,7 @@ Result<std::vector<std::string>> ReadSymbols(std::string_view image, const Elf64
                                              const Elf64_Shdr& strings) {
   std::vector<std::string> out;
   for (std::uint64_t at = 0; at + sizeof(Elf64_Sym) <= table.sh_size; at += sizeof(Elf64_Sym)) {
-    const auto symbol = At<Elf64_Sym>(image, table.sh_offset + at);
+    const auto symbol = ReadAt<Elf64_Sym>(image, table.sh_offset + at);
     if (!symbol) return Damaged();
     if (!Exported(*symbol)) continue;
     const std::uint64_t begin = strings.sh_offset + symbol->st_name;
@@ -56,17 +56,17 @@ Result<std::vector<std::string>> ReadSymbols(std::string_view image, const Elf64
 }  // namespace
 
 Result<std::vector<std::string>> ExportedSymbols(std::string_view image) {
-  const auto header = At<Elf64_Ehdr>(image, 0);
+  const auto header = ReadAt<Elf64_Ehdr>(image, 0);
   if (!header || std::memcmp(header->e_ident, ELFMAG, SELFMAG) != 0)
     return NotShared("it does not begin as an ELF file");
   if (header->e_ident[EI_CLASS] != ELFCLASS64) return NotShared("it is not of 64 bits");
   if (header->e_type != ET_DYN) return NotShared("it is another kind of ELF file");
   for (unsigned i = 0; i < header->e_shnum; ++i) {
-    const auto table = At<Elf64_Shdr>(image, header->e_shoff + i * sizeof(Elf64_Shdr));
+    const auto table = ReadAt<Elf64_Shdr>(image, header->e_shoff + i * sizeof(Elf64_Shdr));
     if (!table) return Damaged();
     if (table->sh_type != SHT_DYNSYM) continue;
     const auto strings =
-        At<Elf64_Shdr>(image, header->e_shoff + table->sh_link * sizeof(Elf64_Shdr));
+        ReadAt<Elf64_Shdr>(image, header->e_shoff + table->sh_link * sizeof(Elf64_Shdr));
     if (!strings) return Damaged();
     return ReadSymbols(image, *table, *strings);
   }

@@ -25,13 +25,13 @@ constexpr std::string_view kPrefix = "libswarm_";
 constexpr std::string_view kSuffix = ".so";
 constexpr std::string_view kSymbolPrefix = "swarm_plugin_";
 
-Status Refused(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
+Status FileRefused(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
 
 // Whoever can change `path`, the file or its folder, could run code with this program's rights.
 Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view what) {
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0)
-    return Refused("cannot examine its " + std::string(what) + " " + path.string());
+    return FileRefused("cannot examine its " + std::string(what) + " " + path.string());
   std::string who;
   std::string cure = "chmod go-w " + file.parent_path().string() + " " + file.string();
   if (info.st_uid != 0 && info.st_uid != ::geteuid()) {
@@ -49,22 +49,23 @@ Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view
   }
   char mode[8];
   std::snprintf(mode, sizeof mode, "%04o", static_cast<unsigned>(info.st_mode & 07777));
-  return Refused("its " + std::string(what) + " " + path.string() + " can be written by " + who +
-                 " (mode " + mode + "); only root and the user running this program may; " + cure);
+  return FileRefused("its " + std::string(what) + " " + path.string() + " can be written by " +
+                     who + " (mode " + mode +
+                     "); only root and the user running this program may; " + cure);
 }
 
 // The file is mapped because its symbols are a small part of it. Reading all plugins whole would
 // take most of a node's start.
 Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
   const int handle = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (handle < 0) return Refused("it cannot be read");
+  if (handle < 0) return FileRefused("it cannot be read");
   struct stat info{};
   const bool regular = ::fstat(handle, &info) == 0 && S_ISREG(info.st_mode);
   const std::size_t size = regular ? static_cast<std::size_t>(info.st_size) : 0;
   void* image = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, handle, 0);
   ::close(handle);
   if (size == 0) return ExportedSymbols({});
-  if (image == MAP_FAILED) return Refused("it cannot be read");
+  if (image == MAP_FAILED) return FileRefused("it cannot be read");
   auto symbols = ExportedSymbols({static_cast<const char*>(image), size});
   ::munmap(image, size);
   return symbols;
@@ -75,14 +76,14 @@ Status CheckExports(const std::string& file, const std::string& wanted) {
   if (symbols == std::vector<std::string>{wanted}) return Status::Ok();
   const bool found = std::find(symbols.begin(), symbols.end(), wanted) != symbols.end();
   if (found) {
-    return Refused("it exports " + std::to_string(symbols.size()) + " symbols (" +
-                   base::Join(symbols, ", ") + "); a plugin exports " + wanted + " alone");
+    return FileRefused("it exports " + std::to_string(symbols.size()) + " symbols (" +
+                       base::Join(symbols, ", ") + "); a plugin exports " + wanted + " alone");
   }
   for (const std::string& symbol : symbols) {
     if (!symbol.starts_with(kSymbolPrefix)) continue;
-    return Refused("its name asks for the symbol " + wanted + ", but it exports " + symbol);
+    return FileRefused("its name asks for the symbol " + wanted + ", but it exports " + symbol);
   }
-  return Refused("it exports no symbol " + wanted + "; it is not a plugin");
+  return FileRefused("it exports no symbol " + wanted + "; it is not a plugin");
 }
 
 Result<const PluginDescriptor*> MapDescriptor(const std::string& file, const std::string& symbol) {
@@ -94,7 +95,7 @@ Result<const PluginDescriptor*> MapDescriptor(const std::string& file, const std
     ::dlopen(file.c_str(), RTLD_NOW | RTLD_NOLOAD | RTLD_NODELETE);
     return &descriptor;
   } catch (const std::exception& error) {
-    return Refused(std::string("it cannot be loaded: ") + error.what());
+    return FileRefused(std::string("it cannot be loaded: ") + error.what());
   }
 }
 
@@ -102,15 +103,15 @@ Result<const PluginDescriptor*> Open(const std::string& file, std::string_view i
   const std::string symbol = std::string(kSymbolPrefix) + std::string(id);
   std::error_code error;
   const fs::path real = fs::canonical(file, error);
-  if (error) return Refused("it cannot be read: " + error.message());
+  if (error) return FileRefused("it cannot be read: " + error.message());
   SWARM_RETURN_IF_ERROR(CheckWriters(real, real.parent_path(), "folder"));
   SWARM_RETURN_IF_ERROR(CheckWriters(real, real, "file"));
   SWARM_RETURN_IF_ERROR(CheckExports(real, symbol));
   SWARM_ASSIGN_OR_RETURN(const PluginDescriptor* descriptor, MapDescriptor(real, symbol));
   SWARM_RETURN_IF_ERROR(CheckDescriptor(*descriptor));
   if (PluginId(descriptor->name) != id) {
-    return Refused("its file is called " + fs::path(file).filename().string() +
-                   ", but its descriptor names it " + descriptor->name);
+    return FileRefused("its file is called " + fs::path(file).filename().string() +
+                       ", but its descriptor names it " + descriptor->name);
   }
   return descriptor;
 }
@@ -181,8 +182,8 @@ Result<const PluginDescriptor*> PluginRegistry::Load(std::string_view name,
     const Result<const PluginDescriptor*> opened = Open(file, PluginId(name));
     if (!opened.ok()) return opened.status().WithContext("plugin file " + file + " refused");
     if ((*opened)->name != name) {
-      return Refused("plugin file " + file + " refused: its descriptor names it " +
-                     (*opened)->name + ", the configuration " + std::string(name));
+      return FileRefused("plugin file " + file + " refused: its descriptor names it " +
+                         (*opened)->name + ", the configuration " + std::string(name));
     }
     impl_->known.push_back({*opened, file});
     return *opened;

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxTimeoutDigits = 8;
 
 bool IsPlain(unsigned char c) { return c >= 0x20 && c <= 0x7e && c != '%'; }
 
-std::optional<Duration> Unit(char unit) {
+std::optional<Duration> TimeoutUnit(char unit) {
   using namespace std::chrono;
   switch (unit) {
     case 'H':
@@ -44,7 +44,7 @@ std::array<char, kPrefixBytes> Prefix(std::size_t message_bytes) {
 
 std::optional<Duration> ParseTimeout(std::string_view text) {
   if (text.size() < 2 || text.size() > kMaxTimeoutDigits + 1) return std::nullopt;
-  const auto unit = Unit(text.back());
+  const auto unit = TimeoutUnit(text.back());
   text.remove_suffix(1);
   long long count = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);

@@ -12,7 +12,7 @@ namespace {
 using Roles = std::span<const std::string>;
 
 // As Go prints a list: "[swarm-worker swarm-manager]".
-std::string Printed(Roles roles) {
+std::string PrintedRoles(Roles roles) {
   std::string out = "[";
   for (const auto& role : roles) {
     if (out.size() > 1) out += ' ';
@@ -32,7 +32,7 @@ Status Denied(std::string text) {
 }
 
 // How Go prints an error with a code inside of another one's text.
-std::string Quoted(const Status& inner) {
+std::string QuotedStatus(const Status& inner) {
   return "rpc error: code = " + std::string(CodeName(inner.code())) + " desc = " + inner.message();
 }
 
@@ -43,7 +43,7 @@ Status Removed(const std::string& node_id) {
 Status CheckPeer(const std::optional<Identity>& peer, Roles roles, const Policy& policy) {
   if (!peer) return {Code::kPermissionDenied, "no client certificates in request"};
   if (!Intersect(peer->roles, roles)) {
-    return Denied("remote certificate not part of OUs: " + Printed(roles));
+    return Denied("remote certificate not part of OUs: " + PrintedRoles(roles));
   }
   if (policy.removed && policy.removed(peer->node_id)) return Removed(peer->node_id);
   if (policy.organization.empty() || peer->organization != policy.organization) {
@@ -76,7 +76,7 @@ Status CheckForwarded(const Identity& caller, Roles roles, const Policy& policy)
     return Denied("missing information in forwarded request");
   }
   if (!Intersect(caller.roles, roles)) {
-    return Denied("unauthorized forwarded role, expecting: " + Printed(roles));
+    return Denied("unauthorized forwarded role, expecting: " + PrintedRoles(roles));
   }
   if (caller.organization != policy.organization) {
     return Denied("organization mismatch, expecting: " + policy.organization);
@@ -133,11 +133,11 @@ Result<Effective> Authorize(const Method& method, const Policy& policy,
   if (method.anonymous) return Anonymous(policy, peer, peer_address, metadata);
   if (!IsForwarded(metadata)) {
     const Status status = CheckPeer(peer, method.roles, policy);
-    if (!status.ok()) return Denied("unauthorized peer role: " + Quoted(status));
+    if (!status.ok()) return Denied("unauthorized peer role: " + QuotedStatus(status));
     return Effective{};
   }
   const Status forwarder = CheckPeer(peer, ManagerOnly(), policy);
-  if (!forwarder.ok()) return Denied("unauthorized forwarder role: " + Quoted(forwarder));
+  if (!forwarder.ok()) return Denied("unauthorized forwarder role: " + QuotedStatus(forwarder));
   auto caller = ForwardedIdentity(metadata);
   SWARM_RETURN_IF_ERROR(CheckForwarded(caller, method.roles, policy));
   return ForwardedCall(std::move(caller), peer_address, metadata);

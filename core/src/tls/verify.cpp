@@ -51,7 +51,7 @@ std::string FirstOf(std::vector<std::string> entries) {
   return entries.empty() ? std::string() : std::move(entries.front());
 }
 
-Status Refused(std::string why, Cause cause = Cause::kOther) {
+Status PeerRefused(std::string why, Cause cause = Cause::kOther) {
   return {Code::kUnauthenticated, std::move(why), cause};
 }
 
@@ -101,23 +101,24 @@ bool PathSearch::Signs(X509* issuer, X509* certificate) {
 Status CheckCertificate(X509* leaf, const Certificates& intermediates, const Certificates& roots,
                         Purpose purpose, const std::optional<std::string>& server_name,
                         std::int64_t now) {
-  if (!HasBegun(leaf, now)) return Refused("its certificate is not yet valid");
-  if (HasExpired(leaf, now)) return Refused("its certificate has expired");
+  if (!HasBegun(leaf, now)) return PeerRefused("its certificate is not yet valid");
+  if (HasExpired(leaf, now)) return PeerRefused("its certificate has expired");
   if (!PathSearch(intermediates, roots, now).Finds(leaf)) {
-    return Refused("its certificate was signed by an unknown authority", Cause::kUnknownAuthority);
+    return PeerRefused("its certificate was signed by an unknown authority",
+                       Cause::kUnknownAuthority);
   }
   const int id = purpose == Purpose::kServer ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
   if (X509_check_purpose(leaf, id, 0) != 1) {
     ERR_clear_error();
-    return Refused(std::string("its certificate is not made for ") +
-                   (purpose == Purpose::kServer ? "servers" : "clients"));
+    return PeerRefused(std::string("its certificate is not made for ") +
+                       (purpose == Purpose::kServer ? "servers" : "clients"));
   }
   if (server_name &&
       X509_check_host(leaf, server_name->data(), server_name->size(),
                       X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) != 1 &&
       X509_check_ip_asc(leaf, server_name->c_str(), 0) != 1) {
     ERR_clear_error();
-    return Refused("its certificate is not valid for the name " + *server_name);
+    return PeerRefused("its certificate is not valid for the name " + *server_name);
   }
   return Status::Ok();
 }

@@ -8,7 +8,7 @@ namespace swarm::pki {
 
 namespace {
 
-Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
+Status InvalidChain(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 std::string NameOf(const Certificate& certificate) {
   return "certificate of \"" + certificate.subject().common_name + "\"";
@@ -16,10 +16,11 @@ std::string NameOf(const Certificate& certificate) {
 
 Status CheckDates(const Certificate& certificate, WallTime now, Expiry expiry) {
   if (now < certificate.not_before()) {
-    return Invalid(NameOf(certificate) + " is not yet valid: check the clocks of both machines");
+    return InvalidChain(NameOf(certificate) +
+                        " is not yet valid: check the clocks of both machines");
   }
   if (expiry == Expiry::kEnforced && now > certificate.not_after()) {
-    return Invalid(NameOf(certificate) + " has expired");
+    return InvalidChain(NameOf(certificate) + " has expired");
   }
   return {};
 }
@@ -56,9 +57,10 @@ Result<std::vector<Certificate>> ParseRoots(std::string_view pem, WallTime now) 
   auto roots = ParseCertificates(pem);
   if (!roots.ok()) return roots.status().WithContext("root CA");
   for (const Certificate& root : *roots) {
-    if (!root.IsSelfSigned()) return Invalid("root CA: " + NameOf(root) + " is not self-signed");
+    if (!root.IsSelfSigned())
+      return InvalidChain("root CA: " + NameOf(root) + " is not self-signed");
     if (!root.HasStrongSignature()) {
-      return Invalid("root CA: " + NameOf(root) + " is not signed with SHA-256 or better");
+      return InvalidChain("root CA: " + NameOf(root) + " is not signed with SHA-256 or better");
     }
     if (Status dates = CheckDates(root, now, Expiry::kEnforced); !dates.ok()) {
       return dates.WithContext("root CA");
@@ -70,12 +72,12 @@ Result<std::vector<Certificate>> ParseRoots(std::string_view pem, WallTime now) 
 Result<Certificate> VerifyChain(const std::vector<Certificate>& chain,
                                 const std::vector<Certificate>& roots, WallTime now,
                                 Expiry expiry) {
-  if (chain.empty()) return Invalid("there is no certificate to verify");
+  if (chain.empty()) return InvalidChain("there is no certificate to verify");
   for (std::size_t i = 0; i < chain.size(); ++i) {
     SWARM_RETURN_IF_ERROR(CheckDates(chain[i], now, expiry));
     if (i + 1 < chain.size() && !chain[i].SignedBy(chain[i + 1])) {
-      return Invalid("the certificates do not form a chain: " + NameOf(chain[i]) +
-                     " is not signed by the next one");
+      return InvalidChain("the certificates do not form a chain: " + NameOf(chain[i]) +
+                          " is not signed by the next one");
     }
   }
   const auto acceptable = [&](const Certificate& root, const Period& common) {
@@ -85,10 +87,10 @@ Result<Certificate> VerifyChain(const std::vector<Certificate>& chain,
   bool reached = false;
   if (auto issuer = FindIssuer(chain, 0, roots, {}, acceptable, reached)) return *issuer;
   if (reached && expiry == Expiry::kAllowed) {
-    return Invalid(
+    return InvalidChain(
         "there is no time span for which all of the certificates, including a root, are valid");
   }
-  if (reached) return Invalid("the root of " + NameOf(chain[0]) + " is not valid now");
+  if (reached) return InvalidChain("the root of " + NameOf(chain[0]) + " is not valid now");
   return Status(Code::kInvalidArgument, NameOf(chain[0]) + " is signed by an unknown authority",
                 Cause::kUnknownAuthority);
 }

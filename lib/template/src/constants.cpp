@@ -92,7 +92,7 @@ struct Parts {
   std::string digits;  // without underscores
 };
 
-std::optional<Parts> Split(std::string_view text) {
+std::optional<Parts> SplitNumber(std::string_view text) {
   if (!UnderscoresAreGood(text)) return std::nullopt;
   Parts out;
   out.has_sign = !text.empty() && (text.front() == '+' || text.front() == '-');
@@ -118,7 +118,7 @@ std::optional<std::uint64_t> ReadWhole(std::string_view digits) {
 }
 
 std::optional<double> ReadReal(std::string_view text) {
-  const auto parts = Split(text);
+  const auto parts = SplitNumber(text);
   if (!parts || parts->digits.empty()) return std::nullopt;
   std::string_view digits = parts->digits;
   const bool hexadecimal = digits.size() > 2 && digits[0] == '0' && Lower(digits[1]) == 'x';
@@ -176,7 +176,7 @@ Result<std::optional<Value>> ReadNumber(std::string_view text) {
     if (imaginary) return std::optional(Value{Value::Complex(0, *imaginary)});
   }
   const bool looks_real = text.find_first_of(".eEpP") != text.npos;
-  const auto parts = Split(text);
+  const auto parts = SplitNumber(text);
   const auto whole = parts ? ReadWhole(parts->digits) : std::nullopt;
   constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
   if (whole && (*whole < kSignBit || (parts->negative && *whole == kSignBit))) {

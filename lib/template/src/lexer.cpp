@@ -15,7 +15,7 @@ namespace {
 using Kind = Token::Kind;
 
 bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
+bool IsDecimalDigit(char c) { return c >= '0' && c <= '9'; }
 
 std::string CodePoint(std::string_view rune) {
   return CodePointText(gotext::DecodeRune(rune), 4, true);
@@ -115,9 +115,9 @@ Token Lexer::Inside() {
   if (done()) return Fail("unclosed action");
   const char c = At();
   if (IsSpace(c)) return Spaces();
-  if (IsDigit(c) || c == '+' || c == '-') return Number();
+  if (IsDecimalDigit(c) || c == '+' || c == '-') return Number();
   // A point at the very end counts as a number.
-  if (c == '.' && (IsDigit(At(1)) || at_ + 1 == text_.size())) return Number();
+  if (c == '.' && (IsDecimalDigit(At(1)) || at_ + 1 == text_.size())) return Number();
   const std::string_view rune = gotext::FirstRune(text_.substr(at_));
   if (IsLetterOrDigit(rune)) return Word();
   at_ += rune.size();

@@ -105,7 +105,7 @@ Result<Value> ToJson(const Arguments& arguments) {
 
 using Texts = Function::Texts;
 
-constexpr Function kFunctions[] = {
+constexpr Function kOutputFunctions[] = {
     {"join", 2, false, Texts::kNone, JoinList},
     {"json", 1, false, Texts::kNone, ToJson},
     {"lower", 1, false, Texts::kAll, Changed<base::ToLower>},
@@ -119,7 +119,7 @@ constexpr Function kFunctions[] = {
 }  // namespace
 
 const Function* FindOutputFunction(std::string_view name) {
-  for (const Function& function : kFunctions) {
+  for (const Function& function : kOutputFunctions) {
     if (function.name == name) return &function;
   }
   return FindFunction(name);

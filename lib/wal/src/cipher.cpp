@@ -13,7 +13,7 @@
 namespace swarm::wal {
 namespace {
 
-using Record = docker::swarmkit::v1::MaybeEncryptedRecord;
+using SealedRecord = docker::swarmkit::v1::MaybeEncryptedRecord;
 
 constexpr std::size_t kTagSize = crypto_secretbox_MACBYTES;
 static_assert(crypto_secretbox_NONCEBYTES == 24 && crypto_secretbox_KEYBYTES == 32);
@@ -34,8 +34,8 @@ std::optional<std::string> OpenSecretbox(const Key& key, std::string_view box,
 
 // What precedes a text of this size, with room for its tag.
 void BeginSecretbox(std::string& out, std::size_t size) {
-  PutNumber(out, Record::kAlgorithmFieldNumber, Record::SECRETBOX_SALSA20_POLY1305);
-  PutBytesHeader(out, Record::kDataFieldNumber, kTagSize + size);
+  PutNumber(out, SealedRecord::kAlgorithmFieldNumber, SealedRecord::SECRETBOX_SALSA20_POLY1305);
+  PutBytesHeader(out, SealedRecord::kDataFieldNumber, kTagSize + size);
   out.append(kTagSize, '\0');
 }
 
@@ -45,13 +45,13 @@ struct Fields {
   std::string_view nonce;
 };
 
-std::optional<Fields> ParseRecord(std::string_view record) {
+std::optional<Fields> ParseSealedRecord(std::string_view record) {
   Fields fields;
   FieldReader reader(record);
   while (reader.Next()) {
-    if (reader.IsNumber(Record::kAlgorithmFieldNumber)) fields.algorithm = reader.number();
-    if (reader.IsBytes(Record::kDataFieldNumber)) fields.data = reader.bytes();
-    if (reader.IsBytes(Record::kNonceFieldNumber)) fields.nonce = reader.bytes();
+    if (reader.IsNumber(SealedRecord::kAlgorithmFieldNumber)) fields.algorithm = reader.number();
+    if (reader.IsBytes(SealedRecord::kDataFieldNumber)) fields.data = reader.bytes();
+    if (reader.IsBytes(SealedRecord::kNonceFieldNumber)) fields.nonce = reader.bytes();
   }
   if (!reader.ok()) return std::nullopt;
   return fields;
@@ -111,7 +111,7 @@ void Sealer::FinishSecretbox(std::string& out, std::size_t size) {
   const std::string_view nonce = NextNonce();
   auto* text = reinterpret_cast<unsigned char*>(out.data() + out.size() - size);
   crypto_secretbox_detached(text, text - kTagSize, text, size, Bytes(nonce), key_.data());
-  PutBytes(out, Record::kNonceFieldNumber, nonce);
+  PutBytes(out, SealedRecord::kNonceFieldNumber, nonce);
 }
 
 Status Sealer::SealFernet(std::string& out, std::string_view head, std::string_view tail) {
@@ -123,8 +123,8 @@ Status Sealer::SealFernet(std::string& out, std::string_view head, std::string_v
   text.append(tail);
   SWARM_ASSIGN_OR_RETURN(std::string token,
                          fernet::Encode(key_, text, static_cast<std::uint64_t>(seconds), iv));
-  PutNumber(out, Record::kAlgorithmFieldNumber, Record::FERNET_AES_128_CBC);
-  PutBytes(out, Record::kDataFieldNumber, token);
+  PutNumber(out, SealedRecord::kAlgorithmFieldNumber, SealedRecord::FERNET_AES_128_CBC);
+  PutBytes(out, SealedRecord::kDataFieldNumber, token);
   return Status::Ok();
 }
 
@@ -134,10 +134,10 @@ Unsealer::Unsealer(const std::vector<std::string>& keys, bool fips) : fips_(fips
 }
 
 Result<std::string> Unsealer::Unseal(std::string_view record) {
-  const std::optional<Fields> fields = ParseRecord(record);
+  const std::optional<Fields> fields = ParseSealedRecord(record);
   if (!fields) return BadRecord("not a MaybeEncryptedRecord");
-  const bool fernet = fields->algorithm == Record::FERNET_AES_128_CBC;
-  if (!fernet && fields->algorithm != Record::SECRETBOX_SALSA20_POLY1305) {
+  const bool fernet = fields->algorithm == SealedRecord::FERNET_AES_128_CBC;
+  if (!fernet && fields->algorithm != SealedRecord::SECRETBOX_SALSA20_POLY1305) {
     return BadRecord("algorithm " + std::to_string(fields->algorithm) + " where encryption is due");
   }
   if (!fernet && fips_) return BadRecord("secretbox where FIPS mode admits only Fernet");

@@ -24,7 +24,7 @@ struct CipherFree {
 };
 using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, CipherFree>;
 
-const unsigned char* Bytes(std::string_view text) {
+const unsigned char* BytesOf(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
@@ -39,7 +39,7 @@ std::optional<std::string> Crypt(const Key& key, std::string_view text, const un
   if (context == nullptr ||
       EVP_CipherInit_ex(context.get(), EVP_aes_128_cbc(), nullptr, key.data() + 16, iv,
                         encrypt ? 1 : 0) != 1 ||
-      EVP_CipherUpdate(context.get(), at, &first, Bytes(text), static_cast<int>(text.size())) !=
+      EVP_CipherUpdate(context.get(), at, &first, BytesOf(text), static_cast<int>(text.size())) !=
           1 ||
       EVP_CipherFinal_ex(context.get(), at + first, &last) != 1) {
     return std::nullopt;
@@ -51,7 +51,7 @@ std::optional<std::string> Crypt(const Key& key, std::string_view text, const un
 std::optional<std::string> Mac(const Key& key, std::string_view text) {
   std::string out(kMacSize, '\0');
   unsigned size = 0;
-  if (HMAC(EVP_sha256(), key.data(), 16, Bytes(text), text.size(),
+  if (HMAC(EVP_sha256(), key.data(), 16, BytesOf(text), text.size(),
            reinterpret_cast<unsigned char*>(out.data()), &size) == nullptr) {
     return std::nullopt;
   }
@@ -90,7 +90,7 @@ Result<std::string> Decode(const Key& key, std::string_view token) {
   const std::optional<std::string> mac = Mac(key, body);
   if (!mac || CRYPTO_memcmp(mac->data(), all.data() + body.size(), kMacSize) != 0) return wrong;
   std::optional<std::string> text =
-      Crypt(key, body.substr(kHeaderSize), Bytes(body.substr(9, 16)), false);
+      Crypt(key, body.substr(kHeaderSize), BytesOf(body.substr(9, 16)), false);
   if (!text) return wrong;
   return *std::move(text);
 }

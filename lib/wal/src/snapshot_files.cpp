@@ -10,12 +10,12 @@
 namespace swarm::wal {
 namespace {
 
-constexpr std::string_view kSuffix = ".snap";
+constexpr std::string_view kSnapshotSuffix = ".snap";
 constexpr std::string_view kBrokenSuffix = ".broken";
 constexpr std::size_t kPiece = 4 << 20;
-constexpr std::size_t kReadSize = 16 << 20;
+constexpr std::size_t kSnapshotReadSize = 16 << 20;
 
-Status Damaged(std::string_view why) { return Status(Code::kDataLoss, std::string(why)); }
+Status DamagedSnapshot(std::string_view why) { return Status(Code::kDataLoss, std::string(why)); }
 
 bool ParseConfiguration(std::string_view bytes, std::vector<RaftId>& voters) {
   FieldReader reader(bytes);
@@ -41,7 +41,7 @@ Result<std::string> ReadAll(FileSystem& files, const std::string& path) {
   std::string bytes;
   bytes.reserve(size);
   while (bytes.size() < size) {
-    SWARM_ASSIGN_OR_RETURN(const std::string piece, file->Read(bytes.size(), kReadSize));
+    SWARM_ASSIGN_OR_RETURN(const std::string piece, file->Read(bytes.size(), kSnapshotReadSize));
     if (piece.empty()) break;
     bytes += piece;
   }
@@ -81,11 +81,12 @@ Result<std::string> EncodeInPlace(Snapshot snapshot, Sealer& sealer) {
 
 std::string SnapshotFileName(const SnapshotMark& mark) {
   return base::FormatHex(mark.term.value(), 16) + "-" + base::FormatHex(mark.index.value(), 16) +
-         std::string(kSuffix);
+         std::string(kSnapshotSuffix);
 }
 
 std::optional<SnapshotMark> ParseSnapshotFileName(std::string_view name) {
-  if (name.size() != 33 + kSuffix.size() || !name.ends_with(kSuffix) || name[16] != '-') {
+  if (name.size() != 33 + kSnapshotSuffix.size() || !name.ends_with(kSnapshotSuffix) ||
+      name[16] != '-') {
     return std::nullopt;
   }
   const std::optional<std::uint64_t> term = base::ParseHex(name.substr(0, 16));
@@ -106,18 +107,18 @@ Result<Snapshot> DecodeSnapshot(std::string_view file, Unsealer& unsealer) {
     if (frame.IsNumber(1)) crc = frame.number();
     if (frame.IsBytes(2)) body = frame.bytes();
   }
-  if (!frame.ok() || body.empty()) return Damaged("not a snapshot file");
-  if (crc == 0 || crc != base::Crc32c(body)) return Damaged("wrong checksum");
+  if (!frame.ok() || body.empty()) return DamagedSnapshot("not a snapshot file");
+  if (crc == 0 || crc != base::Crc32c(body)) return DamagedSnapshot("wrong checksum");
   Snapshot snapshot;
   std::string_view sealed;
   FieldReader reader(body);
   while (reader.Next()) {
     if (reader.IsBytes(1)) sealed = reader.bytes();
     if (reader.IsBytes(2) && !ParsePosition(reader.bytes(), snapshot)) {
-      return Damaged("malformed position");
+      return DamagedSnapshot("malformed position");
     }
   }
-  if (!reader.ok()) return Damaged("not a snapshot");
+  if (!reader.ok()) return DamagedSnapshot("not a snapshot");
   SWARM_ASSIGN_OR_RETURN(snapshot.data, unsealer.Unseal(sealed));
   return snapshot;
 }

@@ -9,7 +9,7 @@
 namespace swarm::agent {
 namespace {
 
-TerminalSize SizeOf(const task_link::Request::TerminalSize& wanted) {
+TerminalSize TerminalSizeOf(const task_link::Request::TerminalSize& wanted) {
   TerminalSize size;
   if (wanted.rows() != 0) size.rows = static_cast<std::uint16_t>(wanted.rows());
   if (wanted.columns() != 0) size.columns = static_cast<std::uint16_t>(wanted.columns());
@@ -23,7 +23,7 @@ ExecOptions OptionsOf(const task_link::Request::Exec& exec) {
   options.user = exec.user();
   options.working_dir = exec.working_dir();
   options.standard_input = exec.standard_input();
-  if (exec.has_terminal()) options.terminal = SizeOf(exec.terminal());
+  if (exec.has_terminal()) options.terminal = TerminalSizeOf(exec.terminal());
   return options;
 }
 
@@ -118,7 +118,7 @@ void StreamServer::ReadInput() {
 
 void StreamServer::OnInput(const task_link::Request& request) {
   if (finished_) return;
-  if (request.has_resize()) stream_->Resize(SizeOf(request.resize()));
+  if (request.has_resize()) stream_->Resize(TerminalSizeOf(request.resize()));
   // It always goes through the loop, so that a long queue of requests is no deep recursion.
   auto written = Bind(parts_.weak_loop, weak_from_this(),
                       [this, last = request.end_of_input()](const Status& status) {

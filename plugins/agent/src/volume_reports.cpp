@@ -9,7 +9,7 @@
 namespace swarm::agent {
 namespace {
 
-constexpr Duration kTimeout = std::chrono::seconds(30);
+constexpr Duration kVolumeReportTimeout = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -50,7 +50,7 @@ void VolumeReports::Send() {
     update->set_unpublished(true);
   }
   CallOptions options;
-  options.timeout = kTimeout;
+  options.timeout = kVolumeReportTimeout;
   call_ = CallUnary<docker::swarmkit::v1::UpdateVolumeStatusResponse>(
       *channel_, "/docker.swarmkit.v1.Dispatcher/UpdateVolumeStatus", std::move(options),
       std::move(request),

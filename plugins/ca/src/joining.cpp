@@ -9,37 +9,37 @@ namespace swarm::ca {
 
 namespace {
 
-constexpr std::chrono::seconds kPause{2};
+constexpr std::chrono::seconds kJoinPause{2};
 constexpr std::string_view kShowTokens =
     "`swarmctl cluster inspect default` on a manager shows the present one";
 
-bool Says(const Status& status, std::string_view text) {
+bool ErrorSays(const Status& status, std::string_view text) {
   return status.message().find(text) != std::string::npos;
 }
 
 // What somebody who starts a node can do about it. Texts that SwarmKit fixes stay the first line.
 std::string HintFor(const Status& why, const std::string& address) {
-  if (Says(why, "not yet valid")) {
+  if (ErrorSays(why, "not yet valid")) {
     return "the clocks of this machine and of the manager differ: set them by NTP";
   }
-  if (Says(why, "has expired")) {
+  if (ErrorSays(why, "has expired")) {
     return "a certificate has expired: compare this machine's clock with the manager's; if they "
            "agree, the cluster needs new certificates";
   }
-  if (Says(why, "remote CA does not match fingerprint")) {
+  if (ErrorSays(why, "remote CA does not match fingerprint")) {
     return "the token is of another cluster, or from before its root was rotated; " +
            std::string(kShowTokens);
   }
-  if (Says(why, "valid join token is necessary")) {
+  if (ErrorSays(why, "valid join token is necessary")) {
     return "the token was rotated or is incomplete; " + std::string(kShowTokens);
   }
-  if (why.code() == Code::kInvalidArgument && Says(why, "invalid join token")) {
+  if (why.code() == Code::kInvalidArgument && ErrorSays(why, "invalid join token")) {
     return "a token reads SWMTKN-1-<50 characters>-<25 characters>";
   }
   if (why.code() == Code::kUnimplemented) {
     return address + " answers, but is no manager; name a manager's address and port";
   }
-  if (Says(why, "unknown authority")) {
+  if (ErrorSays(why, "unknown authority")) {
     return "the manager is of another cluster than the roots in this node's state directory; to "
            "join it give its join token; " +
            std::string(kShowTokens);
@@ -97,7 +97,7 @@ void Joining::OnRoots(const Result<std::string>& roots) {
                        {{"manager", parts_.request.join_address},
                         {"error", roots.status().message()},
                         {"attempt", std::to_string(asked_)}});
-    timer_ = parts_.loop->After(kPause, [weak = weak_from_this()] {
+    timer_ = parts_.loop->After(kJoinPause, [weak = weak_from_this()] {
       const auto self = weak.lock();
       if (!self || !self->done_) return;
       const auto fired = std::move(self->timer_);
@@ -141,7 +141,7 @@ void Joining::Enrol() {
                        parts_.logger,
                        parts_.request.join_token,
                        parts_.request.availability,
-                       kPause,
+                       kJoinPause,
                        [route](bool) { return std::optional(route); }};
   enrolment_ = std::make_shared<Enrolment>(std::move(parts));
   enrolment_->Start([self = shared_from_this()](Result<Issued> issued) {

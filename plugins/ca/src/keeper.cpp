@@ -11,7 +11,7 @@ namespace swarm::ca {
 
 namespace {
 
-constexpr std::chrono::seconds kRetry{10};
+constexpr std::chrono::seconds kKeeperRetry{10};
 
 }  // namespace
 
@@ -127,7 +127,7 @@ void Keeper::Failed(const Status& why) {
 }
 
 void Keeper::RetryLater() {
-  retry_ = loop_->After(kRetry, [this] {
+  retry_ = loop_->After(kKeeperRetry, [this] {
     const auto fired = std::move(retry_);
     Apply();
   });

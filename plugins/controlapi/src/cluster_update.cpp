@@ -57,7 +57,7 @@ Status CheckHeartbeat(const pb::DispatcherConfig& config) {
   return Status::Ok();
 }
 
-Status CheckSpec(const pb::ClusterSpec& spec) {
+Status CheckClusterSpec(const pb::ClusterSpec& spec) {
   SWARM_RETURN_IF_ERROR(CheckExpiry(spec.ca_config()));
   SWARM_RETURN_IF_ERROR(CheckAcceptance(spec));
   SWARM_RETURN_IF_ERROR(CheckHeartbeat(spec.dispatcher()));
@@ -190,7 +190,7 @@ void UpdateCluster(Call call, std::shared_ptr<const pb::UpdateClusterRequest> re
   if (request->cluster_id().empty() || !request->has_cluster_version() || !request->has_spec()) {
     return call.reply(InvalidRequest());
   }
-  if (const Status bad = CheckSpec(request->spec()); !bad.ok()) return call.reply(bad);
+  if (const Status bad = CheckClusterSpec(request->spec()); !bad.ok()) return call.reply(bad);
   auto change = std::make_shared<Change>();
   change->request = std::move(request);
   Prepare(std::move(call), change);

@@ -27,12 +27,12 @@ bool IsBuiltIn(std::string_view kind) {
 
 Status MissingId() { return Invalid("extension ID must be provided"); }
 
-Status Taken(const std::string& name) {
+Status ExtensionNameTaken(const std::string& name) {
   return {Code::kAlreadyExists, "extension " + name + " already exists"};
 }
 
-Result<ExtensionPtr> CreateNew(const pb::CreateExtensionRequest& request, const std::string& id,
-                               Transaction& tx) {
+Result<ExtensionPtr> CreateNewExtension(const pb::CreateExtensionRequest& request,
+                                        const std::string& id, Transaction& tx) {
   auto extension = std::make_shared<pb::Extension>();
   extension->set_id(id);
   *extension->mutable_annotations() = request.annotations();
@@ -40,7 +40,7 @@ Result<ExtensionPtr> CreateNew(const pb::CreateExtensionRequest& request, const 
   auto created = Create(tx, std::move(extension));
   if (created.ok() || created.status().code() == Code::kInvalidArgument) return created;
   if (store_errors::Is(created.status(), store_errors::kNameConflict)) {
-    return Taken(request.annotations().name());
+    return ExtensionNameTaken(request.annotations().name());
   }
   return Status(Code::kInternal, "could not create extension: " + created.status().message());
 }
@@ -48,11 +48,13 @@ Result<ExtensionPtr> CreateNew(const pb::CreateExtensionRequest& request, const 
 void CreateExtension(Call call, std::shared_ptr<const pb::CreateExtensionRequest> request) {
   const std::string& name = request->annotations().name();
   if (name.empty()) return call.reply(Invalid("extension name must be provided"));
-  if (IsBuiltIn(name)) return call.reply(Taken(name));
+  if (IsBuiltIn(name)) return call.reply(ExtensionNameTaken(name));
   std::string id = call.backend->NewObjectId();
   TransactObject<pb::Extension>(
       std::move(call),
-      [request, id = std::move(id)](Transaction& tx) { return CreateNew(*request, id, tx); },
+      [request, id = std::move(id)](Transaction& tx) {
+        return CreateNewExtension(*request, id, tx);
+      },
       [](ExtensionPtr extension) {
         return AnswerWith<pb::CreateExtensionResponse, pb::Extension>(
             std::move(extension),
@@ -70,7 +72,7 @@ Result<Payload> GetExtension(const Backend& backend, const pb::GetExtensionReque
       &pb::GetExtensionResponse::unsafe_arena_release_extension);
 }
 
-Status CheckUnused(const std::string& name, const Reader& reader) {
+Status CheckExtensionUnused(const std::string& name, const Reader& reader) {
   std::string users;
   std::size_t count = 0;
   SWARM_RETURN_IF_ERROR(
@@ -84,17 +86,18 @@ Status CheckUnused(const std::string& name, const Reader& reader) {
                  (count > 1 ? "s" : "") + ": " + users);
 }
 
-Status Remove(const std::string& id, Transaction& tx) {
+Status RemoveUnusedExtension(const std::string& id, Transaction& tx) {
   const auto extension = tx.Get<pb::Extension>(id);
   if (!extension) return {Code::kNotFound, "could not find extension " + id};
-  SWARM_RETURN_IF_ERROR(CheckUnused(extension->annotations().name(), tx));
+  SWARM_RETURN_IF_ERROR(CheckExtensionUnused(extension->annotations().name(), tx));
   return tx.Remove<pb::Extension>(id);
 }
 
 void RemoveExtension(Call call, std::shared_ptr<const pb::RemoveExtensionRequest> request) {
   if (request->extension_id().empty()) return call.reply(MissingId());
   Transact(
-      std::move(call), [request](Transaction& tx) { return Remove(request->extension_id(), tx); },
+      std::move(call),
+      [request](Transaction& tx) { return RemoveUnusedExtension(request->extension_id(), tx); },
       [] { return Payload::Of(pb::RemoveExtensionResponse()); });
 }
 

@@ -108,7 +108,7 @@ void AddUsersOf(const pb::Network& network, const Reader& reader, Taken& taken) 
   });
 }
 
-std::uint64_t SizeOf(const Subnet& subnet) {
+std::uint64_t AddressCountOf(const Subnet& subnet) {
   const int bits = subnet.address.bits() - subnet.bits;
   return bits < 64 ? std::uint64_t{1} << bits : std::numeric_limits<std::uint64_t>::max();
 }
@@ -120,7 +120,7 @@ std::string StatusOf(const Subnet& subnet, const Subnet& range, const Taken& tak
   UnknownFieldSet status;
   status.AddLengthDelimited(1, prefix);
   status.AddVarint(2, taken.Count());
-  status.AddVarint(3, SizeOf(range) - taken.CountIn(range));
+  status.AddVarint(3, AddressCountOf(range) - taken.CountIn(range));
   return Bytes(status);
 }
 

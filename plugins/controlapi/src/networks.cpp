@@ -30,7 +30,8 @@ Result<NetworkPtr> FindIngress(const Reader& reader) {
   return found;
 }
 
-Result<NetworkPtr> CreateNew(const pb::NetworkSpec& spec, const std::string& id, Transaction& tx) {
+Result<NetworkPtr> CreateNewNetwork(const pb::NetworkSpec& spec, const std::string& id,
+                                    Transaction& tx) {
   if (spec.ingress()) {
     SWARM_ASSIGN_OR_RETURN(const NetworkPtr present, FindIngress(tx));
     if (present) {
@@ -51,7 +52,9 @@ void CreateNetwork(Call call, std::shared_ptr<const pb::CreateNetworkRequest> re
   std::string id = call.backend->NewObjectId();
   TransactObject<pb::Network>(
       std::move(call),
-      [request, id = std::move(id)](Transaction& tx) { return CreateNew(request->spec(), id, tx); },
+      [request, id = std::move(id)](Transaction& tx) {
+        return CreateNewNetwork(request->spec(), id, tx);
+      },
       [](NetworkPtr network) {
         return AnswerWith<pb::CreateNetworkResponse, pb::Network>(
             std::move(network), &pb::CreateNetworkResponse::unsafe_arena_set_allocated_network,
@@ -129,7 +132,7 @@ Status CheckUnused(const std::string& id, const Reader& reader) {
   return user.empty() ? Status::Ok() : InUse(id, "task " + user);
 }
 
-Status Remove(const std::string& id, Transaction& tx) {
+Status RemoveUnusedNetwork(const std::string& id, Transaction& tx) {
   const auto network = tx.Get<pb::Network>(id);
   if (!network) return NotFound("network", id);
   const auto& annotations = network->spec().annotations();
@@ -145,7 +148,8 @@ Status Remove(const std::string& id, Transaction& tx) {
 void RemoveNetwork(Call call, std::shared_ptr<const pb::RemoveNetworkRequest> request) {
   if (request->network_id().empty()) return call.reply(InvalidRequest());
   Transact(
-      std::move(call), [request](Transaction& tx) { return Remove(request->network_id(), tx); },
+      std::move(call),
+      [request](Transaction& tx) { return RemoveUnusedNetwork(request->network_id(), tx); },
       [] { return Payload::Of(pb::RemoveNetworkResponse()); });
 }
 

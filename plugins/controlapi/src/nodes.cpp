@@ -159,8 +159,8 @@ Status CheckRole(const pb::Node& stored, const pb::NodeSpec& spec, const Backend
                                             : CheckDemotion(stored, backend, members, reader);
 }
 
-Result<NodePtr> Change(const pb::UpdateNodeRequest& request, const Backend& backend,
-                       const Members& members, Transaction& tx) {
+Result<NodePtr> ChangeNode(const pb::UpdateNodeRequest& request, const Backend& backend,
+                           const Members& members, Transaction& tx) {
   const auto stored = tx.Get<pb::Node>(request.node_id());
   if (!stored) return NotFound("node", request.node_id());
   SWARM_RETURN_IF_ERROR(CheckRole(*stored, request.spec(), backend, members, tx));
@@ -179,7 +179,7 @@ void UpdateNode(Call call, std::shared_ptr<const pb::UpdateNodeRequest> request)
   TransactObject<pb::Node>(
       std::move(call),
       [request, backend, members = std::move(members)](Transaction& tx) {
-        return Change(*request, *backend, members, tx);
+        return ChangeNode(*request, *backend, members, tx);
       },
       [](NodePtr node) {
         return AnswerWith<pb::UpdateNodeResponse, pb::Node>(

@@ -15,10 +15,10 @@ namespace {
 
 using ResourcePtr = std::shared_ptr<const pb::Resource>;
 
-Status MissingId() { return Invalid("resource ID must be present"); }
+Status MissingResourceId() { return Invalid("resource ID must be present"); }
 
-Result<ResourcePtr> CreateNew(const pb::CreateResourceRequest& request, const std::string& id,
-                              Transaction& tx) {
+Result<ResourcePtr> CreateNewResource(const pb::CreateResourceRequest& request,
+                                      const std::string& id, Transaction& tx) {
   auto resource = std::make_shared<pb::Resource>();
   resource->set_id(id);
   *resource->mutable_annotations() = request.annotations();
@@ -43,7 +43,9 @@ void CreateResource(Call call, std::shared_ptr<const pb::CreateResourceRequest> 
   std::string id = call.backend->NewObjectId();
   TransactObject<pb::Resource>(
       std::move(call),
-      [request, id = std::move(id)](Transaction& tx) { return CreateNew(*request, id, tx); },
+      [request, id = std::move(id)](Transaction& tx) {
+        return CreateNewResource(*request, id, tx);
+      },
       [](ResourcePtr resource) {
         return AnswerWith<pb::CreateResourceResponse, pb::Resource>(
             std::move(resource), &pb::CreateResourceResponse::unsafe_arena_set_allocated_resource,
@@ -52,7 +54,7 @@ void CreateResource(Call call, std::shared_ptr<const pb::CreateResourceRequest> 
 }
 
 Result<Payload> GetResource(const Backend& backend, const pb::GetResourceRequest& request) {
-  if (request.resource_id().empty()) return MissingId();
+  if (request.resource_id().empty()) return MissingResourceId();
   auto resource = backend.store().Read()->Get<pb::Resource>(request.resource_id());
   if (!resource) return NotFound("resource", request.resource_id());
   return AnswerWith<pb::GetResourceResponse, pb::Resource>(
@@ -108,7 +110,7 @@ void UpdateResource(Call call, std::shared_ptr<const pb::UpdateResourceRequest> 
 }
 
 void RemoveResource(Call call, std::shared_ptr<const pb::RemoveResourceRequest> request) {
-  if (request->resource_id().empty()) return call.reply(MissingId());
+  if (request->resource_id().empty()) return call.reply(MissingResourceId());
   Transact(
       std::move(call),
       [request](Transaction& tx) {

@@ -64,7 +64,7 @@ std::uint32_t PartsOf(Case by, Table table) {
   return 0;
 }
 
-std::uint32_t ActionOf(Change change) {
+std::uint32_t SelectorActionOf(Change change) {
   switch (change) {
     case Change::kCreate:
       return pb::WATCH_ACTION_CREATE;
@@ -233,7 +233,8 @@ Result<WatchSelector> WatchSelector::From(const pb::WatchRequest& request) {
 
 bool WatchSelector::Fits(const Event& event) const {
   return std::ranges::any_of(entries_, [&event](const Entry& entry) {
-    if (entry.table != event.table || (entry.actions & ActionOf(event.change)) == 0) return false;
+    if (entry.table != event.table || (entry.actions & SelectorActionOf(event.change)) == 0)
+      return false;
     if (event.table == Table::kTask) return FitsAll(entry.filters, *event.task);
     return WithType(event.table, *event.object, [&entry](const auto& object) {
       if constexpr (std::is_same_v<std::remove_cvref_t<decltype(object)>, pb::Resource>) {

@@ -21,7 +21,7 @@ struct Range {
   std::uint32_t to = 0;
 };
 
-std::optional<std::uint32_t> Number(std::string_view text) {
+std::optional<std::uint32_t> ParseNumber(std::string_view text) {
   std::uint32_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (text.empty() || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
@@ -36,8 +36,8 @@ std::optional<Range> FindRange(const std::string& entry) {
     const std::string_view inside(entry.data() + open + 1, close - open - 1);
     const std::size_t colon = inside.find(':');
     if (colon == inside.npos) continue;
-    const auto from = Number(inside.substr(0, colon));
-    const auto to = Number(inside.substr(colon + 1));
+    const auto from = ParseNumber(inside.substr(0, colon));
+    const auto to = ParseNumber(inside.substr(colon + 1));
     if (from && to) return Range{open, close + 1, *from, *to};
   }
   return std::nullopt;

@@ -7,7 +7,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-constexpr int kSlowCalls = 5;
+constexpr int kSlowStartCalls = 5;
 constexpr const char* kUnhealthy = "dockerexec: unhealthy container";
 constexpr const char* kDestroyed = "dockerexec: container destroyed";
 
@@ -78,7 +78,7 @@ Flow<StepResult> Core::SendStart(Handle& handle) {
   for (bool again = false;; again = true) {
     engine::Request request =
         engine::Request::Post("/containers/" + engine::Escape(handle.container_id) + "/start");
-    request.timeout = kSlowCalls * parts_.options.engine.call_timeout;
+    request.timeout = kSlowStartCalls * parts_.options.engine.call_timeout;
     const engine::Reply reply = co_await Make(std::move(request));
     if (reply.ok()) co_return StepResult::Ok();
     const bool no_network = reply.failure == engine::Failure::kNotFound &&

@@ -13,7 +13,7 @@ namespace {
 namespace pb = ::docker::swarmkit::v1;
 
 // As SwarmKit's managers wait.
-constexpr Duration kTimeout = std::chrono::seconds(2);
+constexpr Duration kResolveTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -57,7 +57,7 @@ void AddressFinder::AskNext() {
     channel = next();
   }
   CallOptions options;
-  options.timeout = kTimeout;
+  options.timeout = kResolveTimeout;
   Channel& asked = *channel;
   CallUnary<pb::ResolveAddressResponse>(
       asked, "/docker.swarmkit.v1.Raft/ResolveAddress", std::move(options), std::move(request),

@@ -17,7 +17,7 @@ std::shared_ptr<UnaryHandler> Healthy() {
       [](const CallContextPtr&, const auto&, UnaryReply reply) {
         pb::HealthCheckResponse response;
         response.set_status(pb::HealthCheckResponse::SERVING);
-        reply(Payload::Of(std::move(response)));
+        reply(swarm::Payload::Of(std::move(response)));
       });
 }
 

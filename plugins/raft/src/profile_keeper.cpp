@@ -17,7 +17,7 @@ constexpr Duration kCalm = seconds(3);
 constexpr Duration kAttentive = milliseconds(500);
 constexpr Duration kBusy = milliseconds(50);
 // A joiner of upstream's waits for 25 s, with the checks of its address among them.
-constexpr Duration kJoinTimeout = seconds(12);
+constexpr Duration kJoinSwitchTimeout = seconds(12);
 
 Duration OwnElection(const MemberOptions& options) {
   return options.never_fast() ? Duration() : options.election_timeout;
@@ -153,7 +153,7 @@ void ProfileKeeper::BeginJoin(std::shared_ptr<Channel> channel, RaftId known,
   join->done = std::move(done);
   loop_->Post([this, join = std::move(join)]() mutable {
     join_ = std::move(join);
-    join_->deadline = loop_->After(kJoinTimeout, [this] { OnDeadline(); });
+    join_->deadline = loop_->After(kJoinSwitchTimeout, [this] { OnDeadline(); });
     // Else as soon as this manager can write.
     if (write_) AskJoiner();
   });

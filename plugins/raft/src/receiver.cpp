@@ -15,7 +15,7 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-constexpr Duration kDialBack = std::chrono::seconds(2);
+constexpr Duration kSenderDialBack = std::chrono::seconds(2);
 // Reading a larger frame takes too long for the thread of all connections.
 constexpr std::size_t kLargeFrame = 64 << 10;
 constexpr std::ptrdiff_t kParsedAtOnce = 4 << 20;
@@ -262,7 +262,7 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
 void Receiver::AfterDialBack(Message vote, Function<void(Status)> done) {
   std::shared_ptr<Channel> channel = transport_->ChannelTo(vote.from);
   if (!channel) return done(Status::Ok());
-  CheckHealth(std::move(channel), kDialBack,
+  CheckHealth(std::move(channel), kSenderDialBack,
               [driver = driver_, vote = std::move(vote),
                done = std::move(done)](const Status& health) mutable {
                 if (health.ok()) {

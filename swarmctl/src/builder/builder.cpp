@@ -69,7 +69,7 @@ Status CheckBuildSecrets(const convert::Build& build) {
       return BadBuild("the build's secret " + secret.id +
                       " has a comma or a quote in its name or path; rename it");
     }
-    if (!secret.file.empty() && access(secret.file.c_str(), R_OK) != 0) {
+    if (!secret.file.empty() && ::access(secret.file.c_str(), R_OK) != 0) {
       return CannotRead(secret.file);
     }
   }

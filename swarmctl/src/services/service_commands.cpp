@@ -250,7 +250,7 @@ Status Rollback(Invocation& run) {
   return RollBack(run, text);
 }
 
-Status RemoveService(Invocation& run) {
+Status RemoveNamedServices(Invocation& run) {
   std::vector<pb::Service> removed;
   SWARM_RETURN_IF_ERROR(
       run.ForEach("service ID missing", [&run, &removed](const std::string& text) -> Status {
@@ -356,7 +356,7 @@ Command ServiceCommands() {
             "Remove services",
             WithWaiting({}),
             {},
-            RemoveService,
+            RemoveNamedServices,
             kNames},
            {"rollback",
             {},

@@ -145,7 +145,7 @@ class Unpacker {
     // them.
     base::Fd file(openat(parent, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
     const std::string opened = "/proc/self/fd/" + std::to_string(file.get());
-    const bool unnamed = file && access(opened.c_str(), F_OK) == 0;
+    const bool unnamed = file && ::access(opened.c_str(), F_OK) == 0;
     if (!unnamed) file.Reset(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!file) return outcome(false);
     const void* data = nullptr;

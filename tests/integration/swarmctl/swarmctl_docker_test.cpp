@@ -308,7 +308,7 @@ TEST_F(SwarmctlDockerTest, ManagesNodes) {
 
 TEST_F(SwarmctlDockerTest, ManagesTheCluster) {
   EXPECT_THAT(Good(engine_->Ctl({"cluster", "ls"})).out, HasSubstr("default"));
-  const auto token = [this](const std::string& role) {
+  const auto token = [&](const std::string& role) {
     return engine_->Docker({"swarm", "join-token", "-q", role}).out;
   };
   const std::string worker = token("worker");
