@@ -26,8 +26,7 @@ target_include_directories(swarm_api SYSTEM PUBLIC
 target_link_libraries(swarm_api PUBLIC protobuf::libprotobuf)
 target_compile_definitions(swarm_api PUBLIC
   "SWARM_API_EXPORT=__attribute__((visibility(\"default\")))")
-# The code is machine-made and large: -O1 halves its build.
-target_compile_options(swarm_api PRIVATE -w -O1 -g0)
+target_compile_options(swarm_api PRIVATE -w -g0)
 # It is not instrumented, like the protobuf library that it works with: that would take longer than
 # all of our own code.
 get_target_property(options swarm_api COMPILE_OPTIONS)
@@ -40,23 +39,34 @@ target_link_options(swarm_api PRIVATE
   -Wl,--wrap=_ZN6google8protobuf8internal14WireFormatLite16VerifyUtf8StringEPKciNS2_9OperationES4_)
 set_target_properties(swarm_api PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME api
   CXX_VISIBILITY_PRESET default UNITY_BUILD OFF)
-if(SWARM_BUILT_ONCE)
-  # What every generated file includes. Several of these files cannot be compiled together: they have
-  # local names in common.
-  set_target_properties(swarm_api PROPERTIES SWARM_PRECOMPILED ON)
-  target_compile_options(swarm_api PRIVATE ${SWARM_PCH_OPTIONS})
-  target_precompile_headers(swarm_api PRIVATE
-    <algorithm> <limits> <string> <utility> <google/protobuf/arena.h>
-    <google/protobuf/generated_message_reflection.h> <google/protobuf/generated_message_util.h>
-    <google/protobuf/map.h> <google/protobuf/map_entry.h> <google/protobuf/map_field_inl.h>
-    <google/protobuf/reflection_ops.h> <google/protobuf/repeated_field.h>
-    <google/protobuf/unknown_field_set.h> <google/protobuf/wire_format.h>)
-  # Every write copies, measures and encodes these messages. With -O1 each look at a list is a call.
-  set(stored objects specs types)
-  list(TRANSFORM stored REPLACE ".+" "${CMAKE_CURRENT_BINARY_DIR}/swarmkit/v1/\\0.pb.cc")
-  set_source_files_properties(${stored} PROPERTIES
-    SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O2;-fno-semantic-interposition")
-endif()
+
+# Compiles the generated files that match, and that are in no unit yet, together. They all have two local
+# names in common, which the unit replaces.
+function(add_generated_unit name pattern)
+  set(text "#include <google/protobuf/generated_message_reflection.h>\n")
+  foreach(source ${generated})
+    file(RELATIVE_PATH file ${CMAKE_CURRENT_BINARY_DIR} ${source})
+    if(file MATCHES "${pattern}")
+      list(REMOVE_ITEM generated ${source})
+      string(MAKE_C_IDENTIFIER ${file} id)
+      foreach(local schemas file_default_instances)
+        string(APPEND text "#undef ${local}\n#define ${local} ${local}_${id}\n")
+      endforeach()
+      string(APPEND text "#include \"${file}\"\n")
+    endif()
+  endforeach()
+  file(CONFIGURE OUTPUT ${name}.cc CONTENT "${text}" @ONLY)
+  target_sources(swarm_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  set(generated ${generated} PARENT_SCOPE)
+endfunction()
+set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
+add_generated_unit(stored "^swarmkit/v1/(objects|specs|types)")
+add_generated_unit(own "^swarmd/")
+add_generated_unit(upstream ".")
+# Every write copies, measures and encodes the stored messages. With -O1 each look at a list is a call.
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/stored.cc PROPERTIES
+  COMPILE_OPTIONS "$<IF:$<CONFIG:Release>,${SWARM_OPTIMISE_OPTIONS},-O1>;-fno-semantic-interposition")
+
 install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
   COMPONENT libraries NAMELINK_COMPONENT headers)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/swarmkit ${CMAKE_CURRENT_BINARY_DIR}/etcd

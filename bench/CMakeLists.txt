@@ -8,7 +8,6 @@ install(TARGETS swarm-bench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONEN
 add_subdirectory(store_bench)
 add_subdirectory(scale_bench)
 add_subdirectory(gossip_bench)
-swarm_compile_alone(swarm-bench src/workloads.cpp)
 add_subdirectory(waiting)
 add_subdirectory(requests)
 add_subdirectory(usage_bench)

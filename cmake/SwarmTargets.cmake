@@ -6,8 +6,8 @@
 #   WAITS marks suites with real programs that mostly wait: several run at once, each in its own network
 # In a plugin's name `-` is allowed; in its id it becomes `_`.
 
-# swarm_compile_alone(<target> <source> ...): sources with a name of their own, in an unnamed
-# namespace, that another source of the target also has. The others are compiled several at a time.
+# swarm_compile_alone(<target> <source> ...): each of these sources becomes an object file of its own. The
+# others are compiled several at a time.
 function(swarm_compile_alone target)
   # Without tests theirs do not exist.
   if(TARGET ${target})
@@ -44,16 +44,14 @@ function(swarm_compile_apart target first)
   swarm_compile_alone(${target} ${unit})
 endfunction()
 
+# g++ inlines less where it sees much at once, as it does with several sources at a time.
+set(SWARM_OPTIMISE_OPTIONS -O2 $<$<CXX_COMPILER_ID:GNU>:--param=large-unit-insns=200000>)
+
 # swarm_optimise(<target> ...): targets that decide how much a manager can do. A release compiles the
 # others with -O1, which takes less time.
 function(swarm_optimise)
-  set(options -O2)
-  # g++ inlines less where it sees much at once, as it does with several sources at a time.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    list(APPEND options --param=large-unit-insns=200000)
-  endif()
   foreach(target ${ARGN})
-    target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${options}>")
+    target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${SWARM_OPTIMISE_OPTIONS}>")
   endforeach()
 endfunction()
 
@@ -62,8 +60,6 @@ function(swarm_add_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   target_include_directories(${name} PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include)
   target_link_libraries(${name} PUBLIC swarm::core ${ARG_LINK} PRIVATE swarm_warnings)
-  swarm_without_descriptor(${name})
-  swarm_precompile(${name})
 endfunction()
 
 # swarm_add_protocol(<name> <stem>): a static library of the code that protoc makes of proto/<stem>.proto.
@@ -91,8 +87,6 @@ function(swarm_add_plugin name)
     add_library(${id}_lib STATIC ${ARG_SOURCES})
     target_link_libraries(${id}_lib PRIVATE swarm_warnings)
     swarm_plugin_properties(${id}_lib)
-    swarm_without_descriptor(${id}_lib)
-    swarm_precompile(${id}_lib)
   else()
     add_library(${id}_lib INTERFACE)
   endif()
@@ -100,17 +94,22 @@ function(swarm_add_plugin name)
   target_link_libraries(${id}_lib ${visibility} swarm::core ${ARG_LINK})
 
   # The descriptor alone, so that a simulation can link many plugins into one program.
-  add_library(${id}_descriptor OBJECT plugin.cpp)
+  if(SWARM_BUILT_ONCE AND ARG_SOURCES)
+    # In a unit with the logic, the plugin's headers are read once. Other builds keep it apart, because it
+    # changes with the ABI's number.
+    target_sources(${id}_lib PRIVATE plugin.cpp)
+    add_library(${id}_descriptor OBJECT ${SWARM_EMPTY_SOURCE})
+    set_target_properties(${id}_descriptor PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  else()
+    add_library(${id}_descriptor OBJECT plugin.cpp)
+  endif()
   target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
   swarm_plugin_properties(${id}_descriptor)
-  if(SWARM_BUILT_ONCE)
-    swarm_precompile(${id}_descriptor)
-  endif()
 
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/exports.map "{ global: swarm_plugin_${id}; local: *; };\n")
   add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor>)
   target_link_libraries(swarm_${id} PRIVATE ${id}_lib swarm_warnings)
-  target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete
+  target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete -Wl,--undefined=swarm_plugin_${id}
     -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
   if(NOT SWARM_SANITIZE)
     target_link_options(swarm_${id} PRIVATE -Wl,-z,defs)
@@ -130,90 +129,26 @@ function(swarm_plugin_properties target)
     POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
 endfunction()
 
-# Within this tree, where the ABI's number changes often: see swarm/plugin.h. An author's sources are
-# compiled as they are.
-function(swarm_without_descriptor target)
-  if(TARGET swarm_api AND NOT SWARM_BUILT_ONCE)
-    target_compile_definitions(${target} PRIVATE SWARM_NO_DESCRIPTOR)
-  endif()
-endfunction()
-
-# For a target whose precompiled headers other targets use.
-function(swarm_provides_headers target)
-  set_target_properties(${target} PROPERTIES SWARM_PRECOMPILED ON)
-  if(SWARM_CCACHE)
-    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER
-      ${CMAKE_SOURCE_DIR}/cmake/compile-header ${CMAKE_CXX_COMPILER_LAUNCHER})
-  endif()
-endfunction()
-
-# The libraries and plugins of this tree share the slowest headers precompiled.
-function(swarm_precompile name)
-  # An installed SDK has no such headers.
-  if(NOT TARGET swarm_api)
-    return()
-  endif()
-  if(NOT TARGET swarm_library_headers)
-    set(folder ${CMAKE_BINARY_DIR}/library_headers)
-    file(GENERATE OUTPUT ${folder}/library_headers.cpp CONTENT "")
-    add_library(swarm_library_headers OBJECT EXCLUDE_FROM_ALL ${folder}/library_headers.cpp)
-    target_link_libraries(swarm_library_headers PRIVATE swarm::api swarm_warnings)
-    swarm_provides_headers(swarm_library_headers)
-    swarm_without_descriptor(swarm_library_headers)
-    target_compile_options(swarm_library_headers PRIVATE ${SWARM_PCH_OPTIONS})
-    # g++ fails where a source is optimised more than the precompiled headers.
-    swarm_optimise(swarm_library_headers)
-    # Each header here costs every source some time, also those that do not use it: with JSON and the
-    # control API as well, an empty one takes a second more.
-    target_precompile_headers(swarm_library_headers PRIVATE
-      <algorithm> <chrono> <functional> <map> <memory> <mutex> <optional> <string> <unordered_map>
-      <utility> <variant> <vector> <swarmkit/v1/objects.pb.h>)
-  endif()
-  set_target_properties(${name} PROPERTIES SWARM_PRECOMPILED ON)
-  target_compile_options(${name} PRIVATE ${SWARM_PCH_OPTIONS})
-  target_precompile_headers(${name} REUSE_FROM swarm_library_headers)
-endfunction()
-
-# Reading the standard library, GoogleMock and the generated protocol headers takes most of the time
-# in which a test compiles, so the tests share them precompiled.
-function(swarm_precompile_for_test name)
-  if(NOT TARGET swarm_test_headers)
-    set(folder ${CMAKE_BINARY_DIR}/test_headers)
-    file(GENERATE OUTPUT ${folder}/test_headers.cpp CONTENT "int main() {}\n")
-    add_executable(swarm_test_headers EXCLUDE_FROM_ALL ${folder}/test_headers.cpp)
-    target_link_libraries(swarm_test_headers PRIVATE swarm::core GTest::gtest GTest::gmock swarm_warnings)
-    swarm_provides_headers(swarm_test_headers)
-    swarm_without_descriptor(swarm_test_headers)
-    target_compile_options(swarm_test_headers PRIVATE ${SWARM_PCH_OPTIONS})
-    target_precompile_headers(swarm_test_headers PRIVATE
-      <algorithm> <atomic> <chrono> <deque> <filesystem> <fstream> <functional> <iostream> <map>
-      <memory> <mutex> <optional> <random> <set> <sstream> <string> <thread> <unordered_map>
-      <utility> <variant> <vector> <gmock/gmock.h> <gtest/gtest.h> <swarmkit/v1/objects.pb.h>)
-  endif()
-  set_target_properties(${name} PROPERTIES SWARM_PRECOMPILED ON)
-  target_compile_options(${name} PRIVATE ${SWARM_PCH_OPTIONS})  # ccache asks for it
-  target_precompile_headers(${name} REUSE_FROM swarm_test_headers)
-endfunction()
-
 function(swarm_add_test name)
   if(NOT SWARM_TESTS)
     return()
   endif()
   cmake_parse_arguments(ARG "NO_MAIN;TSAN;WAITS" "LABEL;TIMEOUT" "SOURCES;LINK;ENVIRONMENT" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE ${ARG_LINK} swarm::core GTest::gtest GTest::gmock swarm_warnings)
-  if(NOT ARG_NO_MAIN)
-    target_link_libraries(${name} PRIVATE GTest::gtest_main)
+  set(program ${name})
+  if(SWARM_ONE_TEST_PROGRAM)
+    swarm_share_program(${name} program ${ARG_SOURCES})
+    set(command ${SWARM_TEST_OUTPUT_DIRECTORY}/${name})
+  else()
+    add_executable(${name} ${ARG_SOURCES})
+    set(command $<TARGET_FILE:${name}>)
+    if(NOT ARG_NO_MAIN)
+      list(APPEND ARG_LINK GTest::gtest_main)
+    endif()
   endif()
-  swarm_without_descriptor(${name})
-  swarm_precompile_for_test(${name})
-  # Most tests take longer to compile than to run, and this takes a fifth less than -O1. Only in this
-  # tree's `dev` build: headers that were precompiled without optimisation do not fit.
-  if(TARGET swarm_api AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT SWARM_SANITIZE
-      AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARG_LABEL STREQUAL "simulation")
-    target_compile_options(${name} PRIVATE -Og)
-  endif()
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+  target_link_libraries(${program} PRIVATE ${ARG_LINK} swarm::core GTest::gtest GTest::gmock swarm_warnings)
+  set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+  # A plugin that a suite builds loads only if it has the compiler of the core.
+  list(PREPEND ARG_ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 600)
   endif()
@@ -223,10 +158,14 @@ function(swarm_add_test name)
     list(APPEND labels waits)
     set(through ${CMAKE_SOURCE_DIR}/tests/support/own-network)
   endif()
-  add_test(NAME ${name} COMMAND ${through} $<TARGET_FILE:${name}> --gtest_brief=1)
+  add_test(NAME ${name} COMMAND ${through} ${command} --gtest_brief=1)
   if(ARG_LABEL MATCHES "^(unit|simulation|conformance|fuzz)$")
     list(APPEND labels asan)
     set_property(GLOBAL APPEND PROPERTY SWARM_ASAN_SUITES ${name})
+    set_property(GLOBAL APPEND PROPERTY SWARM_UNIT_PROGRAMS ${program})
+  endif()
+  if(name IN_LIST SWARM_MEMORY_SUITES)
+    list(APPEND labels memory)
   endif()
   if(ARG_TSAN)
     list(APPEND labels tsan)
@@ -247,8 +186,8 @@ endfunction()
 # Runs cases of a suite through a program; by a name of their own, by which the results are told apart.
 function(swarm_add_variant suite variant through filter)
   set(program ${SWARM_TEST_OUTPUT_DIRECTORY}/${variant})
-  add_custom_command(TARGET ${suite} POST_BUILD
-    COMMAND ${CMAKE_COMMAND} -E create_symlink ${suite} ${program})
+  file(MAKE_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+  file(CREATE_LINK ${suite} ${program} SYMBOLIC)
   add_test(NAME ${variant}
     COMMAND ${CMAKE_SOURCE_DIR}/${through} ${program} --gtest_brief=1 --gtest_filter=${filter})
   foreach(property LABELS TIMEOUT ENVIRONMENT RUN_SERIAL)
@@ -306,19 +245,4 @@ function(swarm_with_debians_kernel suite filter)
   set_tests_properties(${suite}_debians_kernel PROPERTIES
     LABELS emulated TIMEOUT 900 RUN_SERIAL ON SKIP_RETURN_CODE 77)
   set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${filter})
-endfunction()
-
-# Targets that build just what a sanitizer's run needs: its suites, and the programs of a node.
-function(swarm_add_suite_targets)
-  get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
-  add_custom_target(node_programs)
-  add_dependencies(node_programs swarmd swarmctl ${plugins})
-  foreach(kind asan tsan)
-    string(TOUPPER ${kind} upper)
-    get_property(suites GLOBAL PROPERTY SWARM_${upper}_SUITES)
-    add_custom_target(${kind}_suites)
-    if(suites)
-      add_dependencies(${kind}_suites ${suites})
-    endif()
-  endforeach()
 endfunction()

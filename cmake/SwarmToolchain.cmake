@@ -3,6 +3,8 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+# Programs are compiled as libraries are, so that both can use the same precompiled headers.
+set(CMAKE_CXX_COMPILE_OPTIONS_PIE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
 set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 
@@ -15,7 +17,10 @@ set(SWARM_TEST_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # The sources of a target are compiled several at a time: most of the time goes into reading headers.
 # `tools/tidy FILE` looks at a source alone, and so notices what it forgot to include.
 set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the sources of a target several at a time")
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many at a time")
+
+# For targets that need a source and have none.
+set(SWARM_EMPTY_SOURCE ${CMAKE_BINARY_DIR}/empty.cpp)
+file(CONFIGURE OUTPUT ${SWARM_EMPTY_SOURCE} CONTENT "")
 
 # In kilobytes: below that, g++ does not look for memory that it could use again. Its result is the same.
 set(SWARM_MEMORY_OPTION --param=ggc-min-heapsize=1000000)
@@ -27,17 +32,11 @@ add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=
   "SHELL:-iquote ${CMAKE_SOURCE_DIR}")
 find_program(SWARM_CCACHE ccache)
 if(SWARM_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+  # DEPEND saves a run of the preprocessor for each new result. PCH_EXTSUM: see compile-header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true CCACHE_IGNOREOPTIONS=${SWARM_MEMORY_OPTION}
+      CCACHE_DEPEND=true CCACHE_PCH_EXTSUM=true
       CCACHE_SLOPPINESS=pch_defines,time_macros ${SWARM_CCACHE})
-endif()
-
-# What ccache asks for before it keeps what is made with precompiled headers. clang uses these only
-# where all sources agree about threads.
-if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  set(SWARM_PCH_OPTIONS -pthread "SHELL:-Xclang -fno-pch-timestamp")
-else()
-  set(SWARM_PCH_OPTIONS -fpch-preprocess)
 endif()
 
 find_program(SWARM_MOLD mold)
@@ -46,6 +45,7 @@ if(SWARM_MOLD)
 endif()
 
 # -g1 keeps line numbers in stack traces; full debug information triples the build.
+set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 # A release is built once, as a whole. Other builds are repeated after each change of a header.
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
@@ -70,13 +70,11 @@ add_compile_options(
 add_compile_definitions(_REENTRANT)
 
 if(SWARM_SANITIZE)
-  # Their suites are short, and compile in half of the time without optimisation.
-  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -g1")
   # Checking the type behind each virtual call takes a quarter of the build. Checks of each pointer
   # for null, alignment and the object's size take another; AddressSanitizer sees the first and the last.
   # Checks of functions' types cannot be assembled where several sources are compiled together.
   add_compile_options(-fsanitize=${SWARM_SANITIZE} -fno-omit-frame-pointer
-    -fno-sanitize=vptr,null,alignment,object-size,function -fno-sanitize-recover=all)
+    -fno-sanitize=vptr,null,alignment,object-size$<$<CXX_COMPILER_ID:Clang>:,function> -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${SWARM_SANITIZE})
   add_compile_definitions(SWARM_SANITIZE="${SWARM_SANITIZE}")
 endif()
@@ -91,6 +89,13 @@ endif()
 target_compile_options(swarm_warnings INTERFACE ${warnings}
   $<$<BOOL:${SWARM_WERROR}>:-Werror>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+# clang 19 blames its user for a deprecated call inside std::stable_sort of libstdc++ 12.
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles("#include <algorithm>\nint main() { int a[2]{}; std::stable_sort(a, a + 2); }"
+  SWARM_QUIET_STABLE_SORT FAIL_REGEX "is deprecated")
+if(NOT SWARM_QUIET_STABLE_SORT)
+  target_compile_options(swarm_warnings INTERFACE -Wno-deprecated-declarations)
+endif()
 if(SWARM_SANITIZE MATCHES "thread")
   # ThreadSanitizer does not know fences; Asio's locks order its handlers without them.
   add_compile_definitions(BOOST_ASIO_DISABLE_FENCED_BLOCK)

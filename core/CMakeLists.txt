@@ -19,8 +19,6 @@ target_link_libraries(swarm_core
   PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp
           OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Boost::system Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_features(swarm_core PUBLIC cxx_std_20)
-swarm_without_descriptor(swarm_core)
-swarm_precompile(swarm_core)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
 # A program's RUNPATH does not apply to the libraries of its libraries.
 set_target_properties(swarm_core PROPERTIES INSTALL_RPATH "$ORIGIN")
@@ -47,7 +45,7 @@ add_subdirectory(src/tls)
 add_subdirectory(src/config)
 add_subdirectory(src/host)
 add_subdirectory(src/node)
-swarm_compile_apart(swarm_core src/tls/gate.cpp src/host/registry.cpp)
+swarm_optimise_sources(swarm_core src/base/*.cpp src/http2/*.cpp src/rpc/*.cpp src/runtime/*.cpp src/tls/*.cpp)
 add_subdirectory(tests)
 
 install(TARGETS swarm_core swarm_simulation swarm_core_and_simulation EXPORT swarmd

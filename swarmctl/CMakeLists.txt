@@ -1,14 +1,6 @@
 # swarmctl: a library of commands, so that tests run them in their own process, and the program.
-add_library(swarm_ctl STATIC src/run.cpp)
-# Each folder is compiled as one unit, so only its own sources must differ in their local names.
-file(GLOB folders CONFIGURE_DEPENDS src/*/*.cpp)
-list(TRANSFORM folders REPLACE "/[^/]*$" "")
-list(REMOVE_DUPLICATES folders)
-foreach(folder ${folders})
-  file(GLOB sources ${folder}/*.cpp)
-  target_sources(swarm_ctl PRIVATE ${sources})
-  swarm_compile_apart(swarm_ctl ${sources})
-endforeach()
+file(GLOB sources CONFIGURE_DEPENDS src/*/*.cpp)
+add_library(swarm_ctl STATIC src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
@@ -16,8 +8,6 @@ target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swa
   PRIVATE swarm_backup_file swarm_core_internal swarm_privileges swarm_registry
           PkgConfig::absl_strings PkgConfig::archive yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
-swarm_without_descriptor(swarm_ctl)
-swarm_precompile(swarm_ctl)
 
 add_executable(swarmctl src/main.cpp)
 target_link_libraries(swarmctl PRIVATE swarm_ctl swarm_core_internal swarm_warnings)

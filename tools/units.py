@@ -47,7 +47,7 @@ def local_names(text):
                 scopes.pop()
         elif at_level and not (space and mark.group() == "{"):
             if statement and (local or statement.startswith("static ")):
-                alias = re.match(r"(?:using|namespace) \w+ =", statement)
+                alias = re.match(r"(?:using|namespace) ", statement)
                 names[declared(statement)] = " ".join(statement.split()) if alias else None
         if mark.group() == "{":
             scopes.append((bool(space), local or bool(space and not space.group(1).strip())))
@@ -76,7 +76,7 @@ def is_slow(path):
 
 
 class Source:
-    def __init__(self, path):
+    def __init__(self, path: str) -> None:
         text = read(path)
         self.path = path
         self.slow = is_slow(path)
@@ -87,25 +87,31 @@ class Source:
         self.words = set(re.findall(r"(?<![\w.:])(?<!->)[A-Za-z_]\w*",
                                     re.sub(r"^#\s*include.*", "", text, flags=re.MULTILINE)))
 
-    def sees(self, other):
+    def sees(self, other: "Source") -> bool:
         """Whether it would take a local name of the other one for something else."""
         return any(name in self.words and not (alias and self.local.get(name) == alias)
                    for name, alias in other.local.items())
 
 
-def units(sources, most):
+def place_in(unit: list[Source], source: Source) -> int | None:
+    """The last place at which the source sees no earlier one and no later one sees it, if there is any."""
+    place = next((index for index, other in enumerate(unit) if source.sees(other)), len(unit))
+    return None if any(other.sees(source) for other in unit[place:]) else place
+
+
+def units(sources: list[Source], most: int) -> list[list[Source]]:
     """Puts each source into the first unit that takes it. `most`: lines of a unit."""
     seen = collections.Counter(word for source in sources for word in source.words)
     # What reads the slow headers goes into few units. Names that many others use come last, where nobody
     # sees them.
     sources = sorted(sources, key=lambda source: (
         not source.slow, sum(seen[name] - 1 for name in source.local), source.path))
-    found = []
+    found: list[list[Source]] = []
     for source in sources:
         for unit in found:
             if sum(other.lines for other in unit) + source.lines <= most and \
-                    not any(source.sees(other) for other in unit):
-                unit.append(source)
+                    (place := place_in(unit, source)) is not None:
+                unit.insert(place, source)
                 break
         else:
             found.append([source])

@@ -14,4 +14,3 @@ if(SWARM_TESTS)
     SOURCES tests/client_test.cpp tests/messages_test.cpp tests/spec_test.cpp
     LINK swarm_cfssl swarm_signing_server swarm_core_internal)
 endif()
-swarm_compile_alone(cfssl_test tests/messages_test.cpp)

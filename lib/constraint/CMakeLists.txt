@@ -5,4 +5,3 @@ swarm_add_library(swarm_constraint
   LINK swarm::api swarm_basics)
 target_link_libraries(swarm_constraint PRIVATE swarm_privileges)
 swarm_add_test(constraint_test LABEL unit SOURCES tests/constraint_test.cpp LINK swarm_constraint)
-swarm_compile_alone(swarm_constraint src/spread.cpp)

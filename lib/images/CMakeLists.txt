@@ -25,7 +25,6 @@ if(SWARM_TESTS)
   target_include_directories(swarm_test_images PUBLIC tests PRIVATE src)
   target_link_libraries(swarm_test_images
     PRIVATE swarm::core swarm_basics PkgConfig::archive OpenSSL::Crypto swarm_warnings)
-  swarm_without_descriptor(swarm_test_images)
   swarm_add_test(image_store_test LABEL unit TSAN WAITS
     SOURCES tests/archives_test.cpp tests/collection_test.cpp tests/formats_test.cpp
             tests/pull_test.cpp tests/unpack_test.cpp tests/workers_test.cpp

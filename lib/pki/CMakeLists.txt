@@ -8,5 +8,3 @@ swarm_add_test(pki_test LABEL unit
   SOURCES tests/certificates_test.cpp tests/foreign_roots_test.cpp tests/key_file_test.cpp tests/text_keys_test.cpp
   LINK swarm_pki OpenSSL::Crypto)
 swarm_add_test(pki_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_pki)
-swarm_compile_alone(swarm_pki src/root_ca.cpp)
-swarm_compile_alone(pki_test tests/text_keys_test.cpp)

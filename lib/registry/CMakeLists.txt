@@ -9,9 +9,7 @@ if(SWARM_TESTS)
   target_include_directories(swarm_test_registry PUBLIC tests)
   target_link_libraries(swarm_test_registry
     PUBLIC swarm_registry OpenSSL::SSL PRIVATE swarm_warnings)
-  swarm_without_descriptor(swarm_test_registry)
   swarm_add_test(registry_test LABEL unit
     SOURCES tests/client_test.cpp tests/https_test.cpp tests/texts_test.cpp
     LINK swarm_registry swarm_test_registry swarm_core_internal)
 endif()
-swarm_compile_alone(registry_test tests/texts_test.cpp)

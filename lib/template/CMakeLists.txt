@@ -9,5 +9,3 @@ swarm_add_library(swarm_template
 swarm_add_test(template_test LABEL unit SOURCES tests/expand_test.cpp tests/go_results_test.cpp
     tests/render_test.cpp
   LINK swarm_template)
-swarm_compile_apart(swarm_template src/constants.cpp src/functions.cpp)
-swarm_compile_apart(swarm_template src/lexer.cpp src/output_functions.cpp)

@@ -8,4 +8,3 @@ swarm_add_test(wal_codec_test LABEL unit SOURCES tests/codec_test.cpp LINK swarm
 swarm_add_test(wal_log_test LABEL unit SOURCES tests/log_test.cpp tests/snapshot_test.cpp LINK swarm_wal)
 swarm_add_test(wal_crash_test LABEL simulation SOURCES tests/crash_test.cpp LINK swarm_wal)
 swarm_add_test(wal_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_wal)
-swarm_compile_apart(swarm_wal src/snapshot_files.cpp src/cipher.cpp)

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include "instances.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -1,5 +1,6 @@
 // The admission policy's descriptor.
 #include "admission_policy.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -2,6 +2,7 @@
 
 #include "agent_unit.h"
 #include "options.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

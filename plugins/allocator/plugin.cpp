@@ -3,6 +3,7 @@
 #include "allocator.h"
 #include "attachments.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,6 +3,7 @@
 
 #include <iterator>
 
+#include "swarm/fingerprint.h"
 #include "units.h"
 
 namespace {

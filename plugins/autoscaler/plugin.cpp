@@ -7,6 +7,7 @@
 #include "autoscaler.h"
 #include "prometheus.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

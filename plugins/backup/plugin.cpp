@@ -2,6 +2,7 @@
 
 #include "backups.h"
 #include "restore.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -9,4 +9,3 @@ swarm_add_test(ca_test LABEL unit
   SOURCES tests/external_test.cpp tests/identity_test.cpp tests/joining_test.cpp tests/keeper_test.cpp
           tests/rotation_test.cpp tests/server_test.cpp tests/address_pools_test.cpp
   LINK ca_lib swarm_consensus swarm_fakes swarm_core_internal)
-swarm_compile_apart(ca_lib src/joining.cpp src/keeper.cpp)

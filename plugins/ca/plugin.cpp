@@ -6,6 +6,7 @@
 #include "keeper.h"
 #include "server.h"
 #include "swarm/ca.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

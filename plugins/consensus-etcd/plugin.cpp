@@ -7,6 +7,7 @@
 #include "etcd_consensus.h"
 #include "options.h"
 #include "saved_log.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -20,4 +20,3 @@ swarm_add_test(controlapi_conformance_test LABEL conformance
 swarm_add_test(watch_test LABEL unit
   SOURCES tests/watch_selector_test.cpp tests/watch_test.cpp
   LINK controlapi_lib swarm_test_manager)
-swarm_compile_apart(controlapi_lib src/past_changes.cpp src/watch_selector.cpp)

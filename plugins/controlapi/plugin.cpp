@@ -2,6 +2,7 @@
 
 #include "control_api.h"
 #include "secret_driver/drivers.h"
+#include "swarm/fingerprint.h"
 #include "watch_api.h"
 
 namespace {

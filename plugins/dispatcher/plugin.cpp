@@ -1,5 +1,6 @@
 #include "dispatcher.h"
 #include "options.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -16,10 +16,11 @@ swarm_add_plugin(dockerapi
   LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
        swarm_spec PkgConfig::absl_strings)
-swarm_compile_apart(dockerapi_lib ${rights})
-swarm_compile_apart(dockerapi_lib ${tasks})
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
-swarm_optimise(dockerapi_lib)
+# What every request passes, and the routes for services and tasks.
+swarm_optimise_sources(dockerapi_lib src/api*.cpp src/async.cpp src/filters.cpp src/json_*.cpp src/manager.cpp
+  src/request.cpp src/responses.cpp src/wire_message.cpp src/swarm/service*.cpp src/swarm/shapes.cpp
+  src/swarm/task*.cpp)
 add_subdirectory(src/engines)
 add_subdirectory(src/attach)
 if(SWARM_TESTS)

@@ -1,6 +1,7 @@
 #include <iterator>
 
 #include "attach/node_tasks.h"
+#include "swarm/fingerprint.h"
 #include "units.h"
 
 namespace {

@@ -3,6 +3,7 @@
 #include "directory.h"
 #include "host_service.h"
 #include "manager_pool.h"
+#include "swarm/fingerprint.h"
 #include "worker_pool.h"
 
 namespace {

@@ -1,5 +1,6 @@
 // The Docker executor's descriptor.
 #include "docker_executor.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -5,6 +5,7 @@
 #include "external_executor.h"
 #include "plugins_service.h"
 #include "supervisor/settings.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

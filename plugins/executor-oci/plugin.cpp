@@ -1,6 +1,7 @@
 // The OCI executor's descriptor.
 #include "oci_executor.h"
 #include "supervisor/settings.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -1,6 +1,7 @@
 // The process executor's descriptor.
 #include "process_executor.h"
 #include "supervisor/settings.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -1,5 +1,6 @@
 // The simulated executor's descriptor.
 #include "sim_executor.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,4 +3,3 @@ swarm_add_plugin(gossip
   LINK swarm_basics swarm_constraint swarm_gossip_cluster)
 swarm_add_test(gossip_test LABEL unit SOURCES tests/dialer_test.cpp tests/introducer_test.cpp
   LINK gossip_lib swarm_fakes swarm_core_internal)
-swarm_compile_alone(gossip_test tests/dialer_test.cpp)

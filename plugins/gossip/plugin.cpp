@@ -4,6 +4,7 @@
 #include "dialer.h"
 #include "introducer.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 #include "swarm/plugin.h"
 
 namespace {

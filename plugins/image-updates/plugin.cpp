@@ -4,6 +4,7 @@
 #include "options.h"
 #include "registry/transport.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,7 +3,5 @@ swarm_add_plugin(images
           src/lease_collector.cpp src/operator_service.cpp src/exporter.cpp src/node_images.cpp
           src/catalog.cpp src/directory.cpp src/relay.cpp src/cache_service.cpp src/removal.cpp
   LINK swarm::api swarm_image_store swarm_registry)
-swarm_compile_apart(images_lib src/catalog.cpp src/directory.cpp src/relay.cpp src/cache_service.cpp
-  src/removal.cpp)
 swarm_add_test(images_sharing_test LABEL simulation SOURCES tests/sharing_test.cpp
   LINK images_lib swarm_fakes swarm_core_internal)

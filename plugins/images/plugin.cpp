@@ -3,6 +3,7 @@
 
 #include "cache_service.h"
 #include "node_images.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

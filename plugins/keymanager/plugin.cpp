@@ -3,6 +3,7 @@
 
 #include "key_manager.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

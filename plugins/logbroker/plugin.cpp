@@ -5,6 +5,7 @@
 
 #include "log_broker.h"
 #include "options.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -1,6 +1,7 @@
 #include "swarm/plugin.h"
 
 #include "cni_networks.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

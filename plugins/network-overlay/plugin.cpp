@@ -1,6 +1,7 @@
 // The descriptor of overlay networks on nodes of ours.
 #include "swarm/plugin.h"
 #include "overlay_unit.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -2,6 +2,7 @@
 #include "swarm/plugin.h"
 #include "orchestrator.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,6 +3,7 @@
 
 #include "judges.h"
 #include "swarm/admission.h"
+#include "swarm/fingerprint.h"
 #include "swarm/placement.h"
 #include "swarm/provides.h"
 

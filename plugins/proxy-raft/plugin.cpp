@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "leader_routes.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

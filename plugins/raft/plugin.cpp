@@ -9,6 +9,7 @@
 #include "settings.h"
 #include "swarm/consensus.h"
 #include "swarm/fatal.h"
+#include "swarm/fingerprint.h"
 #include "swarm/metrics.h"
 #include "timing_unit.h"
 

@@ -7,6 +7,7 @@
 #include "policy.h"
 #include "rebalancer.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,6 +3,7 @@
 
 #include "role_manager.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -2,6 +2,7 @@
 #include "swarm/plugin.h"
 #include "scheduler.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 #include "swarm/metrics.h"
 #include "swarm/provides.h"
 

@@ -8,6 +8,7 @@
 #include "schedule.h"
 #include "schedules.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "store_impl.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

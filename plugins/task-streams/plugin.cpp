@@ -1,6 +1,7 @@
 #include <iterator>
 
 #include "broker_unit.h"
+#include "swarm/fingerprint.h"
 
 namespace {
 

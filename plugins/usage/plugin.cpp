@@ -3,6 +3,7 @@
 
 #include <iterator>
 
+#include "swarm/fingerprint.h"
 #include "usage_unit.h"
 
 namespace {

@@ -3,6 +3,7 @@
 
 #include "controllers.h"
 #include "swarm/component.h"
+#include "swarm/fingerprint.h"
 #include "volume_manager.h"
 
 namespace {

@@ -1,6 +1,7 @@
 #include <iterator>
 
 #include "page_server.h"
+#include "swarm/fingerprint.h"
 #include "webview.h"
 
 namespace {

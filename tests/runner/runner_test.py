@@ -12,9 +12,11 @@ import unittest
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
+NAMES = ("dev", "release", "memory")
 PRESETS = {"version": 3,
-           "configurePresets": [{"name": "dev", "generator": "Ninja", "binaryDir": "${sourceDir}/build/dev"}],
-           "buildPresets": [{"name": "dev", "configurePreset": "dev"}]}
+           "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": "build/" + name}
+                                for name in NAMES],
+           "buildPresets": [{"name": name, "configurePreset": name} for name in NAMES]}
 
 
 class RunnerTest(unittest.TestCase):
@@ -22,7 +24,8 @@ class RunnerTest(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("CMakePresets.json", json.dumps(PRESETS))
         self.write("CMakeLists.txt",
-                   "cmake_minimum_required(VERSION 3.22)\nproject(p NONE)\nenable_testing()\n")
+                   "cmake_minimum_required(VERSION 3.22)\nproject(p NONE)\nenable_testing()\n"
+                   "add_custom_target(program_suites)\nadd_custom_target(memory_suites)\n")
         self.write("tests/allowed-skips", "# A comment.\n\nmachine *needs root*\n")
         self.environment = dict(os.environ, CI="", SWARM_SOAK="", XDG_CACHE_HOME=str(self.root / "cache"))
         del self.environment["SWARM_SOAK"]
@@ -144,8 +147,35 @@ class RunnerTest(unittest.TestCase):
 
     def test_a_broken_build_fails_and_runs_no_old_program(self):
         self.write("CMakeLists.txt", "add_custom_target(broken ALL COMMAND false)\n")
-        self.expect((1, 3, 0), "FAILED build-dev", "FAILED unit: the stage has no results",
+        self.expect((2, 2, 0), "FAILED build-dev", "FAILED unit: the stage has no results")
+        self.write("CMakeLists.txt", "add_dependencies(program_suites broken)\n")
+        self.expect((1, 3, 0), "FAILED build-programs", "FAILED unit: the stage has no results",
                     "FAILED programs: the stage has no results")
+
+    def build_with(self, text):
+        self.program("compiler", text)
+        self.write("CMakeLists.txt", f"add_custom_target(compiled ALL COMMAND {self.root}/compiler)\n")
+
+    def test_programs_run_while_unit_suites_are_built_at_idle_priority(self):
+        # A pipe opens only once both of its ends do.
+        os.mkfifo(self.root / "pipe")
+        self.build_with("chrt --pid $$ > pipe; touch built")
+        self.script("meanwhile", "grep SCHED_IDLE pipe", "integration")
+        self.script("afterwards", "test -e built")
+        self.expect((5, 0, 0))
+
+    def test_an_interrupted_build_leaves_no_process(self):
+        os.mkfifo(self.root / "pipe")
+        self.build_with("sleep 600 > pipe")
+        runner = self.start("unit_test")
+        with open(self.root / "pipe") as pipe:
+            runner.send_signal(signal.SIGTERM)
+            self.check(runner, (0, 1, 0), "FAILED the run was interrupted")
+            self.assertEqual(pipe.read(), "")
+
+    def test_the_stage_memory_runs_its_suites_once_more(self):
+        self.script("checked", 'test -z "$ASAN_OPTIONS"', "unit;memory")
+        self.expect((4, 1, 0), "FAILED memory: checked", arguments="--memory")
 
     def test_a_stage_depends_on_what_it_fetches(self):
         self.suite("newer", "Passes", "newer-engine")

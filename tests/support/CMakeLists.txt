@@ -5,6 +5,10 @@ target_include_directories(swarm_test_support PUBLIC include)
 target_link_libraries(swarm_test_support PUBLIC swarm::core PRIVATE GTest::gtest swarm_warnings)
 swarm_add_test(support_test LABEL unit SOURCES tests/support_test.cpp LINK swarm_test_support)
 
+# For programs that hold several suites.
+add_library(swarm_shared_main STATIC src/shared_main.cpp)
+target_link_libraries(swarm_shared_main PRIVATE GTest::gtest swarm_warnings)
+
 # A real Docker Engine for a test.
 add_library(swarm_test_engine STATIC src/docker_engine.cpp)
 target_link_libraries(swarm_test_engine

@@ -34,6 +34,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--stage", action="append", choices=[stage.name for stage in stages.ALL], metavar="STAGE",
         help="run this stage instead of the default ones; may be repeated")
     add("--lint", action="store_true", help="add the stage lint")
+    add("--memory", action="store_true", help="add the stage memory")
     add("--list", action="store_true", help="show the suites of every stage, and run nothing")
     add("--repeat", type=positive, default=1, metavar="N", help="run each suite N times")
     add("--load", action="store_true", help="keep every core busy while suites run")
@@ -74,8 +75,8 @@ def main() -> int:
     if arguments.soak:
         os.environ["SWARM_SOAK"] = "1"
     wanted = arguments.stage or [stage.name for stage in stages.DEFAULT]
-    chosen = [stage for stage in stages.ALL
-              if arguments.full or stage.name in wanted or (arguments.lint and stage is stages.LINT)]
+    wanted += [stages.LINT.name] * arguments.lint + [stages.MEMORY.name] * arguments.memory
+    chosen = [stage for stage in stages.ALL if arguments.full or stage.name in wanted]
     try:
         allowed = AllowedSkips(Path("tests/allowed-skips"), os.environ.get("CI") == "true")
     except (OSError, ValueError) as error:

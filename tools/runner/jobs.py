@@ -29,6 +29,12 @@ def uninterrupted() -> Iterator[None]:
             raise KeyboardInterrupt
 
 
+def processor_seconds() -> float:
+    """The processor time of all children that have ended, and of those that they have waited for."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 class Kind(enum.Enum):
     """How a suite shares the machine."""
     ALONE = enum.auto()     # Only suites in virtual time run beside it.
@@ -52,7 +58,7 @@ class Job:
         self.output = folder / "output.log"
         self.report = folder / "report.xml"
         self.logs = folder / "logs"
-        self.begun = self.ended = 0.0
+        self.begun = self.ended = self.processor_seconds = 0.0
         self.code = 0
         # Why it has no exit code of its own, if so.
         self.error = suite.defect
@@ -96,7 +102,9 @@ class Job:
         """Ends what is left of it, such as the nodes of a suite that crashed, and collects the logs."""
         if self._process:
             os.killpg(self._process.pid, signal.SIGKILL)
+            before = processor_seconds()
             self.code = self._process.wait()
+            self.processor_seconds = processor_seconds() - before
             self._process = None
         if self._live_logs:
             shutil.move(self._live_logs, self.logs)

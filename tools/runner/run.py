@@ -11,14 +11,14 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 import stages
-from jobs import Job
+from jobs import Job, processor_seconds
 from results import SKIP_CODE, AllowedSkips, Result, judge, skip_reason
 from schedule import Limits, run_jobs
 from stages import Selection, Stage, Step
+from steps import StepResult, Steps
 from suites import Suite, read_suites
 
 RESULTS = Path("build/results")
-PROGRESS_SECONDS = 30
 SHOWN_LINES = 60
 CAUSE_LINES = 8
 
@@ -65,20 +65,6 @@ def busy_loops(count: int) -> Iterator[None]:
             process.wait()
 
 
-def run_command(command: Sequence[str], log: Path) -> int:
-    """Appends the output to the log, and now and then shows how far a build has come."""
-    with log.open("ab") as output, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output,
-                                                    stderr=subprocess.STDOUT) as process:
-        try:
-            while True:
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    return process.wait(PROGRESS_SECONDS)
-                if counts := re.findall(r"^\[\d+/\d+\]", log.read_text(errors="replace"), re.MULTILINE):
-                    say(f"   {counts[-1]}")
-        finally:
-            process.terminate()
-
-
 class Run:
     def __init__(self, options: Options, allowed: AllowedSkips) -> None:
         self._options, self._allowed = options, allowed
@@ -86,8 +72,7 @@ class Run:
         self._total = Result()
         self._times: list[tuple[str, float]] = []
         self._advice: list[str] = []
-        # The exit code and the output of each step that was taken.
-        self._steps: dict[str, tuple[int, str]] = {}
+        self._steps = Steps(RESULTS, self._record_step)
         self._unmatched = set(options.names)
 
     def fail(self, text: str) -> None:
@@ -96,14 +81,20 @@ class Run:
     def run(self, chosen: Sequence[Stage]) -> None:
         shutil.rmtree(RESULTS, ignore_errors=True)
         RESULTS.mkdir(parents=True)
+        try:
+            self._run_stages(chosen)
+        finally:
+            self._steps.stop()
+
+    def _run_stages(self, chosen: Sequence[Stage]) -> None:
         if not self._configure("dev"):
             return
         for suite in read_suites("dev"):
             if not suite.labels & stages.LABELS:
                 self.fail(f"{suite.name}: it is in no stage; give it a label from tools/runner/stages.py")
-        self._run_together([stage for stage in chosen if stage in stages.DEFAULT])
+        self._run_together([stage for stage in chosen if stage in stages.SIDE_BY_SIDE])
         for stage in chosen:
-            if stage not in stages.DEFAULT:
+            if stage not in stages.SIDE_BY_SIDE:
                 self._run_together([stage])
         for name in sorted(self._unmatched):
             self.fail(f"{name}: no such suite in the chosen stages; ./test --list shows them")
@@ -113,7 +104,8 @@ class Run:
         if self._total == Result():
             self.fail("nothing has run")
         say("== times")
-        for name, seconds in [*self._times, ("in all", time.monotonic() - self._begun)]:
+        totals = [("in all", time.monotonic() - self._begun), ("of processor time", processor_seconds())]
+        for name, seconds in self._times + totals:
             say(f"{minutes(seconds):>7} {name}")
         for line in self._total.skipped:
             say(f"SKIPPED {line}")
@@ -124,24 +116,19 @@ class Run:
         say(str(self._total))
         return not self._total.failed
 
-    def _take(self, step: Step) -> tuple[int, str]:
-        if step.name not in self._steps:
-            say(f"== {step.name}")
-            begun, log, code = time.monotonic(), RESULTS / f"{step.name}.log", 0
-            for command in step.commands:
-                code = code or run_command(command, log)
-            output = log.read_text(errors="replace")
-            self._times.append((step.name, time.monotonic() - begun))
-            self._steps[step.name] = code, output
-            if code not in (0, SKIP_CODE):
-                show_end("\n".join(re.findall(r"^FAILED: .*|.*\berror\b:.*", output, re.MULTILINE)) or output)
-                self.fail(f"{step.name}: it ended with exit code {code}; see {log}")
-        return self._steps[step.name]
+    def _record_step(self, step: Step, result: StepResult) -> None:
+        self._times.append((step.name, result.seconds))
+        if result.code not in (0, SKIP_CODE):
+            errors = re.findall(r"^FAILED: .*|.*\berror\b:.*", result.output, re.MULTILINE)
+            show_end("\n".join(errors) or result.output)
+            self.fail(f"{step.name}: it ended with exit code {result.code}; see {result.log}")
 
     def _configure(self, preset: str) -> bool:
         if not self._options.build and Path(f"build/{preset}/CTestTestfile.cmake").exists():
             return True
-        return self._take(stages.configure(preset))[0] == 0
+        step = stages.configure(preset)
+        self._steps.take([step])
+        return self._steps.results[step].code == 0
 
     def _select(self, selection: Selection) -> list[Suite]:
         names = self._options.names
@@ -150,26 +137,29 @@ class Run:
         self._unmatched -= {name for name in names for suite in suites if fnmatchcase(suite.name, name)}
         return suites
 
-    def _prepare(self, stage: Stage) -> list[Job]:
-        """The jobs of a stage. If there are none, it has noted why."""
+    def _has_suites(self, stage: Stage) -> bool:
+        """If it has none although it should, this notes why."""
         if not all(self._configure(selection.preset) for selection in stage.selections):
             self.fail(f"{stage.name}: the stage has no results")
-            return []
+            return False
         selected = [self._select(selection) for selection in stage.selections]
         for selection, suites in zip(stage.selections, selected):
             if not suites and not self._options.names:
                 labels = " or ".join(sorted(selection.labels))
                 self.fail(f"{stage.name}: the stage has no results: no suite has the label {labels}")
-        if not any(selected):
-            return []
+        return any(selected)
+
+    def _steps_of(self, stage: Stage) -> list[Step]:
+        # Only the step itself can tell the value of its variable.
+        return [step for step in stage.steps if self._options.build or step.variable]
+
+    def _jobs_of(self, stage: Stage) -> list[Job]:
+        """The jobs of a stage whose steps were taken. If there are none, this notes why."""
         variables = {}
-        for step in stage.steps:
-            # Only the step itself can tell the value of its variable.
-            if not self._options.build and not step.variable:
-                continue
-            code, output = self._take(step)
+        for step in self._steps_of(stage):
+            code, output = self._steps.results[step].code, self._steps.results[step].output
             if code == SKIP_CODE:
-                for suite in (suite for suites in selected for suite in suites):
+                for suite in (suite for selection in stage.selections for suite in self._select(selection)):
                     result = Result()
                     self._allowed.add(result, suite.name, "", skip_reason(output))
                     self._add(stage.name, suite, result)
@@ -191,20 +181,33 @@ class Run:
         self._total.skipped += [f"{stage}: {suite.name}: {line}" for line in result.skipped]
 
     def _run_together(self, together: Sequence[Stage]) -> None:
-        jobs = [job for stage in together for job in self._prepare(stage)]
-        if not jobs:
-            return
-        names = list(dict.fromkeys(job.stage for job in jobs))
-        say(f"== {', '.join(names)}")
-        ended: list[Job] = []
+        """The suites of each stage begin as soon as its steps have ended."""
+        waiting = [stage for stage in together if self._has_suites(stage)]
+        total = self._options.repeat * sum(
+            len(self._select(selection)) for stage in waiting for selection in stage.selections)
+        # Beside busy loops, a step at idle priority would never end.
+        for stage in waiting if self._options.load else waiting[:1]:
+            self._steps.take(self._steps_of(stage))
+        jobs: list[Job] = []
+
+        def arrivals() -> Iterator[list[Job]]:
+            ready: list[Job] = []
+            for stage in waiting:
+                while not self._steps.advance(self._steps_of(stage), idle=True):
+                    yield ready
+                    ready = []
+                if own := self._jobs_of(stage):
+                    say(f"== {stage.name}")
+                    ready += own
+            yield ready
 
         def on_end(job: Job) -> None:
-            ended.append(job)
-            self._record(job, f"[{len(ended):{len(str(len(jobs)))}}/{len(jobs)}]")
+            jobs.append(job)
+            self._record(job, f"[{len(jobs):{len(str(total))}}/{total}]")
 
         with busy_loops(self._options.limits.cores if self._options.load else 0):
-            run_jobs(jobs, self._options.limits, on_end)
-        for name in names:
+            run_jobs(arrivals(), self._options.limits, on_end)
+        for name in dict.fromkeys(job.stage for job in jobs):
             own = [job for job in jobs if job.stage == name]
             self._times.append((name, max(job.ended for job in own) - min(job.begun for job in own)))
 
@@ -212,7 +215,8 @@ class Run:
         result = judge(job, self._allowed)
         self._add(job.stage, job.suite, result)
         word = "FAILED" if result.failed else "ok" if result.passed else "skipped"
-        say(f"{progress} {word:7} {minutes(job.ended - job.begun):>5}  {job.suite.name}")
+        times = f"{minutes(job.ended - job.begun):>5} (processor {minutes(job.processor_seconds)})"
+        say(f"{progress} {word:7} {times}  {job.suite.name}")
         if not result.failed:
             shutil.rmtree(job.logs, ignore_errors=True)
             return

@@ -4,7 +4,7 @@ import contextlib
 import json
 import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -55,19 +55,24 @@ def may_start(job: Job, running: list[Job], serial_pending: bool, limits: Limits
     return count[Kind.COMPUTES] + count[Kind.VIRTUAL] < cores
 
 
-def run_jobs(jobs: list[Job], limits: Limits, on_end: Callable[[Job], None]) -> None:
+def run_jobs(arrivals: Iterator[list[Job]], limits: Limits, on_end: Callable[[Job], None]) -> None:
+    """`arrivals` gives the jobs that have become ready since it was last asked. It must not block."""
     durations = Durations()
     rank = {Kind.ALONE: 0, Kind.WAITS: 1, Kind.COMPUTES: 2, Kind.VIRTUAL: 2}
-    pending = sorted(jobs, key=lambda job: (rank[job.kind], -durations.expected(job)))
+    pending: list[Job] = []
     running: list[Job] = []
+    over: list[Job] = []
     try:
-        while pending or running:
-            for job in list(pending):
-                if may_start(job, running, pending[0].kind is Kind.ALONE, limits):
-                    pending.remove(job)
-                    running.append(job)
-                    job.start()
-            while not (over := [job for job in running if job.is_over()]):
+        while (arrived := next(arrivals, None)) is not None or pending or running:
+            if arrived or over:
+                pending += arrived or []
+                pending.sort(key=lambda job: (rank[job.kind], -durations.expected(job)))
+                for job in list(pending):
+                    if may_start(job, running, pending[0].kind is Kind.ALONE, limits):
+                        pending.remove(job)
+                        running.append(job)
+                        job.start()
+            if not (over := [job for job in running if job.is_over()]):
                 time.sleep(POLL_SECONDS)
             for job in over:
                 job.finish()

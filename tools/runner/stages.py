@@ -36,12 +36,17 @@ def configure(preset: str) -> Step:
     return Step(f"configure-{preset}", (("cmake", "--preset", preset),))
 
 
-def build(preset: str, *targets: str) -> Step:
-    return Step(f"build-{preset}", (("cmake", "--build", "--preset", preset, "--target", *targets),))
+def build(preset: str, *targets: str, name: str = "") -> Step:
+    return Step(f"build-{name or preset}", (("cmake", "--build", "--preset", preset, "--target", *targets),))
 
 
 def of_dev(*labels: str) -> tuple[Selection, ...]:
     return (Selection("dev", frozenset(labels)),)
+
+
+def with_release(label: str) -> tuple[Selection, ...]:
+    """Scripts that install the release build. Plugins for its packages are built with g++, as it is."""
+    return (Selection("dev", frozenset([label]), {"SWARM_BUILD_DIR": os.path.abspath("build/release")}),)
 
 
 def against(preset: str, environment: dict[str, str]) -> Selection:
@@ -50,37 +55,47 @@ def against(preset: str, environment: dict[str, str]) -> Selection:
     return Selection("dev", frozenset([f"{preset}-programs"]), {"SWARM_BUILD_DIR": folder, **environment})
 
 
-def sanitizer_stage(preset: str, summary: str) -> Stage:
+def sanitizer_options() -> dict[str, str]:
     symbolizer = f"external_symbolizer_path={shutil.which('addr2line')}"
-    options = {
+    return {
         "ASAN_OPTIONS": f"{symbolizer}:detect_stack_use_after_return=1:strict_string_checks=1",
         "UBSAN_OPTIONS": f"{symbolizer}:print_stacktrace=1",
         # gRPC and its libraries are not instrumented, so what happens inside them cannot be judged.
         "TSAN_OPTIONS": f"{symbolizer}:ignore_noninstrumented_modules=1:halt_on_error=1"
                         f":suppressions={os.path.abspath('tsan.supp')}",
     }
+
+
+def sanitizer_stage(preset: str, summary: str) -> Stage:
+    options = sanitizer_options()
     # A suite may not notice that one of its nodes has ended with a report, so these go into files.
     to_files = {name: value + ":log_path={logs}/sanitizer" for name, value in options.items()}
     return Stage(preset, summary, (DEV, build(preset, f"{preset}_suites", "node_programs")),
                  (Selection(preset, frozenset([preset]), options), against(preset, to_files)))
 
 
+# All but the suites of the stage `unit`.
+PROGRAMS = build("dev", "program_suites", name="programs")
 DEV = build("dev", "all")
-# As ./quickstart builds it.
+# As tools/packages builds it.
 RELEASE = Step("build-release", (("cmake", "--preset", "release", "-DSWARM_TESTS=OFF"),
                                  ("cmake", "--build", "--preset", "release")))
 
-# These run side by side.
+# Suites with real programs leave processor time unused, so they begin while the later stages are built.
 DEFAULT = (
-    Stage("format", "clang-format would change no file", (), of_dev("format")),
-    Stage("unit", "unit, conformance and simulation suites, and seeded fuzzing", (DEV,),
-          of_dev("unit", "conformance", "simulation", "fuzz")),
-    Stage("programs", "real programs, with Debian's Docker Engine", (DEV,),
+    Stage("programs", "real programs, with Debian's Docker Engine", (PROGRAMS,),
           of_dev("integration", "interop", "loader")),
+    Stage("format", "clang-format would change no file", (), of_dev("format")),
+    Stage("unit", "unit, conformance and simulation suites, and seeded fuzzing", (PROGRAMS, DEV),
+          of_dev("unit", "conformance", "simulation", "fuzz")),
 )
+MEMORY = Stage("memory", "a few unit suites under AddressSanitizer, with the compiler of the release",
+               (build("memory", "memory_suites"),),
+               (Selection("memory", frozenset(["memory"]), sanitizer_options()),))
+SIDE_BY_SIDE = (*DEFAULT, MEMORY)
 LINT = Stage("lint", "clang-tidy, flake8 and mypy", (DEV,), of_dev("lint"))
 ALL = (
-    *DEFAULT,
+    *SIDE_BY_SIDE,
     LINT,
     sanitizer_stage("asan", "AddressSanitizer and UBSan, also for a real swarmd under clients"),
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
@@ -92,13 +107,11 @@ ALL = (
     Stage("emulated", "IPVS, ESP, SCTP, NFS and control groups v2, on Debian's kernel in a virtual machine",
           (DEV, Step("fetch-kernel", (("tools/debian-kernel",),))), of_dev("emulated")),
     Stage("release", "the programs of the release build", (DEV, RELEASE), (against("release", {}),)),
-    Stage("packages", "the Debian packages and the operator's guide", (DEV,), of_dev("package")),
+    Stage("packages", "the Debian packages and the operator's guide", (RELEASE,), with_release("package")),
     Stage("upgrade", "a cluster is upgraded from the previous release",
-          (DEV, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
-          of_dev("upgrade")),
-    Stage("quickstart", "./quickstart", (DEV, RELEASE),
-          (Selection("dev", frozenset(["quickstart"]),
-                     {"SWARM_QUICKSTART_BIN": os.path.abspath("build/release/bin")}),)),
+          (RELEASE, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
+          with_release("upgrade")),
+    Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart")),
     Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
           (Selection("fuzz", frozenset(["fuzzer"])),)),
 )

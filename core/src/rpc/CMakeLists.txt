@@ -18,4 +18,3 @@ swarm_add_test(rpc_calls_test LABEL integration TSAN
   LINK swarm_core_internal swarm_test_pki spdlog::spdlog)
 swarm_add_test(rpc_connections_test LABEL integration TSAN
   SOURCES tests/connections_test.cpp LINK swarm_core_internal swarm_test_pki spdlog::spdlog)
-swarm_compile_alone(router_test tests/authorize_test.cpp)

@@ -4,8 +4,6 @@ add_library(swarm_simulation STATIC
   seeded_random.cpp simulation.cpp virtual_call.cpp virtual_disk.cpp virtual_network.cpp)
 target_include_directories(swarm_simulation PRIVATE ..)
 target_link_libraries(swarm_simulation PUBLIC swarm_core PRIVATE $<BUILD_INTERFACE:swarm_warnings>)
-swarm_without_descriptor(swarm_simulation)
-swarm_precompile(swarm_simulation)
 set_target_properties(swarm_simulation PROPERTIES EXPORT_NAME simulation)
 swarm_add_test(simulation_test LABEL unit
   SOURCES tests/simulation_test.cpp tests/virtual_disk_test.cpp tests/virtual_network_test.cpp

@@ -2,7 +2,6 @@
 target_sources(swarm_core PRIVATE connection.cpp context.cpp dial.cpp forwarder.cpp gate.cpp
   greeting.cpp hello_queue.cpp io_thread.cpp openssl.cpp piped_connection.cpp served_connection.cpp
   sockets.cpp unfinished.cpp verify.cpp self_signed.cpp)
-swarm_compile_alone(swarm_core self_signed.cpp)
 
 # Certificates for tests, made with OpenSSL alone.
 if(SWARM_TESTS)

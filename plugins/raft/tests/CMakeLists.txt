@@ -9,12 +9,16 @@ swarm_add_test(raft_scripts_test NO_MAIN LABEL unit
   SOURCES scripts_test.cpp script.cpp describe.cpp arithmetic_scripts.cpp script_cluster.cpp
           script_work.cpp
   LINK swarm_raft_core)
+swarm_add_variant(raft_scripts_test raft_etcd_scripts_test plugins/raft/tests/with-etcd-scripts "GivenScripts.*")
+set_tests_properties(raft_etcd_scripts_test PROPERTIES SKIP_RETURN_CODE 77)
+set_property(TEST raft_scripts_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-GivenScripts.*)
 
 # Whole groups, with the variants that only tests may have.
 swarm_add_test(raft_simulation_test LABEL simulation TIMEOUT 36000
   SOURCES simulation/oracle.cpp simulation/profiles.cpp simulation/sim_member.cpp simulation/simulation.cpp
           simulation/simulation_test.cpp simulation/steps.cpp simulation/suspicions.cpp
   LINK swarm_raft_core_variants)
+swarm_optimise_for_tests(raft_simulation_test swarm_raft_core_variants)
 
 # Single rules.
 swarm_add_test(raft_core_test LABEL unit

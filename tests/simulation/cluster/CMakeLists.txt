@@ -6,4 +6,3 @@ endforeach()
 swarm_add_test(cluster_simulation_test LABEL simulation TIMEOUT 1800
   SOURCES cluster.cpp cluster_simulation_test.cpp memory.cpp stored_extremes_test.cpp
   LINK swarm_core_internal ${descriptors} swarm_spec swarm_test_extremes)
-swarm_compile_alone(cluster_simulation_test stored_extremes_test.cpp)

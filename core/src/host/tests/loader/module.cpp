@@ -1,6 +1,7 @@
 // A tiny plugin, good or broken in one way, by what the build defines; see CMakeLists.txt.
 #include <iterator>
 
+#include "swarm/fingerprint.h"
 #include "swarm/plugin.h"
 
 #ifndef TEST_MAGIC

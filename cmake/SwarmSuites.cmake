@@ -1,0 +1,53 @@
+# The programs of this tree's suites, and the targets that the stages of ./test build.
+
+# The stage `memory`. g++ 12 compiles some coroutines wrongly (plugins/dockerapi/src/async.h), which clang's
+# sanitizers cannot show. The other suites are those of the libraries that these two plugins need anyway.
+set(SWARM_MEMORY_SUITES
+  dockerapi_test dockerapi_attach_test dockerapi_engines_test dockerapi_membership_test dockerapi_tasks_test
+  executor_docker_test executor_docker_conformance_test executor_docker_parts_test
+  engine_client_test forwarding_test grpc_wire_test host_test http_test loopback_test registry_test
+  runtime_test wal_fuzz_test)
+
+# swarm_share_program(<suite> <out> <source> ...): adds the sources to the one test program of this folder,
+# and sets <out> to its target. A script with the suite's name runs the cases of these sources.
+function(swarm_share_program suite out)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  string(MAKE_C_IDENTIFIER ${folder}_suites program)
+  if(NOT TARGET ${program})
+    add_executable(${program})
+    target_link_libraries(${program} PRIVATE swarm_shared_main)
+  endif()
+  target_sources(${program} PRIVATE ${ARGN})
+  add_custom_target(${suite})
+  add_dependencies(${suite} ${program})
+  list(JOIN ARGN " " sources)
+  file(GENERATE OUTPUT ${SWARM_TEST_OUTPUT_DIRECTORY}/${suite}
+    CONTENT "#!/bin/bash\nexec \"\$(dirname \"\$0\")/${program}\" \"\$@\" ${sources}\n"
+    FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+  set(${out} ${program} PARENT_SCOPE)
+endfunction()
+
+# swarm_add_stage_targets(<every target> ...)
+function(swarm_add_stage_targets)
+  get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
+  add_custom_target(node_programs)
+  add_dependencies(node_programs swarmd swarmctl ${plugins})
+
+  get_property(asan GLOBAL PROPERTY SWARM_ASAN_SUITES)
+  get_property(tsan GLOBAL PROPERTY SWARM_TSAN_SUITES)
+  set(memory ${SWARM_MEMORY_SUITES})
+  # Suites with real programs may start or install anything but the suites of the stage `unit`.
+  set(program swarm_template_python)
+  get_property(unit GLOBAL PROPERTY SWARM_UNIT_PROGRAMS)
+  foreach(target ${ARGN})
+    get_target_property(type ${target} TYPE)
+    if(type MATCHES "EXECUTABLE|MODULE" AND NOT target IN_LIST unit)
+      list(APPEND program ${target})
+    endif()
+  endforeach()
+
+  foreach(kind asan tsan memory program)
+    add_custom_target(${kind}_suites)
+    add_dependencies(${kind}_suites ${${kind}})
+  endforeach()
+endfunction()
