@@ -69,7 +69,7 @@ def main() -> int:
         list_stages()
         return 0
     if arguments.quick:
-        say("--quick has no effect: only --full and --stage build the sanitizers.")
+        say("--quick has no effect: only --full, --memory and --stage build the sanitizers.")
     if arguments.within:
         say("--within has no effect: no suite is left out for lack of time.")
     if arguments.soak:
