@@ -10,7 +10,7 @@ function(add_tiny name)
     target_compile_definitions(${target} PRIVATE TEST_NAME="${name}")
   endif()
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${id}.map
-    "{ global: swarm_plugin_*; swarm_second_symbol; swarm_units; local: *; };\n")
+    "{ global: swarm_*; local: *; };\n")
   target_link_options(${target} PRIVATE -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/${id}.map)
   set_target_properties(${target} PROPERTIES
     OUTPUT_NAME swarm_${id} LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test_plugins)
