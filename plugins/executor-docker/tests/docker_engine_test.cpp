@@ -185,7 +185,7 @@ TEST_F(RealEngineTest, GivesPrivileges) {
   Controller& task = Control(TaskOf(
       "id: 'privileged' node_id: 'nid' service_annotations {name: 'vpn' labels "
       "{key: 'swarm.privileged' value: 'true'}} spec {container {image: 'busybox' args: 'sh' "
-      "args: '-c' args: 'mount -t tmpfs none /mnt && echo mounted'}}"));
+      "args: '-c' args: 'mount -t tmpfs none /tmp && echo mounted'}}"));
   const StepResult prepared = Run(task, &Controller::Prepare);
   ASSERT_TRUE(prepared.status.ok()) << prepared.status;
   const auto made = engine_.Containers({std::string(kLabelTaskId) + "=privileged"});
