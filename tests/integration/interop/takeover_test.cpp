@@ -160,7 +160,8 @@ TEST_F(TakeoverTest, InPlaceAsTheSameNodeAndBack) {
   EXPECT_EQ(folder->voters, 1u);
   ExpectStored(*folder, before);
 
-  const std::string kept = engine_->engine().folder() + "/kept";
+  // In the same folder, because Docker 26 leaves that mounted and a rename cannot cross mounts.
+  const std::string kept = engine_->state() + ".kept";
   std::filesystem::rename(engine_->state(), kept);
   ASSERT_TRUE(engine_->Start()) << engine_->log();
   ASSERT_TRUE(ours_->Start()) << ours_->log();
