@@ -155,7 +155,7 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
       const auto parsed = ParseList(spec.kind, text);
       status = parsed.ok() ? CheckValueNotBlank(spec, text, *parsed) : parsed.status();
       if (status.ok()) {
-        value.list = given_[spec.name].list;
+        value.list = std::move(given_[spec.name].list);
         value.list.insert(value.list.end(), parsed->begin(), parsed->end());
       }
       break;
