@@ -118,7 +118,7 @@ TEST_F(StackDeployTest, EachClientFollowsTheOtherWithChangedSecrets) {
 services:
   web:
     image: docker.io/library/web
-    environment: {A: x, A1: y}
+    environment: {A: x, A1: 'y'}
     secrets: [z, k]
     configs: [c]
 secrets: {k: {file: k}, z: {file: z}, unused: {file: z}}
