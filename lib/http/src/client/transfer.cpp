@@ -52,7 +52,8 @@ TransferResult::Error Classify(CURLcode code, long system_error, std::string_vie
     case CURLE_RECV_ERROR:
       // With TLS 1.3 the other side's refusal comes after the handshake, as an alert in its data.
       if (says("alert") && (says("SSL") || says("TLS"))) return TransferResult::kUntrusted;
-      if (says("chunked-encoding") || says("too large") || says("Too large")) {
+      if (says("chunked-encoding") || says("chunk hex-length") || says("invalid chunk size") ||
+          says("too large") || says("Too large")) {
         return TransferResult::kNotHttp;
       }
       return TransferResult::kLost;
