@@ -80,7 +80,8 @@ class Job:
         for name, value in self._environment.items():
             environment[name] = value.replace("{logs}", self._live_logs)
         environment.update(GTEST_OUTPUT=f"xml:{self.report.absolute()}", SWARM_TEST_LOGS=self._live_logs)
-        through = ["nice", "-n", "5"] if self.kind is Kind.VIRTUAL else []
+        # With a lower priority, a long simulation beside busy suites would come near its timeout.
+        through = ["nice", "-n", "2"] if self.kind is Kind.VIRTUAL else []
         try:
             # The suite runs before Popen returns. If that were interrupted, nobody would end it.
             with uninterrupted(), self.output.open("wb") as output:
