@@ -25,8 +25,8 @@ file(CONFIGURE OUTPUT ${SWARM_EMPTY_SOURCE} CONTENT "")
 # In kilobytes: below that, g++ does not look for memory that it could use again. Its result is the same.
 set(SWARM_MEMORY_OPTION --param=ggc-min-heapsize=1000000)
 
-# No program names the folder in which it was built, so clones in other folders share ccache's results.
-# ccache hands the compiler relative paths. Units name their sources from the root: see SwarmUnits.cmake.
+# Only debug information names the folder of a build, so clones in other folders share ccache's results.
+# Units name their sources from the root: see SwarmUnits.cmake.
 file(RELATIVE_PATH root_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=${root_from_build}=
   "SHELL:-iquote ${CMAKE_SOURCE_DIR}")
@@ -37,6 +37,11 @@ if(SWARM_CCACHE)
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true CCACHE_IGNOREOPTIONS=${SWARM_MEMORY_OPTION}
       CCACHE_DEPEND=true CCACHE_PCH_EXTSUM=true
       CCACHE_SLOPPINESS=pch_defines,time_macros ${SWARM_CCACHE})
+endif()
+
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  # CMake would also name the header itself, by an absolute path that ccache takes for part of the input.
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
 endif()
 
 find_program(SWARM_MOLD mold)
