@@ -106,7 +106,7 @@ function(swarm_add_plugin name)
   target_link_libraries(${id}_descriptor PUBLIC ${id}_lib PRIVATE swarm_warnings)
   swarm_plugin_properties(${id}_descriptor)
 
-  file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/exports.map "{ global: swarm_plugin_${id}; local: *; };\n")
+  file(CONFIGURE OUTPUT exports.map CONTENT "{ global: swarm_plugin_${id}; local: *; };\n")
   add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor>)
   target_link_libraries(swarm_${id} PRIVATE ${id}_lib swarm_warnings)
   target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete -Wl,--undefined=swarm_plugin_${id}

@@ -9,7 +9,7 @@ function(add_tiny name)
   if(NOT "${ARGN}" MATCHES "TEST_NAME")
     target_compile_definitions(${target} PRIVATE TEST_NAME="${name}")
   endif()
-  file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${id}.map
+  file(CONFIGURE OUTPUT ${id}.map CONTENT
     "{ global: swarm_*; local: *; };\n")
   target_link_options(${target} PRIVATE -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/${id}.map)
   set_target_properties(${target} PROPERTIES
