@@ -147,6 +147,13 @@ function(swarm_add_test name)
   endif()
   target_link_libraries(${program} PRIVATE ${ARG_LINK} swarm::core GTest::gtest GTest::gmock swarm_warnings)
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+  # Tests that were written for an installed SDK may rely on these headers without including them.
+  if(NOT TARGET swarm_api)
+    foreach(header algorithm atomic chrono deque filesystem fstream functional iostream map memory mutex optional
+        random set sstream string thread unordered_map utility variant vector gmock/gmock.h swarmkit/v1/objects.pb.h)
+      target_compile_options(${program} PRIVATE "SHELL:-include ${header}")
+    endforeach()
+  endif()
   # A plugin that a suite builds loads only if it has the compiler of the core.
   list(PREPEND ARG_ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
   if(NOT ARG_TIMEOUT)

@@ -64,7 +64,6 @@ jobs:
           path: build/results
 
   packages:
-    if: github.ref == 'refs/heads/main' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # Packages that are built on Debian 12 install on 12 and 13.
