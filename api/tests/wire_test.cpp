@@ -159,8 +159,9 @@ TEST(WireTest, DescriptorsOfOurOwnEqualTheirTable) {
   actual.Add(swarmd::v1::AttendRequest::descriptor()->file());
   actual.Add(swarmd::v1::GetTimingRequest::descriptor()->file());
   actual.Add(swarmd::v1::Image::descriptor()->file());
-  for (const std::string name : {"audit", "backup", "grants", "plugins", "shared_log", "task_lists",
-                                 "task_streams", "usage", "webview"}) {
+  for (const std::string name :
+       {"audit", "backup", "grants", "local_volumes", "node_volumes", "plugins", "shared_log",
+        "task_lists", "task_streams", "usage", "webview"}) {
     const auto* pool = google::protobuf::DescriptorPool::generated_pool();
     actual.Add(pool->FindFileByName("swarmd/v1/" + name + ".proto"));
   }

@@ -33,9 +33,12 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& host) {
   const swarm::Settings& settings = host.settings();
   const swarm::rebalancer::Options options{
-      static_cast<std::size_t>(settings.GetInteger("moves")), settings.GetDuration("pause"),
-      settings.GetDuration("steady"), settings.GetDuration("patience"),
-      static_cast<std::uint64_t>(settings.GetInteger("difference"))};
+      static_cast<std::size_t>(settings.GetInteger("moves")),
+      settings.GetDuration("pause"),
+      settings.GetDuration("steady"),
+      settings.GetDuration("patience"),
+      static_cast<std::uint64_t>(settings.GetInteger("difference")),
+      host.Find<swarm::volumes::PlacementAffinity>()};
   return swarm::MakeComponent(
       host, {"rebalancer", {swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask}},
       [options](swarm::ComponentContext& context) {

@@ -48,17 +48,18 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       .strategy = host.settings().GetString("strategy"),
       .rankings = AllOf<swarm::PlacementRanking>(host),
       .filters = AllOf<swarm::PlacementFilter>(host),
+      .affinity = host.Find<swarm::volumes::PlacementAffinity>(),
       .node_id = host.node().node_id,
       .round_times = swarm::FindMetrics(host).GetHistogram(
           {"swarm_scheduler_round_seconds", "Time to look for nodes for the tasks that wait"})};
-  return swarm::MakeComponent(host,
-                              {"scheduler",
-                               {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService,
-                                swarm::Table::kTask, swarm::Table::kVolume}},
-                              [options](swarm::ComponentContext& context) {
-                                return std::make_unique<swarm::scheduler::Scheduler>(context,
-                                                                                     options);
-                              });
+  return swarm::MakeComponent(
+      host,
+      {"scheduler",
+       {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask,
+        swarm::Table::kVolume, swarm::Table::kResource}},
+      [options](swarm::ComponentContext& context) {
+        return std::make_unique<swarm::scheduler::Scheduler>(context, options);
+      });
 }
 
 // Refuses a strategy that does not exist when the manager starts, not only once it leads.
@@ -78,7 +79,7 @@ class StrategyCheck final : public swarm::Provides<void> {
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    {"component/1", swarm::Scope::kLeader, "store/1", "allocator", &Create},
+    {"component/1", swarm::Scope::kLeader, "store/1", "allocator,local-volumes", &Create},
     swarm::UnitOf<StrategyCheck>(swarm::Scope::kManager),
 };
 

@@ -20,7 +20,7 @@ constexpr std::array kServiceFiles = {
     "swarmd/v1/backup.proto",     "swarmd/v1/engine_hosts.proto", "swarmd/v1/grants.proto",
     "swarmd/v1/images.proto",     "swarmd/v1/managers.proto",     "swarmd/v1/task_streams.proto",
     "swarmd/v1/usage.proto",      "swarmd/v1/plugins.proto",      "swarmd/v1/webview.proto",
-    "swarmd/v1/shared_log.proto", "swarmd/v1/task_lists.proto"};
+    "swarmd/v1/shared_log.proto", "swarmd/v1/task_lists.proto",   "swarmd/v1/local_volumes.proto"};
 
 Method Describe(const google::protobuf::MethodDescriptor& from) {
   const pb::Access& access = from.options().GetExtension(pb::access);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "automation/successor.h"
 #include "automation/update_state.h"
 #include "swarm/times.h"
 
@@ -188,28 +189,13 @@ Step Move::TidyUp(const View& view, SteadyTime now) {
 
 std::shared_ptr<Task> Successor(const pb::Service& service, const Task& old, std::string id,
                                 std::string node_id, bool start_first, WallTime now) {
-  auto task = std::make_shared<Task>();
-  task->id = std::move(id);
+  auto task = automation::SuccessorOf(old, std::move(id), now);
   task->spec = Share(service.spec().task(), old.spec);
   task->has_spec_version = service.has_spec_version();
   task->spec_version = service.spec_version().index();
-  task->service_id = service.id();
-  task->slot = old.slot;
   task->node_id = std::move(node_id);
   task->service_annotations = Share(service.spec().annotations(), old.service_annotations);
   task->desired_state = start_first ? pb::RUNNING : pb::READY;
-  task->status.state = pb::NEW;
-  task->status.message = "created";
-  task->status.timestamp = ToTaskTime(now);
-  // The allocator fills in ports and addresses.
-  auto endpoint = std::make_shared<pb::Endpoint>();
-  if (service.spec().has_endpoint()) *endpoint->mutable_spec() = service.spec().endpoint();
-  task->endpoint = std::move(endpoint);
-  if (old.extras && old.extras->log_driver) {
-    auto extras = std::make_shared<TaskExtras>();
-    extras->log_driver = old.extras->log_driver;
-    task->extras = std::move(extras);
-  }
   return task;
 }
 

@@ -112,6 +112,18 @@ void Rebalancer::BeginSearch() {
   GoOn();
 }
 
+// The scheduler would refuse to move such tasks. One task stands for all.
+static bool WaitsForData(const pb::Service& service, const Reader& store,
+                         const volumes::PlacementAffinity& affinity) {
+  bool required = false;
+  (void)store.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    if (task->desired_state != pb::RUNNING) return true;
+    required = affinity.AffinityOf(*task, store).required;
+    return false;
+  });
+  return required;
+}
+
 void Rebalancer::GoOn() {
   Search& search = *search_;
   const WallTime wall = context_.Now();
@@ -119,6 +131,7 @@ void Rebalancer::GoOn() {
        ++search.next, ++looks) {
     const auto service = search.view->Get<pb::Service>(search.services[search.next]);
     if (!service || !MayMove(*service, wall)) continue;
+    if (options_.affinity && WaitsForData(*service, *search.view, *options_.affinity)) continue;
     looks +=
         search.loads.nodes.size() + std::min(service->spec().replicated().replicas(), kLooksAtOnce);
     auto moves =

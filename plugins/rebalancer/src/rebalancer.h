@@ -15,6 +15,7 @@
 #include "move.h"
 #include "spread.h"
 #include "swarm/component.h"
+#include "volumes/affinity.h"
 
 namespace swarm::rebalancer {
 
@@ -24,6 +25,7 @@ struct Options {
   Duration steady{};             // how long nodes and tasks must have been there
   Duration patience{};           // how long a new task may take
   std::uint64_t difference = 2;  // see Rules
+  const volumes::PlacementAffinity* affinity = nullptr;
 };
 
 // Threading: [loop].

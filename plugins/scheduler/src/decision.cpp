@@ -20,9 +20,17 @@ const std::vector<pb::VolumeAttachment>& VolumesOf(const Task& task) {
   return task.extras ? task.extras->volumes : kNone;
 }
 
+// An earlier task of the same round may have tied this one.
+bool Agrees(const Decision& decision, const volumes::Affinity& now) {
+  if (now.Has(decision.counted->node_id)) return true;
+  if (std::ranges::binary_search(now.reserved, decision.counted->node_id)) return false;
+  return !now.required && (!decision.task->node_id.empty() || now.nodes == decision.preferred);
+}
+
 }  // namespace
 
-Status Apply(Transaction& tx, Decision& decision, TaskTime now) {
+Status Apply(Transaction& tx, Decision& decision, TaskTime now,
+             const volumes::PlacementAffinity* affinity) {
   decision.written = false;
   const TaskPtr task = tx.GetTask(decision.task->id);
   if (!task || task->status.state != pb::PENDING || task->node_id != decision.task->node_id) {
@@ -36,6 +44,7 @@ Status Apply(Transaction& tx, Decision& decision, TaskTime now) {
       // A node that has changed since may not take it any more: it is decided on anew.
       if (!node || !SameForTasks(*node, *decision.node)) return Status::Ok();
       if (task->desired_state > pb::COMPLETE) return Status::Ok();
+      if (affinity && !Agrees(decision, affinity->AffinityOf(*task, tx))) return Status::Ok();
       for (const pb::VolumeAttachment& volume : VolumesOf(*decision.counted)) {
         if (!MayPublish(tx, volume.id(), node->id())) return Status::Ok();
       }
@@ -48,6 +57,7 @@ Status Apply(Transaction& tx, Decision& decision, TaskTime now) {
       changed->status.state = pb::ASSIGNED;
       changed->status.timestamp = now;
       changed->status.message = decision.text;
+      if (affinity) SWARM_RETURN_IF_ERROR(affinity->OnAssigned(*changed, tx));
       break;
     }
     case Decision::Kind::kExplain:

@@ -2,23 +2,27 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "node_state.h"
 #include "swarm/store.h"
+#include "volumes/affinity.h"
 
 namespace swarm::scheduler {
 
 struct Decision {
   enum class Kind : unsigned char { kAssign, kExplain, kShutDown };
   Kind kind = Kind::kAssign;
-  TaskPtr task;          // as it was decided on
-  TaskPtr counted{};     // kAssign: as it is counted on the node meanwhile
-  NodePtr node{};        // kAssign: as it was judged
-  std::string text{};    // status message, or for kExplain the error
+  TaskPtr task;                          // as it was decided on
+  TaskPtr counted{};                     // kAssign: as it is counted on the node meanwhile
+  NodePtr node{};                        // kAssign: as it was judged
+  std::string text{};                    // status message, or for kExplain the error
+  std::vector<std::string> preferred{};  // kAssign: the nodes of the affinity that it had
   bool written = false;  // not when the task or the node is not what was decided on any more
 };
 
-// Writes it, if it still holds.
-Status Apply(Transaction& tx, Decision& decision, TaskTime now);
+// Writes it, if it still holds. `affinity` may be null.
+Status Apply(Transaction& tx, Decision& decision, TaskTime now,
+             const volumes::PlacementAffinity* affinity);
 
 }  // namespace swarm::scheduler

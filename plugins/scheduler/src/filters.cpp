@@ -106,7 +106,8 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
       service_(service),
       volumes_(surroundings.volumes),
       executor_(*task_->spec, task_->service_annotations.get(), surroundings.images_required),
-      plugins_(PluginsOf(*task_)) {
+      plugins_(PluginsOf(*task_)),
+      reserved_(std::move(surroundings.reserved)) {
   const pb::Placement& placement = task_->spec->placement();
   const pb::Resources& wanted = task_->spec->resources().reservations();
   generic_ = GenericNeedsOf(wanted);
@@ -160,7 +161,8 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
       return std::none_of(ports_.begin(), ports_.end(),
                           [&state](const HostPort& port) { return state.Uses(port); });
     case Filter::kMaxReplicas:
-      return state.ActiveOf(service_) < task_->spec->placement().max_replicas();
+      return state.ActiveOf(service_) < task_->spec->placement().max_replicas() &&
+             !std::ranges::binary_search(reserved_, node.id());
     case Filter::kVolumes:
     case Filter::kVolumeLimit:
       return volumes_ &&

@@ -47,7 +47,8 @@ struct Verdict {
 struct Surroundings {
   VolumeTable* volumes = nullptr;
   PluginFilters* plugins = nullptr;
-  bool images_required = false;  // see constraint::RequiresImages
+  bool images_required = false;         // see constraint::RequiresImages
+  std::vector<std::string> reserved{};  // see volumes::Affinity
 };
 
 // A plugin of a node's engine that a task needs.
@@ -81,6 +82,7 @@ class Pipeline {
   VolumeTable* const volumes_;
   const constraint::ExecutorNeed executor_;
   const std::vector<PluginNeed> plugins_;
+  const std::vector<std::string> reserved_;
   std::vector<Filter> enabled_;
   std::vector<constraint::Constraint> constraints_;
   std::vector<HostPort> ports_;

@@ -32,6 +32,7 @@ Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
       debounce_(options.debounce),
       node_id_(options.node_id),
       round_times_(options.round_times),
+      affinity_(options.affinity),
       rankings_(options.rankings),
       strategy_(*rankings_.Find(options.strategy).value(), WatchOf(options, context)),
       filters_(options.filters, WatchOf(options, context), context.logger()),
@@ -68,6 +69,7 @@ void Scheduler::AfterScan(const View& view) {
 
 void Scheduler::Follow(const Commit& commit) {
   for (const Event& event : commit.events) {
+    if (!event.task || event.task->desired_state > pb::COMPLETE) ReviewAffinitiesLater();
     if (event.table == Table::kTask) {
       OnTask(event);
     } else if (event.table == Table::kNode) {
@@ -169,13 +171,14 @@ void Scheduler::Wait(const TaskPtr& task) {
   } else if (!task->node_id.empty()) {
     preassigned_.Add(task);
     work_ = true;
-  } else if (waiting_.Add(task)) {
+  } else if (waiting_.Add(task, AffinityOf(*task))) {
     work_ = true;
   }
 }
 
 void Scheduler::StopWaiting(const Task& task) {
   waiting_.Remove(task);
+  refused_.erase(task.id);
   if (!task.node_id.empty()) preassigned_.Remove(task);
 }
 
@@ -189,6 +192,10 @@ void Scheduler::Recount(const TaskPtr& before, const TaskPtr& after) {
 void Scheduler::Count(const TaskPtr& task, int sign) {
   nodes_.Count(task, services_.Count(task->service_id, sign), sign);
   volumes_.Count(*task, sign);
+  if (task->desired_state <= pb::COMPLETE) return;
+  int& stopping = stopping_[task->node_id];
+  stopping += sign;
+  if (stopping == 0) stopping_.erase(task->node_id);
 }
 
 FailureKey Scheduler::FailureKeyOf(const Task& task) {

@@ -32,6 +32,7 @@ struct SchedulerOptions {
   // What plugins provide. Borrowed.
   std::vector<PlacementRanking*> rankings{};
   std::vector<PlacementFilter*> filters{};
+  const volumes::PlacementAffinity* affinity = nullptr;
   Stopwatch stopwatch = nullptr;  // null: the component's clock
   std::string node_id{};          // of this manager
   std::shared_ptr<Histogram> round_times = std::make_shared<Histogram>(TimeRanges());
@@ -64,7 +65,15 @@ class Scheduler final : public base::ScanningLogic {
   void Recount(const TaskPtr& before, const TaskPtr& after);
   void Count(const TaskPtr& task, int sign);
   FailureKey FailureKeyOf(const Task& task);
-  Surroundings surroundings() { return {&volumes_, &filters_, images_required_}; }
+  Surroundings surroundings(std::vector<std::string> reserved = {}) {
+    return {&volumes_, &filters_, images_required_, std::move(reserved)};
+  }
+
+  volumes::Affinity AffinityOf(const Task& task) const;
+  std::vector<NodeState*> NodesOf(const volumes::Affinity& affinity) const;
+  // Whether a node that a task prefers refuses it only for the moment.
+  bool MayFitSoon(const NodeState& node, const Pipeline& pipeline) const;
+  void ReviewAffinitiesLater();
 
   void Arm();
   void Schedule();
@@ -103,6 +112,7 @@ class Scheduler final : public base::ScanningLogic {
   const Duration debounce_;
   const std::string node_id_;  // of this manager
   const std::shared_ptr<Histogram> round_times_;
+  const volumes::PlacementAffinity* const affinity_;  // may be null
   Rankings rankings_;
   Strategy strategy_;
   PluginFilters filters_;
@@ -114,7 +124,9 @@ class Scheduler final : public base::ScanningLogic {
   std::unordered_map<std::string_view, TaskPtr> assigning_;
   WaitingGroups waiting_;
   PreassignedTasks preassigned_;
-  std::set<std::string> shut_down_;  // before they had a node
+  std::map<std::string, TaskPtr> refused_;  // preassigned, but their affinity forbids that node
+  std::unordered_map<std::string, int> stopping_;  // the numbers of such tasks, by node
+  std::set<std::string> shut_down_;                // before they had a node
   std::vector<Decision> decisions_;
 
   bool images_required_ = false;
@@ -126,6 +138,7 @@ class Scheduler final : public base::ScanningLogic {
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Timer> explain_timer_;  // for explanations that are out of date
   bool explain_ = false;                  // its time has come
+  std::unique_ptr<Timer> review_timer_;
   std::unique_ptr<Timer> plugin_timer_;
   bool ask_plugins_ = false;  // its time has come
 };

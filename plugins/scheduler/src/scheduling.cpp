@@ -59,7 +59,8 @@ void Scheduler::Schedule() {
     const std::size_t decided = decisions_.size();
     const bool was_stuck = group.stuck != nullptr;
     const bool unfinished = Try(group, most);
-    const std::size_t judged = !was_stuck && group.stuck ? nodes_.size() : 0;
+    const std::size_t judged =
+        !was_stuck && group.stuck && !group.stuck->confined ? nodes_.size() : 0;
     return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesLikeATask,
                                  unfinished};
   });
@@ -89,12 +90,16 @@ void Scheduler::RetryStuck(const News& news) {
     const std::size_t most = end - std::min(end, decisions_.size());
     bool unfinished = false;
     const Pipeline& pipeline = group.stuck->pipeline;
+    const bool own_node =
+        !group.affinity.empty() && std::ranges::any_of(news.nodes, [&group](const auto& node) {
+          return group.affinity.Has(node.id);
+        });
     // What concerns all nodes: the rules, a volume, or the answers of a plugin.
-    if (news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
+    if (own_node || news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
         (news.plugins && pipeline.IsHindered())) {
       group.stuck = nullptr;
       unfinished = true;
-    } else if (!news.nodes.empty()) {
+    } else if (!news.nodes.empty() && !group.stuck->confined) {
       unfinished = Retry(group, news.nodes, most);
     } else if (explain) {
       unfinished = Explain(group, most);
@@ -133,10 +138,15 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
     const TaskPtr task = view.GetTask(id);
     NodeState* node = task ? nodes_.Find(task->node_id) : nullptr;
     if (!node || task->status.state != pb::PENDING || task->desired_state > pb::COMPLETE) continue;
+    if (const auto tie = AffinityOf(*task); tie.required && !tie.Has(task->node_id)) {
+      refused_[id] = task;
+      ExplainTask(task, tie.reason);
+      continue;
+    }
     const Pipeline pipeline(task, services_.Of(task->service_id), surroundings());
     const Verdict verdict = pipeline.Judge(*node);
     if (verdict.filter == Filter::kNone) {
-      preassigned_.Remove(*task);
+      StopWaiting(*task);
       Assign(task, *node, pipeline, kConfirmed);
       continue;
     }
@@ -150,11 +160,19 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
 bool Scheduler::Try(Group& group, std::size_t most) {
   if (!group.stuck) {
     const TaskPtr any = group.tasks.begin()->second;
-    auto stuck = std::make_unique<Group::Stuck>(any, services_.Of(any->service_id), surroundings());
-    if (Place(group, stuck->pipeline, nullptr, most)) return true;
+    auto stuck = std::make_unique<Group::Stuck>(any, services_.Of(any->service_id),
+                                                surroundings(group.affinity.reserved));
+    const std::vector<NodeState*> own = NodesOf(group.affinity);
+    if (!own.empty() && Place(group, stuck->pipeline, &own, most)) return true;
     if (group.tasks.empty()) return false;
-    for (const NodeState* node : nodes_.All()) {
-      stuck->verdicts.Set(node->index(), stuck->pipeline.Judge(*node));
+    stuck->confined = group.affinity.required || std::ranges::any_of(own, [&](NodeState* node) {
+                        return MayFitSoon(*node, stuck->pipeline);
+                      });
+    if (!stuck->confined && Place(group, stuck->pipeline, nullptr, most)) return true;
+    if (group.tasks.empty()) return false;
+    NodeIndex next = 0;
+    for (const NodeState* node : stuck->confined ? own : nodes_.All()) {
+      stuck->verdicts.Set(stuck->confined ? next++ : node->index(), stuck->pipeline.Judge(*node));
     }
     group.stuck = std::move(stuck);
   }
@@ -198,8 +216,8 @@ bool Scheduler::Place(Group& group, const Pipeline& pipeline, const std::vector<
                            strategy_.SpreadsServices(),
                            context_.random(),
                            [&](NodeState& node) {
-                             const auto next = group.tasks.extract(group.tasks.begin());
-                             Assign(next.mapped(), node, pipeline, kAssigned);
+                             Assign(waiting_.TakeFirst(group), node, pipeline, kAssigned);
+                             decisions_.back().preferred = group.affinity.nodes;
                            }};
   const std::uint64_t count = std::min(group.tasks.size(), most);
   const std::uint64_t placed =
@@ -234,6 +252,7 @@ bool Scheduler::Explain(Group& group, std::size_t most) {
             group.stuck->verdicts.Unmet(group.tasks.begin()->second->spec->placement()) +
             group.stuck->verdicts.Missing(group.stuck->pipeline);
   }
+  if (group.affinity.required) text += "; " + group.affinity.reason;
   if (group.explanation.empty()) {
     group.explanation = text;
     group.explained_at = context_.SteadyNow();
@@ -278,8 +297,9 @@ void Scheduler::Write() {
   if (decisions_.empty() && unused.empty()) return Arm();
   writing_ = true;
   auto decisions = std::make_shared<std::vector<Decision>>(std::exchange(decisions_, {}));
-  const auto apply = [now = ToTaskTime(context_.Now())](Transaction& tx, Decision& decision) {
-    return Apply(tx, decision, now);
+  const auto apply = [now = ToTaskTime(context_.Now()), affinity = affinity_](Transaction& tx,
+                                                                              Decision& decision) {
+    return Apply(tx, decision, now, affinity);
   };
   const auto volumes = std::make_shared<std::vector<std::string>>(unused.begin(), unused.end());
   context_.Batch(

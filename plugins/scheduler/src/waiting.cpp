@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/strings.h"
+
 namespace swarm::scheduler {
 namespace {
 
@@ -11,24 +13,51 @@ GroupKey KeyOf(const Task& task) {
 
 }  // namespace
 
-bool WaitingGroups::Add(const TaskPtr& task) {
-  const GroupKey key = KeyOf(*task);
+bool WaitingGroups::Add(const TaskPtr& task, volumes::Affinity affinity) {
+  GroupKey key = KeyOf(*task);
+  if (!affinity.empty()) {
+    key.second += (affinity.required ? "!" : "?") + base::Join(affinity.nodes, ",") +
+                  affinity.reason + "-" + base::Join(affinity.reserved, ",");
+  }
+  const auto known = with_affinity_.find(task->id);
+  if (known == with_affinity_.end() ? !affinity.empty() : known->second != key) Remove(*task);
+  if (!affinity.empty()) with_affinity_[task->id] = key;
   Group& group = services_[key.first][key];
+  group.affinity = std::move(affinity);
   if (!group.tasks.insert_or_assign(task->id, task).second) return false;
   group.unexplained.push_back(task->id);
   MakeDue(key, group);
   return true;
 }
 
+TaskPtr WaitingGroups::TakeFirst(Group& group) {
+  TaskPtr task = std::move(group.tasks.extract(group.tasks.begin()).mapped());
+  with_affinity_.erase(task->id);
+  return task;
+}
+
 void WaitingGroups::Remove(const Task& task) {
-  const GroupKey key = KeyOf(task);
+  const auto known = with_affinity_.extract(task.id);
+  const GroupKey key = known ? known.mapped() : KeyOf(task);
   Group* group = Find(key);
   if (group == nullptr) return;
   group->tasks.erase(task.id);
   DropIfEmpty(key);
 }
 
-void WaitingGroups::RemoveService(const std::string& service_id) { services_.erase(service_id); }
+void WaitingGroups::RemoveService(const std::string& service_id) {
+  const auto service = services_.extract(service_id);
+  if (!service) return;
+  for (const auto& [key, group] : service.mapped()) {
+    for (const auto& [id, task] : group.tasks) with_affinity_.erase(id);
+  }
+}
+
+std::vector<TaskPtr> WaitingGroups::TasksWithAffinity() {
+  std::vector<TaskPtr> out;
+  for (const auto& [id, key] : with_affinity_) out.push_back(Find(key)->tasks.at(id));
+  return out;
+}
 
 void WaitingGroups::MakeDue(const GroupKey& key, Group& group) {
   if (!std::exchange(group.due, true)) fresh_.push_back(key);

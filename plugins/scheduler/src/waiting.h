@@ -12,13 +12,15 @@
 #include "base/fair_queue.h"
 #include "filters.h"
 #include "node_table.h"
+#include "volumes/affinity.h"
 
 namespace swarm::scheduler {
 
-// A service and the version of its specification; a task without such a version is alone.
+// A service and the version of its specification with the affinity; a task without such a version
+// is alone.
 using GroupKey = std::pair<std::string, std::string>;
 
-// Tasks that wait for the same: all of one version of a service.
+// Tasks that wait for the same: all of one version of a service that have one affinity.
 struct Group {
   // Why no node takes them. As long as it exists every node fails, and only a node that changes
   // needs a look.
@@ -27,7 +29,9 @@ struct Group {
         : pipeline(std::move(task), service, surroundings) {}
     Pipeline pipeline;
     Verdicts verdicts;
+    bool confined = false;  // only the nodes of the affinity were tried
   };
+  volumes::Affinity affinity;
   std::map<std::string, TaskPtr> tasks;  // by id
   std::unique_ptr<Stuck> stuck;          // null: not tried yet
   std::string explanation;               // of most tasks
@@ -40,8 +44,9 @@ struct Group {
 // Threading: [loop].
 class WaitingGroups {
  public:
-  // Adds the task, or keeps its newer value; whether it was added.
-  bool Add(const TaskPtr& task);
+  // Adds the task, or keeps its newer value; whether it was added to a group.
+  bool Add(const TaskPtr& task, volumes::Affinity affinity);
+  TaskPtr TakeFirst(Group& group);
   void Remove(const Task& task);
   void RemoveService(const std::string& service_id);
 
@@ -72,11 +77,14 @@ class WaitingGroups {
   }
   void DropIfEmpty(const GroupKey& key);
   bool AnyStuck() const;
+  std::size_t CountWithAffinity() const { return with_affinity_.size(); }
+  std::vector<TaskPtr> TasksWithAffinity();
 
  private:
   using Groups = std::map<GroupKey, Group>;
 
   std::unordered_map<std::string, Groups> services_;  // none is empty
+  std::map<std::string, GroupKey> with_affinity_;     // by the tasks' ids
   std::vector<GroupKey> fresh_;                       // due, but their size is not known yet
   base::FairQueue<GroupKey> due_;
 };

@@ -36,10 +36,8 @@ plugins:
   dispatcher: {use: dispatcher}
   ca: {use: ca}
   agent: {use: agent}
-  executor: [{use: sim, default: true}]
   control: [{use: controlapi}]
-  components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: rolemanager}]
-)";
+  components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: rolemanager})";
 
 }  // namespace
 
@@ -65,6 +63,13 @@ Nodes::Nodes(std::uint64_t seed, int count)
 
 Nodes::~Nodes() {
   for (int at = 0; at < size(); ++at) PowerOff(at);
+}
+
+void Nodes::UsePlugins(std::string executor, std::string more_components,
+                       const std::vector<const PluginDescriptor*>& descriptors) {
+  executor_ = std::move(executor);
+  more_components_ = std::move(more_components);
+  for (const auto* descriptor : descriptors) EXPECT_EQ(registry_.Add(*descriptor), Status::Ok());
 }
 
 void Nodes::PowerOn(int at) {
@@ -96,7 +101,9 @@ void Nodes::StopAll() {
 
 void Nodes::StartProcess(int at) {
   Virtual& here = machine(at);
-  auto loaded = config::Load(kPlugins, NameOf(at) + ".yaml", {},
+  const std::string text =
+      kPlugins + more_components_ + "]\n  executor: [{use: " + executor_ + ", default: true}]\n";
+  auto loaded = config::Load(text, NameOf(at) + ".yaml", {},
                              [this](std::string_view name, const std::vector<std::string>& path) {
                                return registry_.Load(name, path);
                              });
@@ -181,13 +188,17 @@ bool Nodes::RunUntil(const std::function<bool()>& condition, Duration limit) {
   return false;
 }
 
+Result<std::shared_ptr<Channel>> Nodes::Dial(int at) {
+  return client_network_->Dial(ControlAddress(SocketOf(at)), {});
+}
+
 Result<Payload> Nodes::Call(int at, const std::string& method, Payload request) {
-  SWARM_ASSIGN_OR_RETURN(const auto channel,
-                         client_network_->Dial(ControlAddress(SocketOf(at)), {}));
+  SWARM_ASSIGN_OR_RETURN(const auto channel, Dial(at));
   CallOptions options;
   options.timeout = kAnswerTime;
   std::optional<Result<Payload>> answer;
-  channel->Call("/docker.swarmkit.v1.Control/" + method, std::move(options), std::move(request),
+  channel->Call(method.starts_with('/') ? method : "/docker.swarmkit.v1.Control/" + method,
+                std::move(options), std::move(request),
                 [&answer](Result<Payload> got) { answer = std::move(got); });
   if (!RunUntil([&answer] { return answer.has_value(); }, 2 * kAnswerTime))
     return Status(Code::kDeadlineExceeded, "no answer at all");

@@ -27,6 +27,9 @@ class Nodes {
   // Changes the configuration of every swarmd that starts there from now on.
   using Change = std::function<void(config::NodeConfig&)>;
   void Configure(int at, Change change) { machine(at).change = std::move(change); }
+  // Replaces the executor, and appends to the list of components. Call it before PowerOn.
+  void UsePlugins(std::string executor, std::string more_components,
+                  const std::vector<const PluginDescriptor*>& descriptors);
   // Starts swarmd, and again whenever it ends, until PowerOff.
   void PowerOn(int at);
   // Power is lost: what was not synced may be gone.
@@ -50,7 +53,9 @@ class Nodes {
   std::set<std::string>& taken_addresses() { return network_.taken(); }
   Simulation& simulation() { return simulation_; }
 
-  // Asks the control socket of a node; the error also when no answer comes in 30 s.
+  Result<std::shared_ptr<Channel>> Dial(int at);
+  // Asks the control socket of a node; the error also when no answer comes in 30 s. `method` is one
+  // of Control, or a full name.
   template <class Reply, class Request>
   Result<Reply> Ask(int at, const std::string& method, const Request& request) {
     SWARM_ASSIGN_OR_RETURN(const Payload reply, Call(at, method, Payload::Of(request)));
@@ -93,6 +98,8 @@ class Nodes {
   std::vector<Virtual> machines_;
   Machine& client_;
   std::unique_ptr<Network> client_network_;
+  std::string executor_ = "sim";
+  std::string more_components_;
   bool keeps_logs_ = false;
 };
 

@@ -1,0 +1,41 @@
+// A third role that takes part in choosing nodes, beside those of swarm/placement.h. A filter
+// judges all tasks of a service alike; this one ties single tasks to nodes, by what is stored.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "swarm/store.h"
+
+namespace swarm::volumes {
+
+struct Affinity {
+  // The ids of the nodes that come before all others, sorted.
+  std::vector<std::string> nodes{};
+  // The task waits if none of them can take it.
+  bool required = false;
+  // For the error of a task that waits.
+  std::string reason{};
+  // The nodes on which other slots will need all that `max_replicas` allows, sorted.
+  std::vector<std::string> reserved{};
+
+  bool empty() const { return nodes.empty() && !required && reserved.empty(); }
+  bool Has(const std::string& node_id) const { return std::ranges::binary_search(nodes, node_id); }
+};
+
+// Threading: [any]. Both functions answer from their arguments, within microseconds.
+class PlacementAffinity {
+ public:
+  static constexpr const char* kRole = "placement-affinity/1";
+
+  virtual ~PlacementAffinity() = default;
+  // Unless the answer is empty, the scheduler asks again when a resource, the cluster, a service or
+  // a node has changed, or a task is given up. It always asks again in the transaction that assigns
+  // the task.
+  virtual Affinity AffinityOf(const Task& task, const Reader& store) const noexcept = 0;
+  // Called in the transaction that gives the task its node.
+  virtual Status OnAssigned(const Task& task, Transaction& tx) const noexcept = 0;
+};
+
+}  // namespace swarm::volumes

@@ -1,0 +1,6 @@
+swarm_add_plugin(local-volumes
+  SOURCES src/claims.cpp src/copies.cpp src/inventory.cpp src/node_calls.cpp src/notices.cpp
+          src/operation.cpp src/placement.cpp src/plans.cpp src/reconcile.cpp src/transfer.cpp
+          src/users.cpp src/volume_list.cpp src/volume_service.cpp
+  LINK swarm_access_roles swarm_automation swarm_base swarm_constraint swarm_template
+       swarm_volume_mounts OpenSSL::Crypto)

@@ -1,0 +1,204 @@
+#include "claims.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "access/caller.h"
+#include "users.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using Slots = google::protobuf::RepeatedField<std::uint64_t>;
+
+void EraseSlot(std::uint64_t slot, Slots* slots) {
+  slots->erase(std::remove(slots->begin(), slots->end(), slot), slots->end());
+}
+
+bool SlotExists(const Reader& store, const std::string& service_id, std::uint64_t slot) {
+  return std::ranges::any_of(TasksOf(store, By::Slot(service_id, slot)),
+                             [](const TaskPtr& task) { return IsWanted(*task); });
+}
+
+bool IsFull(const Copy& copy) {
+  int slots = 0;
+  for (const Copy::Claim& claim : copy.claims()) {
+    slots += std::max(claim.slots_size() + claim.departed_slots_size(), 1);
+  }
+  return slots >= kMaxClaimedSlots;
+}
+
+void DropClaimsOfRemovedServices(const Reader& store, Copy* copy) {
+  for (int i = copy->claims_size() - 1; i >= 0; --i) {
+    if (!FindService(store, copy->claims(i).service()))
+      copy->mutable_claims()->DeleteSubrange(i, 1);
+  }
+}
+
+// Whether the service's constraints kept it from the other copies when it got its first one.
+bool IsConstrainedAway(const Reader& store, const Task& task, const Copy& copy) {
+  if (task.spec->placement().constraints().empty()) return false;
+  const Copies others = RankedCopies(store, NameOf(copy));
+  for (const Copy& other : others) {
+    const Copy::Claim* claim = FindClaim(other, task.service_annotations->name());
+    if (claim) return claim->per_node();
+  }
+  return !others.empty() && std::ranges::none_of(others, [&](const Copy& other) {
+    return Allows(*task.spec, *NodeOf(store, other));
+  });
+}
+
+Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, Copy copy) {
+  if (IsClaimedBy(copy, task)) return PutCopy(tx, copy);
+  if (IsFull(copy)) DropClaimsOfRemovedServices(tx, &copy);
+  const bool known = FindClaim(copy, service.spec().annotations().name()) != nullptr;
+  if (known) EraseSlot(task.slot, ClaimOf(service, &copy).mutable_departed_slots());
+  if (IsFull(copy)) return PutCopy(tx, copy);
+  Copy::Claim& claim = ClaimOf(service, &copy);
+  claim.set_per_node(IsPerNode(service) || IsConstrainedAway(tx, task, copy));
+  claim.set_job(IsJob(service));
+  claim.set_global(IsGlobal(service));
+  // The new slot takes over from those that are gone, which might not fit beside it later.
+  for (const std::uint64_t slot : claim.per_node() ? claim.slots() : Slots()) {
+    if (!SlotExists(tx, service.id(), slot)) EraseSlot(slot, claim.mutable_slots());
+  }
+  if (!claim.global()) claim.add_slots(task.slot);
+  return PutCopy(tx, copy);
+}
+
+Status DepartFromOtherNodes(Transaction& tx, const Task& task, const pb::Service& service) {
+  if (IsGlobal(service)) return Status::Ok();
+  for (Copy& copy : OwnCopies(tx, task)) {
+    if (copy.node_id() == task.node_id) continue;
+    const bool follows = IsJob(service) && FollowsService(service, RankedCopies(tx, NameOf(copy)));
+    Copy::Claim& claim = ClaimOf(service, &copy);
+    EraseSlot(task.slot, claim.mutable_slots());
+    if (!follows) claim.add_departed_slots(task.slot);
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, copy));
+  }
+  return Status::Ok();
+}
+
+Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
+  if (!HasVolumeMounts(*task.spec)) return Status::Ok();
+  const ServicePtr service = tx.Get<pb::Service>(task.service_id);
+  const NodePtr node = tx.Get<pb::Node>(task.node_id);
+  if (!service || !node || IsDisposable(*service)) return Status::Ok();
+  for (const VolumeMount& mount : MountsOf(task, node.get())) {
+    std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
+    // Only the node knows whether it had to make a folder.
+    if (!mount.ties || (mount.folder && !(copy && Counts(*copy)))) continue;
+    if (copy && IsShare(*copy)) continue;
+    if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
+    if (copy->state() == Copy::MISSING || !Counts(*copy)) {
+      if (!is_new) continue;
+      copy->set_state(Copy::ASSUMED);
+    }
+    SWARM_RETURN_IF_ERROR(AddClaim(tx, task, *service, *std::move(copy)));
+  }
+  return DepartFromOtherNodes(tx, task, *service);
+}
+
+}  // namespace
+
+const Copy::Claim* FindClaim(const Copy& copy, const std::string& service_name) {
+  for (const Copy::Claim& claim : copy.claims()) {
+    if (claim.service() == service_name) return &claim;
+  }
+  return nullptr;
+}
+
+bool IsClaimedBy(const Copy& copy, const std::string& service_name) {
+  const Copy::Claim* claim = FindClaim(copy, service_name);
+  return claim && IsActive(*claim);
+}
+
+bool IsClaimedBy(const Copy& copy, const Task& task) {
+  const Copy::Claim* claim = FindClaim(copy, task.service_annotations->name());
+  return claim && ((claim->global() && task.slot == 0) ||
+                   std::count(claim->slots().begin(), claim->slots().end(), task.slot) > 0);
+}
+
+std::uint64_t CountOtherSlots(const Reader& store, const Task& task, const Copy& copy) {
+  const Copy::Claim* claim = FindClaim(copy, task.service_annotations->name());
+  if (!claim) return 0;
+  // Callers compare it with 1, or with this limit.
+  const auto enough = std::max<std::uint64_t>(task.spec->placement().max_replicas(), 1);
+  std::uint64_t count = 0;
+  for (const std::uint64_t slot : claim->slots()) {
+    if (slot != task.slot && SlotExists(store, task.service_id, slot) && ++count == enough) break;
+  }
+  return count;
+}
+
+Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy) {
+  const pb::Annotations& annotations = service.spec().annotations();
+  for (Copy::Claim& claim : *copy->mutable_claims()) {
+    if (claim.service() == annotations.name()) return claim;
+  }
+  if (copy->stack().empty() && copy->claims().empty()) {
+    copy->set_stack(LabelOf(annotations, access::kStackLabel));
+  }
+  Copy::Claim& claim = *copy->add_claims();
+  claim.set_service(annotations.name());
+  return claim;
+}
+
+Copies OwnCopies(const Reader& store, const Task& task) {
+  Copies own = FindCopies(store, OfSlot(task.service_annotations->name(), task.slot));
+  std::map<std::string, std::vector<VolumeMount>> mounts;  // by node
+  std::erase_if(own, [&](const Copy& copy) {
+    const auto [there, is_new] = mounts.try_emplace(copy.node_id());
+    if (is_new) there->second = MountsOf(task, NodeOf(store, copy).get());
+    return !WouldUse(task, there->second, copy);
+  });
+  return own;
+}
+
+Copies RankedCopies(const Reader& store, const std::string& name) {
+  Copies copies = FindCopies(store, Named(name), kMaxComparedCopies);
+  std::erase_if(copies, [](const Copy& copy) { return !Counts(copy); });
+  // Among equals the largest comes first, since the others tend to be what a failover has left.
+  std::ranges::stable_sort(copies, {}, [](const Copy& copy) {
+    return std::tuple(RankOf(copy), ~copy.volume().size().disk_bytes());
+  });
+  return copies;
+}
+
+Rank RankOf(const Copy& copy) {
+  Rank best = Rank::kNobody;
+  for (const Copy::Claim& claim : copy.claims()) {
+    if (!IsActive(claim)) continue;
+    const Rank of_service = claim.per_node() ? Rank::kPerNodeService : Rank::kService;
+    best = std::min(best, claim.job() ? Rank::kJob : of_service);
+  }
+  return best;
+}
+
+bool FollowsService(const pb::Service& job, const Copies& ranked) {
+  return IsJob(job) && !ranked.empty() && RankOf(ranked.front()) < Rank::kJob;
+}
+
+Status ClaimCopy(Transaction& tx, const Task& task, Copy copy) {
+  const ServicePtr service = tx.Get<pb::Service>(task.service_id);
+  if (!service) return PutCopy(tx, copy);
+  SWARM_RETURN_IF_ERROR(AddClaim(tx, task, *service, std::move(copy)));
+  return DepartFromOtherNodes(tx, task, *service);
+}
+
+Status ClaimMounts(Transaction& tx, const Task& task) { return ClaimAll(tx, task, true); }
+
+Status AdoptTask(Transaction& tx, const std::string& task_id) {
+  const TaskPtr task = tx.GetTask(task_id);
+  if (!task || !IsOnNode(*task)) return Status::Ok();
+  // The claims belong to the slot's last task that got a node.
+  if (task->slot != 0) {
+    for (const TaskPtr& other : TasksOf(tx, By::Slot(task->service_id, task->slot))) {
+      if (other->id != task_id && IsWanted(*other) && IsOnNode(*other)) return Status::Ok();
+    }
+  }
+  return IsWanted(*task) ? ClaimAll(tx, *task, false) : Status::Ok();
+}
+
+}  // namespace swarm::local_volumes

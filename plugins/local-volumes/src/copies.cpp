@@ -1,0 +1,203 @@
+#include "copies.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "access/caller.h"
+#include "base/encoding.h"
+#include "base/strings.h"
+#include "swarm/placement.h"
+#include "volumes/labels.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+constexpr const char* kKind = volumes::kCopyKind;
+
+std::string IdOf(const std::string& name, const std::string& node_id) {
+  return DerivedId(node_id + "/" + name);
+}
+
+std::optional<Copy> CopyIn(const pb::Resource& resource) {
+  Copy copy;
+  if (resource.kind() != kKind || !copy.ParseFromString(resource.payload().value())) return {};
+  return copy;
+}
+
+void AddIndices(const Copy& copy, pb::Annotations* annotations) {
+  const auto add = [annotations](const By& by) {
+    pb::IndexEntry& entry = *annotations->add_indices();
+    entry.set_key(by.text);
+    entry.set_val(by.value);
+  };
+  add(Named(NameOf(copy)));
+  add(OnNode(copy.node_id()));
+  if (!copy.operation().empty()) add(Locked(NameOf(copy)));
+  for (const Copy::Claim& claim : copy.claims()) {
+    add(OfService(claim.service()));
+    for (const std::uint64_t slot : claim.slots()) add(OfSlot(claim.service(), slot));
+  }
+}
+
+Status RegisterKind(Transaction& tx) {
+  SWARM_ASSIGN_OR_RETURN(const auto kinds, tx.Find<pb::Extension>(By::Name(kKind)));
+  if (!kinds.empty()) return Status::Ok();
+  auto kind = std::make_shared<pb::Extension>();
+  kind->set_id(DerivedId(kKind));
+  kind->mutable_annotations()->set_name(kKind);
+  kind->set_description("The volumes on the disks of nodes: see `swarmctl volume`.");
+  return tx.Create(std::move(kind));
+}
+
+}  // namespace
+
+By AllCopies() { return By::OfKind(kKind); }
+By Named(const std::string& name) { return By::Custom(volumes::kCopyNameIndex, name); }
+By OnNode(const std::string& node_id) { return By::Custom("volume-node", node_id); }
+By OfService(const std::string& service_name) { return By::Custom("volume-user", service_name); }
+By OfSlot(const std::string& service_name, std::uint64_t slot) {
+  return By::Custom("volume-slot", service_name + "/" + std::to_string(slot));
+}
+By Locked(const std::string& name) {
+  return name.empty() ? By::CustomPrefix("volume-lock", "") : By::Custom("volume-lock", name);
+}
+
+Copies FindCopies(const Reader& store, const By& by, std::size_t limit) {
+  Copies out;
+  (void)store.FindMessages(Table::kResource, by, [&](const MessagePtr& message) {
+    if (auto copy = CopyIn(static_cast<const pb::Resource&>(*message))) {
+      out.push_back(*std::move(copy));
+    }
+    return out.size() < limit;
+  });
+  return out;
+}
+
+std::optional<Copy> GetCopy(const Reader& store, const std::string& name,
+                            const std::string& node_id) {
+  const auto resource = store.Get<pb::Resource>(IdOf(name, node_id));
+  return resource ? CopyIn(*resource) : std::nullopt;
+}
+
+Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state) {
+  Copy copy;
+  copy.mutable_volume()->set_name(name);
+  copy.set_node_id(node.id());
+  copy.set_hostname(HostnameOf(node));
+  copy.set_state(state);
+  return copy;
+}
+
+Status PutCopy(Transaction& tx, const Copy& copy) {
+  const std::string id = IdOf(NameOf(copy), copy.node_id());
+  const auto stored = tx.Get<pb::Resource>(id);
+  std::string bytes = BytesOf(copy);
+  if (stored && stored->payload().value() == bytes) return Status::Ok();
+  auto resource = std::make_shared<pb::Resource>();
+  resource->set_id(id);
+  resource->set_kind(kKind);
+  resource->mutable_annotations()->set_name("swarm-volume-" + id);
+  AddIndices(copy, resource->mutable_annotations());
+  resource->mutable_payload()->set_type_url("type.googleapis.com/swarmd.v1.LocalVolume");
+  resource->mutable_payload()->set_value(std::move(bytes));
+  if (stored) {
+    *resource->mutable_meta() = stored->meta();
+    return tx.Update(std::move(resource));
+  }
+  SWARM_RETURN_IF_ERROR(RegisterKind(tx));
+  return tx.Create(std::move(resource));
+}
+
+Status DeleteCopy(Transaction& tx, const Copy& copy) {
+  const std::string id = IdOf(NameOf(copy), copy.node_id());
+  return tx.Get<pb::Resource>(id) ? tx.Remove<pb::Resource>(id) : Status::Ok();
+}
+
+std::string BytesOf(const google::protobuf::Message& message) {
+  std::string out;
+  {
+    google::protobuf::io::StringOutputStream stream(&out);
+    google::protobuf::io::CodedOutputStream coded(&stream);
+    coded.SetSerializationDeterministic(true);
+    message.SerializeToCodedStream(&coded);
+  }
+  return out;
+}
+
+std::string DerivedId(const std::string& text) {
+  constexpr std::size_t kIdLength = 25;
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+         reinterpret_cast<unsigned char*>(digest.data()));
+  return base::EncodeHex(digest).substr(0, kIdLength);
+}
+
+void SetReported(const NodeVolume& reported, Copy* copy) {
+  NodeVolume volume = reported;
+  volume.clear_in_use();
+  volume.clear_incoming();
+  // Each change is a write to the log, so the stored size follows only in large steps.
+  constexpr std::uint64_t kLeastStep = 1 << 20;
+  const std::uint64_t before = copy->volume().size().disk_bytes();
+  const std::uint64_t now = reported.has_size() ? reported.size().disk_bytes() : before;
+  const std::uint64_t step = std::max(before, now) - std::min(before, now);
+  if (copy->volume().has_size() && step < std::max(before / 4, kLeastStep)) {
+    *volume.mutable_size() = copy->volume().size();
+  }
+  const auto stack = volume.labels().find(access::kStackLabel);
+  if (stack != volume.labels().end()) copy->set_stack(stack->second);
+  *copy->mutable_volume() = std::move(volume);
+}
+
+std::string Describe(const Copy& copy) {
+  const char* noun = copy.volume().kind() == NodeVolume::FOLDER ? "folder " : "volume ";
+  return noun + NameOf(copy) + " on node " + copy.hostname();
+}
+
+std::string CommandFor(const std::string& verb, const Copy& copy) {
+  return "`swarmctl volume " + verb + " " + NameOf(copy) + " --node " + copy.hostname() + "`";
+}
+
+std::string HostnameOf(const pb::Node& node) {
+  return node.description().hostname().empty() ? node.id() : node.description().hostname();
+}
+
+NodePtr NodeOf(const Reader& store, const Copy& copy) {
+  if (NodePtr node = store.Get<pb::Node>(copy.node_id())) return node;
+  auto removed = std::make_shared<pb::Node>();
+  removed->set_id(copy.node_id());
+  removed->mutable_description()->set_hostname(copy.hostname());
+  return removed;
+}
+
+Copy::NodeState StateOfNode(const Reader& store, const std::string& node_id) {
+  const NodePtr node = store.Get<pb::Node>(node_id);
+  if (!node) return Copy::REMOVED;
+  if (node->status().state() == pb::NodeStatus::DOWN) return Copy::DOWN;
+  if (node->spec().availability() == pb::NodeSpec::DRAIN) return Copy::DRAINED;
+  return node->spec().availability() == pb::NodeSpec::PAUSE ? Copy::PAUSED : Copy::READY;
+}
+
+std::string StateText(Copy::NodeState state) {
+  return (state == Copy::REMOVED ? "was " : "is ") + base::ToLower(Copy::NodeState_Name(state));
+}
+
+bool ServesVolumes(const pb::Node& node) {
+  return node.description().engine().labels().contains(std::string(volumes::kServedLabel));
+}
+
+bool IsLost(const Reader& store, const Copy& copy) {
+  if (copy.state() == Copy::MISSING) return true;
+  const NodePtr node = NodeOf(store, copy);
+  const auto& labels = node->description().engine().labels();
+  const auto listed = labels.find(std::string(kExecutorsLabel));
+  return !copy.volume().executor().empty() && listed != labels.end() &&
+         std::ranges::count(base::Split(listed->second, ','), copy.volume().executor()) == 0;
+}
+
+}  // namespace swarm::local_volumes

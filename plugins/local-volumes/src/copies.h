@@ -1,0 +1,76 @@
+// The stored copies of volumes: one resource for each name and node.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "swarm/store.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::local_volumes {
+
+namespace api = ::swarmd::v1;
+using api::NodeVolume;
+using Copy = api::LocalVolume;
+using Copies = std::vector<Copy>;
+using NodePtr = std::shared_ptr<const pb::Node>;
+using ServicePtr = std::shared_ptr<const pb::Service>;
+
+// Placement looks at no more copies of one name. A volume with more has no single home.
+inline constexpr std::size_t kMaxComparedCopies = 64;
+
+// Selectors for FindCopies.
+By AllCopies();
+By Named(const std::string& name);
+By OnNode(const std::string& node_id);
+By OfService(const std::string& service_name);
+By OfSlot(const std::string& service_name, std::uint64_t slot);
+// Those with an operation; for an empty name, of all volumes.
+By Locked(const std::string& name);
+
+Copies FindCopies(const Reader& store, const By& by,
+                  std::size_t limit = std::numeric_limits<std::size_t>::max());
+std::optional<Copy> GetCopy(const Reader& store, const std::string& name,
+                            const std::string& node_id);
+Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state);
+// Writes nothing if the stored copy is equal.
+Status PutCopy(Transaction& tx, const Copy& copy);
+Status DeleteCopy(Transaction& tx, const Copy& copy);
+// Equal messages have equal bytes.
+std::string BytesOf(const google::protobuf::Message& message);
+// An object's id that follows from a text.
+std::string DerivedId(const std::string& text);
+
+// Takes over what the node has reported, without what changes from moment to moment.
+void SetReported(const NodeVolume& reported, Copy* copy);
+
+inline const std::string& NameOf(const Copy& copy) { return copy.volume().name(); }
+inline bool Counts(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
+// Whether the node has ever told of it.
+inline bool WasReported(const Copy& copy) {
+  return copy.volume().has_created_at() || !copy.volume().path().empty();
+}
+// "volume data on node n1".
+std::string Describe(const Copy& copy);
+// "`swarmctl volume rm data --node n1`".
+std::string CommandFor(const std::string& verb, const Copy& copy);
+
+std::string HostnameOf(const pb::Node& node);
+// For a node that was removed, one that has only its id and hostname.
+NodePtr NodeOf(const Reader& store, const Copy& copy);
+// A node that has yet to find a new leader counts as up.
+Copy::NodeState StateOfNode(const Reader& store, const std::string& node_id);
+// "is down", and so on.
+std::string StateText(Copy::NodeState state);
+// Whether the node answers requests about its volumes.
+bool ServesVolumes(const pb::Node& node);
+// Whether a task on the copy's node would not find the data: it is gone, or its executor is.
+bool IsLost(const Reader& store, const Copy& copy);
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,246 @@
+#include "inventory.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "claims.h"
+#include "constraint/defaults.h"
+#include "constraint/nodes.h"
+#include "swarm/batch.h"
+#include "users.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+constexpr int kNodesAtOnce = 16;
+constexpr int kRemovalsAtOnce = 16;
+constexpr std::size_t kRememberedServices = 1000;
+constexpr Duration kRefreshTimeout = std::chrono::seconds(3);
+constexpr Duration kRetryDelay = std::chrono::seconds(10);
+// Between two questions to one node, unless a client waits.
+constexpr Duration kLeastPause = std::chrono::milliseconds(500);
+constexpr Duration kPausePerVolume = std::chrono::milliseconds(1);
+
+bool CanBeAsked(const pb::Node* node) {
+  return node && node->status().state() == pb::NodeStatus::READY && ServesVolumes(*node);
+}
+
+// The other copies of a removed node stay, since tasks wait for them.
+Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
+  const auto copy = GetCopy(tx, NameOf(earlier), earlier.node_id());
+  if (!copy || !copy->operation().empty()) return Status::Ok();
+  const auto& claims = copy->claims();
+  const bool only_global =
+      !claims.empty() &&
+      std::all_of(claims.begin(), claims.end(), [](const auto& claim) { return claim.global(); });
+  return only_global || !Counts(*copy) ? DeleteCopy(tx, *copy) : Status::Ok();
+}
+
+}  // namespace
+
+void Inventory::Begin(const View& view) {
+  keeps_data_ = constraint::KeepsData(constraint::DefaultsOf(view));
+  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    if (ServesVolumes(node)) AskAfter(node.id(), nodes_[node.id()], Duration::zero());
+    return true;
+  });
+}
+
+void Inventory::OnCommit(const Commit& commit) {
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kTask) {
+      OnTask(event);
+    } else if (event.table == Table::kNode) {
+      OnNodeEvent(event);
+    } else if (event.table == Table::kCluster) {
+      keeps_data_ = constraint::KeepsData(constraint::DefaultsOf(*context_.Read()));
+    } else if (event.table == Table::kService && event.change == Change::kRemove) {
+      const auto& service = static_cast<const pb::Service&>(*event.object);
+      removed_services_.push_back(service.id());
+      if (removed_services_.size() > kRememberedServices) removed_services_.pop_front();
+      const By its = OfService(service.spec().annotations().name());
+      for (const Copy& copy : FindCopies(*context_.Read(), its)) AskSoon(copy.node_id());
+    }
+  }
+}
+
+void Inventory::OnTask(const Event& event) {
+  const Task& task = *event.task;
+  if (nodes_.empty() || task.status.state < pb::STARTING) return;
+  if (event.old_task && event.old_task->status.state == task.status.state) return;
+  // Any image may have a VOLUME.
+  if (keeps_data_ || HasVolumeMounts(*task.spec)) AskSoon(task.node_id);
+}
+
+void Inventory::OnNodeEvent(const Event& event) {
+  const auto& node = static_cast<const pb::Node&>(*event.object);
+  if (event.change == Change::kRemove || node.status().state() == pb::NodeStatus::DOWN) {
+    // The machine may have joined again.
+    (void)context_.Read()->FindMessages(Table::kNode, By::Name(HostnameOf(node)),
+                                        [this](const MessagePtr& same) {
+                                          AskSoon(static_cast<const pb::Node&>(*same).id());
+                                          return true;
+                                        });
+  }
+  if (event.change == Change::kRemove) {
+    Copies copies = FindCopies(*context_.Read(), OnNode(node.id()));
+    if (copies.empty()) return;
+    return context_.Batch(ForEach(std::move(copies), &DropIfUnneeded), [](const Status&) {});
+  }
+  const auto* old = static_cast<const pb::Node*>(event.old_object.get());
+  if (!CanBeAsked(&node) || (CanBeAsked(old) && constraint::SamePlace(node, *old))) return;
+  AskAfter(node.id(), nodes_[node.id()], Duration::zero());
+}
+
+void Inventory::Refresh(const std::set<std::string>& node_ids, bool sizes, Function<void()> done) {
+  const auto waiter = std::make_shared<Waiter>();
+  for (const std::string& id : node_ids) {
+    const auto found = nodes_.find(id);
+    if (found == nodes_.end()) continue;
+    Entry& entry = found->second;
+    ++waiter->nodes;
+    entry.next.push_back(waiter);
+    entry.sizes = entry.sizes || sizes;
+    AskAfter(id, entry, Duration::zero());
+  }
+  if (waiter->nodes == 0) return done();
+  waiter->done = std::move(done);
+  waiter->timeout = context_.loop().After(
+      kRefreshTimeout, [raw = waiter.get()] { std::exchange(raw->done, nullptr)(); });
+}
+
+void Inventory::Invalidate(const std::string& node_id) {
+  const auto found = nodes_.find(node_id);
+  if (found == nodes_.end()) return;
+  found->second.report.volumes = nullptr;
+  AskSoon(node_id);
+}
+
+NodeReports Inventory::Reports() const {
+  NodeReports out;
+  for (const auto& [id, entry] : nodes_) {
+    NodeReport& report = out[id] = entry.report;
+    const auto gave_up = [](const auto& waiter) { return !waiter->done; };
+    if (std::ranges::any_of(entry.current, gave_up) || std::ranges::any_of(entry.next, gave_up)) {
+      report.status = {Code::kDeadlineExceeded, "it has not answered in time"};
+    }
+  }
+  return out;
+}
+
+void Inventory::AskSoon(const std::string& node_id) {
+  const auto found = nodes_.find(node_id);
+  if (found == nodes_.end()) return;
+  AskAfter(node_id, found->second, found->second.not_before - context_.SteadyNow());
+}
+
+void Inventory::AskAfter(const std::string& node_id, Entry& entry, Duration delay) {
+  entry.again = true;
+  const SteadyTime due = context_.SteadyNow() + std::max(delay, Duration::zero());
+  if (entry.busy || (entry.timer && entry.due <= due)) return;
+  entry.due = due;
+  entry.timer = context_.loop().After(delay, [this, id = node_id, &entry] {
+    const auto ended = std::move(entry.timer);
+    entry.busy = true;
+    queue_.push_back(id);
+    AskQueued();
+  });
+}
+
+void Inventory::AskQueued() {
+  for (; asking_ < kNodesAtOnce && !queue_.empty(); queue_.pop_front()) {
+    const std::string& id = queue_.front();
+    Entry& entry = nodes_.at(id);
+    ++asking_;
+    entry.again = false;
+    entry.current = std::exchange(entry.next, {});
+    ViewPtr before = context_.Read();
+    NodePtr node = before->Get<pb::Node>(id);
+    if (!CanBeAsked(node.get())) {
+      context_.loop().Post([this, skipped = id] { Finish(skipped, Status::Ok()); });
+      continue;
+    }
+    NodeRequest request;
+    request.set_node_id(id);
+    request.set_action(NodeRequest::LIST);
+    request.set_fresh_sizes(std::exchange(entry.sizes, false));
+    calls_.Ask(request, [this, node, before](Result<Listing> listing) {
+      OnListed(node, before, std::move(listing));
+    });
+  }
+}
+
+void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<Listing> listing) {
+  if (!listing.ok()) return Finish(node->id(), listing.status());
+  auto volumes = std::make_shared<VolumesByName>();
+  for (NodeVolume& volume : *listing) (*volumes)[volume.name()].Swap(&volume);
+  nodes_.at(node->id()).report.volumes = volumes;
+  RemoveOrphanedSlotVolumes(node->id(), *volumes);
+  auto write = context_.Bind([this, id = node->id()](std::vector<TransactionFn> writes) {
+    if (writes.empty()) return Finish(id, Status::Ok());
+    const auto run = [](Transaction& tx, TransactionFn& one) { return one(tx); };
+    context_.Batch(ForEach(std::move(writes), run),
+                   [this, id](const Status& status) { Finish(id, status); });
+  });
+  background_.Post([write, node, before, volumes, now = context_.Now()]() mutable {
+    write(Reconcile(before, *node, *volumes, now));
+  });
+}
+
+void Inventory::Finish(const std::string& node_id, const Status& status) {
+  Entry& entry = nodes_.at(node_id);
+  if (!status.ok() && entry.report.status.ok()) {
+    context_.logger().Info("volumes of a node not listed",
+                           {{"node.id", node_id}, {"error", status.ToString()}});
+  }
+  entry.report.status = status;
+  entry.busy = false;
+  --asking_;
+  const auto count = entry.report.volumes ? std::ssize(*entry.report.volumes) : 0;
+  const Duration pause = kLeastPause + count * kPausePerVolume;
+  entry.not_before = context_.SteadyNow() + pause;
+  const Waiters waiters = std::exchange(entry.current, {});
+  if (!entry.next.empty()) {
+    AskAfter(node_id, entry, Duration::zero());
+  } else if (!context_.Read()->Get<pb::Node>(node_id)) {
+    nodes_.erase(node_id);
+  } else if (entry.again) {
+    AskAfter(node_id, entry, pause);
+  } else {
+    AskAfter(node_id, entry, status.ok() ? interval_ : std::min(interval_, kRetryDelay));
+  }
+  for (const auto& waiter : waiters) {
+    if (--waiter->nodes > 0 || !waiter->done) continue;
+    waiter->timeout.reset();
+    std::exchange(waiter->done, nullptr)();
+  }
+  AskQueued();
+}
+
+// A service that is merely unknown, as after the restore of an older backup, loses no volume.
+void Inventory::RemoveOrphanedSlotVolumes(const std::string& node_id,
+                                          const VolumesByName& volumes) {
+  const ViewPtr view = context_.Read();
+  int removals = 0;
+  for (const auto& [name, volume] : volumes) {
+    const std::string& service_id = volume.slot().service_id();
+    if (volume.kind() != NodeVolume::SLOT || view->Get<pb::Service>(service_id)) continue;
+    Copy copy = GetCopy(*view, name, node_id).value_or(Copy());
+    const bool removed =
+        !copy.claims().empty() || std::ranges::count(removed_services_, service_id) > 0;
+    if (!removed || !copy.operation().empty()) continue;
+    if (++removals > kRemovalsAtOnce) return;
+    copy.set_node_id(node_id);
+    *copy.mutable_volume() = volume;
+    calls_.Ask(RequestAbout(copy, NodeRequest::REMOVE),
+               [this, id = node_id](const Result<Listing>& result) {
+                 const auto found = nodes_.find(id);
+                 if (found == nodes_.end()) return;
+                 AskAfter(id, found->second, result.ok() ? Duration::zero() : kRetryDelay);
+               });
+  }
+}
+
+}  // namespace swarm::local_volumes

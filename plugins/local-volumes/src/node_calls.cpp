@@ -1,0 +1,72 @@
+#include "node_calls.h"
+
+#include <chrono>
+#include <utility>
+
+namespace swarm::local_volumes {
+namespace {
+
+constexpr std::size_t kMaxVolumeBytes = 8192;
+constexpr Duration kNodeTimeout = std::chrono::minutes(1);
+
+// What a node reports is stored, so its size is bounded.
+Status AddVolumes(const api::NodeVolumeResponse& response, Listing* listing) {
+  for (NodeVolume volume : response.volumes()) {
+    if (volume.ByteSizeLong() > kMaxVolumeBytes) volume.clear_labels();
+    if (volume.name().empty() || volume.ByteSizeLong() > kMaxVolumeBytes) continue;
+    listing->push_back(std::move(volume));
+  }
+  if (listing->size() <= kMaxVolumesOfNode) return Status::Ok();
+  return {Code::kResourceExhausted, "the node has more than 100000 volumes"};
+}
+
+}  // namespace
+
+NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action) {
+  NodeRequest request;
+  request.set_node_id(copy.node_id());
+  request.set_action(action);
+  *request.mutable_volume() = copy.volume();
+  return request;
+}
+
+Result<NodeResponsePtr> ResponseIn(const StreamRead& read) {
+  SWARM_RETURN_IF_ERROR(read.status());
+  if (!*read) return NodeResponsePtr();
+  return (*read)->As<api::TaskStreamResponse>();
+}
+
+std::shared_ptr<ClientStream> NodeCalls::Open(const NodeRequest& request, CallOptions options) {
+  auto stream = own_->Open("/swarmd.v1.NodeVolumes/Open", std::move(options));
+  api::TaskStreamRequest first;
+  *first.mutable_volume() = request;
+  stream->Send(Payload::Of(std::move(first)), [](bool) {});
+  return stream;
+}
+
+void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> done) {
+  CallOptions options;
+  // A measurement takes as long as the volume is large.
+  if (request.action() != NodeRequest::MEASURE) options.timeout = kNodeTimeout;
+  calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});
+  Read(next_id_);
+}
+
+void NodeCalls::Read(std::uint64_t id) {
+  calls_.at(id).stream->Read(
+      context_.Bind([this, id](const StreamRead& read) { OnRead(id, read); }));
+}
+
+void NodeCalls::OnRead(std::uint64_t id, const StreamRead& read) {
+  const auto response = ResponseIn(read);
+  Status status = response.status();
+  if (status.ok() && *response) {
+    status = AddVolumes((*response)->volume(), &calls_.at(id).volumes);
+    if (status.ok()) return Read(id);
+  }
+  Call call = std::move(calls_.extract(id).mapped());
+  if (!status.ok()) return call.done(status);
+  call.done(std::move(call.volumes));
+}
+
+}  // namespace swarm::local_volumes

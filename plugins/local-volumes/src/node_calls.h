@@ -1,0 +1,53 @@
+// Requests to nodes about their volumes, through the plugin task-streams of this manager.
+// Threading: [loop].
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "copies.h"
+#include "swarm/component.h"
+#include "swarm/rpc.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::local_volumes {
+
+using NodeRequest = api::NodeVolumeRequest;
+using NodeResponsePtr = std::shared_ptr<const api::TaskStreamResponse>;
+using StreamRead = Result<std::optional<Payload>>;
+using Listing = std::vector<NodeVolume>;
+
+inline constexpr std::size_t kMaxVolumesOfNode = 100'000;
+
+NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action);
+// Null if the call has ended well.
+Result<NodeResponsePtr> ResponseIn(const StreamRead& read);
+
+class NodeCalls {
+ public:
+  NodeCalls(ComponentContext& context, std::shared_ptr<Channel> own)
+      : context_(context), own_(std::move(own)) {}
+
+  std::shared_ptr<ClientStream> Open(const NodeRequest& request, CallOptions options = {});
+  // For the actions without an archive.
+  void Ask(const NodeRequest& request, Function<void(Result<Listing>)> done);
+
+ private:
+  struct Call {
+    std::shared_ptr<ClientStream> stream;
+    Function<void(Result<Listing>)> done;
+    Listing volumes{};
+  };
+  void Read(std::uint64_t id);
+  void OnRead(std::uint64_t id, const StreamRead& read);
+
+  ComponentContext& context_;
+  const std::shared_ptr<Channel> own_;
+  std::map<std::uint64_t, Call> calls_;
+  std::uint64_t next_id_ = 0;
+};
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,230 @@
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "access/caller.h"
+#include "base/strings.h"
+#include "claims.h"
+#include "constraint/defaults.h"
+#include "placement.h"
+#include "reports.h"
+#include "users.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using api::VolumeNotice;
+
+constexpr int kMaxNotices = 4000;
+constexpr std::size_t kMaxOfOneKind = 3;
+constexpr std::size_t kMaxCopiesOfService = 1000;
+
+// "a, b, c and 7 more".
+std::string ShortList(std::vector<std::string> items) {
+  constexpr std::size_t kShown = 5;
+  if (items.size() <= kShown) return base::Join(items, ", ");
+  const std::size_t more = items.size() - kShown;
+  items.resize(kShown);
+  return base::Join(items, ", ") + " and " + std::to_string(more) + " more";
+}
+
+// "n1 (shop_db, backup)".
+std::string NodeWithUsers(const Reader& store, const Copy& copy) {
+  std::vector<std::string> users;
+  for (const Copy::Claim& claim : copy.claims()) {
+    if (IsActive(claim) && FindService(store, claim.service())) users.push_back(claim.service());
+  }
+  return copy.hostname() + " (" + (users.empty() ? "unused" : ShortList(users)) + ")";
+}
+
+class ServiceNotices {
+ public:
+  ServiceNotices(const Reader& store, ServicePtr service, api::ListVolumeNoticesResponse* out)
+      : store_(store),
+        service_(std::move(service)),
+        name_(service_->spec().annotations().name()),
+        out_(out),
+        mounts_(MountsOf(ExampleTask(service_, 1), nullptr)),
+        copies_(FindCopies(store, OfService(name_), kMaxCopiesOfService)) {}
+
+  void AddAll(bool with_advice) {
+    if (mounts_.empty() && copies_.empty()) return;
+    AddWaiting();
+    if (IsDisposable(*service_)) return;
+    AddLeftBehind();
+    std::erase_if(copies_, [this](const Copy& copy) {
+      const Copy::Claim* claim = FindClaim(copy, name_);
+      return !claim || !IsActive(*claim) || !Uses(copy, claim->global() ? 0 : claim->slots(0));
+    });
+    for (const Copy& copy : copies_) AddIfRecreated(copy);
+    AddTwoWriters();
+    std::erase_if(mounts_, [](const VolumeMount& mount) { return !mount.ties || mount.folder; });
+    if (IsGlobal(*service_)) return;
+    for (const VolumeMount& mount : mounts_) AddSeparateCopies(mount.name);
+    for (const Copy& copy : copies_) {
+      if (const NodePtr node = store_.Get<pb::Node>(copy.node_id())) AddIfUnknown(*node);
+    }
+    if (with_advice && !(mounts_.empty() && copies_.empty())) AddAdvice();
+  }
+
+ private:
+  bool Uses(const Copy& copy, std::uint64_t slot) const {
+    return WouldUse(store_, ExampleTask(service_, slot), copy);
+  }
+
+  void Add(VolumeNotice::Kind kind, const std::string& text) {
+    if (said_[kind].size() >= kMaxOfOneKind || !said_[kind].insert(text).second) return;
+    VolumeNotice& notice = *out_->add_notices();
+    notice.set_service_id(service_->id());
+    notice.set_service(name_);
+    notice.set_stack(LabelOf(service_->spec().annotations(), access::kStackLabel));
+    notice.set_kind(kind);
+    notice.set_text(text);
+  }
+
+  void AddWaiting() {
+    std::size_t asked = 0;
+    (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
+      const bool waits = task->status.state == pb::PENDING && !task->status.err.empty();
+      if (!waits || !IsWanted(*task)) return true;
+      const volumes::Affinity affinity = AffinityToVolumes(*task, store_);
+      if (affinity.required) Add(VolumeNotice::WAITING, affinity.reason);
+      return ++asked < kMaxCopiesOfService;
+    });
+  }
+
+  void AddLeftBehind() {
+    for (const Copy& copy : copies_) {
+      const Copy::Claim* claim = FindClaim(copy, name_);
+      if (!claim) continue;
+      for (const std::uint64_t slot : claim->departed_slots()) {
+        if (!Uses(copy, slot) || TasksOf(store_, By::Slot(service_->id(), slot)).empty()) continue;
+        left_behind_.insert(NameOf(copy));
+        Add(VolumeNotice::LEFT_BEHIND,
+            "the data of task " + SlotName(ExampleTask(service_, slot)) + " stayed behind in " +
+                Describe(copy) + ": " + WayBack(copy, slot) +
+                "; after that, or to do without it, run " + CommandFor("forget", copy));
+      }
+    }
+  }
+
+  std::string WayBack(const Copy& copy, std::uint64_t slot) const {
+    const Copies own = OwnCopies(store_, ExampleTask(service_, slot));
+    const auto present = std::ranges::find(own, NameOf(copy), &NameOf);
+    if (present == own.end() || copy.volume().kind() == NodeVolume::FOLDER) {
+      return "copy it to the task's node";
+    }
+    return "put it in place of the task's present data (`swarmctl volume export " + NameOf(copy) +
+           " FILE --node " + copy.hostname() + "`, then `swarmctl volume import " + NameOf(copy) +
+           " FILE --node " + present->hostname() + " --stop --replace`)";
+  }
+
+  void AddIfRecreated(const Copy& copy) {
+    if (copy.recreated_index() < service_->meta().version().index() || copy.recreated_index() == 0)
+      return;
+    Add(VolumeNotice::LEFT_BEHIND,
+        Describe(copy) +
+            " was lost and created anew: check its data, and import a backup if needed; the "
+            "service's next update ends this warning");
+  }
+
+  void AddTwoWriters() {
+    const pb::ServiceSpec& spec = service_->spec();
+    const bool start_first = spec.update().order() == pb::UpdateConfig::START_FIRST ||
+                             spec.rollback().order() == pb::UpdateConfig::START_FIRST;
+    if (!start_first || IsJob(*service_)) return;
+    std::set<std::string> names;
+    for (const VolumeMount& mount : mounts_) {
+      if (mount.writable && !mount.folder) names.insert(mount.name);
+    }
+    for (const Copy& copy : copies_) {
+      if (copy.volume().kind() != NodeVolume::NAMED) names.insert(NameOf(copy));
+    }
+    if (names.empty()) return;
+    Add(VolumeNotice::TWO_WRITERS,
+        "with the order start-first, the old and the new task both write to " +
+            ShortList({names.begin(), names.end()}) +
+            " during an update: use stop-first for a database");
+  }
+
+  void AddSeparateCopies(const std::string& volume) {
+    const Copies copies = RankedCopies(store_, volume);
+    if (copies.size() < 2 || left_behind_.contains(volume) || std::ranges::all_of(copies, &IsShare))
+      return;
+    const auto is_mine = [this](const Copy& copy) { return IsClaimedBy(copy, name_); };
+    if (IsPerNode(*service_) && std::ranges::all_of(copies, is_mine)) return;
+    std::vector<std::string> nodes;
+    nodes.reserve(copies.size());
+    for (const Copy& copy : copies) nodes.push_back(NodeWithUsers(store_, copy));
+    Add(VolumeNotice::SEPARATE_COPIES,
+        "volume " + volume + " has separate copies, which share no files, on " + ShortList(nodes) +
+            ": see `swarmctl volume inspect " + volume + "`");
+  }
+
+  void AddIfUnknown(const pb::Node& node) {
+    if (ServesVolumes(node)) return;
+    Add(VolumeNotice::UNKNOWN_NODE,
+        "node " + HostnameOf(node) +
+            " does not report its volumes, as a Docker Engine or an older swarmd does not: tasks "
+            "return to it, but older data there is not found, and none can be moved or exported");
+  }
+
+  void AddAdvice() {
+    int nodes = 0;
+    (void)store_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+      const auto& node = static_cast<const pb::Node&>(*message);
+      if (!node.has_description() || !Allows(service_->spec().task(), node)) return true;
+      ++nodes;
+      AddIfUnknown(node);
+      return true;
+    });
+    std::vector<std::string> data;
+    data.reserve(copies_.size());
+    for (const Copy& copy : copies_) {
+      const std::string& target = copy.volume().slot().target();
+      data.push_back(Describe(copy) + (target.empty() ? "" : " (" + target + ")"));
+    }
+    for (const VolumeMount& mount : mounts_) {
+      if (copies_.empty()) data.push_back("volume " + mount.name);
+    }
+    if (constraint::KeepsData(constraint::DefaultsOf(store_))) {
+      if (!said_.contains(VolumeNotice::WAITING)) {
+        Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));
+      }
+    } else if (nodes > 1) {
+      Add(VolumeNotice::EARLIER_DEFAULTS,
+          "a task on another node starts without the data of " + ShortList(data) +
+              ": after `swarmctl cluster update default --defaults 3`, tasks wait for their data");
+    }
+  }
+
+  const Reader& store_;
+  const ServicePtr service_;
+  const std::string& name_;
+  api::ListVolumeNoticesResponse* const out_;
+  std::vector<VolumeMount> mounts_;
+  Copies copies_;
+  std::set<std::string> left_behind_;
+  std::map<VolumeNotice::Kind, std::set<std::string>> said_;
+};
+
+}  // namespace
+
+api::ListVolumeNoticesResponse ListNotices(const Reader& store,
+                                           const api::ListVolumeNoticesRequest& request) {
+  api::ListVolumeNoticesResponse out;
+  const auto add = [&](const MessagePtr& service) {
+    ServiceNotices(store, std::static_pointer_cast<const pb::Service>(service), &out)
+        .AddAll(!request.service_ids().empty());
+    return out.notices_size() < kMaxNotices;
+  };
+  if (request.service_ids().empty()) (void)store.FindMessages(Table::kService, By::All(), add);
+  std::set<std::string> seen;
+  for (const std::string& id : request.service_ids()) {
+    const MessagePtr service = store.GetMessage(Table::kService, id);
+    if (service && seen.insert(id).second && !add(service)) break;
+  }
+  return out;
+}
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,251 @@
+#include "operation.h"
+
+#include <chrono>
+
+#include "users.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using api::VolumeTransfer;
+
+constexpr Duration kStopPoll = std::chrono::milliseconds(50);
+constexpr Duration kUnlockRetry = std::chrono::seconds(1);
+
+Status Compare(const Copy& source, const Copy& target) {
+  const auto contents = [](const Copy& copy) {
+    return std::to_string(copy.volume().size().entries()) + " entries of " +
+           std::to_string(copy.volume().size().file_bytes()) + " bytes";
+  };
+  if (contents(source) == contents(target)) return Status::Ok();
+  return {Code::kDataLoss,
+          Describe(source) + " has " + contents(source) + ", but its copy has " + contents(target) +
+              ", so it stays where it is\nhint: stop other programs that write to it"};
+}
+
+}  // namespace
+
+void Operation::Create(const api::CreateLocalVolumeRequest& request) {
+  Begin([request](Transaction& tx) { return BeginCreate(tx, request); },
+        [this] {
+          Add([this] {
+            calls_.Ask(RequestAbout(plan_.targets.front(), NodeRequest::CREATE),
+                       InStep([this](const Result<Listing>& made) { Next(made.status()); }));
+          });
+          Add([this] { Measure(plan_.targets.front()); });
+          Add([this] { SwitchToTargets(); });
+        });
+}
+
+void Operation::Remove(const api::LocalVolumeRequest& request) {
+  Begin([request](Transaction& tx) { return BeginRemove(tx, request); },
+        [this] { Add([this] { Delete(plan_.sources.front(), false); }); });
+}
+
+void Operation::Forget(const api::LocalVolumeRequest& request) {
+  Begin([request](Transaction& tx) { return local_volumes::Forget(tx, request); }, [] {});
+}
+
+void Operation::Export(const api::ExportLocalVolumeRequest& request) {
+  Begin([request, now = context_.Now()](Transaction& tx) { return BeginExport(tx, request, now); },
+        [this] {
+          if (plan_.locked) Add([this] { WaitForUsers(plan_.sources.front()); });
+          Add([this] { Stream(&plan_.sources.front(), nullptr, false); });
+        });
+}
+
+void Operation::Import(const api::ImportLocalVolumeRequest& request) {
+  if (!request.data().empty() || request.end_of_input()) {
+    return Next({Code::kInvalidArgument, "the first request of an import must not have input"});
+  }
+  Begin([request, now = context_.Now()](Transaction& tx) { return BeginImport(tx, request, now); },
+        [this, replace = request.replace()] {
+          progress_.clear_expected_bytes();
+          Add([this] { WaitForUsers(plan_.targets.front()); });
+          Add([this, replace] { Stream(nullptr, &plan_.targets.front(), replace); });
+          Add([this] { Measure(plan_.targets.front()); });
+          Add([this] { SwitchToTargets(); });
+        });
+}
+
+void Operation::Move(const api::MoveLocalVolumeRequest& request) {
+  Begin([request, now = context_.Now()](Transaction& tx) { return BeginMove(tx, request, now); },
+        [this] {
+          for (std::size_t i = 0; i < plan_.sources.size(); ++i) {
+            Add([this, i] { WaitForUsers(plan_.sources[i]); });
+            Add([this, i] { Stream(&plan_.sources[i], &plan_.targets[i], false); });
+            Add([this, i] {
+              unfinished_.push_back(plan_.targets[i]);
+              Measure(plan_.targets[i]);
+            });
+            Add([this, i] { Measure(plan_.sources[i]); });
+            Add([this, i] { Next(Compare(plan_.sources[i], plan_.targets[i])); });
+          }
+          Add([this] { SwitchToTargets(); });
+          for (const Copy& source : plan_.sources) Add([this, &source] { Delete(source, true); });
+        });
+}
+
+Operation::~Operation() {
+  if (!done_) return;
+  Finish({Code::kAborted,
+          "the leader has changed during the operation\nhint: `swarmctl volume ls` shows which "
+          "copy counts"});
+}
+
+void Operation::Begin(Function<Result<Plan>(Transaction&)> begin, Function<void()> add_steps) {
+  auto plan = std::make_shared<Plan>();
+  auto write = [plan, begin = std::move(begin)](Transaction& tx) mutable -> Status {
+    SWARM_ASSIGN_OR_RETURN(*plan, begin(tx));
+    return Status::Ok();
+  };
+  auto begun = [this, plan, add_steps = std::move(add_steps)](const Status& status) mutable {
+    if (!status.ok()) return Next(status);
+    plan_ = std::move(*plan);
+    for (const Copy& source : plan_.sources) {
+      progress_.set_expected_bytes(progress_.expected_bytes() +
+                                   source.volume().size().disk_bytes());
+    }
+    add_steps();
+    for (const std::string& warning : plan_.warnings) Report(VolumeTransfer::COPYING, warning);
+    cancellable_ = true;
+    if (client_) {
+      client_->context()->OnCancel(context_.Bind(Bind(weak_from_this(), [this] { OnCancel(); })));
+    }
+    Next();
+  };
+  context_.Update(std::move(write), Bind(weak_from_this(), std::move(begun)));
+}
+
+void Operation::Next(const Status& status) {
+  ++step_;
+  if (!status.ok()) {
+    outcome_ = status;
+    cancellable_ = false;
+    steps_.clear();
+    for (const Copy& copy : unfinished_) Add([this, &copy] { Delete(copy, true); });
+  }
+  // Through the loop, because the caller may be a callback of the transfer or the timer.
+  context_.loop().Post(InStep([this] {
+    transfer_.reset();
+    timer_.reset();
+    if (steps_.empty()) return End();
+    Function<void()> step = std::move(steps_.front());
+    steps_.pop_front();
+    step();
+  }));
+}
+
+void Operation::OnCancel() {
+  if (cancellable_) Next({Code::kCancelled, "the client has gone"});
+}
+
+void Operation::Report(Step step, const std::string& warning) {
+  progress_.set_step(step);
+  VolumeTransfer message = progress_;
+  message.set_warning(warning);
+  if (client_) client_->Send(Payload::Of(std::move(message)), [](bool) {});
+}
+
+void Operation::WaitForUsers(const Copy& copy) {
+  const ViewPtr view = context_.Read();
+  if (NodeUsers(*view, copy.node_id()).Of(copy.volume()).empty()) return Next();
+  if (const Copy::NodeState state = StateOfNode(*view, copy.node_id()); state >= Copy::DOWN) {
+    return Next({Code::kFailedPrecondition, "the tasks of " + Describe(copy) +
+                                                " have not ended: the node " + StateText(state)});
+  }
+  if (progress_.step() != VolumeTransfer::STOPPING) Report(VolumeTransfer::STOPPING);
+  timer_ = context_.loop().After(kStopPoll, InStep([this, &copy] { WaitForUsers(copy); }));
+}
+
+void Operation::Stream(const Copy* source, const Copy* target, bool replace) {
+  Report(VolumeTransfer::COPYING);
+  Transfer::Ends ends{nullptr, nullptr, client_};
+  std::string what = "cannot copy volume " + NameOf(source ? *source : *target);
+  if (source) {
+    NodeRequest request = RequestAbout(*source, NodeRequest::EXPORT);
+    request.set_unused(plan_.locked);
+    ends.source = calls_.Open(request);
+    what += " from node " + source->hostname();
+  }
+  if (target) {
+    NodeRequest request = RequestAbout(*target, NodeRequest::IMPORT);
+    request.set_replace(replace);
+    ends.target = calls_.Open(request);
+    what += " to node " + target->hostname();
+  }
+  transfer_ = std::make_shared<Transfer>(
+      context_, std::move(ends), progress_,
+      InStep([this, what](const Status& status) { Next(status.WithContext(what)); }));
+  transfer_->Start();
+}
+
+void Operation::Measure(Copy& copy) {
+  if (progress_.step() != VolumeTransfer::VERIFYING) Report(VolumeTransfer::VERIFYING);
+  calls_.Ask(RequestAbout(copy, NodeRequest::MEASURE),
+             InStep([this, &copy](const Result<Listing>& found) {
+               if (!found.ok()) return Next(found.status().WithContext(Describe(copy)));
+               if (found->size() != 1 || found->front().name() != NameOf(copy)) {
+                 return Next({Code::kInternal, Describe(copy) + " was not measured"});
+               }
+               *copy.mutable_volume() = found->front();
+               Next();
+             }));
+}
+
+void Operation::SwitchToTargets() {
+  // A write that fails may still take effect, so the targets must stay from here on.
+  cancellable_ = false;
+  unfinished_.clear();
+  context_.Update([plan = plan_](Transaction& tx) { return Switch(tx, plan); },
+                  InStep([this](const Status& status) { Next(status); }));
+}
+
+void Operation::Delete(const Copy& copy, bool may_fail) {
+  calls_.Ask(RequestAbout(copy, NodeRequest::REMOVE),
+             InStep([this, &copy, may_fail](const Result<Listing>& removed) {
+               if (removed.ok()) {
+                 deleted_.push_back(copy);
+               } else if (may_fail) {
+                 Report(progress_.step(),
+                        Describe(copy) + " is set aside; delete it with " + CommandFor("rm", copy));
+               }
+               Next(may_fail ? Status::Ok() : removed.status().WithContext(Describe(copy)));
+             }));
+}
+
+void Operation::End() {
+  cancellable_ = false;
+  auto unlock = [plan = plan_, deleted = deleted_](Transaction& tx) {
+    if (!plan.locked) return Status::Ok();
+    for (const Copy& copy : deleted) SWARM_RETURN_IF_ERROR(DeleteCopy(tx, copy));
+    for (const Copy& copy : plan.sources) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
+    for (const Copy& copy : plan.targets) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
+    return Status::Ok();
+  };
+  context_.Update(std::move(unlock), InStep([this](const Status& status) {
+                    if (status.ok()) return Answer();
+                    timer_ = context_.loop().After(kUnlockRetry, InStep([this] { Next(); }));
+                  }));
+}
+
+void Operation::Answer() {
+  if (outcome_.ok()) {
+    const Copy& subject = plan_.targets.empty() ? plan_.sources.front() : plan_.targets.front();
+    *progress_.mutable_volume() =
+        GetCopy(*context_.Read(), NameOf(subject), subject.node_id()).value_or(subject);
+    Report(VolumeTransfer::DONE);
+  }
+  // To a client, Unavailable would mean that the managers cannot be reached.
+  const bool unavailable = outcome_.code() == Code::kUnavailable;
+  Finish(unavailable ? Status(Code::kAborted, outcome_.message()) : outcome_);
+  std::exchange(done_, nullptr)(plan_);
+}
+
+void Operation::Finish(const Status& status) {
+  if (client_) return client_->Finish(status);
+  if (!status.ok()) return reply_(status);
+  reply_(Payload::Of(progress_.volume()));
+}
+
+}  // namespace swarm::local_volumes

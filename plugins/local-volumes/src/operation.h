@@ -1,0 +1,83 @@
+// A client's request that changes a volume or reads its data, as a list of steps. The first error,
+// or the client's cancellation, skips to the end, where the copies are unlocked. If this manager
+// stops leading, the next leader unlocks them.
+// Threading: [loop].
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <utility>
+
+#include "plans.h"
+#include "transfer.h"
+
+namespace swarm::local_volumes {
+
+class Operation : public std::enable_shared_from_this<Operation> {
+ public:
+  // Gets the plan, as far as it was made. It may destroy the operation.
+  using Done = Function<void(const Plan&)>;
+  // Either `client` or `reply` is null.
+  Operation(ComponentContext& context, NodeCalls& calls, ServerStreamPtr client, UnaryReply reply,
+            Done done)
+      : context_(context),
+        calls_(calls),
+        client_(std::move(client)),
+        reply_(std::move(reply)),
+        done_(std::move(done)) {}
+  ~Operation();
+
+  // Call one of these.
+  void Create(const api::CreateLocalVolumeRequest& request);
+  void Remove(const api::LocalVolumeRequest& request);
+  void Forget(const api::LocalVolumeRequest& request);
+  void Export(const api::ExportLocalVolumeRequest& request);
+  void Import(const api::ImportLocalVolumeRequest& request);
+  void Move(const api::MoveLocalVolumeRequest& request);
+
+ private:
+  using Step = api::VolumeTransfer::Step;
+
+  // Returns a callback for the loop that does nothing once the present step has ended.
+  template <class Fn>
+  auto InStep(Fn fn) {
+    return Bind(weak_from_this(), [this, step = step_, fn = std::move(fn)](auto&&... arguments) {
+      if (step == step_) fn(std::forward<decltype(arguments)>(arguments)...);
+    });
+  }
+  // Runs the first transaction. `add_steps` then finds the plan.
+  void Begin(Function<Result<Plan>(Transaction&)> begin, Function<void()> add_steps);
+  void Add(Function<void()> step) { steps_.push_back(std::move(step)); }
+  void Next(const Status& status = {});
+  void OnCancel();
+  void Report(Step step, const std::string& warning = "");
+
+  // The steps. Each calls Next when it has ended.
+  void WaitForUsers(const Copy& copy);
+  void Stream(const Copy* source, const Copy* target, bool replace);
+  void Measure(Copy& copy);
+  void SwitchToTargets();
+  void Delete(const Copy& copy, bool may_fail);
+  void End();
+
+  void Answer();
+  void Finish(const Status& status);
+
+  ComponentContext& context_;
+  NodeCalls& calls_;
+  const ServerStreamPtr client_;
+  UnaryReply reply_;
+  Done done_;
+  Plan plan_;
+  std::deque<Function<void()>> steps_;
+  std::uint64_t step_ = 0;
+  Status outcome_;
+  bool cancellable_ = false;  // from the first transaction until the switch
+  Copies unfinished_;         // what a move has written, until the switch
+  Copies deleted_;
+  api::VolumeTransfer progress_;
+  std::shared_ptr<Transfer> transfer_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,421 @@
+#include "plans.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/status_text.h"
+#include "base/strings.h"
+#include "claims.h"
+#include "constraint/eligibility.h"
+#include "users.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+// One transaction switches them all.
+constexpr std::size_t kMaxMovedTogether = 64;
+constexpr std::size_t kMaxNameBytes = 200;
+constexpr std::size_t kMaxCreateBytes = 4096;
+
+using Services = std::map<std::string, ServicePtr>;
+
+Status Refused(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
+
+Status CheckName(const std::string& name) {
+  if (name.size() <= kMaxNameBytes) return volumes::CheckVolumeName(name);
+  return {Code::kInvalidArgument, "a volume's name has up to 200 characters"};
+}
+
+Status Ambiguous(const Copies& copies, const std::string& flag) {
+  std::set<std::string> nodes;
+  for (const Copy& copy : copies) {
+    const bool twin = std::ranges::count(copies, copy.hostname(), &Copy::hostname) > 1;
+    nodes.insert(twin ? copy.node_id() : copy.hostname());
+    if (nodes.size() == 10) break;
+  }
+  return Refused(std::to_string(copies.size()) + " nodes have a volume " + NameOf(copies.front()) +
+                 ": " + base::Join(nodes, ", ") + "\nhint: choose one with " + flag + " NODE");
+}
+
+// With `only_counting`, copies that are set aside make no name ambiguous.
+Result<Copy> ChooseCopy(const Reader& store, const std::string& name, const std::string& node,
+                        bool only_counting, const std::string& flag = "--node") {
+  Copies copies = FindCopies(store, Named(name));
+  // A machine that has joined again has the hostname of the node that it was.
+  const NodePtr known = store.Get<pb::Node>(node);
+  const std::string hostname = known ? HostnameOf(*known) : node;
+  if (const auto exact = GetCopy(store, name, node)) return *exact;
+  std::erase_if(copies, [&](const Copy& copy) {
+    const bool other = known && StateOfNode(store, copy.node_id()) < Copy::DOWN;
+    return !node.empty() && (copy.hostname() != hostname || other);
+  });
+  if (only_counting && std::ranges::any_of(copies, &Counts)) {
+    std::erase_if(copies, [](const Copy& copy) { return !Counts(copy); });
+  }
+  if (copies.size() == 1) return copies.front();
+  if (!copies.empty()) return Ambiguous(copies, flag);
+  const std::string place = node.empty() ? "" : " on node " + hostname;
+  return Status(Code::kNotFound, "volume " + base::StatusText(name + place, 2 * kMaxNameBytes) +
+                                     " not found\nhint: `swarmctl volume ls` lists the volumes");
+}
+
+// "" if the node can be asked.
+std::string WhyUnreachable(const Reader& store, const Copy& copy) {
+  const Copy::NodeState state = StateOfNode(store, copy.node_id());
+  if (state >= Copy::DOWN) return "node " + copy.hostname() + " " + StateText(state);
+  if (ServesVolumes(*NodeOf(store, copy))) return "";
+  return "node " + copy.hostname() +
+         " gives no access to its volumes: it is a Docker Engine that joined by itself, runs an "
+         "older swarmd, or has no executor with volumes";
+}
+
+std::string WhyUnreadable(const Reader& store, const Copy& copy) {
+  if (copy.volume().kind() == NodeVolume::FOLDER) return "it is a folder of the machine";
+  if (IsLost(store, copy)) return "the node no longer has it or its executor";
+  return WhyUnreachable(store, copy);
+}
+
+Status Cannot(const std::string& verb, const Copy& copy, const std::string& why) {
+  return why.empty() ? Status::Ok() : Refused("cannot " + verb + " " + Describe(copy) + ": " + why);
+}
+
+// "" if there are no tasks.
+std::string InUseText(const Copy& copy, const std::vector<TaskPtr>& tasks) {
+  if (tasks.empty()) return "";
+  const std::string more =
+      tasks.size() == 1 ? "" : " and " + std::to_string(tasks.size() - 1) + " more";
+  return Describe(copy) + " is in use by task " + SlotName(*tasks.front()) + more;
+}
+
+std::vector<TaskPtr> UsersOf(const Reader& store, const Copy& copy) {
+  return NodeUsers(store, copy.node_id()).Of(copy.volume());
+}
+
+Status CheckUnused(const Copy& copy, const std::vector<TaskPtr>& tasks, const std::string& hint) {
+  return tasks.empty() ? Status::Ok() : Refused(InUseText(copy, tasks) + "\nhint: " + hint);
+}
+constexpr char kScaleHint[] = "remove the service or scale it to 0, and let its tasks end";
+
+Status CheckUnlocked(const Reader& store, const std::string& name) {
+  const Copies locked = FindCopies(store, Locked(name), 1);
+  if (locked.empty()) return Status::Ok();
+  return Refused("volume " + name + " is being " + locked.front().operation() +
+                 "\nhint: try again when that has ended");
+}
+
+Result<Plan> Lock(Transaction& tx, Plan plan, const std::string& operation) {
+  Copies all = plan.sources;
+  all.insert(all.end(), plan.targets.begin(), plan.targets.end());
+  for (const Copy& copy : all) SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, NameOf(copy)));
+  for (const Copy& copy : all) {
+    Copy stored = GetCopy(tx, NameOf(copy), copy.node_id()).value_or(copy);
+    stored.set_operation(operation);
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, stored));
+  }
+  return plan;
+}
+
+// The node that the client names, or else the one with the fewest tasks that suits all `services`
+// and has none of `volumes`.
+Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const Services& services,
+                           const Copies& volumes) {
+  if (NodePtr node = store.Get<pb::Node>(wanted)) return node;
+  if (!wanted.empty()) {
+    return Status(Code::kNotFound, "node " + base::StatusText(wanted, kMaxNameBytes) +
+                                       " not found\nhint: `swarmctl node ls` lists the nodes");
+  }
+  SWARM_ASSIGN_OR_RETURN(auto nodes, store.Find<pb::Node>(By::All()));
+  std::erase_if(nodes, [&](const NodePtr& node) {
+    return !ServesVolumes(*node) || StateOfNode(store, node->id()) != Copy::READY ||
+           std::ranges::any_of(volumes, [&](const Copy& copy) {
+             const auto there = GetCopy(store, NameOf(copy), node->id());
+             return there && (Counts(*there) || WasReported(*there));
+           });
+  });
+  for (const auto& [name, service] : services) {
+    const constraint::Eligibility eligible(*service, store);
+    std::erase_if(nodes,
+                  [&](const auto& n) { return !eligible.Allows(*n) || !eligible.CanRun(*n); });
+  }
+  if (nodes.empty()) {
+    return Refused("no node can take volume " + NameOf(volumes.front()) +
+                   ": it must be active, suit the volume's services and have no such volume yet");
+  }
+  if (nodes.size() > kMaxComparedCopies) nodes.resize(kMaxComparedCopies);
+  return *std::ranges::min_element(nodes, {}, [&store](const NodePtr& node) {
+    const auto tasks = TasksOf(store, By::Node(node->id()));
+    return std::pair(node->status().state() != pb::NodeStatus::READY,
+                     std::ranges::count_if(tasks, [](const auto& t) { return IsOnNode(*t); }));
+  });
+}
+
+// What `node` is to create in the likeness of `model`.
+Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,
+                        const Services& services) {
+  Copy target = NewCopy(NameOf(model), node, Copy::SET_ASIDE);
+  target.set_stack(model.stack());
+  NodeVolume& volume = *target.mutable_volume();
+  volume.set_kind(model.volume().kind());
+  *volume.mutable_labels() = model.volume().labels();
+  if (model.volume().has_slot()) *volume.mutable_slot() = model.volume().slot();
+  if (!services.empty()) {
+    const pb::ServiceSpec& spec = services.begin()->second->spec();
+    volume.set_executor(constraint::ExecutorNeed(spec.task(), &spec.annotations(), false).name());
+  }
+  SWARM_RETURN_IF_ERROR(Cannot("write", target, WhyUnreachable(store, target)));
+  return target;
+}
+
+// The record of an operation that failed before the node had anything is no obstacle.
+Status CheckAbsent(const Reader& store, const Copy& target, const std::string& hint) {
+  const auto there = GetCopy(store, NameOf(target), target.node_id());
+  if (!there || (!Counts(*there) && !WasReported(*there))) return Status::Ok();
+  return {Code::kAlreadyExists, Describe(target) + " exists already\nhint: " + hint};
+}
+
+// The copy, and those on its node that its slots also use, and so on.
+Copies WithCompanions(const Reader& store, const Copy& first, std::vector<std::string>* warnings) {
+  Copies out = {first};
+  std::set<std::string> seen = {NameOf(first)};
+  for (std::size_t next = 0; next < out.size() && out.size() <= kMaxMovedTogether; ++next) {
+    const Copy copy = out[next];
+    for (const Copy::Claim& claim : copy.claims()) {
+      const ServicePtr service = FindService(store, claim.service());
+      if (!service) continue;
+      for (const std::uint64_t slot : claim.slots()) {
+        const Task task = ExampleTask(service, slot);
+        if (!WouldUse(store, task, copy)) continue;
+        for (Copy& other : OwnCopies(store, task)) {
+          if (other.node_id() != first.node_id() || !seen.insert(NameOf(other)).second) continue;
+          const bool along = other.stack() == first.stack();
+          warnings->push_back(claim.service() + " also uses " + Describe(other) +
+                              (along ? ", which moves too" : ", and waits until you move that"));
+          if (along) out.push_back(std::move(other));
+        }
+      }
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string WhyImmovable(const Reader& store, const Copy& copy) {
+  if (!Counts(copy)) return "it is set aside";
+  const NodeVolume& volume = copy.volume();
+  if (!volume.options().empty() || (!volume.driver().empty() && volume.driver() != "local")) {
+    return "its driver or its options decide where its data lies";
+  }
+  if (volume.executor() == "docker" && volume.path().empty())
+    return "its engine is on another machine";
+  for (const Copy::Claim& claim : copy.claims()) {
+    if (claim.global() && FindService(store, claim.service())) {
+      return "the global service " + claim.service() + " has a copy on each node";
+    }
+  }
+  return WhyUnreadable(store, copy);
+}
+
+Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckName(request.name()));
+  if (request.ByteSizeLong() > kMaxCreateBytes) {
+    return Status(Code::kInvalidArgument, "a volume's options and labels may take up to 4 KiB");
+  }
+  const Copies existing = RankedCopies(tx, request.name());
+  if (request.node_id().empty() && !existing.empty()) {
+    return CheckAbsent(tx, existing.front(), "--node NODE makes a separate copy on another node");
+  }
+  Copy model;
+  model.mutable_volume()->set_name(request.name());
+  *model.mutable_volume()->mutable_labels() = request.labels();
+  const Services services = ServiceUsers(tx).Of(model);
+  SWARM_ASSIGN_OR_RETURN(const NodePtr node, ChooseNode(tx, request.node_id(), services, {model}));
+  SWARM_ASSIGN_OR_RETURN(const Copy target, TargetLike(tx, model, *node, services));
+  SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, "choose another name"));
+  SWARM_ASSIGN_OR_RETURN(Plan plan, Lock(tx, {.targets = {target}}, "created"));
+  // They may hold a password, so they are stored only as the node reports them.
+  *plan.targets.front().mutable_volume()->mutable_options() = request.options();
+  return plan;
+}
+
+Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(const Copy copy, ChooseCopy(tx, request.name(), request.node_id(), false));
+  if (const std::string why = WhyUnreachable(tx, copy); !why.empty()) {
+    return Cannot("remove", copy, why + "\nhint: " + CommandFor("forget", copy) + " gives it up");
+  }
+  SWARM_RETURN_IF_ERROR(CheckUnused(copy, UsersOf(tx, copy), kScaleHint));
+  SWARM_RETURN_IF_ERROR(CheckUnused(copy, WaitingUsers(tx, copy), kScaleHint));
+  return Lock(tx, {.sources = {copy}}, "removed");
+}
+
+Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
+  SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
+  auto users = UsersOf(tx, copy);
+  std::erase_if(users, [](const TaskPtr& task) { return !IsWanted(*task); });
+  // A folder can be given up at any time, since it may be shared by means that we do not know.
+  if (copy.volume().kind() != NodeVolume::FOLDER) {
+    SWARM_RETURN_IF_ERROR(CheckUnused(copy, users, kScaleHint));
+  }
+  copy.set_state(Copy::SET_ASIDE);
+  copy.clear_claims();
+  // The record keeps a node that lists the volume again from becoming its home.
+  SWARM_RETURN_IF_ERROR(ServesVolumes(*NodeOf(tx, copy)) ? PutCopy(tx, copy)
+                                                         : DeleteCopy(tx, copy));
+  return Plan{.sources = {copy}, .locked = false};
+}
+
+Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& request,
+                         WallTime now) {
+  SWARM_ASSIGN_OR_RETURN(const Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
+  SWARM_RETURN_IF_ERROR(Cannot("export", copy, WhyUnreadable(tx, copy)));
+  const std::string in_use = InUseText(copy, UsersOf(tx, copy));
+  // Tasks that start during the export of an unused volume would spoil it, so they wait too.
+  if (request.stop() || in_use.empty()) {
+    SWARM_RETURN_IF_ERROR(StopUsers(tx, copy, now));
+    return Lock(tx, {.sources = {copy}}, "exported");
+  }
+  SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
+  return Plan{.sources = {copy},
+              .warnings = {in_use + ", so the archive may be inconsistent; --stop avoids that"},
+              .locked = false};
+}
+
+Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
+                         WallTime now) {
+  SWARM_RETURN_IF_ERROR(CheckName(request.name()));
+  const Copies copies = RankedCopies(tx, request.name());
+  Copy model = copies.empty() ? Copy() : copies.front();
+  model.mutable_volume()->set_name(request.name());
+  const auto runs_tasks = [&tx](const Copy& copy) {
+    return StateOfNode(tx, copy.node_id()) < Copy::DRAINED;
+  };
+  // The copies to which tasks would go, although their nodes cannot give them the data.
+  Copies awaited = copies;
+  std::erase_if(awaited, [&](const Copy& copy) {
+    return RankOf(copy) != RankOf(model) || (runs_tasks(copy) && !IsLost(tx, copy));
+  });
+  std::string wanted = request.node_id();
+  // A node that is gone cannot get the archive, so it names the copy that the archive replaces.
+  if (const auto named = ChooseCopy(tx, request.name(), wanted, true);
+      !wanted.empty() && named.ok() && StateOfNode(tx, named->node_id()) >= Copy::DOWN) {
+    awaited = {*named};
+    if (StateOfNode(tx, wanted) >= Copy::DOWN) wanted.clear();
+  }
+  if (wanted.empty() && !copies.empty()) {
+    const Copies& meant = awaited.empty() ? copies : awaited;
+    if (meant.size() > 1) return Ambiguous(meant, "--node");
+    // Another volume of the same task may have been imported already.
+    for (const TaskPtr& task : WaitingUsers(tx, meant.front())) {
+      for (const Copy& other : OwnCopies(tx, *task)) {
+        if (runs_tasks(other)) wanted = other.node_id();
+      }
+    }
+    if (runs_tasks(meant.front())) wanted = meant.front().node_id();
+  }
+  const Services services = ServiceUsers(tx).Of(model);
+  SWARM_ASSIGN_OR_RETURN(const NodePtr node, ChooseNode(tx, wanted, services, {model}));
+  SWARM_ASSIGN_OR_RETURN(const Copy target, TargetLike(tx, model, *node, services));
+  const auto there = GetCopy(tx, request.name(), node->id());
+  if (!request.stop()) {
+    SWARM_RETURN_IF_ERROR(CheckUnused(target, UsersOf(tx, target),
+                                      "add --stop --replace to stop its tasks and overwrite it"));
+  }
+  if (!request.replace() && !(there && IsLost(tx, *there))) {
+    SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, "add --replace to overwrite it"));
+  }
+  SWARM_RETURN_IF_ERROR(StopUsers(tx, target, now));
+
+  Plan plan{.targets = {target}};
+  const bool in_place = there && Counts(*there) && RankOf(*there) == RankOf(model);
+  if (!in_place && !awaited.empty()) {
+    if (awaited.size() > 1) return Ambiguous(awaited, "--node");
+    plan.sources = {awaited.front()};
+    plan.warnings = {"this takes the place of " + Describe(awaited.front()) +
+                     ", which is set aside"};
+  } else if (!in_place && !copies.empty()) {
+    plan.warnings = {"this is a separate copy: tasks keep " + Describe(model)};
+  }
+  return Lock(tx, std::move(plan), "imported");
+}
+
+Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request, WallTime now) {
+  SWARM_ASSIGN_OR_RETURN(const Copy first,
+                         ChooseCopy(tx, request.name(), request.node_id(), true, "--from"));
+  SWARM_RETURN_IF_ERROR(Cannot("move", first, WhyImmovable(tx, first)));
+  SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
+  if (first.node_id() == request.target_node_id()) {
+    return Cannot("move", first, "it is there already");
+  }
+  Plan plan;
+  plan.sources = WithCompanions(tx, first, &plan.warnings);
+  if (plan.sources.size() > kMaxMovedTogether) {
+    return Cannot("move", first,
+                  "its tasks use more than 64 volumes together\nhint: remove their services first");
+  }
+  const ServiceUsers users(tx);
+  Services services;
+  for (const Copy& source : plan.sources) {
+    if (const std::string why = WhyImmovable(tx, source); !why.empty()) {
+      return Cannot("move", first, "its tasks also use " + Describe(source) + ", and " + why);
+    }
+    for (const auto& [name, service] : users.Of(source)) {
+      if (IsClaimedBy(source, name)) services[name] = service;
+    }
+  }
+  SWARM_ASSIGN_OR_RETURN(const NodePtr node,
+                         ChooseNode(tx, request.target_node_id(), services, plan.sources));
+  if (const Copy::NodeState state = StateOfNode(tx, node->id()); state != Copy::READY) {
+    return Cannot("move", first, "node " + HostnameOf(*node) + " " + StateText(state));
+  }
+  for (const auto& [name, service] : services) {
+    if (Allows(service->spec().task(), *node)) continue;
+    plan.warnings.push_back(name + " waits until its constraints allow node " + HostnameOf(*node));
+  }
+  for (const Copy& source : plan.sources) {
+    SWARM_ASSIGN_OR_RETURN(Copy target, TargetLike(tx, source, *node, users.Of(source)));
+    SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, CommandFor("rm", target) + " deletes that one"));
+    SWARM_RETURN_IF_ERROR(StopUsers(tx, source, now));
+    plan.targets.push_back(std::move(target));
+  }
+  return Lock(tx, std::move(plan), "moved");
+}
+
+Status Switch(Transaction& tx, const Plan& plan) {
+  for (std::size_t i = 0; i < plan.targets.size(); ++i) {
+    const Copy& written = plan.targets[i];
+    Copy target = GetCopy(tx, NameOf(written), written.node_id()).value_or(written);
+    target.clear_volume();
+    target.clear_recreated_index();
+    SetReported(written.volume(), &target);
+    target.set_state(Copy::PRESENT);
+    auto source = i < plan.sources.size() ? GetCopy(tx, NameOf(written), plan.sources[i].node_id())
+                                          : std::nullopt;
+    if (source) {
+      if (source->operation() == "moved") {
+        SWARM_RETURN_IF_ERROR(CheckUnused(*source, UsersOf(tx, *source), kScaleHint));
+      }
+      for (const Copy::Claim& claim : target.claims()) {
+        if (!FindClaim(*source, claim.service())) *source->add_claims() = claim;
+      }
+      *target.mutable_claims() = source->claims();
+      source->clear_claims();
+      source->set_state(Copy::SET_ASIDE);
+      const bool gone = StateOfNode(tx, source->node_id()) == Copy::REMOVED;
+      SWARM_RETURN_IF_ERROR(gone ? DeleteCopy(tx, *source) : PutCopy(tx, *source));
+    }
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, target));
+  }
+  return Status::Ok();
+}
+
+Status Unlock(Transaction& tx, const Copy& locked) {
+  auto copy = GetCopy(tx, NameOf(locked), locked.node_id());
+  if (!copy) return Status::Ok();
+  copy->clear_operation();
+  return PutCopy(tx, *copy);
+}
+
+}  // namespace swarm::local_volumes

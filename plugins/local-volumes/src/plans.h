@@ -1,0 +1,39 @@
+// The transactions with which operations on volumes begin and end. The first one checks the request
+// and locks the copies, so that no task gets them and no other operation begins.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "copies.h"
+
+namespace swarm::local_volumes {
+
+struct Plan {
+  // What is read, removed or superseded.
+  Copies sources{};
+  // What is written. A new copy is SET_ASIDE until Switch. Each supersedes the source at its index.
+  Copies targets{};
+  std::vector<std::string> warnings{};
+  bool locked = true;
+};
+
+Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& request);
+Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request);
+Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& request,
+                         WallTime now);
+Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
+                         WallTime now);
+Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request, WallTime now);
+// The whole operation.
+Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request);
+
+// From now on the targets count, with the claims of the sources, and the sources do not.
+Status Switch(Transaction& tx, const Plan& plan);
+Status Unlock(Transaction& tx, const Copy& locked);
+
+// Why the copy cannot be moved to any node, or "".
+std::string WhyImmovable(const Reader& store, const Copy& copy);
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,18 @@
+// The answers to clients that only read.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <vector>
+
+#include "inventory.h"
+
+namespace swarm::local_volumes {
+
+// At least one part.
+std::vector<api::ListLocalVolumesResponse> ListVolumes(const Reader& store,
+                                                       const NodeReports& reports,
+                                                       const api::ListLocalVolumesRequest& request);
+api::ListVolumeNoticesResponse ListNotices(const Reader& store,
+                                           const api::ListVolumeNoticesRequest& request);
+
+}  // namespace swarm::local_volumes

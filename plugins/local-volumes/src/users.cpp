@@ -1,0 +1,271 @@
+#include "users.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "automation/labels.h"
+#include "automation/successor.h"
+#include "constraint/constraint.h"
+#include "template/expand.h"
+#include "text/utf8.h"
+#include "volumes/labels.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+constexpr std::size_t kMaxSourceBytes = 1024;
+constexpr char kRequired[] = "required";
+
+bool Has(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+bool IsVolumeMount(const pb::Mount& mount) {
+  if (mount.source().empty() || mount.source().size() > kMaxSourceBytes) return false;
+  if (mount.type() == pb::Mount::VOLUME) return true;
+  return mount.type() == pb::Mount::BIND && mount.bind_options().createmountpoint() &&
+         !mount.readonly();
+}
+
+bool IsOnLocalDisk(const std::string& driver,
+                   const google::protobuf::Map<std::string, std::string>& options) {
+  if (!driver.empty() && driver != "local") return false;
+  const auto type = options.find("type");
+  if (type == options.end()) return true;
+  constexpr std::string_view kOthers[] = {"nfs",    "cifs",  "smb",  "ceph",  "glusterfs",
+                                          "lustre", "davfs", "fuse", "tmpfs", "9p"};
+  return std::ranges::none_of(kOthers, [&type](auto t) { return type->second.starts_with(t); });
+}
+
+// As the node will. Fails if the node will reject the task.
+Status ExpandSources(const Task& task, const pb::Node* node, pb::ContainerSpec* sources) {
+  pb::Task message;
+  message.set_id(task.id);
+  message.set_service_id(task.service_id);
+  message.set_slot(task.slot);
+  *message.mutable_service_annotations() = *task.service_annotations;
+  if (node) message.set_node_id(node->id());
+  return templates::ExpandContainer(
+      templates::ContextOf(message, node ? &node->description() : nullptr), sources);
+}
+
+std::string NameOfSource(const std::string& source, bool folder) {
+  if (source.size() > kMaxSourceBytes) return "";
+  return text::Repaired(folder ? volumes::CleanPath(source) : source);
+}
+
+// Whether the task mounts something else where the volume of its slot was.
+bool Covers(const Task& task, const NodeVolume& volume) {
+  const auto& mounts = task.spec->container().mounts();
+  return std::any_of(mounts.begin(), mounts.end(), [&volume](const pb::Mount& mount) {
+    return !(mount.source().empty() && volumes::IsPlainVolume(mount)) &&
+           volumes::CleanPath(mount.target()) == volume.slot().target();
+  });
+}
+
+}  // namespace
+
+std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
+  std::vector<VolumeMount> written;
+  pb::ContainerSpec sources;
+  bool has_templates = false;
+  for (const pb::Mount& mount : task.spec->container().mounts()) {
+    const std::string& source = mount.source();
+    const bool templated = Has(source, "{{");
+    if (!IsVolumeMount(mount) || (templated && !node && Has(source, ".Node"))) continue;
+    if (sources.mounts_size() == kMaxMounts) break;
+    const pb::Driver& driver = mount.volume_options().driver_config();
+    const bool per_task = templated && (Has(source, ".Task.ID") || Has(source, ".Task.Name"));
+    written.push_back({"", mount.type() == pb::Mount::BIND, !mount.readonly(),
+                       !per_task && IsOnLocalDisk(driver.name(), driver.options())});
+    sources.add_mounts()->set_source(source);
+    has_templates = has_templates || templated;
+  }
+  std::vector<VolumeMount> out;
+  if (has_templates && !ExpandSources(task, node, &sources).ok()) return out;
+  int index = 0;
+  for (VolumeMount& next : written) {
+    next.name = NameOfSource(sources.mounts(index++).source(), next.folder);
+    const auto same = std::ranges::find(out, next.name, &VolumeMount::name);
+    if (same != out.end()) {
+      same->writable = same->writable || next.writable;
+    } else if (!next.name.empty()) {
+      out.push_back(std::move(next));
+    }
+  }
+  return out;
+}
+
+bool HasVolumeMounts(const pb::TaskSpec& spec) {
+  const auto& mounts = spec.container().mounts();
+  return std::any_of(mounts.begin(), mounts.end(), &IsVolumeMount);
+}
+
+bool IsShare(const Copy& copy) {
+  return !IsOnLocalDisk(copy.volume().driver(), copy.volume().options());
+}
+
+bool WouldUse(const Reader& store, const Task& task, const Copy& copy) {
+  return WouldUse(task, MountsOf(task, NodeOf(store, copy).get()), copy);
+}
+
+bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Copy& copy) {
+  const NodeVolume& volume = copy.volume();
+  if (volume.kind() == NodeVolume::SLOT && volume.slot().service_id() == task.service_id) {
+    return !Covers(task, volume);
+  }
+  const auto mount = std::ranges::find(mounts, volume.name(), &VolumeMount::name);
+  return mount != mounts.end() && mount->ties && !IsShare(copy);
+}
+
+Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
+  Task task;
+  task.service_id = service->id();
+  task.slot = slot;
+  task.spec = {service, &service->spec().task()};
+  task.service_annotations = {service, &service->spec().annotations()};
+  return task;
+}
+
+Status CheckLabels(const pb::ServiceSpec& spec) {
+  automation::Labels labels(spec, volumes::kPolicyLabel);
+  (void)labels.Choice("", {volumes::kDisposable});
+  (void)labels.Text("near");
+  SWARM_RETURN_IF_ERROR(labels.Finish());
+  if (!spec.task().container().labels().contains(std::string(volumes::kPolicyLabel))) return {};
+  return {Code::kInvalidArgument,
+          "swarm.volumes has no effect as a label of containers\nhint: make it a label of the "
+          "service: --label, or deploy.labels in a Compose file"};
+}
+
+std::string LabelOf(const pb::Annotations& annotations, std::string_view key) {
+  const auto found = annotations.labels().find(std::string(key));
+  return found == annotations.labels().end() ? "" : found->second;
+}
+
+bool IsDisposable(const pb::Service& service) {
+  return LabelOf(service.spec().annotations(), volumes::kPolicyLabel) == volumes::kDisposable;
+}
+
+bool IsGlobal(const pb::Service& service) {
+  return service.spec().has_global() || service.spec().has_global_job();
+}
+
+bool IsJob(const pb::Service& service) {
+  return service.spec().has_replicated_job() || service.spec().has_global_job();
+}
+
+bool IsPerNode(const pb::Service& service) {
+  const pb::Placement& placement = service.spec().task().placement();
+  return IsGlobal(service) || placement.max_replicas() > 0 || !placement.preferences().empty();
+}
+
+bool Allows(const pb::TaskSpec& spec, const pb::Node& node) {
+  const auto constraints = constraint::Parse(spec.placement().constraints());
+  return !constraints.ok() || constraint::Match(*constraints, node);
+}
+
+ServicePtr FindService(const Reader& store, const std::string& name) {
+  const auto found = store.Find<pb::Service>(By::Name(name));
+  return found.ok() && !found->empty() ? found->front() : nullptr;
+}
+
+std::vector<TaskPtr> TasksOf(const Reader& store, const By& by) {
+  return store.FindTasks(by).value();
+}
+
+std::string SlotName(const Task& task) {
+  const std::string& service = task.service_annotations->name();
+  return task.slot == 0 ? service : service + "." + std::to_string(task.slot);
+}
+
+NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
+  const NodePtr node = store.Get<pb::Node>(node_id);
+  for (const TaskPtr& task : TasksOf(store, By::Node(node_id))) {
+    if (!IsOnNode(*task)) continue;
+    by_slot_[{task->service_id, task->slot}].push_back(task);
+    for (const auto& mount : MountsOf(*task, node.get())) by_name_[mount.name].push_back(task);
+  }
+}
+
+std::vector<TaskPtr> NodeUsers::Of(const NodeVolume& volume) const {
+  std::vector<TaskPtr> out;
+  if (const auto named = by_name_.find(volume.name()); named != by_name_.end()) out = named->second;
+  const auto slot = by_slot_.find({volume.slot().service_id(), volume.slot().number()});
+  if (volume.has_slot() && slot != by_slot_.end()) {
+    for (const TaskPtr& task : slot->second) {
+      if (!Covers(*task, volume)) out.push_back(task);
+    }
+  }
+  return out;
+}
+
+std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy) {
+  std::vector<TaskPtr> out;
+  for (const Copy::Claim& claim : copy.claims()) {
+    const ServicePtr service = FindService(store, claim.service());
+    if (!service) continue;
+    for (const std::uint64_t slot : claim.slots()) {
+      for (const TaskPtr& task : TasksOf(store, By::Slot(service->id(), slot))) {
+        const bool waits = IsWanted(*task) && task->status.state < pb::ASSIGNED;
+        if (waits && WouldUse(store, *task, copy)) out.push_back(task);
+      }
+    }
+  }
+  return out;
+}
+
+ServiceUsers::ServiceUsers(const Reader& store) : store_(store) {
+  (void)store.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
+    const auto service = std::static_pointer_cast<const pb::Service>(message);
+    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+      if (!IsVolumeMount(mount)) continue;
+      const std::string name = NameOfSource(mount.source(), mount.type() == pb::Mount::BIND);
+      by_volume_[name][service->spec().annotations().name()] = service;
+    }
+    return true;
+  });
+}
+
+std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
+  std::map<std::string, ServicePtr> out;
+  if (const auto named = by_volume_.find(NameOf(copy)); named != by_volume_.end()) {
+    out = named->second;
+  }
+  // Only claims tell of templated names, and of the volumes of images.
+  for (const Copy::Claim& claim : copy.claims()) {
+    if (out.contains(claim.service())) continue;
+    const ServicePtr service = FindService(store_, claim.service());
+    const auto& slots = claim.slots().empty() ? claim.departed_slots() : claim.slots();
+    if (service && WouldUse(store_, ExampleTask(service, slots.empty() ? 0 : slots[0]), copy)) {
+      out[claim.service()] = service;
+    }
+  }
+  return out;
+}
+
+Status StopUsers(Transaction& tx, const Copy& copy, WallTime now) {
+  for (const TaskPtr& task : NodeUsers(tx, copy.node_id()).Of(copy.volume())) {
+    if (!IsWanted(*tx.GetTask(task->id))) continue;
+    auto stopped = std::make_shared<Task>(*task);
+    stopped->desired_state = pb::SHUTDOWN;
+    SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(stopped)));
+    const ServicePtr service = tx.Get<pb::Service>(task->service_id);
+    // The orchestrator repeats the task of a job that was interrupted.
+    if (!service || IsJob(*service)) continue;
+    auto next = automation::SuccessorOf(*task, DerivedId(task->id), now);
+    if (IsGlobal(*service)) next->node_id = task->node_id;
+    auto extras = std::make_shared<TaskExtras>(next->extras ? *next->extras : TaskExtras());
+    (*extras->annotations.mutable_labels())[std::string(volumes::kPolicyLabel)] = kRequired;
+    next->extras = std::move(extras);
+    SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
+  }
+  return Status::Ok();
+}
+
+bool WasStopped(const Task& task) {
+  return task.extras && LabelOf(task.extras->annotations, volumes::kPolicyLabel) == kRequired;
+}
+
+}  // namespace swarm::local_volumes

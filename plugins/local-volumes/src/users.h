@@ -1,0 +1,88 @@
+// Which services and tasks use which volumes.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "copies.h"
+
+namespace swarm::local_volumes {
+
+// A task's further mounts are not recorded. They lie on the same node anyway.
+inline constexpr int kMaxMounts = 32;
+
+struct VolumeMount {
+  std::string name;
+  bool folder = false;  // a bind mount whose source the node makes if it is missing
+  bool writable = false;
+  bool ties = false;  // its data is on one node only, and outlives the task
+};
+
+// The named volumes and folders. Without `node`, names that depend on the node are left out.
+std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node);
+bool HasVolumeMounts(const pb::TaskSpec& spec);
+// Whether its data does not lie on its node, as that of a network share.
+bool IsShare(const Copy& copy);
+// Whether the task would have its data in the copy if it ran on the copy's node.
+bool WouldUse(const Reader& store, const Task& task, const Copy& copy);
+// The same, with the task's mounts on that node.
+bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Copy& copy);
+// A task such as the service would have in that slot.
+Task ExampleTask(const ServicePtr& service, std::uint64_t slot);
+
+// What is wrong with the labels of volumes/labels.h.
+Status CheckLabels(const pb::ServiceSpec& spec);
+// "" if the label is absent.
+std::string LabelOf(const pb::Annotations& annotations, std::string_view key);
+bool IsDisposable(const pb::Service& service);
+bool IsGlobal(const pb::Service& service);
+bool IsJob(const pb::Service& service);
+// Whether the service asks to be spread, so that each of its nodes has a copy.
+bool IsPerNode(const pb::Service& service);
+// Whether the node meets the constraints.
+bool Allows(const pb::TaskSpec& spec, const pb::Node& node);
+ServicePtr FindService(const Reader& store, const std::string& name);
+
+inline bool IsWanted(const Task& task) { return task.desired_state <= pb::COMPLETE; }
+// Whether a node has the task, and may run it.
+inline bool IsOnNode(const Task& task) {
+  return task.status.state >= pb::ASSIGNED && !IsTerminal(task.status.state);
+}
+std::vector<TaskPtr> TasksOf(const Reader& store, const By& by);
+// "shop_db.1".
+std::string SlotName(const Task& task);
+
+// The tasks that a node has, by the volumes that they use.
+class NodeUsers {
+ public:
+  NodeUsers(const Reader& store, const std::string& node_id);
+  std::vector<TaskPtr> Of(const NodeVolume& volume) const;
+
+ private:
+  std::map<std::string, std::vector<TaskPtr>> by_name_;
+  std::map<std::pair<std::string, std::uint64_t>, std::vector<TaskPtr>> by_slot_;
+};
+
+// The tasks without a node whose slots have their data in the copy.
+std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy);
+
+// The services that mount each volume.
+class ServiceUsers {
+ public:
+  explicit ServiceUsers(const Reader& store);
+  // By name.
+  std::map<std::string, ServicePtr> Of(const Copy& copy) const;
+
+ private:
+  const Reader& store_;
+  std::map<std::string, std::map<std::string, ServicePtr>> by_volume_;
+};
+
+// Shuts down the copy's tasks. Each gets a successor, whatever its restart policy says.
+Status StopUsers(Transaction& tx, const Copy& copy, WallTime now);
+// Whether the task is such a successor. It waits for its data in every cluster.
+bool WasStopped(const Task& task);
+
+}  // namespace swarm::local_volumes

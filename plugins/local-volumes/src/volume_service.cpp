@@ -1,0 +1,185 @@
+#include "volume_service.h"
+
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "claims.h"
+#include "reports.h"
+#include "swarm/admission.h"
+#include "swarm/batch.h"
+#include "swarm/rpc_typed.h"
+#include "users.h"
+
+namespace swarm::local_volumes {
+
+VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
+                             std::shared_ptr<Channel> own, std::vector<void*> admissions)
+    : context_(context),
+      router_(host.router()),
+      admissions_(std::move(admissions)),
+      background_(host.runtime().NewLoop("volume-lists", LoopKind::kBlocking)),
+      calls_(context, std::move(own)),
+      inventory_(context, calls_, *background_, host.settings().GetDuration("interval")) {}
+
+VolumeService::~VolumeService() { background_->Stop(); }
+
+template <class Handler>
+void VolumeService::Register(const std::string& method, std::shared_ptr<Handler> handler) {
+  auto registration = router_.Register("/swarmd.v1.LocalVolumes/" + method, std::move(handler));
+  if (registration.ok()) return registrations_.push_back(*std::move(registration));
+  context_.logger().Error("method not served",
+                          {{"method", method}, {"error", registration.status().ToString()}});
+}
+
+template <class Request>
+void VolumeService::ServeUnary(const std::string& method, void (Operation::*run)(const Request&)) {
+  const auto serve = [this, run](const CallContextPtr&,
+                                 const std::shared_ptr<const Request>& request, UnaryReply reply) {
+    (NewOperation(nullptr, std::move(reply)).*run)(*request);
+  };
+  Register(method, MakeUnaryHandler<Request>(context_.Bind(serve)));
+}
+
+template <class Request>
+void VolumeService::ServeStream(const std::string& method, void (Operation::*run)(const Request&)) {
+  const auto serve = [this, run](ServerStreamPtr client,
+                                 const std::shared_ptr<const Request>& request) {
+    (NewOperation(std::move(client), nullptr).*run)(*request);
+  };
+  Register(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
+}
+
+void VolumeService::Begin(const ViewPtr& view) {
+  TakeOver(*view);
+  inventory_.Begin(*view);
+  const auto create = [this](const CallContextPtr& call, const auto& request, UnaryReply reply) {
+    if (const Status refused = Admit(*call, *request); !refused.ok()) return reply(refused);
+    NewOperation(nullptr, std::move(reply)).Create(*request);
+  };
+  Register("CreateLocalVolume",
+           MakeUnaryHandler<api::CreateLocalVolumeRequest>(context_.Bind(create)));
+  ServeUnary("RemoveLocalVolume", &Operation::Remove);
+  ServeUnary("ForgetLocalVolume", &Operation::Forget);
+  ServeStream("ExportLocalVolume", &Operation::Export);
+  ServeStream("ImportLocalVolume", &Operation::Import);
+  ServeStream("MoveLocalVolume", &Operation::Move);
+  const auto list = [this](ServerStreamPtr client, auto request) {
+    List(std::move(client), std::move(request));
+  };
+  Register("ListLocalVolumes",
+           MakeServerStreamHandler<api::ListLocalVolumesRequest>(context_.Bind(list)));
+  const auto notices = [this](const CallContextPtr&, auto request, UnaryReply reply) {
+    Notices(std::move(request), std::move(reply));
+  };
+  Register("ListVolumeNotices",
+           MakeUnaryHandler<api::ListVolumeNoticesRequest>(context_.Bind(notices)));
+}
+
+// The last leader's operations have ended with it, and it may have been one without this plugin.
+// The orchestrator and the scheduler start later, so these writes come before theirs.
+void VolumeService::TakeOver(const View& view) {
+  std::vector<std::string> tasks;
+  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    if (!HasVolumeMounts(service.spec().task())) return true;
+    for (const TaskPtr& task : TasksOf(view, By::Service(service.id()))) {
+      if (IsOnNode(*task)) tasks.push_back(task->id);
+    }
+    return true;
+  });
+  const auto done = [this](const Status& status) {
+    if (status.ok()) return;
+    context_.logger().Warn("volumes not taken over", {{"error", status.ToString()}});
+  };
+  UnlockAll(FindCopies(view, Locked("")));
+  if (!tasks.empty()) context_.Batch(ForEach(std::move(tasks), &AdoptTask), done);
+}
+
+void VolumeService::UnlockAll(const Copies& locked) {
+  if (locked.empty()) return;
+  const auto unlock = [locked](Transaction& tx) {
+    for (const Copy& copy : locked) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
+    return Status::Ok();
+  };
+  context_.Update(unlock, [this, locked](const Status& status) {
+    if (status.ok()) return;
+    unlock_retry_ =
+        context_.loop().After(std::chrono::seconds(1), [this, locked] { UnlockAll(locked); });
+  });
+}
+
+// A service can mount the volume by its name alone, so the options need the permission that they
+// would need in a service.
+Status VolumeService::Admit(const CallContext& call,
+                            const api::CreateLocalVolumeRequest& request) const {
+  if (request.options().empty()) return Status::Ok();
+  pb::ServiceSpec spec;
+  spec.mutable_annotations()->set_name(request.name());
+  *spec.mutable_annotations()->mutable_labels() = request.labels();
+  pb::Mount& mount = *spec.mutable_task()->mutable_container()->add_mounts();
+  mount.set_type(pb::Mount::VOLUME);
+  *mount.mutable_volume_options()->mutable_driver_config()->mutable_options() = request.options();
+  for (void* provider : admissions_) {
+    auto& admission = *static_cast<Admission*>(provider);
+    if (admission.DecidesPrivileges())
+      SWARM_RETURN_IF_ERROR(admission.Check({spec, nullptr, &call}));
+  }
+  return Status::Ok();
+}
+
+Operation& VolumeService::NewOperation(ServerStreamPtr client, UnaryReply reply) {
+  const auto done = [this, id = ++next_id_](const Plan& plan) {
+    if (!plan.sources.empty()) inventory_.Invalidate(plan.sources.front().node_id());
+    if (!plan.targets.empty()) inventory_.Invalidate(plan.targets.front().node_id());
+    operations_.erase(id);
+  };
+  auto& operation = operations_[next_id_];
+  operation =
+      std::make_shared<Operation>(context_, calls_, std::move(client), std::move(reply), done);
+  return *operation;
+}
+
+void VolumeService::List(ServerStreamPtr client,
+                         std::shared_ptr<const api::ListLocalVolumesRequest> request) {
+  std::set<std::string> nodes;
+  if (request->refresh()) {
+    for (const auto& [id, report] : inventory_.Reports()) {
+      if (request->node_id().empty() || request->node_id() == id) nodes.insert(id);
+    }
+  }
+  inventory_.Refresh(nodes, true, [this, client, request] {
+    background_->Post([client, request, view = context_.Read(), reports = inventory_.Reports()] {
+      if (client->context()->cancelled()) return;
+      for (auto& part : ListVolumes(*view, reports, *request)) {
+        client->Send(Payload::Of(std::move(part)), [](bool) {});
+      }
+      client->Finish(Status::Ok());
+    });
+  });
+}
+
+void VolumeService::Notices(std::shared_ptr<const api::ListVolumeNoticesRequest> request,
+                            UnaryReply reply) {
+  // A few tasks tell enough about their image.
+  constexpr int kTasksOfService = 100;
+  std::set<std::string> nodes;
+  const ViewPtr now = context_.Read();
+  if (request->refresh()) {
+    const std::set<std::string> ids(request->service_ids().begin(), request->service_ids().end());
+    for (const std::string& id : ids) {
+      int seen = 0;
+      (void)now->FindTasks(By::Service(id), [&](const TaskPtr& task) {
+        if (IsWanted(*task)) nodes.insert(task->node_id);
+        return ++seen < kTasksOfService;
+      });
+    }
+  }
+  inventory_.Refresh(nodes, false, [this, request, reply = std::move(reply)]() mutable {
+    background_->Post([request, view = context_.Read(), answer = std::move(reply)]() mutable {
+      answer(Payload::Of(ListNotices(*view, *request)));
+    });
+  });
+}
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,52 @@
+// The component on the leader: it serves local_volumes.proto, and keeps the inventory.
+// Threading: [loop].
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "inventory.h"
+#include "operation.h"
+
+namespace swarm::local_volumes {
+
+class VolumeService final : public ComponentLogic {
+ public:
+  // `own` calls this manager. `admissions` are the providers of that role.
+  VolumeService(ComponentContext& context, InstanceContext& host, std::shared_ptr<Channel> own,
+                std::vector<void*> admissions);
+  ~VolumeService() override;
+
+  void Begin(const ViewPtr& view) override;
+  void OnCommit(const Commit& commit) override { inventory_.OnCommit(commit); }
+
+ private:
+  void TakeOver(const View& view);
+  void UnlockAll(const Copies& locked);
+  template <class Handler>
+  void Register(const std::string& method, std::shared_ptr<Handler> handler);
+  template <class Request>
+  void ServeUnary(const std::string& method, void (Operation::*run)(const Request&));
+  template <class Request>
+  void ServeStream(const std::string& method, void (Operation::*run)(const Request&));
+  Status Admit(const CallContext& call, const api::CreateLocalVolumeRequest& request) const;
+  Operation& NewOperation(ServerStreamPtr client, UnaryReply reply);
+  void List(ServerStreamPtr client, std::shared_ptr<const api::ListLocalVolumesRequest> request);
+  void Notices(std::shared_ptr<const api::ListVolumeNoticesRequest> request, UnaryReply reply);
+
+  ComponentContext& context_;
+  Router& router_;
+  const std::vector<void*> admissions_;
+  const std::unique_ptr<Loop> background_;
+  NodeCalls calls_;
+  Inventory inventory_;
+  std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
+  std::uint64_t next_id_ = 0;
+  std::unique_ptr<Timer> unlock_retry_;
+  std::vector<std::unique_ptr<Registration>> registrations_;
+};
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,45 @@
+// How the scheduler follows the plugin that ties single tasks to nodes.
+#include <chrono>
+#include <utility>
+
+#include "scheduler.h"
+
+namespace swarm::scheduler {
+
+volumes::Affinity Scheduler::AffinityOf(const Task& task) const {
+  return affinity_ ? affinity_->AffinityOf(task, *context_.Read()) : volumes::Affinity();
+}
+
+std::vector<NodeState*> Scheduler::NodesOf(const volumes::Affinity& affinity) const {
+  std::vector<NodeState*> out;
+  for (const std::string& id : affinity.nodes) {
+    if (NodeState* node = nodes_.Find(id)) out.push_back(node);
+  }
+  return out;
+}
+
+// Without this, an update would send a task elsewhere because its predecessor still has its port
+// or reservation, and a new leader would do so because the node has yet to find it.
+bool Scheduler::MayFitSoon(const NodeState& node, const Pipeline& pipeline) const {
+  const Filter filter = pipeline.Judge(node).filter;
+  if (filter == Filter::kResources || filter == Filter::kHostPort) {
+    return stopping_.contains(node.node().id());
+  }
+  return filter == Filter::kReady && node.node().status().state() != pb::NodeStatus::DOWN &&
+         node.node().spec().availability() == pb::NodeSpec::ACTIVE;
+}
+
+void Scheduler::ReviewAffinitiesLater() {
+  // The more tasks wait, the less often they are reviewed, so that others are placed meanwhile.
+  constexpr Duration kPausePerReview = std::chrono::microseconds(200);
+  const std::size_t count = waiting_.CountWithAffinity() + refused_.size();
+  if (review_timer_ || count == 0) return;
+  review_timer_ = context_.loop().After(kPausePerReview * static_cast<std::int64_t>(count), [this] {
+    const auto ended = std::exchange(review_timer_, nullptr);
+    for (const TaskPtr& task : waiting_.TasksWithAffinity()) Wait(task);
+    for (const auto& [id, task] : std::exchange(refused_, {})) Wait(task);
+    Arm();
+  });
+}
+
+}  // namespace swarm::scheduler

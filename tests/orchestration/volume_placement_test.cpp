@@ -1,0 +1,470 @@
+// The rules of the plugin local-volumes, with the real orchestrator and scheduler.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <set>
+
+#include "claims.h"
+#include "fakes/world.h"
+#include "plans.h"
+#include "reports.h"
+#include "users.h"
+#include "volumes/affinity.h"
+
+extern "C" const swarm::PluginDescriptor swarm_plugin_local_volumes, swarm_plugin_allocator,
+    swarm_plugin_scheduler, swarm_plugin_orchestrator;
+
+namespace swarm::local_volumes {
+namespace {
+
+using api::VolumeNotice;
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using Edit = std::function<void(pb::ServiceSpec&)>;
+using NodeIds = std::multiset<std::string>;
+
+Edit Constrain(const std::string& constraint) {
+  return [constraint](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_placement()->clear_constraints();
+    spec.mutable_task()->mutable_placement()->add_constraints(constraint);
+  };
+}
+Edit WithLabel(const std::string& key, const std::string& value) {
+  return
+      [=](pb::ServiceSpec& spec) { (*spec.mutable_annotations()->mutable_labels())[key] = value; };
+}
+void Force(pb::ServiceSpec& spec) {
+  spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
+}
+pb::Mount& FirstMount(pb::ServiceSpec& spec) {
+  return *spec.mutable_task()->mutable_container()->mutable_mounts(0);
+}
+NodeVolume Listed(const std::string& name, std::uint64_t bytes = 0) {
+  NodeVolume volume;
+  volume.set_name(name);
+  volume.set_executor("oci");
+  volume.mutable_created_at()->set_seconds(1);
+  volume.mutable_size()->set_disk_bytes(bytes);
+  return volume;
+}
+
+class LocalVolumesTest : public testing::Test {
+ protected:
+  void Start(int defaults) {
+    world_.AddCluster([defaults](pb::Cluster& cluster) {
+      auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
+      if (defaults == 3) labels["swarm.defaults"] = "3";
+    });
+    for (const char* id : {"n1", "n2", "n3"}) AddNode(id, id);
+    affinity_ = *swarm_plugin_local_volumes.units[1].create(world_.context());
+    world_.context().roles[volumes::PlacementAffinity::kRole] = {affinity_->role()};
+    world_.Start(swarm_plugin_allocator);
+    world_.Start(swarm_plugin_scheduler);
+    world_.Start(swarm_plugin_orchestrator);
+    world_.RunAssignedTasks();
+  }
+  void AddNode(const std::string& id, const std::string& hostname) {
+    world_.AddNode(id, [&](pb::Node& node) {
+      node.mutable_description()->set_hostname(hostname);
+      node.mutable_description()->mutable_resources()->set_memory_bytes(100);
+      auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+      labels["swarm.local-volumes"] = "1";
+      labels["swarm.executors"] = "oci";
+    });
+  }
+  void Pass() { world_.sim().RunFor(std::chrono::seconds(30)); }
+  void Add(const std::string& id, int replicas, const std::vector<std::string>& names,
+           const Edit& edit = {}) {
+    world_.AddService(id, replicas, [&](pb::Service& service) {
+      for (const std::string& name : names) {
+        auto& mount = *service.mutable_spec()->mutable_task()->mutable_container()->add_mounts();
+        mount.set_type(pb::Mount::VOLUME);
+        mount.set_source(name);
+      }
+      if (edit) edit(*service.mutable_spec());
+    });
+    Pass();
+  }
+  // A service without a constraint whose task is on n1.
+  void AddOnN1(const std::string& id, const std::vector<std::string>& names,
+               const Edit& edit = {}) {
+    for (const char* other : {"n2", "n3"}) SetAvailability(other, pb::NodeSpec::PAUSE);
+    Add(id, 1, names, edit);
+    for (const char* other : {"n2", "n3"}) SetAvailability(other, pb::NodeSpec::ACTIVE);
+  }
+  void Update(const std::string& id, const Edit& edit) {
+    world_.UpdateService(id, edit);
+    Pass();
+  }
+  void SetAvailability(const std::string& id, pb::NodeSpec::Availability value) {
+    world_.EditNode(id, [=](pb::Node& node) { node.mutable_spec()->set_availability(value); });
+    Pass();
+  }
+  void SetState(const std::string& id, pb::NodeStatus::State state) {
+    world_.EditNode(id, [=](pb::Node& node) { node.mutable_status()->set_state(state); });
+    Pass();
+  }
+  void Report(const std::string& node, const std::vector<NodeVolume>& list, ViewPtr before = {}) {
+    if (!before) before = world_.view();
+    VolumesByName listed;
+    for (const NodeVolume& volume : list) listed[volume.name()] = volume;
+    for (TransactionFn& write : Reconcile(before, *before->Get<pb::Node>(node), listed, {})) {
+      world_.Write(std::ref(write));
+    }
+    Pass();
+  }
+  // Returns the error, or "" after the whole operation.
+  std::string Operate(const std::function<Result<Plan>(Transaction&)>& begin) {
+    Status status;
+    world_.store().writer()->Update(
+        [&](Transaction& tx) -> Status {
+          SWARM_ASSIGN_OR_RETURN(plan_, begin(tx));
+          return Status::Ok();
+        },
+        [&](const Result<Index>& result) { status = result.status(); });
+    Pass();
+    if (!status.ok()) return status.message();
+    world_.Write([&](Transaction& tx) {
+      for (const Copy& copy : FindCopies(tx, Locked(""))) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
+      return Switch(tx, plan_);
+    });
+    Pass();
+    return "";
+  }
+  std::string Move(const std::string& name, const std::string& to) {
+    api::MoveLocalVolumeRequest request;
+    request.set_name(name);
+    request.set_target_node_id(to);
+    return Operate([&](Transaction& tx) { return BeginMove(tx, request, {}); });
+  }
+  std::string Import(const std::string& name) {
+    api::ImportLocalVolumeRequest request;
+    request.set_name(name);
+    return Operate([&](Transaction& tx) { return BeginImport(tx, request, {}); });
+  }
+  std::string Call(decltype(&Forget) begin, const std::string& name, const std::string& node = "") {
+    api::LocalVolumeRequest request;
+    request.set_name(name);
+    request.set_node_id(node);
+    return Operate([&](Transaction& tx) { return begin(tx, request); });
+  }
+
+  // By slot; "" for a task that waits.
+  std::vector<std::string> Places(const std::string& id) {
+    std::vector<std::string> out;
+    for (const TaskPtr& task : world_.Tasks(id)) {
+      if (IsWanted(*task)) out.push_back(task->node_id);
+    }
+    return out;
+  }
+  NodeIds Spread(const std::string& id) {
+    const auto places = Places(id);
+    return {places.begin(), places.end()};
+  }
+  std::string Place(const std::string& id) { return Places(id).at(0); }
+  std::string Error(const std::string& id) { return world_.Wanted(id).at(0)->status.err; }
+  std::string Notice(const std::string& id, VolumeNotice::Kind kind) {
+    api::ListVolumeNoticesRequest request;
+    request.add_service_ids(id);
+    const auto response = ListNotices(*world_.view(), request);
+    for (const VolumeNotice& notice : response.notices()) {
+      if (notice.kind() == kind) return notice.text();
+    }
+    return "";
+  }
+
+  std::unique_ptr<Instance> affinity_;
+  fakes::World world_;
+  Plan plan_;
+};
+
+const auto kElsewhere = testing::AnyOf("n2", "n3");
+
+TEST_F(LocalVolumesTest, AnUpdateStaysOnABusyNodeThatItsPredecessorFills) {
+  Start(2);
+  AddOnN1("db", {"data"}, [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_resources()->mutable_reservations()->set_memory_bytes(80);
+  });
+  Add("other", 5, {}, Constrain("node.id==n1"));
+  for (int i = 0; i < 20; ++i) {
+    Update("db", Force);
+    ASSERT_EQ(Place("db"), "n1");
+  }
+}
+
+TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndSaySo) {
+  Start(2);
+  AddOnN1("db", {"data"});
+  EXPECT_THAT(Notice("db", VolumeNotice::EARLIER_DEFAULTS), HasSubstr("--defaults 3"));
+  SetState("n1", pb::NodeStatus::UNKNOWN);
+  Update("db", Force);
+  EXPECT_EQ(Place("db"), "");
+  SetState("n1", pb::NodeStatus::DOWN);
+  const std::string second = Place("db");
+  EXPECT_THAT(second, kElsewhere);
+  SetState("n1", pb::NodeStatus::READY);
+  Update("db", Force);
+  EXPECT_EQ(Place("db"), second);
+  EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("volume data on node n1"));
+  EXPECT_THAT(Call(Forget, "data"), HasSubstr("choose one with --node"));
+  EXPECT_EQ(Call(Forget, "data", "n1"), "");
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+}
+
+TEST_F(LocalVolumesTest, EarlierDefaultsSpreadReplicasAndWarn) {
+  Start(2);
+  Report("n2", {Listed("data")});
+  Add("web", 6, {"data"});
+  EXPECT_EQ(Spread("web"), (NodeIds{"n1", "n1", "n2", "n2", "n3", "n3"}));
+  EXPECT_THAT(Notice("web", VolumeNotice::SEPARATE_COPIES), HasSubstr("n3 (web)"));
+}
+
+TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndNamesTheWaysOut) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  SetAvailability("n1", pb::NodeSpec::DRAIN);
+  EXPECT_THAT(Error("db"), AllOf(HasSubstr("volume data on node n1, which is drained"),
+                                 HasSubstr("node activate n1"), HasSubstr("volume move data")));
+  EXPECT_THAT(Call(BeginRemove, "data"), HasSubstr("in use by task db.1"));
+  SetAvailability("n1", pb::NodeSpec::ACTIVE);
+  EXPECT_EQ(Place("db"), "n1");
+  Update("db", Constrain("node.id!=n1"));
+  EXPECT_THAT(Error("db"), AllOf(HasSubstr("unmet: node.id!=n1"), HasSubstr("volume data")));
+  world_.RemoveNode("n1");
+  Pass();
+  EXPECT_THAT(Error("db"), AllOf(HasSubstr("was removed"), HasSubstr("volume import data FILE")));
+  EXPECT_THAT(Notice("db", VolumeNotice::WAITING), HasSubstr("volume forget data --node n1"));
+  EXPECT_EQ(Call(Forget, "data", "n1"), "");
+  EXPECT_THAT(Place("db"), kElsewhere);
+}
+
+TEST_F(LocalVolumesTest, AnImportTakesThePlaceOfALostCopyForGood) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  EXPECT_THAT(Import("data"), HasSubstr("in use by task db.1"));
+  EXPECT_THAT(Import("../data"), HasSubstr("is not a volume name"));
+  SetState("n1", pb::NodeStatus::DOWN);
+  EXPECT_EQ(Import("data"), "");
+  SetState("n1", pb::NodeStatus::READY);
+  Report("n1", {Listed("data", 1000)});
+  Update("db", Force);
+  EXPECT_EQ(Place("db"), plan_.targets.at(0).node_id());
+  EXPECT_FALSE(Counts(*GetCopy(*world_.view(), "data", "n1")));
+}
+
+TEST_F(LocalVolumesTest, LostVolumesOfOneTaskAreImportedToOneNode) {
+  Start(3);
+  AddOnN1("db", {"data", "wal"});
+  SetState("n1", pb::NodeStatus::DOWN);
+  EXPECT_EQ(Import("data"), "");
+  const std::string first = plan_.targets.at(0).node_id();
+  EXPECT_THAT(Error("db"), HasSubstr("volume wal on node n1, which is down"));
+  Add("other", 3, {}, Constrain("node.id==" + first));
+  EXPECT_EQ(Import("wal"), "");
+  EXPECT_EQ(Place("db"), first);
+}
+
+TEST_F(LocalVolumesTest, ReplicasServicesAndJobsShareOneHome) {
+  Start(3);
+  Add("web", 2 * kMaxClaimedSlots, {"media"});
+  const std::string home = Place("web");
+  EXPECT_EQ(Spread("web").count(home), 2U * kMaxClaimedSlots);
+  Add("backup", 0, {"media"}, [](pb::ServiceSpec& spec) {
+    spec.mutable_replicated_job()->set_max_concurrent(2);
+    spec.mutable_replicated_job()->set_total_completions(2);
+  });
+  EXPECT_EQ(Spread("backup"), (NodeIds{home, home}));
+  EXPECT_THAT(Notice("web", VolumeNotice::HOME), HasSubstr("volume media on node " + home));
+  world_.RemoveService("web");
+  Add("renamed", 1, {"media"});
+  EXPECT_EQ(Place("renamed"), home);
+}
+
+TEST_F(LocalVolumesTest, SpreadSlotsReturnToTheirOwnCopies) {
+  Start(3);
+  Add("limited", 3, {"a"},
+      [](auto& s) { s.mutable_task()->mutable_placement()->set_max_replicas(2); });
+  Add("templated", 3, {"b{{.Task.Slot}}"});
+  Add("named", 3, {"c{{.Node.Hostname}}"});
+  for (const char* id : {"limited", "templated", "named"}) {
+    EXPECT_EQ(Spread(id), (NodeIds{"n1", "n2", "n3"})) << id;
+    const auto before = Places(id);
+    for (const int replicas : {0, 3, 0, 3}) {
+      Update(id, [=](auto& spec) { spec.mutable_replicated()->set_replicas(replicas); });
+    }
+    EXPECT_EQ(Places(id), before) << id;
+    EXPECT_EQ(Notice(id, VolumeNotice::SEPARATE_COPIES), "") << id;
+  }
+}
+
+TEST_F(LocalVolumesTest, GlobalServicesAndThoseConstrainedAwayHaveOwnCopies) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  Add("away", 2, {"data"}, Constrain("node.id!=n1"));
+  EXPECT_EQ(Spread("away"), (NodeIds{"n2", "n3"}));
+  EXPECT_THAT(Notice("away", VolumeNotice::SEPARATE_COPIES), HasSubstr("n1 (db)"));
+  Add("agent", 0, {"data"}, [](auto& spec) { spec.mutable_global(); });
+  EXPECT_EQ(world_.Running("agent").size(), 3U);
+}
+
+TEST_F(LocalVolumesTest, CachesSharesAndExistingFoldersTieNothing) {
+  Start(3);
+  const auto bind = [](pb::ServiceSpec& spec) {
+    FirstMount(spec).set_type(pb::Mount::BIND);
+    FirstMount(spec).mutable_bind_options()->set_createmountpoint(true);
+  };
+  AddOnN1("cache", {"a"});
+  AddOnN1("share", {"b"}, [](pb::ServiceSpec& spec) {
+    auto& driver = *FirstMount(spec).mutable_volume_options()->mutable_driver_config();
+    (*driver.mutable_options())["type"] = "nfs4";
+  });
+  AddOnN1("existing", {"/srv/existing"}, bind);
+  AddOnN1("made", {"/srv/made/"}, bind);
+  NodeVolume folder = Listed("/srv/made");
+  folder.set_kind(NodeVolume::FOLDER);
+  Report("n1", {Listed("a"), Listed("b"), folder});
+  SetState("n1", pb::NodeStatus::DOWN);
+  Update("cache", WithLabel("swarm.volumes", "disposable"));
+  for (const char* id : {"cache", "share", "existing"}) EXPECT_THAT(Place(id), kElsewhere) << id;
+  EXPECT_THAT(Error("made"), HasSubstr("waiting for folder /srv/made on node n1"));
+}
+
+TEST_F(LocalVolumesTest, VolumesOfOneTaskComeTogether) {
+  Start(3);
+  AddOnN1("a", {"one"});
+  Add("near", 1, {"three"}, WithLabel("swarm.volumes.near", "one"));
+  EXPECT_EQ(Place("near"), "n1");
+  Add("b", 1, {"two"});
+  Add("both", 1, {"one", "two"});
+  EXPECT_THAT(Error("both"), HasSubstr("`swarmctl volume move two n1`"));
+  EXPECT_EQ(Move("two", "n1"), "");
+  EXPECT_EQ(Place("both"), "n1");
+  EXPECT_EQ(Move("one", "n2"), "");
+  for (const char* id : {"a", "b", "both"}) EXPECT_EQ(Place(id), "n2") << id;
+}
+
+TEST_F(LocalVolumesTest, AMoveRestartsATaskThatNeverRestarts) {
+  Start(2);
+  AddOnN1("db", {"data"}, [](auto& spec) { spec.mutable_task()->mutable_restart(); });
+  EXPECT_THAT(Move("data", "n1"), HasSubstr("it is there already"));
+  EXPECT_THAT(Move("data", "n9"), HasSubstr("node n9 not found"));
+  EXPECT_EQ(Move("data", "n3"), "");
+  EXPECT_EQ(Spread("db"), NodeIds{"n3"});
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+}
+
+TEST_F(LocalVolumesTest, TheVolumeOfAnImageTiesItsSlotAndMovesAlong) {
+  Start(3);
+  AddOnN1("db", {}, [](auto& s) { s.mutable_update()->set_order(pb::UpdateConfig::START_FIRST); });
+  NodeVolume volume = Listed("db.1.data");
+  volume.set_kind(NodeVolume::SLOT);
+  volume.mutable_slot()->set_service_id("db");
+  volume.mutable_slot()->set_number(1);
+  Report("n1", {volume});
+  EXPECT_THAT(Notice("db", VolumeNotice::TWO_WRITERS), HasSubstr("db.1.data"));
+  SetAvailability("n1", pb::NodeSpec::DRAIN);
+  EXPECT_EQ(Place("db"), "");
+  EXPECT_EQ(Move("db.1.data", "n3"), "");
+  EXPECT_EQ(Place("db"), "n3");
+}
+
+TEST_F(LocalVolumesTest, TheLargestOfTheVolumesFoundIsTheHome) {
+  Start(3);
+  Report("n1", {Listed("data", 10)});
+  Report("n2", {Listed("data", 5000)});
+  Add("db", 1, {"data"});
+  EXPECT_EQ(Place("db"), "n2");
+  EXPECT_THAT(Notice("db", VolumeNotice::SEPARATE_COPIES), HasSubstr("n1 (unused)"));
+}
+
+TEST_F(LocalVolumesTest, OnlyACurrentListMakesAVolumeMissing) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  const ViewPtr early = world_.view();
+  Report("n1", {});
+  Report("n1", {Listed("data")});
+  Report("n1", {}, early);
+  EXPECT_EQ(Place("db"), "n1");
+  Report("n1", {});
+  EXPECT_THAT(Error("db"), HasSubstr("no longer has it"));
+  Report("n1", {Listed("data")});
+  EXPECT_EQ(Place("db"), "n1");
+  world_.RemoveService("db");
+  Pass();
+  Report("n1", {});
+  EXPECT_THAT(FindCopies(*world_.view(), AllCopies()), IsEmpty());
+}
+
+TEST_F(LocalVolumesTest, AMachineThatJoinsAgainGetsItsTasksBack) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  Report("n1", {Listed("data")});
+  world_.RemoveNode("n1");
+  AddNode("again", "n1");
+  Report("again", {Listed("data")});
+  EXPECT_EQ(Place("db"), "again");
+}
+
+void OnePerNode(pb::ServiceSpec& spec) {
+  spec.mutable_task()->mutable_placement()->set_max_replicas(1);
+}
+
+TEST_F(LocalVolumesTest, ASurplusSlotDoesNotTakeTheDataOfOneThatRestarts) {
+  Start(3);
+  Add("db", 4, {"data"}, OnePerNode);
+  const auto before = Places("db");
+  for (const TaskPtr& task : world_.Running("db")) world_.SetState(task->id, pb::FAILED);
+  Pass();
+  EXPECT_EQ(Places("db"), before);
+  EXPECT_EQ(world_.Running("db").size(), 3U);
+}
+
+TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfOneThatIsGone) {
+  Start(2);
+  AddOnN1("db", {"data"}, [](auto& spec) {
+    spec.mutable_global();
+    Constrain("node.id==n1")(spec);
+  });
+  Add("other", 3, {}, Constrain("node.id==n1"));
+  world_.RemoveService("db");
+  Pass();
+  Add("db", 1, {"data"});
+  EXPECT_EQ(Place("db"), "n1");
+}
+
+TEST_F(LocalVolumesTest, AShareThatIsMountedByNameFailsOverToNodesThatHaveIt) {
+  Start(3);
+  NodeVolume share = Listed("nfs");
+  (*share.mutable_options())["type"] = "nfs";
+  for (const char* node : {"n1", "n3"}) Report(node, {share});
+  AddOnN1("web", {"nfs"});
+  SetState("n1", pb::NodeStatus::DOWN);
+  EXPECT_EQ(Place("web"), "n3");
+}
+
+TEST_F(LocalVolumesTest, AVolumeThatWasCreatedAnewIsReported) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  NodeVolume volume = Listed("data");
+  Report("n1", {volume});
+  volume.mutable_created_at()->set_seconds(2);
+  Report("n1", {volume});
+  EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("was lost and created anew"));
+  Update("db", Force);
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+}
+
+TEST(VolumeLabelsTest, RefusesWhatWouldBeIgnored) {
+  pb::ServiceSpec spec;
+  WithLabel("swarm.volumes", "cache")(spec);
+  EXPECT_THAT(CheckLabels(spec).message(), HasSubstr("disposable"));
+  WithLabel("swarm.volumes", "disposable")(spec);
+  EXPECT_TRUE(CheckLabels(spec).ok());
+  *spec.mutable_task()->mutable_container()->mutable_labels() = spec.annotations().labels();
+  EXPECT_THAT(CheckLabels(spec).message(), HasSubstr("deploy.labels"));
+}
+
+}  // namespace
+}  // namespace swarm::local_volumes

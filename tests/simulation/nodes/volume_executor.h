@@ -1,0 +1,45 @@
+// The executor `rows`: its containers append numbered rows to volumes that are kept in memory. Each
+// operation takes a random time. Volumes outlive a power cut, and containers a restart of swarmd.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "swarm/plugin.h"
+
+namespace swarm::nodes {
+
+struct RowContainer {
+  std::vector<std::string> volumes;
+  bool writes = false;
+};
+
+struct RowHost {
+  std::map<std::string, std::set<int>> volumes;
+  std::map<std::string, RowContainer> running;  // by task
+  bool full = false;                            // imports fail
+};
+
+// What all machines have. Only one exists at a time.
+class RowHosts {
+ public:
+  RowHosts();
+  ~RowHosts();
+
+  void Start(const std::string& hostname, const std::string& task_id, const RowContainer& started);
+  // Every running writer commits a row.
+  void Write();
+
+  std::map<std::string, RowHost> hosts;  // by hostname
+  std::set<int> committed;
+  int starts = 0;
+  int second_writers = 0;       // on one copy
+  int diverging_writers = 0;    // on two copies
+  int starts_without_rows = 0;  // of any container
+};
+
+const PluginDescriptor& RowExecutorPlugin();
+
+}  // namespace swarm::nodes
