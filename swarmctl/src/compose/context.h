@@ -6,6 +6,7 @@
 
 #include "compose/budget.h"
 #include "compose/nodes.h"
+#include "compose/project.h"
 #include "variables/interpolation.h"
 
 namespace swarm::ctl::compose {
@@ -15,6 +16,7 @@ struct Context {
   Budget budget;
   variables::Expansion expansion;
   std::vector<std::string> warnings;
+  WrittenBinds binds;
 
   void Warn(const Place& place, const std::string& text) {
     warnings.push_back(place.ToString() + ": " + text);

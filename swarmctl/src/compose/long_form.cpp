@@ -273,7 +273,11 @@ class Shaper {
       const bool bind = SetDefault(item, "type", TextNode("volume", place)).scalar == "bind";
       if (!bind) return Status::Ok();
       if (ScalarOf(*item, "source").empty()) return ErrorAt(place, "a bind needs a source");
-      return MakeAbsolute(item->Find("source"), scope_);
+      WrittenBind written{ScalarOf(*item, "source"), text};
+      SWARM_RETURN_IF_ERROR(MakeAbsolute(item->Find("source"), scope_));
+      context_->binds.try_emplace({place.ToString(), ScalarOf(*item, "source")},
+                                  std::move(written));
+      return Status::Ok();
     }
     if (key.shape == Shape::kDevices) {
       SetDefault(item, "target", TextNode(ScalarOf(*item, "source"), place));

@@ -12,6 +12,8 @@ namespace swarm::ctl::compose {
 std::string CleanPath(const std::string& path);
 std::string JoinPath(const std::string& folder, const std::string& path);
 std::string FolderOf(const std::string& file);
+// Whether `path` is `folder` or lies below it. Both are clean.
+bool IsWithin(std::string_view path, std::string_view folder);
 
 // Makes the scalar an absolute path. ~ stands for HOME. An absolute path stays as written.
 Status MakeAbsolute(Node* path, const Scope& scope);

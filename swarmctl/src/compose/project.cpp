@@ -78,6 +78,7 @@ class ProjectReader {
     SWARM_RETURN_IF_ERROR(ApplyFates(&project.root, &context_));
     project.folder = scope_.folder;
     project.lookup = scope_.lookup;
+    project.binds = std::move(context_.binds);
     project.files = files_.paths();
     project.warnings = Warnings();
     return project;

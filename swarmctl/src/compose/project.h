@@ -2,7 +2,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "config/tree.h"
@@ -27,6 +29,14 @@ struct Sources {
   // An error counts as a missing file if it is kNotFound or says "no such file".
   std::function<Result<std::string>(const std::string& path)> read;
 };
+
+// How a bind mount was written, which its long form does not show.
+struct WrittenBind {
+  std::string source;
+  bool short_form = false;
+};
+// By the place of the mount and its absolute source.
+using WrittenBinds = std::map<std::pair<std::string, std::string>, WrittenBind>;
 
 // Variables, anchors, tags, `include`, `extends`, `env_file`, `label_file`, `profiles` and the
 // services of inactive profiles are gone from the tree. Every key is one of schema.h and has its
@@ -69,6 +79,7 @@ struct Project {
   std::string folder;
   // The environment, then .env.
   variables::Lookup lookup;
+  WrittenBinds binds;
   // All files that were read.
   std::vector<std::string> files;
   // They include one for each key without effect.

@@ -1,7 +1,9 @@
 // What the containers of a service see of files: volumes, tmpfs, secrets and configs.
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
+#include "compose/paths.h"
 #include "convert/conversion.h"
 #include "output/words.h"
 #include "services/service_flags.h"
@@ -72,6 +74,23 @@ Status ConvertMount(const Stack& stack, const Fields& given, pb::Mount* out) {
   return ConvertBindOptions(given["bind"], out);
 }
 
+Bind ToBind(const compose::Project& project, const Fields& given, int index) {
+  Bind out{given.place(), index, "", false};
+  const std::string& source = given["source"].text();
+  const auto found = project.binds.find({out.place, source});
+  if (found == project.binds.end()) return out;
+  const compose::WrittenBind& written = found->second;
+  if (written.source.starts_with('~')) {
+    out.path = "~" + compose::CleanPath("/./" + written.source.substr(1));
+  } else if (!written.source.starts_with('/')) {
+    out.path = std::filesystem::path(source).lexically_relative(project.folder).string();
+    if (out.path != "." && !compose::IsWithin(out.path, "..")) out.path.insert(0, "./");
+  }
+  const Fields creates = given["bind"]["create_host_path"];
+  out.creates = creates ? creates.flag() : written.short_form || !out.path.empty();
+  return out;
+}
+
 // Returns null if the service mounts something there itself.
 pb::Mount* AddImpliedMount(pb::Mount::Type type, const std::string& target,
                            pb::ContainerSpec* out) {
@@ -131,6 +150,9 @@ Status ConvertMounts(Conversion& all, ServiceDraft& service) {
   pb::ContainerSpec& out = service.container();
   for (const config::Node& item : service.fields["volumes"].items()) {
     SWARM_RETURN_IF_ERROR(ConvertMount(all.stack, Fields(item), out.add_mounts()));
+    if (const int last = out.mounts_size() - 1; out.mounts(last).type() == pb::Mount::BIND) {
+      service.out.binds.push_back(ToBind(all.project, Fields(item), last));
+    }
   }
   for (const config::Node& item : service.fields["tmpfs"].items()) {
     auto mount = ParseTmpfs(item.scalar);

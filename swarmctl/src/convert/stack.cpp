@@ -107,6 +107,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   Conversion all{project, sources};
   Stack& stack = all.stack;
   stack.name = project.name;
+  stack.folder = project.folder;
   stack.warnings = project.warnings;
   DeclareObjects(all);
   Drafts drafts;

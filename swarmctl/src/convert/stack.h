@@ -85,6 +85,15 @@ struct Need {
   bool required = true;
 };
 
+// A bind mount of the files, which a deployment adapts to the cluster.
+struct Bind {
+  std::string place;
+  int mount = 0;  // its index among the container's mounts
+  // "./data" or "../data" from the project's folder, or "~/data". Empty for an absolute source.
+  std::string path;
+  bool creates = false;  // a missing folder may be made
+};
+
 struct StackService {
   std::string place;
   // Networks are named, and secrets and configs are known by their keys in the file.
@@ -92,12 +101,14 @@ struct StackService {
   // By the keys of the services, which are all in the stack. With kCompleted, that is a job.
   std::map<std::string, Need> needs;
   std::optional<Build> build;
+  std::vector<Bind> binds;
   // It is a job only because another service waits for it to complete.
   bool implicit_job = false;
 };
 
 struct Stack {
   std::string name;
+  std::string folder;  // the project's
   // By key, like the others. Only those that services use, as with Docker's client.
   std::map<std::string, StackNetwork> networks;
   // The names of the networks that are declared and that no service uses.

@@ -10,6 +10,7 @@
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/remove.h"
+#include "storage/volume_notices.h"
 #include "wait/group.h"
 
 namespace swarm::ctl {
@@ -43,6 +44,7 @@ class Deployment {
 
   Status Run() {
     Status status = WriteAll();
+    PrintVolumeNotices(run_, services_, wait_);
     if (!status.ok()) failures_.push_back(std::move(status));
     if (failures_.empty()) {
       SWARM_RETURN_IF_ERROR(RemoveObsolete<Secrets>(plan_.secrets));
@@ -144,6 +146,7 @@ class Deployment {
     for (const pb::Service* orphan : step.displaces) SWARM_RETURN_IF_ERROR(Prune(orphan));
     const auto service = Write(step);
     if (!service.ok()) return Located(service.status(), step.where);
+    services_.push_back(*service);
     Node& node = nodes_[index];
     node.written = true;
     ++decided_;
@@ -289,6 +292,7 @@ class Deployment {
   std::size_t decided_ = 0;                 // the services that are written or skipped
   std::map<std::string, std::string> ids_;  // of the created objects, by their placeholders
   std::set<const pb::Service*> pruned_;
+  std::vector<pb::Service> services_;  // those that are written or unchanged
   std::vector<Status> failures_;
 };
 

@@ -46,12 +46,15 @@ Status FindFailedJobs(Client& client, const std::string& stack, ClusterState* st
 
 }  // namespace
 
-Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack) {
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack,
+                                      bool keeps_data) {
   ClusterState out;
+  out.keeps_data = keeps_data;
   SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
   SWARM_ASSIGN_OR_RETURN(out.networks, client.Call<pb::ListNetworksResponse>(
                                            "ListNetworks", pb::ListNetworksRequest()));
-  if (!stack.secrets.empty()) {
+  // Earlier deployments may have shipped files.
+  if (keeps_data || !stack.secrets.empty()) {
     SWARM_ASSIGN_OR_RETURN(out.secrets, Secrets::List(client));
   }
   if (!stack.configs.empty()) {

@@ -20,7 +20,8 @@ inline constexpr std::uint64_t kImpossibleVersion = access::kCheckVersion;
 struct ClusterState {
   pb::ListServicesResponse services;  // of all stacks and of none
   pb::ListNetworksResponse networks;
-  std::vector<pb::Secret> secrets;  // empty if the stack declares none, and so are the configs
+  bool keeps_data = false;          // constraint::KeepsData
+  std::vector<pb::Secret> secrets;  // empty if the stack can have none, and so are the configs
   std::vector<pb::Config> configs;
   // The IDs of the secrets that have the name and the content of a secret in the files.
   std::set<std::string> same_secrets;
@@ -30,7 +31,7 @@ struct ClusterState {
 };
 
 // Stores nothing.
-Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack);
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack, bool keeps_data);
 
 Result<pb::ListServicesResponse> AllServices(Client& client);
 // A blank name is an error, because a manager takes a label without a value for any value.

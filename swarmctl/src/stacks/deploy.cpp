@@ -12,6 +12,8 @@
 #include "stacks/cluster_state.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
+#include "stacks/project_mounts.h"
+#include "stacks/shared_volumes.h"
 #include "stacks/validate.h"
 #include "wait/wait.h"
 
@@ -60,16 +62,22 @@ std::vector<FlagSpec> DeployFlags() {
 Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_ASSIGN_OR_RETURN(const bool wait, WantsToWait(run));
   const bool prune = run.flags.Bool("prune");
+  SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
+  const MountReport mounts = PlaceMounts(facts, &stack);
+  for (const std::string& warning : mounts.warnings) run.Warn(warning);
+  if (facts.keeps_data) LabelNearVolumes(&stack);
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   std::set<std::string> to_build;
   for (const auto& [key, service] : stack.services) {
     if (images.IsToBuild(key)) to_build.insert(key);
   }
-  SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack));
+  SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
   Plan plan = MakePlan(stack, state, prune, run.now);
+  plan.errors.insert(plan.errors.begin(), mounts.errors.begin(), mounts.errors.end());
   for (const std::string& warning : plan.warnings) run.Warn(warning);
   SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+  for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
   if (run.flags.Bool("dry-run")) {
     run.out += PlanText(plan, to_build);
     return Status::Ok();
@@ -78,7 +86,7 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_RETURN_IF_ERROR(images.Build());
   if (!to_build.empty()) {
     // The images are new, and the cluster may have changed during the builds.
-    SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack));
+    SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack, facts.keeps_data));
     plan = MakePlan(stack, state, prune, run.environment.now());
     SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
   }

@@ -14,6 +14,7 @@
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "stacks/plan.h"
+#include "stacks/shipping.h"
 
 namespace swarm::ctl {
 
@@ -47,7 +48,9 @@ class PayloadPlanner {
       if (by_name_.contains(file.name)) kept_.insert(by_name_.at(file.name));
       return;
     }
-    const std::string where = absl::StrCat(file.place, ": ", Kind::kWord, "s.", key);
+    const std::string where = file.labels.contains(kProjectFileLabel)
+                                  ? absl::StrCat(file.place, ": ", key)
+                                  : absl::StrCat(file.place, ": ", Kind::kWord, "s.", key);
     std::vector<Object> versions;
     versions.reserve(versions_[file.name].size());
     for (const Object* version : versions_[file.name]) versions.push_back(*version);
@@ -68,8 +71,11 @@ class PayloadPlanner {
   // `used` has the IDs that services will refer to after the deployment.
   std::vector<const Object*> Obsolete(const std::set<std::string>& used) {
     std::vector<const Object*> out;
-    for (const auto& [name, declaration] : declared_) {
-      for (const Object* version : versions_[name]) {
+    for (const auto& [name, versions] : versions_) {
+      for (const Object* version : versions) {
+        // A shipped file also goes once the project no longer has it.
+        const bool shipped = version->spec().annotations().labels().contains(kProjectFileLabel);
+        if (!shipped && !declared_.contains(name)) continue;
         const bool kept = kept_.contains(version) || used.contains(version->id());
         if (!kept && StackOf(*version) == stack_) out.push_back(version);
       }

@@ -3,12 +3,15 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
+#include "stacks/mount_locations.h"
+#include "storage/local_volumes.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -83,6 +86,35 @@ Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
   }
 }
 
+// Call it while the services exist, so that the leader learns of their newest folders. It warns
+// of the project's folders that a later deployment would not find.
+std::vector<LocalVolume> DataOfStack(Invocation& run, const std::string& stack,
+                                     const pb::ListServicesResponse& own) {
+  ListLocalVolumesRequest request;
+  std::set<std::pair<std::string, std::string>> folders;  // the node's ID, and the path
+  for (const pb::Service& service : own.services()) {
+    if (!service.spec().task().container().mounts().empty()) request.set_refresh(true);
+    for (const auto& [path, location] : LabelledLocations(service.spec())) {
+      if (!location.node_id.empty()) folders.emplace(location.node_id, location.source);
+    }
+  }
+  std::vector<LocalVolume> out;
+  // A removal must not fail for the sake of a note.
+  if (const auto listed = ListLocalVolumes(run.client, request); listed.ok()) {
+    for (const LocalVolume& copy : listed->volumes()) {
+      if (copy.stack() != stack || copy.volume().kind() == NodeVolume::SLOT) continue;
+      out.emplace_back(copy).clear_services();
+      folders.erase({copy.node_id(), copy.volume().name()});
+    }
+  }
+  for (const auto& [node_id, path] : folders) {
+    run.Warn(absl::StrCat(path, " stays on node ", run.client.NodeName(node_id),
+                          ", but the cluster has no record of it; to use it again, deploy from the "
+                          "same project folder on that node"));
+  }
+  return out;
+}
+
 }  // namespace
 
 Status RemoveService(Invocation& run, const pb::Service& service) {
@@ -93,6 +125,7 @@ Status RemoveService(Invocation& run, const pb::Service& service) {
 
 Status RemoveStack(Invocation& run, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
+  const std::vector<LocalVolume> data = DataOfStack(run, name, own);
   for (const pb::Service& service : own.services()) {
     SWARM_RETURN_IF_ERROR(RemoveService(run, service));
   }
@@ -107,6 +140,7 @@ Status RemoveStack(Invocation& run, const std::string& name) {
     SWARM_RETURN_IF_ERROR(
         ReportRemoval(run, "network", NameOf(network), RemoveStackNetwork(run, network)));
   }
+  NameDataLeft(run, "The data of stack " + name + " stays:", data);
   if (count > 0) return Status::Ok();
   return {Code::kNotFound, "nothing belongs to a stack named " + Escaped(name)};
 }

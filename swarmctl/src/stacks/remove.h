@@ -12,7 +12,7 @@ namespace swarm::ctl {
 Status RemoveService(Invocation& run, const pb::Service& service);
 
 // Removes its services, secrets, configs and networks. It complains of those that others still use,
-// and goes on.
+// and goes on. It names the volumes and folders that stay.
 Status RemoveStack(Invocation& run, const std::string& name);
 
 }  // namespace swarm::ctl

@@ -14,6 +14,7 @@
 #include "stacks/cluster_state.h"
 #include "stacks/deploy.h"
 #include "stacks/remove.h"
+#include "storage/volume_notices.h"
 #include "tasks/task_table.h"
 
 namespace swarm::ctl {
@@ -155,7 +156,11 @@ Status ListTasksOfStack(Invocation& run) {
   for (const pb::Service& service : found.services()) {
     request.mutable_filters()->add_service_ids(service.id());
   }
-  return ShowTasks(run, std::move(request));
+  SWARM_RETURN_IF_ERROR(ShowTasks(run, std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  if (form == Form::kText)
+    PrintVolumeFaults(run, {found.services().begin(), found.services().end()});
+  return Status::Ok();
 }
 
 Status RemoveStacks(Invocation& run) {

@@ -1,0 +1,70 @@
+#include "stacks/local_node.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/fd.h"
+#include "stacks/cluster_state.h"
+#include "swarmd/v1/membership.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+// Returns 0 if that process is not known in this namespace.
+pid_t ListeningProcess(const std::string& path) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (path.size() >= sizeof address.sun_path) return 0;
+  path.copy(address.sun_path, path.size());
+  const base::Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  const bool known =
+      fd && connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+      getsockopt(fd.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
+  return known ? peer.pid : 0;
+}
+
+std::string FirstLineOfFile(const std::string& path) {
+  std::ifstream file(path);
+  std::string line;
+  std::getline(file, line);
+  return line;
+}
+
+// `process` is a folder of /proc.
+bool ProcessSees(const std::string& process, std::filesystem::path path) {
+  // Each line begins with the ID of a mount, which belongs to one namespace. Any user may read it.
+  const std::string mount = FirstLineOfFile(process + "/mountinfo");
+  if (!mount.empty() && mount == FirstLineOfFile("/proc/self/mountinfo")) return true;
+  // Only root may look into another namespace.
+  const std::string root = process + "/root";
+  std::error_code error;
+  while (!std::filesystem::exists(path, error) && path.has_relative_path()) {
+    path = path.parent_path();
+  }
+  // An absolute link below `root` leads back into this namespace, so its target is compared too.
+  const std::string target = std::filesystem::canonical(path, error).string();
+  return std::filesystem::equivalent(path, root + path.string(), error) &&
+         std::filesystem::equivalent(path, root + target, error);
+}
+
+}  // namespace
+
+Result<LocalNode> FindLocalNode(Invocation& run) {
+  const std::string address = run.flags.String("socket");
+  if (address.starts_with("tcp://")) return LocalNode();
+  const auto member = run.client.CallService<swarmd::v1::MembershipResponse>(
+      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
+  if (IsUnanswered(member.status())) return member.status();
+  if (!member.ok()) return LocalNode();
+  const std::string process = "/proc/" + std::to_string(ListeningProcess(address));
+  if (!FirstLineOfFile(process + "/comm").starts_with("swarmd")) return LocalNode();
+  return LocalNode{member->node_id(),
+                   [process](const std::string& path) { return ProcessSees(process, path); }};
+}
+
+}  // namespace swarm::ctl

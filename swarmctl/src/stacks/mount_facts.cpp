@@ -1,0 +1,111 @@
+#include "stacks/mount_facts.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "compose/paths.h"
+#include "constraint/constraint.h"
+#include "constraint/defaults.h"
+#include "stacks/cluster_state.h"
+#include "stacks/mount_locations.h"
+#include "storage/local_volumes.h"
+
+namespace swarm::ctl {
+namespace {
+
+// A task that was rejected, or shut down before its start, shows nothing about its node's folders.
+bool HadItsMounts(const pb::Task& task) {
+  const pb::TaskStatus& status = task.status();
+  return status.state() == pb::RUNNING || status.state() == pb::COMPLETE ||
+         status.container().pid() != 0 || status.container().exit_code() != 0 ||
+         (status.state() != pb::REJECTED && !status.container().container_id().empty());
+}
+
+Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& service) {
+  pb::ListTasksRequest::Filters filters;
+  filters.add_service_ids(service.id());
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  std::ranges::sort(tasks, std::greater(), [](const pb::Task& task) {
+    return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
+  });
+  std::set<std::uint64_t> slots;
+  std::set<std::string> out;
+  const bool global = service.spec().has_global() || service.spec().has_global_job();
+  for (const pb::Task& task : tasks) {
+    if (HadItsMounts(task) && (global || slots.insert(task.slot()).second)) {
+      out.insert(task.node_id());
+    }
+  }
+  return out;
+}
+
+Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
+  bool any_path = false;
+  for (const auto& [key, service] : stack.services) {
+    const std::string& name = service.spec.annotations().name();
+    for (const convert::Bind& bind : service.binds) {
+      any_path = any_path || !bind.path.empty();
+      if (facts->last_nodes.contains(name) || !UnlabelledBind(*facts, service.spec, bind)) continue;
+      SWARM_ASSIGN_OR_RETURN(facts->last_nodes[name],
+                             LastNodesOf(run.client, facts->services.at(name)));
+    }
+  }
+  if (!any_path) return Status::Ok();
+  const auto listed = ListLocalVolumes(run.client, swarmd::v1::ListLocalVolumesRequest());
+  if (listed.status().code() == Code::kUnimplemented) {
+    run.Warn(
+        "the leader does not list local volumes, so the data that an earlier `stack rm` has "
+        "left of this project's folders is not found");
+    return Status::Ok();
+  }
+  SWARM_RETURN_IF_ERROR(listed.status());
+  facts->volumes.assign(listed->volumes().begin(), listed->volumes().end());
+  return Status::Ok();
+}
+
+}  // namespace
+
+std::string MountFacts::Hostname(const std::string& node_id) const {
+  const auto node = nodes.find(node_id);
+  return node == nodes.end() ? node_id : node->second.description().hostname();
+}
+
+const pb::Mount* MountFacts::StoredMount(const pb::ServiceSpec& spec,
+                                         const std::string& target) const {
+  const auto stored = services.find(spec.annotations().name());
+  if (stored == services.end()) return nullptr;
+  const std::string wanted = compose::CleanPath(target);
+  for (const pb::Mount& mount : stored->second.spec().task().container().mounts()) {
+    if (compose::CleanPath(mount.target()) == wanted) return &mount;
+  }
+  return nullptr;
+}
+
+Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) {
+  MountFacts out;
+  const auto found =
+      run.client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+  out.keeps_data = found.ok() && !found->clusters().empty() &&
+                   constraint::KeepsData(constraint::DefaultsOf(&found->clusters(0)));
+  const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
+  if (std::ranges::none_of(stack.services, binds) && !IsUnanswered(found.status())) return out;
+  SWARM_RETURN_IF_ERROR(found.status());
+  SWARM_ASSIGN_OR_RETURN(out.here, FindLocalNode(run));
+  SWARM_ASSIGN_OR_RETURN(
+      auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  for (pb::Node& node : *nodes.mutable_nodes()) out.nodes[node.id()].Swap(&node);
+  if (!out.keeps_data) return out;
+  SWARM_ASSIGN_OR_RETURN(auto all, AllServices(run.client));
+  for (pb::Service& service : *all.mutable_services()) out.services[NameOf(service)].Swap(&service);
+  SWARM_RETURN_IF_ERROR(ReadEarlierPlaces(run, stack, &out));
+  return out;
+}
+
+bool MayRunOn(const pb::ServiceSpec& spec, const pb::Node& node) {
+  const auto constraints = constraint::Parse(spec.task().placement().constraints());
+  return node.spec().availability() != pb::NodeSpec::DRAIN &&
+         (!constraints.ok() || constraint::Match(*constraints, node));
+}
+
+}  // namespace swarm::ctl

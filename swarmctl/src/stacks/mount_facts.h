@@ -1,0 +1,37 @@
+// What a deployment reads of the cluster before it places the mounts of a project.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cli/command.h"
+#include "convert/stack.h"
+#include "stacks/local_node.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::ctl {
+
+struct MountFacts {
+  bool keeps_data = false;
+  // The rest is read only if the stack's mounts need it.
+  LocalNode here;
+  std::map<std::string, pb::Node> nodes;        // by ID
+  std::map<std::string, pb::Service> services;  // of all stacks, by name
+  std::vector<swarmd::v1::LocalVolume> volumes;
+  // By service name: the IDs of the nodes on which its slots ran last.
+  std::map<std::string, std::set<std::string>> last_nodes;
+
+  std::string Hostname(const std::string& node_id) const;
+  // Returns null unless the stored service of that name mounts something at `target`.
+  const pb::Mount* StoredMount(const pb::ServiceSpec& spec, const std::string& target) const;
+};
+
+// It fails if the manager does not answer, because a guess could move a service away from its data.
+Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack);
+
+// Whether the node is not drained and meets the service's constraints.
+bool MayRunOn(const pb::ServiceSpec& spec, const pb::Node& node);
+
+}  // namespace swarm::ctl

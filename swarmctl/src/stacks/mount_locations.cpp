@@ -1,0 +1,174 @@
+#include "stacks/mount_locations.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "compose/paths.h"
+#include "service/payload_version.h"
+#include "stacks/cluster_state.h"
+
+namespace swarm::ctl {
+namespace {
+
+using LocationKind = MountLocation::Kind;
+
+// The path follows. The value is one of the words below, or NODE_ID:SOURCE.
+constexpr std::string_view kLocationLabel = "swarm.mount:";
+constexpr std::array<std::pair<LocationKind, std::string_view>, 3> kLocationWords = {
+    {{LocationKind::kShipped, "shipped"},
+     {LocationKind::kShippedWritable, "shipped-writable"},
+     {LocationKind::kVolume, "volume"}}};
+
+// The end that a path has in every copy of the project: "/data" for "./data" and for "../data".
+std::string TailOfPath(const std::string& path) {
+  const std::string tail = compose::CleanPath("/" + path.substr(path.starts_with('~') ? 1 : 0));
+  return tail == "/" ? "" : tail;
+}
+
+// Returns the path that a node's folder was mounted for, or "".
+std::string PathOfFolder(const swarmd::v1::LocalVolume& folder, const convert::Stack& stack,
+                         const MountFacts& facts) {
+  const std::string& source = folder.volume().name();
+  std::string best;
+  for (const auto& [key, service] : stack.services) {
+    const std::string& name = service.spec.annotations().name();
+    // A service that still exists has given that folder up.
+    const bool claimed =
+        !facts.services.contains(name) &&
+        (folder.claims().empty() ||
+         std::ranges::count(folder.claims(), name, &swarmd::v1::LocalVolume::Claim::service) > 0);
+    for (const convert::Bind& bind : service.binds) {
+      const pb::Mount& mount = service.spec.task().container().mounts(bind.mount);
+      if (compose::CleanPath(mount.source()) == source) return bind.path;
+      const std::string tail = TailOfPath(bind.path);
+      if (claimed && source.ends_with(tail) && tail.size() > TailOfPath(best).size()) {
+        best = bind.path;
+      }
+    }
+  }
+  return best;
+}
+
+void AddLocation(const std::string& path, const MountLocation& location,
+                 std::multimap<std::string, MountLocation>* all) {
+  const auto [begin, end] = all->equal_range(path);
+  const auto same = [&location](const auto& entry) { return entry.second == location; };
+  if (location.kind != LocationKind::kNone && std::none_of(begin, end, same)) {
+    all->emplace(path, location);
+  }
+}
+
+}  // namespace
+
+MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
+  MountLocations out;
+  for (const auto& [key, value] : spec.annotations().labels()) {
+    if (!key.starts_with(kLocationLabel)) continue;
+    const std::string path = key.substr(kLocationLabel.size());
+    for (const auto& [kind, word] : kLocationWords) {
+      if (value == word) out[path].kind = kind;
+    }
+    const std::size_t colon = value.find(":/");
+    if (colon == std::string::npos) continue;
+    // Anybody who may write labels could name a folder here, but only a mount has passed admission.
+    const std::string source = value.substr(colon + 1);
+    const auto binds = [&source](const pb::Mount& mount) {
+      return mount.type() == pb::Mount::BIND && mount.source() == source;
+    };
+    if (std::ranges::any_of(spec.task().container().mounts(), binds)) {
+      out[path] = {LocationKind::kBind, value.substr(0, colon), source};
+    }
+  }
+  return out;
+}
+
+void LabelLocation(const std::string& path, const MountLocation& location, pb::ServiceSpec* spec) {
+  std::string value = location.node_id.empty() ? "" : location.node_id + ":" + location.source;
+  for (const auto& [kind, word] : kLocationWords) {
+    if (location.kind == kind) value = word;
+  }
+  if (value.empty()) return;
+  (*spec->mutable_annotations()->mutable_labels())[std::string(kLocationLabel) + path] = value;
+}
+
+std::string NameForPath(const std::string& stack, const std::string& path) {
+  // A secret's name has up to 64 characters, of which the digest takes 9 and a version 11.
+  constexpr std::size_t kRoom = 43;
+  std::string words = TailOfPath(path).erase(0, 1);
+  // With an underscore, the name could seem to be that of another stack's object.
+  std::ranges::replace_if(
+      words, [](char c) { return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '.'; },
+      '-');
+  const std::size_t length = std::min(words.size(), kRoom - std::min(kRoom, stack.size()));
+  return absl::StrCat(stack, "_", words.substr(words.size() - length), ".",
+                      services::NameOfVersion("", path).substr(1, 8));
+}
+
+const pb::Mount* UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
+                                const convert::Bind& bind) {
+  if (bind.path.empty()) return nullptr;
+  const pb::Mount* stored =
+      facts.StoredMount(spec, spec.task().container().mounts(bind.mount).target());
+  if (stored == nullptr || stored->type() != pb::Mount::BIND ||
+      !compose::CleanPath(stored->source()).ends_with(TailOfPath(bind.path))) {
+    return nullptr;
+  }
+  const auto labelled = LabelledLocations(facts.services.at(spec.annotations().name()).spec());
+  const auto names_it = [stored](const auto& one) { return one.second.source == stored->source(); };
+  return std::ranges::any_of(labelled, names_it) ? nullptr : stored;
+}
+
+MountLocation StoredLocation(const MountFacts& facts, const pb::ServiceSpec& spec,
+                             const convert::Bind& bind) {
+  const std::string& name = spec.annotations().name();
+  if (!facts.services.contains(name)) return {};
+  const pb::Mount* mount = UnlabelledBind(facts, spec, bind);
+  if (mount == nullptr) return LabelledLocations(facts.services.at(name).spec())[bind.path];
+  const auto nodes = facts.last_nodes.find(name);
+  const bool known = nodes != facts.last_nodes.end() && nodes->second.size() == 1 &&
+                     !spec.has_global() && !spec.has_global_job();
+  return {LocationKind::kBind, known ? *nodes->second.begin() : "", mount->source()};
+}
+
+std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack& stack,
+                                                           const MountFacts& facts) {
+  std::multimap<std::string, MountLocation> out;
+  for (const auto& [name, service] : facts.services) {
+    if (StackOf(service) != stack.name) continue;
+    for (const auto& [path, location] : LabelledLocations(service.spec())) {
+      AddLocation(path, location, &out);
+    }
+  }
+  std::map<std::string, std::string> paths;  // by the names that their volumes would have
+  for (const auto& [key, service] : stack.services) {
+    for (const convert::Bind& bind : service.binds) {
+      if (bind.path.empty()) continue;
+      paths[NameForPath(stack.name, bind.path)] = bind.path;
+      // Without a node, the mount may never have worked, so what is left counts more.
+      const MountLocation stored = StoredLocation(facts, service.spec, bind);
+      if (!stored.node_id.empty()) AddLocation(bind.path, stored, &out);
+    }
+  }
+  std::multimap<std::string, MountLocation> left;
+  for (const swarmd::v1::LocalVolume& copy : facts.volumes) {
+    if (copy.state() == swarmd::v1::LocalVolume::SET_ASIDE) continue;
+    const std::string& name = copy.volume().name();
+    if (paths.contains(name)) AddLocation(paths.at(name), {LocationKind::kVolume}, &left);
+    if (copy.volume().kind() == swarmd::v1::NodeVolume::FOLDER && copy.stack() == stack.name) {
+      AddLocation(PathOfFolder(copy, stack, facts), {LocationKind::kBind, copy.node_id(), name},
+                  &left);
+    }
+  }
+  std::erase_if(left,
+                [&](const auto& one) { return one.first.empty() || out.contains(one.first); });
+  out.merge(left);
+  return out;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,136 @@
+#include "stacks/project_files.h"
+
+#include <absl/strings/str_cat.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "base/fd.h"
+#include "cli/flags.h"
+#include "compose/paths.h"
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+// Stops after `most` names and one more.
+std::set<std::string> NamesInFolder(const std::string& folder, std::size_t most,
+                                    std::error_code& error) {
+  std::set<std::string> names;
+  for (std::filesystem::directory_iterator it(folder, error), end;
+       !error && it != end && names.size() <= most; it.increment(error)) {
+    names.insert(it->path().filename().string());
+  }
+  return names;
+}
+
+Status CheckShipmentSize(const char* subject, ShipmentSize size, ShipmentSize limit) {
+  if (size.entries <= limit.entries && size.bytes <= limit.bytes) return Status::Ok();
+  return {
+      Code::kResourceExhausted,
+      absl::StrCat(subject, " more than ",
+                   size.bytes > limit.bytes ? absl::StrCat(limit.bytes >> 20, " MiB")
+                                            : absl::StrCat(limit.entries, " files and folders"))};
+}
+
+class ShipmentReader {
+ public:
+  ShipmentReader(const std::string& source, const std::string& shown)
+      : source_(source), shown_(shown) {}
+
+  Result<Shipment> Read(ShipmentSize* stack) && {
+    SWARM_RETURN_IF_ERROR(Add(""));
+    const ShipmentSize total{stack->entries + size_.entries, stack->bytes + size_.bytes};
+    SWARM_RETURN_IF_ERROR(CheckShipmentSize("the stack would ship", total, kMaxShippedPerStack));
+    *stack = total;
+    return std::move(shipment_);
+  }
+
+ private:
+  Status Obstacle(const std::string& path, const std::string& text) const {
+    return {Code::kInvalidArgument, absl::StrCat(path.empty() ? "it" : shown_, path, " ", text)};
+  }
+  Status Unreadable(const std::string& path, int number) const {
+    return Obstacle(path, "cannot be read: " + ToLower(std::generic_category().message(number)));
+  }
+  Status Count(std::size_t entries, std::size_t bytes) {
+    size_.entries += entries;
+    size_.bytes += bytes;
+    return CheckShipmentSize("it has", size_, kMaxShippedPerMount);
+  }
+
+  // The limit on entries bounds the recursion, also in a cycle of links.
+  Status Add(const std::string& path) {
+    if (!CheckText(path).ok()) return Obstacle(path, "has a name that is not UTF-8");
+    std::error_code error;
+    const std::string real = std::filesystem::canonical(source_ + path, error).string();
+    if (error) return Unreadable(path, error.value());
+    if (path.empty()) root_ = real;
+    // A container would not reach the target through a bind mount either.
+    if (!compose::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
+    struct stat info{};
+    if (stat(real.c_str(), &info) != 0) return Unreadable(path, errno);
+    if (S_ISDIR(info.st_mode)) return AddFolder(path);
+    return S_ISREG(info.st_mode) ? AddFile(path, info)
+                                 : Obstacle(path, "is a socket, a pipe or a device");
+  }
+
+  Status AddFolder(const std::string& path) {
+    std::error_code error;
+    const auto names = NamesInFolder(source_ + path, kMaxShippedPerMount.entries, error);
+    if (error) return Unreadable(path, error.value());
+    SWARM_RETURN_IF_ERROR(Count(names.size(), 0));
+    if (path.empty() || names.empty()) shipment_.folders.push_back(path);
+    for (const std::string& name : names) SWARM_RETURN_IF_ERROR(Add(absl::StrCat(path, "/", name)));
+    return Status::Ok();
+  }
+
+  Status AddFile(const std::string& path, const struct stat& info) {
+    const auto bytes = static_cast<std::size_t>(info.st_size);
+    if (bytes > kMaxShippedFileBytes) {
+      return Obstacle(path, absl::StrCat("has more than ", kMaxShippedFileBytes, " bytes"));
+    }
+    SWARM_RETURN_IF_ERROR(Count(path.empty() ? 1 : 0, bytes));
+    const base::Fd file(open((source_ + path).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (!file) return Unreadable(path, errno);
+    std::string data = base::ReadAll(file.get(), bytes + 1);
+    if (data.size() != bytes) return Obstacle(path, "changed while it was read");
+    shipment_.files.push_back({path, std::move(data), (info.st_mode & 0111) != 0});
+    return Status::Ok();
+  }
+
+  const std::string& source_;
+  const std::string& shown_;
+  std::string root_;  // the source without links
+  ShipmentSize size_;
+  Shipment shipment_;
+};
+
+}  // namespace
+
+SourceKind KindOfSource(const std::string& source) {
+  struct stat info{};
+  if (stat(source.c_str(), &info) != 0) {
+    // A dangling link may stand for a disk that is not mounted.
+    const bool missing = errno == ENOENT && lstat(source.c_str(), &info) != 0;
+    return missing ? SourceKind::kMissing : SourceKind::kOther;
+  }
+  if (S_ISREG(info.st_mode)) return SourceKind::kFile;
+  if (!S_ISDIR(info.st_mode)) return SourceKind::kOther;
+  const auto placeholders = {".gitkeep", ".keep", ".gitignore", ".DS_Store"};
+  std::error_code error;
+  auto names = NamesInFolder(source, placeholders.size(), error);
+  for (const char* name : placeholders) names.erase(name);
+  return names.empty() && !error ? SourceKind::kEmptyFolder : SourceKind::kFolder;
+}
+
+Result<Shipment> ReadShipment(const std::string& source, const std::string& shown,
+                              ShipmentSize* stack) {
+  return ShipmentReader(source, shown).Read(stack);
+}
+
+}  // namespace swarm::ctl

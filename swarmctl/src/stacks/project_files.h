@@ -1,0 +1,43 @@
+// Reads the files and folders that a project mounts, on the machine that runs swarmctl.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// A folder is empty also if it has only a placeholder such as .gitkeep.
+enum class SourceKind : unsigned char { kMissing, kEmptyFolder, kFolder, kFile, kOther };
+
+SourceKind KindOfSource(const std::string& source);
+
+struct ShipmentSize {
+  std::size_t entries = 0;  // files and folders
+  std::size_t bytes = 0;
+};
+
+// Each file becomes a secret, which managers and nodes keep in memory, and a mount of each task.
+inline constexpr std::size_t kMaxShippedFileBytes = 500'000;
+inline constexpr ShipmentSize kMaxShippedPerMount{200, std::size_t{2} << 20};
+inline constexpr ShipmentSize kMaxShippedPerStack{800, std::size_t{8} << 20};
+
+// The content of a source. Its paths are "" for the source itself, and else like "/sites/a.conf".
+struct Shipment {
+  struct File {
+    std::string path;
+    std::string data;
+    bool executable = false;
+  };
+  std::vector<File> files;
+  std::vector<std::string> folders;  // the source if it is one, and the empty ones below it
+};
+
+// Adds the shipment's size to `stack`. A link that stays inside the source is read as a copy.
+// The error is a clause that says why the source cannot travel, and calls it `shown`.
+Result<Shipment> ReadShipment(const std::string& source, const std::string& shown,
+                              ShipmentSize* stack);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,417 @@
+#include "stacks/project_mounts.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "compose/paths.h"
+#include "output/words.h"
+#include "stacks/mount_locations.h"
+#include "stacks/project_files.h"
+#include "stacks/shipping.h"
+
+namespace swarm::ctl {
+namespace {
+
+// One mount of one service.
+struct PathUse {
+  const std::string* key;
+  pb::ServiceSpec* spec;
+  const convert::Bind* bind;
+
+  pb::ContainerSpec* container() const { return spec->mutable_task()->mutable_container(); }
+  pb::Mount* mount() const { return container()->mutable_mounts(bind->mount); }
+  std::string Message(const std::string& text) const {
+    return absl::StrCat(bind->place, ": services.", *key, ": ", text);
+  }
+};
+
+// A path is placed once for all services that mount it, so that they see the same files.
+struct ProjectPath {
+  std::string path;
+  std::string source;  // on this machine
+  SourceKind kind = SourceKind::kMissing;
+  std::vector<PathUse> uses;
+  Shipment shipment;
+  std::string obstacle;  // why it does not travel
+
+  bool blank() const { return kind == SourceKind::kMissing || kind == SourceKind::kEmptyFolder; }
+};
+
+// Returns the entries of a map for the path, the folders above it and all below it.
+template <class Map>
+auto Overlapping(const Map& by_source, const std::string& source) {
+  std::vector<const typename Map::value_type*> out;
+  for (std::string above = source; !above.empty(); above.resize(above.rfind('/'))) {
+    if (const auto it = by_source.find(above); it != by_source.end()) out.push_back(&*it);
+  }
+  for (auto it = by_source.lower_bound(source + "/");
+       it != by_source.end() && compose::IsWithin(it->first, source); ++it) {
+    out.push_back(&*it);
+  }
+  return out;
+}
+
+class MountPlacer {
+ public:
+  MountPlacer(const MountFacts& facts, convert::Stack* stack)
+      : facts_(facts), stack_(*stack), earlier_(EarlierLocations(*stack, facts)) {}
+
+  MountReport Run() && {
+    CollectUses();
+    CollectStoredWriters();
+    for (const auto& [path, location] : earlier_) {
+      if (location.has_data()) data_.emplace(SourceOf(path), location);
+    }
+    // A folder comes before the paths in it.
+    for (auto& [source, path] : paths_) Place(path);
+    for (auto& [key, service] : stack_.services) Finish(key, &service);
+    return std::move(report_);
+  }
+
+ private:
+  using Kind = MountLocation::Kind;
+
+  // The homes of two users are one place here, as are their copies of the project.
+  std::string SourceOf(const std::string& path) const {
+    return compose::JoinPath(path.starts_with('~') ? "/" : stack_.folder, path);
+  }
+
+  void CollectUses() {
+    for (auto& [key, service] : stack_.services) {
+      for (const convert::Bind& bind : service.binds) {
+        const PathUse use{&key, &service.spec, &bind};
+        const std::string source = compose::CleanPath(use.mount()->source());
+        // A tool that mounts the whole machine does not make every file of the project its data.
+        if (!use.mount()->readonly() &&
+            (!bind.path.empty() || compose::IsWithin(source, stack_.folder))) {
+          writers_.emplace(source, service.spec.annotations().name());
+        }
+        if (bind.path.empty()) continue;
+        ProjectPath& path = paths_[SourceOf(bind.path)];
+        path.path = bind.path;
+        path.source = source;
+        path.uses.push_back(use);
+      }
+    }
+  }
+
+  // Services of other stacks, and those whose profile is off, go on writing.
+  void CollectStoredWriters() {
+    std::set<std::string> deployed;
+    for (const auto& one : stack_.services) deployed.insert(one.second.spec.annotations().name());
+    for (const auto& [name, service] : facts_.services) {
+      if (deployed.contains(name)) continue;
+      for (const auto& [path, location] : LabelledLocations(service.spec())) {
+        if (location.kind != Kind::kBind) continue;
+        for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+          if (mount.source() == location.source && !mount.readonly()) {
+            writers_.emplace(mount.source(), name);
+          }
+        }
+      }
+    }
+  }
+
+  void Warn(const ProjectPath& path, const std::string& text) {
+    report_.warnings.push_back(path.uses.front().Message(absl::StrCat(path.path, " ", text)));
+  }
+  static Status Refusal(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
+
+  void Place(ProjectPath& path) {
+    path.kind = KindOfSource(path.source);
+    const Result<MountLocation> chosen = Choose(path);
+    if (!chosen.ok()) {
+      report_.errors.push_back(
+          path.uses.front().Message(absl::StrCat(path.path, " ", chosen.status().message())));
+      return;
+    }
+    if (chosen->has_data()) data_[SourceOf(path.path)] = *chosen;
+    std::map<std::string, std::set<std::string>> users;  // by what they get
+    for (const PathUse& use : path.uses) {
+      // With earlier defaults, two services may have got the folders of different nodes.
+      const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
+      const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || Ran(use, own));
+      const MountLocation& location = keeps ? own : *chosen;
+      Apply(path, use, location);
+      users[Describe(path, location)].insert(use.spec->annotations().name());
+    }
+    for (const auto& [text, names] : users) {
+      report_.choices.push_back(
+          absl::StrCat("mount ", path.path, " of ", Join(names, ", "), " ", text));
+    }
+  }
+
+  // Whether the stored service has used the bind mount at `own`.
+  bool Ran(const PathUse& use, const MountLocation& own) const {
+    const auto nodes = facts_.last_nodes.find(use.spec->annotations().name());
+    return own.kind == Kind::kBind &&
+           (!own.node_id.empty() || (nodes != facts_.last_nodes.end() && !nodes->second.empty()));
+  }
+
+  // Returns the path as it lies on the node that runs swarmctl, or no location.
+  MountLocation Here(const ProjectPath& path) const {
+    if (!facts_.nodes.contains(facts_.here.id) || !facts_.here.sees(path.source)) return {};
+    return {Kind::kBind, facts_.here.id, path.source};
+  }
+
+  // Returns why the path cannot be bound on this machine, or "".
+  std::string WhyNotHere(const ProjectPath& path) const {
+    if (Here(path).kind == Kind::kNone) return "no node is known to have it";
+    for (const PathUse& use : path.uses) {
+      if (MayRunOn(*use.spec, facts_.nodes.at(facts_.here.id))) continue;
+      return absl::StrCat("a drain or a constraint keeps service ", *use.key, " from this node");
+    }
+    return "";
+  }
+
+  Result<MountLocation> Earlier(const ProjectPath& path) const {
+    MountLocation untied;
+    for (const PathUse& use : path.uses) {
+      MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
+      if (own.kind == Kind::kVolume || !own.node_id.empty()) return own;
+      if (own.kind == Kind::kBind) untied = std::move(own);
+    }
+    MountLocation out = untied;
+    std::vector<std::string> places;
+    for (auto [it, end] = earlier_.equal_range(path.path); it != end; ++it) {
+      if (it->second.has_data()) places.push_back(Where(path, it->second));
+      if (it->second.has_data() || !out.has_data()) out = it->second;
+    }
+    if (places.size() > 1) {
+      return Refusal(absl::StrCat("has data in ", Join(places, " and in "), "; give up all but ",
+                                  "one with `swarmctl volume forget NAME --node NODE`"));
+    }
+    const bool only_here = out.kind == Kind::kBind && out.node_id.empty() &&
+                           facts_.nodes.size() == 1 && out.source == Here(path).source;
+    return only_here ? Here(path) : out;
+  }
+
+  Result<MountLocation> Choose(ProjectPath& path) {
+    SWARM_ASSIGN_OR_RETURN(const MountLocation before, Earlier(path));
+    const std::string not_here = WhyNotHere(path);
+    const bool shipped = before.kind == Kind::kShipped || before.kind == Kind::kShippedWritable;
+    if (shipped && path.kind == SourceKind::kMissing) {
+      return Refusal(
+          "travelled with the last deployment, and is missing here; add it, or remove the mount");
+    }
+    const auto writers = Overlapping(writers_, path.source);
+    if (!writers.empty()) {
+      path.obstacle = absl::StrCat("service ", writers.front()->second, " may write to it");
+    }
+    // This machine's copy of a folder must not replace the data that lies elsewhere.
+    const bool elsewhere =
+        path.kind != SourceKind::kFile &&
+        (before.kind == Kind::kVolume || (!before.node_id.empty() && before != Here(path)));
+    if (writers.empty() && !elsewhere && (shipped || !path.blank()) && Read(path)) {
+      return MountLocation{Kind::kShipped};
+    }
+    if (before.has_data()) return before;
+    SWARM_ASSIGN_OR_RETURN(const MountLocation around, FromOverlap(path));
+    if (around.has_data()) return around;
+    const auto creates = [](const PathUse& use) { return use.bind->creates; };
+    if (path.kind == SourceKind::kMissing && std::ranges::none_of(path.uses, creates)) {
+      return Refusal("does not exist, and create_host_path is false; create it");
+    }
+    const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
+    if (writable_file && (!not_here.empty() || before.kind == Kind::kShippedWritable) &&
+        Read(path)) {
+      Warn(path,
+           "travels as a read-only copy; add :ro, or keep it in a named volume if it is written");
+      return MountLocation{Kind::kShippedWritable};
+    }
+    if (path.kind == SourceKind::kMissing && writers.empty()) {
+      Warn(path, "does not exist and no service writes it, so it is an empty folder");
+    }
+    if (not_here.empty()) return Here(path);
+    return ChooseWithoutNode(path, !writers.empty(), not_here);
+  }
+
+  static Result<MountLocation> ChooseWithoutNode(ProjectPath& path, bool written,
+                                                 const std::string& not_here) {
+    if (path.path.find("{{") != std::string::npos) {
+      return Refusal("is a template, and " + not_here + "; use a volume with a templated `name`");
+    }
+    if (!path.blank()) {
+      return Refusal(absl::StrCat(
+          "cannot travel (", path.obstacle, "), and ", not_here, "; ",
+          written && path.kind == SourceKind::kFolder ? "add :ro if it is only read, " : "",
+          "put it into the image, use a named volume and fill it with `swarmctl volume import`, "
+          "or deploy on the node that has it"));
+    }
+    if (written) return MountLocation{Kind::kVolume};
+    // A volume would tie the tasks to one node, and keep files from travelling once there are some.
+    path.shipment.folders = {""};
+    return MountLocation();
+  }
+
+  // Reads the shipment, or notes the obstacle.
+  bool Read(ProjectPath& path) {
+    auto shipment = path.path.starts_with('~')
+                        ? Result<Shipment>(Refusal("it is in a home folder, not in the project"))
+                        : ReadShipment(path.source, path.path, &shipped_);
+    if (!shipment.ok()) {
+      path.obstacle = shipment.status().message();
+      return false;
+    }
+    path.shipment = *std::move(shipment);
+    return true;
+  }
+
+  // A path lies with the data above or below it.
+  Result<MountLocation> FromOverlap(const ProjectPath& path) {
+    const std::string own = SourceOf(path.path);
+    for (const auto* entry : Overlapping(data_, own)) {
+      auto [other, location] = *entry;
+      if (location.kind == Kind::kVolume) {
+        if (!paths_.contains(other) || path.kind == SourceKind::kFile) continue;
+        SWARM_RETURN_IF_ERROR(CheckSeparable(path, paths_.at(other)));
+      } else if (own.size() > other.size()) {
+        location.source += own.substr(other.size());
+        return location;
+      } else if (location.source.ends_with(other.substr(own.size()))) {
+        location.source.resize(location.source.size() - (other.size() - own.size()));
+        return location;
+      }
+    }
+    return MountLocation();
+  }
+
+  // A subpath would have to exist in the volume. So nested paths are kept apart, which harms only
+  // if services exchange files through them.
+  Status CheckSeparable(const ProjectPath& path, const ProjectPath& volume) {
+    const auto keys = [](const ProjectPath& of) {
+      std::set<std::string> out;
+      for (const PathUse& use : of.uses) out.insert(*use.key);
+      return out;
+    };
+    const std::string text =
+        "would not share its files with " + volume.path + ", which is a volume";
+    if (keys(path) != keys(volume)) {
+      return Refusal(text + "; mount the same folder in both places, or folders beside each other");
+    }
+    Warn(path, text);
+    return Status::Ok();
+  }
+
+  void Apply(const ProjectPath& path, const PathUse& use, const MountLocation& location) {
+    LabelLocation(path.path, location, use.spec);
+    pb::Mount* mount = use.mount();
+    if (location.kind == Kind::kVolume) {
+      mount->set_type(pb::Mount::VOLUME);
+      mount->set_source(NameForPath(stack_.name, path.path));
+      mount->clear_bind_options();
+      (*mount->mutable_volume_options()->mutable_labels())[convert::kNamespace] = stack_.name;
+    } else if (location.kind == Kind::kBind) {
+      mount->set_source(location.source);
+      const bool folder = path.blank() || path.kind == SourceKind::kFolder;
+      if (use.bind->creates) {
+        AllowFolderCreation(facts_, *use.spec, folder && !location.node_id.empty(), mount);
+      }
+      Tie(path, use, location.node_id);
+    } else {
+      AddShipment(path.shipment, *use.bind, use.container(), &stack_);
+      replaced_.insert(use.bind);
+    }
+  }
+
+  void Tie(const ProjectPath& path, const PathUse& use, const std::string& node_id) {
+    const auto warn = [&](const std::string& text) {
+      report_.warnings.push_back(use.Message(text));
+    };
+    if (node_id.empty()) {
+      return warn(absl::StrCat("no single node is known to have ", path.path,
+                               ", so it stays as it was deployed; if it has no data, run `swarmctl "
+                               "service remove ",
+                               use.spec->annotations().name(), "` and deploy again"));
+    }
+    const std::string lies = absl::StrCat(path.path, " lies on node ", facts_.Hostname(node_id));
+    const auto [tie, fresh] = ties_.try_emplace(use.spec, node_id);
+    if (tie->second != node_id) {
+      report_.errors.push_back(use.Message(
+          absl::StrCat(lies, ", and another of the service's mounts on node ",
+                       facts_.Hostname(tie->second), "; use a named volume for the new one")));
+    }
+    if (!fresh) return;
+    if (!facts_.nodes.contains(node_id) || !MayRunOn(*use.spec, facts_.nodes.at(node_id))) {
+      warn(lies +
+           ", which is removed, drained or excluded by a constraint, so the tasks wait; to run "
+           "them elsewhere, use a named volume and fill it with `swarmctl volume import`");
+    } else if (use.spec->has_global() || use.spec->has_global_job()) {
+      warn(lies +
+           ", so this global service runs only there; use a named volume or an absolute path");
+    }
+  }
+
+  std::string Where(const ProjectPath& path, const MountLocation& location) const {
+    if (location.kind == Kind::kVolume) return "the volume " + NameForPath(stack_.name, path.path);
+    return absl::StrCat(location.source, " on ",
+                        location.node_id.empty() ? "each task's node"
+                                                 : "node " + facts_.Hostname(location.node_id));
+  }
+
+  std::string Describe(const ProjectPath& path, const MountLocation& location) const {
+    if (location.kind == Kind::kNone) return "is an empty folder";
+    if (!location.has_data()) return "travels with the deployment";
+    std::string text = "is " + Where(path, location);
+    if (!location.node_id.empty()) text += ", so the tasks run there";
+    if (path.blank()) return text;
+    if (location == Here(path)) return absl::StrCat(text, " (", path.obstacle, ")");
+    const bool untied = location.kind == Kind::kBind && location.node_id.empty();
+    return untied ? text : text + "; the copy here is not used";
+  }
+
+  void Finish(const std::string& key, convert::StackService* service) {
+    pb::TaskSpec* task = service->spec.mutable_task();
+    if (const auto tie = ties_.find(&service->spec); tie != ties_.end()) {
+      task->mutable_placement()->add_constraints("node.id==" + tie->second);
+    }
+    for (; !service->binds.empty(); service->binds.pop_back()) {
+      const convert::Bind& bind = service->binds.back();
+      if (report_.errors.empty()) WarnOfOtherSource({&key, &service->spec, &bind});
+      if (replaced_.contains(&bind)) {
+        task->mutable_container()->mutable_mounts()->DeleteSubrange(bind.mount, 1);
+      }
+    }
+  }
+
+  // A moved Compose file or a variable such as PWD changes a source without anybody's intent.
+  void WarnOfOtherSource(const PathUse& use) {
+    const pb::Mount* stored = facts_.StoredMount(*use.spec, use.mount()->target());
+    if (stored == nullptr || stored->readonly() || stored->source().empty() ||
+        stored->source() == use.mount()->source()) {
+      return;
+    }
+    report_.warnings.push_back(
+        use.Message(absl::StrCat(stored->target(), " changes from ", stored->source(), " to ",
+                                 use.mount()->source(), ", and its data is not moved")));
+  }
+
+  const MountFacts& facts_;
+  convert::Stack& stack_;
+  const std::multimap<std::string, MountLocation> earlier_;
+  std::map<std::string, ProjectPath> paths_;            // by SourceOf
+  std::map<std::string, MountLocation> data_;           // the volumes and binds so far, by SourceOf
+  std::map<std::string, std::string> writers_;          // a service's name for each writable source
+  std::map<const pb::ServiceSpec*, std::string> ties_;  // the IDs of nodes
+  std::set<const convert::Bind*> replaced_;             // by shipments
+  ShipmentSize shipped_;
+  MountReport report_;
+};
+
+}  // namespace
+
+MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack) {
+  if (!facts.keeps_data) {
+    MountReport report;
+    WarnOfPlainBinds(facts, *stack, &report);
+    return report;
+  }
+  AdaptAbsoluteBinds(facts, stack);
+  return MountPlacer(facts, stack).Run();
+}
+
+}  // namespace swarm::ctl

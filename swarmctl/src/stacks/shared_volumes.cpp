@@ -1,0 +1,132 @@
+#include "stacks/shared_volumes.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "output/words.h"
+#include "stacks/mount_facts.h"
+#include "volumes/labels.h"
+
+namespace swarm::ctl {
+namespace {
+
+// The volumes of which all tasks of the service use one copy.
+std::set<std::string> HomeVolumes(const pb::ServiceSpec& spec) {
+  const auto& labels = spec.annotations().labels();
+  const auto policy = labels.find(std::string(volumes::kPolicyLabel));
+  const pb::Placement& placement = spec.task().placement();
+  if (spec.has_global() || spec.has_global_job() || placement.max_replicas() != 0 ||
+      !placement.preferences().empty() ||
+      (policy != labels.end() && policy->second == volumes::kDisposable)) {
+    return {};
+  }
+  std::set<std::string> out;
+  for (const pb::Mount& mount : spec.task().container().mounts()) {
+    const pb::Driver& driver = mount.volume_options().driver_config();
+    // The device of a network share names a server: "host:/path" or "//host/path".
+    const auto device = driver.options().find("device");
+    const bool local = (driver.name().empty() || driver.name() == "local") &&
+                       (device == driver.options().end() ||
+                        (device->second.starts_with('/') && !device->second.starts_with("//")));
+    if (mount.type() == pb::Mount::VOLUME && local && !mount.source().empty() &&
+        mount.source().find("{{") == std::string::npos) {
+      out.insert(mount.source());
+    }
+  }
+  return out;
+}
+
+struct VolumeGroup {
+  std::vector<std::size_t> services;
+  std::set<std::string> volumes;
+};
+
+// `mounted` has the volumes of each service. Returns the groups of several services.
+std::vector<VolumeGroup> GroupByVolumes(const std::vector<std::set<std::string>>& mounted) {
+  std::map<std::string, std::vector<std::size_t>> users;
+  for (std::size_t i = 0; i < mounted.size(); ++i) {
+    for (const std::string& volume : mounted[i]) users[volume].push_back(i);
+  }
+  std::vector<VolumeGroup> out;
+  std::set<std::size_t> grouped;
+  for (std::size_t first = 0; first < mounted.size(); ++first) {
+    if (!grouped.insert(first).second) continue;
+    VolumeGroup group{{first}, {}};
+    for (std::size_t next = 0; next < group.services.size(); ++next) {
+      for (const std::string& volume : mounted[group.services[next]]) {
+        if (!group.volumes.insert(volume).second) continue;
+        for (const std::size_t user : users[volume]) {
+          if (grouped.insert(user).second) group.services.push_back(user);
+        }
+      }
+    }
+    if (group.services.size() > 1) out.push_back(std::move(group));
+  }
+  return out;
+}
+
+// Returns the step and all that it needs, directly or not.
+std::set<std::size_t> StepsUpTo(std::size_t last, const Plan& plan) {
+  std::set<std::size_t> out = {last};
+  for (std::vector<std::size_t> open = {last}; !open.empty();) {
+    const ServiceStep& step = plan.services[open.back()];
+    open.pop_back();
+    for (const ServiceStep::Need& need : step.needs) {
+      if (out.insert(need.step).second) open.push_back(need.step);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+void LabelNearVolumes(convert::Stack* stack) {
+  constexpr std::size_t kMostNames = 32;
+  std::vector<std::set<std::string>> mounted;
+  mounted.reserve(stack->services.size());
+  for (const auto& [key, service] : stack->services) mounted.push_back(HomeVolumes(service.spec));
+  for (const VolumeGroup& group : GroupByVolumes(mounted)) {
+    for (const std::size_t index : group.services) {
+      std::vector<std::string> others;
+      for (const std::string& volume : group.volumes) {
+        if (!mounted[index].contains(volume)) others.push_back(volume);
+        if (others.size() == kMostNames) break;
+      }
+      if (others.empty()) continue;
+      // A label that the file sets stays.
+      stack->services[index].second.spec.mutable_annotations()->mutable_labels()->insert(
+          {std::string(volumes::kNearLabel), Join(others, ",")});
+    }
+  }
+}
+
+void OrderVolumeUsers(const ClusterState& state, Plan* plan) {
+  std::vector<ServiceStep>& steps = plan->services;
+  std::vector<std::set<std::string>> mounted;
+  mounted.reserve(steps.size());
+  for (const ServiceStep& step : steps) mounted.push_back(HomeVolumes(step.spec));
+  for (const VolumeGroup& group : GroupByVolumes(mounted)) {
+    std::set<std::pair<std::ptrdiff_t, std::size_t>>
+        by_choice;  // the number of nodes, and the step
+    for (const std::size_t index : group.services) {
+      if (steps[index].action != Action::kCreate) continue;
+      const auto nodes = std::ranges::count_if(state.facts.nodes, [&](const pb::Node& node) {
+        return MayRunOn(steps[index].spec, node);
+      });
+      if (nodes > 0) by_choice.emplace(nodes, index);
+    }
+    if (by_choice.empty()) continue;
+    const auto [fewest, first] = *by_choice.begin();
+    const std::set<std::size_t> before = StepsUpTo(first, *plan);
+    for (const auto& [nodes, index] : by_choice) {
+      if (nodes > fewest && !before.contains(index))
+        steps[index].needs.push_back({first, false, false});
+    }
+  }
+}
+
+}  // namespace swarm::ctl

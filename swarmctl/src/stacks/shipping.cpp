@@ -1,0 +1,73 @@
+#include "stacks/shipping.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "compose/paths.h"
+#include "stacks/mount_locations.h"
+
+namespace swarm::ctl {
+namespace {
+
+// The places below `folder` at which the container has something else.
+std::vector<std::string> TargetsBelow(const std::string& folder,
+                                      const pb::ContainerSpec& container) {
+  std::vector<std::string> out;
+  const auto add = [&](const char* base, const std::string& name) {
+    const std::string target = compose::JoinPath(base, name);
+    if (target != folder && compose::IsWithin(target, folder)) out.push_back(target);
+  };
+  for (const pb::Mount& mount : container.mounts()) add("/", mount.target());
+  for (const auto& use : container.secrets()) add("/run/secrets", use.file().name());
+  for (const auto& use : container.configs()) add("/", use.file().name());
+  return out;
+}
+
+// Returns the secret's key.
+std::string DeclareShippedFile(const Shipment::File& file, const convert::Bind& bind,
+                               convert::Stack* stack) {
+  std::string path = bind.path + file.path;
+  convert::StackFile& secret = stack->secrets[path];
+  secret.place = bind.place;
+  secret.labels = {{convert::kNamespace, stack->name}, {kProjectFileLabel, path}};
+  // A secret cannot be empty, but a template's result can.
+  const bool empty = file.data.empty();
+  secret.name = NameForPath(stack->name, empty ? path + "/" : path);
+  secret.data = empty ? R"({{""}})" : file.data;
+  secret.templating = empty ? "golang" : "";
+  return path;
+}
+
+}  // namespace
+
+void AddShipment(const Shipment& shipment, const convert::Bind& bind, pb::ContainerSpec* container,
+                 convert::Stack* stack) {
+  const std::string target = compose::CleanPath(container->mounts(bind.mount).target());
+  const std::vector<std::string> others = TargetsBelow(target, *container);
+  const auto hidden = [&](const std::string& path) {
+    return std::ranges::any_of(
+        others, [&](const std::string& other) { return compose::IsWithin(target + path, other); });
+  };
+  // Like a bind mount, a tmpfs hides the files that the image has in that folder.
+  for (const std::string& folder : shipment.folders) {
+    if (hidden(folder)) continue;
+    pb::Mount* mount = container->add_mounts();
+    mount->set_type(pb::Mount::TMPFS);
+    mount->set_target(target + folder);
+    mount->set_readonly(true);
+    mount->mutable_tmpfs_options()->set_mode(0755);
+  }
+  for (const Shipment::File& file : shipment.files) {
+    if (hidden(file.path)) continue;
+    pb::SecretReference* use = container->add_secrets();
+    use->set_secret_name(DeclareShippedFile(file, bind, stack));
+    use->mutable_file()->set_name(target + file.path);
+    // Owners and umasks differ between checkouts, and must not replace tasks.
+    use->mutable_file()->set_uid("0");
+    use->mutable_file()->set_gid("0");
+    use->mutable_file()->set_mode(file.executable ? 0555 : 0444);
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,319 @@
+// The mounts of projects in real folders, against given facts of a cluster.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "convert/equivalence.h"
+#include "service/payload_version.h"
+#include "service/validation.h"
+#include "stacks/mount_locations.h"
+#include "stacks/project_files.h"
+#include "stacks/project_mounts.h"
+#include "stacks/shared_volumes.h"
+
+namespace swarm::ctl {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+// The node n1 has the project in the folder "node". No node sees the folder "laptop".
+class ProjectMountsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_NE(mkdtemp(root_.data()), nullptr);
+    facts_.keeps_data = true;
+    for (const char* id : {"n1", "n2"}) {
+      facts_.nodes[id].set_id(id);
+      facts_.nodes[id].mutable_description()->set_hostname(id);
+    }
+    facts_.here = {"n1", [this](const std::string& path) { return path.starts_with(At("node")); }};
+  }
+  void TearDown() override { std::filesystem::remove_all(root_); }
+
+  std::string At(const std::string& path) const { return root_ + "/" + path; }
+  void Write(const std::string& path, const std::string& text = "x") const {
+    std::filesystem::create_directories(std::filesystem::path(At(path)).parent_path());
+    std::ofstream(At(path)) << text;
+  }
+  static std::string Service(const std::string& key, const std::string& mounts,
+                             const std::string& more = "") {
+    return "  " + key + ": {image: i, volumes: [" + mounts + "], " + more + "}\n";
+  }
+
+  // Stores the services unless there are errors.
+  MountReport Deploy(const std::string& folder, const std::string& services) {
+    compose::Sources sources;
+    sources.files = {At(folder + "/c.yaml")};
+    sources.name = "s";
+    sources.environment = [&](const std::string& name) {
+      return name == "HOME" ? std::optional(At(folder + "-home")) : std::nullopt;
+    };
+    sources.read = [&](const std::string& path) -> Result<std::string> {
+      if (path == sources.files[0]) return "services:\n" + services;
+      if (path.ends_with("base.yaml")) return "services:\n" + Service("base", "./data:/data");
+      return Status(Code::kNotFound, "no such file");
+    };
+    const auto project = compose::ReadProject(sources);
+    if (!project.ok()) throw std::runtime_error(project.status().message());
+    stack_ = convert::ToStack(*project, sources).value();
+    MountReport report = PlaceMounts(facts_, &stack_);
+    if (!report.errors.empty()) return report;
+    LabelNearVolumes(&stack_);
+    for (const auto& [key, service] : stack_.services) {
+      *facts_.services["s_" + key].mutable_spec() = service.spec;
+    }
+    return report;
+  }
+  void DeployWithEarlierDefaults(const std::string& services) {
+    facts_.keeps_data = false;
+    Deploy("node", services);
+    facts_.keeps_data = true;
+  }
+  void ExpectRefused(const std::string& mounts, const std::string& text) {
+    EXPECT_THAT(Deploy("laptop", Service("a", mounts)).errors,
+                ElementsAre(AllOf(HasSubstr("c.yaml:2:"), HasSubstr(text))));
+  }
+
+  const pb::ServiceSpec& Spec(const std::string& key = "a") const {
+    return facts_.services.at("s_" + key).spec();
+  }
+  const pb::Mount& Mount(const std::string& key = "a", int index = 0) const {
+    return Spec(key).task().container().mounts().at(index);
+  }
+  const auto& Constraints(const std::string& key = "a") const {
+    return Spec(key).task().placement().constraints();
+  }
+  std::vector<std::string> Files(const std::string& key = "a") const {
+    std::vector<std::string> out;
+    for (const auto& use : Spec(key).task().container().secrets()) {
+      out.push_back(use.file().name() + (use.file().mode() == 0555 ? "*" : ""));
+    }
+    return out;
+  }
+  void Leave(const std::string& name, const std::string& node) {
+    swarmd::v1::LocalVolume& copy = facts_.volumes.emplace_back();
+    copy.mutable_volume()->set_name(name);
+    if (name.starts_with('/')) copy.mutable_volume()->set_kind(swarmd::v1::NodeVolume::FOLDER);
+    copy.set_node_id(node);
+    copy.set_stack("s");
+  }
+
+  std::string root_ = testing::TempDir() + "mounts.XXXXXX";
+  const std::string data_ = Service("a", "./data:/data");
+  MountFacts facts_;
+  convert::Stack stack_;
+};
+
+TEST_F(ProjectMountsTest, AFolderTravelsWithoutTheFilesThatOtherMountsHide) {
+  for (const char* name : {"run", "own", "cache/old", "sub/a"})
+    Write(std::string("node/c/") + name);
+  Write("node/c/empty", "");
+  Write("node/other");
+  chmod(At("node/c/run").c_str(), 0700);
+  std::filesystem::create_symlink("sub/a", At("node/c/link"));
+  Deploy("node", Service("a", "./c:/c/:ro, ./other:/c/own:ro, /c/cache"));
+  EXPECT_THAT(Files(), ElementsAre("/c/empty", "/c/link", "/c/run*", "/c/sub/a", "/c/own"));
+  EXPECT_EQ(Mount("a", 1).type(), pb::Mount::TMPFS);
+  EXPECT_THAT(Constraints(), IsEmpty());
+  ExpectRefused("./c:/c:ro", "is missing here");
+}
+
+TEST_F(ProjectMountsTest, ObstaclesAreRefusedWithTheLine) {
+  Write("laptop/large", std::string(kMaxShippedFileBytes + 1, 'x'));
+  ExpectRefused("./large:/l:ro", "more than 500000 bytes");
+  for (int i = 0; i < 200; ++i) Write("laptop/many/" + std::to_string(i));
+  for (const char* copy : {"1", "2", "3", "4"}) {
+    std::filesystem::create_symlink("many", At("laptop/") + copy);
+  }
+  ExpectRefused("./1:/1:ro, ./2:/2:ro, ./3:/3:ro, ./4:/4:ro, ./many:/5:ro", "ship more than 800");
+  Write("laptop/many/more");
+  ExpectRefused("./many:/m:ro", "more than 200 files");
+  ExpectRefused("./many:/m", "add :ro");
+  Write("laptop/c/z");
+  std::filesystem::create_symlink(".", At("laptop/c/loop"));
+  ExpectRefused("./c:/c:ro", "cannot be read");
+  std::filesystem::create_symlink("../large", At("laptop/c/link"));
+  ExpectRefused("./c:/c:ro", "./c/link is a link out of the folder");
+  mkfifo(At("laptop/c/fifo").c_str(), 0600);
+  ExpectRefused("./c:/c:ro", "a pipe");
+  Write("laptop/c/a\xff");
+  ExpectRefused("./c:/c:ro", "not UTF-8");
+  Write("laptop-home/.ssh/key");
+  ExpectRefused("~/.ssh:/k:ro", "home folder");
+  ExpectRefused("'./d{{.Task.Slot}}:/d'", "template");
+  ExpectRefused("{type: bind, source: d, target: /d, bind: {create_host_path: false}}",
+                "create it");
+}
+
+TEST_F(ProjectMountsTest, AFolderThatAServiceWritesDoesNotTravel) {
+  Write("node/data/sub/row");
+  const std::string readers =
+      Service("b", "./data:/d:ro") + Service("c", "./data/sub:/d:ro") + Service("d", ".:/d:ro");
+  // The writer goes on running after the second deployment.
+  for (const std::string& file : {data_ + readers, readers}) {
+    Deploy("node", file);
+    for (const char* key : {"a", "b", "c", "d"}) {
+      EXPECT_THAT(Files(key), IsEmpty());
+      EXPECT_THAT(Constraints(key), ElementsAre("node.id==n1"));
+    }
+  }
+}
+
+TEST_F(ProjectMountsTest, ANodesFolderStaysWhereverTheNextDeploymentComesFrom) {
+  Deploy("node", data_);
+  EXPECT_TRUE(Mount().bind_options().createmountpoint());
+  const pb::ServiceSpec first = Spec();
+  for (const char* folder : {"laptop", "node-copy"}) {
+    Deploy(folder, data_ + Service("b", "./data/sub:/other"));
+    EXPECT_TRUE(convert::SameMeaning(first, Spec()));
+    EXPECT_EQ(Mount("b").source(), At("node/data/sub"));
+    EXPECT_THAT(Constraints("b"), ElementsAre("node.id==n1"));
+  }
+  facts_.here.id = "n2";
+  EXPECT_THAT(Deploy("node", Service("a", "./data:/data, ./new:/new")).errors,
+              ElementsAre(HasSubstr("another of the service's mounts on node n1")));
+  EXPECT_THAT(Deploy("laptop", Service("a", "./other:/data")).warnings,
+              ElementsAre(HasSubstr("its data is not moved")));
+}
+
+TEST_F(ProjectMountsTest, ALaptopsChoicesStayOnANode) {
+  for (const char* file : {"laptop/data/.gitkeep", "laptop/f", "node/data/row", "node/f"})
+    Write(file);
+  const std::string file = Service("a", "./data:/data, ./f:/f");
+  EXPECT_THAT(Deploy("laptop", file).warnings, ElementsAre(HasSubstr("read-only copy")));
+  EXPECT_EQ(Mount().source(), "s_data.c2bbd0a0");
+  const pb::ServiceSpec first = Spec();
+  EXPECT_THAT(Deploy("node", file).choices.at(0), HasSubstr("the copy here is not used"));
+  EXPECT_TRUE(convert::SameMeaning(first, Spec()));
+  EXPECT_THAT(Deploy("laptop", file + Service("b", "./data/sub:/d")).errors,
+              ElementsAre(HasSubstr("would not share its files")));
+}
+
+TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderTravelsOnceItHasFiles) {
+  EXPECT_THAT(Deploy("laptop", Service("a", "./c:/c:ro")).warnings,
+              ElementsAre(HasSubstr("does not exist")));
+  Write("laptop/c/f");
+  Deploy("laptop", Service("a", "./c:/c:ro"));
+  EXPECT_THAT(Files(), ElementsAre("/c/f"));
+}
+
+TEST_F(ProjectMountsTest, AServiceIsNotTiedToANodeThatItAvoids) {
+  Deploy("node", Service("a", "./d:/d", "deploy: {placement: {constraints: [node.id!=n1]}}"));
+  EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
+}
+
+TEST_F(ProjectMountsTest, ALabelAloneBindsNoFolder) {
+  Deploy("laptop", Service("a", "", "deploy: {labels: {'swarm.mount:./data': 'n1:/srv'}}"));
+  Deploy("laptop", data_);
+  EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
+}
+
+TEST_F(ProjectMountsTest, ServicesFromBeforeTheSwitchStayWhereTheyRan) {
+  const std::string file = data_ + Service("b", "./data:/data") + Service("c", "./data:/data");
+  DeployWithEarlierDefaults(file);
+  const std::string before = Mount().DebugString();
+  facts_.last_nodes = {{"s_a", {"n2"}}, {"s_b", {"n1"}}, {"s_c", {"n1", "n2"}}};
+  for (const char* folder : {"laptop", "node"}) {
+    EXPECT_THAT(Deploy(folder, file).warnings, ElementsAre(HasSubstr("no single node")));
+    for (const char* key : {"a", "b", "c"}) EXPECT_EQ(Mount(key).DebugString(), before);
+    EXPECT_THAT(Constraints("a"), ElementsAre("node.id==n2"));
+    EXPECT_THAT(Constraints("b"), ElementsAre("node.id==n1"));
+    EXPECT_THAT(Constraints("c"), IsEmpty());
+  }
+}
+
+TEST_F(ProjectMountsTest, TheSwitchCuresAMissingFolderOnASingleNode) {
+  facts_.nodes.erase("n2");
+  DeployWithEarlierDefaults(data_);
+  EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
+  EXPECT_TRUE(Mount().bind_options().createmountpoint());
+}
+
+TEST_F(ProjectMountsTest, TheDataOfARemovedStackIsFound) {
+  Leave("/srv/s/db/data", "n2");
+  Leave(NameForPath("s", "./data"), "n1");
+  const std::string file = data_ + Service("b", "./db/data:/data");
+  Deploy("node", file);
+  EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
+  EXPECT_EQ(Mount("b").source(), "/srv/s/db/data");
+  EXPECT_THAT(Constraints("b"), ElementsAre("node.id==n2"));
+  facts_.services.clear();
+  Leave("/srv/s/data", "n2");
+  EXPECT_THAT(Deploy("node", file).errors, ElementsAre(HasSubstr("volume forget")));
+  facts_.volumes.back().set_state(swarmd::v1::LocalVolume::SET_ASIDE);
+  EXPECT_THAT(Deploy("node", file).errors, IsEmpty());
+}
+
+TEST_F(ProjectMountsTest, OnlyTheShortFormMakesAnAbsoluteFolder) {
+  DeployWithEarlierDefaults(Service("a", "/old:/o"));
+  Deploy("laptop",
+         Service("a",
+                 "/srv/a:/a, /run/docker.sock:/s, /old:/o, {type: bind, source: /b, target: /b}"));
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(Mount("a", i).bind_options().createmountpoint(), i == 0);
+}
+
+TEST_F(ProjectMountsTest, EarlierDefaultsOnlyWarn) {
+  facts_.keeps_data = false;
+  EXPECT_THAT(Deploy("node", data_).warnings,
+              ElementsAre(AllOf(HasSubstr("c.yaml:2:"), HasSubstr("configs"))));
+  EXPECT_FALSE(Mount().has_bind_options());
+  facts_.nodes.erase("n2");
+  EXPECT_THAT(Deploy("node", data_).warnings, ElementsAre(HasSubstr("create it")));
+  Write("node/data/row");
+  EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
+}
+
+TEST_F(ProjectMountsTest, PathsOfOtherFilesCountFromTheProject) {
+  EXPECT_THAT(
+      Deploy("laptop",
+             "  a: {extends: {file: ../base.yaml, service: base}}\ninclude: [sub/base.yaml]")
+          .choices,
+      ElementsAre(HasSubstr("mount ../data of s_a"), HasSubstr("mount ./sub/data of s_base")));
+}
+
+TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
+  for (const std::string& stack : {std::string("s"), std::string(43, 's')}) {
+    for (const std::string& path : {std::string("."), "../ü _" + std::string(300, 'x')}) {
+      EXPECT_TRUE(
+          services::CheckSecretName(services::NameOfVersion(NameForPath(stack, path), "")).ok());
+    }
+  }
+  EXPECT_NE(NameForPath("s", "./a/b"), NameForPath("s", "./a-b"));
+}
+
+TEST_F(ProjectMountsTest, ConnectedServicesGetOneHome) {
+  Deploy("laptop",
+         Service("a", "v1:/1, nfs:/n") + Service("b", "v2:/2") +
+             Service("c", "v1:/1, v2:/2",
+                     "depends_on: [b], deploy: {placement: {constraints: [node.id==n2]}}") +
+             Service("d", "v1:/1, v3:/3", "deploy: {mode: global}") +
+             Service("e", "v3:/3, nfs:/n") +
+             Service("f", "v1:/1", "deploy: {labels: {swarm.volumes: disposable}}") +
+             "volumes: {v1: {}, v2: {}, v3: {}, nfs: {driver_opts: {type: nfs, device: ':/x'}}}");
+  std::vector<std::string> near;
+  near.reserve(stack_.services.size());
+  for (const auto& [key, service] : stack_.services) {
+    auto labels = service.spec.annotations().labels();
+    near.push_back(labels["swarm.volumes.near"]);
+  }
+  EXPECT_THAT(near, ElementsAre("s_v2", "s_v1", "", "", "", ""));
+  ClusterState state;
+  state.keeps_data = true;
+  state.facts.nodes = {facts_.nodes["n1"], facts_.nodes["n2"]};
+  const Plan plan = MakePlan(stack_, state, false, WallTime());
+  EXPECT_EQ(plan.services[0].needs.at(0).step, 2U);
+  EXPECT_THAT(plan.services[1].needs, IsEmpty());
+}
+
+}  // namespace
+}  // namespace swarm::ctl

@@ -1,0 +1,106 @@
+// The mounts of a Compose project in real containers: deployed on a node, from a folder that the
+// node does not see, and by a deployer.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "../docker_socket/socket_rig.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
+
+class StackMountsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (const auto why = TestCluster::NoHosts()) GTEST_SKIP() << *why;
+    cluster_.defaults() = ContainerNode("oci", Host::kLoopback);
+    cluster_.defaults().version3 = true;
+    ASSERT_TRUE(cluster_.StartNode("n1"));
+    LoadToolImage(manager());
+  }
+
+  TestNode& manager() { return cluster_["n1"]; }
+  void InProject(const std::string& script) {
+    Shell({}, "cd " + project_.path() + " && " + script);
+  }
+  void WriteProject(const std::string& mounts, const std::string& constraint = "") {
+    WriteText(project_ / "compose.yaml",
+              "services:\n  app: {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, "
+              "volumes: [" +
+                  mounts + "], deploy: {update_config: {monitor: 1ms}, placement: {constraints: [" +
+                  constraint + "]}}}");
+  }
+  Words Deploy(const std::string& file = "compose.yaml") const {
+    return {"stack", "deploy", "s", "--wait", "--max-failures=1", "-c", project_ / file};
+  }
+  // Returns the command line of a swarmctl with a new grant.
+  Words Granted(const std::string& role) {
+    manager().GoodCtl(
+        {"access", "grant", role, "--role", role, "--stack=s", "--out", project_ / role});
+    return {swarmctl_, "-s", "tcp://" + manager().address(), "--credentials", project_ / role};
+  }
+  // The socket is the node's, but the folder is another one than the node has there.
+  std::string DeployFromLaptop() {
+    const std::string script =
+        "cd " + project_.path() +
+        R"( && mkdir -p copy && mount -t tmpfs tmpfs copy && cp compose.yaml copy && exec "$@")";
+    return Good(Execute(
+        Words{"unshare", "--mount", "sh", "-c", script, "-", swarmctl_, "-s", manager().socket()} +
+        Deploy("copy/compose.yaml")));
+  }
+  std::string InTask(const std::string& script) {
+    return manager().GoodCtl({"exec", "s_app", "--", "sh", "-c", script});
+  }
+
+  const std::string swarmctl_ = BuildDirectory() + "/bin/swarmctl";
+  TemporaryFolder project_;
+  TestCluster cluster_;
+};
+
+TEST_F(StackMountsTest, ADeployersFilesTravelToAnotherNode) {
+  ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
+  InProject(
+      "mkdir -p conf/sub conf/none && echo hunter2 > conf/sub/key && touch conf/empty && "
+      "printf '#!/bin/sh\\necho ran' > conf/run && chmod +x conf/run");
+  WriteProject("./conf:/conf:ro, ./data:/conf/data", "node.role==worker");
+  const Words deploy = Granted("deployer") + Deploy();
+  EXPECT_THAT(Good(Execute(deploy)), AllOf(HasSubstr("mount ./conf of s_app travels"),
+                                           HasSubstr("mount ./data of s_app is the volume")));
+  EXPECT_EQ(InTask("cd /conf && ./run && cat empty sub/key && ls none && ! touch new && echo kept "
+                   "> data/row"),
+            "ran\nhunter2\n");
+  EXPECT_THAT(Good(Execute(Granted("viewer") + Words{"secret", "ls", "--format=json"})),
+              AllOf(HasSubstr("./conf/sub/key"), Not(HasSubstr("\"data\": \"a"))));
+  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
+
+  InProject("echo two > conf/sub/key && rm conf/run");
+  EXPECT_THAT(Good(Execute(deploy)), Not(HasSubstr("removed")));
+  EXPECT_EQ(InTask("cd /conf && test ! -e run && cat sub/key data/row"), "two\nkept\n");
+  // No rollback needs the first versions any more.
+  InProject("echo three > conf/sub/key");
+  EXPECT_THAT(Good(Execute(deploy)), AllOf(testing::ContainsRegex("s_conf-run.{9} removed"),
+                                           testing::ContainsRegex("s_conf-sub-key.{9} removed")));
+  EXPECT_THAT(manager().Ctl({"stack", "rm", "s"}).err, HasSubstr("s_data."));
+  EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
+}
+
+TEST_F(StackMountsTest, DataStaysWhereTheFirstDeploymentPutIt) {
+  WriteProject("./data:/data, " + project_ / "absolute:/absolute");
+  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr(project_ / "data on node n1"));
+  InTask("echo kept > /data/row");
+  InProject("test -s data/row -a -d absolute");
+  EXPECT_THAT(DeployFromLaptop(), HasSubstr("service s_app unchanged"));
+  EXPECT_THAT(manager().Ctl({"stack", "rm", "s"}).err, HasSubstr(project_ / "data"));
+
+  WriteProject("./data:/data, ./new:/new");
+  EXPECT_THAT(DeployFromLaptop(), HasSubstr("mount ./new of s_app is the volume"));
+  EXPECT_EQ(InTask("cat /data/row"), "kept\n");
+}
+
+}  // namespace
+}  // namespace swarm::test
