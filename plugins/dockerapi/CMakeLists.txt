@@ -12,10 +12,11 @@ swarm_add_plugin(dockerapi
           src/swarm/service_spec.cpp src/swarm/services.cpp src/swarm/shapes.cpp src/swarm/streams.cpp
           src/swarm/system.cpp src/swarm/task_parts.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
           src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
+          src/swarm/volume_copies.cpp src/swarm/volume_prune.cpp
           ${rights} ${tasks}
   LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
-       swarm_spec PkgConfig::absl_strings)
+       swarm_spec swarm_volume_roles PkgConfig::absl_strings)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 # What every request passes, and the routes for services and tasks.
 swarm_optimise_sources(dockerapi_lib src/api*.cpp src/async.cpp src/filters.cpp src/json_*.cpp src/manager.cpp

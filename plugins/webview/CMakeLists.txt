@@ -30,7 +30,7 @@ add_custom_command(OUTPUT ${assets}
 swarm_add_plugin(webview
   SOURCES src/actions.cpp src/event_stream.cpp src/failed_logins.cpp src/health.cpp src/lists.cpp
           src/live.cpp src/logs.cpp src/page_server.cpp src/reports.cpp src/responses.cpp src/tally.cpp
-          src/terminals.cpp src/token.cpp src/webview.cpp ${assets}
+          src/terminals.cpp src/token.cpp src/volume_cache.cpp src/webview.cpp ${assets}
   LINK swarm::api swarm_access_roles swarm_audit_roles swarm_http_server swarm_base swarm_pki swarm_spec
        OpenSSL::Crypto)
 # A change of the page then compiles nothing else.

@@ -25,6 +25,16 @@ bool MayBeSameVolume(std::string_view ours, std::string_view theirs) {
   return ours == theirs;
 }
 
+bool AnyMounts(const std::vector<std::shared_ptr<const pb::Service>>& services,
+               std::string_view volume) {
+  return std::ranges::any_of(services, [volume](const auto& service) {
+    return std::ranges::any_of(
+        service->spec().task().container().mounts(), [volume](const pb::Mount& mount) {
+          return mount.type() != pb::Mount::BIND && MayBeSameVolume(volume, mount.source());
+        });
+  });
+}
+
 std::string RepositoryOf(const std::string& image) {
   const auto reference = registry::ParseReference(image);
   return reference.ok() ? reference->FamiliarName() : std::string();
@@ -59,7 +69,7 @@ Ownership::Ownership(const Viewpoint& from) : from_(from) {
       (own ? own_images_ : other_images_).insert(RepositoryOf(spec->task().container().image()));
     }
     note(StackOf(service->spec().annotations()));
-    if (!own) other_services_.push_back(std::move(service));
+    (own ? own_services_ : other_services_).push_back(std::move(service));
     return true;
   });
   // A stack that a grant names has its names before it is deployed, and after it was removed.
@@ -105,12 +115,20 @@ bool Ownership::OwnsVolume(std::string_view name) const {
 }
 
 bool Ownership::OthersMount(std::string_view volume) const {
-  return std::ranges::any_of(other_services_, [volume](const auto& service) {
-    return std::ranges::any_of(
-        service->spec().task().container().mounts(), [volume](const pb::Mount& mount) {
-          return mount.type() != pb::Mount::BIND && MayBeSameVolume(volume, mount.source());
-        });
-  });
+  return AnyMounts(other_services_, volume);
+}
+
+bool Ownership::OwnsData(std::string_view volume, const std::string& stack) const {
+  if (!OwnsVolume(volume)) return false;
+  // Others may have been given a volume that the caller had first, for example for backups.
+  if (AnyMounts(own_services_, volume)) return true;
+  return (stack.empty() || from_.caller.Sees(stack)) && !OthersMount(volume);
+}
+
+bool Ownership::OwnsService(const std::string& name) const {
+  const auto found = from_.view->Find<pb::Service>(By::Name(name));
+  if (!found.ok() || found->empty()) return OwnsName(name, "_");
+  return from_.Owns(found->front()->spec().annotations());
 }
 
 bool Ownership::OthersAnswerTo(const std::string& name, const std::string& network_id) const {

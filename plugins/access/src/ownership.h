@@ -29,6 +29,10 @@ class Ownership {
   // Whether a volume's name, which may hold templates, can only mean a volume of the caller's.
   bool OwnsVolume(std::string_view name) const;
   bool OthersMount(std::string_view volume) const;
+  // Whether the data in a named volume is the caller's. `stack` is that of a stored copy, or empty.
+  bool OwnsData(std::string_view volume, const std::string& stack) const;
+  // Whether the service of this name, which may have been removed, is the caller's.
+  bool OwnsService(const std::string& name) const;
   // Whether a service of others answers to this name on the network.
   bool OthersAnswerTo(const std::string& name, const std::string& network_id) const;
   // Whether the caller may load and remove images of this name.
@@ -40,6 +44,7 @@ class Ownership {
   bool OwnsName(std::string_view name, std::string_view separators) const;
 
   const Viewpoint& from_;
+  std::vector<std::shared_ptr<const pb::Service>> own_services_;
   std::vector<std::shared_ptr<const pb::Service>> other_services_;
   std::set<std::string> other_stacks_;  // in lower case, as the store compares names
   std::set<std::string> own_images_;    // without tags

@@ -13,6 +13,7 @@
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "volume_checks.h"
 
 namespace swarm::access {
 namespace {
@@ -74,6 +75,7 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                   " of its containers names none of " + StacksText(lookups));
   }
   SWARM_RETURN_IF_ERROR(CheckReach(lookups, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups.from, spec, stored));
   // Managers store a service without looking for its networks. A check may name one that is only
   // planned.
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
@@ -258,6 +260,31 @@ Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request,
   return CheckImageName(lookups, request.image());
 }
 
+Status Check(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckNewVolume(lookups, request);
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::LocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckOwnVolume(lookups, request.name());
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::ExportLocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckOwnVolume(lookups, request.name());
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::ImportLocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckOwnVolume(lookups, request.name());
+}
+
+Status Check(Lookups& lookups, const swarmd::v1::MoveLocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckOwnVolume(lookups, request.name());
+}
+
 }  // namespace
 
 template <class Request>
@@ -295,5 +322,10 @@ template Status WithinStacks<swarmd::v1::TaskStreamRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::ListRecordsRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::LoadImagesRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::RemoveImageRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::CreateLocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::LocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::ExportLocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::ImportLocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::MoveLocalVolumeRequest>(Lookups&, Payload*);
 
 }  // namespace swarm::access

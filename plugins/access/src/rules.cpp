@@ -10,6 +10,7 @@
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "swarmkit/v1/watch.pb.h"
+#include "volume_checks.h"
 
 namespace swarm::access {
 namespace {
@@ -54,6 +55,10 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
      Visible<swarmd::v1::ListRecordsResponse>},
     {"swarmd.v1.Images/ListImages", kViewer, nullptr, Visible<swarmd::v1::ListImagesResponse>},
+    {"swarmd.v1.LocalVolumes/ListLocalVolumes", kViewer, nullptr,
+     Visible<swarmd::v1::ListLocalVolumesResponse>},
+    {"swarmd.v1.LocalVolumes/ListVolumeNotices", kViewer, nullptr,
+     Visible<swarmd::v1::ListVolumeNoticesResponse>},
 
     // Changing a stack, and entering its tasks.
     {"docker.swarmkit.v1.Control/CreateService", kDeployer, WithinStacks<pb::CreateServiceRequest>},
@@ -77,6 +82,19 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.Images/LoadImages", kDeployer, WithinStacks<swarmd::v1::LoadImagesRequest>, nullptr,
      CheckLaterPiece},
     {"swarmd.v1.Images/RemoveImage", kDeployer, WithinStacks<swarmd::v1::RemoveImageRequest>},
+    {"swarmd.v1.LocalVolumes/CreateLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::CreateLocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
+    {"swarmd.v1.LocalVolumes/RemoveLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::LocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
+    {"swarmd.v1.LocalVolumes/ForgetLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::LocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
+    {"swarmd.v1.LocalVolumes/ExportLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::ExportLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
+    {"swarmd.v1.LocalVolumes/ImportLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::ImportLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>,
+     CheckLaterImport},
+    {"swarmd.v1.LocalVolumes/MoveLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::MoveLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
 
     // The cluster itself.
     {"docker.swarmkit.v1.Control/UpdateCluster", kAdmin},
@@ -117,6 +135,8 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.EngineHosts/"},
     {"swarmd.v1.ImageCache/"},
     {"swarmd.v1.Managers/"},
+    {"swarmd.v1.NodeVolumes/"},
+    {"swarmd.v1.OwnVolumes/"},
     {"swarmd.v1.SharedLog/"},
     {"swarmd.v1.TaskStreamBroker/"},
     {"swarmd.v1.UsageReports/"},

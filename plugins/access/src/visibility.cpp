@@ -1,5 +1,6 @@
 #include "visibility.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "ownership.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -252,6 +254,64 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
   return Status::Ok();
 }
 
+bool SeesCopy(const Viewpoint& from, const Ownership& names, const v1::LocalVolume& copy) {
+  const v1::NodeVolume& volume = copy.volume();
+  if (volume.kind() == v1::NodeVolume::SLOT) {
+    const auto service = from.view->Get<pb::Service>(volume.slot().service_id());
+    if (service) return from.Owns(service->spec().annotations());
+  }
+  if (from.caller.Sees(copy.stack())) return true;
+  return volume.kind() == v1::NodeVolume::NAMED &&
+         (names.OwnsData(volume.name(), copy.stack()) ||
+          from.Permits({privileges::Kind::kVolume, volume.name()}, nullptr));
+}
+
+// Takes out the values of options, and the users in other stacks.
+void RedactCopy(const Viewpoint& from, const Ownership& names, v1::LocalVolume* copy) {
+  for (auto& [name, value] : *copy->mutable_volume()->mutable_options()) value = kHidden;
+  if (from.caller.stacks.empty()) return;
+  const auto keep_own = [&names](auto* list, const auto& service_of) {
+    const auto foreign = [&](const auto& item) { return !names.OwnsService(service_of(item)); };
+    list->erase(std::remove_if(list->begin(), list->end(), foreign), list->end());
+  };
+  keep_own(copy->mutable_claims(), [](const auto& claim) { return claim.service(); });
+  keep_own(copy->mutable_services(), [](const std::string& service) { return service; });
+  keep_own(copy->mutable_tasks(),
+           [](const std::string& task) { return task.substr(0, task.find('.')); });
+}
+
+Status Fill(const Viewpoint& from, const v1::ListLocalVolumesResponse& in,
+            v1::ListLocalVolumesResponse* out) {
+  *out->mutable_warnings() = in.warnings();
+  const Ownership names(from);
+  for (const v1::LocalVolume& copy : in.volumes()) {
+    if (!SeesCopy(from, names, copy)) continue;
+    v1::LocalVolume* shown = out->add_volumes();
+    *shown = copy;
+    RedactCopy(from, names, shown);
+  }
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::ListVolumeNoticesResponse& in,
+            v1::ListVolumeNoticesResponse* out) {
+  ShowAll(from, in.notices(), out->mutable_notices());
+  return Status::Ok();
+}
+
+// These two answer requests whose volume has been checked.
+Status Fill(const Viewpoint& from, const v1::LocalVolume& in, v1::LocalVolume* out) {
+  *out = in;
+  RedactCopy(from, Ownership(from), out);
+  return Status::Ok();
+}
+
+Status Fill(const Viewpoint& from, const v1::VolumeTransfer& in, v1::VolumeTransfer* out) {
+  *out = in;
+  if (in.has_volume()) RedactCopy(from, Ownership(from), out->mutable_volume());
+  return Status::Ok();
+}
+
 }  // namespace
 
 const std::string& StackOf(const pb::Annotations& annotations) {
@@ -309,6 +369,10 @@ SWARM_VISIBLE(v1::GetTaskSummaryResponse);
 SWARM_VISIBLE(v1::GetUsageResponse);
 SWARM_VISIBLE(v1::ListRecordsResponse);
 SWARM_VISIBLE(v1::ListImagesResponse);
+SWARM_VISIBLE(v1::ListLocalVolumesResponse);
+SWARM_VISIBLE(v1::ListVolumeNoticesResponse);
+SWARM_VISIBLE(v1::LocalVolume);
+SWARM_VISIBLE(v1::VolumeTransfer);
 #undef SWARM_VISIBLE
 
 }  // namespace swarm::access

@@ -258,5 +258,76 @@ TEST_F(DeployerTest, LoadsImagesOnlyUnderNamesThatNoOtherStackRuns) {
   EXPECT_TRUE(served_->context()->cancelled());
 }
 
+TEST_F(DeployerTest, UsesOnlyTheDataOfItsStacks) {
+  Put(Parsed<pb::Service>("id: 'db' spec " + SpecText("shop_db", "shop", "", Volume("shop_rows"))));
+  Put(Parsed<pb::Service>("id: 'dump' spec " + SpecText("dump", "", "", Volume("shop_rows"))));
+  Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop")));
+  Put(Parsed<pb::Service>("id: 'root' spec " + SpecText("shop_root", "shop", "", kBindMount)));
+  PutCopy("volume { name: 'shop_imported' }");
+  PutCopy("volume { name: 'shop_us_data' } stack: 'shop_us'");
+  PutCopy("volume { name: '/srv/shop' kind: FOLDER } stack: 'shop'");
+  PutCopy("volume { name: 'of-web' kind: SLOT slot { service_id: 'web' } }");
+  PutCopy("volume { name: 'of-root' kind: SLOT slot { service_id: 'root' } }");
+  PutCopy("volume { name: 'shop_slot' kind: SLOT slot { service_id: 'blog-web' } } stack: 'shop'");
+  PutCopy(R"(volume { name: 'shop_etc' options { key: 'o' value: 'bind' }
+                                       options { key: 'device' value: '/etc' } })");
+  const auto use = [this](const std::string& name) {
+    return Send<api::ExportLocalVolumeRequest>("/swarmd.v1.LocalVolumes/ExportLocalVolume",
+                                               "name: '" + name + "'");
+  };
+  for (const char* name : {"shop_new", "shop_rows", "shop_imported", "of-web"}) {
+    EXPECT_EQ(use(name), "allowed") << name;
+  }
+  for (const char* name :
+       {"", "data", "shop_eu_data", "shop_us_data", "shop_lent", "shop_slot", "shop_/../x"}) {
+    EXPECT_THAT(use(name), Says("none of the stacks of the grant ci (shop)")) << name;
+  }
+  EXPECT_THAT(use("/srv/shop"), Says("needs the role admin"));
+  EXPECT_THAT(use("of-root"), Says("may not have mount:/etc"));
+  EXPECT_THAT(use("shop_etc"), Says("may not have mount:/etc"));
+  EXPECT_THAT(Call(*ci_, "/swarmd.v1.LocalVolumes/ListLocalVolumes", {}).answer,
+              testing::AllOf(Says("shop_imported"), Says("of-web"), testing::Not(Says("shop_us")),
+                             testing::Not(Says("shop_slot"))));
+}
+
+TEST_F(DeployerTest, ANewVolumeReachesNeitherTheNodeNorAnotherStack) {
+  const auto create = [this](const std::string& more) {
+    return Send<api::CreateLocalVolumeRequest>("/swarmd.v1.LocalVolumes/CreateLocalVolume",
+                                               "name: 'shop_data' " + more);
+  };
+  const std::string stack = std::string("labels { key: '") + kStackLabel + "' value: ";
+  EXPECT_EQ(create(stack + "'shop' } options { key: 'type' value: 'tmpfs' }"), "allowed");
+  EXPECT_THAT(create(stack + "'blog' }"), Says("another stack"));
+  EXPECT_THAT(create("labels { key: 'swarm.slot' }"), Says("another stack"));
+  EXPECT_THAT(create("options { key: 'o' value: 'bind' } options { key: 'device' value: '/etc' }"),
+              Says("volume shop_data may not have mount:/etc"));
+}
+
+TEST_F(DeployerTest, AnImportCannotChangeItsVolume) {
+  using Request = api::ImportLocalVolumeRequest;
+  ASSERT_EQ(Send<Request>("/swarmd.v1.LocalVolumes/ImportLocalVolume", "name: 'shop_a'"),
+            "allowed");
+  const auto arrives = [this](const std::string& text) {
+    bool arrived = false;
+    streams_.back()->Send(Payload::Of(Parsed<Request>(text)), [](bool) {});
+    served_->Read([&arrived](const std::optional<Payload>& next) { arrived = next.has_value(); });
+    sim_.Settle();
+    return arrived;
+  };
+  EXPECT_TRUE(arrives("data: 'rows'"));
+  EXPECT_FALSE(arrives("name: 'blog_a'"));
+}
+
+TEST_F(DeployerTest, AsksToBeNearItsOwnVolumesOnly) {
+  const auto near = [](const std::string& names) {
+    std::string spec = SpecText("shop_web", "shop");
+    return spec.insert(spec.find("labels"),
+                       "labels { key: 'swarm.volumes.near' value: '" + names + "' } ");
+  };
+  Put(Parsed<pb::Service>("id: 'web' spec " + near("given")));
+  EXPECT_EQ(Update(near("given,shop_a, shop_b")), "allowed");
+  EXPECT_THAT(Update(near("shop_a,blog_a")), Says("swarm.volumes.near: volume blog_a is in none"));
+}
+
 }  // namespace
 }  // namespace swarm::access

@@ -22,6 +22,7 @@
 #include "swarm/simulation.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/control.pb.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::access {
 
@@ -70,6 +71,7 @@ class GuardTest : public testing::Test {
                 root_rotation { ca_key: 'VALUE' } }
       unlock_keys { key: 'VALUE' } network_bootstrap_keys { key: 'VALUE' })"));
     Put(Parsed<pb::Extension>("id: 'kind' annotations { name: 'swarm-grant' }"));
+    Put(Parsed<pb::Extension>("id: 'copies' annotations { name: 'swarmd.local-volume' }"));
     table_->Attach(store_);
     filter_ = router_.AddFilter(guard_);
   }
@@ -104,6 +106,21 @@ class GuardTest : public testing::Test {
       Write([&](Transaction& tx) { return tx.Create(std::make_shared<Object>(object)); });
       known_.push_back(store_.Read()->Get<Object>(object.id()));
     }
+  }
+
+  // Stores a LocalVolume as the plugin local-volumes does.
+  void PutCopy(const std::string& text) {
+    const auto copy = Parsed<api::LocalVolume>(text);
+    pb::Resource resource;
+    resource.set_id("copy" + std::to_string(known_.size()));
+    resource.set_kind(volumes::kCopyKind);
+    resource.mutable_annotations()->set_name(resource.id());
+    auto* index = resource.mutable_annotations()->add_indices();
+    index->set_key(volumes::kCopyNameIndex);
+    index->set_val(copy.volume().name());
+    resource.mutable_payload()->PackFrom(copy);
+    Put(resource);
+    known_.push_back(std::make_shared<api::LocalVolume>(copy));
   }
 
   // It lasts an hour. Its token is "SWMGRT-1-NAME-secret".
@@ -242,7 +259,8 @@ class GuardTest : public testing::Test {
           continue;
         }
         const FieldDescriptor* id = known->GetDescriptor()->FindFieldByName("id");
-        if (request.find(known->GetReflection()->GetString(*known, id)) == std::string::npos)
+        if (id == nullptr ||
+            request.find(known->GetReflection()->GetString(*known, id)) == std::string::npos)
           continue;
         response->GetReflection()->MutableMessage(response, field)->CopyFrom(*known);
       }

@@ -23,7 +23,8 @@ bool IsForNodes(const rpc::Method& method) {
   if (method.short_name == "GetRootCACertificate") return false;
   return method.local == rpc::Answer::ABSENT || method.anonymous ||
          std::ranges::count(method.roles, "swarm-worker") > 0 ||
-         method.service == "swarmd.v1.ImageCache" || method.short_name == "GetLink";
+         method.service == "swarmd.v1.ImageCache" || method.service == "swarmd.v1.NodeVolumes" ||
+         method.service == "swarmd.v1.OwnVolumes" || method.short_name == "GetLink";
 }
 
 bool IsForViewers(const rpc::Method& method) {
@@ -39,7 +40,7 @@ bool IsForDeployers(const rpc::Method& method) {
   if (IsForViewers(method) || method.service == "swarmd.v1.TaskStreams") return true;
   if (IsForNodes(method)) return false;
   for (const char* kind :
-       {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages"}) {
+       {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages", "LocalVolume"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;
@@ -77,6 +78,10 @@ class RulesTest : public GuardTest {
     Put(Parsed<pb::Config>(head("config") + " data: 'VALUE' }"));
     Put(Parsed<pb::Volume>(head("volume") +
                            " driver { name: 'csi' options {key: 'login' value: 'VALUE'} } }"));
+    PutCopy("stack: '" + stack + "' volume { name: '" + stack +
+            "_data' options {key: 'o' value: 'VALUE'} } services: ['shop_x', 'blog_x'] "
+            "tasks: ['shop_x.1', 'blog_x.1'] claims { service: 'blog_removed' }");
+    Know<swarmd::v1::VolumeNotice>("stack: '" + stack + "'");
     Know<swarmd::v1::ServiceUsage>("stack: '" + stack + "'");
     Know<swarmd::v1::TaskUsage>("stack: '" + stack + "'");
     Know<swarmd::v1::AuditRecord>("stack: '" + stack + "'");
@@ -135,7 +140,7 @@ class RulesTest : public GuardTest {
     } else if (word.ends_with("_id")) {
       fields->SetString(message, field, stack + "-" + word.substr(0, word.size() - 3));
     } else if (word == "name" || word == "image") {
-      fields->SetString(message, field, stack + "-app:1");
+      fields->SetString(message, field, stack + "_app:1");
     }
   }
 
@@ -226,7 +231,7 @@ TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
       ++filtered;
     }
   }
-  EXPECT_GE(filtered, 32);
+  EXPECT_GE(filtered, 36);
 }
 
 TEST_F(RulesTest, AnAdminMayDoAllButWhatNodesDo) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "access/checks.h"
+#include "base/strings.h"
 #include "field_changes.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -19,6 +20,7 @@
 #include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/raft.pb.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::audit {
 
@@ -41,6 +43,7 @@ struct MethodRule {
   Parser request = nullptr;
   Parser response = nullptr;
   std::optional<Table> table = std::nullopt;  // in which the object is before the call
+  RecordAt when = RecordAt::kFirstAnswer;
 };
 
 namespace {
@@ -311,12 +314,73 @@ bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
+std::string HostnameOf(const FinishedCall& call, const std::string& node_id) {
+  const auto node = call.view ? call.view->Get<pb::Node>(node_id) : nullptr;
+  return node && !node->description().hostname().empty() ? node->description().hostname() : node_id;
+}
+
+// Returns the copy that a request names, as it was before the call. If that is not known, the
+// result has only the node of the request.
+api::LocalVolume RequestedCopy(const ParsedCall& parsed) {
+  const std::string node = TextField(parsed.request, "node_id");
+  std::vector<api::LocalVolume> copies;
+  if (parsed.call.view) {
+    copies = volumes::StoredCopies(*parsed.call.view, TextField(parsed.request, "name"));
+  }
+  const bool several = copies.size() > 1;
+  std::erase_if(copies, [&](const api::LocalVolume& copy) {
+    if (node.empty()) return several && copy.state() == api::LocalVolume::SET_ASIDE;
+    return node != copy.node_id() && node != copy.hostname();
+  });
+  if (copies.size() == 1) return copies.front();
+  api::LocalVolume unknown;
+  unknown.set_hostname(HostnameOf(parsed.call, node));
+  return unknown;
+}
+
+bool LocalVolumeUsed(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request == nullptr) return true;
+  const auto* transfer = dynamic_cast<const api::VolumeTransfer*>(parsed.response);
+  const auto* after = static_cast<const api::LocalVolume*>(
+      transfer != nullptr ? Child(transfer, "volume") : parsed.response);
+  const api::LocalVolume before = RequestedCopy(parsed);
+  const api::LocalVolume& copy = after != nullptr ? *after : before;
+  record->set_name(TextField(parsed.request, "name"));
+  record->set_stack(copy.stack());
+  std::vector<std::string> words;
+  const auto add_node = [&words](const char* preposition, const std::string& node) {
+    if (!node.empty()) words.push_back(absl::StrCat(preposition, " node ", node));
+  };
+  if (transfer != nullptr && after == nullptr) words.emplace_back("begun");
+  if (const auto* move = dynamic_cast<const api::MoveLocalVolumeRequest*>(parsed.request)) {
+    add_node("from", before.hostname());
+    add_node("to", after != nullptr ? after->hostname()
+                                    : HostnameOf(parsed.call, move->target_node_id()));
+  } else {
+    add_node("on", copy.hostname());
+  }
+  record->set_message(base::Join(words, " "));
+  AddChanges(nullptr, *parsed.request, "", record);
+  auto& changes = *record->mutable_changes();
+  const auto said = [](const api::FieldChange& change) {
+    return change.field() == "name" || change.field() == "node_id" ||
+           change.field() == "target_node_id";
+  };
+  changes.erase(std::remove_if(changes.begin(), changes.end(), said), changes.end());
+  return true;
+}
+
 using Rules = std::unordered_map<std::string_view, MethodRule>;
 
 template <class Request, class Response>
 MethodRule Rule(const char* kind, MethodRule::Describer describe,
                 std::optional<Table> table = std::nullopt) {
   return {kind, describe, &Parse<Request>, &Parse<Response>, table};
+}
+
+template <class Request, class Response>
+MethodRule VolumeRule(RecordAt when = RecordAt::kEnd) {
+  return {"volume", LocalVolumeUsed, &Parse<Request>, &Parse<Response>, Table::kResource, when};
 }
 
 #define SWARM_CONTROL_RULE(method, ...)    \
@@ -369,6 +433,20 @@ Rules MakeRules() {
        {"image", ImagesLoaded, nullptr, &Parse<api::LoadImagesResponse>}},
       {"/swarmd.v1.Images/RemoveImage", {"image", Named, &Parse<api::RemoveImageRequest>}},
       {"/swarmd.v1.Images/PruneImages", {"image"}},
+      {"/swarmd.v1.LocalVolumes/CreateLocalVolume",
+       VolumeRule<api::CreateLocalVolumeRequest, api::LocalVolume>()},
+      {"/swarmd.v1.LocalVolumes/RemoveLocalVolume",
+       VolumeRule<api::LocalVolumeRequest, api::LocalVolume>()},
+      {"/swarmd.v1.LocalVolumes/ForgetLocalVolume",
+       VolumeRule<api::LocalVolumeRequest, api::LocalVolume>()},
+      {"/swarmd.v1.LocalVolumes/ImportLocalVolume",
+       VolumeRule<api::ImportLocalVolumeRequest, api::VolumeTransfer>()},
+      {"/swarmd.v1.LocalVolumes/MoveLocalVolume",
+       VolumeRule<api::MoveLocalVolumeRequest, api::VolumeTransfer>()},
+      // An export that never ends has given away data too.
+      {"/swarmd.v1.LocalVolumes/ExportLocalVolume",
+       VolumeRule<api::ExportLocalVolumeRequest, api::VolumeTransfer>(
+           RecordAt::kFirstAnswerAndEnd)},
       {"/swarmd.v1.Plugins/RestartPlugin", {"plugin", Named, &Parse<api::RestartPluginRequest>}},
       {"/swarmd.v1.Backups/CreateBackup", {"cluster"}},
       {"/swarmd.v1.Backups/CreateLocalBackup", {"cluster"}},
@@ -410,6 +488,10 @@ const MethodRule* FindRule(std::string_view method) {
 bool NeedsView(const MethodRule& rule) { return rule.table.has_value(); }
 
 bool ReadsTokens(const MethodRule& rule) { return rule.describe == TokensRead; }
+
+RecordAt WhenToRecord(const MethodRule* rule) {
+  return rule != nullptr ? rule->when : RecordAt::kFirstAnswer;
+}
 
 bool IsRefusal(const Status& status) {
   return status.code() == Code::kPermissionDenied || status.code() == Code::kUnauthenticated;

@@ -22,6 +22,13 @@ inline constexpr char kFailed[] = "failed";
 
 struct MethodRule;
 
+// When a stream gets a record. One that ends without an answer always gets one then.
+enum class RecordAt : unsigned char {
+  kFirstAnswer,  // so a shell is in the log while it is open
+  kEnd,
+  kFirstAnswerAndEnd,
+};
+
 // What the filter keeps of a call. The work of making a record of it is done later, elsewhere.
 struct FinishedCall {
   const MethodRule* rule =
@@ -30,7 +37,7 @@ struct FinishedCall {
   access::Caller caller;
   ViewPtr view;      // the state before the call; may be null
   Payload request;   // of a stream, the first
-  Payload response;  // the same
+  Payload response;  // the same; with a record at the end, the last
   Status status;
 };
 
@@ -40,6 +47,8 @@ const MethodRule* FindRule(std::string_view method);
 bool NeedsView(const MethodRule& rule);
 // Whether the method only reads the cluster object, with its join tokens.
 bool ReadsTokens(const MethodRule& rule);
+// `rule` may be null.
+RecordAt WhenToRecord(const MethodRule* rule);
 bool IsRefusal(const Status& status);
 
 // Nothing if this call is not worth a record, as a node's renewal of its certificate. The record

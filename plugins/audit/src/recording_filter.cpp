@@ -2,17 +2,17 @@
 
 #include <atomic>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 namespace swarm::audit {
 namespace {
 
-// A stream gets one record: when its first answer is sent, or when it ends without one. So a shell
-// is in the log while it is open.
+// Records a stream at the times that its rule names.
 class StreamRecord {
  public:
   StreamRecord(std::shared_ptr<AuditLog> log, FinishedCall call)
-      : log_(std::move(log)), call_(std::move(call)) {}
+      : log_(std::move(log)), when_(WhenToRecord(call.rule)), call_(std::move(call)) {}
 
   bool waits_for_request() const { return waits_for_request_; }
 
@@ -21,7 +21,18 @@ class StreamRecord {
     if (waits_for_request_.exchange(false)) call_.request = request;
   }
 
-  void Record(const Status& status, const Payload& response) {
+  void OnAnswer(const Payload& response) {
+    std::unique_lock lock(mutex_);
+    if (recorded_) return;
+    std::optional<FinishedCall> begun;
+    if (when_ == RecordAt::kFirstAnswerAndEnd && !std::exchange(answered_, true)) begun = call_;
+    call_.response = response;
+    lock.unlock();
+    if (begun) log_->Add(*std::move(begun));
+    if (when_ == RecordAt::kFirstAnswer) Record(Status::Ok());
+  }
+
+  void Record(const Status& status) {
     if (recorded_.exchange(true)) return;
     FinishedCall call;
     {
@@ -31,15 +42,16 @@ class StreamRecord {
     }
     if (call.rule == nullptr && !IsRefusal(status)) return;
     call.status = status;
-    call.response = response;
     log_->Add(std::move(call));
   }
 
  private:
   const std::shared_ptr<AuditLog> log_;
+  const RecordAt when_;
   std::atomic<bool> waits_for_request_ = true;
   std::atomic<bool> recorded_ = false;
-  std::mutex mutex_;  // guards `call_`
+  std::mutex mutex_;  // guards the rest
+  bool answered_ = false;
   FinishedCall call_;
 };
 
@@ -48,7 +60,7 @@ class RecordedStream final : public ServerStream {
   RecordedStream(ServerStreamPtr inner, std::shared_ptr<StreamRecord> record)
       : inner_(std::move(inner)), record_(std::move(record)) {}
   ~RecordedStream() override {
-    record_->Record({Code::kCancelled, "the call ended before it had an answer"}, {});
+    record_->Record({Code::kCancelled, "the call ended before it had an answer"});
   }
 
   const CallContextPtr& context() const noexcept override { return inner_->context(); }
@@ -61,11 +73,11 @@ class RecordedStream final : public ServerStream {
         });
   }
   void Send(Payload message, Function<void(bool)> done) noexcept override {
-    record_->Record(Status::Ok(), message);
+    record_->OnAnswer(message);
     inner_->Send(std::move(message), std::move(done));
   }
   void Finish(Status status) noexcept override {
-    record_->Record(status, {});
+    record_->Record(status);
     inner_->Finish(std::move(status));
   }
 

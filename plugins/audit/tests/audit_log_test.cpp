@@ -4,11 +4,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "recording_filter.h"
 #include "rpc/loopback.h"
 #include "rpc/router.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/simulation.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -161,6 +164,51 @@ TEST_F(AuditLogTest, TheFilterRecordsOpenStreamsRefusalsAndTokenReads) {
   EXPECT_EQ(Find().size(), 3U) << "the exec, one of the two reads, and the refusal";
   ASSERT_EQ(Find("", true).size(), 1U);
   EXPECT_EQ(Find("", true)[0].user(), "w1");
+}
+
+TEST_F(AuditLogTest, ATransferIsRecordedWithItsOutcomeAndNotWithItsProgress) {
+  rpc::RouterImpl router;
+  router.SetSelf({"self", "cluster", {"swarm-manager"}});
+  const auto filter = router.AddFilter(MakeRecordingFilter(log_, std::make_shared<ManagerLink>()));
+  rpc::Loopback loopback(machine_.runtime(), router);
+  const auto channel = loopback.NewChannel({});
+  // Returns the new records. An empty name among `answers` stands for progress.
+  const auto transfer = [&](const std::string& verb, const std::vector<std::string>& answers,
+                            const Status& end) {
+    const std::size_t earlier = Find().size();
+    const std::string method = "/swarmd.v1.LocalVolumes/" + verb + "LocalVolume";
+    ServerStreamPtr served;
+    const auto handler = router.Register(
+        method,
+        MakeServerStreamHandler<api::LocalVolumeRequest>(
+            [&served](ServerStreamPtr stream, const auto&) { served = std::move(stream); }));
+    api::LocalVolumeRequest request;
+    request.set_name("db");
+    const auto call = channel->Open(method, {});
+    call->Send(Payload::FromBytes(request.SerializeAsString()), [](bool) {});
+    for (const std::string& name : answers) {
+      sim_.RunFor(1s);
+      api::VolumeTransfer answer;
+      if (!name.empty()) answer.mutable_volume()->mutable_volume()->set_name(name);
+      served->Send(Payload::Of(answer), [](bool) {});
+      call->Read([](const auto&) {});
+    }
+    sim_.RunFor(1s);
+    served->Finish(end);
+    auto records = Find();
+    std::ranges::sort(records, std::greater(),
+                      [](const auto& one) { return one.time().seconds(); });
+    records.resize(records.size() - earlier);
+    std::string out;
+    for (const auto& record : records)
+      out.insert(0, record.name() + " " + record.outcome() + " " + record.message() + ";");
+    return out;
+  };
+  const Status full(Code::kResourceExhausted, "full");
+  EXPECT_EQ(transfer("Import", {"", ""}, full), "db failed full;");
+  EXPECT_EQ(transfer("Export", {"", "", "db"}, {}), "db ok begun;db ok ;");
+  EXPECT_EQ(transfer("Move", {"", "db"}, {}), "db ok ;");
+  EXPECT_EQ(transfer("Move", {""}, full), "db failed full;");
 }
 
 }  // namespace

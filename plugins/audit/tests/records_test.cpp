@@ -13,6 +13,7 @@
 #include "methods.h"
 #include "rpc/method_table.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -153,6 +154,28 @@ TEST_F(RecordsTest, ALoadThatFailsNamesItsImageAndItsReason) {
   EXPECT_EQ(record->message(), "this is no archive");
 }
 
+TEST_F(RecordsTest, AVolumesRecordNamesItsNodesAndHasNoData) {
+  const std::string service = "/swarmd.v1.LocalVolumes/";
+  const auto done = FromText<api::VolumeTransfer>(
+      "data: 's3cret' volume { volume { name: 'db' } hostname: 'n2' stack: 'shop' }");
+  const auto moved = Of<api::MoveLocalVolumeRequest>(
+      service + "MoveLocalVolume", "name: 'db' node_id: 'n1'", {}, Payload::Of(done));
+  EXPECT_THAT(LineOf(*moved), HasSubstr(R"("kind":"volume","name":"db","stack":"shop")"));
+  EXPECT_EQ(moved->message(), "from node n1 to node n2");
+  const auto failed = Of<api::ImportLocalVolumeRequest>(
+      service + "ImportLocalVolume", "name: 'db' node_id: 'n1' replace: true data: 's3cret'",
+      {Code::kResourceExhausted, "full"});
+  EXPECT_EQ(failed->message(), "on node n1: full");
+  EXPECT_THAT(ChangesOf(*failed), testing::Contains(HasSubstr("replace")));
+  const auto created = Of<api::CreateLocalVolumeRequest>(service + "CreateLocalVolume",
+                                                         "options { key: 'o' value: 's3cret' }");
+  EXPECT_THAT(LineOf(*moved) + LineOf(*failed) + LineOf(*created), Not(HasSubstr("s3cr")));
+  for (const char* method :
+       {"/swarmd.v1.NodeVolumes/Open", "/swarmd.v1.LocalVolumes/ListLocalVolumes"}) {
+    EXPECT_EQ(FindRule(method), nullptr);
+  }
+}
+
 TEST_F(RecordsTest, AManagerThatLagsTakesTheOldValuesFromTheAnswer) {
   const auto answer = FromText<pb::UpdateServiceResponse>(
       "service { spec { replicated { replicas: 5 } } previous_spec { replicated { replicas: 4 } } "
@@ -180,9 +203,9 @@ TEST_F(RecordsTest, ChecksAndReadsWithoutTokensAreLeftOut) {
 // Whoever adds a method decides here whether it is recorded.
 TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
   const std::set<std::string> between_nodes = {
-      "AuditPeers", "Dispatcher",       "EngineHosts", "ImageCache",
-      "LogBroker",  "Managers",         "Raft",        "ResourceAllocator",
-      "SharedLog",  "TaskStreamBroker", "UsageReports"};
+      "AuditPeers", "Dispatcher",       "EngineHosts",  "ImageCache",
+      "LogBroker",  "Managers",         "Raft",         "ResourceAllocator",
+      "SharedLog",  "TaskStreamBroker", "UsageReports", "NodeVolumes"};
   const std::set<std::string> reads = {"Check", "NodeCertificateStatus", "StatPath",
                                        "SubscribeLogs", "Watch"};
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {

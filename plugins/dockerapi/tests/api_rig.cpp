@@ -159,6 +159,7 @@ class MemoryControl final : public Channel {
   std::shared_ptr<ClientStream> Open(std::string_view method,
                                      CallOptions options) noexcept override {
     if (method.ends_with("InParts")) return OpenParts();
+    if (method.ends_with("ListLocalVolumes")) return OpenLocalVolumes();
     if (method.ends_with("Logs")) {
       pb::SubscribeLogsMessage logs;
       logs.add_messages()->set_data("out\n");
@@ -184,6 +185,17 @@ class MemoryControl final : public Channel {
     const CallHandler handler = handlers_["ListTasksInParts"];
     lock.unlock();
     return std::make_shared<PartStream>(handler);
+  }
+
+  // Without a handler it answers like a Docker Engine. The handler returns the only part.
+  std::shared_ptr<ClientStream> OpenLocalVolumes() {
+    std::unique_lock lock(mutex_);
+    const CallHandler handler = handlers_["ListLocalVolumes"];
+    lock.unlock();
+    const Result<Payload> part =
+        handler ? handler(Payload()) : Status(Code::kUnimplemented, "unknown service");
+    return std::make_shared<Stream>(*this, "ListLocalVolumes", part.ok() ? *part : Payload(),
+                                    part.status());
   }
 
   class PartStream final : public ClientStream {

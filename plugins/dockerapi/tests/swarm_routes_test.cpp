@@ -1,6 +1,7 @@
 // Each route of the swarm through the real server: what it asks of the manager, and what it
 // answers.
 #include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "api_rig.h"
 #include "base/json.h"
 #include "fake_engine.h"
+#include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::dockerapi::test {
 namespace {
@@ -97,6 +99,26 @@ class SwarmRoutesTest : public testing::Test {
       return Payload();
     });
   }
+  template <class Reply>
+  void Answer(const std::string& method, const std::string& text) {
+    Reply reply;
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &reply));
+    rig_.OnCall(method, [reply](const Payload&) { return Payload::Of(reply); });
+  }
+  void SetCopies(const std::string& text) {
+    Answer<swarmd::v1::ListLocalVolumesResponse>("ListLocalVolumes", text);
+  }
+  // Returns the names of the volumes with blanks between them.
+  std::string VolumeNames(const std::string& target) {
+    const json answer = Get(target);
+    std::string out;
+    for (const json& volume : answer.at("Volumes"))
+      out += (out.empty() ? "" : " ") + volume.value("Name", "");
+    return out;
+  }
+  std::string Pruned(const std::string& target) {
+    return base::WriteJson(base::ParseJson(Expect(200, "POST " + target).body)["VolumesDeleted"]);
+  }
 
   ApiRig rig_;
 };
@@ -180,7 +202,8 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
     EXPECT_THAT(Expect(404, "POST /containers/web/start").body, HasSubstr("has no engine"));
   }
   EXPECT_EQ(Get("/networks"), json::array());
-  EXPECT_EQ(Get("/volumes")["Volumes"], json::array());
+  EXPECT_THAT(Expect(503, "GET /volumes").body, HasSubstr("A manager answers"));
+  EXPECT_THAT(Expect(404, "GET /volumes/db").body, HasSubstr("A manager answers"));
   Expect(404, "GET /networks/web");
   Expect(503, "POST /networks/create", R"({"Name":"n"})");
   rig_.SetStanding(Standing::kEntering);
@@ -503,7 +526,7 @@ TEST_F(SwarmRoutesTest, PruningNetworksTakesUntilAndBothLabelFilters) {
 }
 
 TEST_F(SwarmRoutesTest, VolumesOfTheClusterAreWrittenAndRemoved) {
-  Expect(400, "POST /volumes/create", R"({"Name":"v"})");
+  Expect(400, "POST /volumes/create", R"({"Name":"v","Driver":"csi"})");
   Expect(201, "POST /volumes/create",
          R"({"Name":"v","Driver":"csi","ClusterVolumeSpec":{"AccessMode":{"Scope":"multi"}}})");
   EXPECT_THAT(Call("CreateVolume"), HasSubstr("MULTI_NODE"));
@@ -515,6 +538,78 @@ TEST_F(SwarmRoutesTest, VolumesOfTheClusterAreWrittenAndRemoved) {
   EXPECT_EQ(Get(R"(/volumes?filters={"dangling":["false"]})")["Volumes"], json::array());
   Expect(204, "DELETE /volumes/v?force=1");
   EXPECT_EQ(Call("RemoveVolume"), R"(RemoveVolume volume_id: "web" force: true)");
+}
+
+constexpr char kCopies[] = R"(
+    volumes { volume { name: "/srv" kind: FOLDER } node_id: "me" }
+    volumes { volume { name: "anon" labels { key: "com.docker.volume.anonymous" } } node_id: "me" }
+    volumes { volume { name: "db" size { disk_bytes: 7 } } node_id: "id2" hostname: "n2"
+              stack: "shop" services: "shop_db" tasks: "shop_db.1" }
+    volumes { volume { name: "idle" } node_id: "me" services: "scaled-to-0" }
+    volumes { volume { name: "nfs" options { key: "type" value: "nfs" } } node_id: "me" }
+    volumes { volume { name: "old" } node_id: "me" hostname: "host" stack: "blog" }
+    volumes { volume { name: "old" } node_id: "id2" hostname: "n2" })";
+
+TEST_F(SwarmRoutesTest, AManagerShowsTheLocalVolumesOfAllNodes) {
+  SetCopies(kCopies);
+  EXPECT_EQ(VolumeNames("/volumes"), "web anon db idle nfs host/old n2/old");
+  EXPECT_EQ(VolumeNames("/system/df"), "anon db idle nfs host/old n2/old");
+  EXPECT_EQ(VolumeNames("/system/df?type=image"), "");
+  EXPECT_EQ(VolumeNames(R"(/volumes?filters={"dangling":["1"]})"), "web anon nfs host/old");
+  EXPECT_EQ(VolumeNames(R"(/volumes?filters={"dangling":["0"],"name":["^d"]})"), "db");
+  EXPECT_EQ(VolumeNames(R"(/volumes?filters={"label":["com.docker.stack.namespace=shop"]})"), "db");
+  json volume = Get("/volumes/db");
+  EXPECT_EQ(volume["Status"]["Node"], "n2");
+  EXPECT_EQ(volume["Status"]["Tasks"][0], "shop_db.1");
+  EXPECT_EQ(base::WriteJson(volume["UsageData"]), R"({"RefCount":1,"Size":7})");
+  EXPECT_THAT(Expect(400, "GET /volumes/old").body, HasSubstr("host/old, n2/old"));
+  Expect(404, "GET /volumes/n3/old");
+  Fail("ListLocalVolumes", Code::kUnavailable, "no leader");
+  Expect(503, "GET /volumes");
+}
+
+TEST_F(SwarmRoutesTest, LocalVolumesAreCreatedAndRemoved) {
+  Expect(201, "POST /volumes/create", R"({"Name":"v","DriverOpts":{"type":"tmpfs"}})");
+  EXPECT_THAT(Call("CreateLocalVolume"), AllOf(HasSubstr(R"(name: "v")"), HasSubstr("tmpfs")));
+  Expect(201, "POST /volumes/create");
+  EXPECT_THAT(Call("CreateLocalVolume"), testing::ContainsRegex("\"[0-9a-f]{64}\".*anonymous"));
+  SetCopies(kCopies);
+  Fail("CreateLocalVolume", Code::kAlreadyExists, "exists");
+  Expect(201, "POST /volumes/create", R"({"Name":"anon"})");
+  Expect(400, "DELETE /volumes/old");
+  Expect(204, "DELETE /volumes/n2/old");
+  EXPECT_THAT(Call("RemoveLocalVolume"), HasSubstr("id2"));
+  EXPECT_THAT(Expect(409, "DELETE /volumes/db?force=1").body, HasSubstr("service shop_db"));
+  Fail("RemoveLocalVolume", Code::kFailedPrecondition, "in use");
+  Expect(409, "DELETE /volumes/idle");
+}
+
+TEST_F(SwarmRoutesTest, APruneStaysOnItsNodeAndSparesWhatServicesName) {
+  SetCopies(kCopies);
+  EXPECT_EQ(Pruned("/v1.42/volumes/prune"), R"(["anon"])");
+  EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["anon","old"])");
+  EXPECT_THAT(Calls("RemoveLocalVolume"), Not(Contains(HasSubstr("id2"))));
+  const std::string all = R"(/volumes/prune?filters={"all":["true"],)";
+  EXPECT_EQ(Pruned(all + R"("label":["com.docker.stack.namespace"]})"), R"(["old"])");
+  EXPECT_EQ(Pruned(all + R"("label!":["com.docker.stack.namespace"]})"), R"(["anon"])");
+  Expect(400, "POST " + all + R"("until":["1h"]})");
+  Expect(400, R"(POST /volumes/prune?filters={"all":["perhaps"]})");
+}
+
+TEST_F(SwarmRoutesTest, OnlyAServiceWithVolumesGetsTheirNotices) {
+  const std::string spec = R"({"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"a")";
+  const std::string mounts =
+      spec + R"(,"Mounts":[{"Type":"volume","Source":"v","Target":"/v"}]}}})";
+  for (const std::string line : {"POST /services/create", "POST /services/web/update?version=1"}) {
+    const int status = line.ends_with("create") ? 201 : 200;
+    Answer<swarmd::v1::ListVolumeNoticesResponse>(
+        "ListVolumeNotices", "notices { text: 'home' } notices { kind: TWO_WRITERS text: 'two' }");
+    Expect(status, line, spec + "}}}");
+    EXPECT_THAT(Calls("ListVolumeNotices"), IsEmpty());
+    EXPECT_THAT(Expect(status, line, mounts).body, HasSubstr(R"("Warnings":["service web: two"])"));
+    Fail("ListVolumeNotices", Code::kUnimplemented, "unknown service");
+    EXPECT_THAT(Expect(status, line, mounts).body, HasSubstr("does not keep tasks"));
+  }
 }
 
 TEST_F(SwarmRoutesTest, EventsObeyTheirFilters) {
@@ -586,6 +681,42 @@ TEST_F(SwarmAndEngineTest, AManagerListsItsNetworksOnceAndWhileItsEngineIsDown) 
   EXPECT_THAT(Names("/networks"), ElementsAre("web"));
   rig_.SetStanding(Standing::kWorker);
   Expect(503, "GET /networks");
+}
+
+TEST_F(SwarmAndEngineTest, PlainNamesOfVolumesStayTheEngines) {
+  SetCopies(R"(
+    volumes { volume { name: "compose" executor: "docker" } node_id: "id2" hostname: "n2" }
+    volumes { volume { name: "db" executor: "docker" } node_id: "id2" hostname: "n2" stack: "a" }
+    volumes { volume { name: "gone" executor: "docker" } node_id: "me" hostname: "host" }
+    volumes { volume { name: "local" executor: "docker" } node_id: "me" hostname: "host" }
+    volumes { volume { name: "rows" executor: "oci" } node_id: "me" hostname: "host" })");
+  EXPECT_EQ(VolumeNames("/volumes"), "web local n2/db host/rows");
+  EXPECT_EQ(Get("/volumes")["Volumes"][1]["Status"]["Node"], "host");
+  EXPECT_EQ(Get("/volumes/local")["Status"]["Node"], "host");
+  EXPECT_EQ(Get("/volumes/n2/db")["Status"]["Node"], "n2");
+  Expect(404, "DELETE /volumes/db");
+  EXPECT_THAT(Expect(409, "DELETE /volumes/n2/db").body, HasSubstr("volume rm db --node id2"));
+  Expect(204, "DELETE /volumes/host/rows");
+  EngineAnswers("DELETE /volumes/local", 204, "");
+  Expect(204, "DELETE /volumes/local");
+  EXPECT_THAT(Call("RemoveLocalVolume"), HasSubstr("local"));
+  Fail("ListLocalVolumes", Code::kUnavailable, "no leader");
+  EXPECT_EQ(VolumeNames("/volumes"), "web local");
+  EXPECT_EQ(Get("/volumes/local")["Name"], "local");
+  EXPECT_EQ(Get("/system/df")["LayersSize"], 1);
+}
+
+TEST_F(SwarmAndEngineTest, APruneSparesAnEnginesVolumeThatAServiceNames) {
+  SetCopies(R"(volumes { volume { name: "db" executor: "docker" } node_id: "me" services: "db" })");
+  rig_.SetAnswer("GET /volumes", R"({"Volumes":[{"Name":"db","Driver":"local"},
+                                                {"Name":"old","Driver":"local"}]})");
+  EngineAnswers("POST /volumes/prune", 200, R"({"VolumesDeleted":["by the engine"]})");
+  EngineAnswers("DELETE /volumes/db", 204, "");
+  EngineAnswers("DELETE /volumes/old", 204, "");
+  EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["old"])");
+  Fail("ListLocalVolumes", Code::kUnavailable, "no leader");
+  Expect(503, "POST /v1.41/volumes/prune");
+  EXPECT_EQ(Pruned("/volumes/prune"), R"(["by the engine"])");
 }
 
 }  // namespace

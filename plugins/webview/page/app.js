@@ -7,6 +7,7 @@ import {networksView, nodesView, nodeView} from './nodes.js';
 import {decode, get, hasToken, listen, setToken, stayConnected, takeTokenFromLink} from './server.js';
 import {servicesView, serviceView, stacksView, stackView} from './services.js';
 import {taskView} from './tasks.js';
+import {volumesView} from './volumes.js';
 
 // For each kind of object: the view of all, the view of one, and its place in the navigation.
 const kRoutes = {
@@ -15,6 +16,7 @@ const kRoutes = {
   tasks: [servicesView, taskView, 'services'],
   nodes: [nodesView, nodeView, 'nodes'],
   networks: [networksView, networksView, 'networks'],
+  volumes: [volumesView, volumesView, 'volumes'],
 };
 const kTables = ['service', 'task', 'node', 'network'];
 // Ages and usage change without a change in the store.

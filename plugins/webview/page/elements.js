@@ -48,9 +48,9 @@ export function withNote(content, note, style = 'quiet') {
 }
 
 const kStyles = {
-  good: ['running', 'ready', 'active', 'reachable', 'leader'],
-  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove'],
-  bad: ['failing', 'failed', 'rejected', 'orphaned', 'down', 'disconnected', 'unreachable'],
+  good: ['running', 'ready', 'active', 'reachable', 'leader', 'in_use'],
+  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove', 'idle', 'set_aside'],
+  bad: ['failing', 'failed', 'rejected', 'orphaned', 'down', 'disconnected', 'unreachable', 'degraded', 'missing'],
 };
 
 export function badge(word) {

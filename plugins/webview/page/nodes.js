@@ -7,6 +7,7 @@ import {get, post} from './server.js';
 import {Table} from './table.js';
 import {taskTable} from './tasks.js';
 import {Usage} from './usage.js';
+import {volumePanel} from './volumes.js';
 
 // Without a leader nobody marks a manager as down, so its reachability counts first.
 function stateOf(node) {
@@ -66,7 +67,7 @@ export function nodeView(id, tab, signal) {
             .filter(Boolean).join(', ')],
         ['Labels', Object.entries(node.labels).map((pair) => pair.join('=')).join('\n')], ['ID', node.id],
       ],
-      panels: () => ({Tasks: () => taskTable({node: id})}),
+      panels: () => ({Tasks: () => taskTable({node: id}), Volumes: () => volumePanel({node: id})}),
     },
   });
 }

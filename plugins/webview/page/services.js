@@ -10,6 +10,7 @@ import {get, post} from './server.js';
 import {Table} from './table.js';
 import {taskTable} from './tasks.js';
 import {Usage} from './usage.js';
+import {noticeCallouts, noticeNotes, volumePanel} from './volumes.js';
 
 function taskCount({mode, running, completed, wanted}) {
   const job = mode?.endsWith('job');
@@ -25,7 +26,7 @@ function serviceTable(selector, empty) {
     empty,
     columns: [
       ['Service', (service) => withNote(link('services', service.id, service.name), service.image)],
-      ['State', healthOf, 'wide'],
+      ['State', (service) => make('div', {}, healthOf(service), ...noticeNotes(service)), 'wide'],
       ['Tasks', (service) => withNote(taskCount(service), service.mode !== 'replicated' && service.mode),
        'tight'],
       ['Ports', (service) => service.ports.join('\n'), 'tight lines'],
@@ -142,7 +143,8 @@ export function serviceView(id, tab, signal) {
           : breadcrumbs(make('a', {href: '#/services'}, 'Services')),
       state: (service) => badge(service.health),
       actions: serviceActions,
-      problem: (service) => service.reason && callout('Reason', service.reason),
+      problem: (service) => make('div', {}, service.reason && callout('Reason', service.reason),
+                                 ...noticeCallouts(service)),
       facts: (service) => [
         ['Tasks', taskCount(service) + ', ' + service.mode], ['Image', service.image],
         ['Ports', service.ports.join(', ')], ['Last update', service.updateMessage], ['ID', service.id],
@@ -152,6 +154,7 @@ export function serviceView(id, tab, signal) {
         return {
           Tasks: () => taskTable({service: id}),
           Output: (ended) => outputPanel({service: id}, service.name, ended),
+          Volumes: () => volumePanel({service: service.name}),
           Definition: () => definitionPanel(path),
           History: () => historyPanel(path, () => latest),
         };

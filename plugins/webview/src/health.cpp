@@ -86,8 +86,8 @@ std::pair<std::string, const Task*> FindFailure(const pb::Service& service,
 }  // namespace
 
 const char* HealthName(Health health) {
-  constexpr std::array kNames = {"failing", "paused",   "updating", "starting",
-                                 "running", "complete", "stopped"};
+  constexpr std::array kNames = {"failing",  "paused",  "degraded", "updating",
+                                 "starting", "running", "complete", "stopped"};
   return kNames.at(static_cast<std::size_t>(health));
 }
 

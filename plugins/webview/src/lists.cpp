@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -19,9 +20,13 @@ namespace swarm::webview {
 namespace {
 
 constexpr std::size_t kMostItems = 200;
+// Of the users of a volume and the warnings of a list.
+constexpr std::size_t kMostDetails = 10;
 // An ordinary election takes less time, and raises no alarm.
 constexpr std::int64_t kLeaderlessMs = 3000;
 
+using swarmd::v1::LocalVolume;
+using swarmd::v1::VolumeNotice;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // "running", "drain": the names of the protocol in lower case.
@@ -147,10 +152,36 @@ std::string ShownError(const Snapshot& cluster, const std::string& error, const 
   return access::ErrorWithoutValues(error, *task.spec);
 }
 
+std::span<const VolumeNotice> NoticesOf(const Snapshot& cluster, const pb::Service& service) {
+  if (cluster.notices == nullptr) return {};
+  const auto found = cluster.notices->find(service.id());
+  if (found == cluster.notices->end()) return {};
+  return found->second;
+}
+
+// The service's `reason` is not repeated.
+Json NoticesToJson(std::span<const VolumeNotice> notices, const std::string& reason) {
+  Json out = Json::array();
+  for (const VolumeNotice& notice : notices) {
+    if (notice.kind() == VolumeNotice::HOME || reason.find(notice.text()) != std::string::npos)
+      continue;
+    out.push_back({{"kind", Word(notice.kind())}, {"text", notice.text()}});
+  }
+  return out;
+}
+
 Diagnosis DiagnosisOf(const Snapshot& cluster, const pb::Service& service) {
   Diagnosis out =
       Diagnose(service, cluster.tally.OfService(service.id()), cluster.view, cluster.now);
   if (out.task != nullptr) out.reason = ShownError(cluster, out.reason, *out.task);
+  for (const VolumeNotice& notice : NoticesOf(cluster, service)) {
+    const bool waits = notice.kind() == VolumeNotice::WAITING;
+    if (!waits && notice.kind() != VolumeNotice::LEFT_BEHIND) continue;
+    const Health health = waits ? Health::kFailing : Health::kDegraded;
+    if (health >= out.health) continue;
+    out.health = health;
+    out.reason = notice.text();
+  }
   return out;
 }
 
@@ -182,6 +213,37 @@ Json SpecToJson(const Snapshot& cluster, pb::ServiceSpec spec, Json* network_nam
   const auto written = google::protobuf::util::MessageToJsonString(spec, &text, options);
   if (!written.ok()) return {{"task", {{"unreadable", written.ToString()}}}};
   return base::ParseJson(text);
+}
+
+bool IsOutOfReach(const LocalVolume& copy) {
+  return copy.node_state() == LocalVolume::DOWN || copy.node_state() == LocalVolume::REMOVED;
+}
+
+std::string VolumeState(const LocalVolume& copy) {
+  if (!copy.operation().empty()) return "being " + copy.operation();
+  if (copy.state() == LocalVolume::MISSING || copy.state() == LocalVolume::SET_ASIDE)
+    return Word(copy.state());
+  if (IsOutOfReach(copy)) return "unreachable";
+  if (copy.state() == LocalVolume::ASSUMED) return "assumed";
+  return copy.volume().in_use() ? "in_use" : "idle";
+}
+
+Json DescribeCopy(const LocalVolume& copy) {
+  const swarmd::v1::NodeVolume& volume = copy.volume();
+  const auto& users = copy.tasks().empty() ? copy.services() : copy.tasks();
+  const int shown = std::min(users.size(), static_cast<int>(kMostDetails));
+  Json out = {{"name", volume.name()},
+              {"target", volume.slot().target()},
+              {"node", copy.node_id()},
+              {"nodeName", copy.hostname()},
+              {"nodeState", Word(copy.node_state())},
+              {"stack", copy.stack()},
+              {"state", VolumeState(copy)},
+              {"warning", volume.warning()},
+              {"users", std::vector<std::string>(users.begin(), users.begin() + shown)},
+              {"moreUsers", users.size() - shown}};
+  if (volume.has_size()) out["size"] = volume.size().disk_bytes();
+  return out;
 }
 
 }  // namespace
@@ -281,6 +343,7 @@ Json Describe(const Snapshot& cluster, const pb::Service& service) {
               {"completed", diagnosis.completed},
               {"health", HealthName(diagnosis.health)},
               {"reason", diagnosis.reason},
+              {"notices", NoticesToJson(NoticesOf(cluster, service), diagnosis.reason)},
               {"hasPrevious", SeesPrevious(cluster, service)},
               {"mayChange", MayChangeServices(cluster)}};
   if (spec.has_replicated()) out["replicas"] = spec.replicated().replicas();
@@ -462,6 +525,35 @@ Json Networks(const Snapshot& cluster, const Range& range) {
                 {"driver", driver.empty() ? network->spec().driver_config().name() : driver},
                 {"subnets", std::move(subnets)}};
       });
+}
+
+Json Volumes(const VolumeParts& parts, std::string_view service, std::string_view node_id,
+             const Range& range) {
+  std::vector<const LocalVolume*> copies;
+  Json warnings = Json::array();
+  for (const auto& part : parts) {
+    for (const std::string& warning : part->warnings()) {
+      if (warnings.size() < kMostDetails) warnings.push_back(warning);
+    }
+    for (const LocalVolume& copy : part->volumes()) {
+      if (!node_id.empty() && copy.node_id() != node_id) continue;
+      if (!service.empty() && std::ranges::count(copy.services(), service) == 0) continue;
+      if (Matches(range, copy.volume().name()) || Matches(range, copy.hostname()) ||
+          Matches(range, copy.stack())) {
+        copies.push_back(&copy);
+      }
+    }
+  }
+  const auto order = [](const LocalVolume* copy) {
+    const bool well = copy->state() != LocalVolume::MISSING && !IsOutOfReach(*copy);
+    return std::tuple(well, std::string_view(copy->volume().name()),
+                      std::string_view(copy->node_id()));
+  };
+  Json out = Part(
+      std::move(copies), range, [&](const auto* a, const auto* b) { return order(a) < order(b); },
+      [](const LocalVolume* copy) { return DescribeCopy(*copy); });
+  out["warnings"] = std::move(warnings);
+  return out;
 }
 
 Json TasksOfService(const Snapshot& cluster, const std::string& id, const Range& range) {

@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "access/caller.h"
@@ -13,6 +15,7 @@
 #include "swarm/consensus.h"
 #include "swarm/status.h"
 #include "swarm/store.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "tally.h"
 
 namespace swarm::webview {
@@ -25,6 +28,10 @@ struct Range {
 // InvalidArgument if a number is none.
 Result<Range> RangeOf(const http::ServerRequest& request);
 
+// By the service's ID.
+using NoticesByService = std::unordered_map<std::string, std::vector<swarmd::v1::VolumeNotice>>;
+using VolumeParts = std::vector<std::shared_ptr<const swarmd::v1::ListLocalVolumesResponse>>;
+
 // The cluster at one moment, and who looks at it.
 struct Snapshot {
   const View& view;
@@ -33,6 +40,7 @@ struct Snapshot {
   WallTime now = {};
   LeaderInfo leader = {};
   std::vector<Member> managers = {};
+  const NoticesByService* notices = nullptr;
 };
 
 // Empty if the object belongs to no stack.
@@ -54,6 +62,10 @@ Json Stacks(const Snapshot& cluster, const Range& range);
 Json Services(const Snapshot& cluster, std::string_view stack, const Range& range);
 Json Nodes(const Snapshot& cluster, const Range& range);
 Json Networks(const Snapshot& cluster, const Range& range);
+// `parts` has only what the caller may see. The name of a `service` and a `node_id` narrow the list
+// unless they are empty. It also has "warnings".
+Json Volumes(const VolumeParts& parts, std::string_view service, std::string_view node_id,
+             const Range& range);
 Json TasksOfService(const Snapshot& cluster, const std::string& id, const Range& range);
 Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& range);
 

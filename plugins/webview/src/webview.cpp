@@ -73,6 +73,7 @@ Webview::Webview(InstanceContext& context, PageServer& server, Store& store, Con
       // The first request sorts all tasks, which would hold up a shared loop.
       loop_(context.runtime().NewLoop("webview", LoopKind::kBlocking)),
       live_(store, context.runtime().clock(), *loop_),
+      volumes_(loop_),
       terminals_(context.runtime().NewRandom(), *loop_),
       failed_logins_(context.Find<audit::Recorder>(), *loop_) {}
 
@@ -116,6 +117,7 @@ void Webview::Stop(Function<void()> done) noexcept {
     server_.SetHandler(nullptr);
     loop_->Stop();
     live_.Close();
+    volumes_.Close();
     failed_logins_.Flush();
     store_handle_->Close();
     // This ends all calls, and with them the responses that wait for them.
@@ -158,6 +160,12 @@ void Webview::Answer(const ExchangePtr& exchange) {
     return exchange->Reply(ErrorResponse(caller.status()));
   }
   const std::string path = request.path.substr(std::string_view("/api").size());
+  // The state of a service depends on the notices about its volumes.
+  if (request.method == "GET" &&
+      (path == "/overview" || path == "/stacks" || path.starts_with("/services"))) {
+    return volumes_.RefreshNotices(
+        *channel_, [this, exchange, caller, path] { Show(exchange, *caller, path); });
+  }
   if (request.method == "GET") return Show(exchange, *caller, path);
   if (request.method == "POST") return Change(exchange, *caller, path);
   exchange->Reply(ErrorResponse(405, "use GET or POST"));
@@ -184,6 +192,15 @@ void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
   if (!range.ok()) return exchange->Reply(ErrorResponse(range.status()));
   if (path == "/changes") return live_.Listen(exchange, caller, grants_);
   if (path == "/usage") return ReportUsage(*access::ChannelAs(channel_, caller), exchange);
+  if (path == "/volumes") {
+    return volumes_.List(
+        channel_, caller, [exchange, range](const Status& status, const VolumeParts& parts) {
+          if (!status.ok()) return exchange->Reply(ErrorResponse(status));
+          const http::ServerRequest& asked = exchange->request();
+          exchange->Reply(JsonResponse(
+              200, Volumes(parts, asked.Query("service"), asked.Query("node"), *range)));
+        });
+  }
 
   const Tally& tally = live_.tally();
   const ViewPtr view = store_.Read();
@@ -192,7 +209,8 @@ void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
                          caller,
                          context_.runtime().clock().Now(),
                          consensus_.Leader(),
-                         consensus_.Members()};
+                         consensus_.Members(),
+                         &volumes_.notices()};
   const auto reply = [&exchange](const Json& json) {
     exchange->Reply(json.is_discarded() ? ErrorResponse(404, "there is no such object")
                                         : JsonResponse(200, json));

@@ -16,6 +16,7 @@
 #include "swarm/rpc.h"
 #include "swarm/store.h"
 #include "terminals.h"
+#include "volume_cache.h"
 
 namespace swarm::webview {
 
@@ -53,6 +54,7 @@ class Webview final : public Provides<void> {
   std::string token_;
   const std::shared_ptr<Loop> loop_;
   Live live_;
+  VolumeCache volumes_;
   Terminals terminals_;
   FailedLogins failed_logins_;
   std::unique_ptr<Registration> link_;

@@ -7,6 +7,7 @@
 #include "fakes/reference_store.h"
 #include "support/counting_store.h"
 #include "swarm/simulation.h"
+#include "volume_cache.h"
 
 namespace swarm::webview {
 namespace {
@@ -86,7 +87,7 @@ class ListsTest : public testing::Test {
   // Valid until the next call.
   Snapshot Look() {
     view_ = store_.Read();
-    return {*view_, tally_, caller_, WallTime(std::chrono::seconds(kNow))};
+    return {*view_, tally_, caller_, WallTime(std::chrono::seconds(kNow)), {}, {}, &notices_};
   }
   // "running", or "failing: REASON".
   std::string HealthOf(const std::string& id) {
@@ -104,6 +105,7 @@ class ListsTest : public testing::Test {
   std::unique_ptr<Subscription> subscription_;
   access::Caller caller_{.role = access::Role::kAdmin};
   ViewPtr view_;
+  NoticesByService notices_;
   int tasks_ = 0;
 };
 
@@ -328,6 +330,81 @@ TEST_F(ListsTest, TellsOfMissingManagersAndOfALostMajority) {
   EXPECT_EQ(overview["leaderless"], true);
   EXPECT_EQ(base::WriteJson(overview["unreachable"]), R"(["m2","m3"])");
   EXPECT_EQ(overview["ready"], 1);
+}
+
+TEST_F(ListsTest, AServiceWithoutItsDataIsNotWell) {
+  using swarmd::v1::VolumeNotice;
+  const auto health_with = [this](VolumeNotice::Kind kind, const std::string& text) {
+    VolumeNotice& notice = notices_["web"].emplace_back();
+    notice.set_kind(kind);
+    notice.set_text(text);
+    return HealthOf("web");
+  };
+  AddToStack("web", "shop");
+  EXPECT_EQ(health_with(VolumeNotice::HOME, "on n1"), "running");
+  EXPECT_EQ(health_with(VolumeNotice::TWO_WRITERS, "two"), "running");
+  EXPECT_EQ(health_with(VolumeNotice::LEFT_BEHIND, "stayed"), "degraded: stayed");
+  EXPECT_EQ(Stacks(Look(), {})["items"][0]["reason"], "web: stayed");
+  EXPECT_EQ(base::WriteJson(Services(Look(), "", {})["items"][0]["notices"]),
+            R"([{"kind":"two_writers","text":"two"}])");
+  EXPECT_EQ(health_with(VolumeNotice::WAITING, "waits"), "failing: waits");
+}
+
+TEST_F(ListsTest, ASilentLeaderHoldsUpPagesOnlyForAMomentAndItsNoticesStay) {
+  struct Leader final : Channel {
+    std::shared_ptr<PendingCall> Call(std::string_view, CallOptions, Payload,
+                                      Function<void(Result<Payload>)> done) noexcept override {
+      calls.push_back(std::move(done));
+      return nullptr;
+    }
+    std::shared_ptr<ClientStream> Open(std::string_view, CallOptions) noexcept override {
+      return nullptr;
+    }
+    std::vector<Function<void(Result<Payload>)>> calls;
+  } leader;
+  const std::shared_ptr<Loop> loop = runtime_.NewLoop("cache", LoopKind::kShared);
+  VolumeCache cache(loop);
+  int answered = 0;
+  const auto ask = [&] {
+    loop->Post([&] { cache.RefreshNotices(leader, [&answered] { ++answered; }); });
+    simulation_.Settle();
+  };
+  ask();
+  ask();
+  EXPECT_EQ(answered, 0);
+  swarmd::v1::ListVolumeNoticesResponse response;
+  response.add_notices()->set_service_id("web");
+  leader.calls.at(0)(Payload::Of(response));
+  ask();
+  EXPECT_EQ(answered, 3);
+  simulation_.RunFor(std::chrono::seconds(3));
+  ask();
+  simulation_.RunFor(std::chrono::seconds(1));
+  ask();
+  EXPECT_EQ(answered, 5);
+  ASSERT_EQ(leader.calls.size(), 2U);
+  leader.calls[1](Status(Code::kUnavailable, "no leader"));
+  simulation_.Settle();
+  EXPECT_TRUE(cache.notices().contains("web"));
+  loop->Stop();
+}
+
+TEST(VolumeListTest, TenThousandComeAPageAtATimeWithTroubleFirst) {
+  const auto part = std::make_shared<swarmd::v1::ListLocalVolumesResponse>();
+  for (int i = 0; i < 10'000; ++i) {
+    swarmd::v1::LocalVolume* copy = part->add_volumes();
+    copy->mutable_volume()->set_name("v" + std::to_string(i));
+    copy->set_node_id("n" + std::to_string(i % 10));
+    copy->add_services("s" + std::to_string(i / 2));
+  }
+  part->mutable_volumes(777)->set_node_state(swarmd::v1::LocalVolume::DOWN);
+  const Json all = Volumes({part}, "", "", {});
+  EXPECT_EQ(all["total"], 10'000);
+  EXPECT_EQ(all["items"].size(), 50U);
+  EXPECT_EQ(all["items"][0]["state"], "unreachable");
+  EXPECT_EQ(Volumes({part}, "s7", "", {})["total"], 2);
+  EXPECT_EQ(Volumes({part}, "", "n7", {})["total"], 1000);
+  EXPECT_EQ(Volumes({part}, "", "", {"v999"})["total"], 11);
 }
 
 }  // namespace

@@ -78,7 +78,9 @@ void DockerGrantsTest::ExpectNoWayToRoot() {
       "may not have mount:/etc");
   ExpectRefusal({"run", "--privileged", "tool:1"}, "is root on its machine");
   ExpectRefusal({"volume", "create", "-o", "o=bind", "-o", "device=/", "shop_v"},
-                "needs the role admin");
+                "may not have mount:/");
+  ExpectRefusal({"volume", "create", "bank_v"}, "in none of the stacks");
+  ExpectRefusal({"volume", "prune", "--force"}, "needs the role admin");
   ExpectRefusal({"node", "update", "--label-add", "a=b", "n1"}, "needs the role admin");
   ExpectRefusal({"swarm", "unlock-key"}, "needs the role admin");
   ExpectRefusal({"swarm", "leave", "--force"}, "needs the role admin");
@@ -113,6 +115,11 @@ TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
   EXPECT_TRUE(AwaitInShop("echo $RELEASE", "one\n"));
   Ci({"secret", "create", "--label", "com.docker.stack.namespace=shop", "shop_extra", file});
   Ci({"secret", "rm", "shop_extra"});
+  manager().GoodDocker({"volume", "create", "bank_rows"});
+  Ci({"volume", "create", "shop_rows"});
+  EXPECT_THAT(Ci({"volume", "ls"}), AllOf(HasSubstr("shop_rows"), Not(HasSubstr("bank_rows"))));
+  ExpectRefusal({"volume", "rm", "bank_rows"}, "not found");
+  Ci({"volume", "rm", "shop_rows"});
 
   ExpectRefusal(deploy + Words{"bank"}, "would be in none of");
   ExpectRefusal({"service", "rm", "bank"}, "not found");
@@ -123,8 +130,8 @@ TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
   Ci({"stack", "rm", "shop"});
   EXPECT_EQ(manager().GoodDocker({"service", "ls", "--format", "{{.Name}}"}), "bank\n");
   EXPECT_THAT(manager().GoodCtl({"audit", "--user", "ci", "--format", "json"}),
-              AllOf(HasSubstr("RemoveService"), HasSubstr("POST /containers/create"),
-                    HasSubstr("may not have privileged")));
+              AllOf(HasSubstr("RemoveService"), HasSubstr("RemoveLocalVolume"),
+                    HasSubstr("POST /containers/create"), HasSubstr("may not have privileged")));
 }
 
 TEST_F(DockerGrantsTest, ADeployerLoadsAndRunsImagesOfItsOwnNames) {

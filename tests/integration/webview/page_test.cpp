@@ -21,7 +21,7 @@ constexpr const char* kMarkup = "<img src=x onerror=alert(1)>";
 class PageTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (!Browser::Installed()) GTEST_SKIP() << "chromium is not installed";
+    if (!Browser::Installed()) GTEST_SKIP() << "this machine has no chromium";
     browser_.emplace();
   }
 
@@ -141,6 +141,12 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   ASSERT_TRUE(page.Press("History") && page.Shows("web-token", "tbody tr"));
   EXPECT_TRUE(page.Shows("127.0.0.1:", "tbody tr"));
   EXPECT_TRUE(page.Shows("1 → 3", "tbody"));
+
+  manager.GoodCtl({"volume", "create", "rows"});
+  ASSERT_TRUE(page.Press("Volumes") && page.Shows("rows", "tbody"));
+  EXPECT_TRUE(page.Shows(kMarkup, "tbody"));
+  EXPECT_EQ(page.Evaluate("document.querySelectorAll('img').length"), 0);
+  ExpectNoSidewaysScrolling();
 }
 
 TEST_F(PageTest, EachRoleSeesAndDoesWhatItMay) {

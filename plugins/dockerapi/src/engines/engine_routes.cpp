@@ -62,13 +62,6 @@ AsyncResponse PrunePool(Api& api, const Call& call) {
   co_return JsonResponse(base::WriteJson(whole));
 }
 
-AsyncResponse SumDiskUsage(Api& api, const Call& call) {
-  Json whole = base::ParseJson(
-      R"({"LayersSize":0,"Images":[],"Containers":[],"Volumes":[],"BuildCache":[]})");
-  SWARM_CO_RETURN_IF_ERROR(co_await MergeFromEngines(api.engines, call.request, &whole));
-  co_return JsonResponse(base::WriteJson(whole));
-}
-
 // Plugins belong to one engine.
 AsyncResponse ListPoolPlugins(Api&, const Call&) { co_return JsonResponse("[]"); }
 
@@ -95,7 +88,6 @@ AsyncResponse ForwardToEngine(Api& api, const Request& request) {
 Routes EngineRoutes() {
   constexpr auto kAny = [](const Api& api) { return api.engines.any(); };
   constexpr auto kPooled = [](const Api& api) { return api.engines.pooled(); };
-  constexpr auto kNotOnlyOwn = [](const Api& api) { return !api.engines.only_own(); };
   constexpr auto kPoliced = [](const Api& api) { return api.policy && api.engines.pooled(); };
   static constexpr Route kRoutes[] = {
       {"POST", "/containers/create", ForwardCall, Needs::kAnyNode, kAny},
@@ -111,8 +103,7 @@ Routes EngineRoutes() {
       {"GET", "/images/json", ListPoolImages, Needs::kAnyNode, kPooled},
       {"POST", "/images/{}/tag", ChangePoolImage, Needs::kAnyNode, kPooled},
       {"DELETE", "/images/{}", ChangePoolImage, Needs::kAnyNode, kPooled},
-      {"GET", "/plugins", ListPoolPlugins, Needs::kAnyNode, kPooled},
-      {"GET", "/system/df", SumDiskUsage, Needs::kAnyNode, kNotOnlyOwn}};
+      {"GET", "/plugins", ListPoolPlugins, Needs::kAnyNode, kPooled}};
   return kRoutes;
 }
 

@@ -4,10 +4,12 @@
 #include <array>
 #include <map>
 
+#include "base/json.h"
 #include "swarm/registries.h"
 #include "swarm/routes.h"
 #include "swarm/service_spec.h"
 #include "swarm/shapes.h"
+#include "swarm/volume_copies.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -62,7 +64,13 @@ AsyncResponse CreateService(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(
       const auto created,
       co_await api.manager.Call<pb::CreateServiceResponse>("CreateService", std::move(create)));
-  co_return CreatedResponse(created->service().id());
+  const pb::Service& service = created->service();
+  const auto warnings = co_await VolumeWarnings(api, service.id(), service.spec());
+  if (warnings.empty()) co_return CreatedResponse(service.id());
+  Json answer;
+  answer["ID"] = service.id();
+  answer["Warnings"] = warnings;
+  co_return JsonResponse(base::WriteJson(answer), 201);
 }
 
 // A stack that is deployed again sends every service, and an update would run its jobs again.
@@ -87,9 +95,14 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
         co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
   }
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
-    SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateService", std::move(update)));
+    SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateService", update));
   }
-  co_return JsonResponse(R"({"Warnings":null})");
+  const pb::ServiceSpec& spec = rollback ? stored->previous_spec() : update.spec();
+  const auto warnings = co_await VolumeWarnings(api, stored->id(), spec);
+  Json answer;
+  answer["Warnings"] = nullptr;
+  if (!warnings.empty()) answer["Warnings"] = warnings;
+  co_return JsonResponse(base::WriteJson(answer));
 }
 
 AsyncResponse RemoveService(Api& api, const Call& call) {

@@ -1,8 +1,12 @@
-// The routes of /volumes: those of the cluster, and the local ones of engines.
+// The routes of /volumes: those of the cluster, and the local ones of engines and nodes.
+#include <algorithm>
+
 #include "base/json.h"
 #include "engines/engine_api.h"
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
+#include "swarm/volume_copies.h"
+#include "swarm/volume_prune.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -27,13 +31,38 @@ Response VolumeResponse(const pb::Volume& volume, int status) {
   return JsonResponse(std::move(json), status);
 }
 
+constexpr char kAskAManager[] =
+    "This node is not a swarm manager. A manager answers for the volumes of all nodes: run the "
+    "command there.";
+
+bool IsWorkerWithoutEngine(const Api& api) {
+  return !api.engines.any() && !api.manager.active() &&
+         api.membership.Look().standing == Standing::kWorker;
+}
+
 Async<Result<ObjectPtr<Volumes>>> FindClusterVolume(Api& api, const std::string& name) {
   if (api.manager.active()) co_return co_await Find<Volumes>(api.manager, name);
-  co_return Status(Code::kNotFound, "volume " + name + " not found");
+  std::string text = "volume " + name + " not found";
+  if (IsWorkerWithoutEngine(api)) text.append(". ").append(kAskAManager);
+  // `docker inspect` tries each kind of object, and goes on only after NotFound.
+  co_return Status(Code::kNotFound, text);
 }
 
 bool IsVolumeCalled(const Result<ObjectPtr<Volumes>>& volume, const std::string& name) {
   return volume.ok() && ((*volume)->id() == name || Volumes::NameOf(**volume) == name);
+}
+
+// A local volume comes after a volume of the cluster with that name, and before one whose ID begins
+// so. NotFound leaves the answer to the cluster or the engines.
+Async<Result<LocalVolume>> FindCopyUnlessInCluster(Api& api, const std::string& name,
+                                                   const Result<ObjectPtr<Volumes>>& of_cluster) {
+  const Code code = of_cluster.status().code();
+  const bool leader_answers = code != Code::kUnavailable && code != Code::kDeadlineExceeded;
+  if (leader_answers && !IsVolumeCalled(of_cluster, name)) {
+    Result<LocalVolume> copy = co_await FindCopy(api, name);
+    if (copy.ok() || !api.engines.any()) co_return copy;
+  }
+  co_return Status(Code::kNotFound, "volume " + name + " not found");
 }
 
 Result<Filters> VolumeFilters(const Request& request) {
@@ -63,6 +92,7 @@ std::string VolumesAsJson(const pb::ListVolumesResponse& listed, const Json& loc
 AsyncResponse ListVolumes(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Filters filters, VolumeFilters(call.request));
   SWARM_CO_RETURN_IF_ERROR(CheckRoleIsKnown(api));
+  if (IsWorkerWithoutEngine(api)) co_return Status(Code::kUnavailable, kAskAManager);
   auto listed = std::make_shared<const pb::ListVolumesResponse>();
   if (api.manager.active()) {
     pb::ListVolumesRequest list;
@@ -70,14 +100,39 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
     for (const auto& driver : filters.Of("driver")) list.mutable_filters()->add_drivers(driver);
     SWARM_CO_ASSIGN_OR_RETURN(listed, co_await List<Volumes>(api.manager, std::move(list)));
   }
-  const Json local = co_await ListLocalVolumes(api.engines, call.request);
+  Json local = co_await ListLocalVolumes(api.engines, call.request);
+  const auto known = co_await ListCopies(api, "", "", false);
+  if (known.ok()) {
+    MergeCopies(api, known->copies, filters, &local["Volumes"]);
+    for (const std::string& warning : known->warnings) local["Warnings"].push_back(warning);
+  } else if (api.engines.any()) {
+    local["Warnings"].push_back("the volumes of other nodes are left out: " +
+                                known.status().message());
+  } else {
+    co_return known.status();
+  }
   co_return JsonResponse(VolumesAsJson(*listed, local, filters));
+}
+
+// Only its node is asked for the present size, and only once the name is known to be a volume's.
+AsyncResponse InspectCopy(Api& api, const Call& call, const LocalVolume& copy) {
+  const auto fresh = co_await ListCopies(api, copy.volume().name(), copy.node_id(), true);
+  const LocalVolume& shown = fresh.ok() && fresh->copies.size() == 1 ? fresh->copies.front() : copy;
+  co_return JsonResponse(base::WriteJson(CopyToJson(shown, call.object)));
 }
 
 AsyncResponse InspectVolume(Api& api, const Call& call) {
   const auto volume = co_await FindClusterVolume(api, call.object);
+  const auto copy = co_await FindCopyUnlessInCluster(api, call.object, volume);
+  if (!copy.ok() && copy.status().code() != Code::kNotFound) co_return copy.status();
+  if (copy.ok() && !IsInEngines(api, *copy)) co_return co_await InspectCopy(api, call, *copy);
   const bool exact = IsVolumeCalled(volume, call.object);
   auto other = co_await AnswerUnlessInCluster(api, call, volume.status(), exact);
+  if (copy.ok() && other && other->ok() && (*other)->status == 200) {
+    Json of_engine = base::ParseJson((*other)->body);
+    AddCopyStatus(*copy, &of_engine);
+    if (of_engine.is_object()) co_return JsonResponse(base::WriteJson(of_engine));
+  }
   if (other) co_return *std::move(other);
   co_return VolumeResponse(**volume, 200);
 }
@@ -89,11 +144,7 @@ AsyncResponse CreateVolume(Api& api, const Call& call) {
     co_return co_await ForwardToEngine(api, call.request);
   }
   if (!api.manager.active()) co_return NotManager(api);
-  if (of_cluster == nullptr) {
-    co_return Status(Code::kInvalidArgument,
-                     "this manager creates volumes of the cluster only. Add --scope and --sharing "
-                     "to create one");
-  }
+  if (of_cluster == nullptr) co_return co_await CreateCopy(api, body);
   pb::CreateVolumeRequest create;
   SWARM_CO_RETURN_IF_ERROR(Read(*of_cluster, kVolumeSpecShape, create.mutable_spec()));
   SWARM_CO_RETURN_IF_ERROR(Read(body, kNewVolumeShape, create.mutable_spec()));
@@ -119,35 +170,82 @@ AsyncResponse UpdateVolume(Api& api, const Call& call) {
   co_return EmptyResponse();
 }
 
+AsyncResponse RemoveCopyOfNode(Api& api, const LocalVolume& copy) {
+  // `docker volume rm $(docker volume ls -q)` is how people clean one machine.
+  if (copy.node_id() != api.manager.self().node_id &&
+      (api.engines.any() || !copy.services().empty())) {
+    const std::string& name = copy.volume().name();
+    std::string text = "volume " + name + " is on another node, " + copy.hostname();
+    if (!copy.services().empty()) text += ", and in use by service " + copy.services(0);
+    if (!copy.tasks().empty()) co_return ErrorResponse(409, text + ". Remove the service first");
+    co_return ErrorResponse(409, text + ". To delete its data, run `swarmctl volume rm " + name +
+                                     " --node " + copy.node_id() + "`");
+  }
+  const Status removed = co_await RemoveCopy(api, copy);
+  if (removed.code() == Code::kFailedPrecondition) co_return ErrorResponse(409, removed.message());
+  if (!removed.ok()) co_return removed;
+  co_return EmptyResponse(204);
+}
+
 AsyncResponse RemoveVolume(Api& api, const Call& call) {
   const auto volume = co_await FindClusterVolume(api, call.object);
+  const auto copy = co_await FindCopyUnlessInCluster(api, call.object, volume);
+  if (!copy.ok() && copy.status().code() != Code::kNotFound) co_return copy.status();
+  if (copy.ok() && !IsInEngines(api, *copy)) co_return co_await RemoveCopyOfNode(api, *copy);
   pb::RemoveVolumeRequest remove;
   remove.set_force(QueryFlag(call.request, "force"));
   // With force, an engine reports success for any name.
   const bool exact = IsVolumeCalled(volume, call.object) || (volume.ok() && remove.force());
   auto other = co_await AnswerUnlessInCluster(api, call, volume.status(), exact);
+  const bool removed = other && other->ok() && (*other)->status == 204;
+  if (removed && copy.ok() && api.engines.only_own() && copy->volume().name() == call.object &&
+      copy->volume().executor() == "docker") {
+    // Otherwise the leader would take the volume for lost, and let its tasks wait.
+    const Status told = co_await RemoveCopy(api, *copy);
+    if (!told.ok())
+      api.logger.Warn("the leader still lists a removed volume",
+                      {{"volume", call.object}, {"reason", told.message()}});
+  }
   if (other) co_return *std::move(other);
   SWARM_CO_RETURN_IF_ERROR(
       co_await Remove<Volumes>(api.manager, (*volume)->id(), std::move(remove)));
   co_return EmptyResponse(204);
 }
 
-// The cluster's volumes are never removed just because nothing uses them.
-AsyncResponse PruneVolumes(Api& api, const Call& call) {
-  Json pruned = base::ParseJson(R"({"VolumesDeleted":[],"SpaceReclaimed":0})");
-  SWARM_CO_RETURN_IF_ERROR(co_await MergeFromEngines(api.engines, call.request, &pruned));
-  co_return JsonResponse(base::WriteJson(pruned));
+bool AsksForVolumeUsage(const Request& request) {
+  const auto [begin, end] = request.query.equal_range("type");
+  return begin == end ||
+         std::any_of(begin, end, [](const auto& type) { return type.second == "volume"; });
+}
+
+AsyncResponse SumDiskUsage(Api& api, const Call& call) {
+  Json whole = base::ParseJson(
+      R"({"LayersSize":0,"Images":[],"Containers":[],"Volumes":[],"BuildCache":[]})");
+  SWARM_CO_RETURN_IF_ERROR(co_await MergeFromEngines(api.engines, call.request, &whole));
+  if (AsksForVolumeUsage(call.request)) {
+    const auto known = co_await ListCopies(api, "", "", true);
+    // Engines answer without a leader too.
+    if (!known.ok() && !api.engines.any()) co_return known.status();
+    if (known.ok()) MergeCopies(api, known->copies, Filters(), &whole["Volumes"]);
+  }
+  co_return JsonResponse(base::WriteJson(whole));
+}
+
+bool KnowsMoreThanOwnEngine(const Api& api) {
+  return api.manager.active() || !api.engines.only_own();
 }
 
 }  // namespace
 
 Routes VolumeRoutes() {
-  static constexpr Route kRoutes[] = {{"GET", "/volumes", ListVolumes, Needs::kAnyNode},
-                                      {"POST", "/volumes/create", CreateVolume, Needs::kAnyNode},
-                                      {"POST", "/volumes/prune", PruneVolumes, Needs::kAnyNode},
-                                      {"GET", "/volumes/{}", InspectVolume, Needs::kAnyNode},
-                                      {"PUT", "/volumes/{}", UpdateVolume},
-                                      {"DELETE", "/volumes/{}", RemoveVolume, Needs::kAnyNode}};
+  static constexpr Route kRoutes[] = {
+      {"GET", "/volumes", ListVolumes, Needs::kAnyNode},
+      {"POST", "/volumes/create", CreateVolume, Needs::kAnyNode},
+      {"POST", "/volumes/prune", PruneVolumes, Needs::kAnyNode},
+      {"GET", "/volumes/{}", InspectVolume, Needs::kAnyNode},
+      {"PUT", "/volumes/{}", UpdateVolume},
+      {"DELETE", "/volumes/{}", RemoveVolume, Needs::kAnyNode},
+      {"GET", "/system/df", SumDiskUsage, Needs::kAnyNode, KnowsMoreThanOwnEngine}};
   return kRoutes;
 }
 

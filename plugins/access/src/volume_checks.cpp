@@ -1,0 +1,132 @@
+#include "volume_checks.h"
+
+#include <set>
+#include <vector>
+
+#include "base/strings.h"
+#include "ownership.h"
+#include "service_limits.h"
+#include "volumes/labels.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::access {
+namespace {
+
+using swarmd::v1::LocalVolume;
+using swarmd::v1::NodeVolume;
+
+Status ForeignVolume(const Caller& caller, const std::string& name) {
+  return {Code::kPermissionDenied,
+          "volume " + name + " is in none of the stacks of the grant " + caller.name + " (" +
+              base::Join(caller.stacks, ", ") +
+              ")\nhint: use a name that begins with STACK_ and that no other stack uses, or ask "
+              "an administrator"};
+}
+
+// Options can make a volume of any folder or disk of the node.
+Status CheckVolumeOptions(const Viewpoint& from, const NodeVolume& volume) {
+  pb::Driver driver;
+  driver.set_name(volume.driver());
+  *driver.mutable_options() = volume.options();
+  const auto asked = privileges::AskedByVolume(driver);
+  if (!asked || from.Permits(*asked, nullptr)) return Status::Ok();
+  return privileges::Refusal(volume.name(), {*asked},
+                             from.caller.name +
+                                 " is a deployer, and the volume's options reach into the node. An "
+                                 "admin can permit it with the plugin admission-policy",
+                             from.caller.name, "volume");
+}
+
+// No other service can mount a slot's volume, so using it is like entering the slot's task.
+Status CheckSlotVolume(Lookups& lookups, const NodeVolume& volume) {
+  const auto service = lookups.Find<pb::Service>(volume.slot().service_id());
+  if (!service || !lookups.from.Owns(service->spec().annotations())) {
+    return ForeignVolume(lookups.from.caller, volume.name());
+  }
+  const Status reach = CheckReach(lookups, service->spec(), nullptr);
+  return reach.ok() ? reach : reach.WithContext("a deployer cannot use volume " + volume.name());
+}
+
+Status CheckCopies(Lookups& lookups, const std::vector<LocalVolume>& copies) {
+  const Viewpoint& from = lookups.from;
+  const Ownership names(from);
+  std::set<std::string> checked_services;
+  for (const LocalVolume& copy : copies) {
+    const NodeVolume& volume = copy.volume();
+    if (volume.kind() != NodeVolume::SLOT) {
+      if (!names.OwnsData(volume.name(), copy.stack()))
+        return ForeignVolume(from.caller, volume.name());
+    } else if (checked_services.insert(volume.slot().service_id()).second) {
+      SWARM_RETURN_IF_ERROR(CheckSlotVolume(lookups, volume));
+    }
+    SWARM_RETURN_IF_ERROR(CheckVolumeOptions(from, volume));
+  }
+  return Status::Ok();
+}
+
+std::set<std::string> NearVolumes(const pb::ServiceSpec& spec) {
+  std::set<std::string> names;
+  const auto& labels = spec.annotations().labels();
+  const auto label = labels.find(std::string(volumes::kNearLabel));
+  if (label == labels.end()) return names;
+  for (const std::string& name : base::SplitNonEmpty(label->second, ",")) {
+    names.emplace(base::Trim(name));
+  }
+  return names;
+}
+
+}  // namespace
+
+Status CheckOwnVolume(Lookups& lookups, const std::string& name) {
+  const Viewpoint& from = lookups.from;
+  if (name.starts_with('/')) {
+    return {Code::kPermissionDenied, name + " is a folder of a node, so it needs the role admin"};
+  }
+  auto copies = volumes::StoredCopies(*from.view, name);
+  if (copies.empty()) copies.emplace_back().mutable_volume()->set_name(name);
+  return CheckCopies(lookups, copies);
+}
+
+Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckOwnVolume(lookups, request.name()));
+  // Nodes and the leader tell the owner of a volume by such labels.
+  for (const auto& [label, value] : request.labels()) {
+    const bool reserved = label.starts_with("swarm.") || label.starts_with("com.docker.swarm.");
+    if (!reserved && (label != kStackLabel || lookups.from.caller.Sees(value))) continue;
+    return {Code::kPermissionDenied, "volume " + request.name() + ": the label " + label +
+                                         " could give it to another stack\nhint: leave it out"};
+  }
+  NodeVolume volume;
+  volume.set_name(request.name());
+  *volume.mutable_options() = request.options();
+  return CheckVolumeOptions(lookups.from, volume);
+}
+
+Status CheckNearLabel(const Viewpoint& from, const pb::ServiceSpec& spec,
+                      const pb::ServiceSpec* stored) {
+  std::set<std::string> added = NearVolumes(spec);
+  if (stored != nullptr) {
+    for (const std::string& name : NearVolumes(*stored)) added.erase(name);
+  }
+  if (added.empty()) return Status::Ok();
+  const Ownership names(from);
+  for (const std::string& name : added) {
+    if (names.OwnsVolume(name) || from.Permits({privileges::Kind::kVolume, name}, nullptr))
+      continue;
+    return ForeignVolume(from.caller, name)
+        .WithContext("service " + spec.annotations().name() + ": label " +
+                     std::string(volumes::kNearLabel));
+  }
+  return Status::Ok();
+}
+
+Status CheckLaterImport(Payload* request) {
+  SWARM_ASSIGN_OR_RETURN(const auto parsed, request->As<swarmd::v1::ImportLocalVolumeRequest>());
+  if (!parsed->name().empty()) {
+    return {Code::kPermissionDenied, "only the first request of an import may name its volume"};
+  }
+  *request = Payload::FromMessage(parsed);
+  return Status::Ok();
+}
+
+}  // namespace swarm::access

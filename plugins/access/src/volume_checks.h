@@ -1,0 +1,23 @@
+// What a deployer may do with local volumes.
+#pragma once
+
+#include <string>
+
+#include "lookups.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::access {
+
+// PermissionDenied unless the caller may read, replace and delete every copy of this name.
+Status CheckOwnVolume(Lookups& lookups, const std::string& name);
+// The same, and for options and labels that reach beyond the caller's stacks.
+Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request);
+
+// PermissionDenied if the service newly asks to be near a volume of others. `stored` may be null.
+Status CheckNearLabel(const Viewpoint& from, const pb::ServiceSpec& spec,
+                      const pb::ServiceSpec* stored);
+
+// The first request of an import names the volume, and has been checked. No later one may.
+Status CheckLaterImport(Payload* request);
+
+}  // namespace swarm::access

@@ -1,0 +1,73 @@
+// The local volumes of the nodes, and the notices about those of a service.
+
+import {badge, bytes, callout, link, make, number, quiet, replace, withNote} from './elements.js';
+import {listView} from './layout.js';
+import {get} from './server.js';
+import {Table} from './table.js';
+
+// For each kind of notice: its title, and its style in a list. Lists omit those without a style.
+const kNotices = {
+  waiting: ['A task waits for its data', 'bad'],
+  left_behind: ['Data stayed behind', 'bad'],
+  separate_copies: ['Separate copies of a volume', 'busy'],
+  two_writers: ['Two writers during an update', 'busy'],
+};
+
+export function noticeNotes({notices}) {
+  return Object.entries(kNotices).filter(([kind]) => notices.some((notice) => notice.kind === kind))
+      .map(([, [title, style]]) => make('div', {class: 'note ' + style}, title));
+}
+
+export function noticeCallouts({notices}) {
+  return notices.map(({kind, text}) => {
+    const [title, style] = kNotices[kind] ?? ['Volumes'];
+    const element = callout(title, text);
+    element.classList.toggle('warning', style !== 'bad');
+    return element;
+  });
+}
+
+function nodeOf({node, nodeName, nodeState}) {
+  return withNote(nodeState === 'removed' ? nodeName : link('nodes', node, nodeName),
+                  nodeState !== 'ready' && nodeState);
+}
+
+// `selector`: {service: NAME}, {node: ID}, or {} for all.
+export function volumePanel(selector) {
+  const notes = make('div');
+  const note = (text) => make('p', {class: 'note busy'}, text);
+  const table = new Table({
+    caption: 'Local volumes, those in trouble first',
+    empty: 'There are no local volumes.',
+    columns: [
+      ['Volume', (volume) => withNote(volume.name, volume.target)],
+      ['State', (volume) => withNote(badge(volume.state), volume.warning, 'busy')],
+      !selector.node && ['Node', nodeOf, 'name'],
+      ['Size', ({size}) => size === undefined ? quiet('unknown') : bytes(size), 'tight'],
+      ['Stack', (volume) => link('stacks', volume.stack)],
+      ['Used by', ({users, moreUsers}) =>
+          users.join(', ') + (moreUsers > 0 ? ' and ' + number(moreUsers) + ' more' : '')],
+    ].filter(Boolean),
+    load: (query) => get('/volumes', {...query, ...selector}).then((answer) => {
+      replace(notes, ...answer.warnings.map(note));
+      return answer;
+    }),
+    search: true,
+  });
+  let busy = false;
+  return {
+    search: table.search,
+    element: make('div', {}, notes, table.element),
+    // Only the leader has the list. Nobody waits for it, so the rest of the page works without one.
+    refresh() {
+      if (busy) return;
+      busy = true;
+      table.refresh().catch((error) => replace(notes, note('The volumes cannot be read: ' + error.message)))
+          .finally(() => { busy = false; });
+    },
+  };
+}
+
+export function volumesView() {
+  return listView('Volumes', ['node', 'task'], volumePanel({}));
+}
