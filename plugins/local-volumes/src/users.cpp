@@ -10,6 +10,7 @@
 #include "text/utf8.h"
 #include "volumes/labels.h"
 #include "volumes/task_mounts.h"
+#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -26,16 +27,6 @@ bool IsVolumeMount(const pb::Mount& mount) {
   if (mount.type() == pb::Mount::VOLUME) return true;
   return mount.type() == pb::Mount::BIND && mount.bind_options().createmountpoint() &&
          !mount.readonly();
-}
-
-bool IsOnLocalDisk(const std::string& driver,
-                   const google::protobuf::Map<std::string, std::string>& options) {
-  if (!driver.empty() && driver != "local") return false;
-  const auto type = options.find("type");
-  if (type == options.end()) return true;
-  constexpr std::string_view kOthers[] = {"nfs",    "cifs",  "smb",  "ceph",  "glusterfs",
-                                          "lustre", "davfs", "fuse", "tmpfs", "9p"};
-  return std::ranges::none_of(kOthers, [&type](auto t) { return type->second.starts_with(t); });
 }
 
 // As the node will. Fails if the node will reject the task.
@@ -78,7 +69,7 @@ std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
     const pb::Driver& driver = mount.volume_options().driver_config();
     const bool per_task = templated && (Has(source, ".Task.ID") || Has(source, ".Task.Name"));
     written.push_back({"", mount.type() == pb::Mount::BIND, !mount.readonly(),
-                       !per_task && IsOnLocalDisk(driver.name(), driver.options())});
+                       !per_task && volumes::IsOnLocalDisk(driver.name(), driver.options())});
     sources.add_mounts()->set_source(source);
     has_templates = has_templates || templated;
   }
@@ -103,7 +94,7 @@ bool HasVolumeMounts(const pb::TaskSpec& spec) {
 }
 
 bool IsShare(const Copy& copy) {
-  return !IsOnLocalDisk(copy.volume().driver(), copy.volume().options());
+  return !volumes::IsOnLocalDisk(copy.volume().driver(), copy.volume().options());
 }
 
 bool WouldUse(const Reader& store, const Task& task, const Copy& copy) {
@@ -144,9 +135,7 @@ std::string LabelOf(const pb::Annotations& annotations, std::string_view key) {
   return found == annotations.labels().end() ? "" : found->second;
 }
 
-bool IsDisposable(const pb::Service& service) {
-  return LabelOf(service.spec().annotations(), volumes::kPolicyLabel) == volumes::kDisposable;
-}
+bool IsDisposable(const pb::Service& service) { return volumes::IsDisposable(service.spec()); }
 
 bool IsGlobal(const pb::Service& service) {
   return service.spec().has_global() || service.spec().has_global_job();
@@ -156,10 +145,7 @@ bool IsJob(const pb::Service& service) {
   return service.spec().has_replicated_job() || service.spec().has_global_job();
 }
 
-bool IsPerNode(const pb::Service& service) {
-  const pb::Placement& placement = service.spec().task().placement();
-  return IsGlobal(service) || placement.max_replicas() > 0 || !placement.preferences().empty();
-}
+bool IsPerNode(const pb::Service& service) { return volumes::IsPerNode(service.spec()); }
 
 bool Allows(const pb::TaskSpec& spec, const pb::Node& node) {
   const auto constraints = constraint::Parse(spec.placement().constraints());

@@ -22,24 +22,6 @@ bool HadItsMounts(const pb::Task& task) {
          (status.state() != pb::REJECTED && !status.container().container_id().empty());
 }
 
-Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& service) {
-  pb::ListTasksRequest::Filters filters;
-  filters.add_service_ids(service.id());
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
-  std::ranges::sort(tasks, std::greater(), [](const pb::Task& task) {
-    return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
-  });
-  std::set<std::uint64_t> slots;
-  std::set<std::string> out;
-  const bool global = service.spec().has_global() || service.spec().has_global_job();
-  for (const pb::Task& task : tasks) {
-    if (HadItsMounts(task) && (global || slots.insert(task.slot()).second)) {
-      out.insert(task.node_id());
-    }
-  }
-  return out;
-}
-
 Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
   bool any_path = false;
   for (const auto& [key, service] : stack.services) {
@@ -99,6 +81,24 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
   SWARM_ASSIGN_OR_RETURN(auto all, AllServices(run.client));
   for (pb::Service& service : *all.mutable_services()) out.services[NameOf(service)].Swap(&service);
   SWARM_RETURN_IF_ERROR(ReadEarlierPlaces(run, stack, &out));
+  return out;
+}
+
+Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& service) {
+  pb::ListTasksRequest::Filters filters;
+  filters.add_service_ids(service.id());
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  std::ranges::sort(tasks, std::greater(), [](const pb::Task& task) {
+    return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
+  });
+  std::set<std::uint64_t> slots;
+  std::set<std::string> out;
+  const bool global = service.spec().has_global() || service.spec().has_global_job();
+  for (const pb::Task& task : tasks) {
+    if (HadItsMounts(task) && (global || slots.insert(task.slot()).second)) {
+      out.insert(task.node_id());
+    }
+  }
   return out;
 }
 

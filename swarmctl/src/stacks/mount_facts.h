@@ -20,8 +20,7 @@ struct MountFacts {
   std::map<std::string, pb::Node> nodes;        // by ID
   std::map<std::string, pb::Service> services;  // of all stacks, by name
   std::vector<swarmd::v1::LocalVolume> volumes;
-  // By service name: the IDs of the nodes on which its slots ran last.
-  std::map<std::string, std::set<std::string>> last_nodes;
+  std::map<std::string, std::set<std::string>> last_nodes;  // LastNodesOf, by service name
 
   std::string Hostname(const std::string& node_id) const;
   // Returns null unless the stored service of that name mounts something at `target`.
@@ -30,6 +29,9 @@ struct MountFacts {
 
 // It fails if the manager does not answer, because a guess could move a service away from its data.
 Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack);
+
+// Returns the IDs of the nodes on which the service's slots ran last.
+Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& service);
 
 // Whether the node is not drained and meets the service's constraints.
 bool MayRunOn(const pb::ServiceSpec& spec, const pb::Node& node);

@@ -12,17 +12,18 @@
 #include "compose/paths.h"
 #include "service/payload_version.h"
 #include "stacks/cluster_state.h"
+#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
 
 using LocationKind = MountLocation::Kind;
 
-// The path follows. The value is one of the words below, or NODE_ID:SOURCE.
-constexpr std::string_view kLocationLabel = "swarm.mount:";
-constexpr std::array<std::pair<LocationKind, std::string_view>, 3> kLocationWords = {
+// The label's value is one of these words, or NODE_ID:SOURCE.
+constexpr std::array<std::pair<LocationKind, std::string_view>, 4> kLocationWords = {
     {{LocationKind::kShipped, "shipped"},
      {LocationKind::kShippedWritable, "shipped-writable"},
+     {LocationKind::kEmpty, "empty"},
      {LocationKind::kVolume, "volume"}}};
 
 // The end that a path has in every copy of the project: "/data" for "./data" and for "../data".
@@ -69,8 +70,8 @@ void AddLocation(const std::string& path, const MountLocation& location,
 MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
   MountLocations out;
   for (const auto& [key, value] : spec.annotations().labels()) {
-    if (!key.starts_with(kLocationLabel)) continue;
-    const std::string path = key.substr(kLocationLabel.size());
+    if (!key.starts_with(volumes::kMountLabelPrefix)) continue;
+    const std::string path = key.substr(volumes::kMountLabelPrefix.size());
     for (const auto& [kind, word] : kLocationWords) {
       if (value == word) out[path].kind = kind;
     }
@@ -89,12 +90,14 @@ MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
 }
 
 void LabelLocation(const std::string& path, const MountLocation& location, pb::ServiceSpec* spec) {
-  std::string value = location.node_id.empty() ? "" : location.node_id + ":" + location.source;
+  std::string value =
+      location.node_id.empty() ? "" : volumes::MountLabelValue(location.node_id, location.source);
   for (const auto& [kind, word] : kLocationWords) {
     if (location.kind == kind) value = word;
   }
   if (value.empty()) return;
-  (*spec->mutable_annotations()->mutable_labels())[std::string(kLocationLabel) + path] = value;
+  auto& labels = *spec->mutable_annotations()->mutable_labels();
+  labels[std::string(volumes::kMountLabelPrefix) + path] = value;
 }
 
 std::string NameForPath(const std::string& stack, const std::string& path) {
@@ -112,16 +115,27 @@ std::string NameForPath(const std::string& stack, const std::string& path) {
 
 const pb::Mount* UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
                                 const convert::Bind& bind) {
-  if (bind.path.empty()) return nullptr;
-  const pb::Mount* stored =
-      facts.StoredMount(spec, spec.task().container().mounts(bind.mount).target());
-  if (stored == nullptr || stored->type() != pb::Mount::BIND ||
-      !compose::CleanPath(stored->source()).ends_with(TailOfPath(bind.path))) {
-    return nullptr;
+  const auto service = facts.services.find(spec.annotations().name());
+  if (bind.path.empty() || service == facts.services.end()) return nullptr;
+  const MountLocations labelled = LabelledLocations(service->second.spec());
+  const std::string tail = TailOfPath(bind.path);
+  const auto fits = [&](const pb::Mount& stored) {
+    const auto names_it = [&](const auto& one) { return one.second.source == stored.source(); };
+    return stored.type() == pb::Mount::BIND &&
+           compose::CleanPath(stored.source()).ends_with(tail) &&
+           std::ranges::none_of(labelled, names_it);
+  };
+  const auto& mounts = spec.task().container().mounts();
+  const pb::Mount* found = facts.StoredMount(spec, mounts[bind.mount].target());
+  if (found != nullptr) return fits(*found) ? found : nullptr;
+  if (tail.empty() || labelled.contains(bind.path)) return nullptr;
+  // The file may have changed the target. "./data" is /srv/data rather than /srv/db/data.
+  for (const pb::Mount& stored : service->second.spec().task().container().mounts()) {
+    if (!fits(stored) || std::ranges::count(mounts, stored.target(), &pb::Mount::target) > 0)
+      continue;
+    if (found == nullptr || stored.source().size() < found->source().size()) found = &stored;
   }
-  const auto labelled = LabelledLocations(facts.services.at(spec.annotations().name()).spec());
-  const auto names_it = [stored](const auto& one) { return one.second.source == stored->source(); };
-  return std::ranges::any_of(labelled, names_it) ? nullptr : stored;
+  return found;
 }
 
 MountLocation StoredLocation(const MountFacts& facts, const pb::ServiceSpec& spec,

@@ -15,6 +15,7 @@ struct MountLocation {
     kNone,
     kShipped,
     kShippedWritable,  // a file that travels although the project mounts it writable
+    kEmpty,            // an empty folder that no service writes
     kVolume,
     kBind,
   };

@@ -6,20 +6,16 @@
 #include "compose/paths.h"
 #include "stacks/project_files.h"
 #include "stacks/project_mounts.h"
+#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
 
-// A folder in the place of one of these would harm the node, and help no task.
-bool IsSystemSource(const std::string& written) {
-  const std::string source = compose::CleanPath(written);
-  for (const char* path : {"/dev", "/proc", "/sys", "/etc/localtime"}) {
-    if (compose::IsWithin(source, path)) return true;
-  }
-  // Options imply private propagation, which a Docker Engine refuses around its own data.
-  constexpr const char* kEngineData = "/var/lib/docker";
-  return source.ends_with(".sock") || compose::IsWithin(source, kEngineData) ||
-         compose::IsWithin(kEngineData, source);
+// Whether every task of the service gets this machine's `source`.
+bool RunsOnlyHere(const MountFacts& facts, const pb::ServiceSpec& spec, const std::string& source) {
+  return facts.here.sees(source) && std::ranges::none_of(facts.nodes, [&](const auto& node) {
+           return node.first != facts.here.id && MayRunOn(spec, node.second);
+         });
 }
 
 // Returns the harm and its cure, or "".
@@ -27,11 +23,7 @@ std::string HarmOfPlainBind(const MountFacts& facts, const pb::ServiceSpec& spec
                             const convert::Bind& bind) {
   const pb::Mount& mount = spec.task().container().mounts(bind.mount);
   const SourceKind kind = KindOfSource(mount.source());
-  const bool only_here =
-      facts.here.sees(mount.source()) && std::ranges::none_of(facts.nodes, [&](const auto& node) {
-        return node.first != facts.here.id && MayRunOn(spec, node.second);
-      });
-  if (only_here) {
+  if (RunsOnlyHere(facts, spec, mount.source())) {
     const bool rejected = kind == SourceKind::kMissing && bind.creates &&
                           !mount.bind_options().createmountpoint() &&
                           !IsSystemSource(mount.source());
@@ -44,7 +36,40 @@ std::string HarmOfPlainBind(const MountFacts& facts, const pb::ServiceSpec& spec
                       kind == SourceKind::kFile ? "`configs`" : "a named volume or `configs`");
 }
 
+// Returns a warning if tasks may lack what the source has on this machine, or "".
+std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& project,
+                              const pb::ServiceSpec& spec, pb::Mount* mount) {
+  const std::string source = compose::CleanPath(mount->source());
+  const bool seen = facts.here.sees(source);
+  const bool in_project = project != "/" && compose::IsWithin(source, project);  // as ${PWD}/conf
+  const SourceKind kind = seen || in_project ? KindOfSource(source) : SourceKind::kOther;
+  const bool file = kind == SourceKind::kFile;
+  const bool content = file || kind == SourceKind::kFolder;
+  // An empty folder must not take the place of a file, or of content that no node has.
+  AllowFolderCreation(facts, spec, !file && (seen || !content), mount);
+  const pb::Mount* stored = facts.StoredMount(spec, mount->target());
+  const bool known = stored != nullptr && stored->source() == mount->source();
+  if (known || !content || RunsOnlyHere(facts, spec, source)) return "";
+  if (in_project)
+    return source + " is absolute, so it is not sent to the nodes; use a relative path";
+  if (file || volumes::IsPerNode(spec)) return "";
+  return absl::StrCat(
+      source, " has files here, but a node that lacks it makes an empty folder; ",
+      "if the tasks need them, add the constraint node.hostname==", facts.Hostname(facts.here.id));
+}
+
 }  // namespace
+
+bool IsSystemSource(const std::string& written) {
+  const std::string source = compose::CleanPath(written);
+  for (const char* path : {"/dev", "/proc", "/sys", "/etc/localtime"}) {
+    if (compose::IsWithin(source, path)) return true;
+  }
+  // Options imply private propagation, which a Docker Engine refuses around its own data.
+  constexpr const char* kEngineData = "/var/lib/docker";
+  return source.ends_with(".sock") || compose::IsWithin(source, kEngineData) ||
+         compose::IsWithin(kEngineData, source);
+}
 
 void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report) {
   for (const auto& [key, service] : stack.services) {
@@ -70,16 +95,15 @@ void AllowFolderCreation(const MountFacts& facts, const pb::ServiceSpec& spec, b
   }
 }
 
-void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack) {
+void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack, MountReport* report) {
   for (auto& [key, service] : stack->services) {
     for (const convert::Bind& bind : service.binds) {
       pb::Mount* mount =
           service.spec.mutable_task()->mutable_container()->mutable_mounts(bind.mount);
       if (!bind.path.empty() || !bind.creates || IsSystemSource(mount->source())) continue;
-      // Other nodes must not get an empty folder in the place of a file.
-      const SourceKind kind = KindOfSource(mount->source());
-      const bool file = kind == SourceKind::kFile && facts.here.sees(mount->source());
-      AllowFolderCreation(facts, service.spec, !file, mount);
+      const std::string warning = AdaptAbsoluteBind(facts, stack->folder, service.spec, mount);
+      if (warning.empty()) continue;
+      report->warnings.push_back(absl::StrCat(bind.place, ": services.", key, ": ", warning));
     }
   }
 }

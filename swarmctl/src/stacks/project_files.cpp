@@ -74,6 +74,7 @@ class ShipmentReader {
     if (!compose::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
     struct stat info{};
     if (stat(real.c_str(), &info) != 0) return Unreadable(path, errno);
+    if ((info.st_mode & 0044) == 0 && !shipment_.private_path) shipment_.private_path = path;
     if (S_ISDIR(info.st_mode)) return AddFolder(path);
     return S_ISREG(info.st_mode) ? AddFile(path, info)
                                  : Obstacle(path, "is a socket, a pipe or a device");
@@ -81,8 +82,10 @@ class ShipmentReader {
 
   Status AddFolder(const std::string& path) {
     std::error_code error;
-    const auto names = NamesInFolder(source_ + path, kMaxShippedPerMount.entries, error);
+    auto names = NamesInFolder(source_ + path, kMaxShippedPerMount.entries + 1, error);
     if (error) return Unreadable(path, error.value());
+    // It can hold credentials, and each fetch changes it, which would replace the tasks.
+    if (names.erase(".git") > 0) shipment_.omits_git = true;
     SWARM_RETURN_IF_ERROR(Count(names.size(), 0));
     if (path.empty() || names.empty()) shipment_.folders.push_back(path);
     for (const std::string& name : names) SWARM_RETURN_IF_ERROR(Add(absl::StrCat(path, "/", name)));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ struct Shipment {
   };
   std::vector<File> files;
   std::vector<std::string> folders;  // the source if it is one, and the empty ones below it
+  bool omits_git = false;
+  std::optional<std::string> private_path;  // the first one that only its owner may read
 };
 
 // Adds the shipment's size to `stack`. A link that stays inside the source is read as a copy.

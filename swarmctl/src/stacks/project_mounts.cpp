@@ -61,6 +61,7 @@ class MountPlacer {
       : facts_(facts), stack_(*stack), earlier_(EarlierLocations(*stack, facts)) {}
 
   MountReport Run() && {
+    AdaptAbsoluteBinds(facts_, &stack_, &report_);
     CollectUses();
     CollectStoredWriters();
     for (const auto& [path, location] : earlier_) {
@@ -80,20 +81,23 @@ class MountPlacer {
     return compose::JoinPath(path.starts_with('~') ? "/" : stack_.folder, path);
   }
 
+  void NoteWriter(const pb::ServiceSpec& spec, const pb::Mount& mount, bool relative) {
+    if (mount.type() != pb::Mount::BIND || mount.readonly()) return;
+    const std::string source = compose::CleanPath(mount.source());
+    // A tool that mounts the whole machine does not make every file of the project its data.
+    const bool above = source != stack_.folder && compose::IsWithin(stack_.folder, source);
+    if (relative || !above) writers_.emplace(source, spec.annotations().name());
+  }
+
   void CollectUses() {
     for (auto& [key, service] : stack_.services) {
       for (const convert::Bind& bind : service.binds) {
         const PathUse use{&key, &service.spec, &bind};
-        const std::string source = compose::CleanPath(use.mount()->source());
-        // A tool that mounts the whole machine does not make every file of the project its data.
-        if (!use.mount()->readonly() &&
-            (!bind.path.empty() || compose::IsWithin(source, stack_.folder))) {
-          writers_.emplace(source, service.spec.annotations().name());
-        }
+        NoteWriter(service.spec, *use.mount(), !bind.path.empty());
         if (bind.path.empty()) continue;
         ProjectPath& path = paths_[SourceOf(bind.path)];
         path.path = bind.path;
-        path.source = source;
+        path.source = compose::CleanPath(use.mount()->source());
         path.uses.push_back(use);
       }
     }
@@ -105,13 +109,10 @@ class MountPlacer {
     for (const auto& one : stack_.services) deployed.insert(one.second.spec.annotations().name());
     for (const auto& [name, service] : facts_.services) {
       if (deployed.contains(name)) continue;
-      for (const auto& [path, location] : LabelledLocations(service.spec())) {
-        if (location.kind != Kind::kBind) continue;
-        for (const pb::Mount& mount : service.spec().task().container().mounts()) {
-          if (mount.source() == location.source && !mount.readonly()) {
-            writers_.emplace(mount.source(), name);
-          }
-        }
+      std::set<std::string> relative;
+      for (const auto& one : LabelledLocations(service.spec())) relative.insert(one.second.source);
+      for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+        NoteWriter(service.spec(), mount, relative.contains(mount.source()));
       }
     }
   }
@@ -209,7 +210,9 @@ class MountPlacer {
     if (writers.empty() && !elsewhere && (shipped || !path.blank()) && Read(path)) {
       return MountLocation{Kind::kShipped};
     }
-    if (before.has_data()) return before;
+    // A file that was missing at first has been taken for a folder.
+    const bool mistaken = before.kind == Kind::kVolume && path.kind == SourceKind::kFile;
+    if (before.has_data() && !mistaken) return before;
     SWARM_ASSIGN_OR_RETURN(const MountLocation around, FromOverlap(path));
     if (around.has_data()) return around;
     const auto creates = [](const PathUse& use) { return use.bind->creates; };
@@ -217,7 +220,7 @@ class MountPlacer {
       return Refusal("does not exist, and create_host_path is false; create it");
     }
     const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
-    if (writable_file && (!not_here.empty() || before.kind == Kind::kShippedWritable) &&
+    if (writable_file && (!not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) &&
         Read(path)) {
       Warn(path,
            "travels as a read-only copy; add :ro, or keep it in a named volume if it is written");
@@ -226,7 +229,8 @@ class MountPlacer {
     if (path.kind == SourceKind::kMissing && writers.empty()) {
       Warn(path, "does not exist and no service writes it, so it is an empty folder");
     }
-    if (not_here.empty()) return Here(path);
+    const bool stays_empty = before.kind == Kind::kEmpty && path.blank() && writers.empty();
+    if (not_here.empty() && !stays_empty) return Here(path);
     return ChooseWithoutNode(path, !writers.empty(), not_here);
   }
 
@@ -245,7 +249,7 @@ class MountPlacer {
     if (written) return MountLocation{Kind::kVolume};
     // A volume would tie the tasks to one node, and keep files from travelling once there are some.
     path.shipment.folders = {""};
-    return MountLocation();
+    return MountLocation{Kind::kEmpty};
   }
 
   // Reads the shipment, or notes the obstacle.
@@ -258,6 +262,12 @@ class MountPlacer {
       return false;
     }
     path.shipment = *std::move(shipment);
+    if (const auto& name = path.shipment.private_path) {
+      report_.warnings.push_back(path.uses.front().Message(
+          absl::StrCat(path.path, *name,
+                       " is private here, but all users in the container can read it; to prevent "
+                       "that, use `secrets` with a `mode`")));
+    }
     return true;
   }
 
@@ -342,7 +352,8 @@ class MountPlacer {
            "them elsewhere, use a named volume and fill it with `swarmctl volume import`");
     } else if (use.spec->has_global() || use.spec->has_global_job()) {
       warn(lies +
-           ", so this global service runs only there; use a named volume or an absolute path");
+           ", so this global service runs only there; add :ro if it is small and only read, or use "
+           "a named volume or an absolute path");
     }
   }
 
@@ -354,8 +365,11 @@ class MountPlacer {
   }
 
   std::string Describe(const ProjectPath& path, const MountLocation& location) const {
-    if (location.kind == Kind::kNone) return "is an empty folder";
-    if (!location.has_data()) return "travels with the deployment";
+    if (location.kind == Kind::kEmpty) return "is an empty folder";
+    if (!location.has_data()) {
+      return absl::StrCat("travels with the deployment",
+                          path.shipment.omits_git ? ", without .git" : "");
+    }
     std::string text = "is " + Where(path, location);
     if (!location.node_id.empty()) text += ", so the tasks run there";
     if (path.blank()) return text;
@@ -410,7 +424,6 @@ MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack) {
     WarnOfPlainBinds(facts, *stack, &report);
     return report;
   }
-  AdaptAbsoluteBinds(facts, stack);
   return MountPlacer(facts, stack).Run();
 }
 

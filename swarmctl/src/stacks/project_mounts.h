@@ -21,7 +21,10 @@ MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack);
 
 // The parts of PlaceMounts for the binds that keep their sources, in plain_binds.cpp.
 void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report);
-void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack);
+void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack, MountReport* report);
+
+// Whether the source is a part of the machine, such as a socket, and no folder for a task's data.
+bool IsSystemSource(const std::string& written);
 
 // Lets the node make the mount's folder, unless the stored service binds it without that. The
 // change would replace its tasks, and let them start with an empty folder on another node.

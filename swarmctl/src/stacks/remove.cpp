@@ -7,10 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "compose/paths.h"
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
 #include "stacks/mount_locations.h"
+#include "stacks/project_mounts.h"
 #include "storage/local_volumes.h"
 #include "wait/pacer.h"
 
@@ -86,31 +88,54 @@ Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
   }
 }
 
-// Call it while the services exist, so that the leader learns of their newest folders. It warns
-// of the project's folders that a later deployment would not find.
-std::vector<LocalVolume> DataOfStack(Invocation& run, const std::string& stack,
+// Call it while the services exist, so that the leader learns of their newest folders.
+std::vector<LocalVolume> DataOfStack(Client& client, const std::string& stack,
                                      const pb::ListServicesResponse& own) {
   ListLocalVolumesRequest request;
-  std::set<std::pair<std::string, std::string>> folders;  // the node's ID, and the path
   for (const pb::Service& service : own.services()) {
     if (!service.spec().task().container().mounts().empty()) request.set_refresh(true);
-    for (const auto& [path, location] : LabelledLocations(service.spec())) {
-      if (!location.node_id.empty()) folders.emplace(location.node_id, location.source);
-    }
   }
   std::vector<LocalVolume> out;
   // A removal must not fail for the sake of a note.
-  if (const auto listed = ListLocalVolumes(run.client, request); listed.ok()) {
+  if (const auto listed = ListLocalVolumes(client, request); listed.ok()) {
     for (const LocalVolume& copy : listed->volumes()) {
       if (copy.stack() != stack || copy.volume().kind() == NodeVolume::SLOT) continue;
       out.emplace_back(copy).clear_services();
-      folders.erase({copy.node_id(), copy.volume().name()});
     }
   }
-  for (const auto& [node_id, path] : folders) {
-    run.Warn(absl::StrCat(path, " stays on node ", run.client.NodeName(node_id),
-                          ", but the cluster has no record of it; to use it again, deploy from the "
-                          "same project folder on that node"));
+  return out;
+}
+
+// Returns "" unless a single node is known to have the source.
+std::string NodeOfBind(Client& client, const pb::Service& service, const std::string& source) {
+  for (const auto& [path, location] : LabelledLocations(service.spec())) {
+    if (location.source == source) return location.node_id;
+  }
+  const auto nodes = LastNodesOf(client, service);
+  return nodes.ok() && nodes->size() == 1 ? *nodes->begin() : "";
+}
+
+// The sources of writable bind mounts that are not among `recorded`. With earlier defaults, those
+// of a project cannot be told from absolute ones.
+std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
+                                         const std::vector<LocalVolume>& recorded) {
+  std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID
+  for (const pb::Service& service : own.services()) {
+    for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+      const std::string& source = mount.source();
+      if (mount.type() != pb::Mount::BIND || mount.readonly() || IsSystemSource(source)) continue;
+      binds.emplace(compose::CleanPath(source), NodeOfBind(client, service, source));
+    }
+  }
+  for (const LocalVolume& copy : recorded) {
+    binds.erase({copy.volume().name(), copy.node_id()});
+    binds.erase({copy.volume().name(), ""});
+  }
+  std::vector<LocalVolume> out;
+  for (const auto& [source, node_id] : binds) {
+    LocalVolume& copy = out.emplace_back();
+    copy.mutable_volume()->set_name(source);
+    if (!node_id.empty()) copy.set_hostname(client.NodeName(node_id));
   }
   return out;
 }
@@ -125,7 +150,8 @@ Status RemoveService(Invocation& run, const pb::Service& service) {
 
 Status RemoveStack(Invocation& run, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
-  const std::vector<LocalVolume> data = DataOfStack(run, name, own);
+  const std::vector<LocalVolume> data = DataOfStack(run.client, name, own);
+  const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, own, data);
   for (const pb::Service& service : own.services()) {
     SWARM_RETURN_IF_ERROR(RemoveService(run, service));
   }
@@ -141,6 +167,10 @@ Status RemoveStack(Invocation& run, const std::string& name) {
         ReportRemoval(run, "network", NameOf(network), RemoveStackNetwork(run, network)));
   }
   NameDataLeft(run, "The data of stack " + name + " stays:", data);
+  NameDataLeft(run,
+               "These paths stay, but the cluster has no record of them. A relative path finds one "
+               "again only if you deploy from the same folder on its node:",
+               unrecorded);
   if (count > 0) return Status::Ok();
   return {Code::kNotFound, "nothing belongs to a stack named " + Escaped(name)};
 }

@@ -10,28 +10,18 @@
 #include "output/words.h"
 #include "stacks/mount_facts.h"
 #include "volumes/labels.h"
+#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
 
 // The volumes of which all tasks of the service use one copy.
 std::set<std::string> HomeVolumes(const pb::ServiceSpec& spec) {
-  const auto& labels = spec.annotations().labels();
-  const auto policy = labels.find(std::string(volumes::kPolicyLabel));
-  const pb::Placement& placement = spec.task().placement();
-  if (spec.has_global() || spec.has_global_job() || placement.max_replicas() != 0 ||
-      !placement.preferences().empty() ||
-      (policy != labels.end() && policy->second == volumes::kDisposable)) {
-    return {};
-  }
+  if (volumes::IsPerNode(spec) || volumes::IsDisposable(spec)) return {};
   std::set<std::string> out;
   for (const pb::Mount& mount : spec.task().container().mounts()) {
     const pb::Driver& driver = mount.volume_options().driver_config();
-    // The device of a network share names a server: "host:/path" or "//host/path".
-    const auto device = driver.options().find("device");
-    const bool local = (driver.name().empty() || driver.name() == "local") &&
-                       (device == driver.options().end() ||
-                        (device->second.starts_with('/') && !device->second.starts_with("//")));
+    const bool local = volumes::IsOnLocalDisk(driver.name(), driver.options());
     if (mount.type() == pb::Mount::VOLUME && local && !mount.source().empty() &&
         mount.source().find("{{") == std::string::npos) {
       out.insert(mount.source());
@@ -110,8 +100,8 @@ void OrderVolumeUsers(const ClusterState& state, Plan* plan) {
   mounted.reserve(steps.size());
   for (const ServiceStep& step : steps) mounted.push_back(HomeVolumes(step.spec));
   for (const VolumeGroup& group : GroupByVolumes(mounted)) {
-    std::set<std::pair<std::ptrdiff_t, std::size_t>>
-        by_choice;  // the number of nodes, and the step
+    // The number of possible nodes, and the step.
+    std::set<std::pair<std::ptrdiff_t, std::size_t>> by_choice;
     for (const std::size_t index : group.services) {
       if (steps[index].action != Action::kCreate) continue;
       const auto nodes = std::ranges::count_if(state.facts.nodes, [&](const pb::Node& node) {

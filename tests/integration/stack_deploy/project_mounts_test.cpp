@@ -89,6 +89,16 @@ TEST_F(StackMountsTest, ADeployersFilesTravelToAnotherNode) {
   EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
 }
 
+TEST_F(StackMountsTest, CommonLinesWorkAndARepeatedDeploymentChangesNothing) {
+  InProject("mkdir .git keys && echo a > init.sql && echo b > keys/k && echo 1 > .git/HEAD");
+  WriteProject(".:/app:ro, /app/cache, ./init.sql:/init.d/init.sql:ro, ./keys:/run/secrets:ro");
+  manager().GoodCtl(Deploy());
+  EXPECT_EQ(InTask("touch /app/cache/f && cat /app/init.sql /init.d/init.sql /run/secrets/k"),
+            "a\na\nb\n");
+  InProject("echo 2 > .git/HEAD");
+  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
+}
+
 TEST_F(StackMountsTest, DataStaysWhereTheFirstDeploymentPutIt) {
   WriteProject("./data:/data, " + project_ / "absolute:/absolute");
   EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr(project_ / "data on node n1"));

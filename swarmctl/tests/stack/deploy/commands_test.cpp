@@ -46,6 +46,7 @@ class StackCommandTest : public CommandTest {
   std::map<std::string, pb::Service> services_;
   std::map<std::string, pb::TaskState> states_;  // of tasks that do not simply run
   std::vector<std::string> written_;
+  std::string node_;   // of all tasks
   std::string fatal_;  // the manager dies when this service is written
   int conflicts_ = 0;  // the number of writes before which somebody else updates the service
 
@@ -74,6 +75,7 @@ class StackCommandTest : public CommandTest {
       pb::Task& task = *out.add_tasks();
       task.set_id(id);
       task.set_service_id(id);
+      task.set_node_id(node_);
       const pb::TaskState state = states_.contains(id) ? states_.at(id) : pb::RUNNING;
       task.set_desired_state(state == pb::FAILED ? pb::SHUTDOWN : pb::RUNNING);
       task.mutable_status()->set_state(state);
@@ -234,6 +236,16 @@ TEST_F(StackCommandTest, StacksAreListedInEveryFormat) {
   EXPECT_EQ(Run({"stack", "ls", "-q"}).out, "s\n");
   EXPECT_EQ(base::ParseJson(Run({"stack", "ls", "--format", "json"}).out),
             base::ParseJson(R"([{"name": "s", "services": 2}])"));
+}
+
+TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
+  Answer("ListClusters", pb::ListClustersResponse());
+  Answer("ListNodes", pb::ListNodesResponse());
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  Answer("RemoveNetwork", pb::RemoveNetworkResponse());
+  node_ = "home";
+  Deploy("services: {a: {image: i, volumes: [./data:/d, ./conf:/c:ro, /run/docker.sock:/s]}}");
+  EXPECT_THAT(Run({"stack", "rm", "s"}).err, testing::EndsWith(":\n  /data on home\n"));
 }
 
 TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {

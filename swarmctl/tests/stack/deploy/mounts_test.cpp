@@ -38,7 +38,10 @@ class ProjectMountsTest : public testing::Test {
     }
     facts_.here = {"n1", [this](const std::string& path) { return path.starts_with(At("node")); }};
   }
-  void TearDown() override { std::filesystem::remove_all(root_); }
+  void TearDown() override {
+    umask(umask_);
+    std::filesystem::remove_all(root_);
+  }
 
   std::string At(const std::string& path) const { return root_ + "/" + path; }
   void Write(const std::string& path, const std::string& text = "x") const {
@@ -110,6 +113,7 @@ class ProjectMountsTest : public testing::Test {
 
   std::string root_ = testing::TempDir() + "mounts.XXXXXX";
   const std::string data_ = Service("a", "./data:/data");
+  const mode_t umask_ = umask(022);
   MountFacts facts_;
   convert::Stack stack_;
 };
@@ -202,6 +206,9 @@ TEST_F(ProjectMountsTest, ALaptopsChoicesStayOnANode) {
 TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderTravelsOnceItHasFiles) {
   EXPECT_THAT(Deploy("laptop", Service("a", "./c:/c:ro")).warnings,
               ElementsAre(HasSubstr("does not exist")));
+  const pb::ServiceSpec first = Spec();
+  Deploy("node", Service("a", "./c:/c:ro"));
+  EXPECT_TRUE(convert::SameMeaning(first, Spec()));
   Write("laptop/c/f");
   Deploy("laptop", Service("a", "./c:/c:ro"));
   EXPECT_THAT(Files(), ElementsAre("/c/f"));
@@ -262,6 +269,52 @@ TEST_F(ProjectMountsTest, OnlyTheShortFormMakesAnAbsoluteFolder) {
   for (int i = 0; i < 4; ++i) EXPECT_EQ(Mount("a", i).bind_options().createmountpoint(), i == 0);
 }
 
+TEST_F(ProjectMountsTest, AnAbsolutePathDoesNotSilentlyLoseItsContent) {
+  for (const char* file : {"laptop/conf/f", "node-disk/row"}) Write(file);
+  for (const char* path : {"laptop/conf", "laptop/conf/f"}) {
+    EXPECT_THAT(Deploy("laptop", Service("a", At(path) + ":/c:ro")).warnings,
+                ElementsAre(HasSubstr("use a relative path")));
+    EXPECT_FALSE(Mount().has_bind_options());
+  }
+  const std::string file = Service("b", At("node-disk:/d, /etc/localtime:/etc/localtime:ro"));
+  EXPECT_THAT(Deploy("node", file).warnings, ElementsAre(HasSubstr("node.hostname==n1")));
+  EXPECT_THAT(Deploy("node", file).warnings, IsEmpty());
+}
+
+TEST_F(ProjectMountsTest, AWholeProjectTravelsWithoutGit) {
+  for (const char* file : {"laptop/.git/config", "laptop/key", "laptop/page"}) Write(file);
+  chmod(At("laptop/key").c_str(), 0600);
+  const MountReport report = Deploy("laptop", Service("a", ".:/w:ro"));
+  EXPECT_THAT(Files(), ElementsAre("/w/key", "/w/page"));
+  EXPECT_THAT(report.choices, ElementsAre(HasSubstr("without .git")));
+  EXPECT_THAT(report.warnings, ElementsAre(HasSubstr("./key is private")));
+}
+
+TEST_F(ProjectMountsTest, AForgottenFileDoesNotStayAVolume) {
+  const std::string file = Service("a", "./init.sql:/init.sql");
+  Deploy("laptop", file);
+  Write("laptop/init.sql");
+  Deploy("laptop", file);
+  EXPECT_THAT(Files(), ElementsAre("/init.sql"));
+}
+
+TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromTravelling) {
+  for (const char* file : {"node/certs/f", "node-shared/f", "node/conf/f"}) Write(file);
+  DeployWithEarlierDefaults(Service("renewer", "./certs:/c") + Service("tool", root_ + ":/all"));
+  Deploy("node", Service("a", "./certs:/c:ro, ../node-shared:/s:ro, ./conf:/conf:ro") +
+                     Service("b", At("node-shared:/s")));
+  EXPECT_THAT(Files(), ElementsAre("/conf/f"));
+}
+
+TEST_F(ProjectMountsTest, DataFromBeforeTheSwitchFollowsANewTarget) {
+  DeployWithEarlierDefaults(Service("a", "./db/data:/1, ./data:/2"));
+  facts_.last_nodes["s_a"] = {"n2"};
+  Deploy("laptop", Service("a", "./db/data:/3, ./data:/4"));
+  EXPECT_EQ(Mount("a", 0).source(), At("node/db/data"));
+  EXPECT_EQ(Mount("a", 1).source(), At("node/data"));
+  EXPECT_THAT(Constraints(), ElementsAre("node.id==n2"));
+}
+
 TEST_F(ProjectMountsTest, EarlierDefaultsOnlyWarn) {
   facts_.keeps_data = false;
   EXPECT_THAT(Deploy("node", data_).warnings,
@@ -293,13 +346,13 @@ TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
 
 TEST_F(ProjectMountsTest, ConnectedServicesGetOneHome) {
   Deploy("laptop",
-         Service("a", "v1:/1, nfs:/n") + Service("b", "v2:/2") +
+         Service("a", "v1:/1, share:/n") + Service("b", "v2:/2") +
              Service("c", "v1:/1, v2:/2",
                      "depends_on: [b], deploy: {placement: {constraints: [node.id==n2]}}") +
              Service("d", "v1:/1, v3:/3", "deploy: {mode: global}") +
-             Service("e", "v3:/3, nfs:/n") +
+             Service("e", "v3:/3, share:/n") +
              Service("f", "v1:/1", "deploy: {labels: {swarm.volumes: disposable}}") +
-             "volumes: {v1: {}, v2: {}, v3: {}, nfs: {driver_opts: {type: nfs, device: ':/x'}}}");
+             "volumes: {v1: {}, v2: {}, v3: {}, share: {driver_opts: {type: 9p, device: /x}}}");
   std::vector<std::string> near;
   near.reserve(stack_.services.size());
   for (const auto& [key, service] : stack_.services) {
