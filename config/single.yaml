@@ -3,8 +3,9 @@
 
 # Selects the defaults of this file. Without this key, a node has those of earlier releases: it
 # founds a cluster at its first start, runs the commands of tasks as processes of the machine, and
-# has no overlay networks.
-version: 2
+# has no overlay networks. In a cluster that is founded with 3 and not 2, tasks wait for the node
+# that has their volumes.
+version: 3
 
 # This node.
 node:
@@ -65,7 +66,7 @@ listen:
 # How the node joins a cluster. This counts at its first start only.
 join:
   # host:port of a manager to join through. Empty: continue from the state folder. A new node then
-  # waits for `swarmctl init` or `swarmctl join`; without `version: 2` it founds a cluster.
+  # waits for `swarmctl init` or `swarmctl join`; without `version` it founds a cluster.
   address: ""
   # File that holds the join token. It is read only if token is empty.
   token_file: ""
@@ -536,7 +537,7 @@ plugins:
     - use: dockerapi
       # Socket of this node's Docker Engine, as unix:///run/docker.sock. Clients then see its
       # containers, images, networks and volumes too, and can do anything on this machine. auto:
-      # with `version: 2` the unix socket of the executor docker, otherwise none. Empty: none.
+      # with `version` 2 or 3 the unix socket of the executor docker, otherwise none. Empty: none.
       engine: auto
       # Address for clients on other machines, as 0.0.0.0:2376. They need a grant, or a certificate
       # of tls_ca. Empty: only the local socket.
@@ -555,17 +556,17 @@ plugins:
       # PEM file with authorities of registries that are trusted besides the machine's.
       registry_ca: ""
       # Whether containers of tasks that mount /var/run/docker.sock get this API in place of the
-      # engine's. auto: with version 2, or if `engine` is set. Tasks that ask for a viewer's socket
-      # get it unless this is never. One of: auto, always, never.
+      # engine's. auto: with version 2 or 3, or if `engine` is set. Tasks that ask for a viewer's
+      # socket get it unless this is never. One of: auto, always, never.
       task_socket: auto
-      # With version 2, make /run/docker.sock a link to this API's socket, if that lies in /run and
-      # the machine has no Docker Engine.
+      # With version 2 or 3, make /run/docker.sock a link to this API's socket, if that lies in /run
+      # and the machine has no Docker Engine.
       link_docker_sock: true
     # Shows the cluster in a browser.
     - use: webview
       # Address of the page, as 127.0.0.1:4246. Others than loopback addresses need tls_certificate.
-      # auto: with `version: 2` that address, if it is free, and otherwise none. Empty: there is no
-      # page.
+      # auto: with `version` 2 or 3 that address, if it is free, and otherwise none. Empty: there is
+      # no page.
       listen: auto
       # File with the token that has all rights on the page. Empty: webview-token in the state
       # folder, which is made at the first start.
@@ -675,6 +676,11 @@ plugins:
       # At most this many services, and as many nodes, get metrics with their names. 0: the metrics
       # contain no names. Allowed: 0 to 10000.
       named_metrics: 0
+    # Keeps tasks with the volumes on their nodes, and moves such volumes.
+    - use: local-volumes
+      # Longest time between two requests for a node's volumes. A node is also asked when its tasks
+      # start or end. Allowed: 1s to 24h.
+      interval: 5m
     # Keeps the images of a node and shares them within the cluster.
     - use: images
       # When a registry is asked what a tag means. always: before each task, but use the cluster's

@@ -11,7 +11,8 @@ using swarm::SettingType;
 constexpr swarm::SettingDescriptor kSettings[] = {
     {"listen", SettingType::kString, "auto",
      "Address of the page, as 127.0.0.1:4246. Others than loopback addresses need tls_certificate. "
-     "auto: with `version: 2` that address, if it is free, and otherwise none. Empty: there is no "
+     "auto: with `version` 2 or 3 that address, if it is free, and otherwise none. Empty: there is "
+     "no "
      "page."},
     {"token_file", SettingType::kString, "\"\"",
      "File with the token that has all rights on the page. Empty: webview-token in the state "

@@ -25,16 +25,6 @@ bool MayBeSameVolume(std::string_view ours, std::string_view theirs) {
   return ours == theirs;
 }
 
-bool AnyMounts(const std::vector<std::shared_ptr<const pb::Service>>& services,
-               std::string_view volume) {
-  return std::ranges::any_of(services, [volume](const auto& service) {
-    return std::ranges::any_of(
-        service->spec().task().container().mounts(), [volume](const pb::Mount& mount) {
-          return mount.type() != pb::Mount::BIND && MayBeSameVolume(volume, mount.source());
-        });
-  });
-}
-
 std::string RepositoryOf(const std::string& image) {
   const auto reference = registry::ParseReference(image);
   return reference.ok() ? reference->FamiliarName() : std::string();
@@ -69,7 +59,7 @@ Ownership::Ownership(const Viewpoint& from) : from_(from) {
       (own ? own_images_ : other_images_).insert(RepositoryOf(spec->task().container().image()));
     }
     note(StackOf(service->spec().annotations()));
-    (own ? own_services_ : other_services_).push_back(std::move(service));
+    if (!own) other_services_.push_back(std::move(service));
     return true;
   });
   // A stack that a grant names has its names before it is deployed, and after it was removed.
@@ -115,14 +105,17 @@ bool Ownership::OwnsVolume(std::string_view name) const {
 }
 
 bool Ownership::OthersMount(std::string_view volume) const {
-  return AnyMounts(other_services_, volume);
+  return std::ranges::any_of(other_services_, [volume](const auto& service) {
+    return std::ranges::any_of(
+        service->spec().task().container().mounts(), [volume](const pb::Mount& mount) {
+          return mount.type() != pb::Mount::BIND && MayBeSameVolume(volume, mount.source());
+        });
+  });
 }
 
 bool Ownership::OwnsData(std::string_view volume, const std::string& stack) const {
-  if (!OwnsVolume(volume)) return false;
-  // Others may have been given a volume that the caller had first, for example for backups.
-  if (AnyMounts(own_services_, volume)) return true;
-  return (stack.empty() || from_.caller.Sees(stack)) && !OthersMount(volume);
+  // Others may have been given a volume that the caller's stack had first, for example for backups.
+  return OwnsVolume(volume) && (stack.empty() ? !OthersMount(volume) : from_.caller.Sees(stack));
 }
 
 bool Ownership::OwnsService(const std::string& name) const {

@@ -44,7 +44,6 @@ class Ownership {
   bool OwnsName(std::string_view name, std::string_view separators) const;
 
   const Viewpoint& from_;
-  std::vector<std::shared_ptr<const pb::Service>> own_services_;
   std::vector<std::shared_ptr<const pb::Service>> other_services_;
   std::set<std::string> other_stacks_;  // in lower case, as the store compares names
   std::set<std::string> own_images_;    // without tags

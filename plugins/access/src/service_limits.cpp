@@ -10,6 +10,7 @@
 #include "ownership.h"
 #include "privileges/grant.h"
 #include "registry/reference.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::access {
 namespace {
@@ -65,12 +66,25 @@ class ForeignUses {
     if (const auto object = lookups_.Find<Object>(id)) Add(kind, object->spec().annotations());
   }
 
+  // No spec names the volume of a removed stack, or that of a slot.
+  bool HoldsDataOfOthers(const std::string& name) const {
+    const Viewpoint& from = lookups_.from;
+    return std::ranges::any_of(volumes::StoredCopies(*from.view, name), [&from](const auto& copy) {
+      return copy.volume().kind() == swarmd::v1::NodeVolume::SLOT ||
+             (!copy.stack().empty() && !from.caller.Sees(copy.stack()));
+    });
+  }
+
   void AddVolume(const std::string& name) {
     // Others may have been given a volume that the service had first, for example for backups.
-    const auto same = [&name](const pb::Mount& mount) { return mount.source() == name; };
+    const auto same = [&name](const pb::Mount& mount) {
+      return mount.source() == name &&
+             (mount.type() == pb::Mount::VOLUME || mount.type() == pb::Mount::CLUSTER);
+    };
     const bool had =
         stored_ != nullptr && std::ranges::any_of(stored_->task().container().mounts(), same);
-    if (names_.OwnsVolume(name) && (had || !names_.OthersMount(name))) return;
+    if (names_.OwnsVolume(name) && (had || (!names_.OthersMount(name) && !HoldsDataOfOthers(name))))
+      return;
     Add({Kind::kVolume, name, name.find("{{") != std::string::npos});
   }
 

@@ -37,7 +37,7 @@ Status CheckVolumeOptions(const Viewpoint& from, const NodeVolume& volume) {
                              from.caller.name, "volume");
 }
 
-// No other service can mount a slot's volume, so using it is like entering the slot's task.
+// A slot's volume belongs to one task, so using it is like entering that task.
 Status CheckSlotVolume(Lookups& lookups, const NodeVolume& volume) {
   const auto service = lookups.Find<pb::Service>(volume.slot().service_id());
   if (!service || !lookups.from.Owns(service->spec().annotations())) {

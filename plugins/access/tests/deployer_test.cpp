@@ -263,6 +263,9 @@ TEST_F(DeployerTest, UsesOnlyTheDataOfItsStacks) {
   Put(Parsed<pb::Service>("id: 'dump' spec " + SpecText("dump", "", "", Volume("shop_rows"))));
   Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop")));
   Put(Parsed<pb::Service>("id: 'root' spec " + SpecText("shop_root", "shop", "", kBindMount)));
+  Put(Parsed<pb::Service>("id: 'guest' spec " +
+                          SpecText("shop_guest", "shop", "", Volume("shop_lent"))));
+  PutCopy("volume { name: 'shop_rows' } stack: 'shop'");
   PutCopy("volume { name: 'shop_imported' }");
   PutCopy("volume { name: 'shop_us_data' } stack: 'shop_us'");
   PutCopy("volume { name: '/srv/shop' kind: FOLDER } stack: 'shop'");
@@ -281,6 +284,9 @@ TEST_F(DeployerTest, UsesOnlyTheDataOfItsStacks) {
   for (const char* name :
        {"", "data", "shop_eu_data", "shop_us_data", "shop_lent", "shop_slot", "shop_/../x"}) {
     EXPECT_THAT(use(name), Says("none of the stacks of the grant ci (shop)")) << name;
+  }
+  for (const char* name : {"shop_us_data", "shop_slot"}) {
+    EXPECT_THAT(Create("", Volume(name)), Says("allow=volume")) << name;
   }
   EXPECT_THAT(use("/srv/shop"), Says("needs the role admin"));
   EXPECT_THAT(use("of-root"), Says("may not have mount:/etc"));
@@ -327,6 +333,12 @@ TEST_F(DeployerTest, AsksToBeNearItsOwnVolumesOnly) {
   Put(Parsed<pb::Service>("id: 'web' spec " + near("given")));
   EXPECT_EQ(Update(near("given,shop_a, shop_b")), "allowed");
   EXPECT_THAT(Update(near("shop_a,blog_a")), Says("swarm.volumes.near: volume blog_a is in none"));
+}
+
+TEST_F(DeployerTest, TheSourceOfATmpfsIsNoVolumeThatItHadFirst) {
+  Put(Parsed<pb::Service>("id: 'web' spec " +
+                          SpecText("shop_web", "shop", "", Volume("shop_lent", "TMPFS"))));
+  EXPECT_THAT(Update(SpecText("shop_web", "shop", "", Volume("shop_lent"))), Says("allow=volume"));
 }
 
 }  // namespace

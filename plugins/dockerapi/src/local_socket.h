@@ -18,14 +18,16 @@ inline constexpr SettingDescriptor kTaskSocketSetting = {
     SettingType::kChoice,
     "auto",
     "Whether containers of tasks that mount /var/run/docker.sock get this API in place of the "
-    "engine's. auto: with version 2, or if `engine` is set. Tasks that ask for a viewer's socket "
+    "engine's. auto: with version 2 or 3, or if `engine` is set. Tasks that ask for a viewer's "
+    "socket "
     "get it unless this is never.",
     0,
     0,
     "auto,always,never"};
 inline constexpr SettingDescriptor kLinkDockerSockSetting = {
     "link_docker_sock", SettingType::kBool, "true",
-    "With version 2, make /run/docker.sock a link to this API's socket, if that lies in /run and "
+    "With version 2 or 3, make /run/docker.sock a link to this API's socket, if that lies in /run "
+    "and "
     "the machine has no Docker Engine."};
 
 class LocalSocket final : public Provides<privileges::DockerSocket> {

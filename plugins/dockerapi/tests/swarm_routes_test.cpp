@@ -547,8 +547,8 @@ constexpr char kCopies[] = R"(
               stack: "shop" services: "shop_db" tasks: "shop_db.1" }
     volumes { volume { name: "idle" } node_id: "me" services: "scaled-to-0" }
     volumes { volume { name: "nfs" options { key: "type" value: "nfs" } } node_id: "me" }
-    volumes { volume { name: "old" } node_id: "me" hostname: "host" stack: "blog" }
-    volumes { volume { name: "old" } node_id: "id2" hostname: "n2" })";
+    volumes { volume { name: "old" labels { key: "a" } } node_id: "me" hostname: "host" }
+    volumes { volume { name: "old" size { } } node_id: "id2" hostname: "n2" })";
 
 TEST_F(SwarmRoutesTest, AManagerShowsTheLocalVolumesOfAllNodes) {
   SetCopies(kCopies);
@@ -580,8 +580,14 @@ TEST_F(SwarmRoutesTest, LocalVolumesAreCreatedAndRemoved) {
   Expect(204, "DELETE /volumes/n2/old");
   EXPECT_THAT(Call("RemoveLocalVolume"), HasSubstr("id2"));
   EXPECT_THAT(Expect(409, "DELETE /volumes/db?force=1").body, HasSubstr("service shop_db"));
-  Fail("RemoveLocalVolume", Code::kFailedPrecondition, "in use");
   Expect(409, "DELETE /volumes/idle");
+  SetCopies(R"(volumes { volume { name: "far" size { entries: 1 } } node_id: "id2" }
+               volumes { volume { name: "left" } node_id: "me" claims { service: "removed" } })");
+  EXPECT_THAT(Expect(409, "DELETE /volumes/far").body, HasSubstr("volume rm far --node id2"));
+  EXPECT_EQ(Pruned("/v1.41/volumes/prune"), "[]");
+  Expect(204, "DELETE /volumes/left");
+  Fail("RemoveLocalVolume", Code::kFailedPrecondition, "in use");
+  Expect(409, "DELETE /volumes/left");
 }
 
 TEST_F(SwarmRoutesTest, APruneStaysOnItsNodeAndSparesWhatServicesName) {
@@ -590,8 +596,8 @@ TEST_F(SwarmRoutesTest, APruneStaysOnItsNodeAndSparesWhatServicesName) {
   EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["anon","old"])");
   EXPECT_THAT(Calls("RemoveLocalVolume"), Not(Contains(HasSubstr("id2"))));
   const std::string all = R"(/volumes/prune?filters={"all":["true"],)";
-  EXPECT_EQ(Pruned(all + R"("label":["com.docker.stack.namespace"]})"), R"(["old"])");
-  EXPECT_EQ(Pruned(all + R"("label!":["com.docker.stack.namespace"]})"), R"(["anon"])");
+  EXPECT_EQ(Pruned(all + R"("label":["a"]})"), R"(["old"])");
+  EXPECT_EQ(Pruned(all + R"("label!":["a"]})"), R"(["anon"])");
   Expect(400, "POST " + all + R"("until":["1h"]})");
   Expect(400, R"(POST /volumes/prune?filters={"all":["perhaps"]})");
 }

@@ -49,8 +49,9 @@ export function withNote(content, note, style = 'quiet') {
 
 const kStyles = {
   good: ['running', 'ready', 'active', 'reachable', 'leader', 'in_use'],
-  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove', 'idle', 'set_aside'],
-  bad: ['failing', 'failed', 'rejected', 'orphaned', 'down', 'disconnected', 'unreachable', 'degraded', 'missing'],
+  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove', 'unused', 'set_aside'],
+  bad: ['failing', 'failed', 'rejected', 'orphaned', 'down', 'disconnected', 'unreachable', 'degraded', 'missing',
+        'node_down', 'node_removed'],
 };
 
 export function badge(word) {

@@ -219,13 +219,15 @@ bool IsOutOfReach(const LocalVolume& copy) {
   return copy.node_state() == LocalVolume::DOWN || copy.node_state() == LocalVolume::REMOVED;
 }
 
+// The words are those of `swarmctl volume ls`.
 std::string VolumeState(const LocalVolume& copy) {
   if (!copy.operation().empty()) return "being " + copy.operation();
   if (copy.state() == LocalVolume::MISSING || copy.state() == LocalVolume::SET_ASIDE)
     return Word(copy.state());
-  if (IsOutOfReach(copy)) return "unreachable";
-  if (copy.state() == LocalVolume::ASSUMED) return "assumed";
-  return copy.volume().in_use() ? "in_use" : "idle";
+  if (IsOutOfReach(copy)) return "node_" + Word(copy.node_state());
+  if (copy.state() == LocalVolume::ASSUMED) return "not_reported";
+  if (copy.volume().in_use()) return "in_use";
+  return copy.tasks().empty() ? "unused" : "needed";
 }
 
 Json DescribeCopy(const LocalVolume& copy) {

@@ -401,7 +401,7 @@ TEST(VolumeListTest, TenThousandComeAPageAtATimeWithTroubleFirst) {
   const Json all = Volumes({part}, "", "", {});
   EXPECT_EQ(all["total"], 10'000);
   EXPECT_EQ(all["items"].size(), 50U);
-  EXPECT_EQ(all["items"][0]["state"], "unreachable");
+  EXPECT_EQ(all["items"][0]["state"], "node_down");
   EXPECT_EQ(Volumes({part}, "s7", "", {})["total"], 2);
   EXPECT_EQ(Volumes({part}, "", "n7", {})["total"], 1000);
   EXPECT_EQ(Volumes({part}, "", "", {"v999"})["total"], 11);

@@ -11,7 +11,7 @@
 #include "pki/text_keys.h"
 #include "swarm/streams.h"
 #include "text/json.h"
-#include "volumes/labels.h"
+#include "volumes/ties.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -104,15 +104,11 @@ Result<swarmd::v1::CreateLocalVolumeRequest> ReadNewCopy(const Api& api, const J
 bool IsVolumeMount(const pb::Mount& mount) { return mount.type() == pb::Mount::VOLUME; }
 
 bool KeepsDataOnNode(const pb::ServiceSpec& spec) {
-  const auto& labels = spec.annotations().labels();
-  const auto policy = labels.find(std::string(volumes::kPolicyLabel));
-  if (policy != labels.end() && policy->second == volumes::kDisposable) return false;
-  if (spec.has_global() || spec.has_global_job()) return false;
+  if (volumes::IsDisposable(spec) || volumes::IsPerNode(spec)) return false;
   return std::ranges::any_of(spec.task().container().mounts(), [](const pb::Mount& mount) {
     const pb::Driver& driver = mount.volume_options().driver_config();
     return IsVolumeMount(mount) && !mount.source().empty() &&
-           (driver.name().empty() || driver.name() == "local") &&
-           !driver.options().contains("device");
+           volumes::IsOnLocalDisk(driver.name(), driver.options());
   });
 }
 
@@ -197,7 +193,8 @@ bool IsInEngines(Api& api, const LocalVolume& copy) {
 
 bool IsNeeded(const LocalVolume& copy) {
   return !copy.services().empty() || !copy.tasks().empty() || !copy.operation().empty() ||
-         copy.volume().in_use() || copy.volume().kind() == NodeVolume::SLOT;
+         copy.volume().in_use() || copy.volume().incoming() ||
+         copy.volume().kind() == NodeVolume::SLOT;
 }
 
 Json CopyToJson(const LocalVolume& copy, const std::string& name) {

@@ -109,6 +109,9 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
   }
   for (const LocalVolume& copy : listed.copies) {
     if (copy.node_id() != self || IsNeeded(copy) || IsInEngines(api, copy)) continue;
+    // A nightly prune must not take the data of a stack between its removal and its next
+    // deployment.
+    if (!copy.claims().empty() || !copy.stack().empty()) continue;
     if (!prune.Takes(CopyToJson(copy, ""))) continue;
     const Status removed = co_await RemoveCopy(api, copy);
     if (removed.ok()) {

@@ -170,16 +170,22 @@ AsyncResponse UpdateVolume(Api& api, const Call& call) {
   co_return EmptyResponse();
 }
 
+bool IsNewAndEmpty(const LocalVolume& copy) {
+  return copy.claims().empty() && copy.volume().has_size() && copy.volume().size().entries() == 0;
+}
+
 AsyncResponse RemoveCopyOfNode(Api& api, const LocalVolume& copy) {
+  const std::string& name = copy.volume().name();
+  const std::string subject = "volume " + name + " on node " + copy.hostname();
+  const std::string hint =
+      ". To delete its data, run `swarmctl volume rm " + name + " --node " + copy.node_id() + "`";
   // `docker volume rm $(docker volume ls -q)` is how people clean one machine.
-  if (copy.node_id() != api.manager.self().node_id &&
-      (api.engines.any() || !copy.services().empty())) {
-    const std::string& name = copy.volume().name();
-    std::string text = "volume " + name + " is on another node, " + copy.hostname();
-    if (!copy.services().empty()) text += ", and in use by service " + copy.services(0);
-    if (!copy.tasks().empty()) co_return ErrorResponse(409, text + ". Remove the service first");
-    co_return ErrorResponse(409, text + ". To delete its data, run `swarmctl volume rm " + name +
-                                     " --node " + copy.node_id() + "`");
+  if (!copy.services().empty()) {
+    co_return ErrorResponse(409, subject + " is in use by service " + copy.services(0) +
+                                     (copy.tasks().empty() ? hint : ". Remove the service first"));
+  }
+  if (copy.node_id() != api.manager.self().node_id && (api.engines.any() || !IsNewAndEmpty(copy))) {
+    co_return ErrorResponse(409, subject + " is not on this node" + hint);
   }
   const Status removed = co_await RemoveCopy(api, copy);
   if (removed.code() == Code::kFailedPrecondition) co_return ErrorResponse(409, removed.message());
