@@ -71,6 +71,11 @@ int ColumnsOf(int file) {
   return ioctl(file, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : kUsual;
 }
 
+std::string ReadAnswer() {
+  char line[256];
+  return std::fgets(line, sizeof line, stdin) != nullptr ? line : "";
+}
+
 int interrupts[2] = {-1, -1};  // a pipe that the signal handler writes to
 
 // Waits. The first interrupt during a command that waits ends the wait; the second the program.
@@ -107,6 +112,7 @@ int main(int argc, char** argv) {
   environment.pause = Pause;
   environment.show = Show;
   environment.read = Read;
+  if (isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0) environment.read_answer = ReadAnswer;
   environment.columns = [] { return ColumnsOf(STDERR_FILENO); };
   environment.output_columns = [] { return ColumnsOf(STDOUT_FILENO); };
   environment.full_screen = swarm::ctl::OpenTerminal;

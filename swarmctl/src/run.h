@@ -44,6 +44,8 @@ struct Environment {
   std::function<Result<std::shared_ptr<Channel>>(const std::string& address,
                                                  Credentials credentials)>
       connect_remote{};
+  // Reads the line with which the user answers a question. Null: there is no terminal to ask on.
+  std::function<std::string()> read_answer{};
 };
 
 struct Outcome {

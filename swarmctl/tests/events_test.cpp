@@ -257,6 +257,15 @@ TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
   EXPECT_EQ(manager_->calls["GetTaskSummary"], 3);
 }
 
+TEST_F(TopTest, ShowsTheWaysOutForATaskThatWaitsForItsVolume) {
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" service_id: "s" slot: 1
+      desired_state: RUNNING status { state: PENDING err: "no suitable node; waiting for volume "
+      "data on node beta, which is down: bring it back, import a copy, or forget" } })"));
+  output_columns_ = 60;
+  EXPECT_THAT(Run({"top"}).out, HasSubstr("forget\n"));
+  EXPECT_THAT(Typed({"q"}, {24, 60}).at(0), HasSubstr("forget\n"));
+}
+
 TEST_F(TopTest, PrintsAllOnceElsewhere) {
   const std::string out = Run({"top"}).out;
   EXPECT_THAT(out, HasSubstr("Node   Status"));

@@ -28,7 +28,10 @@ class FakeStream final : public ClientStream {
  public:
   FakeStream(std::vector<Payload> messages, Status end)
       : messages_(messages.begin(), messages.end()), end_(std::move(end)) {}
-  void Send(Payload, Function<void(bool)> done) noexcept override { done(true); }
+  void Send(Payload payload, Function<void(bool)> done) noexcept override {
+    sent.push_back(std::move(payload));
+    done(true);
+  }
   void CloseSend() noexcept override {}
   void Cancel() noexcept override {}
   void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
@@ -40,6 +43,7 @@ class FakeStream final : public ClientStream {
     messages_.pop_front();
     done(std::optional<Payload>(std::move(next)));
   }
+  std::vector<Payload> sent;
 
  private:
   std::deque<Payload> messages_;
@@ -107,6 +111,8 @@ class FakeManager final : public Channel {
     return std::make_shared<DoneCall>();
   }
   std::shared_ptr<ClientStream> Open(std::string_view method, CallOptions) noexcept override {
+    const auto own = streams.find(std::string(method.substr(method.rfind('/') + 1)));
+    if (own != streams.end()) return own->second();
     if (!method.ends_with("/Watch")) return std::make_shared<FakeStream>(stream, stream_end);
     if (watches.empty()) {
       return std::make_shared<FakeStream>(std::vector<Payload>(),
@@ -123,7 +129,8 @@ class FakeManager final : public Channel {
   std::map<std::string, std::string> requests;
   std::map<std::string, int> calls;
   std::deque<std::shared_ptr<LiveStream>> watches;  // one after the other; then there are none
-  std::vector<Payload> stream;
+  std::map<std::string, std::function<std::shared_ptr<ClientStream>()>> streams;
+  std::vector<Payload> stream;  // for all other methods
   Status stream_end;
 };
 
@@ -154,6 +161,7 @@ class CommandTest : public testing::Test {
     environment.columns = [this] { return columns_; };
     environment.output_columns = [this] { return output_columns_; };
     environment.full_screen = full_screen_;
+    environment.read_answer = read_answer_;
     return RunCtl(std::move(arguments), environment);
   }
 
@@ -180,6 +188,7 @@ class CommandTest : public testing::Test {
   int columns_ = 0;
   int output_columns_ = 0;
   std::function<std::unique_ptr<FullScreen>()> full_screen_;
+  std::function<std::string()> read_answer_;
 };
 
 }  // namespace swarm::ctl

@@ -112,7 +112,7 @@ TEST_F(VolumeCommandTest, SaysWhatIsWrongWithAVolume) {
   };
   using testing::HasSubstr;
   EXPECT_THAT(error({"-d", "x"}), HasSubstr("volume name missing"));
-  EXPECT_THAT(error({"data"}), HasSubstr("--driver is required"));
+  EXPECT_THAT(error({"data", "--size", "1g"}), HasSubstr("--driver is required"));
   EXPECT_THAT(error({"data", "-d", "x", "--scope", "all"}),
               HasSubstr("--scope must be one of: multi, single"));
   EXPECT_THAT(error({"data", "-d", "x", "--block", "--fs-type", "ext4"}),

@@ -91,7 +91,7 @@ Status Invocation::ForEach(const std::string& missing,
     Status status = change(argument);
     const bool nobody_answers =
         status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;
-    if (nobody_answers || show_usage) return status;
+    if (nobody_answers || status.code() == Code::kCancelled || show_usage) return status;
     if (!status.ok()) Complain(std::move(status));
   }
   return Status::Ok();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,7 +29,7 @@ class Invocation {
   // For a command that goes on after an error: it is shown at the end, and the command has failed.
   void Complain(Status error) { complaints.push_back(std::move(error)); }
   // Calls `change` with every argument, also after one that it fails with, as long as a manager
-  // answers. `missing`: the error if there is none.
+  // answers and the user does not interrupt. `missing`: the error if there is none.
   Status ForEach(const std::string& missing,
                  const std::function<Status(const std::string& argument)>& change);
   // How many characters a line of a table may have; 0: any number.
@@ -70,6 +71,7 @@ struct Command {
   std::string about = {};                     // shown by its help, below the summary
   // No flags follow behind this many words and one more: the rest is the command of a container.
   std::size_t words_before_command = kAnyNumber;
+  std::optional<Completes> completes_second = {};  // if it differs from the first argument
 };
 
 // The whole tree. `program`: the name of its root.

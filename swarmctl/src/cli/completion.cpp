@@ -5,6 +5,7 @@
 
 #include "cli/flags.h"
 #include "output/words.h"
+#include "storage/local_volumes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -37,6 +38,13 @@ std::string NameOfPlace(const pb::Task& task) {
          (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id());
 }
 
+Candidates WithLocalVolumes(Client& client, Candidates out) {
+  const auto found = ListLocalVolumes(client, {});
+  if (!found.ok()) return out;
+  for (const LocalVolume& copy : found->volumes()) out.push_back({copy.volume().name(), "local"});
+  return out;
+}
+
 Candidates Objects(Client& client, Completes kind) {
   const auto named = [](const auto& object) { return object.spec().annotations().name(); };
   switch (kind) {
@@ -63,6 +71,10 @@ Candidates Objects(Client& client, Completes kind) {
       return Names<pb::ListConfigsResponse, pb::ListConfigsRequest>(
           client, "ListConfigs", [](const auto& r) { return r.configs(); }, named);
     case Completes::kVolumes:
+      return WithLocalVolumes(client, Objects(client, Completes::kClusterVolumes));
+    case Completes::kLocalVolumes:
+      return WithLocalVolumes(client, {});
+    case Completes::kClusterVolumes:
       return Names<pb::ListVolumesResponse, pb::ListVolumesRequest>(
           client, "ListVolumes", [](const auto& r) { return r.volumes(); }, named);
     case Completes::kRoles:
@@ -85,6 +97,9 @@ class Line {
     words_.pop_back();
     auto rest = words_;
     command_ = FindCommand(root, rest, flags_).back();
+    const bool second =
+        command_->completes_second && FirstWord(*command_, rest, flags_) != rest.end();
+    argument_ = second ? *command_->completes_second : command_->completes;
     flags_.insert(flags_.end(), command_->flags.begin(), command_->flags.end());
     flags_.push_back({"help", 'h', FlagKind::kBool, "", "Help for " + command_->name});
   }
@@ -94,8 +109,8 @@ class Line {
     if (last_.starts_with("--") && last_.find('=') != std::string::npos) return AfterEqual();
     if (last_.starts_with("-")) return FlagNames();
     if (!command_->children.empty()) return Children();
-    if (command_->completes == Completes::kFiles) return std::string(kFiles);
-    return Print(Ask(command_->completes), "", last_);
+    if (argument_ == Completes::kFiles) return std::string(kFiles);
+    return Print(Ask(argument_), "", last_);
   }
 
  private:
@@ -185,6 +200,7 @@ class Line {
   const Environment& environment_;
   std::vector<FlagSpec> flags_;
   const Command* command_ = nullptr;
+  Completes argument_ = Completes::kNothing;
 };
 
 }  // namespace

@@ -37,7 +37,9 @@ enum class Completes : unsigned char {
   kNetworks,
   kSecrets,
   kConfigs,
-  kVolumes,
+  kClusterVolumes,
+  kLocalVolumes,
+  kVolumes,  // both kinds
   kRoles,
   kFiles,
 };

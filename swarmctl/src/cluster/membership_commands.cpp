@@ -15,6 +15,7 @@
 #include "cli/errors.h"
 #include "cluster/cluster_settings.h"
 #include "cluster/join_command.h"
+#include "nodes/node_data.h"
 #include "pki/text_keys.h"
 #include "swarmd/v1/membership.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -216,13 +217,16 @@ Status Leave(Invocation& run) {
   request.set_force(run.flags.Bool("force"));
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  const bool has_agent = before.state() == State::WORKER || before.state() == State::MANAGER;
+  const auto data = has_agent ? DataOnThisNode(run) : std::vector<LocalVolume>();
   SWARM_RETURN_IF_ERROR(Change(run, "LeaveCluster", std::move(request)).status());
   run.out += "This node has left its cluster.\n";
+  WarnOfDataAfterLeave(run, data);
   // A locked manager runs no agent.
   if (before.state() == State::LOCKED) {
     run.err +=
         "Warning: this manager was locked, so it could not end its tasks. They may still run; end "
-        "them yourself, or restart the machine\n";
+        "them yourself, or restart the machine. Their volumes stay on it\n";
   }
   return Status::Ok();
 }
@@ -311,7 +315,7 @@ Command LeaveCommand() {
           Leave,
           Completes::kNothing,
           "The node removes its tasks and all that it has of the cluster. The cluster lists it as\n"
-          "down until `swarmctl node remove` removes it there."};
+          "down until `swarmctl node remove` removes it there. Its volumes stay on the machine."};
 }
 
 Command UnlockCommand() {

@@ -5,9 +5,11 @@
 #include <cstdio>
 
 #include "monitoring/usage.h"
+#include "output/display.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "services/service_summary.h"
+#include "tasks/task_reason.h"
 #include "tasks/task_summary.h"
 #include "tasks/task_table.h"
 
@@ -294,6 +296,16 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
   const auto view = static_cast<std::size_t>(view_);
   const std::vector<Row> rows = Rows(view_, now);
   page_ = std::max(size.rows, kAround + 1) - kAround;
+  // The column cuts off the ways out, so those of the first waiting task stand below the rows.
+  std::vector<std::string> footer;
+  const auto waiting =
+      std::ranges::find_if(rows, [](const Row& row) { return WaitsForVolume(row.back().text); });
+  if (waiting != rows.end()) {
+    WrapReason(OneLine(waiting->front().text + ": " + waiting->back().text),
+               static_cast<int>(size.columns), &footer);
+    footer.resize(std::min(footer.size(), page_ - 1));
+    page_ -= footer.size();
+  }
   first_ = std::min(first_, rows.size() - std::min(rows.size(), page_));
   std::vector<std::string> titles = Titles(view);
   titles[sort_] += reversed_ ? " ^" : " v";
@@ -321,7 +333,8 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
     if (kViewsWidth + sample.size() <= size.columns) views += "  " + sample;
   }
   lines.insert(lines.begin(), {Shortened(note.empty() ? Summary() : note, size.columns), views});
-  lines.resize(size.rows - 1);
+  lines.resize(size.rows - 1 - footer.size());
+  for (const std::string& line : footer) lines.push_back(Shortened(line, size.columns));
   lines.push_back(Shortened(kHelp, size.columns));
   return lines;
 }
@@ -336,7 +349,7 @@ std::string Board::Listing(std::size_t width, WallTime now) {
       for (const Cell& cell : row) cells.push_back(OneLine(cell.text));
       table.Row(cells);
     }
-    table.Narrow(width, kExpendable);
+    table.Fit(width, kExpendable);
     out += (out.empty() ? "" : "\n") + table.Text();
   }
   if (const std::string sample = SampleNote(); !sample.empty()) {

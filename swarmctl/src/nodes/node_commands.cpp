@@ -10,6 +10,7 @@
 #include "cluster/join_command.h"
 #include "manager/resolve.h"
 #include "nodes/engine_reasons.h"
+#include "nodes/node_data.h"
 #include "nodes/node_summary.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -155,6 +156,31 @@ Status SetAvailability(Invocation& run, pb::NodeSpec::Availability availability,
   });
 }
 
+Status DrainNodes(Invocation& run) {
+  const bool moves = run.flags.Bool("move-volumes");
+  if (moves && run.arguments.size() > 1) {
+    return run.Misused(
+        "--move-volumes takes one node\nto keep the data off the other nodes, pause them first");
+  }
+  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+    pb::Node node;
+    if (moves) {
+      SWARM_ASSIGN_OR_RETURN(node, FindNode(run.client, text));
+      SWARM_RETURN_IF_ERROR(MoveVolumesAway(run, node));
+    }
+    const Status status = WithNewestVersion([&]() -> Status {
+      SWARM_ASSIGN_OR_RETURN(node, FindNode(run.client, text));
+      pb::NodeSpec spec = node.spec();
+      spec.set_availability(pb::NodeSpec::DRAIN);
+      if (node.spec().availability() != pb::NodeSpec::DRAIN) return Write(run, node, spec);
+      if (moves) return Status::Ok();
+      return {Code::kFailedPrecondition, "Node " + text + " was already drained"};
+    });
+    if (status.ok()) WarnOfDrainedData(run, node);
+    return status;
+  });
+}
+
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
   return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
     return WithNewestVersion([&]() -> Status {
@@ -210,7 +236,11 @@ Status UpdateNode(Invocation& run) {
   if (shown(spec) == shown(node.spec())) {
     return {Code::kFailedPrecondition, "No change for node " + text};
   }
-  return Write(run, node, spec);
+  SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+  if (run.flags.Given("availability") && spec.availability() == pb::NodeSpec::DRAIN) {
+    WarnOfDrainedData(run, node);
+  }
+  return Status::Ok();
 }
 
 Status RemoveNode(Invocation& run) {
@@ -219,7 +249,10 @@ Status RemoveNode(Invocation& run) {
     pb::RemoveNodeRequest request;
     request.set_node_id(node.id());
     request.set_force(run.flags.Bool("force"));
+    // The node has usually gone, so a refresh would only wait for it.
+    const std::vector<LocalVolume> data = DataOnNode(run, node, false);
     const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
+    if (status.ok()) WarnOfRemovedData(run, data);
     if (status.message().find("is not down") == std::string::npos) return status;
     return {status.code(),
             status.message() + "\nwait until `swarmctl node ls` shows it as DOWN, or add --force"};
@@ -257,10 +290,17 @@ Command NodeCommands() {
            [](Invocation& run) { return SetAvailability(run, Spec::ACTIVE, "is already active"); }),
        Change("demote", "Demote a node from a manager to a worker",
               [](Invocation& run) { return SetRole(run, pb::WORKER, "is already a worker"); }),
-       Change("drain", "Drain a node: stop its tasks and run them elsewhere",
-              [](Invocation& run) {
-                return SetAvailability(run, Spec::DRAIN, "was already drained");
-              }),
+       {"drain",
+        {},
+        "<node ID...>",
+        "Drain a node: stop its tasks and run them elsewhere",
+        {{"move-volumes", 0, FlagKind::kBool, "",
+          "First move the local volumes of services to other nodes"}},
+        {},
+        DrainNodes,
+        kNames,
+        "Local volumes stay on the node, and the command names them. With --move-volumes, the\n"
+        "node is drained only after the data of its tasks has arrived on other nodes."},
        {"inspect",
         {},
         "<node ID>",

@@ -6,6 +6,7 @@
 
 #include "output/output.h"
 #include "output/words.h"
+#include "tasks/task_reason.h"
 
 namespace swarm::ctl {
 namespace {
@@ -43,21 +44,22 @@ std::string Fit(const std::string& text, int columns) {
   return whole ? line : line.substr(0, EndOf(line, columns - 2)) + "\u2026";
 }
 
-// In as many lines as it takes, up to a few, each but the first indented further.
-void Wrap(std::string text, int columns, std::vector<std::string>* out) {
-  constexpr int kMostLines = 8;
-  constexpr std::size_t kIndent = 4;
-  for (int line = 1; line < kMostLines; ++line) {
+}  // namespace
+
+void WrapReason(std::string text, int columns, std::vector<std::string>* out) {
+  constexpr int kIndent = 4;
+  const bool whole = WaitsForVolume(text) && columns > 2 * kIndent;
+  const int most_lines = whole ? 40 : 8;
+  for (int line = 1; line < most_lines; ++line) {
     const std::size_t end = EndOf(text, columns - 1);
-    const std::size_t space = end == text.size() ? std::string::npos : text.rfind(' ', end);
-    if (space == std::string::npos || space <= kIndent) break;
-    out->push_back(text.substr(0, space));
-    text = std::string(kIndent, ' ') + text.substr(space + 1);
+    const std::size_t space = text.rfind(' ', end);
+    const bool long_word = space == std::string::npos || space <= kIndent;
+    if (end == text.size() || (long_word && !whole)) break;
+    out->push_back(text.substr(0, long_word ? end : space));
+    text = std::string(kIndent, ' ') + text.substr(long_word ? end : space + 1);
   }
   out->push_back(std::move(text));
 }
-
-}  // namespace
 
 std::string Display::Draw(const std::vector<std::string>& lines) {
   if (lines == block_) return "";
@@ -96,7 +98,7 @@ std::string Display::Show(const Progress& progress) {
     lines.push_back("  " + progress.activities[i]);
   }
   for (std::size_t i = 0; i < progress.troubles.size() && i < kMostTroubles; ++i) {
-    Wrap("  " + progress.troubles[i], columns_, &lines);
+    WrapReason("  " + progress.troubles[i], columns_, &lines);
   }
   return Draw(lines);
 }

@@ -9,6 +9,10 @@
 
 namespace swarm::ctl {
 
+// Adds the lines of a task's reason, each but the first indented. The last one has the rest of a
+// very long reason.
+void WrapReason(std::string text, int columns, std::vector<std::string>* out);
+
 // Makes the text to write to the terminal or file. Threading: one thread.
 class Display {
  public:

@@ -88,15 +88,10 @@ void ShowJson(Invocation& run, const Objects& objects) {
 void FillTable(const Invocation& run, const std::vector<Column>& columns,
                const std::vector<std::vector<std::string>>& rows, Table* table);
 
-// `row`: the cells of one object.
+// As a table or by a template. `row`: the cells of one object.
 template <class Objects, class Row>
-void ShowObjects(Invocation& run, Form form, const Objects& objects, Table table,
-                 const std::vector<Column>& columns, Row row) {
-  if (form == Form::kJson) return ShowJson(run, objects);
-  if (form == Form::kIds) {
-    for (const auto& object : objects) run.out += object.id() + "\n";
-    return;
-  }
+void ShowRows(Invocation& run, Form form, const Objects& objects, Table table,
+              const std::vector<Column>& columns, Row row) {
   if (form == Form::kTemplate) {
     RowTemplate rows(run, columns);
     for (const auto& object : objects) {
@@ -108,6 +103,18 @@ void ShowObjects(Invocation& run, Form form, const Objects& objects, Table table
   for (const auto& object : objects) rows.push_back(row(object));
   FillTable(run, columns, rows, &table);
   run.out += table.Text();
+}
+
+// The same in every form.
+template <class Objects, class Row>
+void ShowObjects(Invocation& run, Form form, const Objects& objects, Table table,
+                 const std::vector<Column>& columns, Row row) {
+  if (form == Form::kJson) return ShowJson(run, objects);
+  if (form == Form::kIds) {
+    for (const auto& object : objects) run.out += object.id() + "\n";
+    return;
+  }
+  ShowRows(run, form, objects, std::move(table), columns, row);
 }
 
 // By their names, as people count: web2 before web10.

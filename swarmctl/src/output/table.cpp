@@ -22,7 +22,7 @@ std::size_t Width(std::string_view cell) {
 }
 
 bool HoldsSentences(const std::string& title) {
-  return title == "Error" || title == "Reason" || title == "Progress";
+  return title == "Error" || title == "Reason" || title == "Progress" || title == "Problem";
 }
 
 // Indented lines of at most `width` characters. The terminal breaks a word that is longer.

@@ -24,7 +24,7 @@ class Table {
   // that is not 0. IDs are cut first. Then the `expendable` columns are left out, one after the
   // other, and then the widest cells are cut.
   void Narrow(std::size_t width, const std::vector<std::string>& expendable = {});
-  // Like Narrow, but the last columns with sentences (Error, Reason, Progress) are never cut. If
+  // Like Narrow, but the last columns with sentences (Error, Problem and so on) are never cut. If
   // they do not fit, their texts stand below their rows.
   void Fit(std::size_t width, const std::vector<std::string>& expendable = {});
   std::string Text() const;

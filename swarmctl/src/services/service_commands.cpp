@@ -17,6 +17,7 @@
 #include "services/service_flags.h"
 #include "services/service_summary.h"
 #include "services/service_table.h"
+#include "storage/volume_notices.h"
 #include "tasks/logs.h"
 #include "tasks/task_counts.h"
 #include "tasks/task_table.h"
@@ -62,6 +63,7 @@ Status InspectService(Invocation& run) {
     for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
     run.out += ServiceSummary(WithNetworkNames(run, service), counts, run.now);
     if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
+    PrintVolumeFaults(run, {service});
     return Status::Ok();
   });
 }
@@ -69,11 +71,16 @@ Status InspectService(Invocation& run) {
 Status TasksOfService(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("service ID missing");
   pb::ListTasksRequest request;
+  std::vector<pb::Service> named;
   for (const std::string& text : run.arguments) {
     SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
     request.mutable_filters()->add_service_ids(service.id());
+    named.push_back(service);
   }
-  return ShowTasks(run, std::move(request));
+  SWARM_RETURN_IF_ERROR(ShowTasks(run, std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  if (form == Form::kText) PrintVolumeFaults(run, named);
+  return Status::Ok();
 }
 
 Status ServiceLogs(Invocation& run) {
@@ -100,9 +107,11 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::S
   if (!warning.empty()) run.Warn(warning);
   WarnOfPlacement(run, service.spec(), before ? &before->spec() : nullptr,
                   ReadClusterFacts(run.client, !service.spec().task().networks().empty()));
-  if (!ShallWait(run)) return Status::Ok();
   run.Flush();
-  return AwaitService(run, service, aim, before == nullptr);
+  const Status status =
+      ShallWait(run) ? AwaitService(run, service, aim, before == nullptr) : Status::Ok();
+  PrintVolumeNotices(run, {service}, ShallWait(run) && status.ok());
+  return status;
 }
 
 // As words: the image, unless --image names it, and the command's arguments.
@@ -232,15 +241,18 @@ Status Scale(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(requests.emplace_back(), ScalingOf(run, text));
   }
   std::vector<AwaitedService> scaled;
+  std::vector<pb::Service> written;
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
                            run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
     scaled.push_back({response.service(), false});
+    written.push_back(response.service());
     run.out += response.service().id() + "\n";
   }
-  if (!ShallWait(run)) return Status::Ok();
   run.Flush();
-  return AwaitServices(run, scaled);
+  const Status status = ShallWait(run) ? AwaitServices(run, scaled) : Status::Ok();
+  PrintVolumeNotices(run, written, ShallWait(run) && status.ok());
+  return status;
 }
 
 Status Rollback(Invocation& run) {

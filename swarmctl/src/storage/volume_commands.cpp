@@ -1,4 +1,4 @@
-// swarmctl volume: create, inspect, ls, update, remove.
+// swarmctl volume: the commands for cluster volumes, and the choice between them and local ones.
 #include <map>
 
 #include "cli/command.h"
@@ -8,6 +8,8 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "services/service_flags.h"
+#include "storage/local_volume_commands.h"
+#include "storage/volume_transfers.h"
 
 namespace swarm::ctl {
 namespace {
@@ -122,11 +124,29 @@ Status ReadPlaces(Invocation& run, const std::string& flag,
   return Status::Ok();
 }
 
+constexpr const char* kClusterVolumeFlags = "Cluster volumes";
+
+Status CreateWithoutDriver(Invocation& run, const std::string& name) {
+  for (const FlagSpec& flag : run.flags.specs()) {
+    if (flag.group != kClusterVolumeFlags || !run.flags.Given(flag.name)) continue;
+    return run.Misused("--driver is required with --" + flag.name + ": name a CSI plugin");
+  }
+  pb::Annotations annotations;
+  annotations.set_name(name);
+  SWARM_RETURN_IF_ERROR(ReadPairs(run, "label", annotations.mutable_labels()));
+  return CreateLocalVolume(run, annotations);
+}
+
 Status CreateVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string name,
       run.OneArgument("volume name missing", "create command takes exactly 1 argument"));
-  if (!run.flags.Given("driver")) return run.Misused("--driver is required: name a CSI plugin");
+  if (!run.flags.Given("driver")) return CreateWithoutDriver(run, name);
+  if (run.flags.Given("node"))
+    return run.Misused("--node is for a local volume: leave out --driver");
+  if (run.flags.String("driver") == "local") {
+    run.Warn("--driver names a CSI plugin; leave it out to create a local volume");
+  }
   pb::CreateVolumeRequest request;
   pb::VolumeSpec* spec = request.mutable_spec();
   spec->mutable_annotations()->set_name(name);
@@ -157,16 +177,7 @@ std::string StateOfVolume(const pb::Volume& volume) {
   return volume.publish_status().empty() ? "unused" : "in use";
 }
 
-Status ListVolumes(Invocation& run) {
-  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  pb::ListVolumesRequest request;
-  auto keys = CommonFilters(request.mutable_filters());
-  keys.push_back(TextFilter("group", request.mutable_filters()->mutable_groups()));
-  keys.push_back(TextFilter("driver", request.mutable_filters()->mutable_drivers()));
-  SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         run.client.Call<pb::ListVolumesResponse>("ListVolumes", request));
+void ShowClusterVolumes(Invocation& run, Form form, pb::ListVolumesResponse found) {
   SortByName(found.mutable_volumes());
   ShowObjects(
       run, form, found.volumes(), ListTable(),
@@ -180,7 +191,57 @@ Status ListVolumes(Invocation& run) {
                                         WordOf(kAvailabilities, spec.availability()),
                                         StateOfVolume(volume)};
       });
+}
+
+Status ListVolumes(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  pb::ListVolumesRequest request;
+  auto keys = CommonFilters(request.mutable_filters());
+  keys.push_back(TextFilter("group", request.mutable_filters()->mutable_groups()));
+  keys.push_back(TextFilter("driver", request.mutable_filters()->mutable_drivers()));
+  SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
+  if (run.flags.Bool("local") || run.flags.Given("node")) {
+    SWARM_ASSIGN_OR_RETURN(const auto copies, FindLocalVolumes(run, request.filters()));
+    ShowLocalVolumes(run, form, copies);
+    return Status::Ok();
+  }
+  SWARM_ASSIGN_OR_RETURN(auto found,
+                         run.client.Call<pb::ListVolumesResponse>("ListVolumes", request));
+  // Scripts get local volumes only if they ask: `volume rm $(volume ls -q)` must delete none.
+  Result<std::vector<LocalVolume>> copies = std::vector<LocalVolume>();
+  if (form == Form::kText) copies = FindLocalVolumes(run, request.filters());
+  if (!copies.ok()) run.Warn("only cluster volumes are listed: " + copies.status().message());
+  const bool any_local = copies.ok() && !copies->empty();
+  if (!any_local || !found.volumes().empty()) {
+    ShowClusterVolumes(run, form, std::move(found));
+    if (any_local) run.out += "\n";
+  }
+  if (any_local) ShowLocalVolumes(run, form, *copies);
   return Status::Ok();
+}
+
+// A name means the cluster volume if there is one, unless --node is given.
+Status WithVolume(Invocation& run, const std::string& text,
+                  Status (*local)(Invocation&, const std::string&),
+                  const std::function<Status(const pb::Volume&)>& cluster) {
+  if (run.flags.Given("node")) return local(run, text);
+  const Result<pb::Volume> volume = FindVolume(run.client, text);
+  if (volume.ok()) {
+    ListLocalVolumesRequest request;
+    request.set_name(text);
+    const auto namesakes = ListLocalVolumes(run.client, request);
+    if (!namesakes.ok() || namesakes->volumes().empty()) return cluster(*volume);
+    // FindVolume also takes another case, and the beginning of an ID.
+    if (text != volume->id() && text != volume->spec().annotations().name())
+      return local(run, text);
+    run.Warn(text + " means the cluster volume; add --node for the local volume of that name");
+    return cluster(*volume);
+  }
+  if (volume.status().code() != Code::kNotFound) return volume.status();
+  const Status status = local(run, text);
+  const bool unknown = status.code() == Code::kNotFound || status.code() == Code::kUnimplemented;
+  return unknown ? volume.status() : status;
 }
 
 std::string PairLine(const std::string& key, const std::string& value) {
@@ -225,10 +286,11 @@ Status InspectVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("volume ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, text));
-  return ShowOne(run, volume, [&] {
-    run.out += Summary(run, volume);
-    return Status::Ok();
+  return WithVolume(run, text, InspectLocalVolume, [&run](const pb::Volume& volume) {
+    return ShowOne(run, volume, [&] {
+      run.out += Summary(run, volume);
+      return Status::Ok();
+    });
   });
 }
 
@@ -256,24 +318,28 @@ Status UpdateVolume(Invocation& run) {
   return run.client.Call<pb::UpdateVolumeResponse>("UpdateVolume", request).status();
 }
 
+Status RemoveClusterVolume(Invocation& run, const std::string& text, const pb::Volume& volume) {
+  pb::RemoveVolumeRequest request;
+  request.set_volume_id(volume.id());
+  request.set_force(run.flags.Bool("force"));
+  const Status status = run.client.Call<pb::RemoveVolumeResponse>("RemoveVolume", request).status();
+  if (status.code() == Code::kFailedPrecondition &&
+      status.message().find("still in use") != std::string::npos) {
+    return {status.code(),
+            status.message() +
+                "\nend its tasks with `swarmctl volume update --availability drain " + text +
+                "`, then try again"};
+  }
+  SWARM_RETURN_IF_ERROR(status);
+  run.out += text + "\n";
+  return Status::Ok();
+}
+
 Status RemoveVolume(Invocation& run) {
-  return run.ForEach("volume ID missing", [&run](const std::string& text) -> Status {
-    SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, text));
-    pb::RemoveVolumeRequest request;
-    request.set_volume_id(volume.id());
-    request.set_force(run.flags.Bool("force"));
-    const Status status =
-        run.client.Call<pb::RemoveVolumeResponse>("RemoveVolume", request).status();
-    if (status.code() == Code::kFailedPrecondition &&
-        status.message().find("still in use") != std::string::npos) {
-      return {status.code(),
-              status.message() +
-                  "\nend its tasks with `swarmctl volume update --availability drain " + text +
-                  "`, then try again"};
-    }
-    SWARM_RETURN_IF_ERROR(status);
-    run.out += text + "\n";
-    return Status::Ok();
+  return run.ForEach("volume ID missing", [&run](const std::string& text) {
+    return WithVolume(run, text, RemoveLocalVolume, [&](const pb::Volume& volume) {
+      return RemoveClusterVolume(run, text, volume);
+    });
   });
 }
 
@@ -293,20 +359,24 @@ std::vector<FlagSpec> CreateVolumeFlags() {
                    "Tasks that may share it: none, readonly, onewriter, all"};
   sharing.choices = Choices(kSharings);
   FlagSpec secret{"secret", 0, K::kPairs, "", "Secrets for the plugin (key=secret name)"};
-  return {{"driver", 'd', K::kString, "", "CSI plugin that provides the volume"},
-          {"opt", 'o', K::kPairs, "", "Options for the plugin (key=value)"},
-          {"label", 0, K::kPairs, "", "Volume labels (key=value)"},
-          {"group", 0, K::kString, "", "Group; mounts with the source group:NAME take any of it"},
-          scope,
-          sharing,
-          {"block", 0, K::kBool, "", "Give tasks the block device instead of a file system"},
-          {"fs-type", 0, K::kString, "", "File system, such as ext4"},
-          {"mount-flag", 0, K::kStrings, "", "Options for mounting the file system"},
-          {"size", 0, K::kString, "", "Least capacity, e.g. 10g"},
-          {"size-limit", 0, K::kString, "", "Largest capacity"},
-          {"required-place", 0, K::kRepeated, "", "Where nodes must reach it (zone=z1,rack=r1)"},
-          {"preferred-place", 0, K::kRepeated, "", "Where nodes should rather reach it"},
-          secret};
+  std::vector<FlagSpec> flags = {
+      {"driver", 'd', K::kString, "", "CSI plugin that provides the volume"},
+      {"group", 0, K::kString, "", "Group; mounts with the source group:NAME take any of it"},
+      scope,
+      sharing,
+      {"block", 0, K::kBool, "", "Give tasks the block device instead of a file system"},
+      {"fs-type", 0, K::kString, "", "File system, such as ext4"},
+      {"mount-flag", 0, K::kStrings, "", "Options for mounting the file system"},
+      {"size", 0, K::kString, "", "Least capacity, e.g. 10g"},
+      {"size-limit", 0, K::kString, "", "Largest capacity"},
+      {"required-place", 0, K::kRepeated, "", "Where nodes must reach it (zone=z1,rack=r1)"},
+      {"preferred-place", 0, K::kRepeated, "", "Where nodes should rather reach it"},
+      secret};
+  for (FlagSpec& flag : flags) flag.group = kClusterVolumeFlags;
+  flags.push_back({"opt", 'o', K::kPairs, "", "Options for the driver (key=value)"});
+  flags.push_back({"label", 0, K::kPairs, "", "Volume labels (key=value)"});
+  flags.push_back(VolumeNodeFlag("Node for a local volume (default: any suitable one)"));
+  return flags;
 }
 
 }  // namespace
@@ -316,54 +386,69 @@ Command VolumeCommands() {
   const FlagSpec label{"label", 0, FlagKind::kPairs, "",
                        "Volume labels (key=value); they replace the current ones"};
   const FlagSpec force{"force", 'f', FlagKind::kBool, "",
-                       "Forget the volume at once and leave its storage as it is"};
-  return {"volume",
-          {},
-          "",
-          "Cluster volume management",
-          {},
-          {{"create",
-            {},
-            "<volume name>",
-            "Create a cluster volume",
-            CreateVolumeFlags(),
-            {},
-            CreateVolume},
-           {"inspect",
-            {},
-            "<volume ID>",
-            "Inspect a volume",
-            {FormatFlag()},
-            {},
-            InspectVolume,
-            kNames},
-           {"ls",
-            {"list"},
-            "",
-            "List cluster volumes",
-            ListFlags(std::string(kCommonFilters) + ", group, driver"),
-            {},
-            ListVolumes},
-           {"remove",
-            {"rm"},
-            "<volume ID...>",
-            "Remove volumes and their storage",
-            {force},
-            {},
-            RemoveVolume,
-            kNames},
-           {"update",
-            {},
-            "<volume ID>",
-            "Update a volume",
-            {AvailabilityFlag(), label},
-            {},
-            UpdateVolume,
-            kNames}},
-          nullptr,
-          Completes::kNothing,
-          "Cluster volumes follow their tasks from node to node. Mount one into a service with\n"
-          "--mount type=cluster,source=NAME,target=PATH."};
+                       "Forget a cluster volume at once and leave its storage as it is"};
+  const FlagSpec node = VolumeNodeFlag("Take the local volume of this node");
+  std::vector<FlagSpec> list = ListFlags(std::string(kCommonFilters) + ", group, driver");
+  list.push_back({"local", 0, FlagKind::kBool, "", "List only local volumes"});
+  list.push_back(VolumeNodeFlag("List only the local volumes of this node"));
+  return {
+      "volume",
+      {},
+      "",
+      "Volume management",
+      {},
+      {{"create",
+        {},
+        "<volume name>",
+        "Create a local volume, or with --driver a cluster volume",
+        CreateVolumeFlags(),
+        {},
+        CreateVolume},
+       ExportVolumeCommand(),
+       ForgetVolumeCommand(),
+       ImportVolumeCommand(),
+       {"inspect",
+        {},
+        "<volume ID>",
+        "Inspect a volume",
+        {FormatFlag(), node},
+        {},
+        InspectVolume,
+        kNames},
+       {"ls",
+        {"list"},
+        "",
+        "List volumes",
+        list,
+        {},
+        ListVolumes,
+        Completes::kNothing,
+        "The table shows cluster volumes and local volumes. --quiet, JSON and templates show only\n"
+        "cluster volumes, unless --local or --node selects the local ones."},
+       MoveVolumeCommand(),
+       PruneVolumesCommand(),
+       {"remove",
+        {"rm"},
+        "<volume ID...>",
+        "Remove volumes and their storage",
+        {force, node},
+        {},
+        RemoveVolume,
+        kNames},
+       {"update",
+        {},
+        "<volume ID>",
+        "Update a cluster volume",
+        {AvailabilityFlag(), label},
+        {},
+        UpdateVolume,
+        Completes::kClusterVolumes}},
+      nullptr,
+      Completes::kNothing,
+      "A local volume lies on the disk of one node. Mount one into a service with\n"
+      "--mount type=volume,source=NAME,target=PATH.\n"
+      "Cluster volumes follow their tasks from node to node. Mount one into a service with\n"
+      "--mount type=cluster,source=NAME,target=PATH."};
 }
 
 }  // namespace swarm::ctl

@@ -11,6 +11,12 @@ namespace swarm::ctl {
 bool HasFailed(const pb::Task& task);
 // The error, or the message where that is what tells.
 std::string ReasonOf(const pb::Task& task);
+// Whether a reason says that a task waits for its data. It ends with the ways out, so it is not
+// cut.
+inline bool WaitsForVolume(const std::string& reason) {
+  return reason.find("waiting for volume ") != std::string::npos ||
+         reason.find("waiting for folder ") != std::string::npos;
+}
 // What its executor says of a long step, such as the pull of an image; or "".
 std::string ProgressOf(const pb::Task& task);
 

@@ -40,6 +40,8 @@ class Troubles {
       const std::string more = t.more > 0 ? " and " + std::to_string(t.more) + " more" : "";
       out.push_back(t.name + more + ": " + t.reason);
     }
+    // Some views show only the first.
+    std::stable_partition(out.begin(), out.end(), WaitsForVolume);
     return out;
   }
 

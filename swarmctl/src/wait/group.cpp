@@ -98,6 +98,11 @@ bool ServiceGroup::Advance(const Observation* seen, Member* member, std::vector<
   const Stage stage = member->tracker.stage();
   const bool over = !progress.failed.empty() || stage >= member->goal;
   if (over || columns_ == 0) Print(member->log.Show(progress));
+  // The block has only one line for each service.
+  if (!over && columns_ != 0 && !progress.troubles.empty() &&
+      WaitsForVolume(progress.troubles[0])) {
+    if (const std::string note = member->log.Note(progress.troubles[0]); !note.empty()) Print(note);
+  }
   if (!progress.failed.empty()) {
     events->push_back({member->tag, stage,
                        IsJob(seen->service.spec()) ? JobFailure(*seen, progress.failed)

@@ -3,3 +3,5 @@ swarm_add_test(swarmctl_wait_test LABEL integration WAITS TIMEOUT 600
   SOURCES swarmctl_wait_test.cpp terminal.cpp LINK swarm_test_cluster)
 swarm_add_test(swarmctl_docker_test LABEL interop WAITS TIMEOUT 900 SOURCES swarmctl_docker_test.cpp
   LINK swarm_test_cluster)
+swarm_add_test(swarmctl_volumes_test LABEL integration WAITS TIMEOUT 600
+  SOURCES swarmctl_volumes_test.cpp LINK swarm_test_cluster swarm_test_images)

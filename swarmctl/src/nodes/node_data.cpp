@@ -1,0 +1,186 @@
+#include "nodes/node_data.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string>
+
+#include "output/words.h"
+#include "storage/volume_transfers.h"
+
+namespace swarm::ctl {
+namespace {
+
+Result<ListLocalVolumesResponse> ListDataOnNode(Client& client, const pb::Node& node,
+                                                bool refresh) {
+  ListLocalVolumesRequest request;
+  request.set_node_id(node.id());
+  request.set_refresh(refresh);
+  return ListLocalVolumes(client, request);
+}
+
+std::vector<LocalVolume> ExistingCopies(const ListLocalVolumesResponse& found) {
+  std::vector<LocalVolume> copies;
+  for (const LocalVolume& copy : found.volumes()) {
+    if (copy.state() != LocalVolume::MISSING) copies.push_back(copy);
+  }
+  return copies;
+}
+
+// Whether a task that other nodes could take over has its data in this copy.
+bool HoldsDataOfSlot(const LocalVolume& copy) {
+  return copy.state() != LocalVolume::SET_ASIDE &&
+         std::ranges::any_of(copy.claims(), [&copy](const LocalVolume::Claim& claim) {
+           return std::ranges::count(copy.services(), claim.service()) > 0 &&
+                  std::ranges::any_of(claim.slots(), [](std::uint64_t slot) { return slot != 0; });
+         });
+}
+
+bool WasLeftBehind(const LocalVolume& copy) {
+  return std::ranges::any_of(copy.claims(), [](const LocalVolume::Claim& claim) {
+    return !claim.departed_slots().empty();
+  });
+}
+
+bool GoesAlongWithDrain(const LocalVolume& copy) {
+  return copy.state() != LocalVolume::SET_ASIDE && copy.immovable().empty() &&
+         (!copy.claims().empty() || !copy.services().empty());
+}
+
+// The hostname if it names this node alone, and else the ID.
+std::string NodeForHint(Client& client, const pb::Node& node) {
+  pb::ListNodesRequest request;
+  request.mutable_filters()->add_names(node.description().hostname());
+  const auto found = client.Call<pb::ListNodesResponse>("ListNodes", request);
+  return found.ok() && found->nodes_size() == 1 ? Escaped(node.description().hostname())
+                                                : node.id();
+}
+
+// Returns false if none is left. Each call lists anew, because a move takes other volumes along.
+Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std::string>* tried) {
+  SWARM_ASSIGN_OR_RETURN(const auto found, ListDataOnNode(run.client, node, tried->empty()));
+  // The list may be incomplete.
+  if (!found.warnings().empty()) return Status(Code::kFailedPrecondition, found.warnings(0));
+  const std::vector<LocalVolume> copies = ExistingCopies(found);
+  // Before any task is stopped.
+  for (const LocalVolume& copy : copies) {
+    if (!HoldsDataOfSlot(copy)) continue;
+    const std::string& name = copy.volume().name();
+    if (copy.immovable().empty() && !tried->contains(name)) continue;
+    return Status(Code::kFailedPrecondition,
+                  absl::StrCat("volume ", name, " cannot be moved: ",
+                               copy.immovable().empty() ? "a task uses it on this node again"
+                                                        : copy.immovable()));
+  }
+  for (const LocalVolume& copy : copies) {
+    if (!GoesAlongWithDrain(copy) || !tried->insert(copy.volume().name()).second) continue;
+    swarmd::v1::MoveLocalVolumeRequest request;
+    request.set_name(copy.volume().name());
+    request.set_node_id(node.id());
+    const Status moved = MoveLocalVolume(run, request);
+    if (moved.ok()) return true;
+    if (moved.code() != Code::kFailedPrecondition || HoldsDataOfSlot(copy)) return moved;
+    // For example a cache, of which every other node has a copy.
+    run.Warn(OneLine(moved.message()));
+  }
+  return false;
+}
+
+}  // namespace
+
+// The node is not paused meanwhile. A task that crashes, or whose move fails, could not start there
+// again, and with earlier defaults it might start elsewhere without its data.
+Status MoveVolumesAway(Invocation& run, const pb::Node& node) {
+  const std::string name = NodeForHint(run.client, node);
+  std::set<std::string> tried;
+  Result<bool> again = true;
+  while (again.ok() && *again) again = MoveNextVolume(run, node, &tried);
+  if (again.ok() || node.spec().availability() == pb::NodeSpec::DRAIN) return again.status();
+  return {again.status().code(), absl::StrCat(again.status().message(), "\nnode ", name,
+                                              " was not drained; `swarmctl node drain ", name,
+                                              "` drains it and leaves the remaining data behind")};
+}
+
+std::vector<LocalVolume> DataOnNode(Invocation& run, const pb::Node& node, bool refresh) {
+  const auto found = ListDataOnNode(run.client, node, refresh);
+  if (found.ok()) {
+    for (const std::string& warning : found->warnings()) run.Warn(warning);
+    return ExistingCopies(*found);
+  }
+  if (found.status().code() == Code::kUnimplemented) {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_node_ids(node.id());
+    const auto tasks = ListTasks(run.client, filters);
+    if (!tasks.ok() || std::ranges::none_of(*tasks, MountsLocalVolume, &pb::Task::spec)) return {};
+  }
+  run.Warn(absl::StrCat("cannot name the data that stays on node ", node.description().hostname(),
+                        ": ", found.status().message()));
+  return {};
+}
+
+std::vector<LocalVolume> DataOnThisNode(Invocation& run) {
+  // An engine that hangs must not keep its node from leaving.
+  constexpr Duration kListTimeout = std::chrono::seconds(5);
+  const auto answer = run.client.Begin("/swarmd.v1.OwnVolumes/ListOwnVolumes",
+                                       Payload::Of(swarmd::v1::ListOwnVolumesRequest()));
+  Result<Payload> reply = Status(Code::kUnavailable, "the node does not answer");
+  if (answer.ok() && (*answer)->Wait(kListTimeout)) reply = (*answer)->Take();
+  swarmd::v1::NodeVolumeResponse response;
+  if (!reply.ok() && reply.status().code() != Code::kUnimplemented) {
+    run.Warn("this machine keeps its volumes, but cannot list them: " + reply.status().message());
+  }
+  std::vector<LocalVolume> copies;
+  if (!reply.ok() || !response.ParseFromString(reply->Bytes())) return copies;
+  for (const NodeVolume& volume : response.volumes()) {
+    *copies.emplace_back().mutable_volume() = volume;
+  }
+  return copies;
+}
+
+void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
+  const std::vector<LocalVolume> copies = DataOnNode(run, node, true);
+  NameDataLeft(run, "Warning: this data stays on the drained node:", copies);
+  const bool needed = std::ranges::any_of(copies, HoldsDataOfSlot);
+  // The scheduler may have placed the tasks elsewhere already.
+  if (!needed && std::ranges::none_of(copies, WasLeftBehind)) return;
+  if (!needed || !ClusterKeepsData(run.client)) {
+    run.err +=
+        "Its tasks start on other nodes without it.\n"
+        "`swarmctl service ps SERVICE` then says how to get it back.\n"
+        "Next time, `swarmctl node drain NODE --move-volumes` takes the data along.\n";
+    return;
+  }
+  const std::string name = NodeForHint(run.client, node);
+  run.err += "Its tasks wait until `swarmctl node activate " + name + "`.\n";
+  if (std::ranges::all_of(copies, [](const LocalVolume& copy) {
+        return !HoldsDataOfSlot(copy) || copy.immovable().empty();
+      })) {
+    run.err += "To run them elsewhere, use `swarmctl node drain " + name + " --move-volumes`.\n";
+  }
+}
+
+void WarnOfRemovedData(Invocation& run, const std::vector<LocalVolume>& copies) {
+  NameDataLeft(run, "Warning: this data stays on the machine of the removed node:", copies);
+  if (std::ranges::none_of(copies, HoldsDataOfSlot)) return;
+  if (!ClusterKeepsData(run.client)) {
+    run.err += "Its tasks run on other nodes without it.\n";
+    return;
+  }
+  run.err +=
+      "Its tasks wait. Restore a volume with `swarmctl volume import NAME FILE`, or give it up "
+      "with `swarmctl volume forget NAME --node " +
+      copies.front().node_id() + "`.\n";
+}
+
+void WarnOfDataAfterLeave(Invocation& run, const std::vector<LocalVolume>& copies) {
+  NameDataLeft(run, "Warning: this data stays on this machine:", copies);
+  if (std::ranges::any_of(copies, [](const LocalVolume& copy) {
+        return copy.volume().path().starts_with("/var/lib/swarmd/");
+      })) {
+    run.err += "`apt purge swarmd` would delete all that lies in /var/lib/swarmd.\n";
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,98 @@
+#include "storage/local_volumes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "constraint/defaults.h"
+#include "manager/resolve.h"
+#include "output/words.h"
+#include "volumes/ties.h"
+
+namespace swarm::ctl {
+
+Status ExplainedVolumeError(const Status& error) {
+  if (error.code() != Code::kUnimplemented || !error.message().starts_with("unknown "))
+    return error;
+  return {error.code(), std::string("local volumes are not known: ") + kLeaderWithoutVolumes};
+}
+
+Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
+                                                  const ListLocalVolumesRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(Answers parts, client.Open(LocalVolumesMethod("ListLocalVolumes"),
+                                                    Payload::Of(ListLocalVolumesRequest(request))));
+  for (ListLocalVolumesResponse all;;) {
+    const Answers::Message message = parts.Next();
+    if (!message.ok()) return ExplainedVolumeError(message.status());
+    if (!*message) return all;
+    SWARM_ASSIGN_OR_RETURN(const auto part, (*message)->As<ListLocalVolumesResponse>());
+    all.MergeFrom(*part);
+  }
+}
+
+bool ClusterKeepsData(Client& client) {
+  const auto found =
+      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+  return found.ok() && !found->clusters().empty() &&
+         constraint::KeepsData(constraint::DefaultsOf(&found->clusters(0)));
+}
+
+Result<std::string> NodeOfCopy(Invocation& run, const std::string& flag) {
+  const std::string text = run.flags.String(flag);
+  if (text.empty()) return text;
+  const Result<pb::Node> node = FindNode(run.client, text);
+  // The leader resolves hostnames, because a new machine may have that of a removed one.
+  if (node.ok()) return node->description().hostname() == text ? text : node->id();
+  if (node.status().code() == Code::kNotFound) return text;
+  return node.status();
+}
+
+Result<std::string> NodeForNewCopy(Invocation& run, const std::string& flag) {
+  if (!run.flags.Given(flag)) return std::string();
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, run.flags.String(flag)));
+  return node.id();
+}
+
+FlagSpec VolumeNodeFlag(std::string help, std::string name) {
+  FlagSpec flag{std::move(name), 0, FlagKind::kString, "", std::move(help)};
+  flag.completes = Completes::kNodes;
+  return flag;
+}
+
+const std::string& HostOfCopy(const LocalVolume& copy) {
+  return copy.hostname().empty() ? copy.node_id() : copy.hostname();
+}
+
+bool MountsLocalVolume(const pb::TaskSpec& task) {
+  return std::ranges::any_of(task.container().mounts(), [](const pb::Mount& mount) {
+    const pb::Driver& driver = mount.volume_options().driver_config();
+    return mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
+           volumes::IsOnLocalDisk(driver.name(), driver.options());
+  });
+}
+
+void NameDataLeft(Invocation& run, const std::string& sentence,
+                  const std::vector<LocalVolume>& copies) {
+  constexpr std::size_t kMostNamed = 20;
+  if (copies.empty()) return;
+  run.err += Escaped(sentence) + "\n";
+  for (std::size_t i = 0; i < std::min(copies.size(), kMostNamed); ++i) {
+    const LocalVolume& copy = copies[i];
+    const NodeVolume& volume = copy.volume();
+    std::string line = "  " + volume.name();
+    if (!HostOfCopy(copy).empty()) {
+      line += " on " + HostOfCopy(copy);
+    } else if (!volume.path().empty() && volume.path() != volume.name()) {
+      line += " in " + volume.path();
+    }
+    if (volume.has_size()) line += ", " + IecBytes(volume.size().disk_bytes());
+    if (!copy.services().empty()) {
+      line += ", used by " + Join(copy.services(), ", ");
+    }
+    run.err += Escaped(line) + "\n";
+  }
+  if (copies.size() > kMostNamed) {
+    run.err += "  and " + std::to_string(copies.size() - kMostNamed) + " more\n";
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,49 @@
+// The calls about local volumes, and the words for them, that several commands share.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::ctl {
+
+using ::swarmd::v1::ListLocalVolumesRequest;
+using ::swarmd::v1::ListLocalVolumesResponse;
+using ::swarmd::v1::LocalVolume;
+using ::swarmd::v1::NodeVolume;
+
+inline constexpr const char* kLeaderWithoutVolumes =
+    "the leader is a Docker Engine or an older swarmd, or its plugins.components lack "
+    "{use: local-volumes}";
+
+inline std::string LocalVolumesMethod(const std::string& name) {
+  return "/swarmd.v1.LocalVolumes/" + name;
+}
+// Rewords the error of a leader that does not have the service. The code stays Unimplemented.
+Status ExplainedVolumeError(const Status& error);
+
+// Joins the parts of the list.
+Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
+                                                  const ListLocalVolumesRequest& request);
+
+// constraint::KeepsData for the cluster's defaults; false if they cannot be read.
+bool ClusterKeepsData(Client& client);
+
+// These return a request's `node_id` for a flag, or "" if it was not given. The node of a copy may
+// have been removed, but that for a new copy must exist.
+Result<std::string> NodeOfCopy(Invocation& run, const std::string& flag);
+Result<std::string> NodeForNewCopy(Invocation& run, const std::string& flag);
+FlagSpec VolumeNodeFlag(std::string help, std::string name = "node");
+
+// The hostname, or else the node's ID.
+const std::string& HostOfCopy(const LocalVolume& copy);
+// Whether the task mounts a named volume on its node's own disk.
+bool MountsLocalVolume(const pb::TaskSpec& task);
+
+// Prints `sentence` and a line for each of the first volumes to standard error, if there are any.
+void NameDataLeft(Invocation& run, const std::string& sentence,
+                  const std::vector<LocalVolume>& copies);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,84 @@
+#include "storage/volume_notices.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "output/words.h"
+#include "storage/local_volumes.h"
+#include "volumes/ties.h"
+
+namespace swarm::ctl {
+namespace {
+
+using ::swarmd::v1::ListVolumeNoticesResponse;
+using ::swarmd::v1::VolumeNotice;
+
+Result<std::shared_ptr<const ListVolumeNoticesResponse>> FetchVolumeNotices(
+    Client& client, const std::vector<pb::Service>& services, bool refresh) {
+  // The leader waits up to three seconds for nodes.
+  constexpr Duration kNoticesTimeout = std::chrono::seconds(5);
+  // A request without services would ask for all.
+  if (services.empty()) return std::make_shared<const ListVolumeNoticesResponse>();
+  swarmd::v1::ListVolumeNoticesRequest request;
+  for (const pb::Service& service : services) request.add_service_ids(service.id());
+  request.set_refresh(refresh);
+  SWARM_ASSIGN_OR_RETURN(const auto answer, client.Begin(LocalVolumesMethod("ListVolumeNotices"),
+                                                         Payload::Of(std::move(request))));
+  if (!answer->Wait(kNoticesTimeout)) return Status(Code::kUnavailable, "no answer");
+  SWARM_ASSIGN_OR_RETURN(const Payload reply, answer->Take());
+  return reply.As<ListVolumeNoticesResponse>();
+}
+
+void PrintVolumeNotice(Invocation& run, const VolumeNotice& notice) {
+  run.err += notice.kind() == VolumeNotice::HOME ? "Note: " : "Warning: ";
+  run.err += Escaped("service " + notice.service() + ": " + notice.text()) + "\n";
+}
+
+bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
+  return !volumes::IsDisposable(spec) && !spec.has_global() && !spec.has_global_job() &&
+         MountsLocalVolume(spec.task());
+}
+
+}  // namespace
+
+void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh) {
+  const auto found = FetchVolumeNotices(run.client, services, refresh);
+  if (found.ok()) {
+    for (const VolumeNotice& notice : (*found)->notices()) PrintVolumeNotice(run, notice);
+    return;
+  }
+  std::vector<std::string> names;
+  for (const pb::Service& service : services) {
+    if (CanLoseItsVolume(service.spec())) names.push_back(service.spec().annotations().name());
+  }
+  if (names.empty()) return;
+  const std::string subject = (names.size() == 1 ? "service " : "services ") + Join(names, ", ");
+  if (found.status().code() == Code::kUnimplemented) {
+    run.Warn(absl::StrCat(subject, ": tasks are not kept with their local volumes, because ",
+                          kLeaderWithoutVolumes,
+                          "; a task can start with an empty volume unless a constraint such as "
+                          "node.hostname==NAME ties it to one node"));
+  } else if (found.status().code() == Code::kUnavailable) {
+    run.Warn(absl::StrCat(subject,
+                          ": the leader did not say whether the tasks have their data; see "
+                          "`swarmctl service ps ",
+                          Join(names, " "), "`"));
+  }
+}
+
+void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services) {
+  const auto found = FetchVolumeNotices(run.client, services, false);
+  if (!found.ok()) return;
+  for (const VolumeNotice& notice : (*found)->notices()) {
+    if (notice.kind() == VolumeNotice::LEFT_BEHIND ||
+        notice.kind() == VolumeNotice::SEPARATE_COPIES) {
+      PrintVolumeNotice(run, notice);
+    }
+  }
+}
+
+}  // namespace swarm::ctl

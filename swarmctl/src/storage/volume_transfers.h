@@ -1,0 +1,16 @@
+// swarmctl volume: export, import, move.
+#pragma once
+
+#include "cli/command.h"
+#include "storage/local_volumes.h"
+
+namespace swarm::ctl {
+
+Command ExportVolumeCommand();
+Command ImportVolumeCommand();
+Command MoveVolumeCommand();
+
+// Prints the progress and the result. The leader takes the other volumes of the same tasks along.
+Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest& request);
+
+}  // namespace swarm::ctl
