@@ -5,6 +5,21 @@
 #include "node/node_addresses.h"
 
 namespace swarm::node {
+namespace {
+
+// A cluster volume is still mounted below "volumes" if its plugin or its task did not answer, and
+// its files are not the node's.
+Status RemoveAgentState(FileSystem& files, const std::string& folder) {
+  if (!files.Exists(folder + "/volumes")) return files.RemoveAll(folder);
+  SWARM_ASSIGN_OR_RETURN(const auto names, files.List(folder));
+  const std::string prefix = folder + "/";
+  for (const std::string& name : names) {
+    if (name != "volumes") SWARM_RETURN_IF_ERROR(files.RemoveAll(prefix + name));
+  }
+  return files.SyncDirectory(folder);
+}
+
+}  // namespace
 
 Departure::Departure(FileSystem& files, std::string state_dir)
     : files_(files), state_dir_(std::move(state_dir)), path_(state_dir_ + "/left") {}
@@ -23,9 +38,9 @@ bool Departure::HasCluster() const {
 Status Departure::Leave(const std::string& join_address) {
   // First, so that a crash leaves no half of a member that comes back.
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
+  SWARM_RETURN_IF_ERROR(RemoveAgentState(files_, state_dir_ + "/worker"));
   // The nodes that this one hosts are in "engines", with their keys.
-  for (const char* part :
-       {"/certificates", "/raft", "/worker", "/engines", "/replaced", "/state.json"}) {
+  for (const char* part : {"/certificates", "/raft", "/engines", "/replaced", "/state.json"}) {
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   }
   for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));

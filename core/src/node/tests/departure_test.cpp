@@ -39,5 +39,15 @@ TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
   EXPECT_EQ(*departure().Read(), std::nullopt);
 }
 
+TEST_F(DepartureTest, KeepsTheFilesOfClusterVolumesThatAreStillMounted) {
+  for (const char* folder : {"/state/worker", "/state/worker/volumes"}) {
+    ASSERT_TRUE(files().CreateDirectory(folder, 0700).ok());
+    ASSERT_TRUE(WriteFileAtomically(files(), std::string(folder) + "/file", "x", 0600).ok());
+  }
+  ASSERT_EQ(departure().Leave("h:4242"), Status::Ok());
+  EXPECT_FALSE(files().Exists("/state/worker/file"));
+  EXPECT_TRUE(files().Exists("/state/worker/volumes/file"));
+}
+
 }  // namespace
 }  // namespace swarm::node
