@@ -2,7 +2,7 @@
 # start. `swarmctl init` or `swarmctl join` takes it into a cluster.
 # `swarmd config default` lists every key. A key that is left out has its default.
 
-version: 2
+version: 3
 
 node:
   state_dir: /var/lib/swarmd

@@ -4,7 +4,7 @@
 # `swarmd config default` lists every key. A key that is left out has its default.
 
 # The node waits outside of any cluster, runs images as containers, and carries overlay networks.
-version: 2
+version: 3
 
 node:
   state_dir: /var/lib/swarmd

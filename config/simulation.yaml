@@ -2,7 +2,7 @@
 # machine. `swarmd config default` lists every key. A key that is left out has its default.
 
 # The node waits for: swarmctl --socket /tmp/swarm-simulation.sock init
-version: 2
+version: 3
 
 node:
   # A folder of its own, apart from a real manager's.

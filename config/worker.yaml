@@ -3,7 +3,7 @@
 # managers take effect if the node is promoted.
 
 # The node runs images as containers, and carries overlay networks.
-version: 2
+version: 3
 
 node:
   state_dir: /var/lib/swarmd

@@ -2,7 +2,8 @@
 # out has its default. After a change: swarmd config check /etc/swarmd/swarmd.yaml, and restart the service.
 
 # The node runs containers, has overlay networks, and waits for `swarmctl init` or `swarmctl join`.
-version: 2
+# In a cluster that it founds, tasks wait for the node that has their volumes.
+version: 3
 
 listen:
   # host:port for managers, workers and Docker Engines.

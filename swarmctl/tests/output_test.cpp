@@ -256,6 +256,7 @@ TEST_F(OutputTest, SummarisesACluster) {
 Name        : default
 Orchestration settings:
   Task history entries: 5
+  Defaults: version 1
 Dispatcher settings:
   Dispatcher heartbeat period: 5s
 Certificate Authority settings:

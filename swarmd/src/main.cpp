@@ -170,7 +170,7 @@ class Program {
     std::cout << flags_.check_file << ": OK, " << config.plugins.size() << " plugins\n";
     if (config.version < 2) {
       notes_.emplace_back(
-          "without `version: 2` this file has the defaults of earlier releases; `swarmd config "
+          "without `version: 3` this file has the defaults of earlier releases; `swarmd config "
           "default` explains the difference");
     }
     if (std::string note = executor_.Note(); !note.empty()) notes_.push_back(std::move(note));

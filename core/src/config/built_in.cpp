@@ -12,7 +12,7 @@
 namespace swarm::config {
 namespace {
 
-// The sections in which version 2 differs.
+// The sections in which version 2 differs. Version 3 changes only the cluster that a node founds.
 constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}
@@ -91,7 +91,8 @@ int ReadVersion(const Node& root, Errors& errors) {
   const Node* version = root.Find("version");
   if (version == nullptr) return 1;
   if (version->kind == Node::Kind::kScalar && version->scalar == "2") return 2;
-  errors.Add(version->place, "version: this swarmd knows only version 2, got " +
+  if (version->kind == Node::Kind::kScalar && version->scalar == "3") return 3;
+  errors.Add(version->place, "version: this swarmd knows only versions 2 and 3, got " +
                                  Describe(*version) +
                                  "; leave the key out for the defaults of earlier releases");
   return 1;
@@ -218,7 +219,8 @@ std::string_view BuiltInConfig() {
   control: [{use: controlapi}, {use: dockerapi}]
   components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
     {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
-    {use: access}, {use: audit}, {use: backup}, {use: task-streams}, {use: usage}]
+    {use: access}, {use: audit}, {use: backup}, {use: task-streams}, {use: usage},
+    {use: local-volumes}]
 )";
 }
 

@@ -90,7 +90,7 @@ SWARM_EXPORT LoadResult Load(std::string_view text, std::string_view file,
 SWARM_EXPORT std::string_view BuiltInConfig();
 
 // A complete YAML file with every key commented: the core's, and those of the plugins in use, or
-// that could be (`available`, commented out). Loading it gives the same as "version: 2".
+// that could be (`available`, commented out). Loading it gives the same as "version: 3".
 SWARM_EXPORT Result<std::string> PrintDefault(
     const FindPlugin& find, const std::vector<const PluginDescriptor*>& available);
 

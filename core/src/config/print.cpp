@@ -100,8 +100,9 @@ class DefaultPrinter {
     out_.Comment(0,
                  "Selects the defaults of this file. Without this key, a node has those of earlier "
                  "releases: it founds a cluster at its first start, runs the commands of tasks as "
-                 "processes of the machine, and has no overlay networks.");
-    out_.Line(0, "version: 2");
+                 "processes of the machine, and has no overlay networks. In a cluster that is "
+                 "founded with 3 and not 2, tasks wait for the node that has their volumes.");
+    out_.Line(0, "version: 3");
     for (const CoreSection& section : CoreSections()) PrintCore(section);
     out_.Blank();
     out_.Comment(0,

@@ -78,7 +78,7 @@ constexpr std::array<SettingDescriptor, 3> kJoin = {{
     Text(
         "address", "\"\"",
         "host:port of a manager to join through. Empty: continue from the state folder. A new node "
-        "then waits for `swarmctl init` or `swarmctl join`; without `version: 2` it founds a "
+        "then waits for `swarmctl init` or `swarmctl join`; without `version` it founds a "
         "cluster."),
     Text("token_file", "\"\"",
          "File that holds the join token. It is read only if token is empty."),

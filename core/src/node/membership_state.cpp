@@ -47,7 +47,7 @@ Status CheckAllowed(const MembershipState& state, MembershipRequest::Kind kind) 
   std::string text = "this node is in a cluster already\nhint: `swarmctl leave` takes it out";
   if (!state.founds_by_default) return Refusal(text);
   return Refusal(text +
-                 ". With `version: 2` in its configuration, a new node waits for `swarmctl init` "
+                 ". With `version: 3` in its configuration, a new node waits for `swarmctl init` "
                  "or `swarmctl join`");
 }
 

@@ -8,11 +8,6 @@
 
 namespace swarm::constraint {
 
-bool ClusterRequiresImages(const Reader& reader) {
-  const auto clusters = reader.Find<pb::Cluster>(By::All());
-  return clusters.ok() && !clusters->empty() && RequiresImages(clusters->front().get());
-}
-
 Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
     : executor_(service.spec().task(), &service.spec().annotations(),
                 ClusterRequiresImages(reader)) {

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "privileges/labels.h"
-#include "swarm/config_version.h"
 #include "swarm/placement.h"
 
 namespace swarm::constraint {
@@ -47,11 +46,6 @@ bool IgnoresImages(const pb::Node& node) {
   const pb::EngineDescription& engine = node.description().engine();
   return engine.engine_version() == "process" ||
          HasLabel(engine.labels(), "swarm.images", "ignored");
-}
-
-bool RequiresImages(const pb::Cluster* cluster) {
-  return cluster != nullptr &&
-         HasLabel(cluster->spec().annotations().labels(), kConfigVersionLabel, "2");
 }
 
 ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service,

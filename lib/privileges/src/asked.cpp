@@ -2,11 +2,10 @@
 #include <algorithm>
 #include <array>
 
-#include "base/cluster_name.h"
 #include "base/strings.h"
+#include "constraint/defaults.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
-#include "swarm/config_version.h"
 #include "swarm/placement.h"
 #include "swarm/store.h"
 
@@ -79,12 +78,7 @@ bool ChangesProfile(const pb::Privileges& privileges) {
 
 // Whether a command without the label swarm.executor may be placed where it runs as a process.
 bool AllowsUnlabelledProcesses(const Reader* objects) {
-  if (objects == nullptr) return false;
-  const auto clusters = objects->Find<pb::Cluster>(By::Name(base::kClusterName));
-  if (!clusters.ok() || clusters->empty()) return true;
-  const auto& labels = clusters->front()->spec().annotations().labels();
-  const auto version = labels.find(std::string(kConfigVersionLabel));
-  return version == labels.end() || version->second != "2";
+  return objects != nullptr && !constraint::ClusterRequiresImages(*objects);
 }
 
 // Returns the executor that may run the tasks outside of a container, or "".

@@ -4,9 +4,9 @@
 #include <span>
 
 #include "base/cluster_name.h"
+#include "constraint/defaults.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
-#include "swarm/config_version.h"
 #include "swarm/ids.h"
 
 namespace swarm::ca {
@@ -48,10 +48,7 @@ pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& 
     cluster.set_subnetsize(pools.subnet_size);
   }
   FillSpec(*cluster.mutable_spec(), node);
-  if (config_version > 1) {
-    auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
-    labels[std::string(kConfigVersionLabel)] = std::to_string(config_version);
-  }
+  constraint::SetFoundingDefaults(config_version, &cluster);
   for (const pb::ExternalCA& authority : external) {
     *cluster.mutable_spec()->mutable_ca_config()->add_external_cas() = authority;
   }

@@ -12,6 +12,7 @@
 #include "cluster_methods.h"
 #include "cluster_redaction.h"
 #include "consensus/timing_label.h"
+#include "constraint/defaults.h"
 #include "durations.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
@@ -110,6 +111,31 @@ bool KeepLabel(std::string_view name, const pb::Cluster& stored, pb::Cluster* cl
   return same;
 }
 
+// A cluster may get each label of its defaults later, but never loses or changes one.
+Status KeepDefaults(const pb::Cluster& stored, const Reader& reader, pb::Cluster* cluster) {
+  const auto& before = stored.spec().annotations().labels();
+  for (const std::string_view name : {kConfigVersionLabel, constraint::kDefaultsLabel}) {
+    if (before.contains(std::string(name)) && !KeepLabel(name, stored, cluster)) {
+      return Invalid("the label " + std::string(name) +
+                     " cannot be changed once it is set: leave it as it is, or out");
+    }
+  }
+  const auto& labels = cluster->spec().annotations().labels();
+  const std::string key(constraint::kDefaultsLabel);
+  const std::string newest = std::to_string(constraint::kNewestDefaults);
+  if (!before.contains(key) && labels.contains(key) && labels.at(key) != newest) {
+    return Invalid("the label " + key + " can only be set to " + newest);
+  }
+  if (constraint::KeepsData(constraint::DefaultsOf(&stored)) ||
+      !constraint::KeepsData(constraint::DefaultsOf(cluster))) {
+    return Status::Ok();
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
+  for (const auto& node : nodes)
+    SWARM_RETURN_IF_ERROR(constraint::CheckManagerKnowsDefaults(*node));
+  return Status::Ok();
+}
+
 // One request, which may have to ask outside before it changes anything.
 struct Change {
   std::shared_ptr<const pb::UpdateClusterRequest> request;
@@ -134,10 +160,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
         ChangeRoot(stored->root_ca(), request.spec().ca_config(), change.rotation, backend.Now()));
   }
   const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
-  // A cluster that was founded without a version may choose one later.
-  const bool version_kept =
-      !stored->spec().annotations().labels().contains(std::string(kConfigVersionLabel)) ||
-      KeepLabel(kConfigVersionLabel, *stored, cluster.get());
+  const Status defaults = KeepDefaults(*stored, tx, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());
   SetUnlockKey(backend, request.rotation().manager_unlock_key(), cluster.get());
@@ -147,10 +170,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
     return Invalid("the label " + std::string(consensus::kTimingLabel) +
                    " is kept by the managers themselves: leave it as it is, or out");
   }
-  if (!version_kept) {
-    return Invalid("the label " + std::string(kConfigVersionLabel) +
-                   " cannot be changed once it is set: leave it as it is, or out");
-  }
+  if (!defaults.ok()) return defaults;
   return changed;
 }
 

@@ -5,6 +5,7 @@
 #include "api_fixture.h"
 #include "blacklist.h"
 #include "consensus/timing_label.h"
+#include "constraint/defaults.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 
@@ -290,6 +291,54 @@ TEST_F(ClusterUpdateTest, TheVersionCanBeAddedButNeitherChangedNorRemoved) {
   EXPECT_TRUE(update("").ok());
   EXPECT_EQ(update("1").code(), Code::kInvalidArgument);
   EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.version"), "2");
+}
+
+class ClusterDefaultsTest : public ClusterUpdateTest {
+ protected:
+  // As a client that drops all other labels.
+  Status SetLabel(const std::string& key, const std::string& value) {
+    auto request = Request();
+    auto& labels = *request.mutable_spec()->mutable_annotations()->mutable_labels();
+    labels.clear();
+    labels[key] = value;
+    return Update(request);
+  }
+  void PutNodeOfRelease(const std::string& id, pb::NodeRole role, const std::string& release) {
+    pb::Node node;
+    node.set_id(id);
+    node.mutable_spec()->set_desired_role(role);
+    auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+    if (!release.empty()) labels["swarm.agent-version"] = release;
+    Put(node);
+  }
+  int Defaults() { return constraint::DefaultsOf(Stored<pb::Cluster>("cluster").get()); }
+};
+
+TEST_F(ClusterDefaultsTest, TheSwitchIsForGoodAndLeavesProcessesAlone) {
+  PutNodeOfRelease("manager", pb::MANAGER, "0.20.0");
+  PutNodeOfRelease("worker", pb::WORKER, "0.2.0");
+  for (const char* wrong : {"", "2", "4", "3 ", "three"}) {
+    EXPECT_EQ(SetLabel("swarm.defaults", wrong).code(), Code::kInvalidArgument) << wrong;
+  }
+  EXPECT_TRUE(SetLabel("swarm.defaults", "3").ok());
+  EXPECT_EQ(SetLabel("swarm.defaults", "2").code(), Code::kInvalidArgument);
+  PutNodeOfRelease("late", pb::MANAGER, "0.2.0");
+  EXPECT_TRUE(SetLabel("team", "shop").ok());
+  EXPECT_EQ(Defaults(), 3);
+  EXPECT_FALSE(constraint::RequiresImages(Stored<pb::Cluster>("cluster").get()));
+}
+
+TEST_F(ClusterDefaultsTest, AnOldManagerPreventsTheSwitchByEitherLabel) {
+  PutNodeOfRelease("old", pb::MANAGER, "0.2.0");
+  EXPECT_EQ(SetLabel("swarm.defaults", "3").code(), Code::kFailedPrecondition);
+  EXPECT_EQ(SetLabel("swarm.version", "3").code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(SetLabel("swarm.version", "2").ok());
+  EXPECT_EQ(Defaults(), 2);
+}
+
+TEST_F(ClusterDefaultsTest, ADockerEngineAsManagerPreventsTheSwitch) {
+  PutNodeOfRelease("engine", pb::MANAGER, "");
+  EXPECT_EQ(SetLabel("swarm.defaults", "3").code(), Code::kFailedPrecondition);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/cluster_name.h"
+#include "constraint/defaults.h"
 #include "service/size.h"
 #include "swarm/times.h"
 
@@ -113,6 +114,8 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   common.set_rootca(cluster.root_ca().ca_cert());
   *common.mutable_network_bootstrap_keys() = cluster.network_bootstrap_keys();
   PublishCommon(std::move(common));
+  const int defaults = constraint::DefaultsOf(&cluster);
+  if (std::exchange(defaults_, defaults) != defaults) WakeSessions();
 }
 
 std::vector<pb::WeightedPeer> Hub::Managers() const {
@@ -159,6 +162,10 @@ void Hub::PollManagers() {
 void Hub::PublishCommon(pb::SessionMessage common) {
   if (MessageDifferencer::Equals(common, common_)) return;
   common_ = std::move(common);
+  WakeSessions();
+}
+
+void Hub::WakeSessions() {
   for (auto& [id, record] : nodes_) {
     for (auto& feed : record->sessions) feed->Wake();
   }

@@ -66,6 +66,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void ReadCluster(const pb::Cluster& cluster);
   void PollManagers();
   void PublishCommon(pb::SessionMessage common);
+  void WakeSessions();
   std::vector<pb::WeightedPeer> Managers() const;
   // What sessions are told, with the managers as they are now.
   pb::SessionMessage WithManagers() const;
@@ -131,6 +132,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // Nodes that are down, each with the timer until its tasks are orphaned.
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
   pb::SessionMessage common_;  // what every session is told alike
+  int defaults_ = 1;           // the cluster's; each session is told with its node
   Duration period_{};
   SteadyTime none_down_before_;  // until then, silence may be this leader's fault
   SteadyTime stalled_until_;

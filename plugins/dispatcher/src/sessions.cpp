@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "constraint/defaults.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -143,7 +144,10 @@ void Hub::OpenSession(NodeRecord* record, ServerStreamPtr stream) {
 Payload Hub::SessionMessage(const NodeRecord& record) const {
   pb::SessionMessage message = common_;
   message.set_session_id(record.session_id);
-  if (record.node) *message.mutable_node() = *record.node;
+  if (record.node) {
+    *message.mutable_node() = *record.node;
+    constraint::SetDefaults(defaults_, message.mutable_node());
+  }
   return Payload::Of(std::move(message));
 }
 

@@ -1,4 +1,5 @@
 // What sessions do beyond the conformance suite.
+#include "constraint/defaults.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {
@@ -28,6 +29,26 @@ TEST(SessionTest, ANodeMayBeSilentForLongerWhileItIsBeingDemoted) {
   rig.sim.RunFor(2s);
   EXPECT_EQ(rig.NodeStatus("silent").state(), pb::NodeStatus::DOWN);
   EXPECT_EQ(rig.NodeStatus("back").state(), pb::NodeStatus::DOWN);
+}
+
+TEST(SessionTest, ANodeHearsOfTheClustersDefaultsAtOnceAndNoLabelSetsThem) {
+  Rig rig;
+  rig.Put(DefaultCluster());
+  rig.Start();
+  rig.Connect("n1");
+  rig.Edit<pb::Node>("n1", [](pb::Node& node) {
+    (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.defaults"] = "3";
+    constraint::SetDefaults(3, &node);
+  });
+  const auto told = [&rig](const std::string& id) {
+    return constraint::DefaultsOf(rig.sessions[id]->messages.back()->node());
+  };
+  EXPECT_EQ(told("n1"), 1);
+  rig.Edit<pb::Cluster>("cluster", [](auto& c) { constraint::SetFoundingDefaults(3, &c); });
+  EXPECT_EQ(told("n1"), 3);
+  rig.Connect("n2");
+  EXPECT_EQ(told("n2"), 3);
+  rig.Edit<pb::Node>("n2", [](pb::Node& stored) { EXPECT_EQ(constraint::DefaultsOf(stored), 1); });
 }
 
 TEST(SessionTest, ClusterSettingRulesThePeriodAndShortOnesAreRaised) {

@@ -10,7 +10,9 @@
 #include "cli/credentials.h"
 #include "cli/filters.h"
 #include "cluster/cluster_settings.h"
+#include "cluster/defaults_switch.h"
 #include "cluster/root_rotation.h"
+#include "constraint/defaults.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -79,6 +81,7 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("Orchestration settings:");
   table.Line("  Task history entries: " +
              std::to_string(spec.orchestration().task_history_retention_limit()));
+  table.Line("  Defaults: version " + std::to_string(constraint::DefaultsOf(&cluster)));
   table.Line("Dispatcher settings:");
   table.Line("  Dispatcher heartbeat period: " +
              DurationText(spec.dispatcher().heartbeat_period()));
@@ -186,6 +189,9 @@ int CountValidGrants(Invocation& run) {
 }
 
 Status UpdateCluster(Invocation& run) {
+  if (run.flags.Bool("dry-run") && !run.flags.Given("defaults")) {
+    return run.Misused("--dry-run needs --defaults");
+  }
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "update"));
   pb::UpdateClusterRequest request;
   request.set_cluster_id(cluster.id());
@@ -201,6 +207,14 @@ Status UpdateCluster(Invocation& run) {
     spec->mutable_ca_config()->set_force_rotate(spec->ca_config().force_rotate() + 1);
   }
   SWARM_RETURN_IF_ERROR(SetRotation(run, request.mutable_rotation()));
+  std::string changes;
+  if (run.flags.Given("defaults")) {
+    SWARM_ASSIGN_OR_RETURN(changes, PlanDefaults(run, cluster, spec));
+  }
+  if (run.flags.Bool("dry-run")) {
+    run.out += changes + "Nothing was changed.\n";
+    return Status::Ok();
+  }
   // They are counted first, because the caller's own may be among them.
   const int grants =
       run.flags.Bool("rotate-ca") || run.flags.Given("ca-cert") ? CountValidGrants(run) : 0;
@@ -211,6 +225,7 @@ Status UpdateCluster(Invocation& run) {
              ") end when the rotation is complete. Then run `swarmctl access ls` on a manager, "
              "revoke each, grant it again, and give its holder the new folder");
   }
+  run.err += changes;
   run.out += response.cluster().id() + "\n";
   return run.flags.Bool("rotate-unlock-key") ? PrintUnlockKey(run) : Status::Ok();
 }
@@ -225,6 +240,10 @@ std::vector<FlagSpec> UpdateFlags() {
       {"autolock", 0, FlagKind::kBool, "",
        "Enable or disable manager autolocking (requiring an unlock key to start a stopped "
        "manager)"},
+      {"defaults", 0, FlagKind::kInt, "",
+       "Switch the cluster to the defaults of this version, for good; with 3, tasks wait for the "
+       "node that has their volumes. No task restarts"},
+      {"dry-run", 0, FlagKind::kBool, "", "Show what --defaults would change, and change nothing"},
   };
   for (FlagSpec& flag : out) {
     if (flag.name == "rotate-join-token") flag.choices = {"worker", "manager"};

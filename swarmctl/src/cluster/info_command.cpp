@@ -3,6 +3,8 @@
 
 #include "base/json.h"
 #include "cli/command.h"
+#include "cluster/defaults_switch.h"
+#include "constraint/defaults.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "tasks/task_counts.h"
@@ -65,6 +67,9 @@ Status Info(Invocation& run) {
     facts.push_back({"Cluster ID", cluster.id()});
     facts.push_back({"Created", RelativeTime(cluster.meta().created_at(), run.now)});
     facts.push_back({"Autolock", locked ? "on" : "off"});
+    const int defaults = constraint::DefaultsOf(&cluster);
+    facts.push_back({"Defaults", std::to_string(defaults)});
+    if (constraint::KeepsData(defaults)) WarnIfDefaultsAreIgnored(run, nodes);
   }
   AddNodes(nodes, &facts);
   SWARM_RETURN_IF_ERROR(AddServices(run.client, &facts));

@@ -261,7 +261,7 @@ TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
   LocalNode old("plugins: {executor: [{use: sim}]}\n");
   ASSERT_TRUE(old.Launch());
   const std::string id = old.GoodCtl({"node", "ls", "-q"});
-  EXPECT_THAT(old.Error({"init"}), HasSubstr("`version: 2`"));
+  EXPECT_THAT(old.Error({"init"}), HasSubstr("`version: 3`"));
   old.Configure(kSimulated);
   ASSERT_TRUE(old.Restart());
   EXPECT_EQ(old.GoodCtl({"node", "ls", "-q"}), id);

@@ -120,12 +120,12 @@ bool TestNode::Launch(const Words& flags) {
 }
 
 bool TestNode::Found() {
-  if (!HasVersion2()) return StartAsEntered();
+  if (!HasVersion()) return StartAsEntered();
   return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"init"}));
 }
 
 bool TestNode::Join(const std::string& address, const std::string& token) {
-  if (HasVersion2())
+  if (HasVersion())
     return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"join", address, token}));
   join_flags_ = {"--join-addr", address, "--join-token", token};
   return StartAsEntered();

@@ -42,6 +42,7 @@ std::string ConfigOf(const NodeOptions& options) {
     add("network", "{use: none}");
 
   std::string yaml = options.version2 ? "version: 2\n" : "";
+  if (options.version3) yaml = "version: 3\n";
   for (const std::string& line : options.yaml) yaml.append(line).append("\n");
   yaml += "plugins:\n";
   for (const std::string& line : plugins) yaml.append("  ").append(line).append("\n");

@@ -68,11 +68,12 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_EQ(config.listen.control.socket, "/var/run/swarmd.sock");
   EXPECT_EQ(config.listen.control.mode, 0660u);
   EXPECT_EQ(config.log.level, "info");
-  EXPECT_THAT(Names(config),
-              ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
-                          "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator",
-                          "keymanager", "rolemanager", "gossip", "logbroker", "volumes",
-                          "engine-pool", "access", "audit", "backup", "task-streams", "usage"));
+  EXPECT_THAT(
+      Names(config),
+      ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
+                  "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator", "keymanager",
+                  "rolemanager", "gossip", "logbroker", "volumes", "engine-pool", "access", "audit",
+                  "backup", "task-streams", "usage", "local-volumes"));
   EXPECT_TRUE(Plugin(config, "process").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }
@@ -278,9 +279,9 @@ TEST_F(ConfigTest, VersionTwoAddsContainersNetworksAndImages) {
 }
 
 TEST_F(ConfigTest, AnyOtherVersionIsRefused) {
-  for (const std::string version : {"1", "3", "two", "2.0", "[2]", ""}) {
+  for (const std::string version : {"1", "4", "two", "2.0", "[2]", ""}) {
     EXPECT_THAT(LoadText("version: " + version).errors,
-                ElementsAre(HasSubstr("version: this swarmd knows only version 2, got ")))
+                ElementsAre(HasSubstr("version: this swarmd knows only versions 2 and 3, got ")))
         << version;
   }
 }
@@ -344,7 +345,7 @@ TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
   ASSERT_TRUE(printed.ok()) << printed.status();
   const NodeConfig from_print = Good(*printed);
   const NodeConfig built_in = Good("version: 2");
-  EXPECT_EQ(from_print.version, 2);
+  EXPECT_EQ(from_print.version, 3);
   EXPECT_EQ(Names(from_print), Names(built_in));
   EXPECT_EQ(from_print.node.state_dir, built_in.node.state_dir);
   EXPECT_EQ(from_print.listen.control.mode, built_in.listen.control.mode);

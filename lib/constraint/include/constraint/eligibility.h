@@ -12,9 +12,6 @@
 
 namespace swarm::constraint {
 
-// RequiresImages for the cluster in the store.
-bool ClusterRequiresImages(const Reader& reader);
-
 // Read once for a service, then asked about each node.
 class Eligibility {
  public:

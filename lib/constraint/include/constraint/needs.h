@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "constraint/defaults.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -18,8 +19,6 @@ inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
 
 // Whether the node's default executor runs a task's command without its image.
 bool IgnoresImages(const pb::Node& node);
-// Whether only services that name an executor may run without their image. `cluster` may be null.
-bool RequiresImages(const pb::Cluster* cluster);
 
 // Which nodes have an executor for the tasks of a service.
 class ExecutorNeed {

@@ -101,7 +101,7 @@ class TestNode : public Member {
   bool StartWithConfig(const std::string& yaml);
   // As Start, but returns whether it runs, be it ready or waiting.
   bool Launch(const Words& flags = {});
-  // With `version: 2` these use `swarmctl init` and `swarmctl join`, and otherwise flags.
+  // With the key `version` these use `swarmctl init` and `swarmctl join`, and otherwise flags.
   bool Found() override;
   bool Join(const std::string& address, const std::string& token) override;
   // Starts it with the flags with which it entered its cluster, as a unit of systemd would.
@@ -138,7 +138,7 @@ class TestNode : public Member {
  private:
   friend class TestCluster;
   bool Run(const Words& flags);
-  bool HasVersion2() const { return config_.starts_with("version: 2"); }
+  bool HasVersion() const { return config_.starts_with("version: "); }
   void End();
 
   TemporaryFolder folder_;

@@ -37,6 +37,7 @@ struct NodeOptions {
   bool engine = false;
   // Such a node begins outside of any cluster. It has overlay networks only on a host of its own.
   bool version2 = false;
+  bool version3 = false;  // the same, and a cluster that it founds has the defaults 3
   // The entries of plugins.executor, as "{use: sim}". By default its engine, or else processes.
   std::string executor{};
   Words plugins{};      // further lines of the section `plugins`, as "network: {use: overlay}"

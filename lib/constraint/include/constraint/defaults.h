@@ -1,0 +1,42 @@
+// Which set of defaults a cluster has. docs/compatibility.md lists the differences.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string_view>
+
+#include "swarm/store.h"
+
+namespace swarm::constraint {
+
+inline constexpr int kNewestDefaults = 3;
+// The cluster's label for numbers from 3 on. The label swarm.version stays at 2, because a manager
+// of release 0.2.0 takes any other value for 1, and would run containers as processes.
+inline constexpr std::string_view kDefaultsLabel = "swarm.defaults";
+
+// 1 for null.
+int DefaultsOf(const pb::Cluster* cluster);
+int DefaultsOf(const Reader& store);
+// On a node: `node` is what the agent got from its manager, and gives to Executor::Configure.
+int DefaultsOf(const pb::Node& node);
+
+// Labels a new cluster, whose founder has this `version` in its YAML file.
+void SetFoundingDefaults(int version, pb::Cluster* cluster);
+// For the copy of a node that its agent gets. That copy is never stored.
+void SetDefaults(int defaults, pb::Node* node);
+
+// Whether tasks wait for their local volumes, an image's VOLUME belongs to its slot, and the mounts
+// of a Compose project are adapted to the cluster.
+constexpr bool KeepsData(int defaults) { return defaults >= 3; }
+
+// Whether only services that name an executor may run without their image. A switch from 1 to 3
+// does not bring this rule, so that processes go on. `cluster` may be null.
+bool RequiresImages(const pb::Cluster* cluster);
+bool ClusterRequiresImages(const Reader& store);
+
+// Whether the node is a Docker Engine, or a swarmd that does not know the newest defaults. False if
+// the node has not described itself, as one without an agent.
+bool PredatesDefaults(const pb::Node& node);
+// Fails if such a node is a manager, or about to become one.
+Status CheckManagerKnowsDefaults(const pb::Node& node);
+
+}  // namespace swarm::constraint

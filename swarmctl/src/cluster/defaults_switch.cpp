@@ -1,0 +1,128 @@
+#include "cluster/defaults_switch.h"
+
+#include <set>
+
+#include "constraint/defaults.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+// The leader checks the managers too, but not for --dry-run, and not if it is too old itself.
+Status CheckNodesForDefaults(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
+                                               "ListNodes", pb::ListNodesRequest()));
+  for (const pb::Node& node : found.nodes()) {
+    SWARM_RETURN_IF_ERROR(constraint::CheckManagerKnowsDefaults(node));
+  }
+  for (const pb::Node& node : found.nodes()) {
+    if (constraint::PredatesDefaults(node)) {
+      run.Warn("node " + node.description().hostname() +
+               " does not run swarmd 0.3.0 or later, so it does not report its volumes, and an "
+               "image's VOLUME still ends with its task there");
+    } else if (node.role() == pb::MANAGER && !node.description().has_engine()) {
+      run.Warn("manager " + node.id() +
+               " reports no version: check that `swarmd --version` shows 0.3.0 or later there");
+    }
+  }
+  return Status::Ok();
+}
+
+Result<swarmd::v1::ListVolumeNoticesResponse> AskLeaderForNotices(
+    Invocation& run, const swarmd::v1::ListVolumeNoticesRequest& request) {
+  auto found = run.client.CallService<swarmd::v1::ListVolumeNoticesResponse>(
+      "/swarmd.v1.LocalVolumes/ListVolumeNotices", request);
+  if (found.status().code() == Code::kUnimplemented) {
+    return Status(Code::kUnimplemented,
+                  "the leader does not keep tasks with their volumes: add {use: local-volumes} to "
+                  "plugins.components in the YAML file of each manager, and restart it");
+  }
+  return found;
+}
+
+// Only the leader knows which mounts tie a service.
+Status AddTiedServices(Invocation& run, const swarmd::v1::ListVolumeNoticesRequest& request,
+                       std::set<std::string>* names) {
+  using swarmd::v1::VolumeNotice;
+  SWARM_ASSIGN_OR_RETURN(const auto found, AskLeaderForNotices(run, request));
+  for (const VolumeNotice& notice : found.notices()) {
+    if (notice.kind() == VolumeNotice::EARLIER_DEFAULTS) {
+      names->insert(notice.service());
+    } else if (notice.kind() == VolumeNotice::LEFT_BEHIND ||
+               notice.kind() == VolumeNotice::SEPARATE_COPIES) {
+      // The switch does not mend these.
+      run.Warn("service " + notice.service() + ": " + notice.text());
+    }
+  }
+  return Status::Ok();
+}
+
+Result<std::set<std::string>> ServicesThatWillWait(Invocation& run) {
+  // An answer has a limited number of notices.
+  constexpr int kServicesAtOnce = 200;
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListServicesResponse>(
+                                               "ListServices", pb::ListServicesRequest()));
+  std::set<std::string> names;
+  swarmd::v1::ListVolumeNoticesRequest request;
+  for (const pb::Service& service : found.services()) {
+    if (request.service_ids_size() == kServicesAtOnce) {
+      SWARM_RETURN_IF_ERROR(AddTiedServices(run, request, &names));
+      request.Clear();
+    }
+    request.add_service_ids(service.id());
+  }
+  SWARM_RETURN_IF_ERROR(AddTiedServices(run, request, &names));
+  return names;
+}
+
+}  // namespace
+
+Result<std::string> PlanDefaults(Invocation& run, const pb::Cluster& cluster,
+                                 pb::ClusterSpec* spec) {
+  const int current = constraint::DefaultsOf(&cluster);
+  const std::string from = std::to_string(current);
+  const std::string to = std::to_string(constraint::kNewestDefaults);
+  const std::int64_t wanted = run.flags.Int("defaults");
+  if (wanted == current) return "The cluster has the defaults of version " + from + " already.\n";
+  if (wanted < current) {
+    return run.Misused("the cluster has the defaults of version " + from + ", and cannot go back");
+  }
+  if (wanted != constraint::kNewestDefaults) return run.Misused("--defaults must be " + to);
+  SWARM_RETURN_IF_ERROR(CheckNodesForDefaults(run));
+  SWARM_ASSIGN_OR_RETURN(const auto services, ServicesThatWillWait(run));
+  (*spec->mutable_annotations()->mutable_labels())[std::string(constraint::kDefaultsLabel)] = to;
+
+  std::string text = "From version " + from + " to " + to +
+                     ", no task restarts, and there is no way back. With the new defaults:\n"
+                     "- A task waits for the node that has its local volumes, and does not start "
+                     "empty on another.\n";
+  text += services.empty()
+              ? "  At present, no service with such a volume has another node to go to.\n"
+              : "  This concerns these services. The label swarm.volumes=disposable "
+                "exempts one.\n";
+  for (const std::string& name : services) text += "    " + Escaped(name) + "\n";
+  text +=
+      "- New services and replicas that name one volume run on the node that has it.\n"
+      "- An image's VOLUME becomes such a volume, so its service waits too, though it is not "
+      "listed.\n"
+      "  Tasks that run now still lose theirs at their end.\n"
+      "- `swarmctl stack deploy` sends a project's small files along, and makes missing folders.\n"
+      "A manager whose YAML file lists all of plugins.components needs {use: local-volumes} "
+      "there.\n";
+  return text;
+}
+
+void WarnIfDefaultsAreIgnored(Invocation& run, const pb::ListNodesResponse& nodes) {
+  bool old_leader = false;
+  for (const pb::Node& node : nodes.nodes()) {
+    const Status knows = constraint::CheckManagerKnowsDefaults(node);
+    if (knows.ok()) continue;
+    run.Warn(knows.message());
+    old_leader = old_leader || node.manager_status().leader();
+  }
+  if (old_leader) return;
+  const auto found = AskLeaderForNotices(run, {});
+  if (found.status().code() == Code::kUnimplemented) run.Warn(found.status().message());
+}
+
+}  // namespace swarm::ctl
