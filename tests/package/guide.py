@@ -1,4 +1,4 @@
-"""Reads the operator's guide.
+"""Reads the operator's guide, or another page with commands.
 
 In its code blocks, a line "m1# COMMAND" is typed on the machine m1, and goes on until END if it ends with
 <<END. Comments say what happens besides:
@@ -15,9 +15,9 @@ from machines import SOURCE
 Step = collections.namedtuple("Step", "heading event machine text")
 
 
-def read():
+def read(page="operating.md"):
     """Its steps, and its files by name."""
-    with open(SOURCE + "/docs/operating.md", encoding="utf-8") as file:
+    with open(SOURCE + "/docs/" + page, encoding="utf-8") as file:
         text = file.read()
     files = dict(re.findall(r"<!-- file: (\S+) -->\n+```\w*\n(.*?)```", text, re.DOTALL))
     steps, heading, code, lines = [], "", False, iter(text.splitlines())
@@ -27,8 +27,8 @@ def read():
         moved = re.fullmatch(r"<!-- moved: (\S+) (\S+) -->", line)
         if line.startswith("```"):
             code = not code
-        elif not code and line.startswith("## "):
-            heading = line[3:]
+        elif not code and line.startswith("##"):
+            heading = line.lstrip("# ")
         elif not code and lost:
             steps += [Step(heading, "lost", name, "") for name in lost.group(1).split()]
         elif not code and moved:

@@ -19,12 +19,12 @@ def run(*words, timeout=60, **options):
                           **options).stdout
 
 
-def eventually(what, condition, limit=90):
+def eventually(what, condition, limit=90, pause=0.1):
     end = time.monotonic() + limit
     while not condition():
         if time.monotonic() > end:
             raise RuntimeError("not in time: " + what)
-        time.sleep(0.1)
+        time.sleep(pause)
 
 
 class Machine:

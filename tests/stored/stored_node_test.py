@@ -134,6 +134,10 @@ def state_folder():
         expect("audit", shown("audit")[:len(records)], records)
         expect_grant()
         expect_application()
+        eventually("the volume is listed", lambda: "shop_data" in output("swarmctl", "volume", "ls"))
+        run("swarmctl", "volume", "export", "shop_data", "data.tar")
+        expect("the volume's export", run("tar", "-xOf", "data.tar", "--no-anchored", "row"), "kept\n")
+        expect("the defaults", shown("info"), {"Defaults": "2"})
         expect("image", shown("image", "ls"), stored("image"))
         expect_writes()
 
