@@ -6,9 +6,9 @@ swarm_add_plugin(executor-docker
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
-          src/exec.cpp
+          src/exec.cpp src/engine_volumes.cpp
   LINK swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
-       swarm_base swarm_registry swarm_task_io)
+       swarm_base swarm_registry swarm_task_io swarm_disk_volumes)
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)
@@ -34,10 +34,11 @@ if(SWARM_TESTS)
     SOURCES tests/docker_conformance_test.cpp tests/fake_engine.cpp
     LINK executor_docker_lib swarm_executor_conformance)
   swarm_add_test(docker_engine_test LABEL interop TIMEOUT 900 NO_MAIN WAITS
-    SOURCES tests/docker_engine_test.cpp tests/docker_networks_test.cpp
-    LINK executor_docker_lib swarm_executor_conformance swarm_test_engine swarm_core_internal)
+    SOURCES tests/docker_engine_test.cpp tests/docker_networks_test.cpp tests/docker_volumes_test.cpp
+    LINK executor_docker_lib swarm_executor_conformance swarm_test_engine swarm_core_internal
+         swarm_volume_client)
   add_dependencies(docker_engine_test swarm-gate)
-  swarm_with_newer_engine(docker_engine_test "DockerNetworksTest.*")
+  swarm_with_newer_engine(docker_engine_test "DockerNetworksTest.*:DockerVolumesTest.*")
   swarm_add_test(executor_docker_access_test LABEL interop TIMEOUT 900 NO_MAIN WAITS
     SOURCES tests/access_test.cpp
     LINK executor_docker_lib swarm_executor_access_conformance swarm_test_engine swarm_core_internal)

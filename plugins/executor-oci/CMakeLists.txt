@@ -18,7 +18,7 @@ swarm_add_test(executor_oci_test LABEL unit TSAN
   SOURCES tests/conformance_test.cpp tests/faults_test.cpp tests/fields_test.cpp tests/mounts_test.cpp
           tests/setup_test.cpp tests/spec_fields_test.cpp
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
-       swarm_supervisor_rig swarm_test_support swarm_spec_fields)
+       swarm_supervisor_rig swarm_test_support swarm_spec_fields swarm_volume_client)
 swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")
 swarm_add_test(executor_oci_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
   LINK executor_oci_lib swarm_executor_access_conformance swarm_core_internal swarm_fakes

@@ -18,9 +18,9 @@ if(SWARM_TESTS)
          swarm_supervisor_rig swarm_test_support)
   swarm_add_test(executor_process_test LABEL unit TSAN
     SOURCES tests/fields_test.cpp tests/faults_test.cpp tests/health_test.cpp tests/logs_test.cpp
-            tests/networks_test.cpp tests/process_executor_test.cpp
+            tests/networks_test.cpp tests/process_executor_test.cpp tests/volumes_test.cpp
     LINK executor_process_descriptor swarm_executor_conformance_rigs swarm_core_internal
-         swarm_fakes swarm_supervisor_rig swarm_test_support)
+         swarm_fakes swarm_supervisor_rig swarm_test_support swarm_volume_client)
   swarm_add_test(executor_process_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
     LINK executor_process_lib swarm_executor_access_conformance swarm_core_internal
          swarm_supervisor_rig swarm_test_support)

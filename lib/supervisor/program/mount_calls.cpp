@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 
 namespace swarm::supervisor {
 
@@ -44,10 +45,13 @@ std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* p
   if (mount.kind == PlanMount::Kind::kTmpfs) return {};
   const bool make = mount.kind == PlanMount::Kind::kVolume || mount.create_source;
   struct stat info{};
-  if (make && stat(mount.source.c_str(), &info) != 0) {
-    if (!MakeFolders(mount.source, 0755)) return WithErrno("cannot make " + mount.source);
-    if (mount.kind == PlanMount::Kind::kVolume && geteuid() == 0 &&
-        chown(mount.source.c_str(), user, group) != 0) {
+  const bool made = make && stat(mount.source.c_str(), &info) != 0;
+  if (made && !MakeFolders(mount.source, 0755)) return WithErrno("cannot make " + mount.source);
+  if (mount.kind == PlanMount::Kind::kVolume && geteuid() == 0 && (user != 0 || group != 0)) {
+    std::error_code error;
+    const bool untouched = info.st_uid == 0 && (info.st_mode & 0777) == 0755 && !mount.read_only &&
+                           mount.subpath.empty() && std::filesystem::is_empty(mount.source, error);
+    if ((made || untouched) && chown(mount.source.c_str(), user, group) != 0) {
       return WithErrno("cannot give " + mount.source + " to its user");
     }
   }
@@ -83,7 +87,6 @@ std::string Attach(Place& place) {
   if (place.mount && place.mount->kind == PlanMount::Kind::kTmpfs) {
     unsigned long flags = MS_NOSUID | MS_NODEV;
     if (!place.mount->executable) flags |= MS_NOEXEC;
-    if (place.mount->read_only) flags |= MS_RDONLY;
     const char* path = place.target.c_str();
     if (mount("tmpfs", path, "tmpfs", flags, place.mount->options.c_str()) != 0) {
       return WithErrno(failure);

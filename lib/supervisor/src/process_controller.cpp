@@ -56,8 +56,9 @@ ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::str
 
 void ProcessController::Take(TaskSetup setup) {
   manners_ = std::move(setup.manners);
-  beginning_ =
-      std::make_unique<Beginning>(Beginning{EncodePlan(setup.plan), std::move(setup.sources)});
+  beginning_ = std::make_unique<Beginning>(
+      Beginning{EncodePlan(setup.plan), std::move(setup.sources), std::move(setup.named_volumes),
+                std::move(setup.folders)});
   if (!setup.networked || (network_ && network_->connected())) return;
   network_ = std::make_unique<TaskNetwork>(*core_->rules().networks, std::move(setup.networked));
 }
@@ -83,7 +84,11 @@ void ProcessController::OnPrepare() {
   const Status made = folder_.Create();
   if (!made.ok()) return Finish(StepResult::Failed(made));
   Look();
-  Finish(StepResult::Ok());
+  if (!beginning_ || beginning_->folders.empty()) return Finish(StepResult::Ok());
+  core_->volume_folders().NoteFolders(
+      beginning_->folders, Resume([this](const Status& noted) {
+        Finish(noted.ok() ? StepResult::Ok() : StepResult::Failed(noted));
+      }));
 }
 
 void ProcessController::OnStart() {
@@ -111,6 +116,10 @@ void ProcessController::OnStart() {
 }
 
 void ProcessController::OnWait() {
+  if (beginning_) {
+    for (const NodeVolume& volume : beginning_->named_volumes)
+      core_->volume_folders().Adopt(volume);
+  }
   OnceLaunched([this](const std::string&) {
     then_ = Then::kTellOutcome;
     Reconnect();
@@ -177,8 +186,8 @@ void ProcessController::OnceLaunchedOrKilled(Function<void(const std::string& wo
   OnceLaunched(std::move(then));
 }
 
-Result<std::string> ProcessController::PlanWithFiles() const {
-  if (beginning_->sources.empty()) return beginning_->plan;
+Result<std::string> ProcessController::CompletePlan() const {
+  if (beginning_->sources.empty() && beginning_->named_volumes.empty()) return beginning_->plan;
   std::optional<Plan> plan = DecodePlan(beginning_->plan);
   SWARM_CHECK(plan && plan->files.size() == beginning_->sources.size(),
               "a plan is read as written");
@@ -196,12 +205,15 @@ Result<std::string> ProcessController::PlanWithFiles() const {
       plan->files[i].data = config->spec().data();
     }
   }
+  for (const NodeVolume& volume : beginning_->named_volumes) {
+    SWARM_RETURN_IF_ERROR(core_->volume_folders().Mount(volume, &*plan));
+  }
   return EncodePlan(*plan);
 }
 
 Status ProcessController::Launch() {
   if (!beginning_) return {Code::kInternal, "the task was started before"};
-  SWARM_ASSIGN_OR_RETURN(const std::string plan, PlanWithFiles());
+  SWARM_ASSIGN_OR_RETURN(const std::string plan, CompletePlan());
   return core_->Launch(task_id_, plan);
 }
 

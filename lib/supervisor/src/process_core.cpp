@@ -51,7 +51,8 @@ ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Durat
       watcher_(runtime),
       pump_(runtime),
       loop_(runtime.NewLoop(rules_.containers ? "executor-oci" : "executor-process",
-                            LoopKind::kBlocking)) {}
+                            LoopKind::kBlocking)),
+      volume_folders_(runtime, loop_, pump_, rules_) {}
 ProcessCore::~ProcessCore() = default;
 
 Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_orphan) {
@@ -62,7 +63,7 @@ Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_
   // programs in it.
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir, rules_.containers ? 0700 : 0711));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/tasks", 0711));
-  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/volumes", 0711));
+  SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/volumes", 0700));
   rules_.permissions = OwnPermissions();
   rules_.group_suffix = SuffixOf(rules_.state_dir);
   rules_.groups = ControlGroups::Detect(ReadWhole("/proc/self/mountinfo"), rules_.cgroup_parent);
@@ -72,6 +73,7 @@ Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_
   loop_->Post([this] {
     RemoveEmptyGroups();
     RemoveDesertedGroups();
+    volume_folders_.CleanUp();
   });
   if (orphans_after_ > Duration::zero()) {
     sweep_ = loop_->After(orphans_after_, [this] { SweepOrphans(); });

@@ -152,7 +152,7 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
       SetUpOutput(task.has_log_driver() ? task.log_driver() : task.spec().log_driver(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpIdentity(container, rules, &plan));
   SWARM_RETURN_IF_ERROR(SetUpLimits(task, rules, &plan));
-  SWARM_RETURN_IF_ERROR(SetUpMounts(task, rules, &plan));
+  SWARM_RETURN_IF_ERROR(SetUpMounts(task, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan.health));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));

@@ -20,13 +20,6 @@ bool StaysInside(const std::string& path) {
   return !IsAbsolute(path) && ("/" + path + "/").find("/../") == std::string::npos;
 }
 
-bool IsVolumeName(const std::string& name) {
-  constexpr std::string_view kAllowed =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
-  return name.find_first_not_of(kAllowed) == std::string::npos && name.front() != '.' &&
-         name.front() != '-';
-}
-
 void SetUpBind(const pb::Mount& mount, PlanMount* out) {
   using Options = pb::Mount::BindOptions;
   const Options& options = mount.bind_options();
@@ -50,48 +43,20 @@ void SetUpBind(const pb::Mount& mount, PlanMount* out) {
                                options.propagation() == Options::RPRIVATE;
 }
 
-// The options of Docker's driver `local`, which are those of mount(8).
-Status SetUpVolumeDevice(const pb::Driver& driver, PlanMount* out) {
-  for (const auto& [key, value] : driver.options()) {
-    if (key == "type") {
-      out->type = value;
-    } else if (key == "device") {
-      out->device = value;
-    } else if (key == "o") {
-      out->options = value;
-    } else {
-      return Unsupported("the volume option \"" + key + "\" (only type, device and o)");
-    }
-  }
-  if (driver.options_size() > 0 && (out->type.empty() || out->device.empty())) {
-    return Unsupported("volumes with driver options that lack \"type\" or \"device\"");
-  }
-  // Each task would get one of its own.
-  if (out->type == "tmpfs")
-    return Unsupported("a volume of type tmpfs (only a mount of that type)");
-  return Status::Ok();
-}
-
 Status SetUpVolume(const pb::Mount& mount, const pb::Task& task, int number, const NodeRules& rules,
                    PlanMount* out) {
   const std::string& name = mount.source();
   if (IsAbsolute(name)) {
     return Invalid("invalid volume mount source, must not be an absolute path: " + name);
   }
-  const pb::Driver& driver = mount.volume_options().driver_config();
-  if (!driver.name().empty() && driver.name() != "local") {
-    return Unsupported("volumes of driver \"" + driver.name() + "\"");
-  }
-  SWARM_RETURN_IF_ERROR(SetUpVolumeDevice(driver, out));
+  SWARM_RETURN_IF_ERROR(SetUpVolumeDriver(volumes::VolumeOf(mount), out));
   out->copy_image = !mount.volume_options().nocopy();
   if (name.empty()) {
     // Nobody else's, and gone with the task.
     out->source = rules.state_dir + "/tasks/" + task.id() + "/volumes/" + std::to_string(number);
-  } else if (IsVolumeName(name)) {
-    out->source = rules.state_dir + "/volumes/" + name;
   } else {
-    return Invalid("\"" + name +
-                   "\" is not a volume name: only letters, digits, \"_\", \".\" and \"-\"");
+    SWARM_RETURN_IF_ERROR(volumes::CheckVolumeName(name));
+    out->source = rules.state_dir + "/volumes/" + name;
   }
   const std::string& subpath = mount.volume_options().subpath();
   if (subpath.empty()) return Status::Ok();
@@ -135,7 +100,9 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
       if (!IsAbsolute(mount.source())) {
         return Invalid("invalid bind mount source, must be an absolute path: " + mount.source());
       }
-      out->kind = PlanMount::Kind::kBind;
+      // As a volume, it goes to the user of the first process that writes to it.
+      const bool borrowed = !rules.containers && volumes::IsBorrowed(task, mount.source());
+      out->kind = borrowed ? PlanMount::Kind::kVolume : PlanMount::Kind::kBind;
       SWARM_ASSIGN_OR_RETURN(const std::string socket,
                              privileges::SocketOfTask(task, rules.docker_socket));
       out->source = privileges::BindSource(mount.source(), socket);
@@ -182,10 +149,41 @@ Status AddFile(const pb::FileTarget& file, std::string_view folder, TaskSetup::S
 
 }  // namespace
 
-Status SetUpMounts(const pb::Task& task, const NodeRules& rules, Plan* plan) {
+// The options of Docker's driver `local`, which are those of mount(8).
+Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out) {
+  if (!volume.driver().empty() && volume.driver() != "local") {
+    return Unsupported("volumes of driver \"" + volume.driver() + "\"");
+  }
+  for (const auto& [key, value] : volume.options()) {
+    if (key == "type") {
+      out->type = value;
+    } else if (key == "device") {
+      out->device = value;
+    } else if (key == "o") {
+      out->options = value;
+    } else {
+      return Unsupported("the volume option \"" + key + "\" (only type, device and o)");
+    }
+  }
+  if (volume.options_size() > 0 && (out->type.empty() || out->device.empty())) {
+    return Unsupported("volumes with driver options that lack \"type\" or \"device\"");
+  }
+  // Each task would get one of its own.
+  if (out->type == "tmpfs")
+    return Unsupported("a volume of type tmpfs (only a mount of that type)");
+  return Status::Ok();
+}
+
+Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setup) {
+  Plan* const plan = &setup->plan;
+  setup->folders = volumes::BindFoldersOf(task);
   const pb::ContainerSpec& container = task.spec().container();
   plan->read_only = container.read_only();
-  for (const pb::Mount& mount : container.mounts()) {
+  for (const pb::Mount& written : container.mounts()) {
+    const pb::Mount mount = volumes::WithSlotSource(task, written);
+    if (mount.type() == pb::Mount::VOLUME && !mount.source().empty()) {
+      setup->named_volumes.push_back(volumes::VolumeOf(mount));
+    }
     PlanMount out;
     const int number = static_cast<int>(plan->mounts.size());
     SWARM_RETURN_IF_ERROR(SetUpMount(mount, task, number, rules, &out));

@@ -21,6 +21,9 @@ inline std::string SetupText(const TaskSetup& setup) {
   std::string out = EncodePlan(setup.plan) + " " + std::to_string(setup.manners.stop_signal) + " " +
                     std::to_string(setup.manners.grace.count());
   for (const TaskSetup::Source& source : setup.sources) out.append(" ").append(source.id);
+  for (const NodeVolume& volume : setup.named_volumes) {
+    for (const auto& [key, value] : volumes::LabelsWithSlot(volume)) out.append(key).append(value);
+  }
   return out;
 }
 

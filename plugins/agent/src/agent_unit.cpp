@@ -5,6 +5,8 @@
 #include "core.h"
 #include "swarm/gateway.h"
 #include "swarm/network.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::agent {
 
@@ -36,20 +38,44 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
     return context.network().Dial(manager.address, std::move(options));
   };
   Gateway* const gateway = FindGateway(context);
-  const bool own_machine = gateway != nullptr && gateway->guests() != nullptr;
+  own_machine_ = gateway != nullptr && gateway->guests() != nullptr;
   core_ = std::make_shared<Core>(Core::Parts{
       *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
       Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
-      observer, dial, own_machine});
+      observer, dial, own_machine_});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }
 
+Status AgentUnit::ServeOwnVolumes() {
+  if (!own_machine_ || own_volumes_) return Status::Ok();
+  const auto list = [core = core_.get()](const auto& /*context*/, const auto& /*request*/,
+                                         UnaryReply reply) {
+    NodeVolumeRequest request;
+    request.set_action(NodeVolumeRequest::LIST);
+    request.set_fresh_sizes(true);
+    core->ServeVolumes(
+        request, [reply = std::move(reply)](const Result<VolumeAnswer>& answer) mutable {
+          if (!answer.ok()) return reply(answer.status());
+          ::swarmd::v1::NodeVolumeResponse response;
+          response.mutable_volumes()->Add(answer->volumes.begin(), answer->volumes.end());
+          reply(Payload::Of(std::move(response)));
+        });
+  };
+  SWARM_ASSIGN_OR_RETURN(own_volumes_, context_.router().Register(
+                                           "/swarmd.v1.OwnVolumes/ListOwnVolumes",
+                                           MakeUnaryHandler<::swarmd::v1::ListOwnVolumesRequest>(
+                                               Bind(loop_, std::weak_ptr(core_), list))));
+  return Status::Ok();
+}
+
 void AgentUnit::Start(Function<void(Status)> done) noexcept {
+  if (const Status served = ServeOwnVolumes(); !served.ok()) return done(served);
   loop_->Post([core = core_, done = std::move(done)]() mutable { core->Start(std::move(done)); });
 }
 
 void AgentUnit::Stop(Function<void()> done) noexcept {
+  own_volumes_.reset();
   loop_->Post([core = core_, done = std::move(done)]() mutable { core->Stop(std::move(done)); });
 }
 

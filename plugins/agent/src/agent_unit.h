@@ -6,6 +6,7 @@
 #include "csi_plugins.h"
 #include "swarm/agent.h"
 #include "swarm/plugin.h"
+#include "swarm/rpc.h"
 
 namespace swarm::agent {
 
@@ -27,10 +28,14 @@ class AgentUnit final : public Instance, public Agent {
   void SetTlsInfo(pb::NodeTLSInfo info) noexcept override;
 
  private:
+  Status ServeOwnVolumes();
+
   InstanceContext& context_;
   const AgentParameters parameters_;
   std::shared_ptr<Loop> loop_;
   std::shared_ptr<Core> core_;
+  bool own_machine_ = false;
+  std::unique_ptr<Registration> own_volumes_;
 };
 
 }  // namespace swarm::agent

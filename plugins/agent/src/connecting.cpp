@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/defaults.h"
 #include "core.h"
 #include "swarm/task_networks.h"
 
@@ -142,6 +143,7 @@ void Core::OnNode(const pb::SessionMessage& message) {
     plain.clear_meta();
     if (!MessageDifferencer::Equals(plain, node_)) {
       node_ = std::move(plain);
+      if (constraint::KeepsData(constraint::DefaultsOf(node_))) worker_->KeepData();
       ConfigureAll(message.node());
       if (events) events->OnNode(message.node());
     }

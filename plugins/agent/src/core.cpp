@@ -1,6 +1,7 @@
 #include "core.h"
 
 #include <filesystem>
+#include <functional>
 #include <utility>
 
 #include "constraint/needs.h"
@@ -8,6 +9,7 @@
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "swarm/task_networks.h"
+#include "volumes/labels.h"
 
 namespace swarm::agent {
 namespace {
@@ -58,9 +60,13 @@ void Core::Start(Function<void(Status)> done) {
   reporter_ = std::make_shared<Reporter>(parts_.loop, parts_.weak_loop, parts_.log,
                                          parts_.options.report_delay);
   MakeVolumes();
+  const auto volume_users =
+      std::make_shared<VolumeUsers>([this](const std::string& id) { worker_->Continue(id); });
+  volume_calls_ =
+      std::make_unique<VolumeCalls>(parts_.weak_loop, VolumeStoresOf(p.executors), volume_users);
   worker_ = std::make_shared<Worker>(Worker::Parts{
-      parts_.loop, parts_.weak_loop, clock, parts_.log, parts_.options, p.node_id, p.executors,
-      p.networks, writer_, dependencies_, volumes_,
+      parts_.loop, parts_.weak_loop, clock, parts_.runtime.files(), parts_.log, parts_.options,
+      p.node_id, p.executors, p.networks, writer_, dependencies_, volumes_, volume_users,
       [this](const std::string& id, const pb::TaskStatus& s) {
         reporter_->Report(id, s);
         if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
@@ -71,10 +77,10 @@ void Core::Start(Function<void(Status)> done) {
       parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}), parts_.observer});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, p.node_id, *worker_});
-  streams_ = std::make_shared<StreamListener>(
-      StreamListener::Parts{parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
-                            std::move(parts_.dial),
-                            [this](const std::string& id) { return worker_->FindController(id); }});
+  streams_ = std::make_shared<StreamListener>(StreamListener::Parts{
+      parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
+      std::move(parts_.dial), [this](const std::string& id) { return worker_->FindController(id); },
+      std::bind_front(&Core::ServeVolumes, this)});
   usage_ = std::make_shared<UsageReporter>(
       UsageReporter::Parts{parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log,
                            parts_.own_machine, [this] { return worker_->UsageSourcesOfTasks(); }});
@@ -172,6 +178,7 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
     auto& labels = *description->mutable_engine()->mutable_labels();
     labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
     labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
+    if (!VolumeStoresOf(p.executors).empty()) labels[std::string(volumes::kServedLabel)] = "true";
   }
   plugins_->Describe(description);
   if (p.networks) p.networks->Describe(description);
@@ -203,6 +210,12 @@ void Core::SetTlsInfo(pb::NodeTLSInfo info) {
   if (!started_) return;
   ScheduleDescribe();
   Describe(nullptr);
+}
+
+void Core::ServeVolumes(const NodeVolumeRequest& request, VolumeCalls::Answered done) {
+  if (stopped_ || !started_)
+    return done(Status(Code::kUnavailable, "the node's agent is not running"));
+  volume_calls_->Serve(request, std::move(done));
 }
 
 void Core::Leave(Function<void(Status)> done) {
@@ -240,6 +253,7 @@ void Core::Stop(Function<void()> done) {
   volume_reports_->End();
   logs_->End();
   streams_->Close();
+  volume_calls_->Close();
   usage_->End();
   if (session_) session_->Close();
   session_.reset();

@@ -48,6 +48,7 @@ class Core : public std::enable_shared_from_this<Core> {
   void Stop(Function<void()> done);
   void Leave(Function<void(Status)> done);
   void SetTlsInfo(pb::NodeTLSInfo info);
+  void ServeVolumes(const NodeVolumeRequest& request, VolumeCalls::Answered done);
 
  private:
   // core.cpp: beginning and end
@@ -86,6 +87,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<VolumeReports> volume_reports_;
   std::shared_ptr<Volumes> volumes_;
   std::shared_ptr<Worker> worker_;
+  std::unique_ptr<VolumeCalls> volume_calls_;
   std::shared_ptr<LogSubscriptions> logs_;
   std::shared_ptr<StreamListener> streams_;
   std::shared_ptr<UsageReporter> usage_;

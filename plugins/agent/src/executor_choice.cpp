@@ -59,21 +59,21 @@ Result<Executor*> FindExecutor(const Executors& executors, const std::string& na
                                      std::string(kExecutorLabel) + "), only: " + all);
 }
 
-std::string EncodeExecutor(const std::string& name) {
+std::string EncodeTaskLabel(std::string_view key, const std::string& value) {
   pb::Task addition;
-  (*addition.mutable_annotations()->mutable_labels())[std::string(kExecutorLabel)] = name;
+  (*addition.mutable_annotations()->mutable_labels())[std::string(key)] = value;
   return addition.SerializeAsString();
 }
 
-std::string TakeExecutor(pb::Task* task, std::string* bytes) {
-  const std::string key(kExecutorLabel);
-  if (!task->annotations().labels().contains(key)) return "";
+std::string TakeTaskLabel(std::string_view key, pb::Task* task, std::string* bytes) {
+  const std::string name(key);
+  if (!task->annotations().labels().contains(name)) return "";
   auto& labels = *task->mutable_annotations()->mutable_labels();
-  std::string name = std::move(labels[key]);
-  labels.erase(key);
-  const std::string addition = EncodeExecutor(name);
+  std::string value = std::move(labels[name]);
+  labels.erase(name);
+  const std::string addition = EncodeTaskLabel(key, value);
   if (bytes->ends_with(addition)) bytes->resize(bytes->size() - addition.size());
-  return name;
+  return value;
 }
 
 }  // namespace swarm::agent

@@ -30,8 +30,8 @@ Result<Executor*> FindExecutor(const Executors& executors, const std::string& na
 
 // Bytes to append to a serialised task. They make it a task with one more label, so older agents
 // can still read the file.
-std::string EncodeExecutor(const std::string& name);
+std::string EncodeTaskLabel(std::string_view key, const std::string& value);
 // Removes that label from a stored task and from its bytes, and returns it; "" if there is none.
-std::string TakeExecutor(pb::Task* task, std::string* bytes);
+std::string TakeTaskLabel(std::string_view key, pb::Task* task, std::string* bytes);
 
 }  // namespace swarm::agent

@@ -1,6 +1,7 @@
 #include "stream_listener.h"
 
 #include <chrono>
+#include <functional>
 
 #include "stream_server.h"
 
@@ -81,11 +82,11 @@ void StreamListener::Attach(const std::string& order_id) {
     admitted_.insert(key);
     return parts_.find_controller(task_id);
   };
-  const auto stream = std::make_shared<StreamServer>(
-      StreamServer::Parts{parts_.loop, parts_.weak_loop, channel_, admit, [this, key] {
-                            admitted_.erase(key);
-                            streams_.erase(key);
-                          }});
+  const auto stream = std::make_shared<StreamServer>(StreamServer::Parts{
+      parts_.loop, parts_.weak_loop, channel_, admit, std::ref(parts_.serve_volumes), [this, key] {
+        admitted_.erase(key);
+        streams_.erase(key);
+      }});
   streams_.emplace(key, stream);
   stream->Attach(order_id);
 }

@@ -18,6 +18,7 @@
 #include "options.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
+#include "volume_calls.h"
 
 namespace swarmd::v1 {
 class TaskStreamOrder;
@@ -40,6 +41,7 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
     Function<Result<std::shared_ptr<Channel>>(const Peer&)> dial;
     // The controller of one of this node's tasks, for use at once.
     Function<Result<Controller*>(const std::string& task_id)> find_controller;
+    Function<void(const NodeVolumeRequest&, VolumeCalls::Answered)> serve_volumes = nullptr;
   };
   explicit StreamListener(Parts parts) : parts_(std::move(parts)) {}
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "base/crc32c.h"
 #include "base/status_text.h"
 #include "swarm/bind.h"
 #include "swarm/times.h"
@@ -56,6 +57,13 @@ void StreamServer::Attach(const std::string& order_id) {
 }
 
 Status StreamServer::Open(const task_link::Request& first) {
+  if (first.has_volume()) {
+    parts_.serve_volumes(first.volume(),
+                         Bind(weak_from_this(), [this](Result<VolumeAnswer> answer) {
+                           OnVolumeAnswer(std::move(answer));
+                         }));
+    return Status::Ok();
+  }
   const std::string& id = first.task_id();
   SWARM_ASSIGN_OR_RETURN(Controller* const controller, parts_.admit(id));
   StreamOpened opened =
@@ -86,6 +94,29 @@ Status StreamServer::Open(const task_link::Request& first) {
             "the node of task " + id + " is too old for this: upgrade swarmd there"};
   }
   return Status::Ok();
+}
+
+void StreamServer::OnVolumeAnswer(Result<VolumeAnswer> answer) {
+  if (!answer.ok()) return Finish(answer.status());
+  if (!answer->stream) return SendVolumes(std::move(answer->volumes), 0);
+  checksum_ = 0;
+  OnOpened(std::move(answer->stream));
+}
+
+void StreamServer::SendVolumes(std::vector<NodeVolume> all, std::size_t next) {
+  task_link::Frame frame;
+  frame.mutable_response()->set_started(next == 0);
+  auto& part = *frame.mutable_response()->mutable_volume();
+  for (std::size_t bytes = 0; next < all.size() && bytes < task_link::kMaxMessageBytes / 4;
+       ++next) {
+    bytes += all[next].ByteSizeLong();
+    *part.add_volumes() = std::move(all[next]);
+  }
+  link_->Send(std::move(frame),
+              Bind(weak_from_this(), [this, all = std::move(all), next]() mutable {
+                if (next == all.size()) return Finish(Status::Ok());
+                SendVolumes(std::move(all), next);
+              }));
 }
 
 void StreamServer::OnPathInfo(const Result<PathInfo>& info) {
@@ -125,6 +156,7 @@ void StreamServer::OnInput(const task_link::Request& request) {
                         AfterInput(last || !status.ok());
                       });
   if (input_ended_ || request.data().empty()) return written(Status::Ok());
+  if (checksum_) checksum_ = base::Crc32c(request.data(), *checksum_);
   stream_->Write(request.data(), std::move(written));
 }
 
@@ -149,11 +181,13 @@ void StreamServer::OnOutput(Result<StreamChunk> chunk) {
   task_link::Response& response = *frame.mutable_response();
   if (chunk->end) {
     response.set_end_of_output(true);
+    if (checksum_) response.mutable_volume()->set_checksum(*checksum_);
     response.set_exit_code(chunk->exit_code);
     link_->Send(std::move(frame), nullptr);
     output_ended_ = true;
     return FinishIfComplete();
   }
+  if (checksum_) checksum_ = base::Crc32c(chunk->data, *checksum_);
   response.set_data(std::move(chunk->data));
   response.set_standard_error(chunk->standard_error);
   link_->Send(std::move(frame), Bind(weak_from_this(), [this] { ReadOutput(); }));

@@ -1,15 +1,17 @@
-// Serves one order of a manager: a command, a copy or a TCP connection, between a link to the
-// client's manager and a stream of the task's controller. Destroying it aborts both.
+// Serves one order of a manager: a command, a copy, a TCP connection or a request about volumes,
+// between a link to the client's manager and a stream of the executor. Destroying it aborts both.
 // Threading: [loop].
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "swarm/executor.h"
 #include "swarm/task_access.h"
 #include "task_link/link.h"
+#include "volume_calls.h"
 
 namespace swarm::agent {
 
@@ -21,6 +23,7 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
     std::shared_ptr<Channel> channel;  // to the manager that gave the order
     // The task's controller, if this node has the task and room for the stream.
     Function<Result<Controller*>(const std::string& task_id)> admit;
+    Function<void(const NodeVolumeRequest&, VolumeCalls::Answered)> serve_volumes;
     Function<void()> ended;  // the owner lets go of it
   };
   explicit StreamServer(Parts parts) : parts_(std::move(parts)) {}
@@ -29,6 +32,8 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
 
  private:
   Status Open(const task_link::Request& first);
+  void OnVolumeAnswer(Result<VolumeAnswer> answer);
+  void SendVolumes(std::vector<NodeVolume> all, std::size_t next);
   void OnPathInfo(const Result<PathInfo>& info);
   void OnOpened(Result<std::unique_ptr<TaskStream>> opened);
   void ReadInput();
@@ -43,6 +48,7 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   Parts parts_;
   std::shared_ptr<task_link::Link> link_;
   std::unique_ptr<TaskStream> stream_;
+  std::optional<std::uint32_t> checksum_;  // of a volume's archive so far
   bool is_connection_ = false;
   bool input_ended_ = false;  // also when the task takes no more
   bool output_ended_ = false;

@@ -87,13 +87,13 @@ void TaskRunner::Run() {
 
 bool TaskRunner::IsReady(const Step& step) {
   const bool begins = step.operation == Operation::kPrepare || step.operation == Operation::kStart;
-  if (!begins || !parts_.ready) return true;
-  const Status missing = parts_.ready();
-  if (missing.ok()) return true;
+  if (!begins) return true;
+  const Status missing = parts_.ready(step.operation);
+  if (!std::exchange(waited_, !missing.ok()) && missing.ok()) return true;
   const pb::TaskStatus before = status_;
   status_.set_err(base::StatusText(missing.message()));
   Publish(before);
-  return false;
+  return missing.ok();
 }
 
 bool TaskRunner::IsWithdrawn() {

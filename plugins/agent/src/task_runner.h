@@ -27,8 +27,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
     Duration retry_initial;
     Duration retry_maximum;
     // Whether what the task needs besides its executor is there; an error says what is missing, and
-    // Continue follows. Null: it needs nothing.
-    Function<Status()> ready;
+    // Continue follows. Asked before kPrepare and kStart.
+    Function<Status(Operation)> ready;
     // Null: the task is on no network of the node.
     std::shared_ptr<TaskConnection> connection;
     // The status has changed.
@@ -87,6 +87,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   std::string progress_;                   // the newest text that is not published yet
   bool progress_shown_ = false;            // the manager has one in place of the status's message
   std::unique_ptr<Timer> progress_pause_;  // after a text was published
+  bool waited_ = false;                    // the error of the status is from `ready`
   bool closing_ = false;
   bool remove_ = false;
   Function<void()> closed_;

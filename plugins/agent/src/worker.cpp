@@ -7,8 +7,11 @@
 #include <unordered_set>
 #include <utility>
 
+#include "swarm/placement.h"
 #include "swarm/task.h"
 #include "template/expand.h"
+#include "volumes/labels.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::agent {
 namespace {
@@ -61,7 +64,15 @@ Result<std::vector<std::pair<int, std::string>>> ClusterMountsOf(const pb::Task&
   return out;
 }
 
+bool MayRun(pb::TaskState state) { return state >= pb::STARTING && state <= pb::RUNNING; }
+
 }  // namespace
+
+Worker::Worker(Parts parts)
+    : parts_(std::move(parts)),
+      sharing_(std::make_shared<VolumeSharing>(
+          parts_.loop, parts_.weak_loop, VolumeStoresOf(parts_.executors),
+          [this](const std::string& id, bool changed) { OnVolumesLocated(id, changed); })) {}
 
 void Worker::Restore(StoredTasks tasks) {
   for (auto& [id, stored] : tasks) {
@@ -74,7 +85,9 @@ void Worker::Restore(StoredTasks tasks) {
     }
     Entry& entry = tasks_[id];
     CountTasks();
-    entry.executor = TakeExecutor(&task, &stored.task);
+    entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored.task);
+    entry.slot_volumes = !TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored.task).empty();
+    if (entry.slot_volumes) KeepData();
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
     const pb::ContainerSpec& container = task.spec().container();
@@ -84,10 +97,18 @@ void Worker::Restore(StoredTasks tasks) {
       entry.executor = InferExecutor(parts_.executors, task, entry.status);
       Store(id, entry);
     }
+    // The stored state may be older than the task's start.
+    if (!strays_ && !IsTerminal(entry.status.state()) &&
+        !HasExecutor(parts_.executors, entry.executor)) {
+      strays_ = std::make_unique<StrayTasks>(parts_.files);
+    }
     Resolve(id, &entry, std::move(task));
     // Its removal was under way when the node stopped.
     if (!stored.assigned) Remove(id);
   }
+  strays_.reset();
+  // Only now is it known which tasks hold their slots.
+  for (const auto& [id, stored] : tasks) Begin(id);
 }
 
 void Worker::Apply(const pb::AssignmentsMessage& message) {
@@ -98,23 +119,32 @@ void Worker::Apply(const pb::AssignmentsMessage& message) {
   parts_.volumes->Apply(message, complete);
   const bool compare = complete && std::exchange(compare_statuses_, false);
   std::unordered_set<std::string_view> listed;
+  // These come last, so that they find the earlier tasks of their slots stopping.
+  std::vector<const pb::Task*> wanted;
   for (const auto& change : message.changes()) {
     if (!change.assignment().has_task()) continue;
     const pb::Task& task = change.assignment().task();
     if (change.action() == pb::AssignmentChange::UPDATE) {
       listed.insert(task.id());
       if (compare) ReportIfMissed(task);
-      Assign(task);
+      if (task.desired_state() < pb::SHUTDOWN) {
+        wanted.push_back(&task);
+      } else {
+        Assign(task);
+      }
     } else if (!complete) {
       Remove(task.id());
     }
   }
-  if (!complete) return;
-  std::vector<std::string> gone;
-  for (const auto& [id, entry] : tasks_) {
-    if (!listed.contains(id)) gone.push_back(id);
+  if (complete) {
+    std::vector<std::string> gone;
+    for (const auto& [id, entry] : tasks_) {
+      if (!listed.contains(id)) gone.push_back(id);
+    }
+    for (const std::string& id : gone) Remove(id);
   }
-  for (const std::string& id : gone) Remove(id);
+  for (const pb::Task* task : wanted) Assign(*task);
+  if (!complete) return;
   TellKeepers();
   TellNetworks();
 }
@@ -161,15 +191,39 @@ void Worker::Assign(const pb::Task& task) {
   if (fresh) {
     entry.status = task.status();
     entry.executor = ChooseExecutor(parts_.executors, task);
+    entry.slot_volumes = GetsSlotVolumes(task, entry.executor);
   }
   bool same = !std::exchange(entry.lacks_login, false) && !fresh && *entry.data == *data;
   if (same && entry.runner) return;
   entry.data = std::move(data);
   if (!same) Store(task.id(), entry);
-  if (!entry.runner) return Resolve(task.id(), &entry, task);
+  if (task.desired_state() >= pb::SHUTDOWN) slots_.SetUnwanted(task.id());
+  if (entry.runner) return UpdateRunner(entry, task);
+  Resolve(task.id(), &entry, task);
+  Begin(task.id());
+}
+
+bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
+  if (!keeps_data_ || task.has_job_iteration() || task.service_id().empty()) return false;
+  const auto& labels = task.service_annotations().labels();
+  const auto policy = labels.find(std::string(volumes::kPolicyLabel));
+  if (policy != labels.end() && policy->second == volumes::kDisposable) return false;
+  return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
+}
+
+void Worker::OnVolumesLocated(const std::string& id, bool changed) {
+  const auto found = tasks_.find(id);
+  if (found == tasks_.end() || !found->second.runner) return;
+  pb::Task task;
+  if (!changed || !task.ParseFromString(*found->second.data)) return Continue(id);
+  task.set_desired_state(found->second.runner->desired());
+  UpdateRunner(found->second, task);
+}
+
+void Worker::UpdateRunner(const Entry& entry, const pb::Task& task) {
   auto copy = std::make_unique<pb::Task>(task);
   *copy->mutable_status() = entry.status;
-  if (Status localized = Localize(copy.get()); !localized.ok()) {
+  if (Status localized = Localize(entry, copy.get()); !localized.ok()) {
     parts_.log.Error("A task's new version cannot be expanded",
                      {{"task.id", task.id()}, {"error", localized.ToString()}});
     *copy->mutable_spec() = task.spec();
@@ -204,22 +258,43 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
     return;
   }
   entry->volumes = VolumesOf(task);
-  const bool may_run = status.state() >= pb::STARTING && status.state() <= pb::RUNNING;
-  if (may_run && !entry->volumes.empty()) parts_.volumes->Keep(id, entry->volumes);
+  if (!IsTerminal(status.state())) Enlist(*entry, task);
   TaskRunner::Parts parts{parts_.loop,
                           parts_.weak_loop,
                           parts_.clock,
                           parts_.log.With("task.id", id),
                           parts_.options.retry_initial,
                           parts_.options.retry_maximum,
-                          ReadyOf(id, *entry),
+                          [this, id](Operation operation) { return CheckReady(id, operation); },
                           ConnectionOf(task),
                           [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); },
                           [this, id](const pb::TaskStatus& changed) { SetProgress(id, changed); }};
   entry->runner = std::make_shared<TaskRunner>(std::move(parts), std::move(*controller), desired,
                                                std::move(status));
-  entry->runner->Begin();
+}
+
+void Worker::Begin(const std::string& id) {
+  const auto found = tasks_.find(id);
+  if (found == tasks_.end() || !found->second.runner) return;
+  found->second.runner->Begin();
   parts_.touched(id);
+}
+
+void Worker::Enlist(const Entry& entry, const pb::Task& task) {
+  const bool stray = !HasExecutor(parts_.executors, entry.executor);
+  const bool may_run = stray || MayRun(entry.status.state());
+  slots_.Add(task, may_run);
+  if (stray) slots_.SetUnwanted(task.id());
+  parts_.volume_users->Add(task);
+  sharing_->Add(task, entry.executor, keeps_data_);
+  if (entry.status.state() >= pb::READY) (void)parts_.volume_users->Acquire(task.id());
+  if (may_run && !entry.volumes.empty()) parts_.volumes->Keep(task.id(), entry.volumes);
+}
+
+void Worker::Release(const std::string& id) {
+  parts_.volume_users->End(id);
+  sharing_->End(id);
+  for (const std::string& next : slots_.End(id)) Continue(next);
 }
 
 void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task) {
@@ -231,16 +306,26 @@ void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Tas
 }
 
 Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, pb::Task* task) {
+  if (strays_ && !IsTerminal(entry.status.state()) &&
+      !HasExecutor(parts_.executors, entry.executor)) {
+    if (auto stray = strays_->Control(*task, entry.executor, parts_.weak_loop.lock())) {
+      parts_.log.Warn("Stopping a task whose executor this node no longer has",
+                      {{"task.id", task->id()}, {"executor", entry.executor}});
+      return stray;
+    }
+  }
   SWARM_ASSIGN_OR_RETURN(Executor * executor,
                          FindExecutor(parts_.executors, entry.executor, entry.status.state()));
-  SWARM_RETURN_IF_ERROR(Localize(task));
+  SWARM_RETURN_IF_ERROR(Localize(entry, task));
   return executor->NewController(
       *task, std::make_shared<TaskDependencies>(parts_.dependencies, *task, entry.data, node_));
 }
 
 void Worker::Store(const std::string& id, const Entry& entry) {
-  parts_.writer->Append(
-      {TaskRecord::Kind::kTask, id, *entry.data + EncodeExecutor(entry.executor)});
+  std::string bytes = *entry.data;
+  if (entry.slot_volumes) bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, "true");
+  bytes += EncodeTaskLabel(kExecutorLabel, entry.executor);
+  parts_.writer->Append({TaskRecord::Kind::kTask, id, std::move(bytes)});
 }
 
 std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const {
@@ -250,14 +335,16 @@ std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const
                                           task.id(), known);
 }
 
-Function<Status()> Worker::ReadyOf(const std::string& id, const Entry& entry) const {
-  if (entry.volumes.empty() && !entry.lacks_login) return nullptr;
-  return [this, id, volumes = entry.volumes] {
-    if (const auto found = tasks_.find(id); found != tasks_.end() && found->second.lacks_login) {
-      return Status(Code::kUnavailable, "waiting for a manager to send the registry login again");
-    }
-    return volumes.empty() ? Status::Ok() : parts_.volumes->Take(id, volumes);
-  };
+Status Worker::CheckReady(const std::string& id, Operation operation) {
+  const Entry& entry = tasks_.at(id);
+  if (!HasExecutor(parts_.executors, entry.executor)) return Status::Ok();
+  if (entry.lacks_login) {
+    return {Code::kUnavailable, "waiting for a manager to send the registry login again"};
+  }
+  SWARM_RETURN_IF_ERROR(parts_.volume_users->Acquire(id));
+  SWARM_RETURN_IF_ERROR(sharing_->Locate(id));
+  if (!entry.volumes.empty()) SWARM_RETURN_IF_ERROR(parts_.volumes->Take(id, entry.volumes));
+  return operation == Operation::kStart ? slots_.Start(id) : Status::Ok();
 }
 
 void Worker::Continue(const std::string& id) {
@@ -265,7 +352,7 @@ void Worker::Continue(const std::string& id) {
   if (found != tasks_.end() && found->second.runner) found->second.runner->Continue();
 }
 
-Status Worker::Localize(pb::Task* task) const {
+Status Worker::Localize(const Entry& entry, pb::Task* task) const {
   // Before templates are expanded: the manager has chosen by the mounts as they were written.
   SWARM_ASSIGN_OR_RETURN(const auto chosen, ClusterMountsOf(*task));
   SWARM_RETURN_IF_ERROR(Expand(task));
@@ -274,6 +361,10 @@ Status Worker::Localize(pb::Task* task) const {
     mount->set_type(pb::Mount::BIND);
     mount->set_source(parts_.volumes->PathOf(volume_id));
   }
+  if (entry.slot_volumes) {
+    (*task->mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  }
+  sharing_->Apply(task);
   return {};
 }
 
@@ -292,6 +383,7 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, status.SerializeAsString()});
   parts_.report(id, status);
   parts_.touched(id);
+  if (IsTerminal(status.state())) Release(id);
 }
 
 void Worker::SetProgress(const std::string& id, const pb::TaskStatus& status) {
@@ -351,6 +443,7 @@ void Worker::Remove(const std::string& id) {
   auto entry = tasks_.extract(id);
   if (entry.empty()) return;
   CountTasks();
+  slots_.SetUnwanted(id);
   parts_.forget(id);
   if (parts_.observer) parts_.observer->OnTaskEnded(id);
   if (!entry.mapped().runner) {
@@ -371,8 +464,11 @@ void Worker::EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner
 }
 
 void Worker::OnEnded(const std::string& id, bool remove) {
-  if (remove) parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
-  if (remove) parts_.volumes->Release(id);
+  if (remove) {
+    parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
+    parts_.volumes->Release(id);
+    Release(id);
+  }
   // The runner is still on the stack.
   auto runner = ending_.extract(id);
   parts_.loop.Post([runner = std::move(runner.mapped())] {});

@@ -14,6 +14,8 @@
 #include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "slot_order.h"
+#include "stray_tasks.h"
 #include "swarm/bind.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
@@ -22,6 +24,8 @@
 #include "task_runner.h"
 #include "task_writer.h"
 #include "usage_reporter.h"
+#include "volume_sharing.h"
+#include "volume_users.h"
 #include "volumes.h"
 
 namespace swarm::agent {
@@ -32,6 +36,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     Loop& loop;
     std::weak_ptr<Loop> weak_loop;
     const Clock& clock;
+    FileSystem& files;
     Logger log;
     Options options;
     std::string node_id;
@@ -40,6 +45,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::shared_ptr<TaskWriter> writer;
     std::shared_ptr<DependencyStore> dependencies;
     std::shared_ptr<Volumes> volumes;
+    std::shared_ptr<VolumeUsers> volume_users;
     // A task's status is to be told; or the task is no longer ours.
     Function<void(const std::string& id, const pb::TaskStatus& status)> report;
     Function<void(const std::string& id)> forget;
@@ -49,10 +55,13 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::shared_ptr<Gauge> task_count;
     attachment::TaskObserver* observer = nullptr;
   };
-  explicit Worker(Parts parts) : parts_(std::move(parts)) {}
+  explicit Worker(Parts parts);
 
   // What tasks' templates may refer to; for tasks that begin later.
   void SetNode(std::shared_ptr<const pb::NodeDescription> node) { node_ = std::move(node); }
+  // The cluster has the defaults that keep data; for tasks that are assigned later. There is no way
+  // back, because a Docker Engine that comes to lead does not say so.
+  void KeepData() { keeps_data_ = true; }
   // Once, before anything is assigned: begins again what was here before.
   void Restore(StoredTasks tasks);
   // Secrets, configs, volumes, then tasks; a complete message also ends what it does not name.
@@ -87,23 +96,33 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::vector<std::string> volumes;    // ids
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
+    bool slot_volumes = false;           // see volumes::kSlotVolumesLabel
   };
 
   void Assign(const pb::Task& task);
+  bool GetsSlotVolumes(const pb::Task& task, const std::string& executor) const;
+  // Gives the runner this version of its task.
+  void UpdateRunner(const Entry& entry, const pb::Task& task);
+  void OnVolumesLocated(const std::string& id, bool changed);
   void ReportIfMissed(const pb::Task& stored);
   void TellKeepers();
   void TellNetworks();
+  // Gives the task its runner, which does nothing before Begin.
   void Resolve(const std::string& id, Entry* entry, pb::Task task);
+  void Begin(const std::string& id);
   // An attachment only holds an address. It runs until its node gives it back to the managers.
   void AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task);
   Result<std::unique_ptr<Controller>> MakeController(const Entry& entry, pb::Task* task);
   // Makes the task what the executor is to see, in place: templates are expanded, and cluster
   // volumes are folders of this node.
-  Status Localize(pb::Task* task) const;
+  Status Localize(const Entry& entry, pb::Task* task) const;
   // Null if the task is on none of the node's networks.
   std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
-  // What the task's runner asks before an operation that needs the login or the volumes.
-  Function<Status()> ReadyOf(const std::string& id, const Entry& entry) const;
+  // What the task's runner asks before it prepares or starts the task.
+  Status CheckReady(const std::string& id, Operation operation);
+  // The task has a controller and has not ended. It holds its slot and its volumes until Release.
+  void Enlist(const Entry& entry, const pb::Task& task);
+  void Release(const std::string& id);
   void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
@@ -118,6 +137,10 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::shared_ptr<const pb::NodeDescription> node_;
   std::unordered_map<std::string, Entry> tasks_;
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
+  SlotOrder slots_;
+  const std::shared_ptr<VolumeSharing> sharing_;
+  std::unique_ptr<StrayTasks> strays_;  // only during Restore
+  bool keeps_data_ = false;
   bool refusing_ = false;
   bool compare_statuses_ = false;
   bool networks_told_ = false;

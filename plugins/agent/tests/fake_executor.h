@@ -48,7 +48,7 @@ struct FakeTask {
   }
 };
 
-class FakeExecutor final : public Executor, public TaskKeeper {
+class FakeExecutor : public Executor, public TaskKeeper {
  public:
   // Prepare, Start, Shutdown and Remove end at once with OK; Wait stays until it is cancelled.
   bool automatic = true;

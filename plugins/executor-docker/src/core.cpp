@@ -45,6 +45,9 @@ Core::~Core() { Stop(); }
 
 void Core::Start(engine::Client& client) {
   link_ = std::make_unique<Link>(client, *loop_);
+  volumes_ = std::make_unique<EngineVolumes>(parts_.runtime, loop_, pump_, *link_,
+                                             parts_.options.engine.address.local(),
+                                             parts_.machine.state_dir);
   puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options);
   if (parts_.machine.archives != nullptr) {
     loader_ =
@@ -61,6 +64,7 @@ void Core::Stop() {
   loop_->Stop();
   pump_.Stop();
   if (events_) events_->End();
+  if (volumes_) volumes_->End();
   clean_up_.End();
   compare_.End();
   late_sweep_.End();
@@ -89,6 +93,7 @@ Result<RunningContainer> Core::Running(const Handle& handle) {
 
 void Core::Add(const HandlePtr& handle) {
   handles_.emplace(handle->task_id, handle);
+  volumes_->NoteMounts(*handle->task);
   handle->ended = IsTerminal(handle->task->status().state());
   if (handle->ended) CompareSoon();
 }

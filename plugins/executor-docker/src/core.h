@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "access.h"
+#include "engine_volumes.h"
 #include "event_stream.h"
 #include "flow.h"
 #include "handle.h"
@@ -57,6 +58,7 @@ struct EngineMachine {
   // The cluster's images, which an engine on any machine can be given. Null: the node has none.
   images::Archives* archives = nullptr;
   privileges::SocketPaths docker_socket = {};
+  std::string state_dir = {};  // empty: the executor has none
 };
 
 // Threading: [loop] unless tagged.
@@ -81,12 +83,16 @@ class Core : public std::enable_shared_from_this<Core> {
   task_io::Pump& pump() { return pump_; }
   // After Start.
   engine::Client& client() { return link_->client(); }
+  EngineVolumes& engine_volumes() { return *volumes_; }
 
   void Add(const HandlePtr& handle);
   // No operation is under way or follows. A removal that was begun is finished all the same, once
   // the engine can be reached.
   void Forget(Handle& handle);
-  void SetNode(std::string node_id) { node_id_ = std::move(node_id); }
+  void SetNode(std::string node_id) {
+    volumes_->SetNode(node_id);
+    node_id_ = std::move(node_id);
+  }
   // The node's tasks as a manager has listed them all: what else is here of this node goes.
   void Retain(std::set<std::string> tasks);
 
@@ -134,6 +140,7 @@ class Core : public std::enable_shared_from_this<Core> {
                                const pb::Task& task);
   Flow<Result<FileAccess>> AskFileAccess();
   // Of Begin.
+  Status CheckSlotIsFree(const pb::Task& task) const;
   Flow<StepResult> SendStart(Handle& handle);
   Flow<StepResult> AwaitHealth(Handle& handle);
   // connect.cpp: of containers whose networks the node has.
@@ -188,6 +195,7 @@ class Core : public std::enable_shared_from_this<Core> {
   const std::shared_ptr<Loop> loop_;
   task_io::Pump pump_;
   std::unique_ptr<Link> link_;
+  std::unique_ptr<EngineVolumes> volumes_;
   std::unique_ptr<Puller> puller_;
   std::unique_ptr<ImageLoader> loader_;  // null without the plugin images
   std::unique_ptr<EventStream> events_;

@@ -44,7 +44,10 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
   if (options.engine.address.local())
     machine.docker_socket = privileges::DockerSocketForTasks(context);
   const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
-  if (given) machine.networks = given->networks;
+  if (given) {
+    machine.networks = given->networks;
+    machine.state_dir = given->state_dir;
+  }
   machine.archives = context.Find<images::Archives>();
   const std::string& configured = context.settings().GetString("gate");
   const auto gate =

@@ -23,7 +23,9 @@ using Connect = Function<Result<Connection>()>;
 // Of a real engine.
 Connect ConnectTo(Runtime& runtime, engine::ClientOptions options);
 
-class DockerExecutor final : public Provides<Executor>, public TaskKeeper {
+class DockerExecutor final : public Provides<Executor>,
+                             public TaskKeeper,
+                             public volumes::DiskVolumeStore {
  public:
   static Result<std::unique_ptr<DockerExecutor>> Create(InstanceContext& context);
   DockerExecutor(Runtime& runtime, Logger logger, DockerOptions options, Connect connect,
@@ -39,8 +41,10 @@ class DockerExecutor final : public Provides<Executor>, public TaskKeeper {
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept override;
   void SetNetworkKeys(const std::vector<pb::EncryptionKey>& keys) noexcept override;
   void Retain(std::vector<std::string> tasks) noexcept override;
+  bool IsOnThisMachine() const noexcept override { return core_->options().engine.address.local(); }
 
  private:
+  volumes::DiskVolumes& disk_volumes() override { return core_->engine_volumes(); }
   // Whether the node's networks can be connected to the task's container.
   Status CheckNetworks(const pb::Task& task) const;
 

@@ -28,10 +28,32 @@ const char* Propagation(const pb::Mount::BindOptions& options) {
   return index < kNames.size() ? kNames[index] : kNames[0];
 }
 
+// The engine refuses an explicit "rprivate" for a source that contains its own data, such as "/".
+// Compose's short form has options only to get its folder created.
+bool NamesPropagation(const pb::Mount::BindOptions& options) {
+  return !options.createmountpoint() || options.propagation() != pb::Mount::BindOptions::RPRIVATE;
+}
+
+// Before API 1.42, only an entry of Binds creates its source. Returns "" if the mount needs none,
+// or cannot be written as one.
+std::string BindText(const pb::Mount& mount, const CreateContext& context) {
+  const auto& options = mount.bind_options();
+  const std::string source = privileges::BindSource(mount.source(), context.docker_socket);
+  if (mount.type() != pb::Mount::BIND || !options.createmountpoint() ||
+      context.api >= engine::ApiVersion{1, 42} || options.nonrecursive() ||
+      options.readonlynonrecursive() || options.readonlyforcerecursive() ||
+      (source + mount.target()).find(':') != std::string::npos) {
+    return "";
+  }
+  const std::string text = source + ":" + mount.target() + (mount.readonly() ? ":ro" : ":rw");
+  return NamesPropagation(options) ? text + "," + Propagation(options) : text;
+}
+
 Status AddBindOptions(const pb::Mount& mount, const CreateContext& context, json* out) {
   if (!mount.has_bind_options()) return {};
   const auto& options = mount.bind_options();
-  json bind = {{"Propagation", Propagation(options)}};
+  json bind = json::object();
+  if (NamesPropagation(options)) bind["Propagation"] = Propagation(options);
   if (options.nonrecursive()) bind["NonRecursive"] = true;
   SWARM_RETURN_IF_ERROR(
       Needs(options.createmountpoint(), "create-mountpoint", {1, 42}, mount, context));
@@ -142,6 +164,10 @@ Status AddMounts(const pb::ContainerSpec& spec, const CreateContext& context, js
     // Only this older form takes any option on every engine.
     if (mount.type() == pb::Mount::TMPFS && !options.empty()) {
       (*host_config)["Tmpfs"][mount.target()] = TmpfsText(mount, options);
+      continue;
+    }
+    if (const std::string bind = BindText(mount, context); !bind.empty()) {
+      (*host_config)["Binds"].push_back(bind);
       continue;
     }
     SWARM_ASSIGN_OR_RETURN(json body, MountBody(mount, context));

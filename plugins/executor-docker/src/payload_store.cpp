@@ -3,6 +3,7 @@
 #include <linux/magic.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 
 #include <cerrno>
@@ -27,6 +28,23 @@ bool InMemory(const std::string& folder) {
   struct statfs found{};
   return statfs(folder.c_str(), &found) == 0 &&
          (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
+}
+
+// A config may be a script, but /run usually has the flag noexec, which mounts inherit. Without the
+// right to mount, the file stays readable.
+void AllowPrograms(const std::string& folder) {
+  struct statvfs found{};
+  if (statvfs(folder.c_str(), &found) == 0 && (found.f_flag & ST_NOEXEC) != 0 &&
+      mount(folder.c_str(), folder.c_str(), "", MS_BIND, "") == 0) {
+    (void)mount("", folder.c_str(), "", MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV, "");
+  }
+}
+
+void RemoveTaskFolder(const fs::path& folder) {
+  while (umount2(folder.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+  }
+  std::error_code ignored;
+  fs::remove_all(folder, ignored);
 }
 
 constexpr const char* kOtherWay =
@@ -85,6 +103,7 @@ class LinuxPayloadStore final : public PayloadStore {
     for (const PayloadFile& file : files) {
       const std::string path = folder + (file.pipe ? kPipeName : "/" + std::to_string(out.size()));
       SWARM_RETURN_IF_ERROR(WriteFile(path, file, access));
+      if ((file.mode & 0111) != 0) AllowPrograms(folder);
       out.push_back({path, file.target});
     }
     return out;
@@ -98,7 +117,7 @@ class LinuxPayloadStore final : public PayloadStore {
     const std::string root = RootOf(task.node_id());
     std::error_code ignored;
     if (task.id().empty() || !fs::exists(root, ignored)) return;
-    fs::remove_all(FolderOf(task), ignored);
+    RemoveTaskFolder(FolderOf(task));
     LetGo(root);
   }
 
@@ -110,7 +129,7 @@ class LinuxPayloadStore final : public PayloadStore {
          entry.increment(error)) {
       if (!tasks.contains(entry->path().filename().string())) gone.push_back(entry->path());
     }
-    for (const fs::path& path : gone) fs::remove_all(path, error);
+    for (const fs::path& path : gone) RemoveTaskFolder(path);
     if (!gone.empty()) LetGo(root);
   }
 
@@ -136,7 +155,7 @@ class LinuxPayloadStore final : public PayloadStore {
     if (error) return {Code::kFailedPrecondition, "cannot make " + root + ": " + error.message()};
     chmod(root.c_str(), 0700);
     if (InMemory(root)) return {};
-    if (mount("tmpfs", root.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700") == 0) {
+    if (mount("tmpfs", root.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=0700") == 0) {
       return {};
     }
     return SystemError(

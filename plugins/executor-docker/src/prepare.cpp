@@ -1,4 +1,5 @@
 // From nothing to a container that can be started.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,34 @@ namespace {
 
 // An engine with much to do makes a container slowly.
 constexpr int kSlowCalls = 5;
+
+// The engine would give these volumes random names, and delete them with the container.
+void NameSlotVolumes(const nlohmann::json& image_config, const std::vector<BoundFile>& files,
+                     pb::Task* task) {
+  if (!volumes::HasSlotVolumes(*task)) return;
+  std::vector<std::string> paths;
+  for (const auto& volume : At(image_config, "Volumes").items()) {
+    const bool of_windows = volume.key().find(':') == 1;
+    const bool has_file = std::ranges::count(files, volume.key(), &BoundFile::target) > 0;
+    if (!of_windows && !has_file) paths.push_back(volume.key());
+  }
+  pb::ContainerSpec* const spec = task->mutable_spec()->mutable_container();
+  volumes::AddImageVolumes(paths, spec);
+  for (pb::Mount& mount : *spec->mutable_mounts()) mount = volumes::WithSlotSource(*task, mount);
+}
+
+// For files that are copied into the container before it starts.
+Status CheckNotBelowTmpfs(const pb::Task& task, const std::string& file) {
+  for (const pb::Mount& mount : task.spec().container().mounts()) {
+    if (mount.type() == pb::Mount::TMPFS && file.starts_with(mount.target() + "/")) {
+      return {Code::kFailedPrecondition,
+              file + " would be hidden by the tmpfs at " + mount.target() +
+                  ", because this node copies secrets and configs into containers; run the service "
+                  "on a node with a local engine and payload_dir"};
+    }
+  }
+  return Status::Ok();
+}
 
 }  // namespace
 
@@ -113,7 +142,14 @@ Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
     engine::Request make = engine::Request::PostJson("/volumes/create", body);
     const engine::Reply made = co_await Make(std::move(make));
     if (!made.ok()) co_return FailureOf(made, "creating volume " + Text(body["Name"]) + " failed");
+    if (volumes_->NoteIgnoredOptions(body, made)) {
+      parts_.log.Warn("the engine ignores a mount's options, because its volume exists with others",
+                      {{"task.id", handle.task_id}, {"volume", Text(body["Name"])}});
+    }
   }
+  std::vector<volumes::BindFolder> folders = volumes::BindFoldersOf(*handle.task);
+  const Status noted = co_await volumes_->AwaitNotedFolders(std::move(folders));
+  if (!noted.ok()) co_return StepResult::Failed(noted);
   co_return StepResult::Ok();
 }
 
@@ -165,6 +201,8 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
     co_return context;
   }
   for (const PayloadFile& file : *files) {
+    const Status visible = CheckNotBelowTmpfs(*handle.task, file.target);
+    if (!visible.ok()) co_return visible;
     if (!file.secret || parts_.options.remote_secrets) continue;
     co_return Status(Code::kFailedPrecondition,
                      file.target +
@@ -178,17 +216,21 @@ Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pull
   auto context = co_await ContextOf(handle);
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
-  if (Connects(*handle.task)) {
+  pb::Task task = *handle.task;
+  if (Connects(task) || volumes::HasSlotVolumes(task)) {
     engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
     const engine::Reply found = co_await link_->Ask(std::move(ask));
     if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);
     const auto described = found.Json();
     if (!described.ok()) co_return StepResult::Failed(described.status());
     const nlohmann::json& config = At(*described, "Config");
-    context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")), Texts(At(config, "Cmd")),
-                     EngineNetworksOf(*handle.task)};
+    NameSlotVolumes(config, context->files, &task);
+    if (Connects(task)) {
+      context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),
+                       Texts(At(config, "Cmd")), EngineNetworksOf(*handle.task)};
+    }
   }
-  auto body = CreateBody(*handle.task, *context);
+  auto body = CreateBody(task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());
   (*body)["Image"] = image;
   engine::Request request = engine::Request::PostJson("/containers/create", *body);

@@ -60,11 +60,28 @@ bool Ended(const ContainerView& view) {
 
 }  // namespace
 
+// The agent gives up on a removal while the engine is away, and then no longer waits for that task.
+Status Core::CheckSlotIsFree(const pb::Task& task) const {
+  const std::string& service = task.service_annotations().name();
+  for (const auto& [id, earlier] : unfinished_) {
+    if (id == task.id() || service.empty() ||
+        (earlier->looked && earlier->seen != RunState::kRunning))
+      continue;
+    if (earlier->task->slot() == task.slot() &&
+        earlier->task->service_annotations().name() == service) {
+      return {Code::kAborted, "waiting for the slot's earlier task " + id + " to end"};
+    }
+  }
+  return Status::Ok();
+}
+
 Flow<StepResult> Core::Begin(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) co_return Fail(kDestroyed);
   if (look.view->state == RunState::kCreated) {
+    const Status slot = CheckSlotIsFree(*handle.task);
+    if (!slot.ok()) co_return StepResult::Retry(slot);
     StepResult started = co_await SendStart(handle);
     if (!started.status.ok()) co_return started;
     co_return co_await AwaitHealth(handle);

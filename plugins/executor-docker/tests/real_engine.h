@@ -107,6 +107,7 @@ class EngineRig final : public conformance::ThreadedRig {
     machine.payloads = MakePayloadStore(options.payload_dir);
     machine.networks = networks_;
     machine.gate = Engine::Gate();
+    machine.state_dir = Engine::Get().folder() + "/executor";
     executor_ = std::make_unique<DockerExecutor>(
         *runtime_, Logger(), std::move(options), std::move(connect), std::move(machine),
         *Allowance::Parse({"privileged", "device:/dev/null", "gpus"}));

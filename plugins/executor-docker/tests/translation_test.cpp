@@ -423,7 +423,7 @@ TEST(TranslationTest, TmpfsWithoutSuchOptionsIsAMountLikeOthers) {
 
 TEST(TranslationTest, WhatAnOldEngineWouldIgnoreIsRefused) {
   EXPECT_EQ(ErrorOf("mounts {type: BIND source: '/s' target: '/t' bind_options "
-                    "{createmountpoint: true}}"),
+                    "{createmountpoint: true nonrecursive: true}}"),
             "mount at /t: the option create-mountpoint needs an engine with API 1.42; this one has "
             "1.41");
   EXPECT_THAT(ErrorOf("mounts {type: VOLUME source: 's' target: '/t' volume_options "
@@ -437,8 +437,7 @@ TEST(TranslationTest, WhatAnOldEngineWouldIgnoreIsRefused) {
                     "mounts {type: VOLUME source: 's' target: '/u' volume_options {subpath: 'a'}}"),
       context);
   EXPECT_EQ(body["HostConfig"]["Mounts"][0]["BindOptions"],
-            json({{"Propagation", "rprivate"},
-                  {"CreateMountpoint", true},
+            json({{"CreateMountpoint", true},
                   {"ReadOnlyNonRecursive", true},
                   {"ReadOnlyForceRecursive", true}}));
   EXPECT_EQ(body["HostConfig"]["Mounts"][1]["VolumeOptions"]["Subpath"], "a");

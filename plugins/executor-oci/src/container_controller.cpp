@@ -107,6 +107,10 @@ Status ContainerController::Plan() {
                                         task.spec().container().image() +
                                         " has none, so the service must name one"};
   }
+  // The runtime's flags for a mount depend on the options that its volume remembers.
+  for (const auto& volume : std::exchange(setup.named_volumes, {})) {
+    SWARM_RETURN_IF_ERROR(core().volume_folders().Mount(volume, &setup.plan));
+  }
   SWARM_ASSIGN_OR_RETURN(setup.plan.container,
                          DescribeContainer(task, setup.plan, core().rules(), *host_));
   setup.plan.container.layers = image_->layers;

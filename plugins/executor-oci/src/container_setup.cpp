@@ -3,7 +3,6 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -18,20 +17,13 @@ namespace swarm::executor_oci {
 namespace {
 
 using supervisor::Unsupported;
+using volumes::CleanPath;
 
 constexpr const char* kAddNetworkPlugin =
     "add `network: {use: overlay}` below `plugins` in this node's configuration";
 
 const std::string& NetworkName(const pb::NetworkAttachment& attachment) {
   return attachment.network().spec().annotations().name();
-}
-
-// "/data" of "data", "/data/" and "/a/../data".
-std::string CleanPath(const std::string& path) {
-  std::string out = std::filesystem::path("/" + path).lexically_normal();
-  while (out.starts_with("//")) out.erase(0, 1);
-  if (out.size() > 1 && out.back() == '/') out.pop_back();
-  return out;
 }
 
 void MergeCommand(const images::ImageConfig& image, pb::ContainerSpec* spec) {
@@ -54,19 +46,6 @@ void MergeHealthCheck(const pb::HealthConfig& image, pb::HealthConfig* own) {
   inherit(image.timeout(), own->mutable_timeout());
   inherit(image.start_period(), own->mutable_start_period());
   inherit(image.start_interval(), own->mutable_start_interval());
-}
-
-void MergeVolumes(const images::ImageConfig& image, pb::ContainerSpec* spec) {
-  for (const std::string& volume : image.volumes) {
-    const std::string target = CleanPath(volume);
-    const bool mounted = std::ranges::any_of(spec->mounts(), [&](const pb::Mount& mount) {
-      return CleanPath(mount.target()) == target;
-    });
-    if (mounted) continue;
-    pb::Mount& mount = *spec->add_mounts();
-    mount.set_type(pb::Mount::VOLUME);
-    mount.set_target(target);
-  }
 }
 
 // Any other sysctl would change the machine.
@@ -170,7 +149,7 @@ pb::Task WithImageDefaults(pb::Task task, const images::ImageConfig& image) {
   spec.set_dir(CleanPath(spec.dir().empty() ? image.working_dir : spec.dir()));
   if (spec.stop_signal().empty()) spec.set_stop_signal(image.stop_signal);
   if (image.healthcheck) MergeHealthCheck(*image.healthcheck, spec.mutable_healthcheck());
-  MergeVolumes(image, &spec);
+  volumes::AddImageVolumes(image.volumes, &spec);
   return task;
 }
 

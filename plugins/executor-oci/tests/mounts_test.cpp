@@ -5,6 +5,7 @@
 #include <sys/sysmacros.h>
 
 #include "oci_rig.h"
+#include "volume_client.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -103,6 +104,46 @@ TEST_P(MountsTest, AVolumeCanBeAFolderOfTheMachine) {
   options["o"] = "addr=localhost,password=secret";
   EXPECT_EQ(FailureOf("true"), "mount at /data: cannot mount " + options["device"] +
                                    " as type no-such-type: No such device");
+}
+
+TEST_P(MountsTest, AVolumeRemembersItsFirstDeviceButHidesNoFiles) {
+  pb::Mount& mount = AddMount(pb::Mount::VOLUME, "data", "/data");
+  auto& options = *mount.mutable_volume_options()->mutable_driver_config()->mutable_options();
+  options["type"] = "none";
+  options["o"] = "bind";
+  for (const std::string disk : {"first", "second"}) {
+    WriteText(rig_.folder() + "/" + disk + "/file", disk + "\n");
+    options["device"] = rig_.folder() + "/" + disk;
+    EXPECT_EQ(OutputOf("cat /data/file"), disk + "\n");
+    Forget();
+  }
+  rig_.Restart();
+  const pb::Mount with_options = mount;
+  mount.clear_volume_options();
+  EXPECT_EQ(OutputOf("cat /data/file"), "first\n");
+  EXPECT_THAT(Output(true), HasSubstr("also mounted with another device"));
+  Forget();
+  WriteText(rig_.folder() + "/volumes/data/file", "own\n");
+  EXPECT_EQ(OutputOf("cat /data/file"), "own\n");
+  Forget();
+  mount = with_options;
+  EXPECT_EQ(OutputOf("cat /data/file"), "second\n");
+  EXPECT_THAT(volumes::VolumeClient(rig_.executor()).Export("data").status().message(),
+              HasSubstr("files of its own"));
+}
+
+TEST_P(MountsTest, TheImagesVolumeOutlivesTheTasksOfItsSlot) {
+  AddData();
+  config().volumes = {"/data/"};
+  task_.set_service_id("sid");
+  task_.set_slot(2);
+  task_.mutable_service_annotations()->set_name("db");
+  (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  EXPECT_EQ(OutputOf("echo row >> /data/file"), "");
+  Forget();
+  EXPECT_EQ(OutputOf("cat /data/file"), "image\nrow\n");
+  EXPECT_EQ(volumes::VolumeClient(rig_.executor()).List()["db.2.data.0cdb3b25"].slot().number(),
+            2U);
 }
 
 TEST_P(MountsTest, ASubpathStaysInItsVolume) {

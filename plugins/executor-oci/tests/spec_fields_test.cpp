@@ -36,8 +36,7 @@ TEST(SpecFieldsTest, EachIsAppliedRefusedReportedOrLeftOut) {
        {"task.container.isolation", "`process` is the default, and `hyperv` is refused"},
        {"task.container.privileges.apparmor", "no profile is applied that could be disabled"},
        {"task.container.privileges.selinux_context.disable", "no label is applied"},
-       {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"},
-       {"task.container.mounts.volume_options.labels", "a volume is only a folder"}}));
+       {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"}}));
 }
 
 }  // namespace

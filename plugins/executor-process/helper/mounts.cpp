@@ -69,7 +69,8 @@ std::string MakeRootReadOnly() {
   return {};
 }
 
-constexpr unsigned long kSecretFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+// A config may be a script.
+constexpr unsigned long kSecretFlags = MS_NOSUID | MS_NODEV;
 
 std::string MountMemory(const std::string& path) {
   if (!MakeFolders(path, 0755)) return WithErrno("cannot make " + path);
@@ -152,6 +153,14 @@ std::string MakeMounts(const Plan& plan, const std::string& task_folder, uid_t u
   for (Place& place : places) {
     if (std::string why = MakeTarget(place); !why.empty()) return why;
     if (std::string why = Attach(place); !why.empty()) return why;
+  }
+  for (const PlanMount& mount : plan.mounts) {
+    if (mount.kind != PlanMount::Kind::kTmpfs || !mount.read_only) continue;
+    mount_attr attributes{};
+    attributes.attr_set = MOUNT_ATTR_RDONLY;
+    if (MountSetattr(AT_FDCWD, mount.target.c_str(), 0, attributes) != 0) {
+      return WithErrno("cannot make " + mount.target + " read-only");
+    }
   }
   return {};
 }

@@ -25,8 +25,7 @@ TEST(SpecFieldsTest, EachIsAppliedRefusedReportedOrLeftOut) {
        {"task.container.privileges.selinux_context.disable", "no label is applied"},
        {"task.container.privileges.seccomp",
         "there is no filter, and the mode `custom` is refused"},
-       {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"},
-       {"task.container.mounts.volume_options.labels", "a volume is only a folder"}}));
+       {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"}}));
 }
 
 }  // namespace

@@ -53,6 +53,7 @@ Status BrokerUnit::Serve() {
       {"TaskStreams/CopyIn", client(Request::kCopyIn)},
       {"TaskStreams/CopyOut", client(Request::kCopyOut)},
       {"TaskStreams/Forward", client(Request::kForward)},
+      {"NodeVolumes/Open", client(Request::kVolume)},
       {"TaskStreamBroker/Listen", std::bind_front(&Broker::OnListen, broker)},
       {"TaskStreamBroker/Attach", std::bind_front(&Broker::OnAttach, broker)},
       {"TaskStreamBroker/Relay", std::bind_front(&Broker::OnRelay, broker)},

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "constraint/needs.h"
 #include "swarm/placement.h"
+#include "volumes/labels.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -77,6 +78,32 @@ std::string DockerAdvice(const Task& task, const Request& first) {
   return "run this on that node: " + (command.size() <= kLongestCommand ? command : shell);
 }
 
+Status CheckVolumeRequest(const ::swarmd::v1::NodeVolumeRequest& request) {
+  if (request.action() == ::swarmd::v1::NodeVolumeRequest::LIST) return Status::Ok();
+  const std::string& name = request.volume().name();
+  return name.empty() ? Invalid("no volume was named") : CheckNoNul("a volume's name", name);
+}
+
+Target TargetOf(const pb::Node& node) {
+  const std::string& hostname = node.description().hostname();
+  return {node.id(), hostname.empty() ? node.id() : hostname};
+}
+
+Result<Target> FindNodeOfVolume(const Reader& store, const std::string& id) {
+  const auto node = store.Get<pb::Node>(id);
+  if (!node) return Status(Code::kNotFound, "node " + base::StatusText(id, 100) + " not found");
+  Target target = TargetOf(*node);
+  if (node->status().state() == pb::NodeStatus::DOWN) {
+    return Status(Code::kUnavailable,
+                  "node " + target.node_name + " is down\nsee `swarmctl node ls`");
+  }
+  if (node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
+    return target;
+  return Status(Code::kFailedPrecondition, "node " + target.node_name +
+                                               " does not serve its volumes\nit needs a current "
+                                               "swarmd with the executor oci, docker or process");
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const Request>> ParseRequest(const Payload& payload) {
@@ -87,17 +114,20 @@ Result<std::shared_ptr<const Request>> ParseRequest(const Payload& payload) {
 }
 
 bool TakesInput(const Request& first) {
-  return first.exec().standard_input() || first.has_copy_in() || first.has_forward();
+  return first.exec().standard_input() || first.has_copy_in() || first.has_forward() ||
+         first.volume().action() == ::swarmd::v1::NodeVolumeRequest::IMPORT;
 }
 
 Status CheckFirstRequest(const Request& request, Request::StartCase kind) {
-  if (request.task_id().empty()) return Invalid("the first request must have the task's ID");
+  if (kind != Request::kVolume && request.task_id().empty())
+    return Invalid("the first request must have the task's ID");
   if (request.start_case() != kind) {
     return Invalid("the first request must have the start that belongs to its method");
   }
   if (!request.data().empty() || request.has_resize() || request.end_of_input()) {
     return Invalid("the first request must not have input");
   }
+  if (request.has_volume()) return CheckVolumeRequest(request.volume());
   if (request.has_exec()) return CheckExec(request.exec());
   if (request.has_stat_path()) return CheckPath(request.stat_path());
   if (request.has_copy_in()) return CheckPath(request.copy_in());
@@ -118,6 +148,7 @@ Status CheckLaterRequest(const Request& request, bool takes_input) {
 }
 
 Result<Target> FindTarget(const Reader& store, const Request& first) {
+  if (first.has_volume()) return FindNodeOfVolume(store, first.volume().node_id());
   const TaskPtr task = store.GetTask(first.task_id());
   if (!task) {
     return Status(Code::kNotFound, "task " + base::StatusText(first.task_id(), 100) + " not found");
@@ -131,8 +162,7 @@ Result<Target> FindTarget(const Reader& store, const Request& first) {
   }
   const auto node = store.Get<pb::Node>(task->node_id);
   if (!node) return Status(Code::kFailedPrecondition, name + " is on a node that was removed");
-  const std::string& hostname = node->description().hostname();
-  Target target{node->id(), hostname.empty() ? node->id() : hostname};
+  Target target = TargetOf(*node);
   const std::string place = name + " is on node " + target.node_name;
   if (node->status().state() == pb::NodeStatus::DOWN) {
     return Status(Code::kUnavailable, place + ", which is down\nsee `swarmctl node ls`");

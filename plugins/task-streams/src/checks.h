@@ -23,7 +23,7 @@ struct Target {
   std::string node_id;
   std::string node_name;
 };
-// The node of the request's task. An error says why there is no point in asking it.
+// The node of the request's task or volume. An error says why there is no point in asking it.
 Result<Target> FindTarget(const Reader& store, const Request& first);
 
 }  // namespace swarm::task_streams

@@ -178,6 +178,28 @@ class BrokerTest : public testing::TestWithParam<bool> {
   std::unique_ptr<Duplex<Frame>> node;
 };
 
+TEST_P(BrokerTest, VolumesAreAskedOnlyOfNodesThatServeThem) {
+  AddNodeWithTask("n2", "t2", "swarm.local-volumes");
+  const auto open = [this](const std::string& node_id) {
+    Request request;
+    request.mutable_volume()->set_node_id(node_id);
+    request.mutable_volume()->set_action(::swarmd::v1::NodeVolumeRequest::LIST);
+    auto call = std::make_unique<Duplex<Response>>(rig.As("client", ""), "NodeVolumes/Open");
+    call->Send(request);
+    rig.sim.RunFor(1ms);
+    return call;
+  };
+  EXPECT_THAT(open("n1")->Error(), HasSubstr("host-n1 does not serve its volumes"));
+  EXPECT_THAT(open("n9")->Error(), HasSubstr("node n9 not found"));
+  orders =
+      std::make_unique<Duplex<Order>>(NodeChannel("n2", GetParam()), "TaskStreamBroker/Listen");
+  orders->Send(::swarmd::v1::ListenForOrdersRequest());
+  rig.sim.Settle();
+  client = open("n2");
+  node = Attach(*orders, GetParam(), "n2");
+  EXPECT_TRUE(node->in.messages.at(0)->request().has_volume());
+}
+
 INSTANTIATE_TEST_SUITE_P(Managers, BrokerTest, testing::Bool(),
                          [](const auto& info) { return info.param ? "Relayed" : "Direct"; });
 

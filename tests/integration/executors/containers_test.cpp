@@ -209,6 +209,38 @@ TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNo
   EXPECT_EQ(fetch(), "");
 }
 
+// The steps of docs/operating.md, "Change from Docker to oci".
+TEST_F(ContainersTest, AChangeOfExecutorKeepsTheDataAndRunsNoTaskTwice) {
+  if (const auto why = DockerEngine::Unavailable()) GTEST_SKIP() << *why;
+  ASSERT_TRUE(engine_.Start()) << engine_.log();
+  ASSERT_TRUE(
+      node_.StartWithConfig("plugins:\n" + other_plugins_ +
+                            "  executor: [{use: docker, default: true, pull: never, engine: \"" +
+                            engine_.address() + "\"}]\n"))
+      << node_.log();
+  LoadImage();
+  CreateService("db", "echo row >> /data/table",
+                {"--mount", "type=volume,source=data,target=/data"});
+  const std::string turns = node_.folder() / "turns";
+  WriteText(turns, "");
+  CreateService("web", "trap 'echo end >> /turns; exit' TERM; echo start >> /turns",
+                {"--restart-delay", "0s", "--mount", "type=bind,target=/turns,source=" + turns});
+  ASSERT_TRUE(Eventually([&] { return ReadText(turns) == "start\n"; }));
+  Do({"service", "update", "db", "--replicas", "0", "--wait"});
+  Do({"volume", "export", "data", node_.folder() / "data.tar"});
+
+  ASSERT_TRUE(node_.Stop());
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_TRUE(Eventually([&] { return ReadText(turns) == "start\nend\nstart\n"; }))
+      << ReadText(turns) << node_.log();
+  Do({"volume", "import", "data", node_.folder() / "data.tar"});
+  Do({"service", "update", "db", "--replicas", "1", "--wait"});
+  EXPECT_TRUE(Eventually([&] {
+    return ReadText(node_.state() + "/executor-oci/volumes/data/table") == "row\nrow\n";
+  }));
+  RemoveServices({"db", "web"});
+}
+
 TEST_F(ContainersTest, AContainerHasAClusterVolume) {
   csi::FakeStorage storage;
   storage.folder = node_.folder() / "storage";

@@ -25,7 +25,7 @@ struct ProcessOptions {
 // Reads the keys of supervisor/settings.h and `helper`, and the instance's parameters.
 Result<ProcessOptions> ReadOptions(const InstanceContext& context, const std::string& plugin);
 
-class ExecutorBase : public Provides<Executor> {
+class ExecutorBase : public Provides<Executor>, public volumes::DiskVolumeStore {
  public:
   ~ExecutorBase() override;
 
@@ -54,6 +54,8 @@ class ExecutorBase : public Provides<Executor> {
   const std::shared_ptr<ProcessCore>& core() const { return core_; }
 
  private:
+  volumes::DiskVolumes& disk_volumes() final { return core_->volume_folders(); }
+
   const std::string name_;
   const ProcessOptions options_;
   Logger logger_;

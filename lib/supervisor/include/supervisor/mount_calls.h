@@ -28,9 +28,10 @@ base::Fd CloneTree(const std::string& path, bool recursive);
 base::Fd OpenBelow(const std::string& folder, const std::string& path, std::uint64_t resolve);
 bool IsFolder(const base::Fd& tree);
 
-// Sets the place's tree. A volume's folder is created for the user if it is absent.
+// Sets the place's tree. A new volume is given to the user.
 std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place);
 std::string MakeTarget(const Place& place);
+// A tmpfs stays writable, for the mount points in it.
 std::string Attach(Place& place);
 
 std::string WriteSecret(const PlanFile& file, const std::string& path);

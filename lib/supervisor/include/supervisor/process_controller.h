@@ -61,6 +61,8 @@ class ProcessController : public ControllerBase,
   struct Beginning {
     std::string plan;
     std::vector<TaskSetup::Source> sources;
+    std::vector<NodeVolume> named_volumes;
+    std::vector<volumes::BindFolder> folders;
   };
   // What an operation waits for.
   enum class Then : std::uint8_t {
@@ -72,7 +74,7 @@ class ProcessController : public ControllerBase,
     kRemove
   };
 
-  Result<std::string> PlanWithFiles() const;
+  Result<std::string> CompletePlan() const;
   Status Launch();
   // Runs `then` with what the helper program said, once no start of the task is under way. There is
   // nothing to say if none was.

@@ -15,6 +15,7 @@
 #include "supervisor/launch.h"
 #include "supervisor/setup.h"
 #include "supervisor/task_folder.h"
+#include "supervisor/volume_folders.h"
 #include "supervisor/watcher.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
@@ -47,6 +48,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   FileSystem& files() { return files_; }
   Watcher& watcher() { return watcher_; }
   task_io::Pump& pump() { return pump_; }
+  VolumeFolders& volume_folders() { return volume_folders_; }
   // Constant once started, like the path of the helper program.
   const NodeRules& rules() const { return rules_; }
   const std::string& helper() const { return helper_; }
@@ -96,6 +98,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   bool swept_ = false;             // guarded by mutex_
   bool stopped_ = false;           // [main]
   const std::shared_ptr<Loop> loop_;
+  VolumeFolders volume_folders_;
 };
 
 }  // namespace swarm::supervisor

@@ -14,8 +14,11 @@
 #include "swarm/executor.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::supervisor {
+
+using volumes::NodeVolume;
 
 // What swarmd itself may do on this machine.
 struct Permissions {
@@ -60,6 +63,8 @@ struct TaskSetup {
   };
   Plan plan;  // without what its files hold
   std::vector<Source> sources;
+  std::vector<NodeVolume> named_volumes;  // those that outlive the task
+  std::vector<volumes::BindFolder> folders;
   TaskManners manners;
   // The task, if it gets a network of its own.
   std::shared_ptr<const pb::Task> networked;
@@ -88,7 +93,8 @@ Status SetUpHostPorts(const pb::Task& task, TaskManners* out);
 Status SetUpIdentity(const pb::ContainerSpec& container, const NodeRules& rules, Plan* plan);
 Status SetUpLimits(const pb::Task& task, const NodeRules& rules, Plan* plan);
 Status SetUpHealth(const pb::HealthConfig& config, PlanHealth* out);
-Status SetUpMounts(const pb::Task& task, const NodeRules& rules, Plan* plan);
+Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setup);
+Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out);
 Status SetUpFiles(const pb::ContainerSpec& container, const NodeRules& rules, TaskSetup* out);
 Status SetUpOutput(const pb::Driver& driver, Plan* plan);
 

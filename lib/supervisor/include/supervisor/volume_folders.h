@@ -1,0 +1,57 @@
+// The volumes of an executor with supervisors. A volume exists if `volumes/NAME` in the state
+// folder does. Its options and labels are in `volume-records`, which earlier releases did not
+// write. Threading: [loop], which may block.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "supervisor/setup.h"
+#include "swarm/files.h"
+#include "volumes/disk_volumes.h"
+
+namespace swarm::supervisor {
+
+class VolumeFolders final : public volumes::DiskVolumes {
+ public:
+  VolumeFolders(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
+                const NodeRules& rules);
+
+  // Deletes what a crash has left of removals and imports.
+  void CleanUp();
+  // Creates the volume of a task that is about to start. The plan's mounts of it get the volume's
+  // options unless they have their own.
+  Status Mount(const NodeVolume& wanted, Plan* plan);
+  // Learns options and labels from a mount, also of a task that an earlier release has started.
+  void Adopt(const NodeVolume& mounted);
+
+ private:
+  void List(Listed done) override;
+  void Find(const std::string& name, Found done) override;
+  void Create(const NodeVolume& volume, Done done) override;
+  void Remove(const std::string& name, Done done) override;
+  void PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) override;
+  void RegisterImport(const NodeVolume& volume, Done done) override;
+
+  std::string PathOf(const std::string& name) const { return parent_ + "/" + name; }
+  std::string RecordPathOf(const std::string& name) const { return records_ + "/" + name + ".pb"; }
+  Result<NodeVolume> ReadRecord(const std::string& name);
+  Status WriteRecord(const NodeVolume& record);
+  Status WriteFirstRecord(const NodeVolume& volume);
+  // The volume as a mount without options finds it.
+  NodeVolume Describe(NodeVolume record) const;
+  Status CreateFolder(const NodeVolume& volume);
+  Status RemoveFolder(const std::string& name);
+  Status RemoveFillMarker(const std::string& name);
+
+  Runtime& runtime_;
+  const NodeRules& rules_;
+  const std::string parent_;
+  const std::string records_;
+  std::map<std::string, NodeVolume> cache_;     // of records, by name
+  std::set<std::string> mounted_with_options_;  // since the executor started
+};
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,223 @@
+#include "supervisor/volume_folders.h"
+
+#include <fcntl.h>
+#include <google/protobuf/util/message_differencer.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "base/encoding.h"
+#include "base/strings.h"
+#include "supervisor/system.h"
+#include "swarm/times.h"
+#include "volumes/helper_protocol.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::supervisor {
+namespace {
+
+// The options that say where the files lie.
+std::string DeviceOf(const NodeVolume& volume) {
+  std::map<std::string, std::string> options(volume.options().begin(), volume.options().end());
+  std::string out = options["type"] + " " + options["device"];
+  for (const std::string& flag : base::Split(options["o"], ',')) {
+    if (flag.starts_with("addr=")) out += flag;
+  }
+  return out;
+}
+
+std::string AbsolutePath(const std::string& path) {
+  std::error_code error;
+  const std::string whole = std::filesystem::absolute(path, error);
+  return error ? path : whole;
+}
+
+}  // namespace
+
+VolumeFolders::VolumeFolders(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
+                             const NodeRules& rules)
+    : DiskVolumes(runtime, std::move(loop), pump, rules.state_dir),
+      runtime_(runtime),
+      rules_(rules),
+      parent_(AbsolutePath(rules.state_dir + "/volumes")),
+      records_(rules.state_dir + "/volume-records") {}
+
+void VolumeFolders::CleanUp() {
+  const auto names = runtime_.files().List(parent_);
+  const auto temporary = [](const std::string& name) {
+    return name.starts_with(volumes::kTemporaryPrefix);
+  };
+  if (names.ok() && std::ranges::any_of(*names, temporary)) Sweep(parent_);
+}
+
+Result<NodeVolume> VolumeFolders::ReadRecord(const std::string& name) {
+  if (!volumes::CheckVolumeName(name).ok()) return NoSuchVolume(name);
+  // The operator may have made the folder a link or a mount point. No file server is asked.
+  struct statx info{};
+  if (statx(AT_FDCWD, PathOf(name).c_str(),
+            AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, STATX_BTIME, &info) != 0) {
+    if (errno == ENOENT) return NoSuchVolume(name);
+    return Status(Code::kUnknown, WithErrno("cannot read " + PathOf(name)));
+  }
+  if (const auto cached = cache_.find(name); cached != cache_.end()) return cached->second;
+  const auto bytes = ReadFile(runtime_.files(), RecordPathOf(name));
+  if (!bytes.ok() && runtime_.files().Exists(RecordPathOf(name))) return bytes.status();
+  NodeVolume record;
+  if (!bytes.ok() || !record.ParseFromString(*bytes)) {
+    record.Clear();
+    if (bytes.ok())
+      record.set_warning("its options and labels are lost: " + RecordPathOf(name) + " was damaged");
+    if ((info.stx_mask & STATX_BTIME) != 0) {
+      record.mutable_created_at()->set_seconds(info.stx_btime.tv_sec);
+    }
+  }
+  record.set_name(name);
+  return cache_[name] = record;
+}
+
+Status VolumeFolders::WriteRecord(const NodeVolume& record) {
+  FileSystem& files = runtime_.files();
+  SWARM_RETURN_IF_ERROR(files.CreateDirectory(records_, 0700));
+  SWARM_RETURN_IF_ERROR(
+      WriteFileAtomically(files, RecordPathOf(record.name()), record.SerializeAsString(), 0600));
+  cache_[record.name()] = record;
+  return Status::Ok();
+}
+
+Status VolumeFolders::WriteFirstRecord(const NodeVolume& volume) {
+  NodeVolume record;
+  record.set_name(volume.name());
+  if (volume.kind() == NodeVolume::SLOT) {
+    record.set_kind(NodeVolume::SLOT);
+    *record.mutable_slot() = volume.slot();
+  }
+  *record.mutable_options() = volume.options();
+  *record.mutable_labels() = volume.labels();
+  SetTimestamp(runtime_.clock().Now(), record.mutable_created_at());
+  return WriteRecord(record);
+}
+
+NodeVolume VolumeFolders::Describe(NodeVolume record) const {
+  std::error_code error;
+  // Options never hide files that a service has written without them.
+  if (!record.options().empty() && !std::filesystem::is_empty(PathOf(record.name()), error)) {
+    record.clear_options();
+    if (mounted_with_options_.contains(record.name()))
+      record.set_warning(volumes::kShadowedWarning);
+  }
+  record.set_path(record.options().empty() ? PathOf(record.name()) : volumes::BoundFolder(record));
+  return record;
+}
+
+// The record comes first, so that the volume never exists without its options.
+Status VolumeFolders::CreateFolder(const NodeVolume& volume) {
+  SWARM_RETURN_IF_ERROR(WriteFirstRecord(volume));
+  SWARM_RETURN_IF_ERROR(runtime_.files().CreateDirectory(PathOf(volume.name()), 0755));
+  return runtime_.files().SyncDirectory(parent_);
+}
+
+Status VolumeFolders::Mount(const NodeVolume& wanted, Plan* plan) {
+  Adopt(wanted);
+  auto record = ReadRecord(wanted.name());
+  if (record.status().code() == Code::kNotFound) return CreateFolder(wanted);
+  if (!record.ok()) return record.status();
+  const NodeVolume volume = Describe(*record);
+  if (!volume.warning().empty()) {
+    plan->notes.push_back("volume " + volume.name() + ": " + volume.warning());
+  }
+  const std::string source = rules_.state_dir + "/volumes/" + volume.name();
+  for (PlanMount& mount : plan->mounts) {
+    if (mount.kind == PlanMount::Kind::kVolume && mount.source == source && mount.device.empty()) {
+      SWARM_RETURN_IF_ERROR(SetUpVolumeDriver(volume, &mount));
+    }
+  }
+  return Status::Ok();
+}
+
+void VolumeFolders::Adopt(const NodeVolume& mounted) {
+  if (!mounted.options().empty()) mounted_with_options_.insert(mounted.name());
+  const auto before = ReadRecord(mounted.name());
+  if (!before.ok()) return;
+  NodeVolume record = *before;
+  if (record.labels().empty()) *record.mutable_labels() = mounted.labels();
+  if (record.options().empty()) *record.mutable_options() = mounted.options();
+  if (!mounted.options().empty() && DeviceOf(mounted) != DeviceOf(record)) {
+    record.set_warning(
+        "it was also mounted with another device, but a mount without options gets the first; give "
+        "each device a volume name of its own");
+  } else if (!mounted.options().empty() && !volumes::HasMountFlag(mounted, "ro")) {
+    // A password may have changed.
+    *record.mutable_options() = mounted.options();
+  }
+  // A full disk must not stop the task. The next one tries again.
+  if (!google::protobuf::util::MessageDifferencer::Equals(record, *before))
+    (void)WriteRecord(record);
+}
+
+void VolumeFolders::List(Listed done) {
+  const auto names = runtime_.files().List(parent_);
+  if (!names.ok() && names.status().code() != Code::kNotFound) return done(names.status());
+  std::vector<NodeVolume> out;
+  for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+    const auto cached = cache_.find(name);
+    auto record = cached != cache_.end() ? Result<NodeVolume>(cached->second) : ReadRecord(name);
+    if (record.status().code() == Code::kNotFound) continue;
+    if (!record.ok()) return done(record.status());
+    out.push_back(Describe(*std::move(record)));
+  }
+  done(std::move(out));
+}
+
+void VolumeFolders::Find(const std::string& name, Found done) {
+  const auto record = ReadRecord(name);
+  if (!record.ok()) return done(record.status());
+  done(Describe(*record));
+}
+
+void VolumeFolders::Create(const NodeVolume& volume, Done done) {
+  PlanMount unused;
+  const Status usable = rules_.containers || volume.options().empty()
+                            ? SetUpVolumeDriver(volume, &unused)
+                            : Unsupported("volumes with driver options");
+  if (usable.ok()) return done(CreateFolder(volume));
+  done({Code::kInvalidArgument, std::string("the executor ") +
+                                    (rules_.containers ? "oci" : "process") + " does not support " +
+                                    usable.message()});
+}
+
+// While this file exists, swarm-container copies the image's files over those of the volume.
+Status VolumeFolders::RemoveFillMarker(const std::string& name) {
+  const std::string marker = PathOf("." + name + ".incomplete");
+  return runtime_.files().Exists(marker) ? runtime_.files().Remove(marker) : Status::Ok();
+}
+
+Status VolumeFolders::RemoveFolder(const std::string& name) {
+  FileSystem& files = runtime_.files();
+  const std::string aside =
+      std::string(volumes::kTemporaryPrefix) + base::FormatHex(runtime_.NewRandom()->Next());
+  SWARM_RETURN_IF_ERROR(files.Rename(PathOf(name), PathOf(aside)));
+  SWARM_RETURN_IF_ERROR(files.SyncDirectory(parent_));
+  Sweep(parent_);
+  cache_.erase(name);
+  (void)files.Remove(RecordPathOf(name));
+  (void)files.Remove(PathOf("." + name + ".lock"));
+  return RemoveFillMarker(name);
+}
+
+void VolumeFolders::Remove(const std::string& name, Done done) { done(RemoveFolder(name)); }
+
+void VolumeFolders::PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) {
+  done(ImportPlace{parent_, PathOf(name)});
+}
+
+void VolumeFolders::RegisterImport(const NodeVolume& volume, Done done) {
+  const auto old = ReadRecord(volume.name());
+  // A volume without a record has its time of creation from the folder that is replaced.
+  const Status written = old.ok() ? WriteRecord(*old) : WriteFirstRecord(volume);
+  done(written.ok() ? RemoveFillMarker(volume.name()) : written);
+}
+
+}  // namespace swarm::supervisor

@@ -1,0 +1,101 @@
+// What executors share whose volumes are folders: sizes, archives, and the folders that were made
+// for bind mounts. An executor derives its own list of volumes from DiskVolumes, and itself from
+// DiskVolumeStore. The program swarm-volume touches the files, so a share that hangs holds no loop.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "task_io/pump.h"
+#include "volumes/store.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::volumes {
+
+class Helper;
+class SizeCache;
+
+// A volume with this warning is not copied, because the copy might be of the wrong files.
+inline constexpr const char* kShadowedWarning =
+    "it has files of its own, but a service mounts it with options and sees other files; empty its "
+    "folder, or give that service's volume another name and restart swarmd on the node";
+
+// Threading: [loop], callbacks too. The owner stops the loop and the pump before it destroys this.
+class DiskVolumes {
+ public:
+  using Done = Function<void(Status)>;
+  using Found = Function<void(Result<NodeVolume>)>;
+  using Listed = Function<void(Result<std::vector<NodeVolume>>)>;
+
+  virtual ~DiskVolumes();
+
+  // Call it before the folders are created. Each FOLDER among them is listed whenever it exists.
+  void NoteFolders(const std::vector<BindFolder>& folders, Done done);
+
+ protected:
+  struct ImportPlace {
+    std::string parent;  // for temporary folders, on the file system of `path`
+    std::string path;
+  };
+
+  // [blocking] With an empty `state_dir`, no folders are noted.
+  DiskVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
+              const std::string& state_dir);
+
+  // These set the path of a volume if this machine has its files.
+  virtual void List(Listed done) = 0;
+  virtual void Find(const std::string& name, Found done) = 0;
+  // There is no volume of that name.
+  virtual void Create(const NodeVolume& volume, Done done) = 0;
+  virtual void Remove(const std::string& name, Done done) = 0;
+  // Says where a volume without options has its files, or would have them.
+  virtual void PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) = 0;
+  // The imported files are about to take that place. The volume may exist.
+  virtual void RegisterImport(const NodeVolume& volume, Done done) = 0;
+
+  // Deletes the folders in `parent` that are named with kTemporaryPrefix, in the background.
+  void Sweep(const std::string& parent);
+  static Status NoSuchVolume(const std::string& name);
+  static Status OnAnotherMachine(const std::string& name);
+
+ private:
+  friend class DiskVolumeStore;
+
+  void ListWithFolders(bool fresh_sizes, Listed done);
+  void Inspect(const std::string& name, bool measure, Found done);
+  void CreateIfAbsent(const NodeVolume& volume, Done done);
+  void RemoveOrForget(const std::string& name, Done done);
+  void Export(const std::string& name, StreamOpened opened);
+  void Import(const NodeVolume& volume, StreamOpened opened);
+  void ImportAt(const ImportPlace& place, const NodeVolume& volume, StreamOpened opened);
+  void ChangeFolders(std::vector<std::string> changes, Done done);
+  void ApplyFolderRecords(const std::string& records, bool are_new);
+
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<Helper> helper_;
+  const std::unique_ptr<SizeCache> sizes_;
+  const std::string folder_list_;  // the path of a file
+  std::set<std::string> folders_;
+};
+
+// Passes each call to the loop of a DiskVolumes.
+class DiskVolumeStore : public VolumeStore {
+ public:
+  void ListVolumes(bool fresh_sizes, DiskVolumes::Listed done) noexcept final;
+  void InspectVolume(std::string name, bool measure, DiskVolumes::Found done) noexcept final;
+  void CreateVolume(NodeVolume volume, DiskVolumes::Done done) noexcept final;
+  void RemoveVolume(std::string name, DiskVolumes::Done done) noexcept final;
+  void ExportVolume(std::string name, StreamOpened opened) noexcept final;
+  void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept final;
+
+ private:
+  // [any] Called once the executor has started.
+  virtual DiskVolumes& disk_volumes() = 0;
+
+  template <class Method, class... Arguments>
+  void PostCall(Method method, Arguments... arguments);
+};
+
+}  // namespace swarm::volumes

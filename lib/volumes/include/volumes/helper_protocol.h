@@ -1,0 +1,47 @@
+// What swarmd and the program swarm-volume tell each other. program/swarm_volume.cpp lists the
+// operations.
+#pragma once
+
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "swarm/status.h"
+
+namespace swarm::volumes {
+
+// The program's end of a socket of packets.
+inline constexpr int kControlSocket = 3;
+inline constexpr std::size_t kLongestPacket = 2048;
+// From swarmd: the input has ended because it is complete.
+inline constexpr std::string_view kInputComplete = "complete";
+// From the program: the new files are on the disk. An outcome answers whether they are to count.
+inline constexpr std::string_view kStaged = "staged";
+// Folders with such a name are deleted unless a running import has locked them.
+inline constexpr std::string_view kTemporaryPrefix = ".swarm-tmp-";
+
+// Any other packet is an outcome: one byte with a Code, and the text of an error.
+inline std::string OutcomePacket(Code code, const std::string& why = "") {
+  return static_cast<char>(code) + why.substr(0, kLongestPacket - 1);
+}
+
+inline bool SendPacket(int socket, std::string_view packet) {
+  return send(socket, packet.data(), packet.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
+}
+
+// Returns "" if there is none. errno is then 0 if the other side has gone.
+inline std::string ReceivePacket(int socket, int flags = 0) {
+  char packet[kLongestPacket];
+  for (;;) {
+    errno = 0;
+    const ssize_t size = recv(socket, packet, sizeof packet, flags);
+    if (size > 0) return {packet, static_cast<std::size_t>(size)};
+    // A reset is reported once, ahead of the packets that were sent before it.
+    if (errno != ECONNRESET && errno != EINTR) return "";
+  }
+}
+
+}  // namespace swarm::volumes

@@ -1,0 +1,33 @@
+// The local volumes of an executor. Optional: the agent serves those of each Executor that also
+// derives from VolumeStore. The rules of swarm/task_access.h apply to callbacks and streams.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "swarm/task_access.h"
+#include "swarmd/v1/node_volumes.pb.h"
+
+namespace swarm::volumes {
+
+using ::swarmd::v1::NodeVolume;
+
+// NodeVolumeRequest in node_volumes.proto says what each action promises. Threading: [any].
+class SWARM_EXPORT VolumeStore {
+ public:
+  virtual ~VolumeStore() = default;
+  virtual void ListVolumes(bool fresh_sizes,
+                           Function<void(Result<std::vector<NodeVolume>>)> done) noexcept = 0;
+  // NotFound if there is none. With `measure`, its size is that of this moment.
+  virtual void InspectVolume(std::string name, bool measure,
+                             Function<void(Result<NodeVolume>)> done) noexcept = 0;
+  virtual void CreateVolume(NodeVolume volume, Function<void(Status)> done) noexcept = 0;
+  virtual void RemoveVolume(std::string name, Function<void(Status)> done) noexcept = 0;
+  virtual void ExportVolume(std::string name, StreamOpened opened) noexcept = 0;
+  // Creates the volume, or replaces its contents. Nothing changes before CloseWrite.
+  virtual void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept = 0;
+  // Whether its tasks can mount the folders of this machine, and so the volumes of other executors.
+  virtual bool IsOnThisMachine() const noexcept { return true; }
+};
+
+}  // namespace swarm::volumes

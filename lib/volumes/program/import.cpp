@@ -1,0 +1,124 @@
+// An import fills a temporary folder, syncs it, and renames it. It outlives a killed swarmd only to
+// delete that folder. If it is killed too, the next sweep does that.
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <vector>
+
+#include "base/child_process.h"
+#include "base/strings.h"
+#include "operations.h"
+#include "volumes/helper_protocol.h"
+
+namespace swarm::volumes::program {
+namespace {
+
+base::Fd LockFolder(const std::string& path, int flags = 0) {
+  base::Fd folder(open(path.c_str(), O_RDONLY | O_DIRECTORY));
+  if (folder && flock(folder.get(), LOCK_EX | flags) != 0) return {};
+  return folder;
+}
+
+bool HasMountBelow(const std::filesystem::path& path) {
+  std::error_code error;
+  const std::string real = std::filesystem::canonical(path.parent_path(), error) / path.filename();
+  const base::Fd mounts(open("/proc/self/mounts", O_RDONLY));
+  return base::ReadAll(mounts.get())
+             .find(" " + base::Join(base::Split(real, ' '), "\\040") + "/") != std::string::npos;
+}
+
+// rm copes with any depth, but would empty a bind mount of the same disk. Such a tree stays until
+// a sweep finds it unmounted.
+void DeleteTree(const std::string& path) {
+  if (HasMountBelow(path)) return;
+  const pid_t rm =
+      base::Spawn({.command = {"rm", "-rf", "--one-file-system", "--", path}, .search_path = true});
+  if (rm > 0) base::WaitForChild(rm);
+}
+
+// Returns the outcome of a child, which alone reads the archive and cannot leave `folder`.
+std::string UnpackInChild(const std::string& folder, const std::string& target) {
+  int ends[2];
+  if (mkdir(folder.c_str(), 0755) != 0) return ErrorPacket(errno, "create " + folder);
+  const pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0 ? fork() : -1;
+  if (child < 0) return ErrorPacket(errno, "start a process");
+  if (child == 0) {
+    dup2(ends[1], kControlSocket);
+    closefrom(kControlSocket + 1);
+    Unpack(folder, target);
+    Exit(Code::kOk);
+  }
+  close(ends[1]);
+  base::WaitForChild(child);
+  const std::string outcome = ReceivePacket(ends[0]);
+  return outcome.empty() ? OutcomePacket(Code::kAborted, "unpacking was killed") : outcome;
+}
+
+std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std::string& target) {
+  if (ReceivePacket(kControlSocket) != kInputComplete) return OutcomePacket(Code::kCancelled);
+  if (syncfs(disk.get()) != 0) return ErrorPacket(errno, "write the files to the disk");
+  if (!SendPacket(kControlSocket, kStaged)) return OutcomePacket(Code::kCancelled);
+  std::string answer = ReceivePacket(kControlSocket);
+  if (!answer.empty() && answer != OutcomePacket(Code::kOk)) return answer;
+  // Without an answer, swarmd may have died just after an engine created the volume, which must not
+  // stay empty. A plain rename replaces no data.
+  if (rename(folder.c_str(), target.c_str()) != 0 &&
+      (answer.empty() ||
+       renameat2(AT_FDCWD, folder.c_str(), AT_FDCWD, target.c_str(), RENAME_EXCHANGE) != 0)) {
+    return ErrorPacket(errno, "replace " + target);
+  }
+  const base::Fd parent(open((target + "/..").c_str(), O_RDONLY | O_DIRECTORY));
+  if (fsync(parent.get()) != 0) return ErrorPacket(errno, "write " + target + " to the disk");
+  return OutcomePacket(Code::kOk);
+}
+
+}  // namespace
+
+void Import(const std::string& parent, const std::string& target) {
+  umask(022);
+  struct statx old{};
+  if (statx(AT_FDCWD, target.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &old) == 0 &&
+      (!S_ISDIR(old.stx_mode) || (old.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)) {
+    Exit(Code::kFailedPrecondition,
+         target + " is a link or a mount point; unpack the archive there with tar");
+  }
+  // The parent's lock keeps a sweep from seeing the new folder before that is locked.
+  base::Fd creating = LockFolder(parent);
+  std::string temporary = parent + "/" + std::string(kTemporaryPrefix) + "XXXXXX";
+  if (!creating || mkdtemp(temporary.data()) == nullptr) Fail(errno, "write to " + parent);
+  const base::Fd lock = LockFolder(temporary);
+  creating.Reset();
+
+  const std::string ok = OutcomePacket(Code::kOk);
+  std::string outcome = UnpackInChild(temporary + "/data", target);
+  if (outcome == ok) outcome = SwitchTo(lock, temporary + "/data", target);
+  // Nobody waits for the old files to go. After a failure, the next attempt needs the room.
+  const bool gone = rmdir(temporary.c_str()) == 0;
+  if (outcome == ok) SendPacket(kControlSocket, outcome);
+  if (!gone) DeleteTree(temporary);
+  if (outcome != ok) SendPacket(kControlSocket, outcome);
+  _exit(0);
+}
+
+void Sweep(const std::string& parent) {
+  std::vector<std::string> found;
+  if (const base::Fd listing = LockFolder(parent)) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(parent, error), end; at != end;
+         at.increment(error)) {
+      if (at->path().filename().string().starts_with(kTemporaryPrefix)) found.push_back(at->path());
+    }
+  }
+  for (const std::string& path : found) {
+    const base::Fd lock = LockFolder(path, LOCK_NB);
+    if (lock || errno != EWOULDBLOCK) DeleteTree(path);
+  }
+}
+
+}  // namespace swarm::volumes::program

@@ -1,0 +1,70 @@
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "base/fd.h"
+#include "base/strings.h"
+#include "operations.h"
+
+namespace swarm::volumes::program {
+namespace {
+
+constexpr int kDeepestFolder = 1000;
+
+struct Totals {
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t entries = 0;
+  std::uint64_t file_bytes = 0;
+};
+
+// Returns an errno, or 0. A task may remove files meanwhile, or replace them by links.
+int AddFolder(int parent, const char* name, int depth, Totals* totals) {
+  if (depth > kDeepestFolder) return ENAMETOOLONG;
+  const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | (depth > 0 ? O_NOFOLLOW : 0));
+  if (fd < 0) return depth > 0 && (errno == ENOENT || errno == ENOTDIR) ? 0 : errno;
+  const std::unique_ptr<DIR, int (*)(DIR*)> folder(fdopendir(fd), &closedir);
+  if (!folder) return errno;
+  for (;;) {
+    errno = 0;
+    const dirent* entry = readdir(folder.get());
+    if (entry == nullptr) return errno;
+    const std::string_view child = entry->d_name;
+    if (child == "." || child == "..") continue;
+    struct stat info{};
+    if (fstatat(fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
+      if (errno == ENOENT) continue;
+      return errno;
+    }
+    if (S_ISSOCK(info.st_mode)) continue;
+    ++totals->entries;
+    // Each hard link counts for its share, which needs no table of the files seen.
+    const std::uint64_t links = S_ISDIR(info.st_mode) ? 1 : std::max<nlink_t>(info.st_nlink, 1);
+    totals->disk_bytes += static_cast<std::uint64_t>(info.st_blocks) * S_BLKSIZE / links;
+    if (S_ISREG(info.st_mode)) totals->file_bytes += static_cast<std::uint64_t>(info.st_size);
+    if (!S_ISDIR(info.st_mode)) continue;
+    if (const int error = AddFolder(fd, entry->d_name, depth + 1, totals)) return error;
+  }
+}
+
+}  // namespace
+
+void MeasureFolders() {
+  for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
+    Totals totals;
+    const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals);
+    const std::string line =
+        error != 0 ? "!" + std::to_string(error)
+                   : base::Join({std::to_string(totals.disk_bytes), std::to_string(totals.entries),
+                                 std::to_string(totals.file_bytes)},
+                                " ");
+    if (!base::WriteAll(1, line + "\n")) return;
+  }
+}
+
+}  // namespace swarm::volumes::program

@@ -1,0 +1,121 @@
+// swarm-volume does for swarmd all work on the files of volumes that may take long or hang.
+//
+//   measure               reads paths that each end with NUL. Prints a line for each: "DISK_BYTES
+//                         ENTRIES FILE_BYTES", or "!ERRNO"
+//   export FOLDER         prints a tar archive
+//   import PARENT FOLDER  unpacks its input below PARENT, and then gives it the place of FOLDER
+//   sweep PARENT          deletes the temporary folders in PARENT
+//   note LIST CHANGE...   appends records to the file LIST, and prints them. "+PATH" adds a folder,
+//                         "?PATH" adds it if it does not exist, and "-PATH" removes it
+//
+// It goes to the background at once, so swarmd never waits for it. volumes/helper_protocol.h says
+// how it reports its outcome.
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <span>
+#include <vector>
+
+#include "base/child_process.h"
+#include "operations.h"
+#include "volumes/helper_protocol.h"
+
+namespace swarm::volumes::program {
+namespace {
+
+void Export(const std::string& folder) {
+  if (chdir(folder.c_str()) != 0) Fail(errno, "read " + folder);
+  const base::Fd errors = base::MemoryFile();
+  const pid_t tar = base::Spawn(
+      {.command = {"tar", "--create", "--file=-", "--format=posix", "--numeric-owner", "--sparse",
+                   "--xattrs", "--xattrs-include=*", "--pax-option=delete=atime,delete=ctime",
+                   "--blocking-factor=128", "--warning=none", "."},
+       .descriptors = {base::kDevNull, 1, errors.get()},
+       .search_path = true});
+  if (tar < 0) Exit(Code::kFailedPrecondition, "cannot run GNU tar; install it on the node");
+  const int status = base::WaitForChild(tar);
+  // With 1, tar says that files have changed meanwhile, as they do in a volume that is in use.
+  if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) return;
+  const std::string said = base::ReadMemoryFile(errors, kLongestPacket);
+  Exit(Code::kUnknown, "cannot read " + folder + ": " +
+                           (said.empty() ? "tar was killed" : said.substr(0, said.find('\n'))));
+}
+
+// A record is NUL, "+" or "-", the path, and a newline, which a torn write lacks.
+void AppendRecords(const std::filesystem::path& list, std::span<const std::string> changes) {
+  std::string records;
+  for (const std::string& change : changes) {
+    const std::string path = change.substr(1);
+    const bool adds = change[0] != '-';
+    if (adds && (access((path + "/").c_str(), F_OK) == 0 ? change[0] == '?' : errno != ENOENT))
+      continue;
+    records.append({'\0', adds ? '+' : '-'}).append(path).append("\n");
+  }
+  if (records.empty()) return;
+  std::error_code reported_below;
+  std::filesystem::create_directories(list.parent_path(), reported_below);
+  const base::Fd parent(open(list.parent_path().c_str(), O_RDONLY | O_DIRECTORY));
+  const base::Fd file(open(list.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600));
+  if (!file || !base::WriteAll(file.get(), records) || fsync(file.get()) != 0 ||
+      fsync(parent.get()) != 0) {
+    Fail(errno, "write " + list.string());
+  }
+  (void)base::WriteAll(1, records);
+}
+
+[[noreturn]] void Run(const std::string& operation, std::span<const std::string> arguments) {
+  const pid_t background = fork();
+  if (background < 0) Fail(errno, "start a process");
+  if (background > 0) _exit(0);
+  if (operation == "measure") {
+    MeasureFolders();
+  } else if (operation == "export" && arguments.size() == 1) {
+    Export(arguments[0]);
+  } else if (operation == "import" && arguments.size() == 2) {
+    Import(arguments[0], arguments[1]);
+  } else if (operation == "sweep" && arguments.size() == 1) {
+    Sweep(arguments[0]);
+  } else if (operation == "note" && !arguments.empty()) {
+    AppendRecords(arguments[0], arguments.subspan(1));
+  } else {
+    Exit(Code::kUnimplemented, "swarm-volume is of another release than swarmd; restart swarmd");
+  }
+  Exit(Code::kOk);
+}
+
+}  // namespace
+
+void Exit(Code code, const std::string& why) {
+  SendPacket(kControlSocket, OutcomePacket(code, why));
+  _exit(0);
+}
+
+std::string ErrorPacket(int error, const std::string& action) {
+  const std::string text = "cannot " + action + ": " + std::strerror(error);
+  if (error == ENOSPC || error == EDQUOT) {
+    return OutcomePacket(Code::kResourceExhausted, text + "; make room on the node's disk");
+  }
+  const bool lacks_rights = (error == EACCES || error == EPERM) && geteuid() != 0;
+  return OutcomePacket(Code::kFailedPrecondition,
+                       lacks_rights ? text + "; run swarmd as root on the node" : text);
+}
+
+void Fail(int error, const std::string& action) {
+  SendPacket(kControlSocket, ErrorPacket(error, action));
+  _exit(0);
+}
+
+}  // namespace swarm::volumes::program
+
+int main(int argc, char** argv) {
+  if (argc < 2 || fcntl(swarm::volumes::kControlSocket, F_GETFD) < 0) {
+    (void)swarm::base::WriteAll(
+        2, "swarm-volume works on the files of volumes for swarmd. It is not for use by hand.\n");
+    return 2;
+  }
+  swarm::volumes::program::Run(argv[1], std::vector<std::string>(argv + 2, argv + argc));
+}

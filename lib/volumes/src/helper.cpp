@@ -1,0 +1,143 @@
+#include "helper.h"
+
+#include <fcntl.h>
+
+#include <cstring>
+
+#include "base/child_process.h"
+#include "swarm/bind.h"
+#include "text/utf8.h"
+#include "volumes/helper_protocol.h"
+
+namespace swarm::volumes {
+namespace {
+
+// A move passes each chunk on as one request, and several must fit into a link's window.
+constexpr std::size_t kChunkBytes = std::size_t{128} * 1024;
+constexpr int kPipeBytes = 1 << 20;
+
+// Closing its descriptors makes the program give up.
+class HelperChannel final : public task_io::Channel {
+ public:
+  HelperChannel(std::vector<std::string> command, std::string input, Helper::Approve approve)
+      : command_(std::move(command)),
+        whole_input_(std::move(input)),
+        approve_(std::move(approve)) {}
+
+  std::optional<Status> Open(task_io::Waits& /*waits*/) override {
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return CannotRun();
+    control_->Reset(ends[0]);
+    const base::Fd its_control(ends[1]);
+    if (pipe2(ends, O_CLOEXEC) != 0) return CannotRun();
+    base::Fd& own = approve_ ? input_ : output_;
+    own.Reset(ends[approve_ ? 1 : 0]);
+    const base::Fd its_output(approve_ ? base::kDevNull : ends[1]);
+    const base::Fd its_input = approve_ ? base::Fd(ends[0]) : base::MemoryFile(whole_input_);
+    if (!its_input) return CannotRun();
+    fcntl(own.get(), F_SETFL, O_NONBLOCK);
+    fcntl(own.get(), F_SETPIPE_SZ, kPipeBytes);
+    // In a group of its own, it is there to clean up after Ctrl-C.
+    const pid_t child = base::Spawn(
+        {.command = command_,
+         .descriptors = {its_input.get(), its_output.get(), base::kDevNull, its_control.get()},
+         .own_process_group = true});
+    if (child < 0) return CannotRun();
+    base::WaitForChild(child);
+    return Status::Ok();
+  }
+
+  std::optional<Result<StreamChunk>> Receive(task_io::Waits& waits) override {
+    if (output_) {
+      char buffer[kChunkBytes];
+      const ssize_t size = read(output_.get(), buffer, sizeof buffer);
+      if (size > 0) return Data({buffer, static_cast<std::size_t>(size)});
+      if (size < 0 && errno == EAGAIN) {
+        waits.For(output_.get(), POLLIN);
+        return std::nullopt;
+      }
+      output_.Reset();
+    }
+    const std::string packet = ReceivePacket(control_->get(), MSG_DONTWAIT);
+    if (packet == OutcomePacket(Code::kOk)) return End();
+    if (packet == kStaged) {
+      approve_([weak = std::weak_ptr(control_)](const Status& answer) {
+        const auto control = weak.lock();
+        if (control) SendPacket(control->get(), OutcomePacket(answer.code(), answer.message()));
+      });
+    } else if (!packet.empty()) {
+      return Status(static_cast<Code>(packet[0]), text::Repaired(packet.substr(1)));
+    } else if (errno != EAGAIN) {
+      return Status(Code::kAborted, command_[0] + " was killed, or cannot start");
+    }
+    waits.For(control_->get(), POLLIN);
+    return std::nullopt;
+  }
+
+  Result<std::size_t> Send(std::string_view data, task_io::Waits& waits) override {
+    const ssize_t size = write(input_.get(), data.data(), data.size());
+    if (size > 0) return static_cast<std::size_t>(size);
+    if (errno != EAGAIN) return TakesNoInput();
+    waits.For(input_.get(), POLLOUT);
+    return std::size_t{0};
+  }
+
+  void EndInput() override {
+    if (input_) SendPacket(control_->get(), kInputComplete);
+    input_.Reset();
+  }
+
+ private:
+  Status CannotRun() const {
+    return {Code::kResourceExhausted, "cannot run " + command_[0] + ": " + std::strerror(errno)};
+  }
+
+  const std::vector<std::string> command_;
+  const std::string whole_input_;
+  Helper::Approve approve_;
+  const std::shared_ptr<base::Fd> control_ = std::make_shared<base::Fd>();
+  base::Fd input_;
+  base::Fd output_;
+};
+
+}  // namespace
+
+void Helper::Open(std::vector<std::string> arguments, Approve approve, StreamOpened opened,
+                  std::string input) {
+  if (!installed()) {
+    return opened(Status(Code::kFailedPrecondition,
+                         "the node lacks the program swarm-volume; install it beside swarmd, and "
+                         "restart swarmd"));
+  }
+  arguments.insert(arguments.begin(), *program_);
+  pump_.Open(
+      std::make_unique<HelperChannel>(std::move(arguments), std::move(input), std::move(approve)),
+      std::move(opened));
+}
+
+void Helper::Run(std::vector<std::string> arguments, std::string input,
+                 Function<void(const std::string&)> output, Function<void(Status)> done) {
+  const std::uint64_t key = next_key_++;
+  running_[key] = {std::move(output), std::move(done), nullptr};
+  const auto opened = [this, key](Result<std::unique_ptr<TaskStream>> stream) {
+    if (!stream.ok()) return End(key, stream.status());
+    running_.at(key).stream = *std::move(stream);
+    Read(key);
+  };
+  Open(std::move(arguments), nullptr, Bind(loop_, weak_from_this(), opened), std::move(input));
+}
+
+void Helper::Read(std::uint64_t key) {
+  running_.at(key).stream->Read(
+      Bind(loop_, weak_from_this(), [this, key](const Result<StreamChunk>& chunk) {
+        if (!chunk.ok() || chunk->end) return End(key, chunk.status());
+        running_.at(key).output(chunk->data);
+        Read(key);
+      }));
+}
+
+void Helper::End(std::uint64_t key, const Status& status) {
+  running_.extract(key).mapped().done(status);
+}
+
+}  // namespace swarm::volumes

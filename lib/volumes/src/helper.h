@@ -1,0 +1,48 @@
+// Runs the program swarm-volume. Threading: [loop], and nothing blocks.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "task_io/pump.h"
+
+namespace swarm::volumes {
+
+class Helper : public std::enable_shared_from_this<Helper> {
+ public:
+  // [any] Answers whether the staged files of an import are to count.
+  using Approve = Function<void(Function<void(Status)> answer)>;
+
+  Helper(std::weak_ptr<Loop> loop, task_io::Pump& pump, Result<std::string> program)
+      : loop_(std::move(loop)), pump_(pump), program_(std::move(program)) {}
+
+  bool installed() const { return program_.ok(); }
+  // With `approve`, the stream is the program's input; otherwise its output.
+  void Open(std::vector<std::string> arguments, Approve approve, StreamOpened opened,
+            std::string input = "");
+  // `output` gets the output in pieces as it comes. Neither callback runs inside this call.
+  void Run(std::vector<std::string> arguments, std::string input,
+           Function<void(const std::string&)> output, Function<void(Status)> done);
+
+ private:
+  struct Running {
+    Function<void(const std::string&)> output;
+    Function<void(Status)> done;
+    std::unique_ptr<TaskStream> stream;
+  };
+
+  void Read(std::uint64_t key);
+  void End(std::uint64_t key, const Status& status);
+
+  const std::weak_ptr<Loop> loop_;
+  task_io::Pump& pump_;
+  const Result<std::string> program_;
+  std::map<std::uint64_t, Running> running_;
+  std::uint64_t next_key_ = 0;
+};
+
+}  // namespace swarm::volumes

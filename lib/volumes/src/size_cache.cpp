@@ -1,0 +1,133 @@
+#include "size_cache.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <sstream>
+#include <utility>
+
+#include "base/strings.h"
+
+namespace swarm::volumes {
+namespace {
+
+constexpr Duration kListTimeout = std::chrono::seconds(1);
+// A volume with many files is measured less often: one with a million about once an hour.
+constexpr Duration kShortestLife = std::chrono::minutes(2);
+constexpr Duration kLifePerEntry = std::chrono::milliseconds(4);
+
+}  // namespace
+
+bool SizeCache::Measurement::missing() const { return error == ENOENT || error == ENOTDIR; }
+
+void SizeCache::Complete(std::vector<NodeVolume> volumes, bool fresh, Listed done) {
+  const std::uint64_t key = next_key_++;
+  Listing& listing = listings_[key];
+  std::map<std::string, Measurement> before = std::exchange(known_, {});
+  for (const NodeVolume& volume : volumes) {
+    if (volume.path().empty() || volume.path().find('\0') != std::string::npos) continue;
+    known_.insert(before.extract(volume.path()));
+    const auto last = known_.find(volume.path());
+    const bool is_new = last == known_.end();
+    const bool folder = volume.kind() == NodeVolume::FOLDER;
+    Queue& queue = folder || !volume.options().empty() ? elsewhere_ : own_disk_;
+    const bool waits = fresh || (folder && (is_new || last->second.missing()));
+    if (waits || (!queue.busy && (is_new || last->second.expires <= clock_.SteadyNow()))) {
+      queue.paths.insert(volume.path());
+    }
+    if (waits && queue.listings.insert(key).second) ++listing.batches;
+  }
+  listing.volumes = std::move(volumes);
+  listing.done = std::move(done);
+  RunBatch(own_disk_);
+  RunBatch(elsewhere_);
+  if (listing.batches == 0) return Answer(key);
+  listing.timeout = loop_.After(kListTimeout, [this, key] { Answer(key); });
+}
+
+void SizeCache::Answer(std::uint64_t key) {
+  Listing listing = std::move(listings_.extract(key).mapped());
+  own_disk_.listings.erase(key);
+  elsewhere_.listings.erase(key);
+  std::vector<NodeVolume> out;
+  for (NodeVolume& volume : listing.volumes) {
+    if (const auto last = known_.find(volume.path()); last != known_.end()) {
+      // A boot empties /tmp. Tasks would wait for ever for a folder that is no longer listed.
+      const bool gone = last->second.missing() && !volume.path().starts_with("/tmp/");
+      if (volume.kind() == NodeVolume::FOLDER && gone) continue;
+      if (last->second.error == 0) *volume.mutable_size() = last->second.size;
+    }
+    out.push_back(std::move(volume));
+  }
+  listing.done(std::move(out));
+}
+
+void SizeCache::RunBatch(Queue& queue) {
+  if (queue.busy || queue.paths.empty()) return;
+  queue.busy = true;
+  std::vector<std::string> paths(queue.paths.begin(), queue.paths.end());
+  queue.paths.clear();
+  // Small volumes come first, so that most are done when a list stops waiting.
+  std::ranges::sort(paths, {}, [this](const std::string& path) {
+    const auto last = known_.find(path);
+    return last == known_.end() ? 0 : last->second.size.entries();
+  });
+  Run(std::move(paths), [this, &queue, keys = std::exchange(queue.listings, {})](const Status&) {
+    queue.busy = false;
+    for (const std::uint64_t key : keys) {
+      const auto listing = listings_.find(key);
+      if (listing != listings_.end() && --listing->second.batches == 0) Answer(key);
+    }
+    RunBatch(queue);
+  });
+}
+
+void SizeCache::Run(std::vector<std::string> paths, Function<void(Status)> done) {
+  std::string input = base::Join(paths, {"\0", 1});
+  auto output = [this, paths = std::move(paths), next = std::size_t{0},
+                 rest = std::string()](const std::string& piece) mutable {
+    std::vector<std::string> lines = base::Split(rest + piece, '\n');
+    rest = lines.back();
+    lines.pop_back();
+    for (const std::string& line : lines) {
+      if (next < paths.size()) known_[paths[next++]] = Parse(line);
+    }
+  };
+  helper_.Run({"measure"}, std::move(input), std::move(output), std::move(done));
+}
+
+SizeCache::Measurement SizeCache::Parse(const std::string& line) const {
+  Measurement out;
+  if (line.starts_with('!')) out.error = std::atoi(line.c_str() + 1);
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t entries = 0;
+  std::uint64_t file_bytes = 0;
+  std::istringstream(line) >> disk_bytes >> entries >> file_bytes;
+  out.size.set_disk_bytes(disk_bytes);
+  out.size.set_entries(entries);
+  out.size.set_file_bytes(file_bytes);
+  out.expires =
+      clock_.SteadyNow() + kShortestLife + kLifePerEntry * static_cast<std::int64_t>(entries);
+  return out;
+}
+
+// The answer does not come from the cache, which a batch that began earlier may overwrite.
+void SizeCache::Measure(NodeVolume volume, Function<void(Result<NodeVolume>)> done) {
+  const std::string path = volume.path();
+  const auto line = std::make_shared<std::string>();
+  helper_.Run(
+      {"measure"}, path, [line](const std::string& piece) { *line += piece; },
+      [this, line, volume = std::move(volume), done = std::move(done)](const Status& ran) mutable {
+        if (!ran.ok()) return done(ran);
+        const Measurement& now = known_[volume.path()] = Parse(*line);
+        if (now.error != 0) {
+          return done(Status(Code::kFailedPrecondition,
+                             "cannot read " + volume.path() + ": " + std::strerror(now.error)));
+        }
+        *volume.mutable_size() = now.size;
+        done(std::move(volume));
+      });
+}
+
+}  // namespace swarm::volumes

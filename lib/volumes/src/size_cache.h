@@ -1,0 +1,69 @@
+// The sizes of volumes, measured in the background. Threading: [loop].
+#pragma once
+
+#include <cerrno>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "helper.h"
+#include "volumes/store.h"
+
+namespace swarm::volumes {
+
+class SizeCache {
+ public:
+  using Listed = Function<void(Result<std::vector<NodeVolume>>)>;
+
+  SizeCache(Loop& loop, const Clock& clock, Helper& helper)
+      : loop_(loop), clock_(clock), helper_(helper) {}
+
+  // Adds the sizes to the list of all volumes, and takes out each FOLDER that does not exist. It
+  // answers within a second.
+  void Complete(std::vector<NodeVolume> volumes, bool fresh, Listed done);
+  // Takes as long as it needs.
+  void Measure(NodeVolume volume, Function<void(Result<NodeVolume>)> done);
+  void Forget(const std::string& path) { known_.erase(path); }
+  // A FOLDER is then not listed before it has been seen.
+  void AssumeMissing(const std::string& path) { known_[path].error = ENOENT; }
+
+ private:
+  struct Measurement {
+    bool missing() const;
+
+    NodeVolume::Size size;
+    int error = 0;  // an errno
+    SteadyTime expires;
+  };
+  struct Listing {
+    std::vector<NodeVolume> volumes;
+    Listed done;
+    int batches = 0;  // for which it waits
+    std::unique_ptr<Timer> timeout;
+  };
+  // One process at a time measures all that has gathered.
+  struct Queue {
+    bool busy = false;
+    std::set<std::string> paths;
+    std::set<std::uint64_t> listings;
+  };
+
+  void RunBatch(Queue& queue);
+  void Run(std::vector<std::string> paths, Function<void(Status)> done);
+  Measurement Parse(const std::string& line) const;
+  void Answer(std::uint64_t key);
+
+  Loop& loop_;
+  const Clock& clock_;
+  Helper& helper_;
+  std::map<std::string, Measurement> known_;  // by path
+  std::map<std::uint64_t, Listing> listings_;
+  std::uint64_t next_key_ = 0;
+  Queue own_disk_;
+  Queue elsewhere_;  // these may lie on a share that hangs
+};
+
+}  // namespace swarm::volumes

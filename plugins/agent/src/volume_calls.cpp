@@ -1,0 +1,295 @@
+#include "volume_calls.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "swarm/bind.h"
+
+namespace swarm::agent {
+namespace {
+
+// Calls on a share that hangs never end.
+constexpr std::size_t kMaxVolumeCalls = 256;
+
+bool ChangesVolume(const NodeVolumeRequest& request) {
+  return request.action() == NodeVolumeRequest::CREATE ||
+         request.action() == NodeVolumeRequest::REMOVE ||
+         request.action() == NodeVolumeRequest::IMPORT;
+}
+
+// Empty for an action that may run beside any other.
+std::string ParticipleOf(const NodeVolumeRequest& request) {
+  if (request.action() == NodeVolumeRequest::CREATE) return "created";
+  if (request.action() == NodeVolumeRequest::REMOVE) return "removed";
+  if (request.action() == NodeVolumeRequest::IMPORT) return "imported";
+  return request.action() == NodeVolumeRequest::EXPORT ? "exported" : "";
+}
+
+// Earlier releases kept the volumes of a node's executors apart.
+std::string TwoVolumes(const NodeVolume& first, const NodeVolume& second) {
+  const auto place = [](const NodeVolume& volume) {
+    return volume.executor() + (volume.path().empty() ? "" : " (" + volume.path() + ")");
+  };
+  return "the executors " + place(first) + " and " + place(second) +
+         " each have a volume of this name; on the node, remove the one that is not needed";
+}
+
+}  // namespace
+
+struct VolumeCalls::Call : std::enable_shared_from_this<Call> {
+  NodeVolumeRequest request;
+  Answered done;
+  std::size_t store = 0;     // that is being asked, or has the volume
+  std::size_t compared = 0;  // how many of the later stores were asked for a second volume
+  bool created = false;
+  std::unique_ptr<TaskStream> stream;
+  bool reading = false;
+  bool committing = false;  // an import has all of its input
+};
+
+template <class Method>
+auto VolumeCalls::Then(Call& call, Method method) {
+  return Bind(loop_, call.weak_from_this(), [this, &call, method](auto&&... result) {
+    (this->*method)(call, std::forward<decltype(result)>(result)...);
+  });
+}
+
+// The call's stream as the caller sees it. The call ends with the stream's last chunk.
+class VolumeCalls::Transfer final : public TaskStream {
+ public:
+  Transfer(VolumeCalls& calls, Call& call) : calls_(calls), call_(call.weak_from_this()) {}
+
+  // An import may be switching to its files at this moment, so no task may start before its end.
+  ~Transfer() override {
+    const auto call = call_.lock();
+    if (!call) return;
+    if (!call->committing) {
+      call->stream.reset();
+      calls_.Then(*call, &VolumeCalls::End)();
+    } else if (!call->reading) {
+      Read([](const Result<StreamChunk>&) {});
+    }
+  }
+
+  void Read(Function<void(Result<StreamChunk>)> done) noexcept override {
+    const auto call = call_.lock();
+    if (!call) return done(Closed());
+    call->reading = true;
+    call->stream->Read(Bind(calls_.loop_, call_,
+                            [calls = &calls_, own = call.get(),
+                             done = std::move(done)](Result<StreamChunk> chunk) mutable {
+                              own->reading = false;
+                              if (!chunk.ok() || chunk->end) calls->End(*own);
+                              done(std::move(chunk));
+                            }));
+  }
+
+  void Write(std::string data, Function<void(Status)> done) noexcept override {
+    const auto call = call_.lock();
+    if (!call) return done(Closed());
+    call->stream->Write(std::move(data), std::move(done));
+  }
+
+  void CloseWrite() noexcept override {
+    const auto call = call_.lock();
+    if (!call || call->request.action() != NodeVolumeRequest::IMPORT) return;
+    call->committing = true;
+    call->stream->CloseWrite();
+  }
+
+ private:
+  static Status Closed() { return {Code::kAborted, "the transfer has ended"}; }
+
+  VolumeCalls& calls_;  // exists while the call does
+  const std::weak_ptr<Call> call_;
+};
+
+void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
+  if (stores_.empty())
+    return done(Status(Code::kUnimplemented, "no executor of the node has local volumes"));
+  if (request.action() < NodeVolumeRequest::LIST || request.action() > NodeVolumeRequest::IMPORT) {
+    return done(Status(Code::kUnimplemented, "the node is too old for this: upgrade swarmd there"));
+  }
+  if (const Status busy = CheckOtherCalls(request); !busy.ok()) return done(busy);
+  const auto call = calls_.emplace_back(std::make_shared<Call>());
+  call->request = request;
+  call->done = std::move(done);
+  if (request.action() != NodeVolumeRequest::LIST) {
+    HoldTasks(*call, request.volume());
+    return Inspect(*call);
+  }
+  // An import that ends meanwhile may be in none of the lists.
+  ListStores(stores_, request.fresh_sizes(), loop_, call,
+             [this, own = call.get(), incoming = Incoming()](VolumeLists lists) {
+               Finish(*own, Merge(std::move(lists), incoming));
+             });
+}
+
+std::vector<NodeVolume> VolumeCalls::Incoming() const {
+  std::vector<NodeVolume> out;
+  for (const auto& call : calls_) {
+    if (call->request.action() != NodeVolumeRequest::IMPORT) continue;
+    out.emplace_back(call->request.volume()).set_incoming(true);
+  }
+  return out;
+}
+
+Result<VolumeAnswer> VolumeCalls::Merge(VolumeLists lists,
+                                        const std::vector<NodeVolume>& incoming) const {
+  std::map<std::string, NodeVolume> by_name;
+  for (auto& list : lists) {
+    if (!list.ok()) return list.status();
+    for (NodeVolume& volume : *list) {
+      NodeVolume& first = by_name[volume.name()];
+      if (first.name().empty()) {
+        first = std::move(volume);
+      } else if (first.kind() != NodeVolume::FOLDER) {
+        first.set_warning(TwoVolumes(first, volume));
+      }
+    }
+  }
+  for (const NodeVolume& volume : incoming) by_name.emplace(volume.name(), volume);
+  for (const NodeVolume& volume : Incoming()) by_name.emplace(volume.name(), volume);
+  VolumeAnswer answer;
+  for (auto& [name, volume] : by_name) {
+    volume.set_in_use(volume.in_use() || !users_->UserOf(volume).empty());
+    answer.volumes.push_back(ForManagers(std::move(volume)));
+  }
+  return answer;
+}
+
+Status VolumeCalls::CheckOtherCalls(const NodeVolumeRequest& request) const {
+  if (request.action() != NodeVolumeRequest::LIST && calls_.size() >= kMaxVolumeCalls) {
+    return {Code::kResourceExhausted,
+            "the node works on " + std::to_string(kMaxVolumeCalls) +
+                " requests about volumes, which is its limit; try again later"};
+  }
+  if (ParticipleOf(request).empty()) return Status::Ok();
+  for (const auto& call : calls_) {
+    const NodeVolumeRequest& other = call->request;
+    if (other.volume().name() != request.volume().name() || ParticipleOf(other).empty()) continue;
+    if (!ChangesVolume(request) && !ChangesVolume(other)) continue;
+    return {Code::kFailedPrecondition, "volume " + other.volume().name() + " is being " +
+                                           ParticipleOf(other) + "; try again when that has ended"};
+  }
+  return Status::Ok();
+}
+
+void VolumeCalls::HoldTasks(Call& call, const NodeVolume& volume) {
+  if (!ChangesVolume(call.request) && !call.request.unused()) return;
+  users_->Lock(
+      &call, volume,
+      "waiting for volume " + volume.name() + ", which is being " + ParticipleOf(call.request));
+}
+
+void VolumeCalls::Inspect(Call& call) {
+  stores_[call.store].store->InspectVolume(call.request.volume().name(),
+                                           call.request.action() == NodeVolumeRequest::MEASURE,
+                                           Then(call, &VolumeCalls::OnInspected));
+}
+
+void VolumeCalls::OnInspected(Call& call, Result<NodeVolume> volume) {
+  if (volume.ok()) return OnFound(call, *std::move(volume));
+  if (volume.status().code() != Code::kNotFound || call.created)
+    return Finish(call, volume.status());
+  if (++call.store < stores_.size()) return Inspect(call);
+  OnAbsent(call);
+}
+
+Status VolumeCalls::CheckUnused(const NodeVolume& volume) const {
+  const std::string task = users_->UserOf(volume);
+  if (task.empty() && !volume.in_use()) return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "volume " + volume.name() + " is in use by " +
+              (task.empty() ? "a container of the node's Docker Engine" : "task " + task) +
+              "; try again when that has ended"};
+}
+
+// A copy of the wrong one of two volumes would pass for the data.
+bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
+  const bool copies = call.request.action() == NodeVolumeRequest::EXPORT ||
+                      call.request.action() == NodeVolumeRequest::IMPORT;
+  const std::size_t next = call.store + ++call.compared;
+  if (!copies || next >= stores_.size()) return true;
+  const auto compare = [this, &call, volume, next](Result<NodeVolume> other) {
+    if (!other.ok() || other->path() == volume.path()) return OnFound(call, volume);
+    other->set_executor(stores_[next].executor);
+    Finish(call, Status(Code::kFailedPrecondition,
+                        "volume " + volume.name() + ": " + TwoVolumes(volume, *other)));
+  };
+  stores_[next].store->InspectVolume(volume.name(), false,
+                                     Bind(loop_, call.weak_from_this(), compare));
+  return false;
+}
+
+void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
+  volume.set_executor(stores_[call.store].executor);
+  if (!HasAskedAll(call, volume)) return;
+  const NodeVolumeRequest& request = call.request;
+  const Status unused = CheckUnused(volume);
+  if (request.action() == NodeVolumeRequest::MEASURE || call.created) {
+    volume.set_in_use(!unused.ok());
+    return Finish(call, VolumeAnswer{.volumes = {ForManagers(std::move(volume))}});
+  }
+  const bool imports = request.action() == NodeVolumeRequest::IMPORT;
+  if (request.action() == NodeVolumeRequest::CREATE || (imports && !request.replace())) {
+    return Finish(call,
+                  Status(Code::kAlreadyExists, "volume " + volume.name() + " already exists"));
+  }
+  if (!unused.ok() && (ChangesVolume(request) || request.unused())) return Finish(call, unused);
+  // The request need not have named the volume's slot.
+  HoldTasks(call, volume);
+  volumes::VolumeStore& store = *stores_[call.store].store;
+  if (imports) return store.ImportVolume(request.volume(), Then(call, &VolumeCalls::OnOpened));
+  if (request.action() == NodeVolumeRequest::EXPORT) {
+    return store.ExportVolume(volume.name(), Then(call, &VolumeCalls::OnOpened));
+  }
+  store.RemoveVolume(volume.name(), Then(call, &VolumeCalls::OnChanged));
+}
+
+void VolumeCalls::OnAbsent(Call& call) {
+  NodeVolume& volume = *call.request.mutable_volume();
+  if (call.request.action() == NodeVolumeRequest::REMOVE) return Finish(call, VolumeAnswer());
+  if (!ChangesVolume(call.request)) {
+    return Finish(call, Status(Code::kNotFound, "volume " + volume.name() + " not found"));
+  }
+  // A task that is being prepared is about to create it.
+  volume.clear_in_use();
+  if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
+  // A volume may come from a node with other executors.
+  const auto named = std::ranges::find(stores_, volume.executor(), &NamedStore::executor);
+  call.store = named == stores_.end() ? 0 : static_cast<std::size_t>(named - stores_.begin());
+  volume.set_executor(stores_[call.store].executor);
+  volumes::VolumeStore& store = *stores_[call.store].store;
+  if (call.request.action() == NodeVolumeRequest::IMPORT) {
+    return store.ImportVolume(volume, Then(call, &VolumeCalls::OnOpened));
+  }
+  call.created = true;
+  store.CreateVolume(volume, Then(call, &VolumeCalls::OnChanged));
+}
+
+void VolumeCalls::OnChanged(Call& call, const Status& status) {
+  if (!status.ok()) return Finish(call, status);
+  if (call.created) return Inspect(call);
+  Finish(call, VolumeAnswer());
+}
+
+void VolumeCalls::OnOpened(Call& call, Result<std::unique_ptr<TaskStream>> stream) {
+  if (!stream.ok()) return Finish(call, stream.status());
+  call.stream = *std::move(stream);
+  call.done(VolumeAnswer{.stream = std::make_unique<Transfer>(*this, call)});
+}
+
+void VolumeCalls::Finish(Call& call, Result<VolumeAnswer> answer) {
+  End(call);
+  call.done(std::move(answer));
+}
+
+// The callback that is under way keeps the call until it returns.
+void VolumeCalls::End(Call& call) {
+  calls_.remove(call.shared_from_this());
+  users_->Unlock(&call);
+}
+
+}  // namespace swarm::agent

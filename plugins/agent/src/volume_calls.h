@@ -1,0 +1,63 @@
+// Serves what the leader asks about this node's local volumes: see node_volumes.proto. A call holds
+// its volume until the executor is done, even if the leader has gone. Threading: [loop].
+#pragma once
+
+#include <list>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "volume_stores.h"
+#include "volume_users.h"
+
+namespace swarm::agent {
+
+using ::swarmd::v1::NodeVolumeRequest;
+
+struct VolumeAnswer {
+  std::vector<NodeVolume> volumes{};
+  // Of an export or an import. It is used on the loop.
+  std::unique_ptr<TaskStream> stream{};
+};
+
+class VolumeCalls {
+ public:
+  using Answered = Function<void(Result<VolumeAnswer>)>;
+
+  VolumeCalls(std::weak_ptr<Loop> loop, VolumeStores stores, std::shared_ptr<VolumeUsers> users)
+      : loop_(std::move(loop)), stores_(std::move(stores)), users_(std::move(users)) {}
+
+  void Serve(const NodeVolumeRequest& request, Answered done);
+  // Aborts all calls. The agent is stopping, so their volumes stay locked.
+  void Close() { calls_.clear(); }
+
+ private:
+  struct Call;
+  class Transfer;
+
+  // Returns a callback for an executor, which runs `method` on the loop if the call still exists.
+  template <class Method>
+  auto Then(Call& call, Method method);
+  std::vector<NodeVolume> Incoming() const;
+  Result<VolumeAnswer> Merge(VolumeLists lists, const std::vector<NodeVolume>& incoming) const;
+  Status CheckOtherCalls(const NodeVolumeRequest& request) const;
+  void HoldTasks(Call& call, const NodeVolume& volume);
+  void Inspect(Call& call);
+  void OnInspected(Call& call, Result<NodeVolume> volume);
+  // Returns false while further executors are asked for a volume of the same name.
+  bool HasAskedAll(Call& call, const NodeVolume& volume);
+  void OnFound(Call& call, NodeVolume volume);
+  void OnAbsent(Call& call);
+  Status CheckUnused(const NodeVolume& volume) const;
+  void OnChanged(Call& call, const Status& status);
+  void OnOpened(Call& call, Result<std::unique_ptr<TaskStream>> stream);
+  void Finish(Call& call, Result<VolumeAnswer> answer);
+  void End(Call& call);
+
+  const std::weak_ptr<Loop> loop_;
+  const VolumeStores stores_;
+  const std::shared_ptr<VolumeUsers> users_;
+  std::list<std::shared_ptr<Call>> calls_;
+};
+
+}  // namespace swarm::agent

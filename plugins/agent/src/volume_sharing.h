@@ -1,0 +1,73 @@
+// Makes a volume's name mean the same data under all executors of this machine. If a task's
+// executor lacks a volume that another one has, the task gets that one's folder as a bind mount.
+// Threading: [loop].
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "volume_stores.h"
+
+namespace swarm::agent {
+
+class VolumeSharing : public std::enable_shared_from_this<VolumeSharing> {
+ public:
+  // `resume` names a task that should ask again, and says whether Apply now changes it.
+  VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeStores stores,
+                Function<void(const std::string& task_id, bool changed)> resume);
+
+  // The task has not ended, and its templates are expanded. With `strict`, it waits if another
+  // executor may have its data out of reach. Otherwise it then gets a volume of its own.
+  void Add(const pb::Task& task, const std::string& executor, bool strict);
+  // An error says for what the task waits. It has no text while the executors are first asked.
+  Status Locate(const std::string& task_id);
+  void Apply(pb::Task* task) const;
+  void End(const std::string& task_id);
+
+ private:
+  struct Wanted {
+    std::string name;
+    std::string target;
+    bool subpath = false;
+    bool plain = true;
+  };
+  struct Seeker {
+    std::size_t store = 0;
+    bool strict = false;
+    std::string slot;  // a SlotVolumesKey, or ""
+    std::vector<Wanted> volumes;
+    std::vector<std::string> slot_like;  // sources that may name a slot's volume
+    std::set<std::string> targets;       // of all its mounts
+    bool asked = false;
+    bool needs_own_list = false;
+    Status status{Code::kUnavailable, ""};
+    std::map<std::string, NodeVolume> borrowed;  // by target
+  };
+  // By name, and also by SlotVolumesKey.
+  using Index = std::multimap<std::string, const NodeVolume*>;
+
+  // One round of lists serves all tasks that have gathered.
+  void Ask();
+  void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
+  Status Decide(const std::string& task_id, const VolumeLists& lists, const Index& index);
+  static Status CheckNoSlotIsNamed(const Seeker& seeker, const VolumeLists& lists,
+                                   const Index& index);
+  Status Seek(const Wanted& wanted, const std::string& task_id, const VolumeLists& lists,
+              const Index& index);
+
+  Loop& loop_;
+  const std::weak_ptr<Loop> weak_loop_;
+  VolumeStores stores_;
+  Function<void(const std::string&, bool)> resume_;
+  std::unordered_map<std::string, Seeker> tasks_;  // by id
+  std::map<std::string, std::string> creators_;    // the task that is to create a volume, by name
+  std::set<std::string> gathered_;
+  bool asking_ = false;
+  std::unique_ptr<Timer> retry_;
+};
+
+}  // namespace swarm::agent

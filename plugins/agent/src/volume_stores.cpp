@@ -1,0 +1,91 @@
+#include "volume_stores.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/strings.h"
+#include "swarm/bind.h"
+
+namespace swarm::agent {
+namespace {
+
+constexpr std::size_t kLargestVolumeBytes = std::size_t{64} * 1024;
+
+bool NamesSecret(const std::string& key) {
+  constexpr const char* kWords[] = {"pass", "secret", "token", "key"};
+  const std::string lower = base::ToLower(key);
+  return std::ranges::any_of(
+      kWords, [&](const char* word) { return lower.find(word) != std::string::npos; });
+}
+
+// Of "user=a,password=b" and "//a:b@server/share".
+std::string WithoutPasswords(std::string value) {
+  const std::size_t user = value.find("//");
+  const std::size_t colon = value.find(':', user);
+  const std::size_t host = value.rfind('@');
+  if (host != std::string::npos && colon < host && value.find('=') > user) {
+    value.erase(colon, host - colon);
+  }
+  std::vector<std::string> kept;
+  const std::vector<std::string> parts = base::Split(value, ',');
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const std::size_t equals = parts[i].find('=');
+    if (equals == std::string::npos || !NamesSecret(parts[i].substr(0, equals))) {
+      kept.push_back(parts[i]);
+      continue;
+    }
+    // CIFS writes a comma in a password twice.
+    while (i + 1 < parts.size() && parts[i + 1].empty()) i += 2;
+  }
+  return base::Join(kept, ",");
+}
+
+}  // namespace
+
+VolumeStores VolumeStoresOf(const Executors& executors) {
+  VolumeStores out;
+  for (const auto& [name, executor] : executors) {
+    if (auto* store = dynamic_cast<volumes::VolumeStore*>(executor)) out.push_back({name, store});
+  }
+  return out;
+}
+
+void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_ptr<Loop>& loop,
+                const std::weak_ptr<void>& owner, Function<void(VolumeLists)> done) {
+  struct Gathering {
+    VolumeLists lists;
+    std::size_t missing;
+    Function<void(VolumeLists)> done;
+  };
+  const auto all = std::make_shared<Gathering>(Gathering{
+      VolumeLists(stores.size(), std::vector<NodeVolume>()), stores.size(), std::move(done)});
+  for (std::size_t i = 0; i < stores.size(); ++i) {
+    const auto listed = [all, i, name = stores[i].executor](Result<std::vector<NodeVolume>> list) {
+      if (list.ok()) {
+        for (NodeVolume& volume : *list) volume.set_executor(name);
+      } else {
+        list = list.status().WithContext("the executor " + name + " cannot list its volumes");
+      }
+      all->lists[i] = std::move(list);
+      if (--all->missing == 0) all->done(std::move(all->lists));
+    };
+    stores[i].store->ListVolumes(fresh_sizes, Bind(loop, owner, listed));
+  }
+}
+
+NodeVolume ForManagers(NodeVolume volume) {
+  if (volume.kind() == NodeVolume::FOLDER) volume.clear_executor();
+  for (auto& [key, value] : *volume.mutable_options()) {
+    value = NamesSecret(key) ? "" : WithoutPasswords(value);
+  }
+  if (volume.ByteSizeLong() <= kLargestVolumeBytes) return volume;
+  volume.set_warning("its labels and options have more than 64 KiB, and are not shown");
+  volume.clear_labels();
+  if (volume.ByteSizeLong() > kLargestVolumeBytes) {
+    volume.clear_options();
+    volume.clear_path();
+  }
+  return volume;
+}
+
+}  // namespace swarm::agent

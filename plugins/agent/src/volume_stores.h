@@ -1,0 +1,33 @@
+// Those of a node's executors that have local volumes.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "executor_choice.h"
+#include "swarm/runtime.h"
+#include "volumes/store.h"
+
+namespace swarm::agent {
+
+using volumes::NodeVolume;
+
+struct NamedStore {
+  std::string executor;
+  volumes::VolumeStore* store;
+};
+// The default executor comes first.
+using VolumeStores = std::vector<NamedStore>;
+VolumeStores VolumeStoresOf(const Executors& executors);
+
+// One answer for each store, in their order. Volumes have the name of their executor.
+using VolumeLists = std::vector<Result<std::vector<NodeVolume>>>;
+// Asks all stores at once; there is at least one. `done` runs on the loop, if `owner` still exists.
+void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_ptr<Loop>& loop,
+                const std::weak_ptr<void>& owner, Function<void(VolumeLists)> done);
+
+// Returns the volume as managers may see it: without passwords, and small enough for one message.
+NodeVolume ForManagers(NodeVolume volume);
+
+}  // namespace swarm::agent

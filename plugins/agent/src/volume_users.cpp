@@ -1,0 +1,85 @@
+#include "volume_users.h"
+
+#include "volumes/task_mounts.h"
+
+namespace swarm::agent {
+namespace {
+
+std::vector<std::string> KeysOfVolume(const NodeVolume& volume) {
+  std::vector<std::string> keys = {volume.name()};
+  if (!volume.path().empty() && volume.options().empty()) keys.push_back(volume.path());
+  if (volume.kind() == NodeVolume::SLOT) {
+    keys.push_back(SlotVolumesKey(volume.slot().service_id(), volume.slot().number()));
+  }
+  return keys;
+}
+
+}  // namespace
+
+std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot) {
+  return service_id + " " + std::to_string(slot);
+}
+
+void VolumeUsers::Add(const pb::Task& task) {
+  User user;
+  if (volumes::HasSlotVolumes(task))
+    user.keys.push_back(SlotVolumesKey(task.service_id(), task.slot()));
+  for (const pb::Mount& mount : task.spec().container().mounts()) {
+    if (mount.source().empty() && volumes::IsPlainVolume(mount)) continue;
+    user.covered.insert(volumes::CleanPath(mount.target()));
+    if (mount.type() == pb::Mount::VOLUME) user.keys.push_back(mount.source());
+    // A task can also reach a volume by the path of its folder, or of a part of it.
+    std::string path = mount.type() == pb::Mount::BIND
+                           ? mount.source()
+                           : volumes::BoundFolder(volumes::VolumeOf(mount));
+    for (path = volumes::CleanPath(path); path.size() > 1; path.resize(path.rfind('/'))) {
+      user.keys.push_back(path);
+    }
+  }
+  if (!user.keys.empty()) tasks_.emplace(task.id(), std::move(user));
+}
+
+Status VolumeUsers::Acquire(const std::string& task_id) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end() || found->second.acquired) return Status::Ok();
+  for (const std::string& key : found->second.keys) {
+    const auto lock = locks_.find(key);
+    if (lock == locks_.end()) continue;
+    waiting_.insert(task_id);
+    return {Code::kUnavailable, lock->second.reason};
+  }
+  found->second.acquired = true;
+  for (const std::string& key : found->second.keys) uses_.emplace(key, task_id);
+  return Status::Ok();
+}
+
+void VolumeUsers::End(const std::string& task_id) {
+  const auto task = tasks_.extract(task_id);
+  if (task.empty()) return;
+  waiting_.erase(task_id);
+  for (const std::string& key : task.mapped().keys) uses_.erase({key, task_id});
+}
+
+std::string VolumeUsers::UserOf(const NodeVolume& volume) const {
+  for (const std::string& key : KeysOfVolume(volume)) {
+    for (auto use = uses_.lower_bound({key, ""}); use != uses_.end() && use->first == key; ++use) {
+      if (key == volume.name() || key == volume.path() ||
+          !tasks_.at(use->second).covered.contains(volume.slot().target())) {
+        return use->second;
+      }
+    }
+  }
+  return "";
+}
+
+void VolumeUsers::Lock(const void* owner, const NodeVolume& volume, const std::string& reason) {
+  for (const std::string& key : KeysOfVolume(volume)) locks_.emplace(key, HeldLock{owner, reason});
+}
+
+void VolumeUsers::Unlock(const void* owner) {
+  const auto owned = [owner](const auto& lock) { return lock.second.owner == owner; };
+  if (std::erase_if(locks_, owned) == 0) return;
+  for (const std::string& task_id : std::exchange(waiting_, {})) resume_(task_id);
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,243 @@
+// The node's local volumes. The test is the leader and two executors.
+#include <gmock/gmock.h>
+
+#include "base/crc32c.h"
+#include "constraint/defaults.h"
+#include "rig.h"
+#include "stream_stubs.h"
+#include "volume_calls.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::agent {
+namespace {
+
+using testing::HasSubstr;
+
+class ExecutorWithVolumes final : public FakeExecutor, public volumes::VolumeStore {
+ public:
+  NodeVolume& Add(const std::string& name) {
+    kept[name].set_name(name);
+    kept[name].set_path("/disk/" + name);
+    return kept[name];
+  }
+  void ListVolumes(bool, Function<void(Result<std::vector<NodeVolume>>)> done) noexcept override {
+    if (down) return done(Status(Code::kUnavailable, "down"));
+    std::vector<NodeVolume> all;
+    all.reserve(kept.size());
+    for (const auto& [name, volume] : kept) all.push_back(volume);
+    done(all);
+  }
+  void InspectVolume(std::string name, bool,
+                     Function<void(Result<NodeVolume>)> done) noexcept override {
+    if (!kept.contains(name)) return done(Status(Code::kNotFound, "none"));
+    done(kept[name]);
+  }
+  void CreateVolume(NodeVolume volume, Function<void(Status)> done) noexcept override {
+    Add(volume.name());
+    done({});
+  }
+  void RemoveVolume(std::string name, Function<void(Status)> done) noexcept override {
+    kept.erase(name);
+    done({});
+  }
+  void ExportVolume(std::string, StreamOpened opened) noexcept override {
+    opened(std::unique_ptr<TaskStream>(std::make_unique<ScriptedStream>(sides.emplace_back())));
+  }
+  void ImportVolume(NodeVolume, StreamOpened opened) noexcept override {
+    ExportVolume("", std::move(opened));
+  }
+
+  std::map<std::string, NodeVolume> kept;
+  std::deque<TaskSide> sides;
+  bool down = false;
+};
+
+class LocalVolumesTest : public testing::Test {
+ protected:
+  LocalVolumesTest() {
+    for (const std::string method : {"Listen", "Attach"}) {
+      registrations.push_back(*rig.router.Register("/swarmd.v1.TaskStreamBroker/" + method,
+                                                   std::shared_ptr<StreamHandler>(broker)));
+    }
+    rig.parameters.executors = {{"first", &first}, {"second", &second}};
+    rig.Start();
+    rig.Assign({});
+  }
+  ~LocalVolumesTest() override {
+    rig.Stop();
+    rig.sim.Settle();
+  }
+
+  void Send(Attached& call, const Frame& frame) {
+    call.stream->Send(Payload::Of(frame), [](bool) {});
+    rig.sim.Settle();
+  }
+  Attached& Ask(NodeVolumeRequest::Action action, const std::string& name = "") {
+    ::swarmd::v1::TaskStreamOrder order;
+    order.set_id("order");
+    broker->listeners.back()->Send(Payload::Of(order), [](bool) {});
+    rig.sim.Settle();
+    Frame frame;
+    frame.mutable_request()->mutable_volume()->set_action(action);
+    frame.mutable_request()->mutable_volume()->mutable_volume()->set_name(name);
+    Send(broker->attached.back(), frame);
+    return broker->attached.back();
+  }
+  std::map<std::string, NodeVolume> List() {
+    std::map<std::string, NodeVolume> out;
+    for (const Frame& frame : Ask(NodeVolumeRequest::LIST).frames) {
+      EXPECT_LT(frame.ByteSizeLong(), task_link::kMaxMessageBytes);
+      for (const NodeVolume& volume : frame.response().volume().volumes())
+        out[volume.name()] = volume;
+    }
+    return out;
+  }
+  static pb::Task User(const std::string& id, const std::string& source,
+                       const std::string& executor = "first") {
+    pb::Task task = MakeTask(id);
+    task.set_service_id("sid");
+    (*task.mutable_service_annotations()->mutable_labels())["swarm.executor"] = executor;
+    pb::Mount& mount = *task.mutable_spec()->mutable_container()->add_mounts();
+    mount.set_type(pb::Mount::VOLUME);
+    mount.set_source(source);
+    mount.set_target("/data");
+    return task;
+  }
+  pb::TaskStatus StatusOf(const std::string& id) {
+    rig.sim.RunFor(2s);
+    return rig.manager.Newest(id);
+  }
+  void SwitchDefaults() {
+    pb::SessionMessage message;
+    message.set_session_id("session-1");
+    constraint::SetDefaults(3, message.mutable_node());
+    rig.manager.Say(message);
+    rig.sim.Settle();
+  }
+
+  Rig rig;
+  ExecutorWithVolumes first;
+  ExecutorWithVolumes second;
+  std::shared_ptr<BrokerStub> broker = std::make_shared<BrokerStub>();
+  std::vector<std::unique_ptr<Registration>> registrations;
+};
+
+TEST_F(LocalVolumesTest, AListHasEachNameOnceAndNoPassword) {
+  for (int i = 0; i < 1000; ++i) second.Add(std::string(150, 'v') + std::to_string(i));
+  auto& options = *first.Add("share").mutable_options();
+  options["o"] = "user=a,password=b,,c,ro";
+  options["device"] = "//a:b@server/x";
+  second.Add("share").set_path("/other");
+  auto all = List();
+  EXPECT_EQ(all.size(), 1001U);
+  EXPECT_EQ(all["share"].options().at("o"), "user=a,ro");
+  EXPECT_EQ(all["share"].options().at("device"), "//a@server/x");
+  EXPECT_THAT(all["share"].warning(), HasSubstr("each have a volume"));
+  EXPECT_THAT(Ask(NodeVolumeRequest::EXPORT, "share").outcome().error(), HasSubstr("(/other)"));
+  second.down = true;
+  EXPECT_THAT(Ask(NodeVolumeRequest::LIST).outcome().error(), HasSubstr("second cannot list"));
+}
+
+TEST_F(LocalVolumesTest, AVolumeInUseStays) {
+  EXPECT_TRUE(Ask(NodeVolumeRequest::CREATE, "db").frames[1].response().started());
+  EXPECT_THAT(Ask(NodeVolumeRequest::IMPORT, "db").outcome().error(), HasSubstr("already exists"));
+  rig.Change(User("t", "db"));
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
+  rig.Stop();
+  rig.Start();
+  EXPECT_TRUE(List()["db"].in_use());
+  EXPECT_THAT(Ask(NodeVolumeRequest::REMOVE, "db").outcome().error(), HasSubstr("by task t"));
+  rig.Assign({});
+  const Attached& reader = Ask(NodeVolumeRequest::EXPORT, "db");
+  EXPECT_THAT(Ask(NodeVolumeRequest::REMOVE, "db").outcome().error(), HasSubstr("being exported"));
+  for (const std::string data : {"ar", "chive", ""})
+    first.sides[0].Give({data, false, data.empty()});
+  rig.sim.Settle();
+  EXPECT_EQ(reader.frames.at(4).response().volume().checksum(), base::Crc32c("archive"));
+  Ask(NodeVolumeRequest::REMOVE, "db");
+  EXPECT_TRUE(first.kept.empty());
+}
+
+TEST_F(LocalVolumesTest, ABindMountOfAVolumesFilesUsesIt) {
+  for (const char* name : {"d", "db"}) first.Add(name);
+  pb::Task task = User("t", "/disk/db/part");
+  task.mutable_spec()->mutable_container()->mutable_mounts(0)->set_type(pb::Mount::BIND);
+  rig.Change(task);
+  EXPECT_TRUE(List()["db"].in_use());
+  EXPECT_FALSE(List()["d"].in_use());
+}
+
+TEST_F(LocalVolumesTest, AnAbortedImportLetsTasksGo) {
+  const Attached& call = Ask(NodeVolumeRequest::IMPORT, "db");
+  rig.Change(User("t", "db"));
+  EXPECT_EQ(StatusOf("t").err(), "waiting for volume db, which is being imported");
+  call.stream->Finish({});
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
+  EXPECT_FALSE(first.sides[0].open || first.sides[0].input_closed);
+}
+
+TEST_F(LocalVolumesTest, AnImportWithAllItsInputHoldsTasksWithoutTheLeader) {
+  Attached& call = Ask(NodeVolumeRequest::IMPORT, "db");
+  Frame last;
+  last.mutable_request()->set_end_of_input(true);
+  Send(call, last);
+  call.stream->Finish({});
+  rig.Change(User("t", "db"));
+  EXPECT_EQ(StatusOf("t").state(), pb::PREPARING);
+  EXPECT_TRUE(List()["db"].incoming());
+  first.sides[0].Give({"", false, true});
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, TwoExecutorsShareANewVolume) {
+  rig.Assign({User("a", "db"), User("b", "db", "second")});
+  EXPECT_EQ(StatusOf("b").err(), "waiting for volume db: task a is creating it");
+  first.Add("db");
+  ASSERT_EQ(StatusOf("b").state(), pb::RUNNING);
+  EXPECT_EQ(second.tasks["b"].updates.at(0).spec().container().mounts(0).source(), "/disk/db");
+}
+
+TEST_F(LocalVolumesTest, OnlyNewDefaultsWaitForAnExecutorThatMayHaveTheData) {
+  second.down = true;
+  rig.Change(User("before", "a"));
+  EXPECT_EQ(StatusOf("before").state(), pb::RUNNING);
+  SwitchDefaults();
+  rig.Change(User("after", "b"));
+  EXPECT_THAT(StatusOf("after").err(), HasSubstr("second cannot list"));
+  second.down = false;
+  EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, ATaskKeepsItsKindOfVolumesOverASwitchAndARestart) {
+  rig.Change(User("before", ""));
+  SwitchDefaults();
+  pb::Task job = User("job", "");
+  job.mutable_job_iteration();
+  pb::Task cache = User("cache", "");
+  (*cache.mutable_service_annotations()->mutable_labels())["swarm.volumes"] = "disposable";
+  for (const pb::Task& task : {job, cache, User("after", "")}) rig.Change(task);
+  EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
+  rig.Stop();
+  rig.Start();
+  for (const auto& [id, task] : first.tasks) {
+    EXPECT_EQ(volumes::HasSlotVolumes(task.made_from), id == "after") << id;
+  }
+  const pb::Task& after = first.tasks["after"].made_from;
+  const NodeVolume slot =
+      volumes::VolumeOf(volumes::WithSlotSource(after, after.spec().container().mounts(0)));
+  first.Add(slot.name()).MergeFrom(slot);
+  EXPECT_TRUE(List()[slot.name()].in_use());
+  rig.Assign({User("by-name", slot.name())});
+  EXPECT_THAT(StatusOf("by-name").err(), HasSubstr("cannot be mounted by name"));
+
+  // The slot's next task has another executor, and the volume comes from its image.
+  pb::Task next = User("next", "", "second");
+  next.mutable_spec()->mutable_container()->clear_mounts();
+  rig.Assign({next});
+  ASSERT_EQ(StatusOf("next").state(), pb::RUNNING);
+  EXPECT_EQ(second.tasks["next"].updates.at(0).spec().container().mounts(0).source(),
+            "/disk/" + slot.name());
+}
+
+}  // namespace
+}  // namespace swarm::agent

@@ -1,0 +1,265 @@
+#include "engine_volumes.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "access.h"
+#include "gate.h"
+#include "json_read.h"
+#include "names.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+constexpr Duration kVolumeListTimeout = std::chrono::seconds(10);
+// The engine deletes the files before it answers.
+constexpr Duration kVolumeRemovalTimeout = std::chrono::hours(1);
+
+// Older engines have no label for these.
+bool IsAnonymousVolume(const std::string& name) {
+  constexpr std::size_t kIdLength = 64;
+  return name.size() == kIdLength &&
+         name.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+void CopyTexts(const nlohmann::json& object, google::protobuf::Map<std::string, std::string>* out) {
+  if (!object.is_object()) return;
+  for (const auto& [key, value] : object.items()) (*out)[key] = Text(value);
+}
+
+engine::Request CreationOfVolume(const NodeVolume& volume) {
+  const std::map<std::string, std::string> options(volume.options().begin(),
+                                                   volume.options().end());
+  return engine::Request::PostJson("/volumes/create",
+                                   {{"Name", volume.name()},
+                                    {"Driver", volume.driver().empty() ? "local" : volume.driver()},
+                                    {"DriverOpts", options},
+                                    {"Labels", volumes::LabelsWithSlot(volume)}});
+}
+
+engine::Request ContainersWithVolume(const std::string& name) {
+  return engine::Request::Get("/containers/json")
+      .Query("all", "1")
+      .Query("filters", engine::Filters({{"volume", {name}}}));
+}
+
+Status UsedByContainer(const std::string& name) {
+  return {Code::kFailedPrecondition,
+          "volume " + name + " is in use by a container of the node's Docker Engine; find it " +
+              "there with `docker ps --all --filter volume=" + name + "`, and remove it"};
+}
+
+}  // namespace
+
+EngineVolumes::EngineVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
+                             Link& link, bool local, const std::string& state_dir)
+    : DiskVolumes(runtime, std::move(loop), pump, local ? state_dir : ""),
+      link_(link),
+      local_(local) {}
+
+template <class T>
+void EngineVolumes::Launch(Flow<T> flow, Function<void(T)> done) {
+  const auto slot = flows_.emplace(flows_.end());
+  slot->template Run<T>(std::move(flow), [this, slot, done = std::move(done)](T result) mutable {
+    // The flow is still on the stack.
+    link_.loop().Post([this, slot] { flows_.erase(slot); });
+    done(std::move(result));
+  });
+}
+
+void EngineVolumes::List(Listed done) { Launch(AskList(), std::move(done)); }
+
+void EngineVolumes::Find(const std::string& name, Found done) {
+  Launch(AskVolume(name), std::move(done));
+}
+
+void EngineVolumes::Create(const NodeVolume& volume, Done done) {
+  Launch(SendCreate(volume), std::move(done));
+}
+
+void EngineVolumes::Remove(const std::string& name, Done done) {
+  Launch(SendRemove(name), std::move(done));
+}
+
+void EngineVolumes::PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) {
+  Launch(AskPlace(name), std::move(done));
+}
+
+void EngineVolumes::RegisterImport(const NodeVolume& volume, Done done) {
+  Launch(Register(volume), std::move(done));
+}
+
+NodeVolume EngineVolumes::Parse(const nlohmann::json& described) const {
+  NodeVolume volume;
+  volume.set_name(Text(At(described, "Name")));
+  if (const std::string driver = Text(At(described, "Driver")); driver != "local") {
+    volume.set_driver(driver);
+  }
+  CopyTexts(At(described, "Options"), volume.mutable_options());
+  CopyTexts(At(described, "Labels"), volume.mutable_labels());
+  volumes::TakeSlotFromLabels(&volume);
+  if (local_ && volume.driver().empty()) {
+    const std::string files = Text(At(described, "Mountpoint"));
+    volume.set_path(volume.options().contains("device") ? volumes::BoundFolder(volume) : files);
+    // The engine's CreatedAt moves with each change. A share is mounted only below this folder.
+    struct statx folder{};
+    if (statx(AT_FDCWD, files.substr(0, files.rfind('/')).c_str(), AT_STATX_DONT_SYNC, STATX_BTIME,
+              &folder) == 0 &&
+        (folder.stx_mask & STATX_BTIME) != 0) {
+      volume.mutable_created_at()->set_seconds(folder.stx_btime.tv_sec);
+    }
+  }
+  if (ignored_options_.contains(volume.name())) {
+    volume.set_warning(
+        "a service mounts it with other options, which the Docker Engine ignores; "
+        "give that service's volume another name");
+  }
+  return volume;
+}
+
+bool EngineVolumes::IsOwn(const nlohmann::json& container) const {
+  return Text(At(At(container, "Labels"), std::string(kLabelNodeId).c_str())) == node_id_;
+}
+
+void EngineVolumes::NoteMounts(const pb::Task& task) {
+  for (const pb::Mount& mount : task.spec().container().mounts()) {
+    if (IsAnonymousVolume(mount.source())) adopted_.insert(mount.source());
+  }
+}
+
+bool EngineVolumes::NoteIgnoredOptions(const nlohmann::json& body, const engine::Reply& reply) {
+  const nlohmann::json& wanted = At(body, "DriverOpts");
+  const auto kept = reply.Json();
+  if (wanted.empty() || !kept.ok() || At(*kept, "Options") == wanted) return false;
+  ignored_options_.insert(Text(At(body, "Name")));
+  return true;
+}
+
+Flow<Result<nlohmann::json>> EngineVolumes::AskJson(engine::Request request) {
+  const engine::Reply reply = co_await link_.Ask(std::move(request));
+  if (!reply.ok()) co_return AccessFailure(reply);
+  co_return reply.Json();
+}
+
+Flow<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
+  engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
+  const auto body = co_await AskJson(std::move(request));
+  if (!body.ok()) co_return body.status();
+  if (!std::exchange(swept_, true)) {
+    PlaceImport("", [this](const Result<ImportPlace>& place) {
+      if (place.ok()) Sweep(place->parent);
+    });
+  }
+  std::vector<NodeVolume> out;
+  for (const nlohmann::json& described : At(*body, "Volumes")) {
+    const std::string name = Text(At(described, "Name"));
+    // An engine that starts takes the temporary folder of an import for a volume.
+    if (name.empty() || name.starts_with('.') ||
+        (IsAnonymousVolume(name) && !adopted_.contains(name)))
+      continue;
+    if (At(described, "ClusterVolume").is_null()) out.push_back(Parse(described));
+  }
+  if (out.empty()) co_return out;
+  // The agent knows only the volumes that its own tasks use.
+  request = engine::Request::Get("/containers/json").Within(kVolumeListTimeout);
+  const auto running = co_await AskJson(std::move(request));
+  if (!running.ok()) co_return running.status();
+  std::set<std::string> used;
+  for (const nlohmann::json& container : *running) {
+    if (IsOwn(container)) continue;
+    for (const nlohmann::json& mount : At(container, "Mounts"))
+      used.insert(Text(At(mount, "Name")));
+  }
+  for (NodeVolume& volume : out) volume.set_in_use(used.contains(volume.name()));
+  co_return out;
+}
+
+Flow<Result<NodeVolume>> EngineVolumes::AskVolume(std::string name) {
+  engine::Request request = engine::Request::Get("/volumes/" + engine::Escape(name));
+  const auto body = co_await AskJson(std::move(request));
+  if (!body.ok()) co_return body.status();
+  NodeVolume volume = Parse(*body);
+  // Podman also answers for the beginning of a name.
+  if (volume.name() != name) co_return NoSuchVolume(name);
+  const auto users = co_await AskUsers(name);
+  if (!users.ok()) co_return users.status();
+  volume.set_in_use(std::ranges::count(*users, RunState::kRunning, &ContainerRow::state) > 0);
+  co_return volume;
+}
+
+Flow<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string name) {
+  engine::Request request = ContainersWithVolume(name);
+  auto body = co_await AskJson(std::move(request));
+  if (!body.ok()) co_return body.status();
+  for (nlohmann::json& container : *body) {
+    if (container.is_object() && !IsOwn(container)) container.erase("Labels");
+  }
+  co_return ParseContainerList(*body);
+}
+
+// A new volume has no Mountpoint yet: it is created only when all its files are there.
+Flow<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string name) {
+  if (!local_) co_return OnAnotherMachine(name);
+  engine::Request request = engine::Request::Get("/info");
+  const auto info = co_await AskJson(std::move(request));
+  if (!info.ok()) co_return info.status();
+  const std::string root = Text(At(*info, "DockerRootDir"));
+  if (!root.starts_with('/')) co_return OnAnotherMachine(name);
+  ImportPlace place;
+  place.parent = root + "/volumes";
+  place.path = place.parent + "/" + name + "/_data";
+  co_return place;
+}
+
+Flow<Status> EngineVolumes::SendCreate(NodeVolume volume) {
+  engine::Request request = CreationOfVolume(volume);
+  const auto created = co_await AskJson(std::move(request));
+  co_return created.status();
+}
+
+Flow<Status> EngineVolumes::Register(NodeVolume volume) {
+  const auto old = co_await AskVolume(volume.name());
+  // The agent holds back only tasks, so another container may have started meanwhile.
+  if (old.ok() && old->in_use()) co_return UsedByContainer(volume.name());
+  if (old.status().code() != Code::kNotFound) co_return old.status();
+  co_return co_await SendCreate(std::move(volume));
+}
+
+// The engine keeps a volume for the containers of tasks that have ended, so those go first.
+Flow<Status> EngineVolumes::SendRemove(std::string name) {
+  const auto users = co_await AskUsers(name);
+  if (!users.ok()) co_return users.status();
+  std::vector<engine::Request> requests;
+  for (const ContainerRow& user : *users) {
+    if (user.task_id.empty() || user.state == RunState::kRunning) co_return UsedByContainer(name);
+    requests.push_back(
+        engine::Request::Delete("/containers/" + engine::Escape(user.id)).Query("v", "1"));
+  }
+  requests.push_back(
+      engine::Request::Delete("/volumes/" + engine::Escape(name)).Within(kVolumeRemovalTimeout));
+  for (engine::Request& request : requests) {
+    const engine::Reply reply = co_await link_.Ask(std::move(request));
+    if (!reply.ok() && reply.failure != engine::Failure::kNotFound) co_return AccessFailure(reply);
+  }
+  ignored_options_.erase(name);
+  co_return Status::Ok();
+}
+
+Flow<Status> EngineVolumes::AwaitNotedFolders(std::vector<volumes::BindFolder> folders) {
+  const auto gate = std::make_shared<Gate>(link_.loop());
+  const auto outcome = std::make_shared<std::optional<Status>>();
+  NoteFolders(folders, [gate, outcome](const Status& status) {
+    *outcome = status;
+    gate->Open();
+  });
+  if (!*outcome) co_await gate->Next();
+  co_return **outcome;
+}
+
+}  // namespace swarm::executor_docker

@@ -1,0 +1,68 @@
+// The volumes of the engine. Its API has no call for their files, so sizes and archives need an
+// engine on this machine. Threading: [loop].
+#pragma once
+
+#include <list>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "flow.h"
+#include "inspect.h"
+#include "link.h"
+#include "volumes/disk_volumes.h"
+
+namespace swarm::executor_docker {
+
+using volumes::NodeVolume;
+
+class EngineVolumes final : public volumes::DiskVolumes {
+ public:
+  // `local`: the engine is on this machine.
+  EngineVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump, Link& link,
+                bool local, const std::string& state_dir);
+
+  // Ends the calls under way, once the loop has stopped.
+  void End() { flows_.clear(); }
+  void SetNode(const std::string& id) { node_id_ = id; }
+  // An anonymous volume is listed once a task mounts it by its name.
+  void NoteMounts(const pb::Task& task);
+  // NoteFolders for a flow.
+  Flow<Status> AwaitNotedFolders(std::vector<volumes::BindFolder> folders);
+  // Takes a call of POST /volumes/create and its answer. Returns whether the engine has kept other
+  // options for the volume; its description then says so.
+  bool NoteIgnoredOptions(const nlohmann::json& body, const engine::Reply& reply);
+
+ private:
+  void List(Listed done) override;
+  void Find(const std::string& name, Found done) override;
+  void Create(const NodeVolume& volume, Done done) override;
+  void Remove(const std::string& name, Done done) override;
+  void PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) override;
+  void RegisterImport(const NodeVolume& volume, Done done) override;
+
+  template <class T>
+  void Launch(Flow<T> flow, Function<void(T)> done);
+  Flow<Result<nlohmann::json>> AskJson(engine::Request request);
+  Flow<Result<std::vector<NodeVolume>>> AskList();
+  Flow<Result<NodeVolume>> AskVolume(std::string name);
+  // The containers that mount the volume, in any state. Only this node's have a task id.
+  Flow<Result<std::vector<ContainerRow>>> AskUsers(std::string name);
+  Flow<Result<ImportPlace>> AskPlace(std::string name);
+  Flow<Status> SendCreate(NodeVolume volume);
+  Flow<Status> SendRemove(std::string name);
+  Flow<Status> Register(NodeVolume volume);
+  bool IsOwn(const nlohmann::json& container) const;
+  NodeVolume Parse(const nlohmann::json& described) const;
+
+  Link& link_;
+  const bool local_;
+  std::string node_id_;
+  std::set<std::string> adopted_;  // names of anonymous volumes
+  bool swept_ = false;
+  std::set<std::string> ignored_options_;  // names of volumes
+  std::list<FlowSlot> flows_;
+};
+
+}  // namespace swarm::executor_docker

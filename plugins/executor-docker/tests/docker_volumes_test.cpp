@@ -1,0 +1,71 @@
+// The volumes of a real Docker Engine.
+#include "real_engine.h"
+#include "volume_client.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+using volumes::VolumeClient;
+
+class DockerVolumesTest : public RealEngineTest {
+ protected:
+  // `more`: fields of the task in protobuf's text format.
+  std::string RunScript(const std::string& script, const std::string& more) {
+    pb::Task task = Shell("volumes" + std::to_string(controllers_.size()), script);
+    task.MergeFrom(TaskOf(more));
+    Controller& controller = Control(task);
+    for (const Method method : {&Controller::Prepare, &Controller::Start, &Controller::Wait}) {
+      EXPECT_EQ(Run(controller, method).status, Status::Ok());
+    }
+    return OutputOf(controller);
+  }
+
+  VolumeClient store_{rig_.executor()};
+};
+
+TEST_F(DockerVolumesTest, AVolumeIsCopiedReplacedAndRemoved) {
+  const std::size_t before = store_.List().size();
+  RunScript("echo row > /v/table; chown 70:71 /v; chmod 700 /v",
+            "spec {container {mounts {type: VOLUME source: 'first' target: '/v'} mounts {type: "
+            "VOLUME target: '/anonymous'}}}");
+  EXPECT_EQ(store_.List().size(), before + 1);
+  EXPECT_EQ(store_.Measure("first")->size().file_bytes(), 4U);
+  const std::string archive = *store_.Export("first");
+  EXPECT_EQ(store_.Import("second", archive.substr(0, 1536)).code(), Code::kInvalidArgument);
+  EXPECT_EQ(store_.Measure("second").status().code(), Code::kNotFound);
+  for (int round = 0; round < 2; ++round) EXPECT_EQ(store_.Import("second", archive), Status::Ok());
+  EXPECT_EQ(RunScript("cat /v/table; stat -c '%u:%g %a' /v",
+                      "spec {container {mounts {type: VOLUME source: 'second' target: '/v'}}}"),
+            "row\n70:71 700\n");
+  // The containers of the tasks are still there. Only their own node removes them.
+  EXPECT_THAT(store_.Remove("first").message(), HasSubstr("in use by a container"));
+  pb::Node node;
+  node.set_id("nid");
+  rig_.executor().Configure(node);
+  for (const char* name : {"first", "second"}) EXPECT_EQ(store_.Remove(name), Status::Ok());
+  EXPECT_EQ(store_.List().size(), before);
+}
+
+TEST_F(DockerVolumesTest, AnImagesVolumeBelongsToTheSlot) {
+  const std::string made = engine_.folder() + "/made/below";
+  RunScript("touch /b/file", "spec {container {mounts {type: BIND source: '" + made +
+                                 "' target: '/b' bind_options {createmountpoint: true}}}}");
+  EXPECT_EQ(store_.Measure(made)->size().entries(), 1U);
+  ASSERT_TRUE(
+      engine_
+          .Call(engine::Request::PostJson("/commit", {{"Volumes", {{"/data/", json::object()}}}})
+                    .Query("container", controllers_[0]->ContainerStatus()->container_id())
+                    .Query("repo", "database"))
+          .ok());
+  const std::string slot =
+      "service_id: 'sid' slot: 2 service_annotations {name: 'db'} spec {container {image: "
+      "'database'}} "
+      "annotations {labels {key: 'swarm.slot-volumes' value: 'true'}}";
+  RunScript("echo row > /data/table", slot);
+  EXPECT_EQ(Run(*controllers_.back(), &Controller::Remove).status, Status::Ok());
+  EXPECT_EQ(RunScript("cat /data/table", slot), "row\n");
+  EXPECT_EQ(store_.List()["db.2.data.0cdb3b25"].slot().target(), "/data");
+}
+
+}  // namespace
+}  // namespace swarm::executor_docker

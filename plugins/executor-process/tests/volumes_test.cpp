@@ -1,0 +1,218 @@
+// The volumes of executors with supervisors, and the archives of all executors.
+#include <gmock/gmock.h>
+#include <sys/mount.h>
+#include <sys/xattr.h>
+
+#include "process_fixture.h"
+#include "volume_client.h"
+
+namespace swarm::executor_process {
+namespace {
+
+using testing::HasSubstr;
+using volumes::VolumeClient;
+
+class VolumeStoreTest : public ProcessFixture {
+ protected:
+  void SetUp() override { SWARM_NEEDS(CAP_SYS_ADMIN); }
+  VolumeClient store() { return VolumeClient(rig_.executor()); }
+  std::string PathOf(const std::string& name) { return rig_.folder() + "/volumes/" + name; }
+  // Runs a script in the executor's state folder.
+  std::string Sh(const std::string& script) {
+    const test::Finished done =
+        test::Execute({"bash", "-ec", "cd " + rig_.folder() + "\n" + script});
+    EXPECT_EQ(done.code, 0) << done.err;
+    return done.out;
+  }
+  bool HasOnly(const std::vector<std::string>& names) {
+    return Eventually([&] { return *rig_.runtime().files().List(PathOf("")) == names; });
+  }
+  pb::Mount& AddMount(pb::Mount::Type type, const std::string& source, const std::string& target) {
+    pb::Mount& mount = *container().add_mounts();
+    mount.set_type(type);
+    mount.set_source(source);
+    mount.set_target(rig_.folder() + target);
+    return mount;
+  }
+};
+
+TEST_F(VolumeStoreTest, VolumesAreFoundCreatedAndRemoved) {
+  Sh("mkdir -p volumes/{old/sub,.swarm-tmp-crash/data}; echo row > volumes/old/sub/table");
+  NodeVolume fresh = VolumeClient::Named("fresh");
+  (*fresh.mutable_labels())["team"] = "a";
+  EXPECT_EQ(store().Create(fresh), Status::Ok());
+  EXPECT_EQ(store().Create(fresh).code(), Code::kAlreadyExists);
+  EXPECT_EQ(store().Create(VolumeClient::Named("../x")).code(), Code::kInvalidArgument);
+  EXPECT_EQ(store().Export("old/sub").status().code(), Code::kNotFound);
+  EXPECT_EQ(store().Export(rig_.folder()).status().code(), Code::kNotFound);
+  rig_.Restart();
+  EXPECT_TRUE(HasOnly({"fresh", "old"}));
+  EXPECT_EQ(store().List()["fresh"].labels().at("team"), "a");
+  EXPECT_TRUE(Eventually([&] { return store().List()["old"].size().entries() == 2; }));
+  EXPECT_EQ(store().Measure("old")->size().file_bytes(), 4U);
+  for (const char* name : {"old", "old", "..", ""}) EXPECT_EQ(store().Remove(name), Status::Ok());
+  EXPECT_TRUE(HasOnly({"fresh"}));
+}
+
+TEST_F(VolumeStoreTest, ACopyEqualsItsOriginal) {
+  Sh(R"sh(mkdir volumes/a; cd volumes/a
+    long=$(printf 'x%.0s' {1..200}); mkdir -p closed shared $long/$long
+    echo row | tee file ._file $'odd\xff\n-' $'gr\xc3\xbcn' $'gru\xcc\x88n' closed/file shared/file
+    ln file hard; ln $'odd\xff\n-' $long/$long/hard; ln -s $'/nowhere\xfe' soft; mkfifo pipe
+    for name in holes $long/$'holes\xff'; do
+      truncate -s 9G $name; echo x | dd of=$name bs=1M seek=9 conv=notrunc; done
+    truncate -s 1M hole
+    chown -h 70:3000000000 . file soft pipe; chmod 4750 file; chmod 500 closed; chmod 2710 .
+    touch -h -d '2001-02-03 04:05:06.789' . soft closed file)sh");
+  using namespace std::string_literals;
+  const std::string acl =
+      "\2\0\0\0\1\0\6\0\xff\xff\xff\xff\2\0\4\0\x21\0\0\0\4\0\4\0\xff\xff\xff\xff"
+      "\x10\0\4\0\xff\xff\xff\xff\x20\0\0\0\xff\xff\xff\xff"s;
+  const struct {
+    std::string path;
+    const char* name;
+    std::string value;
+  } attributes[] = {{"/.", "trusted.root", "r"},
+                    {"/file", "trusted.bytes", "a\0\xff\n"s},
+                    {"/file", "trusted.empty", ""},
+                    {"/file", "security.capability", "\1\0\0\2\0\4"s + std::string(14, '\0')},
+                    {"/hole", "system.posix_acl_access", acl},
+                    {"/shared", "system.posix_acl_default", acl}};
+  for (const auto& [path, name, value] : attributes) {
+    ASSERT_EQ(setxattr(PathOf("a" + path).c_str(), name, value.data(), value.size(), 0), 0) << name;
+  }
+  const std::string archive = *store().Export("a");
+  EXPECT_LT(archive.size(), 1U << 20);
+  ASSERT_EQ(store().Import("b", archive), Status::Ok());
+
+  const std::string describe =
+      R"(; find . -printf '%p %M %U:%G %T@ %n %l\n' -type f -printf '%p %s\n' | sort
+                                  cat file closed/file; head -c 10M holes | cksum)";
+  EXPECT_EQ(Sh("cd volumes/b" + describe), Sh("cd volumes/a" + describe));
+  for (const auto& [path, name, value] : attributes) {
+    std::string found(value.size(), ' ');
+    EXPECT_GE(getxattr(PathOf("b" + path).c_str(), name, found.data(), found.size()), 0) << name;
+    EXPECT_EQ(found, value) << name;
+  }
+  EXPECT_LT(getxattr(PathOf("b/shared/file").c_str(), "system.posix_acl_access", nullptr, 0), 0);
+  EXPECT_LT(store().Measure("b")->size().disk_bytes(), 1U << 20);
+}
+
+TEST_F(VolumeStoreTest, AnArchiveThatIsCutAnywhereChangesNothing) {
+  Sh("mkdir volumes/db new; echo old > volumes/db/old; echo new | tee new/a new/b");
+  const std::string archive = Sh("tar -b1 --format=posix -C new -c .");
+  for (std::size_t size = 0; size + 512 < archive.size(); size += 256) {
+    EXPECT_THAT(store().Import("db", archive.substr(0, size)).message(),
+                HasSubstr("not a whole tar archive"))
+        << size;
+  }
+  EXPECT_EQ(store().Import("db", std::string(10240, '\0')).code(), Code::kInvalidArgument);
+  EXPECT_EQ(store().Import("db", std::string(4 << 20, 'x')).code(), Code::kInvalidArgument);
+  EXPECT_EQ(Sh("ls volumes/db"), "old\n");
+  const auto created = store().Measure("db")->created_at().seconds();
+  EXPECT_EQ(store().Import("db", archive), Status::Ok());
+  EXPECT_EQ(Sh("ls volumes/db"), "a\nb\n");
+  EXPECT_EQ(store().Measure("db")->created_at().seconds(), created);
+  EXPECT_TRUE(HasOnly({"db"}));
+}
+
+TEST_F(VolumeStoreTest, AnImportCountsOnlyIfItsInputIsEnded) {
+  const std::string archive = Sh("mkdir -p new volumes/other; echo new > new/a; tar -C new -c .");
+  auto aborted = store().BeginImport(VolumeClient::Named("aborted"), archive);
+  const auto ended = store().BeginImport(VolumeClient::Named("ended"), archive);
+  ASSERT_TRUE(Eventually([&] { return rig_.runtime().files().List(PathOf(""))->size() == 3; }));
+  // The sweep after a removal spares imports that are under way.
+  EXPECT_EQ(store().Remove("other"), Status::Ok());
+  EXPECT_THAT(store().List(), testing::IsEmpty());
+  aborted->reset();
+  EXPECT_EQ(VolumeClient::EndImport(**ended), Status::Ok());
+  EXPECT_TRUE(HasOnly({"ended"}));
+}
+
+TEST_F(VolumeStoreTest, AFullDiskLosesNothing) {
+  ASSERT_EQ(mount("tmpfs", PathOf("").c_str(), "tmpfs", 0, "size=256k"), 0);
+  const std::string archive =
+      Sh("mkdir volumes/db; echo old > volumes/db/old; head -c 3M /dev/zero > big; tar -c big");
+  EXPECT_THAT(store().Import("db", archive).message(), HasSubstr("No space left"));
+  EXPECT_EQ(Sh("ls -A volumes; cat volumes/db/*"), "db\nold\n");
+  EXPECT_EQ(umount2(PathOf("").c_str(), MNT_DETACH), 0);
+}
+
+TEST_F(VolumeStoreTest, AnImportStaysInItsVolumeAndMakesNoDevices) {
+  Sh("mkdir outside; echo x > file; ln -s $PWD/outside link; ln file hard; mknod null c 1 3");
+  EXPECT_THAT(
+      store().Import("v", Sh("tar -cP --transform 's,^,../../../outside/,' file")).message(),
+      HasSubstr("leads out of the volume"));
+  (void)store().Import("v", Sh("tar -c --transform 's,^file,link/file,' link file"));
+  EXPECT_FALSE(
+      store().Import("v", Sh("tar -cP --transform \"s,^file,$PWD/file,R\" file hard")).ok());
+  EXPECT_EQ(store().Import("v", Sh("tar -c null")), Status::Ok());
+  EXPECT_EQ(Sh("ls outside; stat -c %h file; stat -c %t:%T volumes/v/null"), "2\n0:0\n");
+}
+
+TEST_F(VolumeStoreTest, ARootWithoutAnEntrySuitsTheFiles) {
+  const std::string archive =
+      Sh("echo x > file; tar -cz --owner=a:70 --group=a:71 --mode=600 file");
+  Sh("install -d -o 5 -g 6 -m 750 volumes/old");
+  for (const char* name : {"new", "old"}) EXPECT_EQ(store().Import(name, archive), Status::Ok());
+  EXPECT_EQ(Sh("stat -c '%u:%g %a' volumes/{new,old}"), "70:71 700\n5:6 750\n");
+}
+
+TEST_F(VolumeStoreTest, OnlyFoldersThatTheNodeMadeAreListed) {
+  Sh("mkdir there");
+  for (const std::string name : {"/made", "/there", "/read"}) {
+    pb::Mount& mount = AddMount(pb::Mount::BIND, rig_.folder() + name, name + "-target");
+    mount.mutable_bind_options()->set_createmountpoint(true);
+    mount.set_readonly(name == "/read");
+  }
+  EXPECT_EQ(OutputOf("true"), "");
+  Close();
+  rig_.Restart();
+  const std::string made = rig_.folder() + "/made";
+  EXPECT_THAT(store().List(), testing::ElementsAre(testing::Key(made)));
+  EXPECT_THAT(store().Import(made, *store().Export(made)).message(), HasSubstr("with tar"));
+
+  EXPECT_EQ(store().Remove(made), Status::Ok());
+  rig_.Restart();
+  EXPECT_THAT(store().List(), testing::IsEmpty());
+  Sh("test -d made");
+}
+
+TEST_F(VolumeStoreTest, AFolderThatIsGoneIsListedOnlyInTmp) {
+  Sh(R"(printf '\0+/tmp/no/such/folder\n\0+/usr\0+/no/such/folder\n' > bind-folders)");
+  rig_.Restart();
+  EXPECT_TRUE(Eventually([&] { return store().List().size() == 1; }));
+  EXPECT_TRUE(store().List().contains("/tmp/no/such/folder"));
+}
+
+TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
+  EXPECT_EQ(Sh("mkdir -p uploads volumes/.swarm-tmp-{a,b}/sub; touch uploads/file\n"
+               "mount --bind uploads volumes/.swarm-tmp-a/sub\n" +
+               test::BuildDirectory() +
+               "/bin/swarm-volume sweep volumes 3>&1 | cat\n"
+               "umount volumes/.swarm-tmp-a/sub; ls uploads; ls -A volumes"),
+            "file\n.swarm-tmp-a\n");
+}
+
+TEST_F(VolumeStoreTest, AnotherExecutorsNewVolumeGoesToItsFirstWriter) {
+  Sh("mkdir -m 755 other");
+  AddMount(pb::Mount::BIND, rig_.folder() + "/other", "/data");
+  (*task_.mutable_annotations()->mutable_labels())[volumes::kBorrowedLabel] =
+      rig_.folder() + "/other";
+  container().set_user("70:70");
+  EXPECT_EQ(OutputOf("touch " + rig_.folder() + "/data/file"), "");
+}
+
+TEST_F(VolumeStoreTest, AReadOnlyTmpfsHoldsAScript) {
+  AddMount(pb::Mount::TMPFS, "", "/project").set_readonly(true);
+  dependencies_->payloads = {{"s", "#!/bin/sh\necho script\n"}};
+  auto& secret = *container().add_secrets();
+  secret.set_secret_id("s");
+  secret.mutable_file()->set_name(rig_.folder() + "/project/bin/run");
+  secret.mutable_file()->set_mode(0555);
+  EXPECT_EQ(OutputOf("cd " + rig_.folder() + "/project; bin/run; touch x || echo refused"),
+            "script\nrefused\n");
+}
+
+}  // namespace
+}  // namespace swarm::executor_process
