@@ -456,6 +456,15 @@ TEST_F(LocalVolumesTest, AVolumeThatWasCreatedAnewIsReported) {
   EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
 }
 
+TEST_F(LocalVolumesTest, AVolumeThatATemplateMayNameIsListedWithItsService) {
+  Start(3);
+  Add("db", 0, {"{{.Service.Name}}-{{.Task.Slot}}-data"});
+  Report("n1", {Listed("db-12-data"), Listed("web-12-data")});
+  const auto list = ListVolumes(*world_.view(), {}, {}).at(0);
+  EXPECT_THAT(list.volumes(0).services(), testing::ElementsAre("db"));
+  EXPECT_THAT(list.volumes(1).services(), IsEmpty());
+}
+
 TEST(VolumeLabelsTest, RefusesWhatWouldBeIgnored) {
   pb::ServiceSpec spec;
   WithLabel("swarm.volumes", "cache")(spec);

@@ -202,7 +202,7 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
     EXPECT_THAT(Expect(404, "POST /containers/web/start").body, HasSubstr("has no engine"));
   }
   EXPECT_EQ(Get("/networks"), json::array());
-  EXPECT_THAT(Expect(503, "GET /volumes").body, HasSubstr("A manager answers"));
+  EXPECT_THAT(Expect(200, "GET /volumes").body, HasSubstr("A manager answers"));
   EXPECT_THAT(Expect(404, "GET /volumes/db").body, HasSubstr("A manager answers"));
   Expect(404, "GET /networks/web");
   Expect(503, "POST /networks/create", R"({"Name":"n"})");

@@ -88,7 +88,7 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
     // Only the node knows whether it had to make a folder.
-    if (!mount.ties || (mount.folder && !(copy && Counts(*copy)))) continue;
+    if (!mount.ties || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
     if (copy->state() == Copy::MISSING || !Counts(*copy)) {

@@ -33,8 +33,10 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
     text += "no longer has it or its executor: bring that back";
   } else if (state == Copy::READY) {
     text += "cannot take the task: make the task fit there";
-  } else if (state >= Copy::DOWN) {
-    text += StateText(state) + ": bring the node back";
+  } else if (state == Copy::REMOVED) {
+    text += "was removed: let the machine join again under that hostname";
+  } else if (state == Copy::DOWN) {
+    text += "is down: bring the node back";
   } else {
     text += StateText(state) + ": bring the node back (`swarmctl node activate " + copy.hostname() +
             "`)";

@@ -151,6 +151,17 @@ Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const
   });
 }
 
+// The node to which another volume of the copy's waiting tasks has gone already, or "".
+std::string NodeOfOtherVolumes(const Reader& store, const Copy& copy) {
+  for (const TaskPtr& task : WaitingUsers(store, copy)) {
+    for (const Copy& other : OwnCopies(store, *task)) {
+      if (other.node_id() != copy.node_id() && StateOfNode(store, other.node_id()) == Copy::READY)
+        return other.node_id();
+    }
+  }
+  return "";
+}
+
 // What `node` is to create in the likeness of `model`.
 Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,
                         const Services& services) {
@@ -307,13 +318,8 @@ Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& r
   if (wanted.empty() && !copies.empty()) {
     const Copies& meant = awaited.empty() ? copies : awaited;
     if (meant.size() > 1) return Ambiguous(meant, "--node");
-    // Another volume of the same task may have been imported already.
-    for (const TaskPtr& task : WaitingUsers(tx, meant.front())) {
-      for (const Copy& other : OwnCopies(tx, *task)) {
-        if (runs_tasks(other)) wanted = other.node_id();
-      }
-    }
-    if (runs_tasks(meant.front())) wanted = meant.front().node_id();
+    wanted =
+        runs_tasks(meant.front()) ? meant.front().node_id() : NodeOfOtherVolumes(tx, meant.front());
   }
   const Services services = ServiceUsers(tx).Of(model);
   SWARM_ASSIGN_OR_RETURN(const NodePtr node, ChooseNode(tx, wanted, services, {model}));
@@ -365,8 +371,9 @@ Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& reque
       if (IsClaimedBy(source, name)) services[name] = service;
     }
   }
-  SWARM_ASSIGN_OR_RETURN(const NodePtr node,
-                         ChooseNode(tx, request.target_node_id(), services, plan.sources));
+  const std::string wanted =
+      request.target_node_id().empty() ? NodeOfOtherVolumes(tx, first) : request.target_node_id();
+  SWARM_ASSIGN_OR_RETURN(const NodePtr node, ChooseNode(tx, wanted, services, plan.sources));
   if (const Copy::NodeState state = StateOfNode(tx, node->id()); state != Copy::READY) {
     return Cannot("move", first, "node " + HostnameOf(*node) + " " + StateText(state));
   }

@@ -8,6 +8,11 @@
 
 namespace swarm::local_volumes {
 
+// `filter` is an id, a hostname, or empty for all nodes.
+inline bool IsMeant(const pb::Node& node, const std::string& filter) {
+  return filter.empty() || filter == node.id() || filter == HostnameOf(node);
+}
+
 // At least one part.
 std::vector<api::ListLocalVolumesResponse> ListVolumes(const Reader& store,
                                                        const NodeReports& reports,

@@ -41,6 +41,13 @@ Status ExpandSources(const Task& task, const pb::Node* node, pb::ContainerSpec* 
       templates::ContextOf(message, node ? &node->description() : nullptr), sources);
 }
 
+bool ExpandForExample(const ServicePtr& service, std::uint64_t number, pb::ContainerSpec* sources) {
+  pb::Node node;
+  node.set_id(std::to_string(number));
+  node.mutable_description()->set_hostname(node.id());
+  return ExpandSources(ExampleTask(service, number), &node, sources).ok();
+}
+
 std::string NameOfSource(const std::string& source, bool folder) {
   if (source.size() > kMaxSourceBytes) return "";
   return text::Repaired(folder ? volumes::CleanPath(source) : source);
@@ -205,10 +212,26 @@ std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy) {
 ServiceUsers::ServiceUsers(const Reader& store) : store_(store) {
   (void)store.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
     const auto service = std::static_pointer_cast<const pb::Service>(message);
+    int templated = 0;
     for (const pb::Mount& mount : service->spec().task().container().mounts()) {
       if (!IsVolumeMount(mount)) continue;
       const std::string name = NameOfSource(mount.source(), mount.type() == pb::Mount::BIND);
-      by_volume_[name][service->spec().annotations().name()] = service;
+      if (!Has(name, "{{")) {
+        by_volume_[name][service->spec().annotations().name()] = service;
+        continue;
+      }
+      if (++templated > kMaxMounts) continue;
+      // What the names of two slots have in common does not depend on the slot.
+      pb::ContainerSpec one;
+      one.add_mounts()->set_source(name);
+      pb::ContainerSpec other = one;
+      if (!ExpandForExample(service, 1, &one) || !ExpandForExample(service, 2, &other)) continue;
+      const std::string& a = one.mounts(0).source();
+      const std::string& b = other.mounts(0).source();
+      const auto front = std::mismatch(a.begin(), a.end(), b.begin(), b.end()).first;
+      const auto back = std::mismatch(a.rbegin(), a.rend(), b.rbegin(), b.rend()).first;
+      templates_.emplace_back(std::string(a.begin(), front), std::string(back.base(), a.end()),
+                              service);
     }
     return true;
   });
@@ -219,7 +242,13 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
   if (const auto named = by_volume_.find(NameOf(copy)); named != by_volume_.end()) {
     out = named->second;
   }
-  // Only claims tell of templated names, and of the volumes of images.
+  for (const auto& [prefix, suffix, service] : templates_) {
+    // A copy that another service has claimed only happens to fit.
+    const bool fits =
+        copy.claims().empty() && NameOf(copy).starts_with(prefix) && NameOf(copy).ends_with(suffix);
+    if (fits) out[service->spec().annotations().name()] = service;
+  }
+  // Claims tell exactly of templated names, and of the volumes of images.
   for (const Copy::Claim& claim : copy.claims()) {
     if (out.contains(claim.service())) continue;
     const ServicePtr service = FindService(store_, claim.service());

@@ -4,6 +4,8 @@
 
 #include <map>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "copies.h"
@@ -68,7 +70,7 @@ class NodeUsers {
 // The tasks without a node whose slots have their data in the copy.
 std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy);
 
-// The services that mount each volume.
+// The services that mount each volume, or may do so by a template.
 class ServiceUsers {
  public:
   explicit ServiceUsers(const Reader& store);
@@ -78,6 +80,8 @@ class ServiceUsers {
  private:
   const Reader& store_;
   std::map<std::string, std::map<std::string, ServicePtr>> by_volume_;
+  // The text before and after the placeholders of each templated name.
+  std::vector<std::tuple<std::string, std::string, ServicePtr>> templates_;
 };
 
 // Shuts down the copy's tasks. Each gets a successor, whatever its restart policy says.

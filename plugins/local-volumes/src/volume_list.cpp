@@ -3,6 +3,7 @@
 #include <tuple>
 #include <utility>
 
+#include "claims.h"
 #include "plans.h"
 #include "reports.h"
 #include "users.h"
@@ -18,7 +19,7 @@ void AddWarnings(const Reader& store, const NodeReports& reports, const std::str
                  api::ListLocalVolumesResponse* out) {
   (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    if (!only_node.empty() && only_node != node.id()) return true;
+    if (!IsMeant(node, only_node)) return true;
     if (node.status().state() != pb::NodeStatus::READY) return true;
     const auto report = reports.find(node.id());
     if (!ServesVolumes(node)) {
@@ -66,6 +67,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
     copy.set_immovable(WhyImmovable(store, copy));
     for (const auto& [name, service] : services.Of(copy)) {
       if (copy.services_size() < kMaxListedUsers) copy.add_services(name);
+      if (IsDisposable(*service) && FindClaim(copy, name)) ClaimOf(*service, &copy).clear_slots();
     }
     const NodeUsers& users = nodes.try_emplace(copy.node_id(), store, copy.node_id()).first->second;
     std::set<std::string> tasks;

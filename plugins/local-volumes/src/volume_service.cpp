@@ -144,8 +144,10 @@ void VolumeService::List(ServerStreamPtr client,
                          std::shared_ptr<const api::ListLocalVolumesRequest> request) {
   std::set<std::string> nodes;
   if (request->refresh()) {
+    const ViewPtr now = context_.Read();
     for (const auto& [id, report] : inventory_.Reports()) {
-      if (request->node_id().empty() || request->node_id() == id) nodes.insert(id);
+      const NodePtr node = now->Get<pb::Node>(id);
+      if (node && IsMeant(*node, request->node_id())) nodes.insert(id);
     }
   }
   inventory_.Refresh(nodes, true, [this, client, request] {

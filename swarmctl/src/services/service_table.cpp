@@ -4,6 +4,7 @@
 #include <map>
 
 #include "services/service_summary.h"
+#include "storage/volume_notices.h"
 #include "tasks/task_counts.h"
 
 namespace swarm::ctl {
@@ -61,6 +62,15 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
                                                 PairText(spec.annotations().labels(), ","),
                                                 CountsText(service, count)};
               });
+  if (form != Form::kText) return Status::Ok();
+  constexpr std::size_t kMaxExplained = 100;
+  std::vector<pb::Service> lacking;
+  for (const pb::Service& service : found.services()) {
+    const TaskCounts& count = counts[service.id()];
+    const bool lacks = count.running < service.spec().replicated().replicas();
+    if (lacks && lacking.size() < kMaxExplained) lacking.push_back(service);
+  }
+  PrintVolumeFaults(run, lacking, true);
   return Status::Ok();
 }
 

@@ -70,12 +70,14 @@ void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& service
   }
 }
 
-void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services) {
+void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services,
+                       bool with_waiting) {
   const auto found = FetchVolumeNotices(run.client, services, false);
   if (!found.ok()) return;
   for (const VolumeNotice& notice : (*found)->notices()) {
     if (notice.kind() == VolumeNotice::LEFT_BEHIND ||
-        notice.kind() == VolumeNotice::SEPARATE_COPIES) {
+        notice.kind() == VolumeNotice::SEPARATE_COPIES ||
+        (with_waiting && notice.kind() == VolumeNotice::WAITING)) {
       PrintVolumeNotice(run, notice);
     }
   }

@@ -12,7 +12,9 @@ namespace swarm::ctl {
 // data. `refresh`: the command has waited for the tasks, so their nodes may have new volumes.
 void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh);
 
-// For a table of tasks: only the faults that the tasks' states do not show.
-void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services);
+// For a table of tasks: only the faults that the tasks' states do not show. A table of services
+// has no such states, and needs `with_waiting`.
+void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services,
+                       bool with_waiting = false);
 
 }  // namespace swarm::ctl

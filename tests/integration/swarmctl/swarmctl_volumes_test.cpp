@@ -183,6 +183,7 @@ TEST_F(SwarmctlVolumesTest, EachHintWorksAsItIsWritten) {
   const std::string drained = Do("swarmctl node drain w1 2>&1");
   EXPECT_THAT(drained, HasSubstr("data on w1"));
   ASSERT_TRUE(waits("w1"));
+  EXPECT_THAT(Do("swarmctl service ls 2>&1"), HasSubstr("waiting for volume data"));
   Follow(drained, "node activate");
   ASSERT_TRUE(RunsOn("w1"));
   Follow(Do("swarmctl node update w1 --availability drain 2>&1"), "--move-volumes");

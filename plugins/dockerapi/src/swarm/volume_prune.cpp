@@ -112,6 +112,9 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
     // A nightly prune must not take the data of a stack between its removal and its next
     // deployment.
     if (!copy.claims().empty() || !copy.stack().empty()) continue;
+    // Release 0.2.0 kept no labels, so its volumes may be a stack's too.
+    const bool empty = copy.volume().has_size() && copy.volume().size().entries() == 0;
+    if (copy.volume().labels().empty() && !empty) continue;
     if (!prune.Takes(CopyToJson(copy, ""))) continue;
     const Status removed = co_await RemoveCopy(api, copy);
     if (removed.ok()) {

@@ -92,7 +92,6 @@ std::string VolumesAsJson(const pb::ListVolumesResponse& listed, const Json& loc
 AsyncResponse ListVolumes(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Filters filters, VolumeFilters(call.request));
   SWARM_CO_RETURN_IF_ERROR(CheckRoleIsKnown(api));
-  if (IsWorkerWithoutEngine(api)) co_return Status(Code::kUnavailable, kAskAManager);
   auto listed = std::make_shared<const pb::ListVolumesResponse>();
   if (api.manager.active()) {
     pb::ListVolumesRequest list;
@@ -101,6 +100,7 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
     SWARM_CO_ASSIGN_OR_RETURN(listed, co_await List<Volumes>(api.manager, std::move(list)));
   }
   Json local = co_await ListLocalVolumes(api.engines, call.request);
+  if (IsWorkerWithoutEngine(api)) local["Warnings"].push_back(kAskAManager);
   const auto known = co_await ListCopies(api, "", "", false);
   if (known.ok()) {
     MergeCopies(api, known->copies, filters, &local["Volumes"]);
