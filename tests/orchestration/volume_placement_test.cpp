@@ -465,6 +465,16 @@ TEST_F(LocalVolumesTest, AVolumeThatATemplateMayNameIsListedWithItsService) {
   EXPECT_THAT(list.volumes(1).services(), IsEmpty());
 }
 
+TEST_F(LocalVolumesTest, ATaskReturnsToANodeThatReportsNothing) {
+  Start(3);
+  world_.EditNode("n1", [](pb::Node& node) { node.mutable_description()->clear_engine(); });
+  AddOnN1("db", {"data"});
+  Update("db", Force);
+  EXPECT_EQ(Place("db"), "n1");
+  EXPECT_THAT(Notice("db", VolumeNotice::UNKNOWN_NODE), HasSubstr("node n1 does not report"));
+  EXPECT_THAT(Move("data", "n2"), HasSubstr("gives no access to its volumes"));
+}
+
 TEST(VolumeLabelsTest, RefusesWhatWouldBeIgnored) {
   pb::ServiceSpec spec;
   WithLabel("swarm.volumes", "cache")(spec);

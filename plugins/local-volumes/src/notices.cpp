@@ -162,11 +162,12 @@ class ServiceNotices {
   }
 
   void AddIfUnknown(const pb::Node& node) {
-    if (ServesVolumes(node)) return;
+    if (ServesVolumes(node) || store_.Count(Table::kNode) == 1) return;
     Add(VolumeNotice::UNKNOWN_NODE,
         "node " + HostnameOf(node) +
-            " does not report its volumes, as a Docker Engine or an older swarmd does not: tasks "
-            "return to it, but older data there is not found, and none can be moved or exported");
+            " does not report its volumes (a Docker Engine, an older swarmd, or an executor "
+            "without volumes): tasks return to it, but older data there is not found, and none can "
+            "be moved or exported");
   }
 
   void AddAdvice() {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "services/service_summary.h"
+#include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
 #include "tasks/task_counts.h"
 
@@ -67,7 +68,8 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
   std::vector<pb::Service> lacking;
   for (const pb::Service& service : found.services()) {
     const TaskCounts& count = counts[service.id()];
-    const bool lacks = count.running < service.spec().replicated().replicas();
+    const bool lacks = count.running < service.spec().replicated().replicas() &&
+                       MountsLocalVolume(service.spec().task());
     if (lacks && lacking.size() < kMaxExplained) lacking.push_back(service);
   }
   PrintVolumeFaults(run, lacking, true);

@@ -5,3 +5,4 @@ swarm_add_test(swarmctl_docker_test LABEL interop WAITS TIMEOUT 900 SOURCES swar
   LINK swarm_test_cluster)
 swarm_add_test(swarmctl_volumes_test LABEL integration WAITS TIMEOUT 600
   SOURCES swarmctl_volumes_test.cpp LINK swarm_test_cluster swarm_test_images)
+swarm_with_other_builds(swarmctl_volumes_test asan tsan)

@@ -88,7 +88,9 @@ class RouterTest : public testing::Test {
 TEST_F(RouterTest, EveryMethodSaysWhoAnswersIt) {
   EXPECT_GE(MethodTable::Get().methods().size(), 65u);
   for (const Method& method : MethodTable::Get().methods()) {
-    EXPECT_NE(method.remote, Answer::ABSENT) << method.name;
+    const bool only_local = method.name == "/swarmd.v1.NodeVolumes/Open" ||
+                            method.name == "/swarmd.v1.OwnVolumes/ListOwnVolumes";
+    EXPECT_EQ(method.remote == Answer::ABSENT, only_local) << method.name;
     EXPECT_NE(method.anonymous, !method.roles.empty()) << method.name;
   }
 }
