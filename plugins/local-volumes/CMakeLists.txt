@@ -4,3 +4,4 @@ swarm_add_plugin(local-volumes
           src/users.cpp src/volume_list.cpp src/volume_service.cpp
   LINK swarm_access_roles swarm_automation swarm_base swarm_constraint swarm_template
        swarm_volume_mounts OpenSSL::Crypto)
+swarm_add_test(volume_labels_test LABEL unit SOURCES tests/labels_test.cpp LINK local_volumes_lib)

@@ -56,6 +56,10 @@ std::vector<std::string> SourceTree::Lines(const std::string& file) const {
   return out;
 }
 
-bool SourceTree::Exists(const std::string& path) const { return fs::exists(root_ + "/" + path); }
+bool SourceTree::Exists(const std::string& path) const {
+  const fs::path whole = root_ + "/" + path;
+  // Git keeps no empty folder, so a clone would lack it.
+  return fs::exists(whole) && !(fs::is_directory(whole) && fs::is_empty(whole));
+}
 
 }  // namespace swarm::layering

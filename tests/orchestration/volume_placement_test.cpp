@@ -475,15 +475,5 @@ TEST_F(LocalVolumesTest, ATaskReturnsToANodeThatReportsNothing) {
   EXPECT_THAT(Move("data", "n2"), HasSubstr("gives no access to its volumes"));
 }
 
-TEST(VolumeLabelsTest, RefusesWhatWouldBeIgnored) {
-  pb::ServiceSpec spec;
-  WithLabel("swarm.volumes", "cache")(spec);
-  EXPECT_THAT(CheckLabels(spec).message(), HasSubstr("disposable"));
-  WithLabel("swarm.volumes", "disposable")(spec);
-  EXPECT_TRUE(CheckLabels(spec).ok());
-  *spec.mutable_task()->mutable_container()->mutable_labels() = spec.annotations().labels();
-  EXPECT_THAT(CheckLabels(spec).message(), HasSubstr("deploy.labels"));
-}
-
 }  // namespace
 }  // namespace swarm::local_volumes
