@@ -12,8 +12,10 @@
 
 #include "base/fd.h"
 #include "base/strings.h"
+#include "constraint/missing_executor.h"
 #include "swarm/controller_base.h"
 #include "swarm/times.h"
+#include "volumes/store.h"
 
 namespace swarm::agent {
 namespace {
@@ -93,7 +95,54 @@ class StrayController final : public ControllerBase {
   Duration waited_{};
 };
 
+class HoldingController final : public ControllerBase {
+ public:
+  HoldingController(std::shared_ptr<Loop> loop, Status reason)
+      : ControllerBase(std::move(loop)), reason_(std::move(reason)) {}
+
+  Status Update(const pb::Task& /*task*/) noexcept override { return Status::Ok(); }
+
+ private:
+  void OnPrepare() override { OnWait(); }
+  void OnStart() override { OnWait(); }
+  void OnWait() override { End(StepResult::Retry(reason_)); }
+  void OnShutdown() override { End(StepResult::Ok()); }
+  void OnTerminate() override { OnShutdown(); }
+  void OnRemove() override { OnShutdown(); }
+
+  const Status reason_;
+};
+
 }  // namespace
+
+bool HasExternalTasks(const Executor* executor) {
+  if (dynamic_cast<const TaskKeeper*>(executor) == nullptr) return false;
+  const auto* store = dynamic_cast<const volumes::VolumeStore*>(executor);
+  return store == nullptr || !store->IsOnThisMachine();
+}
+
+std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::string& executor,
+                                             std::shared_ptr<Loop> loop) {
+  return std::make_unique<HoldingController>(
+      std::move(loop),
+      Status(Code::kFailedPrecondition,
+             "the task is not replaced, because it may still run and this node no longer has its "
+             "executor \"" +
+                 executor +
+                 "\": add that to plugins.executor again, or stop the task by "
+                 "hand and run `swarmctl service update --force " +
+                 task.service_annotations().name() + "`"));
+}
+
+void MarkMissingExecutor(bool missing, pb::TaskStatus* status) {
+  if (status->state() != pb::RUNNING) return;
+  if (missing) {
+    status->set_message(std::string(constraint::kExecutorMissingMessage));
+  } else if (status->message() == constraint::kExecutorMissingMessage) {
+    status->set_message("started");
+    status->clear_err();
+  }
+}
 
 StrayTasks::StrayTasks(FileSystem& files) : files_(files) {
   const auto names = files.List("/proc");

@@ -6,12 +6,27 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "swarm/executor.h"
 #include "swarm/files.h"
 #include "swarm/runtime.h"
 
 namespace swarm::agent {
+
+// In the task log, it marks the tasks of an executor for which HasExternalTasks holds.
+inline constexpr std::string_view kExternalTaskLabel = "swarm.external-task";
+
+// Whether the executor's tasks outlive it in a place where StrayTasks does not find them.
+bool HasExternalTasks(const Executor* executor);
+
+// Returns a controller for such a task. It keeps the task's state, so that the managers start no
+// replacement, until they ask for the task's end.
+std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::string& executor,
+                                             std::shared_ptr<Loop> loop);
+
+// Sets or takes back constraint::kExecutorMissingMessage.
+void MarkMissingExecutor(bool missing, pb::TaskStatus* status);
 
 class StrayTasks {
  public:

@@ -87,6 +87,7 @@ void Worker::Restore(StoredTasks tasks) {
     CountTasks();
     entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored.task);
     entry.slot_volumes = !TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored.task).empty();
+    entry.external = !TakeTaskLabel(kExternalTaskLabel, &task, &stored.task).empty();
     if (entry.slot_volumes) KeepData();
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
@@ -95,6 +96,10 @@ void Worker::Restore(StoredTasks tasks) {
         container.has_pull_options() && container.pull_options().registry_auth().empty();
     if (entry.executor.empty()) {
       entry.executor = InferExecutor(parts_.executors, task, entry.status);
+      Store(id, entry);
+    }
+    if (!entry.external && stored.assigned && IsExternal(entry.executor)) {
+      entry.external = true;
       Store(id, entry);
     }
     // The stored state may be older than the task's start.
@@ -192,6 +197,7 @@ void Worker::Assign(const pb::Task& task) {
     entry.status = task.status();
     entry.executor = ChooseExecutor(parts_.executors, task);
     entry.slot_volumes = GetsSlotVolumes(task, entry.executor);
+    entry.external = IsExternal(entry.executor);
   }
   bool same = !std::exchange(entry.lacks_login, false) && !fresh && *entry.data == *data;
   if (same && entry.runner) return;
@@ -209,6 +215,12 @@ bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) 
   const auto policy = labels.find(std::string(volumes::kPolicyLabel));
   if (policy != labels.end() && policy->second == volumes::kDisposable) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
+}
+
+bool Worker::IsExternal(const std::string& executor) const {
+  return std::ranges::any_of(parts_.executors, [&executor](const auto& one) {
+    return one.first == executor && HasExternalTasks(one.second);
+  });
 }
 
 void Worker::OnVolumesLocated(const std::string& id, bool changed) {
@@ -244,6 +256,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   auto controller = MakeController(*entry, &task);
   if (controller.ok()) {
     ApplyResolved(&status);
+    MarkMissingExecutor(!HasExecutor(parts_.executors, entry->executor), &status);
   } else if (!IsTerminal(before.state()) || HasExecutor(parts_.executors, entry->executor)) {
     ApplyUnresolved(controller.status(), &status);
   }
@@ -313,6 +326,8 @@ Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, p
                       {{"task.id", task->id()}, {"executor", entry.executor}});
       return stray;
     }
+    if (entry.external && entry.status.state() >= pb::STARTING)
+      return HoldExternalTask(*task, entry.executor, parts_.weak_loop.lock());
   }
   SWARM_ASSIGN_OR_RETURN(Executor * executor,
                          FindExecutor(parts_.executors, entry.executor, entry.status.state()));
@@ -323,6 +338,7 @@ Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, p
 
 void Worker::Store(const std::string& id, const Entry& entry) {
   std::string bytes = *entry.data;
+  if (entry.external) bytes += EncodeTaskLabel(kExternalTaskLabel, "true");
   if (entry.slot_volumes) bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, "true");
   bytes += EncodeTaskLabel(kExecutorLabel, entry.executor);
   parts_.writer->Append({TaskRecord::Kind::kTask, id, std::move(bytes)});

@@ -97,10 +97,12 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
     bool slot_volumes = false;           // see volumes::kSlotVolumesLabel
+    bool external = false;               // see kExternalTaskLabel
   };
 
   void Assign(const pb::Task& task);
   bool GetsSlotVolumes(const pb::Task& task, const std::string& executor) const;
+  bool IsExternal(const std::string& executor) const;
   // Gives the runner this version of its task.
   void UpdateRunner(const Entry& entry, const pb::Task& task);
   void OnVolumesLocated(const std::string& id, bool changed);

@@ -1,11 +1,15 @@
 // The node's local volumes. The test is the leader and two executors.
 #include <gmock/gmock.h>
 
+#include <array>
+#include <random>
+
 #include "base/crc32c.h"
 #include "constraint/defaults.h"
 #include "rig.h"
 #include "stream_stubs.h"
 #include "volume_calls.h"
+#include "volume_stores.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -187,6 +191,24 @@ TEST_F(LocalVolumesTest, AnImportWithAllItsInputHoldsTasksWithoutTheLeader) {
   EXPECT_TRUE(List()["db"].incoming());
   first.sides[0].Give({"", false, true});
   EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
+}
+
+TEST(VolumeOptionsFuzzTest, NoOtherOptionLetsAPasswordThrough) {
+  constexpr std::array kPieces = {"//", ":", "@", ",", "=", "user", "pass", "x", "\xc3\xa4"};
+  for (unsigned seed = 0; seed < 5000; ++seed) {
+    std::minstd_rand random(seed);
+    const auto noise = [&] {
+      std::string text;
+      for (auto left = random() % 8; left > 0; --left) text += kPieces[random() % kPieces.size()];
+      return text;
+    };
+    std::string options = noise();
+    options.append(",password=SECRET,,SECRET,").append(noise());
+    NodeVolume volume;
+    (*volume.mutable_options())["o"] = options;
+    ASSERT_THAT(ForManagers(volume).options().at("o"), testing::Not(HasSubstr("SECRET")))
+        << options;
+  }
 }
 
 TEST_F(LocalVolumesTest, TwoExecutorsShareANewVolume) {

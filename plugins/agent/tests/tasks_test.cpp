@@ -647,15 +647,35 @@ TEST(AgentTasksTest, TheExecutorOfAnOlderAgentsTaskIsInferredOnce) {
   }
 }
 
-TEST(AgentTasksTest, ATaskWhoseExecutorIsGoneFailsAndIsCleanedUpWhenThatReturns) {
+TEST(AgentTasksTest, ATaskThatMayOutliveItsExecutorIsHeldUntilThatReturnsOrItIsToEnd) {
   Rig rig;
   rig.Start();
-  rig.Assign({MakeTask("t")});
+  rig.Assign({MakeTask("kept"), MakeTask("ended")});
   rig.Stop();
   const auto both = rig.parameters.executors;
   rig.parameters.executors = {both[1]};
   rig.Start();
-  EXPECT_EQ(rig.manager.Newest("t").state(), pb::FAILED);
+  EXPECT_EQ(rig.manager.Newest("kept").state(), pb::RUNNING);
+  EXPECT_THAT(rig.manager.Newest("kept").err(), testing::HasSubstr("may still run"));
+  rig.Assign({MakeTask("kept"), MakeTask("ended", pb::SHUTDOWN)});
+  EXPECT_EQ(rig.manager.Newest("ended").state(), pb::SHUTDOWN);
+  rig.Stop();
+  rig.parameters.executors = both;
+  rig.executor.tasks.clear();
+  rig.Start();
+  EXPECT_EQ(rig.executor.tasks["kept"].calls, Calls{"wait"});
+  EXPECT_EQ(rig.manager.Newest("kept").err(), "");
+}
+
+TEST(AgentTasksTest, ATaskWhoseExecutorIsGoneFailsAndIsCleanedUpWhenThatReturns) {
+  Rig rig;
+  rig.Start();
+  rig.Assign({MakeTask("t", pb::READY)});
+  rig.Stop();
+  const auto both = rig.parameters.executors;
+  rig.parameters.executors = {both[1]};
+  rig.Start();
+  EXPECT_EQ(rig.manager.Newest("t").state(), pb::REJECTED);
   EXPECT_THAT(rig.manager.Newest("t").err(), testing::HasSubstr("the executor \"fake\" has this"));
   EXPECT_TRUE(rig.other.tasks.empty());
   rig.Stop();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/filters.h"
+#include "constraint/missing_executor.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -113,7 +114,8 @@ std::map<std::string, std::string> ReasonsOf(const std::vector<pb::Task*>& tasks
   for (auto it = tasks.begin(); it != tasks.end(); ++it) {
     const pb::Task& task = **it;
     const pb::TaskState state = task.status().state();
-    if (state == pb::RUNNING || state == pb::COMPLETE) continue;
+    const bool held = task.status().message() == constraint::kExecutorMissingMessage;
+    if ((state == pb::RUNNING && !held) || state == pb::COMPLETE) continue;
     if (HasFailed(task) || !task.status().err().empty()) {
       note(task, task);
     } else if (state < pb::RUNNING && it + 1 != tasks.end() && InOnePlace(task, **(it + 1)) &&

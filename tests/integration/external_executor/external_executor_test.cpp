@@ -165,6 +165,33 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
   }
 }
 
+TEST_F(ExternalExecutorTest, ATaskWhoseProgramIsNoLongerConfiguredDoesNotRunTwice) {
+  TestCluster cluster({.executor = Entry("python")});
+  ASSERT_TRUE(cluster.StartNode("m"));
+  TestNode& node = cluster["m"];
+  node.GoodCtl({"service", "create", "--name", "nap", "--image", "none", "--args", "sleep,3600",
+                "--restart-delay", "0s", "--update-monitor", "100ms"});
+  ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "nap") == 1; }, 60s));
+  const auto tasks = TasksOf(node, "nap");
+  const int pid = std::stoi(TaskField(node, tasks.begin()->first, "Pid"));
+
+  ASSERT_TRUE(node.Stop());
+  node.Configure("plugins: {executor: [{use: sim}]}\n");
+  ASSERT_TRUE(node.StartAsEntered());
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return node.Ctl({"service", "ps", "nap", "--no-trunc"})
+                   .out.find("`swarmctl service update --force nap`") != std::string::npos;
+      },
+      60s));
+  EXPECT_EQ(TasksOf(node, "nap"), tasks);
+
+  ASSERT_GT(pid, 1);
+  ASSERT_EQ(kill(pid, SIGKILL), 0);
+  node.GoodCtl({"service", "update", "--force", "nap", "--wait"});
+  EXPECT_EQ(TasksOf(node, "nap").size(), 2U);
+}
+
 TEST_F(ExternalExecutorTest, AWorkerHasSeveralAndSaysWhichIsNotReady) {
   TestCluster cluster({.executor = "{use: sim}"});
   ASSERT_TRUE(cluster.StartNode("m"));

@@ -122,6 +122,13 @@ TEST_F(MixedManagersTest, EachOfThemLeadsInTurn) {
     ASSERT_NE(leader, nullptr);
     if (led.insert(leader).second) {
       const std::string name = "led-by-" + leader->name();
+      const Finished with_volume =
+          first.Ctl({"service", "create", "--name", "data-" + name, "--image", "busybox:latest",
+                     "--replicas", "0", "--mount", "type=volume,source=data,target=/data"});
+      EXPECT_EQ(with_volume.code, 0) << with_volume.err;
+      EXPECT_EQ(with_volume.err.find("the leader is a Docker Engine") != std::string::npos,
+                leader == &engine)
+          << with_volume.err;
       const Finished created =
           leader->Ctl({"service", "create", "--name", name, "--image", "busybox:latest", "--mode",
                        "global", "--args", "serve"});

@@ -106,6 +106,24 @@ class MixedServicesTest : public ::testing::Test {
   inline static TestNode* ours_ = nullptr;
 };
 
+TEST_F(MixedServicesTest, ADeploymentSaysThatAnEngineDoesNotReportItsVolumes) {
+  const std::string file = ours_->folder() / "compose.yaml";
+  WriteText(file, R"(
+services:
+  db:
+    image: busybox:latest
+    command: serve
+    volumes: ["data:/data"]
+    deploy: {placement: {constraints: [node.hostname != m1]}, update_config: {monitor: 100ms}}
+volumes: {data: {}}
+)");
+  const Finished deployed = ours_->Ctl({"stack", "deploy", "-c", file, "shop", "--wait"});
+  EXPECT_EQ(deployed.code, 0) << deployed.err;
+  EXPECT_THAT(deployed.err, HasSubstr("does not report its volumes (a Docker Engine"));
+  Docker("service rm shop_db");
+  EXPECT_TRUE(Eventually([] { return Docker("volume rm shop_data").code == 0; }, 60s));
+}
+
 // As Compose does for each volume that a file names.
 TEST_F(MixedServicesTest, VolumesAreLookedForMadeAndRemoved) {
   const Finished absent = Docker("volume inspect nosuch");
