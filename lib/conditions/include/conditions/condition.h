@@ -1,0 +1,51 @@
+// How a plugin says that something is wrong with its node, while the node goes on running.
+//
+//   conditions::Condition stalled_{context.Find<conditions::Registry>(), conditions::kDiskStalled};
+//   stalled_.Raise("a write to /var/lib/swarmd/raft has not returned: check that disk");
+//   stalled_.Clear();
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "conditions/names.h"
+
+namespace swarm::conditions {
+
+// plugins/agent provides it in the scope kNode. It may be absent, so do not require it. A unit of
+// that same scope names "agent" in its `after`.
+// Threading: [any]. It touches no file, writes no log and calls nobody back, so it works while the
+// disk hangs.
+class Registry {
+ public:
+  static constexpr const char* kRole = "swarmd.conditions/1";
+
+  virtual ~Registry() = default;
+  // An empty message clears. A condition holds as long as any source has raised it.
+  virtual void Set(const void* source, std::string_view name, std::string message) noexcept = 0;
+};
+
+// One source of one condition. Its end clears the condition.
+// Threading: [any]. Calls are cheap and may be repeated.
+class Condition {
+ public:
+  // With a null `registry`, nothing happens. `name` is a constant of names.h.
+  Condition(Registry* registry, std::string_view name) : registry_(registry), name_(name) {}
+  Condition(const Condition&) = delete;
+  Condition& operator=(const Condition&) = delete;
+  ~Condition() { Clear(); }
+
+  // `message` says what is wrong and what to do. The first one stays until Clear, because each
+  // change is a write to the cluster's log.
+  void Raise(std::string message) const {
+    if (registry_ != nullptr) registry_->Set(this, name_, std::move(message));
+  }
+  void Clear() const { Raise({}); }
+
+ private:
+  Registry* const registry_;
+  const std::string_view name_;
+};
+
+}  // namespace swarm::conditions

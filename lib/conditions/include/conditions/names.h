@@ -1,0 +1,23 @@
+// The conditions that a node can have. docs/monitoring.md explains them.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string_view>
+
+namespace swarm::conditions {
+
+inline constexpr std::string_view kCloned = "cloned";
+inline constexpr std::string_view kDiskSlow = "disk-slow";
+inline constexpr std::string_view kDiskStalled = "disk-stalled";
+// It stays for a minute after it was cleared, since the helper is replaced at once.
+inline constexpr std::string_view kHelperHung = "helper-hung";
+inline constexpr std::string_view kLowDiskSpace = "low-disk-space";
+inline constexpr std::string_view kLowInodes = "low-inodes";
+
+inline constexpr std::array kNames = {kCloned,     kDiskSlow,     kDiskStalled,
+                                      kHelperHung, kLowDiskSpace, kLowInodes};
+
+inline constexpr std::size_t kLongestMessage = 300;  // characters
+
+}  // namespace swarm::conditions
