@@ -43,7 +43,7 @@ constexpr SettingDescriptor kSettings[] = {
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    swarm::UnitOf<swarm::network_overlay::OverlayUnit>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::network_overlay::OverlayUnit>(swarm::Scope::kNode, "", "agent"),
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include <cstdio>
 
+#include "base/journal.h"
 #include "base/log_levels.h"
 #include "base/spdlog_level.h"
 
@@ -83,6 +84,20 @@ void AppendField(std::string& out, bool json, std::string_view key, std::string_
   }
 }
 
+// Writes a line's level as the digit of its syslog priority.
+class PriorityFlag final : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& line, const std::tm&,
+              spdlog::memory_buf_t& out) override {
+    // For trace, debug, info, warn, error, critical and off.
+    constexpr std::string_view kPriorities = "7764322";
+    out.push_back(kPriorities[static_cast<std::size_t>(line.level)]);
+  }
+  std::unique_ptr<custom_flag_formatter> clone() const override {
+    return std::make_unique<PriorityFlag>();
+  }
+};
+
 }  // namespace
 
 Logger::Logger() = default;
@@ -135,9 +150,11 @@ Logger MakeLogger(const LogOptions& options) {
   auto backend = std::make_shared<spdlog::logger>(json ? kJsonName : "text", std::move(sink));
   backend->set_level(ToSpdlog(options.level));
   backend->flush_on(spdlog::level::debug);
-  backend->set_pattern(
-      json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ",%v})" : R"(time="%Y-%m-%dT%H:%M:%S.%fZ" %v)",
-      spdlog::pattern_time_type::utc);
+  std::string pattern = ErrorsGoToJournal() ? "<%*>" : "";
+  pattern += json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ",%v})" : R"(time="%Y-%m-%dT%H:%M:%S.%fZ" %v)";
+  auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
+  formatter->add_flag<PriorityFlag>('*').set_pattern(std::move(pattern));
+  backend->set_formatter(std::move(formatter));
   if (options.levels) backend = options.levels->Begin(backend, options.level);
   return Logger(std::move(backend));
 }

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <memory>
 #include <string_view>
 
@@ -114,6 +115,18 @@ std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& ow
 
 bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip) {
   return ip.starts_with("127.") || std::ranges::find(own, ip, &OwnAddress::text) != own.end();
+}
+
+// The list of addresses does not tell: it has IPv6 addresses that are still tentative, and lacks
+// what ip_nonlocal_bind allows.
+bool IsAbsent(const std::string& host) {
+  addrinfo how{};
+  how.ai_flags = AI_NUMERICHOST;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(host.c_str(), nullptr, &how, &found) != 0) return false;
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
+  const base::Fd probe(socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return bind(probe.get(), found->ai_addr, found->ai_addrlen) != 0 && errno == EADDRNOTAVAIL;
 }
 
 Result<base::HostPort> ResolveAddress(const std::string& text, const std::vector<OwnAddress>& own) {

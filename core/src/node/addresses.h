@@ -34,6 +34,10 @@ SWARM_EXPORT std::string Dialable(const std::string& bound, const std::vector<Ow
 // Whether the IP address is one of these, or a loopback address.
 bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip);
 
+// Whether sockets cannot be bound to this IP address, because the machine does not have it yet.
+// False for a name or a wildcard.
+bool IsAbsent(const std::string& host);
+
 // Reads an IP address or the name of a network interface, with or without a port. An interface
 // stands for its only IPv4 address or, if it has none, for its only IPv6 address. InvalidArgument
 // says what to write.

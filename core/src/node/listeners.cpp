@@ -44,6 +44,7 @@ class Sockets final : public Listeners {
     return Status::Ok();
   }
 
+  bool real() const override { return true; }
   std::string remote_address() const override { return remote_address_; }
 
   void SetCredentials(std::shared_ptr<const Credentials> credentials) override {

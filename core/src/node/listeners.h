@@ -30,6 +30,8 @@ class SWARM_EXPORT Listeners {
   virtual void Stop() = 0;
   // The same for the remote port alone.
   virtual void StopRemote() {}
+  // False in a simulation, whose addresses are not those of this machine.
+  virtual bool real() const { return false; }
 };
 
 // Real sockets.

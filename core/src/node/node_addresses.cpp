@@ -1,6 +1,7 @@
 #include "node/node_addresses.h"
 
 #include "base/host_port.h"
+#include "base/ip_address.h"
 #include "node/addresses.h"
 
 namespace swarm::node {
@@ -39,6 +40,10 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   const swarmd::v1::NodeOptions& options = request.node();
   if (!request.advertise_address().empty()) texts_[kAdvertise] = request.advertise_address();
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
+  // Earlier versions follow a change of such an address instead of waiting for it.
+  const std::string tunnels = base::HostOf(texts_[DataPathSlot()]);
+  if (config_.version >= 3 && base::IpAddress::Parse(tunnels) && !IsAbsent(tunnels))
+    texts_[kLocal] = tunnels;
   const bool takes_default = options.default_port() != 0 && config_.version >= 2 &&
                              config_.listen.remote == "0.0.0.0:4242" &&
                              config_.listen.advertise.empty();
@@ -61,11 +66,20 @@ Status NodeAddresses::Save() const {
 }
 
 void NodeAddresses::Load() {
+  unreadable_ = {};
   for (std::size_t i = 0; i < texts_.size(); ++i) {
     const auto text = ReadFile(files_, config_.node.state_dir + kAddressFiles[i]);
     texts_[i] = text.ok() ? text->substr(0, text->find('\n')) : "";
+    if (!text.ok() && text.status().code() != Code::kNotFound) unreadable_ = text.status();
   }
   if (texts_[kListen].empty() || texts_[kConfigured] == config_.listen.remote) return;
+  const auto configured = base::HostPort::Split(config_.listen.remote);
+  if (config_.version >= 3 && configured.wildcard() && !configured.port.empty()) {
+    texts_[kListen] = base::HostPort{base::HostOf(texts_[kListen]), configured.port}.ToString();
+    return logger_.Warn(
+        "listen.remote has changed, and replaces only the port from --listen-addr",
+        {{"address", texts_[kListen]}, {"path", config_.node.state_dir + kAddressFiles[kListen]}});
+  }
   logger_.Warn("listen.remote has changed, and replaces the address from --listen-addr",
                {{"old", texts_[kListen]}, {"new", config_.listen.remote}});
   texts_[kListen].clear();
@@ -73,12 +87,41 @@ void NodeAddresses::Load() {
 
 std::string NodeAddresses::Resolve(Slot slot) const {
   if (texts_[slot].empty()) return "";
-  const auto address = ResolveAddress(texts_[slot], OwnAddresses());
-  if (address.ok()) return address->port.empty() ? address->host : address->ToString();
-  logger_.Warn("an address that this node was given is not used",
-               {{"error", address.status().message()},
-                {"path", config_.node.state_dir + kAddressFiles[slot]}});
-  return "";
+  // An interface may have got further addresses since, such as a floating one. Its first one
+  // counts.
+  for (const OwnAddress& own : OwnAddresses()) {
+    const auto address = ResolveAddress(texts_[slot], {own});
+    if (address.ok()) return address->port.empty() ? address->host : address->ToString();
+  }
+  return texts_[slot];
+}
+
+Status NodeAddresses::CheckPresent(bool manager) const {
+  if (!unreadable_.ok()) return unreadable_.WithContext("this node's addresses cannot be read");
+  const auto missing = [](const std::string& what, const std::string& cure) {
+    return Status(Code::kUnavailable,
+                  "the " + what +
+                      " is not up on this machine\nhint: bring it up. If it is gone for good, " +
+                      cure + " and restart swarmd");
+  };
+  const auto check = [&](Slot slot, const std::string& flag) {
+    const std::string given = base::HostOf(texts_[slot]);
+    const std::string host = base::HostOf(Resolve(slot));
+    const bool by_name = !base::IpAddress::Parse(given);
+    const bool required = by_name || slot == kListen || given == texts_[kLocal];
+    if (given.empty() || !required || (base::IpAddress::Parse(host) && !IsAbsent(host)))
+      return Status::Ok();
+    return missing((by_name ? "interface " : "address ") + given + " of " + flag,
+                   "replace it in " + config_.node.state_dir + kAddressFiles[slot]);
+  };
+  if (manager) {
+    SWARM_RETURN_IF_ERROR(check(kListen, "--listen-addr"));
+    if (const std::string host = base::HostOf(listen()); IsAbsent(host))
+      return missing("address " + host + " of listen.remote", "change that setting");
+  }
+  if (config_.listen.advertise.empty())
+    SWARM_RETURN_IF_ERROR(check(kAdvertise, "--advertise-addr"));
+  return check(kDataPath, "--data-path-addr");
 }
 
 // The configuration comes first, so that an operator can change the address there.
@@ -96,6 +139,8 @@ std::string NodeAddresses::listen() const {
 std::string NodeAddresses::data_path() const {
   if (!texts_[kDataPath].empty()) return Resolve(kDataPath);
   const std::string advertised = base::HostOf(Resolve(kAdvertise));
+  const bool required = advertised == texts_[kLocal] || !base::IpAddress::Parse(advertised);
+  if (required && config_.listen.advertise.empty()) return advertised;
   return !advertised.empty() && HasAddress(OwnAddresses(), advertised) ? advertised : "";
 }
 

@@ -13,8 +13,10 @@
 namespace swarm::node {
 
 // In the state folder. "configured-listen-address" has listen.remote as it was at that time.
-inline constexpr std::array<const char*, 4> kAddressFiles = {
-    "/advertise-address", "/listen-address", "/data-path-address", "/configured-listen-address"};
+// "local-address" has the IP address of the data path if the machine had it then, so no NAT has it.
+inline constexpr std::array<const char*, 5> kAddressFiles = {
+    "/advertise-address", "/listen-address", "/data-path-address", "/configured-listen-address",
+    "/local-address"};
 
 // Threading: [blocking].
 class SWARM_EXPORT NodeAddresses {
@@ -29,6 +31,9 @@ class SWARM_EXPORT NodeAddresses {
   Status Save() const;
   void Load();
 
+  // Unavailable names an interface or address that the node needs and the machine lacks, and the
+  // cure. The next three return such an interface as it was written, never a wider default.
+  Status CheckPresent(bool manager) const;
   // May lack the port. Empty: it has to be detected.
   std::string advertise() const;
   std::string listen() const;
@@ -36,13 +41,15 @@ class SWARM_EXPORT NodeAddresses {
   std::string data_path() const;
 
  private:
-  enum Slot : unsigned char { kAdvertise, kListen, kDataPath, kConfigured };
+  enum Slot : unsigned char { kAdvertise, kListen, kDataPath, kConfigured, kLocal };
+  Slot DataPathSlot() const { return texts_[kDataPath].empty() ? kAdvertise : kDataPath; }
   std::string Resolve(Slot slot) const;
 
   FileSystem& files_;
   const config::NodeConfig& config_;
   const Logger logger_;
   std::array<std::string, kAddressFiles.size()> texts_;
+  Status unreadable_;  // of a file that is there
 };
 
 }  // namespace swarm::node

@@ -130,8 +130,10 @@ Status Sockets::Open(const Endpoint& listen) {
   if (!error) packets_.open(packets.protocol(), error);
   if (!error) packets_.bind(packets, error);
   if (error) {
-    return {Code::kUnavailable, "cannot listen on " + where + ": " + error.message() +
-                                    "; perhaps a Docker Engine in a swarm runs on this machine"};
+    const char* hint = error == asio::error::address_in_use
+                           ? "; perhaps a Docker Engine in a swarm runs on this machine"
+                           : "; check that an interface has that address";
+    return {Code::kUnavailable, "cannot listen on " + where + ": " + error.message() + hint};
   }
   error_code ignored;  // the system may allow less
   packets_.set_option(asio::socket_base::receive_buffer_size(kReceiveBuffer), ignored);

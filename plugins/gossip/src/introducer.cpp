@@ -8,6 +8,7 @@
 
 #include "base/cluster_name.h"
 #include "base/host_port.h"
+#include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "gossip/frame.h"
 
@@ -75,12 +76,17 @@ void Introducer::OnNode(const pb::Node& node) {
   const std::string address = base::HostOf(node.status().addr());
   if (IsEngine(node) && IsUsable(address)) {
     engines_[node.id()] = address;
+    if (node.description().engine().labels().contains(std::string(constraint::kAgentVersionLabel)))
+      swarmds_.insert(node.id());
   } else {
     ForgetNode(node.id());
   }
 }
 
-void Introducer::ForgetNode(const std::string& id) { engines_.erase(id); }
+void Introducer::ForgetNode(const std::string& id) {
+  engines_.erase(id);
+  swarmds_.erase(id);
+}
 
 void Introducer::ReadKeys(const pb::Cluster& cluster) {
   std::vector<pb::EncryptionKey> found;
@@ -148,7 +154,11 @@ std::string Introducer::Seal(const PushPull& message) {
 }
 
 void Introducer::Report(const Answer& answer, const Status& status) {
-  if (!reported_.insert(answer.address).second) return;
+  // A swarmd does not answer while it restarts, and reports a closed port itself.
+  const auto is_there = [&](const std::string& node) {
+    return engines_.at(node) == answer.address;
+  };
+  if (std::ranges::any_of(swarmds_, is_there) || !reported_.insert(answer.address).second) return;
   context_.logger().Warn(
       "engine cannot be introduced to others: its containers are alone on overlay networks; check "
       "that port 7946 is open among all nodes",
@@ -177,7 +187,9 @@ void Introducer::OnViews(std::vector<Answer> answers) {
     return LookAgain(well);
   }
   const auto introductions = Introduce(views);
-  if ((introduced_ || introductions.empty()) && !std::exchange(split_reported_, true)) {
+  const bool has_engines = engines_.size() > swarmds_.size();
+  if (has_engines && (introduced_ || introductions.empty()) &&
+      !std::exchange(split_reported_, true)) {
     context_.logger().Warn(
         "engines do not find each other: overlay networks do not reach all of them; check that "
         "each can reach the address that the others advertise (docker swarm join "

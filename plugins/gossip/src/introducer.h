@@ -50,6 +50,7 @@ class Introducer final : public ComponentLogic {
   const IntroducerOptions options_;
   const std::unique_ptr<Dialer> dialer_;
   std::map<std::string, std::string> engines_;  // address by node
+  std::set<std::string> swarmds_;               // those of these nodes that run swarmd
   std::vector<std::string> keys_;               // the one to encrypt with first
   std::set<std::string> reported_;              // addresses that were reported as not reachable
   bool split_reported_ = false;

@@ -41,6 +41,7 @@ struct Endpoint {
   bool ready = true;                    // false: no new connections
   bool lost = false;                    // its node is dead
   bool doubtful = false;                // its node may be dead
+  bool outranked = false;               // a later task has its address
   // Its node is one of ours, which needs no source translation for published ports.
   bool on_swarmd = false;
 
@@ -51,7 +52,7 @@ struct Endpoint {
 enum class Standing : std::uint8_t { kSure, kDoubtful, kLost, kNotReady };
 
 inline Standing StandingOf(const Endpoint& endpoint) {
-  if (!endpoint.ready) return Standing::kNotReady;
+  if (!endpoint.ready || endpoint.outranked) return Standing::kNotReady;
   if (endpoint.lost) return Standing::kLost;
   return endpoint.doubtful ? Standing::kDoubtful : Standing::kSure;
 }

@@ -10,8 +10,9 @@
 namespace swarm::network_overlay {
 namespace {
 
-// A Docker Engine that is a member of the same cluster keeps the port until it leaves.
-constexpr Duration kRetry = std::chrono::seconds(30);
+// A Docker Engine that is a member of the same cluster keeps the port until it leaves, and
+// the address of a VPN may come late.
+constexpr Duration kRetry = std::chrono::seconds(2);
 
 // Tells which nodes take streams.
 class WatchedTransport final : public gossip::Transport {
@@ -60,7 +61,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     gossip::Participant::Parts parts{
         loop_, runtime_.clock(), runtime_.NewRandom(),
         std::make_unique<WatchedTransport>(
-            gossip::MakeSocketTransport(runtime_, loop_, {options_.address, options_.port}, log_),
+            gossip::MakeSocketTransport(runtime_, loop_, {options_.local, options_.port}, log_),
             [this](const gossip::Endpoint& to, bool works) {
               events_.seen(to.address, PortText("tcp", to.port), works);
             }),

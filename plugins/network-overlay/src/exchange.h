@@ -25,6 +25,7 @@ class Exchange {
   struct Options {
     std::string name;     // see gossip::ParticipantOptions
     std::string address;  // at which others reach this node
+    std::string local;    // at which it listens: the same, except behind NAT
     std::uint16_t port = 7946;
   };
   // What was seen of another node's port: "tcp/7946".

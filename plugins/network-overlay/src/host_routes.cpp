@@ -1,9 +1,11 @@
 #include "host_routes.h"
 
+#include <ifaddrs.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 
 #include "base/fd.h"
@@ -65,6 +67,29 @@ class KernelHostRoutes final : public HostRoutes {
 
 std::unique_ptr<HostRoutes> MakeHostRoutes(std::uint16_t tunnel_port) {
   return std::make_unique<KernelHostRoutes>(tunnel_port);
+}
+
+// Connecting a datagram socket sends nothing.
+std::string SourceTowards(const std::string& address) {
+  const auto ip = base::IpAddress::Parse(address);
+  if (!ip) return "";
+  const base::Fd probe(socket(ip->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  SocketAddress end(*ip, 1);
+  if (connect(probe.get(), end.get(), end.size()) != 0 || !end.ReadFrom(probe.get())) return "";
+  return end.address().ToString();
+}
+
+std::string InterfaceWith(const std::string& address) {
+  const auto ip = base::IpAddress::Parse(address);
+  ifaddrs* first = nullptr;
+  if (!ip || getifaddrs(&first) != 0) return "";
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, freeifaddrs);
+  const SocketAddress wanted(*ip, 0);
+  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != ip->family()) continue;
+    if (std::memcmp(one->ifa_addr, wanted.get(), wanted.size()) == 0) return one->ifa_name;
+  }
+  return "";
 }
 
 }  // namespace swarm::network_overlay

@@ -31,11 +31,12 @@ class KernelSwitch final : public Switch {
   Status Open() override;
   bool open() const override { return kernel_.has_value(); }
   Status Maintain() override;
+  bool EndHungHelper() override { return open() && holder_->EndIfHung(); }
   std::string firewall_problem() const override { return advice_; }
   void Remove() override;
   Status UseIpv6() override;
   bool uses_ipv6() const override { return uses_ipv6_; }
-  void SetTunnelAddress(const std::string& address) override;
+  void SetTunnelAddress(const std::string& address, const std::string& private_address) override;
 
   Status SetNetwork(const OverlayNetwork& network) override;
   void RemoveNetwork(std::string_view id) override;
@@ -55,6 +56,8 @@ class KernelSwitch final : public Switch {
 
   Status HoldAddress(std::string_view network, std::string_view address) override;
   void DropAddresses(std::string_view network, const std::vector<std::string>& addresses) override;
+  Result<bool> HoldOnly(std::string_view network,
+                        const std::vector<std::string>& addresses) override;
 
   Status SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) override;
 
@@ -96,6 +99,7 @@ class KernelSwitch final : public Switch {
   links::Prefix gateway_;
   UplinkEnds ends_;
   base::IpAddress tunnel_address_;
+  base::IpAddress local_address_;  // the same, except behind NAT
   bool uses_ipv6_ = false;
   std::map<std::string, SwitchNetwork, std::less<>> networks_;
   std::map<std::string, PluggedTask, std::less<>> tasks_;

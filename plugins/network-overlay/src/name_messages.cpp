@@ -52,7 +52,7 @@ NameMessage NameMessageOf(const Endpoint& endpoint) {
   record.set_endpoint_ipv6(endpoint.address6);
   record.mutable_aliases()->Assign(endpoint.aliases.begin(), endpoint.aliases.end());
   record.mutable_task_aliases()->Assign(endpoint.task_names.begin(), endpoint.task_names.end());
-  record.set_service_disabled(!endpoint.ready);
+  record.set_service_disabled(StandingOf(endpoint) == Standing::kNotReady);
   out.set_remote(!endpoint.member.empty());
   out.set_lost(endpoint.lost);
   out.set_doubtful(endpoint.doubtful);

@@ -1,6 +1,7 @@
 #include "name_publisher.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -21,6 +22,8 @@ namespace {
 constexpr const char* kNameProgram = "swarm-names";
 // Shorter than the timeouts of resolvers, so that they do not notice a killed helper.
 constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
+constexpr int kMostUnanswered = 4;
+constexpr int kLastChanceMilliseconds = 2000;
 
 // `call` is bind or connect. An abstract address belongs to its network namespace, so only who can
 // enter the switch reaches it, and it leaves no file.
@@ -115,9 +118,7 @@ void NamePublisher::SetAsker(const std::string& gateway_address, const Asker& as
   has_askers_ = true;
   if (restored_ && !supervise_) return Supervise();
   if (!channel_) return;
-  if (!SendNameMessage(channel_, NameMessageOf(NameMessage::SYNC)) || !ReadReplies(true)) {
-    DropHelper();
-  }
+  if (!SendSync() || !ReadReplies(true)) DropHelper();
 }
 
 void NamePublisher::RemoveAsker(const std::string& gateway_address) {
@@ -172,7 +173,7 @@ void NamePublisher::RemoveStale(bool remote_too) {
 
 void NamePublisher::Supervise() {
   if (!state_.listener) return;
-  if (channel_ && !ReadReplies(false)) DropHelper();
+  if (channel_ && !Ping()) DropHelper();
   if (!channel_) {
     std::optional<std::string> problem;
     if (const Status started = Start(); !started.ok()) {
@@ -188,6 +189,20 @@ void NamePublisher::Supervise() {
   supervise_ = loop_.After(kSuperviseEvery, [this] { Supervise(); });
 }
 
+bool NamePublisher::SendSync() {
+  ++unanswered_;
+  return SendNameMessage(channel_, NameMessageOf(NameMessage::SYNC));
+}
+
+// The thread that answers the tasks answers this too. A healthy helper is not waited for.
+bool NamePublisher::Ping() {
+  if (unanswered_ >= kMostUnanswered) {
+    pollfd answer{channel_.get(), POLLIN, 0};
+    TEMP_FAILURE_RETRY(poll(&answer, 1, kLastChanceMilliseconds));
+  }
+  return ReadReplies(false) && unanswered_ < kMostUnanswered && SendSync();
+}
+
 Status NamePublisher::Start() {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
@@ -199,6 +214,7 @@ Status NamePublisher::Start() {
   SWARM_ASSIGN_OR_RETURN(const std::string said,
                          RunHelper({options_.program, folder}, its_end.get()));
   its_end.Reset();
+  unanswered_ = 1;  // a handover ends with one
   if (!SendHandover(channel_, state_) || !ReadReplies(true)) {
     // One that is only slow would answer beside the next one.
     if (errno == EAGAIN) EndNameHelpers(options_.state_dir);
@@ -211,14 +227,18 @@ Status NamePublisher::Start() {
 
 bool NamePublisher::ReadReplies(bool until_sync) {
   while (const auto message = ReceiveNameMessage(channel_, until_sync ? 0 : MSG_DONTWAIT)) {
-    if (message->kind() == NameMessage::SYNC) return true;
-    log_.Warn("The name server for tasks reports a problem", {{"report", message->text()}});
+    if (message->kind() != NameMessage::SYNC) {
+      log_.Warn("The name server for tasks reports a problem", {{"report", message->text()}});
+    } else if (--unanswered_ == 0) {
+      return true;
+    }
   }
   return !until_sync && errno == EAGAIN;
 }
 
 // Supervise starts another one.
 void NamePublisher::DropHelper() {
+  hung_ |= errno == EAGAIN;
   log_.Warn("The name server for tasks has ended or hangs, and is started again");
   channel_.Reset();
   EndNameHelpers(options_.state_dir);

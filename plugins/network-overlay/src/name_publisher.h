@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "name_channel.h"
 #include "swarm/function.h"
@@ -56,14 +57,20 @@ class NamePublisher {
   // What is stale of other nodes goes after `delay`, unless an earlier call makes it go sooner.
   void ExpireStale(Duration delay);
 
+  // Whether a helper that did not answer was ended since the last call.
+  bool TakeHung() { return std::exchange(hung_, false); }
+
  private:
   Status Bind(const std::string& address);
   void Publish(const NameMessage& message);
   void PublishRemoval(NameMessage message);
   void RemoveStale(bool remote_too);
   void Supervise();
+  bool Ping();
+  bool SendSync();
   Status Start();
-  // Logs what the helper says. With `until_sync` it waits for SYNC. False: the helper is gone.
+  // Logs what the helper says. With `until_sync` it waits until each SYNC is answered. False: the
+  // helper is gone or, with errno EAGAIN, hangs.
   bool ReadReplies(bool until_sync);
   void DropHelper();
 
@@ -79,6 +86,8 @@ class NamePublisher {
   std::set<std::string> stale_;  // keys of the table
   bool restored_ = false;
   bool has_askers_ = false;
+  int unanswered_ = 0;  // SYNCs
+  bool hung_ = false;
   std::unique_ptr<Timer> supervise_;  // null: no helper is needed yet
   std::unique_ptr<Timer> expire_;
   SteadyTime expires_;

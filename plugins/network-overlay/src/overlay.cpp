@@ -5,11 +5,9 @@
 
 #include "addresses.h"
 #include "base/host_port.h"
-#include "host_firewall.h"
 #include "icmp_echoes.h"
 #include "records.h"
 #include "requirements.h"
-#include "subnet_overlaps.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -157,6 +155,8 @@ Status Overlay::OpenSwitch() {
   serves_names_ = true;
   if (stopped_) return Status::Ok();
   host_watch_ = std::make_unique<HostWatch>(*parts_.loop, [this] { RepairHost(); });
+  // It may be the switch of an earlier run.
+  ReconcileSoon();
   return Status::Ok();
 }
 
@@ -187,10 +187,7 @@ void Overlay::Restore() {
     ConnectRequest request;
     if (!request.task.ParseFromString(saved.task())) continue;
     const std::string id = request.task.id();
-    if (InodeOf(saved.network_namespace()) != saved.namespace_inode()) {
-      saved_.Forget(id);
-      continue;
-    }
+    if (InodeOf(saved.network_namespace()) != saved.namespace_inode()) continue;
     request.names.assign(saved.names().begin(), saved.names().end());
     auto plan = PlanTask(request, "");
     if (!plan.ok()) continue;
@@ -198,6 +195,7 @@ void Overlay::Restore() {
     Task& task = tasks_[id];
     task.plan = *std::move(plan);
     task.saved = std::move(saved);
+    task.restored = true;
     // Others would take the deletion of the former member's records for that of the new ones.
     if (!former_name_.empty()) task.saved.clear_record_ids();
     Status joined = Join(task);
@@ -209,14 +207,8 @@ void Overlay::Restore() {
       SetReady(task, true);
     }
   }
-  if (!switch_->open()) return;
-  for (const std::string& id : switch_->Plugged()) {
-    if (!tasks_.contains(id)) batch_.unplugged.push_back(id);
-  }
+  Reconcile();
   RunBatch();
-  for (const std::string& id : switch_->Networks()) {
-    if (!networks_.contains(id)) switch_->RemoveNetwork(id);
-  }
 }
 
 void Overlay::LimitCatchingUp() {
@@ -234,71 +226,6 @@ void Overlay::EndCatchingUp() {
   RunAfterChanges();
 }
 
-void Overlay::RepairHost() {
-  if (switch_->open()) {
-    if (const Status kept = switch_->Maintain(); !kept.ok()) {
-      parts_.log.Warn("Overlay networks are not what they should be on this node",
-                      {{"error", kept.message()}});
-    }
-    if (published_.NeedsRepair(*switch_)) ApplyPublished();
-    const std::string problem = switch_->firewall_problem();
-    parts_.describe(kFirewallLabel, problem.empty() ? std::nullopt : std::optional(problem));
-  }
-}
-
-void Overlay::Repair() {
-  FollowAddress();
-  ReportOverlaps();
-  RepairHost();
-  for (auto& [id, network] : networks_) {
-    if (!network.installed || catching_up_) continue;
-    ReportDisputes(network);
-    const auto wrong = switch_->Repair(id, network.peers.Owners(members_));
-    if (!wrong.ok()) {
-      parts_.log.Warn("An overlay network cannot be checked",
-                      {{"network", network.network.name}, {"error", wrong.status().message()}});
-    } else if (*wrong > 0) {
-      parts_.log.Warn("Entries of an overlay network were wrong in the kernel, and are mended",
-                      {{"network", network.network.name}, {"count", std::to_string(*wrong)}});
-    }
-  }
-  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
-}
-
-void Overlay::ReportOverlaps() {
-  std::vector<const TaskPlan*> plans;
-  plans.reserve(tasks_.size());
-  for (const auto& [id, task] : tasks_) plans.push_back(&task.plan);
-  auto routes = plans.empty() ? std::vector<links::Route>() : MachineRoutes();
-  if (!routes.ok()) return;
-  const auto now = DescribeOverlaps(plans, parts_.options.gateway_subnet, *std::move(routes));
-  if (now == std::exchange(overlaps_, now)) return;
-  parts_.describe(kSubnetsLabel, now);
-  if (!now) return parts_.log.Info("Subnets no longer overlap");
-  parts_.log.Warn("Subnets overlap", {{"problem", *now}});
-}
-
-void Overlay::ReportDisputes(Network& network) {
-  std::vector<RemotePeer> own;
-  for (const auto& [id, task] : tasks_) {
-    for (const PlannedNetwork& planned : task.plan.networks) {
-      if (planned.network.id == network.network.id)
-        own.push_back({planned.address, "", TunnelAddress()});
-    }
-  }
-  const std::set<std::string> reported = std::exchange(network.disputed, {});
-  for (const auto& [address, nodes] : network.peers.Disputes(own, members_)) {
-    network.disputed.insert(address);
-    if (reported.contains(address)) continue;
-    parts_.log.Warn(
-        "Tasks on two nodes have the same address, so only one of them is reached; if that stays, "
-        "replace one with `swarmctl service update --force`",
-        {{"network", network.network.name},
-         {"address", WithoutPrefix(address)},
-         {"nodes", *nodes.begin() + " " + *nodes.rbegin()}});
-  }
-}
-
 void Overlay::Stop(Function<void()> done) {
   stopped_ = true;
   const bool left = parts_.runtime.files().Exists(parts_.options.left_file);
@@ -314,6 +241,9 @@ void Overlay::Stop(Function<void()> done) {
   apply_.reset();
   forget_.reset();
   repair_.reset();
+  reconcile_.reset();
+  helper_watch_.reset();
+  hung_label_.reset();
   host_watch_.reset();
   caught_up_.reset();
   reach_.reset();

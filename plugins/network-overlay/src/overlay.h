@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/condition.h"
 #include "exchange.h"
 #include "host_watch.h"
 #include "members.h"
@@ -56,6 +57,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     Function<void(const char* label, std::optional<std::string>)> describe;
     // Says whether managers may place tasks with overlay networks here. At first they may.
     Function<void(bool)> offer;
+    conditions::Registry* conditions = nullptr;
   };
   explicit Overlay(Parts parts);
   ~Overlay();
@@ -82,7 +84,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     bool installed = false;                         // in the kernel
     std::set<std::string> tasks;                    // ids, of this node
     Endpoints endpoints;                            // of all nodes
-    Peers peers;                                    // of other nodes
+    Peers peers;                                    // of all nodes
     std::set<std::string> disputed;                 // addresses that the log has named
     std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
@@ -93,6 +95,15 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     SavedTask saved;
     std::string gateway_address;  // empty: it is not connected yet
     std::vector<PublishedService> host_ports;
+    bool restored = false;  // it ran before swarmd started
+    bool unsaved = false;   // its file is out of date
+  };
+  // What a NAT translates this node's addresses to; empty: there is no NAT.
+  struct PrivateAddresses {
+    std::string gossip;
+    std::string tunnels;
+
+    friend bool operator==(const PrivateAddresses&, const PrivateAddresses&) = default;
   };
   // What has come up since the kernel was last changed. Tasks that come or go together share the
   // steps that take as long for one as for many: removing cables, and changing the rules of ports.
@@ -112,16 +123,28 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Restore();
   void LimitCatchingUp();
   void EndCatchingUp();
-  void RepairHost();
-  void Repair();
-  void ReportDisputes(Network& network);
-  void ReportOverlaps();
   void UseTunnelKeys();
   void Measure(const Network& ingress);
 
+  // overlay_repair.cpp: compares what is there with what is wanted
+  void RepairHost();
+  void Repair();
+  void Reconcile();
+  void ReconcileSoon();
+  void WatchHelpers();
+  void ReportHung(const std::string& program);
+  void ReportDisputes(Network& network);
+  void ReportOverlaps();
+
   // overlay_address.cpp: where other nodes reach this one
   void Begin(const std::string& address);
+  std::string PrivateAddress(const char* purpose, const std::string& address,
+                             const std::string& last);
+  PrivateAddresses FindPrivateAddresses();
   void UseAddress();
+  const std::string& ListenAddress() const {
+    return private_.gossip.empty() ? address_ : private_.gossip;
+  }
   // Gossip stays at `address_`, where the other nodes look for this one.
   const std::string& TunnelAddress() const { return data_path_.empty() ? address_ : data_path_; }
   void StartExchange();
@@ -129,6 +152,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Rejoin(Network& network);
 
   // overlay_tasks.cpp: this node's tasks
+  Status TakeAddresses(const TaskPlan& plan, std::uint64_t version);
   void PostBatch();
   void RunBatch();
   void Complete(const std::string& task_id, Function<void(Result<ConnectedTask>)> done);
@@ -136,6 +160,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   Status Join(Task& task);
   void PutPeers(Task& task);
   Result<ConnectedTask> Plug(Task& task);
+  Status Save(Task& task);
   Status SetTaskRules(const Task& task, bool starting);
   void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
@@ -159,6 +184,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RemoveEndpoint(Network& network, const std::string& id);
   void OnPeer(Network& network, const RecordNews& news);
   void Route(const Network& network, const RemotePeer& changed);
+  void Settle(Network& network, const std::string& address);
+  bool HasIngressAddress(const Task& task) const;
   void Forget(const std::string& address);
   // `urgent`: the rules follow at once, however busy the node is.
   void Changed(const Network& network, bool urgent = false);
@@ -179,6 +206,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   Status no_overlays_;                  // why this node offers none
   std::string address_;
+  PrivateAddresses private_;
   std::string data_path_;       // empty: tunnels use `address_`
   std::string wanted_address_;  // as the managers or the configuration say it now
   std::string former_name_;     // of this node's member at an earlier address
@@ -206,6 +234,10 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;
+  std::unique_ptr<Timer> reconcile_;
+  std::unique_ptr<Timer> helper_watch_;
+  std::unique_ptr<Timer> hung_label_;  // removes it
+  const conditions::Condition hung_{parts_.conditions, conditions::kHelperHung};
   std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
   int last_withdrawal_ = 0;

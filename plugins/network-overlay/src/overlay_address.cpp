@@ -3,15 +3,24 @@
 #include <utility>
 
 #include "addresses.h"
+#include "host_routes.h"
 #include "overlay.h"
 #include "swarm/bind.h"
 
 namespace swarm::network_overlay {
+namespace {
+
+// Purposes of addresses, for SavedTasks::LastInterface.
+constexpr const char* kForGossip = "gossip";
+constexpr const char* kForTunnels = "tunnel";
+
+}  // namespace
 
 void Overlay::SetDataPathAddress(const std::string& address) {
   const std::string& configured = parts_.options.address;
   if (configured.empty()) {
-    data_path_ = IsLoopback(address) ? "" : address;
+    // The name of an interface that has just gone stays, and the switch refuses it.
+    data_path_ = base::IpAddress::Parse(address) && IsLoopback(address) ? "" : address;
   } else if (configured != address) {
     parts_.log.Warn("The data path address is ignored, because this plugin has the setting address",
                     {{"ignored", address}, {"address", configured}});
@@ -29,17 +38,39 @@ void Overlay::Begin(const std::string& address) {
                           .gateway_subnet = parts_.options.gateway_subnet},
                          parts_.log);
   UseTunnelKeys();
+  address_ = address;
   UseAddress();
   repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+  WatchHelpers();
+}
+
+// An address that the machine has never had is taken for that of a NAT. One that it has had may be
+// a VPN's, so no other interface takes its place. `last` stays while there is no route.
+std::string Overlay::PrivateAddress(const char* purpose, const std::string& address,
+                                    const std::string& last) {
+  if (IsLoopback(address) ||
+      !saved_.LastInterface(purpose, address, InterfaceWith(address)).empty())
+    return "";
+  const std::string source = SourceTowards(address);
+  return source.empty() ? last : source;
+}
+
+Overlay::PrivateAddresses Overlay::FindPrivateAddresses() {
+  return {PrivateAddress(kForGossip, address_, private_.gossip),
+          PrivateAddress(kForTunnels, TunnelAddress(), private_.tunnels)};
 }
 
 void Overlay::UseAddress() {
-  address_ = wanted_address_;
-  if (parts_.options.optional) DecideOffer(address_);
+  private_ = FindPrivateAddresses();
+  if (!private_.tunnels.empty()) {
+    parts_.log.Info("No interface has this node's address, so a NAT has to translate it",
+                    {{"address", TunnelAddress()}, {"private", private_.tunnels}});
+  }
+  if (parts_.options.optional) DecideOffer(ListenAddress());
   parts_.describe(kMembersLabel, members_.Roll(address_));
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address_);
-  switch_->SetTunnelAddress(reachable ? TunnelAddress() : "");
+  switch_->SetTunnelAddress(reachable ? TunnelAddress() : "", private_.tunnels);
   if (reachable && no_overlays_.ok()) StartExchange();
 }
 
@@ -60,7 +91,7 @@ void Overlay::StartExchange() {
                 });
   };
   exchange_ = std::make_unique<Exchange>(
-      parts_.runtime, parts_.log, Exchange::Options{*name, address_},
+      parts_.runtime, parts_.log, Exchange::Options{*name, address_, ListenAddress()},
       Exchange::Events{
           .news = on_loop([this](const RecordNews& news) { OnNews(news); }),
           .member = on_loop([this](const gossip::KnownMember& member) { OnMember(member); }),
@@ -75,11 +106,19 @@ void Overlay::StartExchange() {
 // Managers may see a node with several interfaces at any of them, so it keeps an address that it
 // still has. At a new address it is a new member, and all its records are new.
 void Overlay::FollowAddress() {
-  if (wanted_address_ == address_ || IsLoopback(wanted_address_)) return;
-  if (!IsLoopback(address_) && Switch::HostHasAddress(address_)) return;
-  parts_.log.Info("This node's address has changed, and its networks follow",
-                  {{"old", address_}, {"new", wanted_address_}});
-  if (data_path_ == address_) data_path_.clear();
+  const bool moved = wanted_address_ != address_ && !IsLoopback(wanted_address_) &&
+                     (IsLoopback(address_) || InterfaceWith(address_).empty());
+  if (!moved && FindPrivateAddresses() == private_) return;
+  if (moved) {
+    parts_.log.Info("This node's address has changed, and its networks follow",
+                    {{"old", address_}, {"new", wanted_address_}});
+    // A data path that the operator has named stays on its interface.
+    if (data_path_ == address_ &&
+        saved_.LastInterface(kForTunnels, address_, "") == InterfaceWith(wanted_address_)) {
+      data_path_ = wanted_address_;
+    }
+    address_ = wanted_address_;
+  }
   exchange_.reset();
   reach_.reset();
   members_ = {};
@@ -90,7 +129,7 @@ void Overlay::FollowAddress() {
   ingress_record_.clear();
   PutIngressRecords();
   for (auto& [id, task] : tasks_) {
-    task.saved.clear_record_ids();
+    if (moved) task.saved.clear_record_ids();
     PutPeers(task);
     if (task.saved.announced()) SetReady(task, true);
   }

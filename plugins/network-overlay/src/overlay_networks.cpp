@@ -114,6 +114,7 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
       addresses.push_back(endpoint.address);
       SetEndpoint(network, std::move(endpoint));
     }
+    for (const std::string& address : network.peers.Contested()) Settle(network, address);
   }
   if (member.alive || stopped_) return;
   // Senders of UDP choose anew. Connections of TCP stay, because its tasks may run on.
@@ -130,7 +131,10 @@ void Overlay::OnSpread(std::uint64_t id) {
 }
 
 void Overlay::OnPeer(Network& network, const RecordNews& news) {
-  if (const auto old = network.peers.Remove(news.record.key)) Route(network, *old);
+  if (const auto old = network.peers.Remove(news.record.key)) {
+    Route(network, *old);
+    Settle(network, old->address);
+  }
   if (news.gone) return;
   const auto peer = DecodePeer(news.record.value);
   const bool fits = peer.ok() && std::any_of(network.network.subnets.begin(),
@@ -146,7 +150,35 @@ void Overlay::OnPeer(Network& network, const RecordNews& news) {
   }
   network.peers.Set(news.record.key, news.record.owner, *peer);
   if (network.network.ingress) Changed(network);
+  if (network.peers.ClaimsOf(peer->address).size() > 1) return Settle(network, peer->address);
   Route(network, *peer);
+}
+
+// Several tasks claim the address, or did so until now. Only its owner gets packets, names and
+// connections.
+void Overlay::Settle(Network& network, const std::string& address) {
+  const std::vector<RemotePeer> claims = network.peers.ClaimsOf(address);
+  if (claims.empty()) return;
+  for (const RemotePeer& claim : claims) Route(network, claim);
+  const std::string plain = WithoutPrefix(address);
+  std::vector<Endpoint> changed;
+  for (const auto& [id, endpoint] : network.endpoints) {
+    if (endpoint.address == plain &&
+        endpoint.outranked != network.peers.IsOutranked(plain, endpoint.member, members_)) {
+      changed.push_back(endpoint);
+    }
+  }
+  for (Endpoint& endpoint : changed) SetEndpoint(network, std::move(endpoint));
+  if (!network.network.ingress) return;
+  Changed(network);
+  ReconcileSoon();
+}
+
+bool Overlay::HasIngressAddress(const Task& task) const {
+  if (!task.plan.ingress || task.gateway_address.empty()) return false;
+  const auto ingress = networks_.find(task.plan.ingress->network.id);
+  return ingress != networks_.end() &&
+         !ingress->second.peers.IsOutranked(task.plan.ingress->address, "", members_);
 }
 
 // Tells the kernel where the address of a record lives, after the record has come or gone.
@@ -163,6 +195,7 @@ void Overlay::Route(const Network& network, const RemotePeer& changed) {
 void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.lost = members_.IsLost(endpoint.member);
   endpoint.doubtful = members_.IsDoubtful(endpoint.member);
+  endpoint.outranked = network.peers.IsOutranked(endpoint.address, endpoint.member, members_);
   withdrawn_ |= !endpoint.ready;
   if (!network.network.ingress) names_.Set(endpoint);
   // The name leads there from now on, and without rules a connection would hang.
@@ -299,7 +332,8 @@ void Overlay::ApplyPublished() {
   if (ingress != networks_.end()) {
     GatewayAddresses here;
     for (const auto& [id, task] : tasks_) {
-      if (task.plan.ingress) here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
+      if (HasIngressAddress(task))
+        here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
     }
     std::set<std::string> swarmds;
     std::set<std::string> nodes;  // one that has moved has two records for a while

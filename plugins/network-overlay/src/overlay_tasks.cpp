@@ -37,6 +37,14 @@ std::string HostResolvConf(FileSystem& files, bool behind_stub) {
   return upstream.ok() ? *upstream : *own;
 }
 
+bool ShareAnAddress(const TaskPlan& a, const TaskPlan& b) {
+  const auto same = [](const PlannedNetwork& x, const PlannedNetwork& y) {
+    return x.address == y.address && x.network.id == y.network.id;
+  };
+  return (a.ingress && b.ingress && same(*a.ingress, *b.ingress)) ||
+         std::ranges::find_first_of(a.networks, b.networks, same) != a.networks.end();
+}
+
 }  // namespace
 
 std::string Overlay::NewRecordId() {
@@ -59,6 +67,12 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
   if (inode == 0) {
     return done(Status(Code::kNotFound,
                        "task " + id + " has no network namespace at " + request.network_namespace));
+  }
+  // A task keeps its first version, because engines misunderstand a record that changes.
+  if (!tasks_.contains(id)) {
+    const std::uint64_t version = request.task.meta().version().index();
+    if (Status taken = TakeAddresses(*plan, version); !taken.ok()) return done(std::move(taken));
+    tasks_[id].saved.set_version(version);
   }
   Task& task = tasks_[id];
   if (task.saved.namespace_inode() != inode) task.gateway_address.clear();
@@ -85,6 +99,22 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
   // The kernels of other nodes learn a wrong place for the task if its packets come first.
   exchange_->Spread(NetworksOfTask(task), kSpreadLimit,
                     Bind(std::weak_ptr(parts_.loop), weak_from_this(), std::move(enqueue)));
+}
+
+// Managers give away the addresses of a node that is down, and its tasks may still be stopping when
+// it gets a new one.
+Status Overlay::TakeAddresses(const TaskPlan& plan, std::uint64_t version) {
+  std::vector<std::string> earlier;
+  for (const auto& [id, other] : tasks_) {
+    if (!ShareAnAddress(plan, other.plan)) continue;
+    if (version != 0 && other.saved.version() > version) {
+      return {Code::kAlreadyExists,
+              "the managers have given the address of task " + plan.task_id + " to task " + id};
+    }
+    earlier.push_back(id);
+  }
+  for (const std::string& id : earlier) RemoveTask(id);
+  return Status::Ok();
 }
 
 // It runs after the calls that wait on the loop already, so no task waits for others to come.
@@ -178,8 +208,14 @@ void Overlay::PutPeers(Task& task) {
     std::string& id = ids[planned.network.id];
     if (id.empty()) id = NewRecordId();
     if (!exchange_) return;
-    const RemotePeer peer{planned.address, MacOf(planned.address), TunnelAddress()};
+    const RemotePeer peer{planned.address, MacOf(planned.address), TunnelAddress(),
+                          task.saved.version()};
     exchange_->Put({planned.network.id, kPeerTable, id, EncodePeer(peer), ""});
+    const auto network = networks_.find(planned.network.id);
+    if (network == networks_.end()) return;
+    Peers& peers = network->second.peers;
+    peers.Set(id, "", peer);
+    if (peers.ClaimsOf(peer.address).size() > 1) Settle(network->second, peer.address);
   };
   for (const PlannedNetwork& planned : task.plan.networks) put(planned);
   if (task.plan.ingress) put(*task.plan.ingress);
@@ -224,8 +260,14 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   if (plan.needs_name_server) out.resolv_conf = "nameserver " + switch_->gateway_address() + "\n";
   out.resolv_conf += plan.resolv_conf;
   // A task that runs has its file already, and must keep its networks if the disk is full.
-  if (Status saved = saved_.Save(plan.task_id, task.saved); !saved.ok() && starting) return saved;
+  if (Status saved = Save(task); !saved.ok() && starting && !task.restored) return saved;
   return out;
+}
+
+Status Overlay::Save(Task& task) {
+  Status saved = saved_.Save(task.plan.task_id, task.saved);
+  task.unsaved = !saved.ok();
+  return saved;
 }
 
 Status Overlay::SetTaskRules(const Task& task, bool starting) {
@@ -312,7 +354,7 @@ void Overlay::SetReady(Task& task, bool ready) {
   } else if (exchange_) {
     for (gossip::Record& record : records) exchange_->Put(std::move(record));
   }
-  (void)saved_.Save(task.plan.task_id, task.saved);
+  (void)Save(task);
 }
 
 void Overlay::Announce(const std::string& task_id) {
@@ -375,6 +417,8 @@ void Overlay::LeaveNetwork(Task& task, const std::string& id) {
   }
   if (const auto peer = ids.find(id); peer != ids.end()) {
     if (exchange_) exchange_->Remove(id, kPeerTable, peer->second);
+    if (const auto own = network->second.peers.Remove(peer->second))
+      Settle(network->second, own->address);
     ids.erase(peer);
   }
   network->second.tasks.erase(task.plan.task_id);

@@ -30,13 +30,16 @@ OverlayOptions OptionsOf(InstanceContext& context) {
 }  // namespace
 
 Result<std::unique_ptr<OverlayUnit>> OverlayUnit::Create(InstanceContext& context) {
-  return std::make_unique<OverlayUnit>(context.runtime(), context.logger(), OptionsOf(context));
+  return std::make_unique<OverlayUnit>(context.runtime(), context.logger(), OptionsOf(context),
+                                       context.Find<conditions::Registry>());
 }
 
-OverlayUnit::OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options)
+OverlayUnit::OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options,
+                         conditions::Registry* conditions)
     : runtime_(runtime),
       log_(std::move(log)),
       options_(std::move(options)),
+      conditions_(conditions),
       loop_(runtime.NewLoop("overlay-networks", LoopKind::kBlocking)) {}
 
 OverlayUnit::~OverlayUnit() { loop_->Stop(); }
@@ -68,7 +71,7 @@ Status OverlayUnit::Begin() {
                        labels_.erase(label);
                        if (text) labels_[label] = *std::move(text);
                      },
-                     [this](bool offers) { offers_overlays_ = offers; }});
+                     [this](bool offers) { offers_overlays_ = offers; }, conditions_});
   // The node registers before a manager tells it its address, so until then every address counts.
   if (options_.optional)
     overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);

@@ -19,7 +19,8 @@ namespace swarm::network_overlay {
 class OverlayUnit final : public Provides<TaskNetworks>, public attachment::PeerSource {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
-  OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options);
+  OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options,
+              conditions::Registry* conditions = nullptr);
   ~OverlayUnit() override;
 
   void Start(Function<void(Status)> done) noexcept override;
@@ -48,6 +49,7 @@ class OverlayUnit final : public Provides<TaskNetworks>, public attachment::Peer
   Runtime& runtime_;
   const Logger log_;
   OverlayOptions options_;
+  conditions::Registry* const conditions_;
   const std::shared_ptr<Loop> loop_;
   std::shared_ptr<Overlay> overlay_;  // null: this node cannot make networks
   Status unable_;                     // why not

@@ -1,7 +1,8 @@
-// Which addresses of one network live on which other nodes.
+// Which addresses of one network live on which nodes.
 //
 // Several records can name one address. The records of a dead node stay for a while, and managers
-// may have given its addresses to other tasks by then.
+// may have given its addresses to other tasks by then. If the node returns, it claims them until a
+// manager tells it to stop its tasks.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +19,26 @@ namespace swarm::network_overlay {
 
 class Peers {
  public:
-  // `id`: the record's key. `member`: who has written it.
+  // `id`: the record's key. `member`: who has written it; empty: this node.
   void Set(const std::string& id, std::string member, const RemotePeer& peer);
   // Returns what the record has said.
   std::optional<RemotePeer> Remove(const std::string& id);
-  bool empty() const { return claims_.empty(); }
+  // Whether no other node claims anything.
+  bool empty() const;
 
-  // Where the packets for an address go: to a member that lives, and of several to the one that has
-  // claimed it last.
+  // Where the packets for an address go: to a member that lives, and of several to the one with the
+  // later task, or else the later claim. Nothing: to no other node.
   std::optional<RemotePeer> Owner(const std::string& address, const Members& members) const;
   // The same for every address.
   std::vector<RemotePeer> Owners(const Members& members) const;
-  // The addresses that several living nodes claim, each with these nodes. `own`: what this node
-  // claims.
-  std::map<std::string, std::set<std::string>> Disputes(const std::vector<RemotePeer>& own,
-                                                        const Members& members) const;
+  // The addresses that several living nodes claim, each with these nodes.
+  std::map<std::string, std::set<std::string>> Disputes(const Members& members) const;
+  // Whether a living member has a later task at this member's address.
+  bool IsOutranked(const std::string& address, const std::string& member,
+                   const Members& members) const;
+  std::vector<RemotePeer> ClaimsOf(const std::string& address) const;
+  // The addresses with several claims.
+  std::vector<std::string> Contested() const;
 
  private:
   struct Claim {
@@ -42,9 +48,11 @@ class Peers {
   };
   using Claims = std::map<std::string, Claim>;  // by id
 
-  static const RemotePeer& Best(const Claims& claims, const Members& members);
+  const Claims& Find(const std::string& address) const;
+  static bool HasLater(const Claims& claims, std::uint64_t version, const Members& members);
+  static const Claim& Best(const Claims& claims, const Members& members);
 
-  std::map<std::string, Claims> claims_;          // by address; none is empty
+  std::map<std::string, Claims> claims_;          // by address without prefix; none is empty
   std::map<std::string, std::string> addresses_;  // by id
   std::uint64_t last_number_ = 0;
 };

@@ -45,6 +45,19 @@ bool BindToIpv6(int socket, const std::string& address, std::uint16_t port) {
   return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
 }
 
+// Connections that an earlier server has closed keep their port for a minute. The option that
+// passes them would let other programs bind the port too, so it is set only for a second attempt.
+bool BindBesideClosed(int socket, Protocol protocol, const std::string& address,
+                      std::uint16_t port) {
+  const auto bind_to = IsIpv6(address) ? BindToIpv6 : BindTo;
+  const auto reuse = [socket](int on) {
+    return setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0;
+  };
+  if (bind_to(socket, address, port)) return true;
+  return errno == EADDRINUSE && protocol == Protocol::kTcp && reuse(1) &&
+         bind_to(socket, address, port) && reuse(0);
+}
+
 // Both families have the port in the same place.
 std::uint16_t BoundPort(int socket) {
   sockaddr_in own{};
@@ -142,7 +155,7 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port,
            setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, uplink_.data(), uplink_.size()) == 0;
   };
   if (first.get() < 0 || !hide(first.get()) ||
-      !(at_ipv6 ? BindToIpv6 : BindTo)(first.get(), address, port))
+      !BindBesideClosed(first.get(), protocol, address, port))
     return WhyNot(protocol, port, address);
   const std::uint16_t taken = BoundPort(first.get());
 

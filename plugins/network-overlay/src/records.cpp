@@ -37,6 +37,7 @@ std::string EncodePeer(const RemotePeer& peer) {
   record.set_endpoint_ip(peer.address);
   record.set_endpoint_mac(peer.mac);
   record.set_tunnel_endpoint_ip(peer.node);
+  record.set_version(peer.version);
   return record.SerializeAsString();
 }
 
@@ -54,7 +55,8 @@ Result<RemotePeer> DecodePeer(std::string_view value) {
   if (!node || node->unspecified() || node->loopback() || node->multicast()) {
     return Bad("the node's address", record.tunnel_endpoint_ip());
   }
-  return RemotePeer{record.endpoint_ip(), record.endpoint_mac(), record.tunnel_endpoint_ip()};
+  return RemotePeer{record.endpoint_ip(), record.endpoint_mac(), record.tunnel_endpoint_ip(),
+                    record.version()};
 }
 
 std::string EncodeEndpoint(const Endpoint& endpoint) {

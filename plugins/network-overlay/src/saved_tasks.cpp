@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <cerrno>
 #include <utility>
 
 #include "switch_lock.h"
@@ -52,6 +53,25 @@ void SavedTasks::Forget(const std::string& task_id) {
   (void)files_.Remove(folder_ + "/" + std::string(kTaskPrefix) + task_id);
 }
 
+void SavedTasks::Retain(const std::set<std::string>& task_ids) {
+  const auto names = files_.List(folder_);
+  if (!names.ok()) return;
+  for (const std::string& name : *names) {
+    const bool ended =
+        name.starts_with(kTaskPrefix) && !task_ids.contains(name.substr(kTaskPrefix.size()));
+    if (ended || name.ends_with(".new")) (void)files_.Remove(folder_ + "/" + name);
+  }
+}
+
+std::string SavedTasks::LastInterface(const std::string& purpose, const std::string& address,
+                                      const std::string& now) {
+  const std::string name = purpose + "-interface";
+  std::string kept = Kept(name, address);
+  if (now.empty() || now == kept) return kept;
+  (void)Write(name, now + " " + address);
+  return now;
+}
+
 std::string SavedTasks::LastName() {
   const auto known = ReadFile(files_, folder_ + "/" + kMemberFile);
   return known.ok() ? known->substr(0, known->find(' ')) : "";
@@ -76,13 +96,16 @@ void SavedTasks::SetIngressPorts(bool has) {
   (void)(has ? Write(kIngressPortsFile, "") : files_.Remove(folder_ + "/" + kIngressPortsFile));
 }
 
-Result<std::string> SavedTasks::KeptFor(const std::string& name, const std::string& address,
-                                        const std::string& fresh) {
+std::string SavedTasks::Kept(const std::string& name, const std::string& address) {
   const auto known = ReadFile(files_, folder_ + "/" + name);
   const std::size_t space = known.ok() ? known->find(' ') : std::string::npos;
-  if (space != std::string::npos && known->substr(space + 1) == address) {
-    return known->substr(0, space);
-  }
+  return space != std::string::npos && known->substr(space + 1) == address ? known->substr(0, space)
+                                                                           : "";
+}
+
+Result<std::string> SavedTasks::KeptFor(const std::string& name, const std::string& address,
+                                        const std::string& fresh) {
+  if (std::string kept = Kept(name, address); !kept.empty()) return kept;
   SWARM_RETURN_IF_ERROR(Write(name, fresh + " " + address));
   return fresh;
 }
@@ -119,6 +142,11 @@ Status SavedTasks::Write(const std::string& name, const std::string& content) {
 std::uint64_t InodeOf(const std::string& path) {
   struct stat info{};
   return stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
+}
+
+bool IsGone(const std::string& path) {
+  struct stat info{};
+  return lstat(path.c_str(), &info) != 0 && errno == ENOENT;
 }
 
 }  // namespace swarm::network_overlay

@@ -1,6 +1,7 @@
 // The connected tasks of this node on disk, so that a restart of swarmd finds them again.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,13 @@ class SavedTasks {
   // Leaves out the task's registry login.
   Status Save(const std::string& task_id, SavedTask task);
   void Forget(const std::string& task_id);
+  // Removes the files of all other tasks, and those that a failed write has left.
+  void Retain(const std::set<std::string>& task_ids);
+
+  // The interface that has this node's address for `purpose`, or has had it last. `now`: the one
+  // that has it at present. Empty: none.
+  std::string LastInterface(const std::string& purpose, const std::string& address,
+                            const std::string& now);
 
   // What NameFor has returned last, also in an earlier run; empty: nothing.
   std::string LastName();
@@ -44,6 +52,7 @@ class SavedTasks {
   void SaveNode(const pb::Node& node);
 
  private:
+  std::string Kept(const std::string& name, const std::string& address);
   Result<std::string> KeptFor(const std::string& name, const std::string& address,
                               const std::string& fresh);
   Status Write(const std::string& name, const std::string& content);
@@ -54,5 +63,8 @@ class SavedTasks {
 
 // The inode tells a namespace from a later one at the same path; 0: there is none.
 std::uint64_t InodeOf(const std::string& path);
+// Whether the process or the file of that path is gone. A process that has only ended its first
+// thread, or entered another namespace, is not.
+bool IsGone(const std::string& path);
 
 }  // namespace swarm::network_overlay

@@ -19,13 +19,6 @@ namespace {
 
 constexpr std::chrono::seconds kNamespaceEnds{3};
 
-bool HasAddress(const links::Links& host, std::string_view address) {
-  const auto wanted = base::IpAddress::Parse(address);
-  const auto own = host.AllAddresses();
-  return own.ok() &&
-         std::ranges::any_of(*own, [&](const auto& one) { return one.address == wanted; });
-}
-
 }  // namespace
 
 std::unique_ptr<Switch> Switch::Make(SwitchOptions options, Logger log) {
@@ -45,13 +38,6 @@ Status Switch::MissingRights() {
 }
 
 bool Switch::KernelHasIpv6() { return !links::ReadSetting(kIpv6Forwarding).empty(); }
-
-bool Switch::HostHasAddress(std::string_view address) {
-  const auto host = links::NetworkNamespace::Current();
-  if (!host.ok()) return false;
-  const auto links = links::Links::Of(*host);
-  return links.ok() && HasAddress(*links, address);
-}
 
 void Switch::AllowManyNeighbours(const Logger& log) {
   // Docker Engines set the same.
@@ -170,26 +156,21 @@ Status KernelSwitch::RemoveOrphans() {
 }
 
 Status KernelSwitch::ReadTunnelAddress() {
-  tunnel_address_ = {};
+  tunnel_address_ = local_address_ = {};
   if (options_.tunnel_address.empty()) return Status::Ok();
   const auto wanted = base::IpAddress::Parse(options_.tunnel_address);
   if (!wanted) {
     return {Code::kInvalidArgument,
             "the address for tunnels " + options_.tunnel_address + " is no IP address"};
   }
-  if (HasAddress(kernel_->host_links, options_.tunnel_address)) {
-    tunnel_address_ = *wanted;
-  } else {
-    tunnel_address_ = base::IpAddress::Unspecified(wanted->ipv6());
-    log_.Warn(
-        "No interface has the address for tunnels; other nodes hear this one only if a router "
-        "translates to it",
-        {{"address", options_.tunnel_address}});
-  }
+  tunnel_address_ = *wanted;
+  local_address_ = base::IpAddress::Parse(options_.private_address).value_or(*wanted);
   return Status::Ok();
 }
 
-void KernelSwitch::SetTunnelAddress(const std::string& address) {
+void KernelSwitch::SetTunnelAddress(const std::string& address,
+                                    const std::string& private_address) {
+  options_.private_address = private_address;
   options_.tunnel_address = address;
   if (!open()) return;
   // Its rules stay, so nothing leaves in the clear. Repair removes the old states and policies.

@@ -51,6 +51,9 @@ struct RemotePeer {
   std::string address;  // "10.0.1.7/24"
   std::string mac;      // "02:42:0a:00:01:07"
   std::string node;     // the other node's address for tunnels
+  // Of the task in the managers' store, so a later owner of the address has a higher one. 0:
+  // unknown.
+  std::uint64_t version = 0;
 
   friend auto operator<=>(const RemotePeer&, const RemotePeer&) = default;
 };
@@ -88,6 +91,7 @@ struct SwitchOptions {
   std::string tunnel_address;  // of this node for tunnels; empty: tasks reach only each other
   std::uint16_t tunnel_port = 4789;
   std::string gateway_subnet = "169.254.64.0/18";  // of the tasks' addresses at the gateway
+  std::string private_address = {};  // that a NAT translates to `tunnel_address`; empty: no NAT
 };
 
 // Threading: one caller at a time. Calls reach the kernel before they return.
@@ -97,8 +101,6 @@ class Switch {
   // Why this process cannot have one; OK if it can.
   static Status MissingRights();
   static bool KernelHasIpv6();
-  // Whether an interface in the calling thread's namespace has it.
-  static bool HostHasAddress(std::string_view address);
   // Raises the host's limits of ARP and NDP entries, which count those of all namespaces.
   static void AllowManyNeighbours(const Logger& log);
   virtual ~Switch() = default;
@@ -111,6 +113,9 @@ class Switch {
   // Makes right what others have changed since: a firewall was started on the host, the helper was
   // killed. To be called every few seconds.
   virtual Status Maintain() = 0;
+  // Kills the helper if it has not run during the last few calls, which are to be some seconds
+  // apart. Returns whether it did; Maintain then starts another one.
+  virtual bool EndHungHelper() = 0;
   // What the operator has to do about the host's firewall, as Maintain has found; empty: nothing.
   virtual std::string firewall_problem() const = 0;
 
@@ -118,8 +123,8 @@ class Switch {
   virtual Status UseIpv6() = 0;
   virtual bool uses_ipv6() const = 0;
 
-  // Replaces SwitchOptions::tunnel_address. Each network and its peers must then be set again.
-  virtual void SetTunnelAddress(const std::string& address) = 0;
+  // Replaces those of SwitchOptions. Each network and its peers must then be set again.
+  virtual void SetTunnelAddress(const std::string& address, const std::string& private_address) = 0;
 
   virtual Status SetNetwork(const OverlayNetwork& network) = 0;
   virtual void RemoveNetwork(std::string_view id) = 0;
@@ -151,6 +156,9 @@ class Switch {
   virtual Status HoldAddress(std::string_view network, std::string_view address) = 0;
   virtual void DropAddresses(std::string_view network,
                              const std::vector<std::string>& addresses) = 0;
+  // Makes it answer for these and no others. Returns whether anything was different.
+  virtual Result<bool> HoldOnly(std::string_view network,
+                                const std::vector<std::string>& addresses) = 0;
 
   // Sends packets with these marks back to where their connection came from. Replaces earlier ones
   // of that family.

@@ -1,11 +1,29 @@
 #include <algorithm>
+#include <set>
 
 #include "addresses.h"
 #include "kernel_switch.h"
 #include "links/connections.h"
+#include "links/nft.h"
 #include "switch_names.h"
 
 namespace swarm::network_overlay {
+namespace {
+
+// The keys of the map that HoldAddress writes, in the calling thread's namespace.
+std::set<std::string> HeldMacs() {
+  constexpr std::size_t kMacLength = 17;
+  constexpr std::string_view kAfterKey = " : 02:";
+  const std::string text = links::RunNft("list map bridge gateway held").output;
+  std::set<std::string> out;
+  for (auto at = text.find(kAfterKey, kMacLength); at != text.npos;
+       at = text.find(kAfterKey, at + 1)) {
+    out.insert(text.substr(at - kMacLength, kMacLength));
+  }
+  return out;
+}
+
+}  // namespace
 
 Status KernelSwitch::NotOpen() const {
   return {Code::kFailedPrecondition, "the node's switch for overlay networks is not open"};
@@ -20,9 +38,12 @@ void KernelSwitch::Report(const Status& status, std::string_view message,
 Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
   if (!open()) return NotOpen();
   const bool tunnels = !options_.tunnel_address.empty();
-  SWARM_ASSIGN_OR_RETURN(
-      SwitchNetwork made,
-      SwitchNetwork::Make(*kernel_, network, tunnels, tunnel_address_, options_.tunnel_port));
+  // Behind NAT the routes choose the source, but IPsec's policies match only one.
+  const bool any_source = local_address_ != tunnel_address_ && !network.encrypted;
+  const auto source =
+      any_source ? base::IpAddress::Unspecified(local_address_.ipv6()) : local_address_;
+  SWARM_ASSIGN_OR_RETURN(SwitchNetwork made, SwitchNetwork::Make(*kernel_, network, tunnels, source,
+                                                                 options_.tunnel_port));
   if (network.encrypted && tunnels) {
     if (const Status status = Encrypt(made); !status.ok()) {
       Report(SwitchNetwork::Remove(*kernel_, network.id), "Cannot remove a network", network.id);
@@ -39,9 +60,9 @@ Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
 // The rules come before any peer is known, so no packet leaves the node in the clear.
 Status KernelSwitch::Encrypt(const SwitchNetwork& network) {
   if (!encryption_) {
-    SWARM_ASSIGN_OR_RETURN(
-        SwitchEncryption made,
-        SwitchEncryption::Make(kernel_->host, name(), tunnel_address_, options_.tunnel_port));
+    SWARM_ASSIGN_OR_RETURN(SwitchEncryption made,
+                           SwitchEncryption::Make(kernel_->host, name(), local_address_,
+                                                  tunnel_address_, options_.tunnel_port));
     SWARM_RETURN_IF_ERROR(made.Possible(kernel_->inside));
     SWARM_RETURN_IF_ERROR(made.SetKeys(keys_));
     encryption_.emplace(std::move(made));
@@ -155,6 +176,33 @@ void KernelSwitch::DropAddresses(std::string_view network,
   if (RulesInSwitch(script).ok()) return;
   // One of them was never held.
   for (const std::string& command : commands) static_cast<void>(RulesInSwitch(command));
+}
+
+Result<bool> KernelSwitch::HoldOnly(std::string_view network,
+                                    const std::vector<std::string>& addresses) {
+  if (!open()) return NotOpen();
+  SWARM_ASSIGN_OR_RETURN(const links::Link bridge, kernel_->links.Find(BridgeName(network)));
+  SWARM_ASSIGN_OR_RETURN(const auto actual, kernel_->links.Addresses(bridge.index));
+  std::set<std::string> on_bridge;
+  for (const links::Prefix& one : actual) {
+    if (one.bits == 32) on_bridge.insert(links::AddressText(one.address));
+  }
+  std::set<std::string> in_map;
+  SWARM_RETURN_IF_ERROR(InSwitch([&] { in_map = HeldMacs(); }));
+  bool differed = false;
+  for (const std::string& address : std::set(addresses.begin(), addresses.end())) {
+    if (on_bridge.erase(WithoutPrefix(address)) + in_map.erase(MacOf(address)) == 2) continue;
+    differed = true;
+    SWARM_RETURN_IF_ERROR(HoldAddress(network, address));
+  }
+  for (const std::string& address : on_bridge) {
+    SWARM_RETURN_IF_ERROR(kernel_->links.RemoveAddress(bridge.index, *links::ParsePrefix(address)));
+  }
+  std::string script;
+  for (const std::string& mac : in_map)
+    script += "delete element bridge gateway held { " + mac + " }\n";
+  if (!script.empty()) SWARM_RETURN_IF_ERROR(RulesInSwitch(script));
+  return differed || !on_bridge.empty() || !in_map.empty();
 }
 
 Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) {

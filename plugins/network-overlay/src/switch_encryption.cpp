@@ -52,13 +52,15 @@ std::uint32_t SecurityIndex(const base::IpAddress& from, const base::IpAddress& 
 
 Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& host,
                                                 const std::string& name,
-                                                const base::IpAddress& local, std::uint16_t port) {
+                                                const base::IpAddress& local,
+                                                const base::IpAddress& advertised,
+                                                std::uint16_t port) {
   std::unique_ptr<links::Security> security;
   SWARM_RETURN_IF_ERROR(host.Inside([&] {
     security = links::Security::Open(SecurityGroup(name));
     return security ? Status::Ok() : Refused(errno);
   }));
-  return SwitchEncryption(std::move(security), name, local, port);
+  return SwitchEncryption(std::move(security), name, local, advertised, port);
 }
 
 Status SwitchEncryption::Possible(const links::NetworkNamespace& inside) const {
@@ -112,18 +114,20 @@ Status SwitchEncryption::Apply(bool remove_others) {
   for (const auto& [id, network] : networks_) {
     nodes.insert(network.nodes.begin(), network.nodes.end());
   }
-  std::erase_if(
-      nodes, [this](const auto& node) { return node == local_ || node.ipv6() != local_.ipv6(); });
+  std::erase_if(nodes, [this](const auto& node) {
+    return node == advertised_ || node.ipv6() != local_.ipv6();
+  });
   std::vector<links::SecurityState> states;
   std::vector<links::SecurityPolicy> policies;
   for (const base::IpAddress& node : nodes) {
     for (const TunnelKey& key : keys_) {
-      states.push_back(StateFor(local_, node, key));
-      states.push_back(StateFor(node, local_, key));
+      // Indexes and keys follow from the addresses that both ends know.
+      states.emplace_back(StateFor(advertised_, node, key)).from = local_;
+      states.emplace_back(StateFor(node, advertised_, key)).to = local_;
     }
     // The newest key may not have reached all nodes. Without a key, packets are dropped.
     const TunnelKey* sending = keys_.empty() ? nullptr : &keys_[keys_.size() > 1 ? 1 : 0];
-    const std::uint32_t index = sending ? SecurityIndex(local_, node, sending->time) : 1;
+    const std::uint32_t index = sending ? SecurityIndex(advertised_, node, sending->time) : 1;
     policies.push_back({local_, node, port_, kMark, index});
   }
   std::vector<links::SecurityState> old_states;

@@ -24,9 +24,10 @@ std::uint32_t SecurityIndex(const base::IpAddress& from, const base::IpAddress& 
 
 class SwitchEncryption {
  public:
-  // `local`: this node's address for tunnels.
+  // `local`: this node's address for tunnels. `advertised`: the one that other nodes see.
   static Result<SwitchEncryption> Make(const links::NetworkNamespace& host, const std::string& name,
-                                       const base::IpAddress& local, std::uint16_t port);
+                                       const base::IpAddress& local,
+                                       const base::IpAddress& advertised, std::uint16_t port);
 
   // OK if the kernel can encrypt.
   Status Possible(const links::NetworkNamespace& inside) const;
@@ -45,8 +46,13 @@ class SwitchEncryption {
 
  private:
   SwitchEncryption(std::unique_ptr<links::Security> security, std::string name,
-                   const base::IpAddress& local, std::uint16_t port)
-      : security_(std::move(security)), name_(std::move(name)), local_(local), port_(port) {}
+                   const base::IpAddress& local, const base::IpAddress& advertised,
+                   std::uint16_t port)
+      : security_(std::move(security)),
+        name_(std::move(name)),
+        local_(local),
+        advertised_(advertised),
+        port_(port) {}
 
   Status Apply(bool remove_others);
 
@@ -57,6 +63,7 @@ class SwitchEncryption {
   std::unique_ptr<links::Security> security_;
   std::string name_;
   base::IpAddress local_;
+  base::IpAddress advertised_;
   std::uint16_t port_;
   std::vector<TunnelKey> keys_;  // by time
   std::map<std::string, Network, std::less<>> networks_;

@@ -20,8 +20,17 @@ Result<std::string> GuardRules(const links::Links& host, const std::string& tabl
                       "    iifname \"swarm*\" accept\n"
                       "    oifname \"swarm*\" accept\n";
   for (const links::Link& link : all) {
-    if (link.kind != "bridge") continue;
     const std::string index = std::to_string(link.index);
+    for (const std::string family : {"ipv4", "ipv6"}) {
+      if (families.find(family) == families.npos || !ForwardsFrom(family == "ipv6", link.name))
+        continue;
+      rules.append("    iif ")
+          .append(index)
+          .append(" meta nfproto ")
+          .append(family)
+          .append(" accept\n");
+    }
+    if (link.kind != "bridge") continue;
     rules.append("    iif ").append(index).append(" oif ").append(index).append(" accept\n");
   }
   return rules + "    meta nfproto { " + families + " } drop\n  }\n}\n";

@@ -11,7 +11,9 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
+#include <utility>
 
 #include "helper_process.h"
 #include "switch_lock.h"
@@ -23,6 +25,16 @@ namespace {
 // The helper needs that long to remove what is on the host, before it ends.
 constexpr std::chrono::seconds kHelperCleans{2};
 constexpr std::chrono::milliseconds kWait{10};
+constexpr int kSilentChecksUntilHung = 4;
+
+// The helper of each release wakes every two seconds, and the kernel counts that. Empty: unknown.
+std::string WakeupsOf(pid_t helper) {
+  std::ifstream status("/proc/" + std::to_string(helper) + "/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("voluntary_ctxt_switches:")) return line;
+  }
+  return "";
+}
 
 std::string WhyNot() { return std::string(": ") + std::strerror(errno); }
 
@@ -51,6 +63,10 @@ Result<SwitchHolder> SwitchHolder::Own(const std::string& folder) {
   if (!lock) return Status(Code::kFailedPrecondition, "cannot open " + path + WhyNot());
   for (auto waited = std::chrono::milliseconds(0); !LockAsOwner(lock.get()); waited += kWait) {
     if (waited > kHelperCleans) {
+      // The helper takes this lock at each wakeup, and may hang with it. That of a swarmd names no
+      // process, so no swarmd is killed here.
+      EndHelpers(lock.get(), LockPart::kOwner);
+      if (LockAsOwner(lock.get())) break;
       return Status(Code::kFailedPrecondition,
                     "another swarmd uses " + state_dir + "; give each a folder of its own");
     }
@@ -87,6 +103,16 @@ Status SwitchHolder::Start(const std::string& program, const links::NetworkNames
                          RunHelper({program, state_dir_, name_}, space.fd()));
   if (running()) return Status::Ok();
   return {Code::kFailedPrecondition, program + " does not hold the switch: " + said};
+}
+
+bool SwitchHolder::EndIfHung() {
+  const std::string now = WakeupsOf(LockedBy(lock_.get(), LockPart::kHolder));
+  const bool silent = std::exchange(wakeups_, now) == now && !now.empty();
+  silent_checks_ = silent ? silent_checks_ + 1 : 0;
+  // Only once, because a process that waits for a disk ends when that answers.
+  if (silent_checks_ != kSilentChecksUntilHung) return false;
+  EndHelpers(lock_.get(), LockPart::kHolder);
+  return true;
 }
 
 void SwitchHolder::End() const {

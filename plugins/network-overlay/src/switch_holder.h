@@ -26,6 +26,8 @@ class SwitchHolder {
   Status Start(const std::string& program, const links::NetworkNamespace& space) const;
   // Ends it at once, and the name server too; it removes nothing.
   void End() const;
+  // See Switch::EndHungHelper.
+  bool EndIfHung();
 
  private:
   SwitchHolder(std::string state_dir, base::Fd lock, std::string name, bool used_before)
@@ -38,6 +40,8 @@ class SwitchHolder {
   base::Fd lock_;
   std::string name_;
   bool used_before_;
+  std::string wakeups_;  // of the helper, at the last call of EndIfHung
+  int silent_checks_ = 0;
 };
 
 }  // namespace swarm::network_overlay

@@ -165,12 +165,14 @@ Status SwitchNetwork::MakeTunnel(SwitchKernel& kernel, const links::Tunnel& tunn
   SWARM_RETURN_IF_ERROR(kernel.links.Remove(name));
   const links::NewLink link{
       .name = name, .mtu = network_.mtu, .bridge = bridge_, .up = true, .space = &kernel.inside};
-  Status status = kernel.host_links.AddTunnel(link, tunnel);
+  // UDP's checksum covers the addresses, and a NAT cannot correct it inside of ESP.
+  const bool checksums = !network_.encrypted;
+  Status status = kernel.host_links.AddTunnel(link, tunnel, checksums);
   constexpr std::chrono::milliseconds kWait{10};
   while (status.code() == Code::kAlreadyExists && kernel.patience > kWait) {
     poll(nullptr, 0, static_cast<int>(kWait.count()));
     kernel.patience -= kWait;
-    status = kernel.host_links.AddTunnel(link, tunnel);
+    status = kernel.host_links.AddTunnel(link, tunnel, checksums);
   }
   if (status.code() == Code::kAlreadyExists) {
     return {Code::kAlreadyExists,

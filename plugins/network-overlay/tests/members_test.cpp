@@ -45,7 +45,9 @@ TEST(MembersTest, TheFirstLivingSwarmdHasTheRoll) {
 class PeersTest : public testing::Test {
  protected:
   static constexpr const char* kAddress = "10.0.1.7/24";
-  static RemotePeer At(const std::string& node) { return {kAddress, "02:42:0a:00:01:07", node}; }
+  static RemotePeer At(const std::string& node, std::uint64_t version = 0) {
+    return {kAddress, "02:42:0a:00:01:07", node, version};
+  }
 
   PeersTest() {
     peers_.Set("z", "at 10.0.0.1", At("10.0.0.1"));
@@ -78,13 +80,32 @@ TEST_F(PeersTest, ADeadNodeKeepsOnlyAddressesThatNobodyElseClaims) {
 }
 
 TEST_F(PeersTest, LivingNodesWithOneAddressAreNamed) {
-  EXPECT_THAT(peers_.Disputes({}, members_),
+  EXPECT_THAT(peers_.Disputes(members_),
               ElementsAre(Pair(kAddress, ElementsAre("10.0.0.1", "10.0.0.2"))));
   members_.Note(Swarmd("10.0.0.1", false));
   peers_.Set("again", "at 10.0.0.2", At("10.0.0.2"));
-  EXPECT_THAT(peers_.Disputes({}, members_), IsEmpty());
-  EXPECT_THAT(peers_.Disputes({At("10.0.0.9")}, members_),
+  EXPECT_THAT(peers_.Disputes(members_), IsEmpty());
+  peers_.Set("own", "", At("10.0.0.9"));
+  EXPECT_THAT(peers_.Disputes(members_),
               ElementsAre(Pair(kAddress, ElementsAre("10.0.0.2", "10.0.0.9"))));
+}
+
+TEST_F(PeersTest, ANodeThatReturnsDoesNotTakeTheAddressOfALaterTask) {
+  peers_.Set("a", "at 10.0.0.2", At("10.0.0.2", 20));
+  peers_.Set("z", "at 10.0.0.1", At("10.0.0.1", 10));
+  EXPECT_EQ(peers_.Owner(kAddress, members_), At("10.0.0.2", 20));
+  EXPECT_TRUE(peers_.IsOutranked("10.0.1.7", "at 10.0.0.1", members_));
+  EXPECT_FALSE(peers_.IsOutranked("10.0.1.7", "at 10.0.0.2", members_));
+
+  peers_.Set("own", "", At("10.0.0.9", 15));
+  EXPECT_TRUE(peers_.IsOutranked(kAddress, "", members_));
+  members_.Note(Swarmd("10.0.0.2", false));
+  EXPECT_FALSE(peers_.IsOutranked(kAddress, "", members_));
+  EXPECT_THAT(peers_.Owners(members_), IsEmpty());
+
+  // An engine does not tell the version.
+  peers_.Set("e", "engine", At("10.0.0.3"));
+  ExpectOwner("10.0.0.3");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <signal.h>
 
 #include <filesystem>
 
@@ -138,6 +139,20 @@ TEST_F(NamePublisherTest, QuestionsWaitWhileAKilledHelperIsReplaced) {
   simulation_.RunFor(seconds(2));
   EXPECT_THAT(client_->Receive().data, UnorderedElementsAre("10.0.1.1", "10.0.1.2"));
   EXPECT_EQ(problem_, std::nullopt);
+}
+
+TEST_F(NamePublisherTest, AHungHelperIsReplaced) {
+  const pid_t hung = Helper();
+  ASSERT_GT(hung, 0);
+  ASSERT_EQ(kill(hung, SIGSTOP), 0);
+  EXPECT_TRUE(swarm::test::Eventually(
+      [this] {
+        simulation_.RunFor(seconds(5));
+        return names_->TakeHung();
+      },
+      seconds(60)));
+  EXPECT_NE(Helper(), hung);
+  EXPECT_THAT(Ask("db").data, ElementsAre("10.0.1.1"));
 }
 
 TEST_F(NamePublisherTest, AMissingProgramIsReportedAndTheEarlierHelperAnswersOn) {

@@ -252,6 +252,62 @@ TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
   ExpectHostAsItWas();
 }
 
+TEST_F(OverlayUnitTest, WhatAMissedEventHasLeftIsRemoved) {
+  options_.repair_interval = std::chrono::milliseconds(200);
+  ASSERT_EQ(Start(), Status::Ok());
+  ASSERT_TRUE(ConnectTask(NewTask(8080)).ok());
+  ConnectRequest ending = NewTask(8081);
+  ending.network_namespace = folder_ / "namespace";
+  std::filesystem::create_symlink(tasks_[1].path(), ending.network_namespace);
+  ASSERT_TRUE(ConnectTask(ending).ok());
+  std::filesystem::remove(ending.network_namespace);
+  swarm::test::WriteText(options_.state_dir + "/task-t1.new", "");
+  const auto has = [this](const char* file) {
+    return std::filesystem::exists(options_.state_dir + file);
+  };
+  EXPECT_TRUE(swarm::test::Eventually(
+      [&] { return !has("/task-t2") && !has("/task-t1.new") && ListenIn(hosts_->At(0), 8081); }));
+  EXPECT_TRUE(has("/task-t1"));
+  EXPECT_TRUE(AnswersAt(tasks_[0], 8080));
+}
+
+TEST_F(OverlayUnitTest, ListensAtItsPrivateAddressOnlyIfItNeverHadThePublicOne) {
+  options_.repair_interval = std::chrono::milliseconds(200);
+  const std::string outer = "203.0.113.1";
+  node_.mutable_status()->set_addr(outer);
+  hosts_->Shell(0, "ip route add " + outer + " via " + hosts_->Ip(1));
+  const auto listens_at = [](const std::string& address) {
+    return swarm::test::Eventually([&] { return !!Connect(hosts_->At(0), address, 7946, 200); });
+  };
+  ASSERT_EQ(Start(), Status::Ok());
+  EXPECT_TRUE(listens_at(hosts_->Ip(0)));
+  hosts_->Shell(0, "ip address add " + outer + " dev lo");
+  EXPECT_TRUE(listens_at(outer));
+  Stop();
+
+  hosts_->Shell(0, "ip address delete " + outer + "/32 dev lo");
+  ASSERT_EQ(Start(), Status::Ok());
+  EXPECT_TRUE(swarm::test::Eventually([&] {
+    return testing::Value(log_->last_formatted(),
+                          testing::Contains(HasSubstr("cannot listen on " + outer)));
+  }));
+  EXPECT_FALSE(Connect(hosts_->At(0), hosts_->Ip(0), 7946, 200));
+}
+
+TEST_F(OverlayUnitTest, ALaterTaskTakesTheAddressOfOneThatStillStops) {
+  ASSERT_EQ(Start(), Status::Ok());
+  ConnectRequest earlier = NewTaskOnOverlay();
+  ConnectRequest later = NewTaskOnOverlay();
+  *later.task.mutable_networks() = earlier.task.networks();
+  earlier.task.mutable_meta()->mutable_version()->set_index(1);
+  later.task.mutable_meta()->mutable_version()->set_index(2);
+  ASSERT_TRUE(ConnectTask(earlier).ok() && ConnectTask(NewTaskOnOverlay()).ok());
+  ASSERT_TRUE(ConnectTask(later).ok());
+  EXPECT_THAT(ConnectTask(earlier).status().message(), HasSubstr("of task t1 to task t2"));
+  Disconnect("t1");
+  EXPECT_EQ(ReachedFrom(tasks_[2].space, tasks_[1].space, "10.1.1.2"), "10.1.1.4");
+}
+
 TEST_F(OverlayUnitTest, APortOfAnotherProgramFailsOnlyItsTask) {
   const base::Fd other = ListenIn(hosts_->At(0), 8080);
   ASSERT_EQ(Start(), Status::Ok());

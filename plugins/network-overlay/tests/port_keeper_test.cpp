@@ -78,7 +78,7 @@ TEST_F(PortKeeperTest, OtherProgramsCannotTakeKeptPorts) {
 TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedByName) {
   Alone([&] {
     int holder = -1;
-    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder));
+    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder) && listen(holder, 1) == 0);
     PortKeeper keeper(*runtime_, "swarm-up");
     const Status refused = keeper.Take(Protocol::kTcp, 8080).status();
     EXPECT_EQ(refused.code(), Code::kAlreadyExists);
@@ -119,7 +119,7 @@ TEST_F(PortKeeperTest, PortsLeaveHalfOfTheDescriptorsToOthers) {
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &scarce), 0);
   Alone([&] {
     int holder = -1;
-    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder));
+    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder) && listen(holder, 1) == 0);
     PortKeeper keeper(*runtime_, "swarm-up");
     for (std::uint16_t port = 1001; port <= 1300; ++port) {
       EXPECT_TRUE(keeper.Take(Protocol::kTcp, port).ok()) << port;
@@ -195,6 +195,24 @@ TEST_F(PortKeeperTest, ConnectionsOverIpv6GoOnOverIpv4) {
     EXPECT_EQ(received, question);
     close(client);
     close(server);
+  });
+}
+
+TEST_F(PortKeeperTest, ClosedConnectionsOfAnEarlierServerDoNotKeepItsPort) {
+  Alone([&] {
+    PortKeeper keeper(*runtime_, "swarm-up");
+    int server = -1;
+    ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, server) && listen(server, 1) == 0);
+    EXPECT_EQ(keeper.Take(Protocol::kTcp, 8080).status().code(), Code::kAlreadyExists);
+    {
+      const base::Fd client(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+      const sockaddr_in to{AF_INET, htons(8080), {htonl(INADDR_LOOPBACK)}, {}};
+      ASSERT_EQ(connect(client.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to), 0);
+      close(accept(server, nullptr, nullptr));
+    }
+    close(server);
+    EXPECT_EQ(keeper.Take(Protocol::kTcp, 8080).status(), Status::Ok());
+    EXPECT_FALSE(Free(SOCK_STREAM, 8080));
   });
 }
 

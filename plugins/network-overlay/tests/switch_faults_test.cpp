@@ -81,7 +81,7 @@ TEST_F(SwitchFaultsTest, NothingStaysBehindAnOwnerThatIsKilledAtAnyMoment) {
   EXPECT_TRUE(swarm::test::Eventually([&] { return hosts_->Clean(0); }, 10s)) << hosts_->Rules(0);
 }
 
-TEST_F(SwitchFaultsTest, AHelperThatIsKilledIsReplaced) {
+TEST_F(SwitchFaultsTest, AHelperThatIsKilledOrHangsIsReplaced) {
   const auto node = hosts_->Make(0, "node");
   ASSERT_EQ(hosts_->Open(0, *node), Status::Ok());
   const TestTask task;
@@ -90,7 +90,13 @@ TEST_F(SwitchFaultsTest, AHelperThatIsKilledIsReplaced) {
   KillHelper("node");
   EXPECT_EQ(ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
   EXPECT_EQ(node->Maintain(), Status::Ok());
-  EXPECT_GT(HelperOf("node"), 0);
+  const pid_t hung = HelperOf("node");
+  ASSERT_GT(hung, 0);
+  ASSERT_EQ(kill(hung, SIGSTOP), 0);
+  EXPECT_TRUE(swarm::test::Eventually([&] { return node->EndHungHelper(); }));
+  EXPECT_EQ(node->Maintain(), Status::Ok());
+  EXPECT_THAT(HelperOf("node"), testing::AllOf(testing::Gt(0), testing::Ne(hung)));
+  EXPECT_EQ(ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
   node->Remove();
   EXPECT_EQ(HelperOf("node"), 0);
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);

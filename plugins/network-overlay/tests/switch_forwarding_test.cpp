@@ -92,6 +92,16 @@ TEST_F(SwitchForwardingTest, TheHostForwardsOnlyForTasksAndOnlyWhileItHasASwitch
   EXPECT_EQ(hosts_->Shell(0, "sysctl -n net.ipv4.conf.all.accept_redirects"), "0\n");
 }
 
+TEST_F(SwitchForwardingTest, InterfacesThatForwardedGoOnAndNoOthers) {
+  hosts_->Shell(0, "sysctl -q net.ipv4.conf.eth1.forwarding=1");
+  ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
+  EXPECT_TRUE(CarriesDatagram(private_->space, hosts_->At(1), hosts_->Ip(1), 10));
+  EXPECT_TRUE(NeighbourIsKeptOut());
+  node_->Remove();
+  EXPECT_EQ(hosts_->Shell(0, "cd /proc/sys/net/ipv4/conf; cat all/forwarding eth[01]/forwarding"),
+            "0\n0\n1\n");
+}
+
 TEST_F(SwitchForwardingTest, TheSameHoldsForIpv6) {
   if (!Switch::KernelHasIpv6()) GTEST_SKIP() << "this kernel has no IPv6";
   hosts_->Shell(0, "sysctl -q net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=0");

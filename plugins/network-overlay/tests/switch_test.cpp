@@ -258,6 +258,41 @@ TEST_F(SwitchTest, EncryptsWhatLeavesTheNode) {
   EXPECT_TRUE(CarriesDatagram(a.space, b.space, "10.1.1.8", 1424 - 28));
 }
 
+TEST_F(SwitchTest, EncryptsBehindNat) {
+  OverlayNetwork secret = Web();
+  secret.encrypted = true;
+  Switch& first = Open(0, "first");
+  Switch& second = Open(1, "second");
+  const std::string outer = "203.0.113.1";
+  first.SetTunnelAddress(outer, hosts_->Ip(0));
+  const Status status = first.SetNetwork(secret);
+  if (status.code() == Code::kUnimplemented) GTEST_SKIP() << status.message();
+  ASSERT_EQ(status, Status::Ok());
+  ASSERT_EQ(second.SetNetwork(secret), Status::Ok());
+  // Each host translates what it receives, before it is decrypted.
+  const auto translate = [](int host, const std::string& rule) {
+    hosts_->Shell(host,
+                  "nft 'table ip cloud { chain c { type filter hook prerouting priority raw; ip "
+                  "protocol esp " +
+                      rule + "; }; }'");
+  };
+  translate(0, "ip daddr set " + hosts_->Ip(0));
+  translate(1, "ip saddr set " + outer);
+  hosts_->Shell(1, "ip route add " + outer + " via " + hosts_->Ip(0));
+  const TestTask a;
+  const TestTask b;
+  ASSERT_TRUE(first.Plug(PlugFor("a", a, "10.1.1.7/24")).ok());
+  ASSERT_TRUE(second.Plug(PlugFor("b", b, "10.1.1.8/24")).ok());
+  RemotePeer behind = PeerAt(0, "10.1.1.7/24");
+  behind.node = outer;
+  ASSERT_EQ(first.SetPeer("webid", PeerAt(1, "10.1.1.8/24")), Status::Ok());
+  ASSERT_EQ(second.SetPeer("webid", behind), Status::Ok());
+  for (Switch* node : {&first, &second})
+    ASSERT_EQ(node->SetKeys({{1, std::string(16, 'a')}}), Status::Ok());
+  EXPECT_EQ(ReachedFrom(a.space, b.space, "10.1.1.8"), "10.1.1.7");
+  for (const int host : {0, 1}) hosts_->Shell(host, "nft delete table ip cloud");
+}
+
 TEST_F(SwitchTest, RoutesBetweenTheSubnetsOfANetwork) {
   OverlayNetwork wide = Web();
   wide.subnets.push_back({"10.1.2.0/24", "10.1.2.1", 4098});
@@ -304,6 +339,14 @@ TEST_F(SwitchTest, AnswersForTheAddressOfATask) {
   ASSERT_TRUE(address.ok()) << address.status();
   ASSERT_EQ(second.HoldAddress("ingress", "10.2.0.7/24"), Status::Ok());
   ASSERT_EQ(second.HoldAddress("ingress", "10.2.0.7/24"), Status::Ok());
+  // What an ended task has left goes, and what is missing comes back.
+  const auto differed = [&] { return second.HoldOnly("ingress", {"10.2.0.7/24"}).value(); };
+  EXPECT_FALSE(differed());
+  ASSERT_EQ(second.HoldAddress("ingress", "10.2.0.2/24"), Status::Ok());
+  EXPECT_TRUE(differed());
+  EXPECT_FALSE(differed());
+  ASSERT_EQ(second.RulesInSwitch("flush map bridge gateway held"), Status::Ok());
+  EXPECT_TRUE(differed());
   ASSERT_EQ(second.SetPeer("ingress", PeerAt(0, "10.2.0.2/24")), Status::Ok());
   ASSERT_EQ(first.SetPeer("ingress", PeerAt(1, "10.2.0.7/24")), Status::Ok());
   ASSERT_EQ(second.RulesInSwitch("table ip test {\n chain c {\n type nat hook prerouting priority "

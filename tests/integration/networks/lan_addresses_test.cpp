@@ -98,5 +98,21 @@ TEST_F(AddressesTest, ClientsInAnySubnetReachPublishedPorts) {
   }
 }
 
+TEST_F(AddressesTest, AManagerWaitsForTheInterfaceThatItWasRestrictedTo) {
+  const std::string vpn = "ip link add wg0 up type bridge; ip address add 10.80.0.1/24 dev wg0";
+  Shell(0, vpn);
+  cluster_.defaults().version3 = true;
+  TestNode& node = cluster_.AddNode("one");
+  ASSERT_TRUE(node.Launch());
+  node.GoodCtl({"init", "--listen-addr", "wg0", "--advertise-addr", "wg0"});
+  ASSERT_TRUE(node.Stop());
+  Shell(0, "ip link delete wg0");
+  ASSERT_TRUE(node.Launch());
+  EXPECT_THAT(node.Ctl({"node", "ls"}).err, HasSubstr("interface wg0 of --listen-addr is not up"));
+  Shell(0, vpn);
+  EXPECT_TRUE(Eventually([&] { return node.Ctl({"node", "ls"}).code == 0; }, 60s));
+  EXPECT_EQ(Shell(0, "ss -Htln not src 10.80.0.1 and not src 127.0.0.1"), "");
+}
+
 }  // namespace
 }  // namespace swarm::test

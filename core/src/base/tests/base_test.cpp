@@ -1,10 +1,12 @@
 // Values: statuses, ids, logging levels, the compact task against its protobuf form.
+#include <gmock/gmock.h>
 #include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>
 
 #include <cstring>
 #include <set>
 
+#include "base/journal.h"
 #include "base/log.h"
 #include "base/log_levels.h"
 #include "swarm/ids.h"
@@ -118,6 +120,26 @@ TEST(LogTest, LevelsChangeWhileLoggersAreInUse) {
   EXPECT_FALSE(raft.Enabled(LogLevel::kWarn));
   const Status unknown = levels->SetFor("rafd", LogLevel::kDebug);
   EXPECT_NE(unknown.message().find("raft, store"), std::string::npos) << unknown;
+}
+
+TEST(LogTest, LinesHavePrioritiesOnlyInTheJournal) {
+  const auto written = [](bool to_journal) {
+    testing::internal::CaptureStderr();
+    struct stat own{};
+    fstat(STDERR_FILENO, &own);
+    const std::string stream = std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino);
+    setenv("JOURNAL_STREAM", to_journal ? stream.c_str() : "0:0", 1);
+    const Logger log = MakeLogger({LogLevel::kDebug});
+    for (const auto level : {LogLevel::kDebug, LogLevel::kInfo, LogLevel::kWarn, LogLevel::kError})
+      log.Write(level, "a", {});
+    const std::string error = ErrorLines("b\nhint: c");
+    unsetenv("JOURNAL_STREAM");
+    return testing::internal::GetCapturedStderr() + error;
+  };
+  EXPECT_THAT(written(true),
+              testing::MatchesRegex("<7>time=.*\n<6>time=.*\n<4>time=.*\n<3>time=.*\n"
+                                    "<3>Error: b\n<3>hint: c\n"));
+  EXPECT_THAT(written(false), testing::MatchesRegex("(time=\"2[^<]*\n){4}Error: b\nhint: c\n"));
 }
 
 pb::Task FullTask() {

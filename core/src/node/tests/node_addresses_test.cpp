@@ -96,5 +96,38 @@ TEST_F(NodeAddressesTest, TheDataPathIsOneAddressAndFollowsAnAdvertisedOneOfThis
   EXPECT_EQ(addresses.data_path(), "127.0.0.1");
 }
 
+TEST_F(NodeAddressesTest, WhatIsMissingIsNamedAndNotReplacedByADefault) {
+  for (const std::string missing : {"nosuch0", "203.0.113.9"}) {
+    NodeAddresses addresses(files(), config_, {});
+    addresses.Use(ListenAt(missing));
+    EXPECT_EQ(addresses.listen(), missing + ":4242");
+    EXPECT_THAT(addresses.CheckPresent(true).message(), HasSubstr(missing + " of --listen-addr"));
+    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok()) << "a worker does not listen";
+  }
+  NodeAddresses addresses(files(), config_, {});
+  swarmd::v1::InitClusterRequest request;
+  request.set_advertise_address("203.0.113.9");
+  addresses.Use(request);
+  EXPECT_EQ(addresses.CheckPresent(true), Status::Ok()) << "a NAT may have it";
+  request.set_advertise_address("nosuch0");
+  addresses.Use(request);
+  EXPECT_EQ(addresses.data_path(), "nosuch0");
+  EXPECT_THAT(addresses.CheckPresent(false).message(), HasSubstr("/state/advertise-address"));
+  config_.listen.advertise = "203.0.113.9";
+  EXPECT_EQ(addresses.CheckPresent(true), Status::Ok());
+  config_.listen.remote = "203.0.113.9:4242";
+  EXPECT_THAT(addresses.CheckPresent(true).message(), HasSubstr("of listen.remote"));
+}
+
+TEST_F(NodeAddressesTest, WithVersion3AnotherPortDoesNotWidenTheAddress) {
+  config_.version = 3;
+  NodeAddresses addresses(files(), config_, {});
+  addresses.Use(ListenAt("lo"));
+  ASSERT_EQ(addresses.Save(), Status::Ok());
+  config_.listen.remote = "0.0.0.0:6000";
+  addresses.Load();
+  EXPECT_EQ(addresses.listen(), "127.0.0.1:6000");
+}
+
 }  // namespace
 }  // namespace swarm::node

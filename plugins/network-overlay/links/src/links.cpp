@@ -139,12 +139,13 @@ Status Links::AddPair(const NewLink& link, const NewLink& peer) {
   });
 }
 
-Status Links::AddTunnel(const NewLink& link, const Tunnel& tunnel) {
+Status Links::AddTunnel(const NewLink& link, const Tunnel& tunnel, bool checksums) {
   return Add(*socket_, link, "vxlan", [&](NetlinkMessage& message) {
     message.Nest(IFLA_INFO_DATA, [&] {
       message.Put(IFLA_VXLAN_ID, tunnel.id);
       message.Put(IFLA_VXLAN_PORT, htons(tunnel.port));
       message.PutAddress(tunnel.local.ipv6() ? IFLA_VXLAN_LOCAL6 : IFLA_VXLAN_LOCAL, tunnel.local);
+      if (!checksums) message.Put(IFLA_VXLAN_UDP_CSUM, std::uint8_t{0});
       message.Put(IFLA_VXLAN_LEARNING, std::uint8_t{0});
       // It answers questions for addresses itself, from its neighbours.
       message.Put(IFLA_VXLAN_PROXY, std::uint8_t{1});

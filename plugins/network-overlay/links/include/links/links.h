@@ -98,7 +98,7 @@ class Links {
   Status AddPair(const NewLink& link, const NewLink& peer);
   // Sends and receives here, also if the link itself is put elsewhere. It learns nothing: see
   // SetNeighbour and SetForwarding. kAlreadyExists: another one has this id and port.
-  Status AddTunnel(const NewLink& link, const Tunnel& tunnel);
+  Status AddTunnel(const NewLink& link, const Tunnel& tunnel, bool checksums = true);
   Status Change(int link, const LinkChange& change);
   // A missing one is fine.
   Status Remove(const std::string& name);

@@ -1,0 +1,37 @@
+// A node that was restricted to an interface, as to that of a VPN, may start before it is up.
+#include <chrono>
+#include <string>
+
+#include "node/life.h"
+
+namespace swarm::node {
+namespace {
+
+constexpr Duration kBetweenAddressChecks = std::chrono::milliseconds(500);
+
+}  // namespace
+
+void Node::Life::AwaitAddresses() {
+  const Status present = listeners_->real() ? addresses_.CheckPresent(HasLog()) : Status::Ok();
+  if (present.ok()) {
+    if (address_timer_) {
+      logger_.Info("this node's addresses are up");
+      if (setup_.on_waiting) setup_.on_waiting("the node is not ready yet; its log says why");
+      state_.why.clear();
+      PublishMembership();
+    }
+    return Identify(nullptr);
+  }
+  if (const std::string why = "this node is waiting for its network: " + present.message();
+      why != state_.why) {
+    state_.why = why;
+    PublishMembership();
+    if (const Status listening = ListenWithoutCertificate(); !listening.ok())
+      logger_.Warn("swarmctl cannot reach this node", {{"error", listening.message()}});
+    logger_.Warn(why);
+    if (setup_.on_waiting) setup_.on_waiting(why.substr(0, why.find('\n')));
+  }
+  address_timer_ = loop_->After(kBetweenAddressChecks, Then([this] { AwaitAddresses(); }));
+}
+
+}  // namespace swarm::node
