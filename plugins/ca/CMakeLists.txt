@@ -2,7 +2,7 @@ swarm_add_plugin(ca
   SOURCES src/adoption.cpp src/authority.cpp src/cluster_root.cpp src/enrolment.cpp src/external.cpp
           src/founding.cpp src/identity.cpp src/joining.cpp src/keeper.cpp src/key_store.cpp
           src/log_keys.cpp src/recovery.cpp src/renewing.cpp src/rotation.cpp src/server.cpp
-          src/address_pools.cpp src/restoring.cpp
+          src/address_pools.cpp src/previous_pair.cpp src/restoring.cpp
   LINK swarm_cluster_defaults swarm_cfssl swarm_pki swarm_wal swarm::api)
 target_link_libraries(ca_lib PRIVATE swarm_basics)
 swarm_add_test(ca_test LABEL unit

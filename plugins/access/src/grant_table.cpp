@@ -247,7 +247,9 @@ Result<std::shared_ptr<const Credentials>> GrantTable::ServerCredentials(
   {
     const std::lock_guard lock(mutex_);
     const auto known = servers_.find(names);
+    // One that was signed while the clock was ahead is not valid yet.
     if (known != servers_.end() && now < known->second.renew_at &&
+        known->second.renew_at - now < kServerLifetime / 2 + std::chrono::minutes(1) &&
         known->second.credentials->roots_pem == cluster->root_ca().ca_cert()) {
       return known->second.credentials;
     }

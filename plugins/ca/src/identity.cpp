@@ -10,6 +10,7 @@
 #include "pki/chain.h"
 #include "pki/key_file.h"
 #include "pki/text_keys.h"
+#include "previous_pair.h"
 #include "recovery.h"
 #include "renewing.h"
 #include "restoring.h"
@@ -31,6 +32,7 @@ bool Says(const Status& status, std::string_view text) {
 }
 
 bool Expired(const Status& status) { return Says(status, "has expired"); }
+bool NotYetValid(const Status& status) { return Says(status, "is not yet valid"); }
 
 Result<Held> Check(const pki::NodeFiles::Pair& pair, const pki::RootCa& root,
                    const std::string& kek, WallTime now, pki::Expiry expiry) {
@@ -56,10 +58,21 @@ Status Explain(const Status& status, const pki::NodeFiles& files, const std::str
                            "node with `swarmctl node remove`"};
 }
 
-// Adds the cure to an error that says that a file is damaged.
+// Adds the cure to an error that says that a file is damaged or dated ahead.
 Status WithCure(const Status& why, const std::string& state_dir) {
   const bool damaged = why.code() == Code::kInvalidArgument || why.code() == Code::kDataLoss;
-  if (!damaged || Says(why, "\nhint: ") || Says(why, "is not yet valid")) return why;
+  if (!damaged || Says(why, "\nhint: ")) return why;
+  if (NotYetValid(why)) {
+    return {why.code(),
+            why.message() +
+                "\nhint: set this machine's clock. If it is right, a clock was ahead when the "
+                "certificate was made: " +
+                (Says(why, "root CA")
+                     ? "wait for its date, restore an earlier backup, or begin a new cluster"
+                     : "remove certificates, raft and state.json from " + state_dir +
+                           ", and let this node join again. A cluster's only manager has to wait "
+                           "for the certificate's date")};
+  }
   return {why.code(),
           why.message() + "\nhint: put " + state_dir +
               "/certificates back from a backup of the folder, or start a cluster's last manager "
@@ -166,9 +179,8 @@ bool Identities::MayJoinAnew(const IdentityRequest& request, const Status& why) 
 
 Result<NodeIdentity> Identities::Recover(pki::NodeFiles& files, const IdentityRequest& request,
                                          const std::string& kek, const Status& why) {
-  // A locked manager needs its key, and one whose clock is behind another certificate would not
-  // help.
-  if (why.code() == Code::kUnauthenticated || Says(why, "is not yet valid")) return why;
+  // A locked manager needs its key.
+  if (why.code() == Code::kUnauthenticated) return why;
   const Status recovered =
       RecoverCertificate(runtime_, *context_.Find<SavedLog>(), request.state_dir, kek);
   if (recovered.ok()) {
@@ -287,6 +299,15 @@ Result<NodeIdentity> Identities::FromFiles(pki::NodeFiles& files, const std::str
     return Status();
   });
   if (pair.status().code() == Code::kNotFound) return pair.status();
+  if (NotYetValid(pair.status())) {
+    loaded = ValidWorkerPair(runtime_.files(), files, *root, runtime_.clock().Now());
+    if (loaded) {
+      logger_.Warn(
+          "the node's certificate is not yet valid, so it uses the previous one; a clock is wrong, "
+          "or was at the last renewal");
+      return Describe(*loaded, *root);
+    }
+  }
   if (!pair.ok()) return Explain(pair.status(), files, kek);
   logger_.Debug("loaded the node's certificate", {{"path", files.CertificatePath()}});
   return Describe(*loaded, *root);

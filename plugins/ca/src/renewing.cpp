@@ -6,6 +6,7 @@
 #include "base/backoff.h"
 #include "cluster_root.h"
 #include "pki/chain.h"
+#include "previous_pair.h"
 
 namespace swarm::ca {
 
@@ -20,6 +21,13 @@ constexpr Duration kFirstBackoff = 5s;
 constexpr Duration kLongestBackoff = 1h;
 constexpr Duration kAfterExpiry = 2s;
 constexpr Duration kLook = 60s;  // how often the wall clock is looked at
+// A wrong clock is usually corrected soon after the start or the renewal that it has affected.
+constexpr Duration kQuickLook = 2s;
+constexpr int kQuickLooks = 300;
+
+bool IsWithinDates(const pki::Certificate& leaf, WallTime now) {
+  return leaf.not_before() <= now && now <= leaf.not_after();
+}
 
 }  // namespace
 
@@ -43,12 +51,51 @@ void Renewing::Start() { Schedule(); }
 void Renewing::Stop() {
   stopped_ = true;
   timer_.reset();
+  dates_timer_.reset();
   if (enrolment_) enrolment_->Cancel();
   enrolment_.reset();
   parts_.renewal.managers.reset();
 }
 
-void Renewing::Schedule() { AwaitUntil(RenewalTime(parts_.held.chain.front(), *random_)); }
+void Renewing::Schedule(Duration at_least) {
+  AwaitUntil(std::max(RenewalTime(parts_.held.chain.front(), *random_),
+                      parts_.runtime.clock().Now() + at_least));
+  quick_looks_ = kQuickLooks;
+  WatchDates();
+}
+
+void Renewing::WatchDates() {
+  if (quick_looks_ > 0) --quick_looks_;
+  dates_timer_ =
+      parts_.loop->After(quick_looks_ > 0 ? kQuickLook : kLook, [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        if (!self || self->stopped_) return;
+        const auto fired = std::move(self->dates_timer_);
+        self->WatchDates();
+        self->UseValidPair();
+      });
+}
+
+// No manager would accept the connection over which the node could ask for another certificate.
+void Renewing::UseValidPair() {
+  const WallTime now = parts_.runtime.clock().Now();
+  const pki::Certificate& leaf = parts_.held.chain.front();
+  if (IsWithinDates(leaf, now)) return;
+  if (RoleOf(leaf) == pb::MANAGER) {
+    // A renewal that fails signs too, and one is due if the certificate has expired.
+    if (!running_ && now < leaf.not_before() && !SignAlone()) quick_looks_ = 0;
+    return;
+  }
+  auto valid = ValidWorkerPair(parts_.runtime.files(), store_.files(), parts_.root, now);
+  if (!valid) return;
+  parts_.logger.Warn(
+      "the clock has jumped, so the node uses the one of its last two certificates that is valid "
+      "now");
+  parts_.held = std::move(*valid);
+  Publish();
+  if (running_) return;
+  forced_ || wanted_ ? Later(kBeforeForced) : Schedule();
+}
 
 // Timers stand still while a machine is suspended, and do not notice a clock that is set right.
 void Renewing::AwaitUntil(WallTime when) {
@@ -175,6 +222,8 @@ void Renewing::Adopt(const Issued& issued, Held held) {
 }
 
 Status Renewing::Save(Held held, const Kek& kek) {
+  SWARM_RETURN_IF_ERROR(
+      KeepPreviousPair(parts_.runtime.files(), store_.files(), parts_.held, held));
   SWARM_ASSIGN_OR_RETURN(const auto used,
                          store_.SavePair(pki::EncodeCertificates(held.chain), held.key,
                                          RoleOf(held.chain.front()), parts_.kek(), kek));
@@ -197,13 +246,15 @@ void Renewing::Finish() {
   parts_.logger.Info("the node's certificate was renewed");
   Publish();
   if (again_) return Later(kBeforeForced);
-  Schedule();
+  // If only this node's clock is ahead, the new certificate is due at once.
+  Schedule(kLook);
 }
 
 bool Renewing::SignAlone() {
   const WallTime now = parts_.runtime.clock().Now();
   const pki::Certificate& leaf = parts_.held.chain.front();
-  if (!cluster_ || RoleOf(leaf) != pb::MANAGER || now <= leaf.not_after()) return false;
+  if (!cluster_ || RoleOf(leaf) != pb::MANAGER || IsWithinDates(leaf, now)) return false;
+  const bool expired = now > leaf.not_after();
   auto held = [&]() -> Result<Held> {
     SWARM_ASSIGN_OR_RETURN(const pki::PrivateKey key, pki::PrivateKey::Generate());
     SWARM_ASSIGN_OR_RETURN(const std::string pem,
@@ -211,11 +262,14 @@ bool Renewing::SignAlone() {
     return CheckHeld(pem, key, parts_.root, now);
   }();
   if (!held.ok()) {
-    parts_.logger.Warn("the manager cannot renew its expired certificate by itself",
+    parts_.logger.Warn("the manager cannot renew its certificate by itself, which is not valid now",
                        {{"error", held.status().message()}});
     return false;
   }
-  parts_.logger.Warn("the manager's certificate has expired and nobody leads: it signs its own");
+  parts_.logger.Warn(
+      expired ? "the manager's certificate has expired and nobody leads: it signs its own"
+              : "the manager's certificate is not yet valid, as the clock was set back: it signs "
+                "its own");
   if (const Status saved = Save(std::move(*held), Kek{parts_.kek(), 0}); !saved.ok()) {
     parts_.logger.Warn("the certificate was not saved", {{"error", saved.message()}});
     return false;

@@ -44,7 +44,10 @@ class Renewing : public std::enable_shared_from_this<Renewing> {
   void SetCluster(std::shared_ptr<const pb::Cluster> cluster) { cluster_ = std::move(cluster); }
 
  private:
-  void Schedule();
+  void Schedule(Duration at_least = {});
+  // Looks whether the certificate is within its dates, since the clock may be set at any time.
+  void WatchDates();
+  void UseValidPair();
   void AwaitUntil(WallTime when);
   void Later(Duration delay);
   void Pause(Duration left);
@@ -59,7 +62,7 @@ class Renewing : public std::enable_shared_from_this<Renewing> {
   void Finish();
   void Failed(const Status& why);
   // While managers cannot talk to each other, for want of valid certificates, nobody leads who
-  // could sign one. A manager whose own has expired signs with the root's key in its store.
+  // could sign one. A manager whose own is not valid now signs with the root's key in its store.
   bool SignAlone();
   void Publish();
 
@@ -74,6 +77,8 @@ class Renewing : public std::enable_shared_from_this<Renewing> {
   std::optional<pb::NodeRole> wanted_;  // until a certificate has it
   int failures_ = 0;
   std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> dates_timer_;
+  int quick_looks_ = 0;  // those that WatchDates has left
   std::shared_ptr<Enrolment> enrolment_;
   std::shared_ptr<const pb::Cluster> cluster_;
 };

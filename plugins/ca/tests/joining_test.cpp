@@ -391,6 +391,36 @@ TEST_F(JoiningTest, RenewsInGoodTime) {
   EXPECT_TRUE(Changed(2, 2160h));
 }
 
+TEST_F(JoiningTest, AWorkerOutlivesClocksThatWereAhead) {
+  const NodeIdentity joined = Join(cluster_.WorkerToken()).value();
+  const std::string good = joined.credentials->certificate_pem;
+  KeepValid(joined);
+  for (Machine* machine : {&node_, &cluster_.machine_}) machine->JumpClock(80 * 24h);
+  ASSERT_TRUE(Changed(1, 2min));
+  renewal_->Renew(std::nullopt);
+  ASSERT_TRUE(Changed(2, 2min));
+  node_.JumpClock(-80 * 24h);
+  ASSERT_TRUE(Changed(3, 3s));
+  EXPECT_EQ(changes_[2].credentials->certificate_pem, good);
+
+  Boot();
+  const NodeIdentity restarted = identities_->LoadOrCreate(request_).value();
+  EXPECT_EQ(restarted.credentials->certificate_pem, good);
+  // If it is this clock that is wrong, the later certificate is still there.
+  KeepValid(restarted);
+  simulation_.Settle();
+  node_.JumpClock(100 * 24h);
+  ASSERT_TRUE(Changed(4, 3s));
+  EXPECT_EQ(changes_[3].credentials->certificate_pem, changes_[1].credentials->certificate_pem);
+}
+
+TEST_F(JoiningTest, AWorkerWhoseClockIsAheadRenewsOnceAMinuteAtMost) {
+  KeepValid(Join(cluster_.WorkerToken()).value());
+  node_.JumpClock(80 * 24h);
+  EXPECT_FALSE(Changed(5, 3min));
+  EXPECT_FALSE(changes_.empty());
+}
+
 // Pinned by SwarmKit: the role changes midway; the node asks until it matches.
 TEST_F(JoiningTest, AskedForARoleItRenewsUntilItHasIt) {
   const auto joined = Join(cluster_.WorkerToken());

@@ -285,6 +285,9 @@ TEST_F(KeeperTest, AManagerRenewsItsExpiredCertificateWhileNobodyLeads) {
   // Suspended, or its clock was set right: no timer has seen the time pass.
   machine_.JumpClock(2200h);
   EXPECT_TRUE(simulation_.RunUntil([&] { return changes.size() > 1; }, 130s));
+  // That clock was wrong, and is set back.
+  machine_.JumpClock(-2200h);
+  EXPECT_TRUE(simulation_.RunUntil([&] { return changes.size() > 2; }, 3s));
   EXPECT_EQ(Restarted("").value().current, log_key_);
 }
 

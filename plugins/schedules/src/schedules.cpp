@@ -92,8 +92,13 @@ void Schedules::Forget(const std::string& service_id) {
 
 void Schedules::Arm() {
   timer_.reset();
+  const WallTime now = context_.Now();
+  // The times were planned by a clock that was ahead, and may lie months away.
+  if (now < std::exchange(armed_at_, now)) {
+    for (const auto& [time, id] : std::exchange(due_, {})) VisitSoon(id, Duration::zero());
+  }
   if (due_.empty()) return;
-  const Duration left = due_.begin()->first - context_.Now();
+  const Duration left = due_.begin()->first - now;
   timer_ = context_.loop().After(std::min(left, kLongestSleep), [this] { VisitDue(); });
 }
 

@@ -39,6 +39,7 @@ class Schedules final : public ComponentLogic {
   std::set<std::string> changed_;                  // since their last visit began
   std::map<std::string, std::string> complaints_;  // the last one about each service
   std::unique_ptr<Timer> timer_;
+  WallTime armed_at_;
 };
 
 }  // namespace swarm::schedules

@@ -80,6 +80,16 @@ TEST_F(ComebackTest, APowerCutAndTheManagerThatAllJoinedThroughIsGone) {
   EXPECT_TRUE(IsReady("m3", "w1")) << group_.Logs();
 }
 
+TEST_F(ComebackTest, AManagerWhoseClockWasAheadOnceStartsWithTheRightOne) {
+  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  for (const int days : {100, 0}) {
+    group_["m1"].Kill();
+    Shift("m1", days);
+    ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
+  }
+  EXPECT_TRUE(Has("m1", "kept"));
+}
+
 TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
   ASSERT_TRUE(Managers(2)) << group_.Logs();
   group_["m2"].Kill();
