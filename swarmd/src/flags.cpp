@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "base/journal.h"
 #include "host/nearest.h"
 
 namespace swarm::daemon {
@@ -151,6 +152,7 @@ Parsed ParseFlags(int argc, char** argv) {
       "Signals:\n"
       "  TERM, INT, HUP              Stop. Tasks keep running, unless node.on_stop is leave\n"
       "  QUIT                        Remove this node's tasks, then stop\n"
+      "  PWR                         The machine shuts down: stop this node's tasks, then stop\n"
       "  any of them again           End at once\n\n"
       "Exit codes:\n"
       "  0                           Stopped by a signal\n"
@@ -159,6 +161,7 @@ Parsed ParseFlags(int argc, char** argv) {
 
   // Once a subcommand was parsed, help() prints that one's.
   const std::string usage = app.help();
+  const std::string advice = std::string("\nTry '") + argv[0] + " --help'.";
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& success) {
@@ -167,8 +170,7 @@ Parsed ParseFlags(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     const bool extra = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
     const std::string flag = extra ? UnknownFlag(app, argc, argv) : "";
-    std::cerr << "Error: " << (flag.empty() ? error.what() : flag) << "\nTry '" << argv[0]
-              << " --help'.\n";
+    std::cerr << ErrorLines((flag.empty() ? error.what() : flag) + advice);
     return {{}, true, 1};
   }
   if (*help) {
@@ -178,12 +180,17 @@ Parsed ParseFlags(int argc, char** argv) {
   const bool incomplete = *config && !*print && !*check;
   const std::string complaint = Complaint(incomplete ? "config" : *plugins ? "plugins" : "", words);
   if (!complaint.empty()) {
-    std::cerr << "Error: " << complaint << "\nTry '" << argv[0] << " --help'.\n";
+    std::cerr << ErrorLines(complaint + advice);
     return {{}, true, 1};
   }
 
   for (std::size_t i = 0; i < std::size(kKeyFlags); ++i) {
     for (const std::string& value : values[i]) {
+      if (value.empty() && std::string_view(kKeyFlags[i].key).starts_with("node.restore")) {
+        std::cerr
+            << "Warning: " << kKeyFlags[i].flag
+            << " is ignored, because its value is empty: name a file, or leave the flag out\n";
+      }
       // SwarmKit's flags for one plugin's key are taken also when another plugin has that place.
       const bool if_known = std::string_view(kKeyFlags[i].key).rfind("plugins.", 0) == 0 &&
                             std::string_view(kKeyFlags[i].key) != "plugins.executor";

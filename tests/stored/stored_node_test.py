@@ -105,6 +105,8 @@ def backup():
     Path("n1.yaml").write_text("plugins: {executor: [{use: sim}]}\n", encoding="utf-8")
     # git does not keep the key's mode.
     run("install", "--mode", "600", STORED / "cluster.backup", STORED / "cluster.backup.key", ".")
+    held = run("swarmctl", "cluster", "backup", "--verify", "cluster.backup")
+    check(all(one["spec"]["annotations"]["name"] in held for one in stored("service")), "it holds " + held)
     with node("--restore", "cluster.backup", "--restore-key-file", "cluster.backup.key"):
         expect_objects()
         expect_grant()

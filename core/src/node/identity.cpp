@@ -126,6 +126,7 @@ Status Node::Life::LoadIdentity() {
   const auto joined = [this, address = request.join_address](Result<NodeIdentity> got) {
     if (!got.ok()) return OnMembership({MembershipEvent::kNoCertificate, got.status()});
     const std::vector<Peer> managers = {{"", address}};
+    just_joined_ = true;
     // A crash may come before any manager tells of the others.
     SaveManagers(managers);
     Identified(std::move(*got), managers);
@@ -193,8 +194,8 @@ void Node::Life::UseJoinAddress(const std::vector<Peer>& known) {
   logger_.Write(
       manages ? LogLevel::kWarn : LogLevel::kInfo,
       "this node is a member of a cluster already, which it goes on with: the join address "
-      "is not used to join. For another cluster remove certificates, raft and state.json "
-      "from the state directory",
+      "is not used to join, unless this cluster was restored there. For another cluster remove "
+      "certificates, raft and state.json from the state directory",
       {{"cluster.id", identity_.cluster_id},
        {"join.address", address},
        {"state_dir", config_.node.state_dir}});
@@ -316,8 +317,11 @@ void Node::Life::OnExpelled() {
   if (HasLeader() || role_.expelled) return;
   const Status why(
       Code::kFailedPrecondition,
-      "this node was removed from its cluster, which gives it no more tasks\nhint: to let it join "
-      "again stop it, remove certificates, raft and state.json from the state directory " +
+      "this node was removed from its cluster, which gives it no more tasks. A restore does that "
+      "to "
+      "nodes that joined after the backup\nhint: to let it join again, run `swarmctl leave "
+      "--force` and `swarmctl join` "
+      "here. Or stop it, remove certificates, raft and state.json from the state directory " +
           config_.node.state_dir + ", and start it with a join address and token");
   logger_.Error("this node was removed from its cluster", {{"error", why.message()}});
   // Whoever runs a guest decides what follows.

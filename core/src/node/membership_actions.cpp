@@ -1,4 +1,5 @@
 // Carries out what membership_state.h decides.
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -6,6 +7,7 @@
 #include "node/life.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "tls/self_signed.h"
 
@@ -16,6 +18,22 @@ namespace {
 constexpr Duration kSettleTimeout = std::chrono::seconds(5);
 // How long the other managers may take to remove this one from their group.
 constexpr Duration kDemotionTimeout = std::chrono::seconds(15);
+
+// Calls the manager at `address`, which must show a certificate of this node's root.
+void CallManagerAt(Network& network, const std::string& address, std::string_view method,
+                   Payload request, Function<void(std::shared_ptr<Channel>, Status)> done) {
+  DialOptions dial;
+  dial.server_name = "swarm-manager";
+  const auto channel = network.Dial(address, std::move(dial));
+  if (!channel.ok()) return done(nullptr, channel.status());
+  CallOptions options;
+  options.timeout = kSettleTimeout;
+  // The channel goes to `done`, so that it does not end within its own callback.
+  (*channel)->Call(method, std::move(options), std::move(request),
+                   [held = *channel, done = std::move(done)](const Result<Payload>& reply) mutable {
+                     done(std::move(held), reply.status());
+                   });
+}
 
 }  // namespace
 
@@ -51,7 +69,7 @@ void Node::Life::Act(const MembershipAction& action) {
     case MembershipAction::kWait:
       return WaitForRequest(action.status.ok() ? WhyOutside() : action.status);
     case MembershipAction::kIdentify:
-      return Identify(action.request.get());
+      return action.request ? Identify(action.request.get()) : AwaitAddresses();
     case MembershipAction::kDiscard:
       if (const Status gone = ForgetCluster(configured_address_); !gone.ok())
         logger_.Warn("the next start may enter a cluster", {{"error", gone.message()}});
@@ -72,7 +90,13 @@ void Node::Life::Act(const MembershipAction& action) {
           loop_->After(kSettleTimeout, [this] { OnMembership({MembershipEvent::kTimeout}); });
       return;
     case MembershipAction::kShutDown:
+      // Other failures of a start with --join-addr may pass, and the next start is the same node.
+      if (just_joined_ && identity_.role == pb::MANAGER && instances_.empty() && !HasLog() &&
+          (state_.departs || action.status.code() == Code::kFailedPrecondition))
+        steps_.emplace_back([this](Function<void()> next) { Withdraw(std::move(next)); });
       return ShutDown(action.status);
+    case MembershipAction::kRedirect:
+      return UseNewAddress(action.request);
   }
 }
 
@@ -197,6 +221,62 @@ void Node::Life::Demote() {
         managers_->Local()->Call("/docker.swarmkit.v1.Control/UpdateNode", {},
                                  Payload::Of(std::move(update)), Then(updated));
       }));
+}
+
+// The node's certificate admits it, so the token does not count.
+void Node::Life::UseNewAddress(const RequestPtr& request) {
+  const std::string address = request->manager;
+  const auto refuse = [this](const std::string& why) {
+    OnMembership({MembershipEvent::kRedirected,
+                  {Code::kFailedPrecondition, "this node is in a cluster already, and " + why +
+                                                  "\nhint: to join as a new node, run `swarmctl "
+                                                  "leave` first, which ends this node's tasks"}});
+  };
+  if (std::ranges::count(managers_->All(), address, &Peer::address) > 0)
+    return refuse("connects to the manager at " + address + " by itself");
+  if (!request->options.advertise_address().empty() || request->options.node().ByteSizeLong() > 0)
+    return refuse("keeps its own addresses and availability: leave those options out");
+  pb::NodeCertificateStatusRequest question;
+  question.set_node_id(identity_.node_id);
+  CallManagerAt(
+      *setup_.network, address, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus",
+      Payload::Of(std::move(question)),
+      Then([this, address, refuse](const std::shared_ptr<Channel>&, const Status& status) {
+        if (status.code() == Code::kNotFound) {
+          return refuse(
+              "the manager at " + address +
+              " does not know it: it was removed, or joined after the backup that was restored");
+        }
+        if (!status.ok()) {
+          return refuse(
+              "no manager of that cluster answers at " + address + ": " + status.message() +
+              "\nhint: if the cluster has moved, check the address and that its manager runs");
+        }
+        logger_.Info("this node uses a new address of its cluster", {{"manager", address}});
+        managers_->SetManagers({{"", address}});
+        SaveManagers(managers_->All());
+        OnMembership({MembershipEvent::kRedirected});
+      }));
+}
+
+// A new manager that the group has refused would stay in the list of nodes, without a name.
+void Node::Life::Withdraw(Function<void()> next) {
+  pb::RemoveNodeRequest remove;
+  remove.set_node_id(identity_.node_id);
+  auto removed = [this, next = std::move(next)](const std::shared_ptr<Channel>&,
+                                                Status status) mutable {
+    for (const char* part : {"/state.json", "/certificates"}) {
+      if (status.ok()) status = files_.RemoveAll(config_.node.state_dir + part);
+    }
+    if (!status.ok()) {
+      logger_.Warn("the cluster may still list this node; `swarmctl node remove` removes it there",
+                   {{"error", status.message()}});
+    }
+    next();
+  };
+  CallManagerAt(*setup_.network, config_.join.address, "/docker.swarmkit.v1.Control/RemoveNode",
+                Payload::Of(std::move(remove)),
+                Bind(std::weak_ptr(loop_), weak_from_this(), std::move(removed)));
 }
 
 // The node leaves anyway, because it was told to.

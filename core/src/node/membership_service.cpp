@@ -28,10 +28,13 @@ swarmd::v1::MembershipResponse::State StateOnWire(Standing standing) {
   return Response::ENTERING;
 }
 
-Status CheckHasCluster(Standing standing) {
+Status CheckHasCluster(const OwnMembership& membership) {
+  const Standing standing = membership.standing();
   if (standing == Standing::kOutside) return NotInCluster();
   if (standing == Standing::kLocked) return ManagerLocked();
   if (standing != Standing::kEntering) return {};
+  if (std::string why = membership.Look().why; !why.empty())
+    return {Code::kUnavailable, std::move(why)};
   return {Code::kUnavailable, "this node is still entering its cluster: try again in a moment"};
 }
 
@@ -44,7 +47,7 @@ void MembershipService::Unary(CallContextPtr context, Payload request, UnaryRepl
     if (own && context->metadata().contains(kRestrictedKey))
       return reply(Status(Code::kPermissionDenied, "a grant gives no say in a node's membership"));
     const Status status = own ? Serve(method.substr(kMembershipPrefix.size()), request, reply)
-                              : CheckHasCluster(membership_.standing());
+                              : CheckHasCluster(membership_);
     if (!status.ok()) return reply(status);
     if (own) return;
   }
@@ -54,7 +57,7 @@ void MembershipService::Unary(CallContextPtr context, Payload request, UnaryRepl
 void MembershipService::Stream(ServerStreamPtr stream) noexcept {
   if (stream->context()->listener() == Listener::kLocal) {
     if (stream->context()->method().starts_with(kMembershipPrefix)) return ServeStream(stream);
-    const Status status = CheckHasCluster(membership_.standing());
+    const Status status = CheckHasCluster(membership_);
     if (!status.ok()) return stream->Finish(status);
   }
   table_.Stream(std::move(stream));

@@ -22,6 +22,7 @@ void ShutDown(MembershipStep& step, const Status& why) {
   step.state.stage = MembershipState::kStopping;
   ResubmitDeferred(step);
   Answer(step, step.state.stepping_down);
+  Answer(step, step.state.redirecting, NodeStopping());
   Answer(step, step.state.entering, why.ok() ? NodeStopping() : why);
   step.actions.push_back({MembershipAction::kShutDown, why});
 }
@@ -44,6 +45,9 @@ Status CheckAllowed(const MembershipState& state, MembershipRequest::Kind kind) 
     return Refusal("this node is no manager, so it has no data for a new cluster: run this on one");
   }
   if (standing == Standing::kOutside) return {};
+  if (kind == MembershipRequest::kJoin && standing == Standing::kWorker)
+    return state.redirecting ? Refusal("this node is trying another address: wait for that")
+                             : Status::Ok();
   std::string text = "this node is in a cluster already\nhint: `swarmctl leave` takes it out";
   if (!state.founds_by_default) return Refusal(text);
   return Refusal(text +
@@ -67,6 +71,10 @@ void OnRequest(MembershipStep& step, RequestPtr request, const Status& bad_argum
     if (state.standing != Standing::kManager) return Answer(step, request);
     state.stepping_down = std::move(request);
     return step.actions.push_back({MembershipAction::kDemote});
+  }
+  if (state.standing == Standing::kWorker) {
+    state.redirecting = request;
+    return step.actions.push_back({MembershipAction::kRedirect, {}, std::move(request)});
   }
   state.entering = request;
   state.restarting = state.standing == Standing::kManager;
@@ -169,6 +177,9 @@ MembershipStep NextMembership(const MembershipState& before, const MembershipEve
       break;
     case kDemoted:
       Answer(step, state.stepping_down);
+      break;
+    case kRedirected:
+      Answer(step, state.redirecting, event.status);
       break;
     case kStop:
       ShutDown(step, event.status);

@@ -35,13 +35,14 @@ struct MembershipState {
   std::string why = {};                   // the reason why the node is outside or locked
   bool founds_by_default = false;         // its configuration has no `version: 2`
   std::vector<RequestPtr> deferred = {};  // requests that came while the plugins started
-  RequestPtr entering = nullptr;          // the open request, other than these two
+  RequestPtr entering = nullptr;          // the open request, other than these three
   RequestPtr stepping_down = nullptr;
   RequestPtr leaving = nullptr;
-  bool restarting = false;   // the manager restarts for kForceNewCluster
-  bool has_session = false;  // the agent has had a session since the manager last restarted
-  bool recorded = false;     // the cluster has written all that it writes about a new node
-  bool departs = false;      // the stop ends with the removal of the cluster's data
+  RequestPtr redirecting = nullptr;  // a worker's kJoin, which names a new address of its cluster
+  bool restarting = false;           // the manager restarts for kForceNewCluster
+  bool has_session = false;          // the agent has had a session since the manager last restarted
+  bool recorded = false;             // the cluster has written all that it writes about a new node
+  bool departs = false;              // the stop ends with the removal of the cluster's data
 
   // Whether the open request takes the node into a cluster that is new to it.
   bool enters_new_cluster() const { return entering && entering->kind <= MembershipRequest::kJoin; }
@@ -64,6 +65,7 @@ struct MembershipEvent {
     kDemoted,  // or the attempt was given up
     kStop,     // `status` is the error that ends the node, if any
     kDeparted,
+    kRedirected,  // `status` says why the new address is not used, if so
   };
   Kind kind;
   Status status = {};
@@ -81,6 +83,7 @@ struct MembershipAction {
     kDemote,          // ends with kDemoted
     kStartTimer,      // ends with kTimeout
     kShutDown,        // with the error `status`; ends with kDeparted if the node departs
+    kRedirect,        // to the address of `request`; ends with kRedirected
   };
   Kind kind;
   Status status = {};

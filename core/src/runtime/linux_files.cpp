@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <string>
@@ -85,6 +86,7 @@ class LinuxFile final : public File {
       const ssize_t got =
           pread(fd_.get(), out.data() + done, out.size() - done, static_cast<off_t>(offset + done));
       if (got < 0 && errno == EINTR) continue;
+      if (got < 0 && errno == ESPIPE && offset == piped_) return ReadPipe(size);
       if (got < 0) return Error(errno, "read", path_);
       if (got == 0) break;
       done += static_cast<std::size_t>(got);
@@ -123,6 +125,21 @@ class LinuxFile final : public File {
   }
 
  private:
+  // Keys and tokens may come from another program. A pipe can be read only once, and in order.
+  Result<std::string> ReadPipe(std::size_t size) {
+    std::string out;
+    std::array<char, 16'384> buffer{};
+    while (out.size() < size) {
+      const ssize_t got =
+          read(fd_.get(), buffer.data(), std::min(buffer.size(), size - out.size()));
+      if (got < 0 && errno == EINTR) continue;
+      if (got < 0) return Error(errno, "read", path_);
+      if (got == 0) break;
+      out.append(buffer.data(), static_cast<std::size_t>(got));
+    }
+    piped_ += out.size();
+    return out;
+  }
   Status Writable(std::string_view what) const {
     if (writable_) return {};
     return {Code::kPermissionDenied,
@@ -132,6 +149,7 @@ class LinuxFile final : public File {
   const base::Fd fd_;
   const std::string path_;
   const bool writable_;
+  std::uint64_t piped_ = 0;  // the bytes that ReadPipe has returned
 };
 
 Result<base::Fd> OpenDescriptor(const std::string& path, const OpenOptions& options) {

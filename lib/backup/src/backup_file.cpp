@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view kFormatName = "swarmd backup ";
 constexpr std::string_view kMagic = "swarmd backup 1\n";
 constexpr std::string_view kKeyPrefix = "SWMBAK-1-";
+constexpr std::size_t kMaxKeyFileBytes = 65'536;
 constexpr std::size_t kKeyIdBytes = 16;
 constexpr std::size_t kStreamHeaderBytes = crypto_secretstream_xchacha20poly1305_HEADERBYTES;
 constexpr std::size_t kTagBytes = crypto_secretstream_xchacha20poly1305_ABYTES;
@@ -102,6 +103,12 @@ Result<Key> ParseKey(std::string_view content, const std::string& file) {
                                             std::string(kKeyPrefix) + " and 64 hexadecimal digits");
 }
 
+Result<Key> ReadKey(FileSystem& files, const std::string& path) {
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  SWARM_ASSIGN_OR_RETURN(const std::string content, file->Read(0, kMaxKeyFileBytes));
+  return ParseKey(content, path);
+}
+
 struct Encoder::Stream {
   StreamState state;
 };
@@ -133,9 +140,8 @@ Result<Contents> Decode(const ReadBytes& read, const std::function<Result<Key>()
   SWARM_ASSIGN_OR_RETURN(const Key secret, key());
   SWARM_ASSIGN_OR_RETURN(const std::string key_id, ReadExactly(read, kKeyIdBytes));
   if (key_id != KeyId(secret)) {
-    return Status(Code::kInvalidArgument,
-                  "the backup was made with another key, or its beginning is damaged; name its "
-                  "key with --restore-key-file");
+    return Status(Code::kUnauthenticated,
+                  "the backup was made with another key, or its beginning is damaged");
   }
   SWARM_ASSIGN_OR_RETURN(const std::string header, ReadExactly(read, kStreamHeaderBytes));
   StreamState state;
@@ -151,6 +157,33 @@ Result<Contents> Decode(const ReadBytes& read, const std::function<Result<Key>()
   SWARM_ASSIGN_OR_RETURN(const std::string rest, read(1));
   if (!rest.empty()) return Damaged("has other data after its end");
   return contents;
+}
+
+Result<Contents> ReadBackup(FileSystem& files, const std::string& path, const std::string& key_path,
+                            std::string_view key_flag) {
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  std::uint64_t offset = 0;
+  const auto read = [&file, &offset](std::size_t size) {
+    return file->Read(std::exchange(offset, offset + size), size);
+  };
+  Result<Contents> contents = Decode(read, [&]() -> Result<Key> {
+    Result<Key> key = ReadKey(files, key_path.empty() ? DefaultKeyPath(path) : key_path);
+    if (key.ok()) return key;
+    return Status(Code::kUnauthenticated, "its key cannot be read: " + key.status().message());
+  });
+  if (contents.status().code() != Code::kUnauthenticated) return contents;
+  return Status(Code::kInvalidArgument, contents.status().message() +
+                                            "\nhint: name the file with its key with " +
+                                            std::string(key_flag));
+}
+
+Result<bool> NeedsAnotherKey(FileSystem& files, const std::string& path, const Key& key) {
+  if (!files.Exists(path)) return false;
+  InitSodium();
+  const std::string expected = std::string(kMagic) + KeyId(key);
+  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
+  SWARM_ASSIGN_OR_RETURN(const std::string beginning, file->Read(0, expected.size()));
+  return beginning.starts_with(kFormatName) && !expected.starts_with(beginning);
 }
 
 }  // namespace swarm::backup

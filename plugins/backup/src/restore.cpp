@@ -3,15 +3,17 @@
 #include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "base/cluster_name.h"
 #include "consensus/set_aside.h"
+#include "constraint/defaults.h"
+#include "restored_store.h"
 #include "swarm/files.h"
+#include "swarm/ids.h"
 #include "swarm/saved_log.h"
-#include "swarmkit/v1/snapshot.pb.h"
-#include "wal/wire.h"
 
 namespace swarm::backup {
 namespace {
@@ -24,35 +26,9 @@ std::vector<std::string> ReplacedEntries() { return {"certificates", "raft"}; }
 // not count, since a nightly backup replaces it.
 std::string MarkerPath(const std::string& state_dir) { return state_dir + "/restored-backup"; }
 
-// The cluster and its nodes. Tasks, which may be many, are skipped unread.
-Result<pb::StoreSnapshot> ClusterAndNodes(std::string_view store) {
-  std::string kept;
-  wal::FieldReader reader(store);
-  while (reader.Next()) {
-    if (reader.IsBytes(pb::StoreSnapshot::kClustersFieldNumber) ||
-        reader.IsBytes(pb::StoreSnapshot::kNodesFieldNumber))
-      wal::PutBytes(kept, static_cast<int>(reader.field()), reader.bytes());
-  }
-  pb::StoreSnapshot snapshot;
-  if (reader.ok() && snapshot.ParseFromString(kept)) return snapshot;
-  return Status(Code::kDataLoss, "the backup's objects cannot be read");
-}
-
-// A new machine takes the place of the first: the manager of its name, or the backup's author.
-std::vector<std::string> ManagersOf(const pb::StoreSnapshot& snapshot, const std::string& hostname,
-                                    const std::string& author) {
-  std::vector<std::pair<int, std::string>> ranked;
-  for (const pb::Node& node : snapshot.nodes()) {
-    if (node.role() != pb::MANAGER || node.spec().desired_role() != pb::MANAGER) continue;
-    const int other = node.id() == author ? 1 : 2;
-    ranked.emplace_back(node.description().hostname() == hostname ? 0 : other, node.id());
-  }
-  std::ranges::sort(ranked);
-  std::vector<std::string> ids;
-  ids.reserve(ranked.size());
-  for (auto& entry : ranked) ids.push_back(std::move(entry.second));
-  return ids;
-}
+// Holds the ID that a restore has given to a new machine. That machine can then restore a backup
+// from before its time once more.
+std::string NewNodePath(const std::string& state_dir) { return state_dir + "/restored-node"; }
 
 Status Unsupported(std::string_view section) {
   return {Code::kUnimplemented, "the plugin under plugins." + std::string(section) +
@@ -85,7 +61,8 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
         {{"file", marker}});
     return {};
   }
-  SWARM_ASSIGN_OR_RETURN(Contents contents, ReadBackup(request));
+  SWARM_ASSIGN_OR_RETURN(Contents contents,
+                         ReadBackup(files_, request.file, request.key_file, "--restore-key-file"));
   for (const char* folder : {"/raft", "/worker"})
     SWARM_RETURN_IF_ERROR(CheckNotInUse(state_dir + folder));
 
@@ -108,27 +85,6 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
   return {};
 }
 
-Result<Contents> Restoring::ReadBackup(const RestoreRequest& request) {
-  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files_.Open(request.file, {}));
-  std::uint64_t offset = 0;
-  const auto read = [&file, &offset](std::size_t size) {
-    return file->Read(std::exchange(offset, offset + size), size);
-  };
-  const auto key = [this, &request]() -> Result<Key> {
-    const std::string path =
-        request.key_file.empty() ? DefaultKeyPath(request.file) : request.key_file;
-    auto opened = files_.Open(path, {});
-    if (!opened.ok()) {
-      return Status(opened.status().code(),
-                    "its key cannot be read: " + opened.status().message() +
-                        "\nhint: name the file with the key with --restore-key-file");
-    }
-    SWARM_ASSIGN_OR_RETURN(const std::string content, (*opened)->Read(0, kMaxKeyFileBytes));
-    return ParseKey(content, path);
-  };
-  return Decode(read, key);
-}
-
 // A node that runs holds locks on files of its log and of its tasks.
 Status Restoring::CheckNotInUse(const std::string& folder) {
   const auto names = files_.List(folder);
@@ -143,6 +99,42 @@ Status Restoring::CheckNotInUse(const std::string& folder) {
   return {};
 }
 
+// The nodes that this machine may be. Without a certificate it becomes the first: the manager of
+// its host name, or else a new node, because labels and volumes belong to the machine that was
+// lost.
+std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
+                                               const std::string& state_dir) {
+  std::vector<std::string> ids = {NewId(*context_.runtime().NewRandom())};
+  for (const pb::Node& node : objects.nodes()) {
+    if (!IsManager(node)) continue;
+    const bool same_name = node.description().hostname() == context_.node().hostname;
+    ids.insert(same_name ? ids.begin() : ids.end(), node.id());
+  }
+  const Result<std::string> earlier = ReadFile(files_, NewNodePath(state_dir));
+  if (earlier.ok() && std::ranges::count(objects.nodes(), *earlier, &pb::Node::id) == 0)
+    ids.push_back(*earlier);
+  return ids;
+}
+
+// For a machine that has a manager's name, but nothing of its state folder.
+void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
+  const auto& labels = node->spec().annotations().labels();
+  if (labels.empty()) return;
+  const bool drop = constraint::KeepsData(constraint::DefaultsOf(&cluster));
+  std::string command = "swarmctl node update " + node->id();
+  for (const auto& [key, value] :
+       std::map<std::string, std::string>(labels.begin(), labels.end())) {
+    command.append(drop ? " --label-add " : " --label-rm ").append(key);
+    if (drop) command.append("=").append(value);
+  }
+  context_.logger().Warn(drop ? "the state folder was empty, so this node does not get its former "
+                                "labels; add those that still hold"
+                              : "the state folder was empty, but this node has its former labels; "
+                                "remove those that stand for lost data",
+                         {{"command", command}});
+  if (drop) node->mutable_spec()->mutable_annotations()->clear_labels();
+}
+
 Status Restoring::WriteManager(const IdentityRequest& request, Contents contents,
                                const std::string& former) {
   auto* log = context_.Find<SavedLog>();
@@ -151,17 +143,30 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   if (log == nullptr) return Unsupported("consensus");
   if (restorer == nullptr) return Unsupported("ca");
 
-  SWARM_ASSIGN_OR_RETURN(const pb::StoreSnapshot objects, ClusterAndNodes(contents.store));
+  SWARM_ASSIGN_OR_RETURN(pb::StoreSnapshot objects, TakeEditable(&contents.store));
   const auto cluster = std::ranges::find_if(objects.clusters(), [](const pb::Cluster& one) {
     return one.spec().annotations().name() == base::kClusterName;
   });
-  const std::vector<std::string> managers =
-      ManagersOf(objects, context_.node().hostname, contents.header.node_id());
-  if (cluster == objects.clusters().end() || managers.empty())
-    return {Code::kDataLoss, "the backup holds no cluster with a manager"};
+  if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
+  const std::vector<std::string> managers = Candidates(objects, request.state_dir);
   SWARM_RETURN_IF_ERROR(restorer->RestoreIdentity(request, *cluster, managers, former));
   SWARM_ASSIGN_OR_RETURN(const NodeIdentity identity, identities->LoadOrCreate(request));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, identities->LoadLogKeys(request));
+
+  const WallTime now = context_.runtime().clock().Now();
+  if (pb::Node* own = FindNode(&objects, identity.node_id); own == nullptr) {
+    AddManager(identity.node_id, contents.header, now, &objects);
+    SWARM_RETURN_IF_ERROR(
+        WriteFileAtomically(files_, NewNodePath(request.state_dir), identity.node_id, 0600));
+    context_.logger().Warn(
+        "no manager of the backup has this host name, so this machine is a new node, without their "
+        "labels and volumes; remove those that are lost with `swarmctl node remove --force`",
+        {{"node.id", identity.node_id}});
+  } else if (!files_.Exists(request.state_dir + "/worker")) {
+    ReviewLabels(*cluster, own);
+  }
+  RecordRestore(contents.header, now, &objects);
+  objects.AppendToString(&contents.store);
 
   NodeInfo node = context_.node();
   node.node_id = identity.node_id;

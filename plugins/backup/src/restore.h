@@ -3,10 +3,12 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "backup/backup_file.h"
 #include "swarm/provides.h"
 #include "swarm/restore.h"
+#include "swarmkit/v1/snapshot.pb.h"
 
 namespace swarm::backup {
 
@@ -23,9 +25,11 @@ class Restoring final : public Provides<Restorer> {
   Status Restore(const RestoreRequest& request) noexcept override;
 
  private:
-  Result<Contents> ReadBackup(const RestoreRequest& request);
   Status CheckNotInUse(const std::string& folder);
   Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former);
+  std::vector<std::string> Candidates(const pb::StoreSnapshot& objects,
+                                      const std::string& state_dir);
+  void ReviewLabels(const pb::Cluster& cluster, pb::Node* node);
   Status PutBack(const std::string& state_dir, const std::string& former);
 
   InstanceContext& context_;

@@ -25,19 +25,25 @@ constexpr Duration kWarmUp = std::chrono::seconds(20);
 constexpr Duration kPullInterval = std::chrono::seconds(10);
 constexpr Duration kPublishPoll = std::chrono::milliseconds(20);
 constexpr std::size_t kWorkersToTry = 4;
+// So many records fit into one transaction.
+constexpr std::size_t kRecoveredAtOnce = 100;
 
 class CacheService final : public ComponentLogic {
  public:
   CacheService(ComponentContext& context, InstanceContext& host)
       : context_(context),
         self_(host.node().node_id),
+        forced_(host.node().force_new_cluster),
         started_(context.SteadyNow()),
         directory_(context,
                    [this](const std::string& node, bool first) { OnInventory(node, first); }),
         relay_(context, directory_),
         handlers_(host.router()) {}
 
-  void Begin(const ViewPtr&) override {
+  void Begin(const ViewPtr& view) override {
+    restore_ = backup::LastRestore(*view);
+    // A forced log may be an old copy of the state folder.
+    if (forced_) restore_ = backup::RestoreRecord{context_.Now(), view->index().value()};
     ReloadCatalog();
     Tick();
     if (const Status registered = Register(); !registered.ok()) {
@@ -103,6 +109,7 @@ class CacheService final : public ComponentLogic {
     directory_.Tick();
     relay_.Tick();
     for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
+    for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
   }
 
@@ -113,7 +120,50 @@ class CacheService final : public ComponentLogic {
     for (const std::string& manager : directory_.managers()) OrderKeep(manager);
   }
 
+  // Adds the images that the manager got after the backup to the catalog. Returns whether it has
+  // any.
+  bool RecoverImages(const std::string& manager) {
+    if (recovering_.contains(manager)) return true;
+    const ViewPtr view = context_.Read();
+    std::vector<api::Image> lost;
+    for (const api::Image& image : directory_.ImagesOf(manager)) {
+      if (lost.size() < kRecoveredAtOnce && IsLostByRestore(*view, image, restore_))
+        lost.push_back(image);
+    }
+    if (lost.empty()) return false;
+    recovering_.insert(manager);
+    context_.Update(
+        [lost, restore = restore_, kind_id = context_.NewId()](Transaction& tx) {
+          for (const api::Image& image : lost) {
+            if (IsLostByRestore(tx, image, restore))
+              SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image, kind_id));
+          }
+          return Status::Ok();
+        },
+        [this, manager, lost](const Status& status) {
+          recovering_.erase(manager);
+          if (!status.ok()) {
+            not_recovered_.insert(manager);
+            return;
+          }
+          for (const api::Image& image : lost) {
+            context_.logger().Info("kept an image that the restored state did not name",
+                                   {{"image", image.name()}, {"node.id", manager}});
+          }
+          ReloadCatalog();
+        });
+    return true;
+  }
+
   void OrderKeep(const std::string& manager) {
+    // A manager deletes the copies that its first such order does not name.
+    if (!directory_.HasReported(manager)) return;
+    if (restore_ && newcomers_.contains(manager)) {
+      if (RecoverImages(manager)) return;
+      // The store may have got another manager's images a moment ago.
+      catalog_ = ReadCatalog(*context_.Read());
+    }
+    newcomers_.erase(manager);
     api::ImageOrder order;
     auto* keep = order.mutable_keep();
     for (const auto& [name, image] : catalog_) *keep->add_images() = image;
@@ -122,15 +172,19 @@ class CacheService final : public ComponentLogic {
 
   void OnInventory(const std::string& node, bool first) {
     if (first && directory_.managers().contains(node)) {
+      newcomers_.insert(node);
       OrderKeep(node);
       pulls_.erase(node);
       for (std::string& other : directory_.Nodes()) unchecked_.insert(std::move(other));
     }
     // A name that was removed while the node was away would hide the registry's image there.
+    const ViewPtr view = context_.Read();
+    if (!recovering_.empty()) catalog_ = ReadCatalog(*view);
     api::ImageOrder order;
     for (const api::Image& image : directory_.ImagesOf(node)) {
       if (image.loaded() && !image.loaded_here() && !image.name().empty() &&
-          PinnedDigest(image.name()).empty() && !catalog_.contains(image.name())) {
+          PinnedDigest(image.name()).empty() && !catalog_.contains(image.name()) &&
+          !IsLostByRestore(*view, image, restore_)) {
         order.mutable_remove()->add_images(image.name());
       }
     }
@@ -388,8 +442,8 @@ class CacheService final : public ComponentLogic {
   };
 
   void CarryOut(Removal removal, UnaryReply reply) {
-    TransactionFn withdraw = [names = removal.withdrawn](Transaction& tx) {
-      return RemoveFromCatalog(tx, names);
+    TransactionFn withdraw = [names = removal.withdrawn, restore = restore_](Transaction& tx) {
+      return RemoveFromCatalog(tx, names, restore);
     };
     context_.Update(std::move(withdraw), [this, removal = std::move(removal),
                                           reply = std::move(reply)](const Status& status) mutable {
@@ -425,7 +479,12 @@ class CacheService final : public ComponentLogic {
 
   ComponentContext& context_;
   const std::string self_;
+  const bool forced_;
   const SteadyTime started_;
+  std::optional<backup::RestoreRecord> restore_;
+  NodeIds newcomers_;      // managers whose session has had no order to keep images yet
+  NodeIds recovering_;     // those of them whose images are being added to the catalog
+  NodeIds not_recovered_;  // those for which that has failed
   Catalog catalog_;
   Directory directory_;
   Relay relay_;

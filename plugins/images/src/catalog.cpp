@@ -58,12 +58,35 @@ Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_i
   return old ? tx.Update(std::move(record)) : tx.Create(std::move(record));
 }
 
-Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names) {
+Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
+                         const std::optional<backup::RestoreRecord>& restore) {
   for (const std::string& name : names) {
-    const std::string id = RecordId(name);
-    if (tx.Get<pb::Resource>(id)) SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(id));
+    const auto record = tx.Get<pb::Resource>(RecordId(name));
+    if (!record) continue;
+    api::Image image;
+    if (restore && (!Unpack(*record, &image) || ToWallTime(image.named_at()) <= restore->time)) {
+      auto tombstone = std::make_shared<pb::Resource>(*record);
+      tombstone->clear_payload();
+      SWARM_RETURN_IF_ERROR(tx.Update(std::move(tombstone)));
+    } else {
+      SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(record->id()));
+    }
   }
   return Status::Ok();
+}
+
+bool IsLostByRestore(const Reader& reader, const api::Image& image,
+                     const std::optional<backup::RestoreRecord>& restore) {
+  const WallTime named_at = ToWallTime(image.named_at());
+  if (!restore || !image.loaded() || image.name().empty() || !PinnedDigest(image.name()).empty() ||
+      named_at > restore->time)
+    return false;
+  const auto record = reader.Get<pb::Resource>(RecordId(image.name()));
+  if (!record) return true;
+  api::Image known;
+  // A tombstone from the backup says nothing about what was loaded after it.
+  if (!Unpack(*record, &known)) return record->meta().version().index() <= restore->index;
+  return known.digest() != image.digest() && ToWallTime(known.named_at()) < named_at;
 }
 
 }  // namespace swarm::image_sharing

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "backup/restore_record.h"
 #include "protocol.h"
 #include "swarm/store.h"
 
@@ -20,6 +22,11 @@ using Catalog = std::map<std::string, api::Image, std::less<>>;
 Catalog ReadCatalog(const Reader& reader);
 // `kind_id` is used if the store does not know the kind yet.
 Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_id);
-Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names);
+// A name from before the `restore` leaves a tombstone, so that no node brings it back.
+Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
+                         const std::optional<backup::RestoreRecord>& restore);
+// Whether the store may lack this image of a node only because it was loaded after the backup.
+bool IsLostByRestore(const Reader& reader, const api::Image& image,
+                     const std::optional<backup::RestoreRecord>& restore);
 
 }  // namespace swarm::image_sharing

@@ -199,6 +199,11 @@ const std::vector<api::Image>& Directory::ImagesOf(const std::string& node) cons
   return found == sessions_.end() ? none : found->second.images;
 }
 
+bool Directory::HasReported(const std::string& node) const {
+  const auto found = sessions_.find(node);
+  return found != sessions_.end() && found->second.reported;
+}
+
 const api::Image* Directory::Find(const std::string& node, std::string_view name) const {
   for (const api::Image& image : ImagesOf(node)) {
     if (Means(name, image)) return &image;

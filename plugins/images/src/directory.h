@@ -50,6 +50,8 @@ class Directory {
   // The nodes that have an image of this full name or digest.
   const NodeIds& Holders(std::string_view key) const;
   const std::vector<api::Image>& ImagesOf(const std::string& node) const;
+  // Whether the node has said in this session which images it has.
+  bool HasReported(const std::string& node) const;
   // Null if the node has no image of this full name.
   const api::Image* Find(const std::string& node, std::string_view name) const;
 

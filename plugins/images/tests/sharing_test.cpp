@@ -10,6 +10,7 @@
 #include <string>
 
 #include "cache_service.h"
+#include "catalog.h"
 #include "fake_store.h"
 #include "lease_collector.h"
 #include "node_session.h"
@@ -335,6 +336,45 @@ TEST_F(SharingTest, ARemovedNameAlsoLeavesNodesThatWereAway) {
     EXPECT_TRUE(node->store.all.empty());
     EXPECT_TRUE(node->store.leases.empty());
   }
+}
+
+TEST_F(SharingTest, ImagesFromAfterTheBackupStayUntilTheyAreRemoved) {
+  Lead();
+  TestNode& manager = AddNode("m1");
+  TestNode& away = AddNode("m2");
+  TestNode& worker = AddNode("w1");
+  away.Add("app", "content", true);
+  away.store.all[0].loaded_here = true;
+  ASSERT_TRUE(Load(manager, "app", "content").ok());
+  ASSERT_TRUE(Load(manager, "moved", "old").ok());
+  world_.Stop();
+  away.Attach(nullptr);
+  images::ImageInfo moved = InfoOf("moved", "new", true);
+  moved.named_at += 1s;
+  manager.store.Add(moved, "new");
+  for (int i = 0; i < 210; ++i) manager.Add("many:" + std::to_string(i), "content", true);
+  worker.Add("only", "its manager is lost", true);
+  world_.Write([](Transaction& tx) {
+    SWARM_RETURN_IF_ERROR(RemoveFromCatalog(tx, {images::FullName("app").value()}, std::nullopt));
+    auto record = std::make_shared<pb::Resource>();
+    record->set_id(backup::kRestoreId);
+    record->mutable_annotations()->set_name(backup::kRestoreKind);
+    record->set_kind(kImageKind);
+    return tx.Create(std::move(record));
+  });
+  Lead();
+  world_.sim().RunFor(30s);
+  EXPECT_EQ(manager.store.leases.size(), 212U);
+  EXPECT_EQ(Resolve(manager, "", "app").value().digest, DigestOf("content"));
+  EXPECT_EQ(Resolve(manager, "", "moved").value().digest, DigestOf("new"));
+  EXPECT_EQ(worker.store.all.size(), 1U);
+  EXPECT_FALSE(Resolve(manager, "", "only").ok()) << "only managers say what a tag means";
+
+  ASSERT_TRUE(Remove(manager, "app").ok());
+  away.Attach(away.channel);
+  Settle();
+  EXPECT_TRUE(away.store.all.empty());
+  EXPECT_FALSE(Resolve(manager, "", "app").ok());
 }
 
 TEST_F(SharingTest, PruneLeavesManagersWhatServicesName) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "backup/backup_file.h"
+#include "backup/verify_backup.h"
 #include "output/words.h"
 #include "runtime/linux_files.h"
 #include "swarm/files.h"
@@ -19,13 +20,20 @@ std::filesystem::path Resolved(const std::string& path) {
   return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
 }
 
-// Nothing if there is no such file.
-Result<std::optional<backup::Key>> ReadKey(FileSystem& files, const std::string& path) {
-  if (!files.Exists(path)) return std::optional<backup::Key>();
-  SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, {}));
-  SWARM_ASSIGN_OR_RETURN(const std::string content, file->Read(0, backup::kMaxKeyFileBytes));
-  SWARM_ASSIGN_OR_RETURN(const backup::Key key, backup::ParseKey(content, path));
-  return std::optional(key);
+// Whoever has kept the key of an earlier backup relies on it to open this file.
+Status CheckMayReplace(FileSystem& files, const std::string& path, const backup::Key& key,
+                       const std::string& key_path) {
+  if (backup::ReadKey(files, path).ok()) {
+    return {Code::kFailedPrecondition,
+            path + " holds the key of a backup, and is not replaced; name another file to write"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const bool other, backup::NeedsAnotherKey(files, path, key));
+  if (!other) return {};
+  return {Code::kFailedPrecondition,
+          path + " is not replaced, because its key would not open the new backup: " + key_path +
+              (files.Exists(key_path) ? " holds another key" : " is missing") +
+              "\nhint: name its key with --key-file. To begin with a new key, write to another "
+              "file, or move this one away"};
 }
 
 Status WithAdvice(const Status& why, bool local) {
@@ -69,6 +77,9 @@ Result<swarmd::v1::BackupHeader> Download(Invocation& run, const backup::Key& ke
 
 // An earlier backup of that name stays until the new one is complete.
 Status BackUp(Invocation& run) {
+  if (run.flags.Given("key-file") && run.flags.String("key-file").empty())
+    return run.Misused("--key-file is empty; name a file, or leave the flag out");
+  if (run.flags.Bool("verify")) return VerifyBackup(run);
   SWARM_ASSIGN_OR_RETURN(const std::string path,
                          run.OneArgument("name the file to write", "name only one file"));
   const std::string key_path =
@@ -80,13 +91,17 @@ Status BackUp(Invocation& run) {
   if (target == Resolved(key_path)) return run.Misused("the backup and its key need two files");
 
   const std::unique_ptr<FileSystem> files = runtime::MakeLinuxFileSystem();
-  SWARM_ASSIGN_OR_RETURN(const std::optional<backup::Key> known, ReadKey(*files, key_path));
-  const backup::Key key = known ? *known : backup::NewKey();
+  const bool known = files->Exists(key_path);
+  SWARM_ASSIGN_OR_RETURN(const backup::Key key, known ? backup::ReadKey(*files, key_path)
+                                                      : Result<backup::Key>(backup::NewKey()));
+  SWARM_RETURN_IF_ERROR(CheckMayReplace(*files, path, key, key_path));
   const std::string partial = target.string() + ".partial" + std::to_string(getpid());
   SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                          files->Open(partial, {.mode = OpenMode::kCreateExclusive}));
   const Result<swarmd::v1::BackupHeader> header = Download(run, key, *file);
   Status status = header.status();
+  if (status.ok() && !known && files->Exists(key_path))
+    status = {Code::kAborted, "another command has written " + key_path + " meanwhile; try again"};
   if (status.ok() && !known)
     status = WriteFileAtomically(*files, key_path, backup::FormatKey(key) + "\n", 0600);
   if (status.ok()) status = files->Rename(partial, target.string());
@@ -110,9 +125,11 @@ Status BackUp(Invocation& run) {
 Command BackupCommand() {
   std::vector<FlagSpec> flags = {
       {"key-file", 0, FlagKind::kString, "",
-       "File with the key that encrypts the backup; made if it is missing (default FILE.key)"},
+       "File or pipe with the backup's key; a first backup makes it (default FILE.key)"},
       {"local", 0, FlagKind::kBool, "",
-       "Copy this manager's data without asking the leader; the last changes may be missing"}};
+       "Copy this manager's data without asking the leader; the last changes may be missing"},
+      {"verify", 0, FlagKind::kBool, "",
+       "Check the file and show what it holds, instead of writing it; needs no cluster"}};
   flags[0].completes = Completes::kFiles;
   return {"backup",
           {},

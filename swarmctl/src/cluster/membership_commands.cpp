@@ -200,7 +200,15 @@ Status JoinCluster(Invocation& run) {
   const std::string advertise = run.flags.String("advertise-addr");
   request.set_advertise_address(advertise);
   *request.mutable_node() = NodeOptionsOf(run.flags);
-  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", std::move(request)));
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  const bool was_worker = before.state() == State::WORKER;
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", request));
+  if (was_worker) {
+    run.out += "This node (" + state.node_id() + ") now uses the manager at " + request.address() +
+               ". It stays a worker of its cluster, and keeps its tasks.\n";
+    return Status::Ok();
+  }
   const bool manager = state.state() == State::MANAGER;
   run.out += "This node (" + state.node_id() + ") has joined the cluster as a " +
              (manager ? "manager" : "worker") + ".\n";
@@ -302,7 +310,8 @@ Command JoinClusterCommand() {
       JoinCluster,
       Completes::kNothing,
       "ADDRESS is a manager's; its port is 4242 unless you name one. The token decides whether\n"
-      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input."};
+      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input.\n"
+      "A worker can be given a new address of its own cluster. It keeps its role and its tasks."};
 }
 
 Command LeaveCommand() {

@@ -102,6 +102,82 @@ TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
   EXPECT_THAT(manager.log(), HasSubstr("--restore-key-file is ignored without --restore"));
 }
 
+TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  ASSERT_TRUE(cluster_.StartNode("w1", "worker"));
+  TestNode& lost = cluster_["m1"];
+  lost.GoodCtl({"node", "update", "m1", "--label-add", "disk=db"});
+  lost.GoodCtl({"node", "drain", "m1"});
+  Deploy(lost);
+  const json tasks = lost.Json({"task", "ls"});
+  const std::string token = JoinToken(lost, "worker");
+  lost.GoodCtl({"cluster", "backup", file_});
+  ASSERT_TRUE(cluster_.StartNode("late", "worker"));
+  lost.Kill();
+
+  TestNode& manager = cluster_.AddNode("m2");
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  EXPECT_THAT(manager.Json({"node", "inspect", "m1"}).dump(), HasSubstr(R"("disk":"db")"));
+  ASSERT_TRUE(Eventually([&] { return manager.Ctl({"node", "inspect", "m2"}).code == 0; }));
+  EXPECT_THAT(manager.Json({"node", "inspect", "m2"}).dump(), Not(HasSubstr(R"("disk":"db")")));
+  const Words join = {"join", manager.address(), token};
+  EXPECT_THAT(cluster_["late"].Ctl(join).err, HasSubstr("joined after the backup"));
+  EXPECT_THAT(cluster_["w1"].Ctl({"join", FreeAddress(), token}).err,
+              HasSubstr("no manager of that cluster"));
+  EXPECT_THAT(cluster_["w1"].GoodCtl(join), HasSubstr("keeps its tasks"));
+  EXPECT_EQ(manager.Json({"task", "ls"}), tasks);
+  // Only a worker with a session can do this.
+  manager.GoodCtl({"service", "remove", "web", "--wait"});
+
+  const std::string nodes = manager.GoodCtl({"node", "ls", "-q"});
+  ASSERT_TRUE(manager.Stop());
+  std::filesystem::remove(manager.state() + "/restored-backup");
+  ASSERT_TRUE(manager.Start({"--restore", file_}));
+  EXPECT_TRUE(Eventually([&] { return manager.GoodCtl({"node", "ls", "-q"}) == nodes; }));
+}
+
+TEST_F(BackupTest, WithVersion3LabelsGoWithTheStateFolder) {
+  cluster_.defaults().version3 = true;
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  TestNode& manager = cluster_["m1"];
+  manager.GoodCtl({"node", "update", "m1", "--label-add", "disk=db"});
+  manager.GoodCtl({"cluster", "backup", file_});
+  for (const bool lost : {false, true}) {
+    ASSERT_TRUE(manager.Stop());
+    if (lost) std::filesystem::remove_all(manager.state());
+    ASSERT_TRUE(manager.Start({"--restore", file_}));
+    EXPECT_EQ(manager.Json({"node", "ls"}).contains("/0/spec/annotations/labels/disk"_json_pointer),
+              !lost);
+  }
+  EXPECT_THAT(manager.log(), HasSubstr("--label-add disk=db"));
+}
+
+TEST_F(BackupTest, TheKeptKeyOpensTheBackupAlsoThroughAPipe) {
+  ASSERT_TRUE(cluster_.StartNode("m1", "manager", {"--restore", ""}));
+  TestNode& manager = cluster_["m1"];
+  EXPECT_THAT(manager.log(), HasSubstr("--restore is ignored"));
+  const Words back_up = {"cluster", "backup", file_};
+  manager.GoodCtl(back_up);
+  manager.GoodCtl({"cluster", "backup", file_ + "2"});
+  const std::string kept = cluster_.folder() / "kept";
+  std::filesystem::rename(file_ + ".key", kept);
+  EXPECT_THAT(manager.Ctl(back_up).err, HasSubstr(".key is missing"));
+  EXPECT_THAT(manager.Ctl(back_up + Words{"--key-file", file_ + "2.key"}).err,
+              HasSubstr("holds another key"));
+  EXPECT_THAT(manager.Ctl({"cluster", "backup", kept}).err, HasSubstr("holds the key of a backup"));
+  manager.GoodCtl({"service", "create", "--name", "later", "--image", "none", "--replicas", "0"});
+  manager.GoodCtl(back_up + Words{"--key-file", kept});
+  ASSERT_TRUE(manager.Stop());
+
+  EXPECT_THAT(manager.Ctl(back_up + Words{"--verify"}).err, HasSubstr("with --key-file"));
+  EXPECT_THAT(Shell({}, "cat " + kept + " | " + BuildDirectory() +
+                            "/bin/swarmctl cluster backup --key-file /dev/stdin --verify " + file_),
+              HasSubstr("1 (later)"));
+  std::filesystem::resize_file(file_, std::filesystem::file_size(file_) - 1);
+  EXPECT_THAT(manager.Ctl(back_up + Words{"--verify", "--key-file", kept}).err,
+              HasSubstr("is incomplete"));
+}
+
 TEST_F(BackupTest, ANodeThatHasLeftDoesNotBringTheClusterBack) {
   ASSERT_TRUE(cluster_.StartNode("m1"));
   TestNode& manager = cluster_["m1"];
@@ -253,6 +329,17 @@ TEST_F(BackupTest, AnotherConsensusNeedsARestore) {
   manager.Configure("plugins:\n  " + etcd.Consensus() + "\n");
   EXPECT_THAT(Refusal(manager, {}), HasSubstr("swarmctl cluster backup"));
   ASSERT_TRUE(manager.Start({"--restore", file_}));
+
+  // Managers that want to join with raft leave no node behind.
+  const std::string token = JoinToken(manager, "manager");
+  EXPECT_THAT(
+      Refusal(cluster_.AddNode("m2"), {"--join-addr", manager.address(), "--join-token", token}),
+      HasSubstr("keep their log in etcd"));
+  TestNode& asked = cluster_.AddNodeWith({.name = "m3", .version2 = true});
+  ASSERT_TRUE(asked.Launch());
+  EXPECT_THAT(asked.Ctl({"join", manager.address(), token}).err,
+              HasSubstr("keep their log in etcd"));
+  EXPECT_TRUE(Eventually([&] { return manager.Json({"node", "ls"}).size() == 1; }));
   ASSERT_TRUE(manager.Stop());
   manager.Configure("plugins: {consensus: {use: raft}}");
   EXPECT_THAT(Refusal(manager, {}), HasSubstr("swarmctl cluster backup"));

@@ -30,8 +30,8 @@ MembershipState After(const std::vector<Event>& events, MembershipState state = 
 
 std::string Show(const MembershipStep& step) {
   constexpr std::array kStandings = {"outside", "locked", "entering", "worker", "manager"};
-  constexpr std::array kActions = {"answer",  "resubmit", "wait",  "identify", "discard",
-                                   "restart", "demote",   "timer", "shut down"};
+  constexpr std::array kActions = {"answer",  "resubmit", "wait",  "identify",  "discard",
+                                   "restart", "demote",   "timer", "shut down", "redirect"};
   std::string text = kStandings.at(static_cast<std::size_t>(step.state.standing));
   if (step.state.departs) text += " departs";
   for (const MembershipAction& action : step.actions) {
@@ -60,6 +60,7 @@ TEST(MembershipStateTest, Table) {
   const MembershipState forcing = After({Ask(Request::kForceNewCluster)}, manager);
   const MembershipState demoting = After({Ask(Request::kStepDown)}, manager);
   const MembershipState leaving = After({Ask(Request::kLeave)}, manager);
+  const MembershipState redirecting = After({Ask(Request::kJoin)}, worker);
   const MembershipState fresh;
   const struct {
     const MembershipState& state;
@@ -122,6 +123,8 @@ TEST(MembershipStateTest, Table) {
       {demoting, {Event::kStop}, "manager, answer step down, shut down"},
       {leaving, {Event::kStop}, "manager departs"},
       {leaving, Ask(Request::kInit), "manager departs, answer init (this node is stopping)"},
+      {worker, Ask(Request::kJoin), "worker, redirect join"},
+      {redirecting, {Event::kRedirected, Broken()}, "worker, answer join (broken)"},
       {leaving, {Event::kDeparted}, "outside departs, answer leave"},
       {leaving, {Event::kDeparted, Broken()}, "manager departs, answer leave (broken)"},
   };
@@ -131,7 +134,7 @@ TEST(MembershipStateTest, Table) {
 
 std::multiset<RequestPtr> OpenRequests(const MembershipState& state) {
   std::multiset<RequestPtr> open(state.deferred.begin(), state.deferred.end());
-  open.insert({state.entering, state.stepping_down, state.leaving});
+  open.insert({state.entering, state.stepping_down, state.leaving, state.redirecting});
   open.erase(nullptr);
   return open;
 }
@@ -146,6 +149,7 @@ TEST(MembershipStateTest, EveryEventInEveryStateAccountsForEveryRequest) {
                             s.entering ? s.entering->kind : -1,
                             s.stepping_down != nullptr,
                             s.leaving != nullptr,
+                            s.redirecting != nullptr,
                             s.restarting,
                             s.has_session,
                             s.recorded,
@@ -157,7 +161,7 @@ TEST(MembershipStateTest, EveryEventInEveryStateAccountsForEveryRequest) {
     std::vector<Event> events;
     for (int kind = Request::kInit; kind <= Request::kLeave; ++kind)
       events.push_back(Ask(static_cast<Request::Kind>(kind)));
-    for (int kind = Event::kNoCluster; kind <= Event::kDeparted; ++kind)
+    for (int kind = Event::kNoCluster; kind <= Event::kRedirected; ++kind)
       events.push_back({static_cast<Event::Kind>(kind)});
     for (const Event& event : events) {
       const MembershipStep step = NextMembership(state, event);

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "swarm/files.h"
 #include "swarm/status.h"
 #include "swarmd/v1/backup.pb.h"
 
@@ -25,8 +26,8 @@ Key NewKey();
 std::string FormatKey(const Key& key);
 // Finds the key in the content of `file`, which may have text around it, also in UTF-16.
 Result<Key> ParseKey(std::string_view content, const std::string& file);
-// Callers read no more of a key's file.
-inline constexpr std::size_t kMaxKeyFileBytes = 65'536;
+// [blocking] The same for the first 64 KiB of a file or a pipe.
+Result<Key> ReadKey(FileSystem& files, const std::string& path);
 // Where the key lies unless the user names a place.
 inline std::string DefaultKeyPath(const std::string& backup) { return backup + ".key"; }
 
@@ -52,8 +53,14 @@ struct Contents {
 // Returns the next `size` bytes of the file, fewer only at its end.
 using ReadBytes = std::function<Result<std::string>(std::size_t size)>;
 
-// InvalidArgument if the file is no backup or has another key. DataLoss if it is damaged or
-// incomplete. `key` is asked only for a file that begins like a backup.
+// InvalidArgument if the file is no backup, Unauthenticated if it has another key, DataLoss if it
+// is damaged or incomplete. `key` is asked only for a file that begins like a backup.
 Result<Contents> Decode(const ReadBytes& read, const std::function<Result<Key>()>& key);
+// [blocking] The same for a file or a pipe. An empty `key_path` means the default. Errors about the
+// key advise the flag `key_flag`.
+Result<Contents> ReadBackup(FileSystem& files, const std::string& path, const std::string& key_path,
+                            std::string_view key_flag);
+// [blocking] Whether the file begins like a backup that `key` does not open.
+Result<bool> NeedsAnotherKey(FileSystem& files, const std::string& path, const Key& key);
 
 }  // namespace swarm::backup

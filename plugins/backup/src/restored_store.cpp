@@ -1,0 +1,89 @@
+#include "restored_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/restore_record.h"
+#include "swarm/times.h"
+#include "wal/wire.h"
+
+namespace swarm::backup {
+namespace {
+
+template <class Object>
+Object& PutObject(const std::string& id, const swarmd::v1::BackupHeader& header, WallTime now,
+                  google::protobuf::RepeatedPtrField<Object>* table) {
+  const auto found = std::ranges::find(*table, id, &Object::id);
+  Object& object = found != table->end() ? *found : *table->Add();
+  object.set_id(id);
+  pb::Meta& meta = *object.mutable_meta();
+  meta.mutable_version()->set_index(header.index());
+  SetTimestamp(now, meta.mutable_created_at());
+  SetTimestamp(now, meta.mutable_updated_at());
+  return object;
+}
+
+}  // namespace
+
+Result<pb::StoreSnapshot> TakeEditable(std::string* store) {
+  using Snapshot = pb::StoreSnapshot;
+  std::string taken;
+  std::string rest;
+  rest.reserve(store->size());
+  wal::FieldReader reader(*store);
+  while (reader.Next()) {
+    const int field = static_cast<int>(reader.field());
+    const bool editable =
+        field == Snapshot::kNodesFieldNumber || field == Snapshot::kClustersFieldNumber ||
+        field == Snapshot::kResourcesFieldNumber || field == Snapshot::kExtensionsFieldNumber;
+    wal::PutBytes(editable ? taken : rest, field, reader.bytes());
+  }
+  Snapshot objects;
+  if (!reader.ok() || !objects.ParseFromString(taken))
+    return Status(Code::kDataLoss, "the backup's objects cannot be read");
+  *store = std::move(rest);
+  return objects;
+}
+
+bool IsManager(const pb::Node& node) {
+  return node.role() == pb::MANAGER && node.spec().desired_role() == pb::MANAGER;
+}
+
+pb::Node* FindNode(pb::StoreSnapshot* objects, std::string_view id) {
+  for (pb::Node& node : *objects->mutable_nodes()) {
+    if (node.id() == id) return &node;
+  }
+  return nullptr;
+}
+
+void AddManager(const std::string& id, const swarmd::v1::BackupHeader& header, WallTime now,
+                pb::StoreSnapshot* objects) {
+  pb::Node& node = PutObject(id, header, now, objects->mutable_nodes());
+  node.set_role(pb::MANAGER);
+  node.mutable_spec()->set_desired_role(pb::MANAGER);
+  node.mutable_spec()->set_membership(pb::NodeSpec::ACCEPTED);
+  node.mutable_certificate()->set_cn(id);
+  node.mutable_certificate()->set_role(pb::MANAGER);
+  node.mutable_certificate()->mutable_status()->set_state(pb::IssuanceStatus::ISSUED);
+  pb::Node* author = FindNode(objects, header.node_id());
+  if (author == nullptr) return;
+  node.set_vxlanudpport(author->vxlanudpport());
+  // Managers that were kept free of tasks stay so.
+  node.mutable_spec()->set_availability(author->spec().availability());
+  if (header.members_size() > 1) return;
+  // The only manager is evidently lost, so its tasks need not wait for its return.
+  author->mutable_status()->set_state(pb::NodeStatus::DOWN);
+  author->mutable_status()->set_message("its backup was restored on another machine");
+}
+
+void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
+                   pb::StoreSnapshot* objects) {
+  pb::Extension& kind = PutObject(kRestoreId, header, now, objects->mutable_extensions());
+  kind.mutable_annotations()->set_name(kRestoreKind);
+  kind.set_description("When the cluster was last restored from a backup");
+  pb::Resource& record = PutObject(kRestoreId, header, now, objects->mutable_resources());
+  record.mutable_annotations()->set_name(kRestoreKind);
+  record.set_kind(kRestoreKind);
+}
+
+}  // namespace swarm::backup

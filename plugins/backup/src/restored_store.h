@@ -1,0 +1,29 @@
+// What a restore reads in the backup's store, and what it changes there.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "backup/backup_file.h"
+#include "swarm/runtime.h"
+#include "swarm/store.h"
+#include "swarmkit/v1/snapshot.pb.h"
+
+namespace swarm::backup {
+
+// Takes the nodes, clusters, resources and extensions out of a serialised StoreSnapshot. The other
+// objects, which may be many, stay there unread.
+Result<pb::StoreSnapshot> TakeEditable(std::string* store);
+
+bool IsManager(const pb::Node& node);
+// Null if there is none.
+pb::Node* FindNode(pb::StoreSnapshot* objects, std::string_view id);
+
+// Adds the node of a machine that was none of the backup's managers.
+void AddManager(const std::string& id, const swarmd::v1::BackupHeader& header, WallTime now,
+                pb::StoreSnapshot* objects);
+// Adds or replaces the object that LastRestore reads.
+void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
+                   pb::StoreSnapshot* objects);
+
+}  // namespace swarm::backup
