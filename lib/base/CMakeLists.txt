@@ -1,7 +1,7 @@
 # The part that needs nothing of the core, so that the core and small programs can link it too.
 pkg_check_modules(absl_strings REQUIRED IMPORTED_TARGET GLOBAL absl_strings)
 add_library(swarm_basics STATIC src/child_process.cpp src/crc32c.cpp src/encoding.cpp src/fd.cpp
-  src/host_port.cpp src/ip_address.cpp src/strings.cpp src/units.cpp)
+  src/hang_detector.cpp src/host_port.cpp src/ip_address.cpp src/strings.cpp src/units.cpp)
 target_include_directories(swarm_basics PUBLIC include)
 target_link_libraries(swarm_basics PRIVATE swarm_warnings PkgConfig::absl_strings)
 # A program gets only the objects that it uses, and loads Abseil only if one of them needs it.

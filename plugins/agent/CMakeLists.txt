@@ -7,8 +7,10 @@ swarm_add_plugin(agent
           src/executor_health.cpp src/stream_listener.cpp src/stream_server.cpp
           src/usage_machine.cpp src/usage_reporter.cpp src/slot_order.cpp src/stray_tasks.cpp
           src/volume_calls.cpp src/volume_sharing.cpp src/volume_stores.cpp src/volume_users.cpp
-  LINK swarm::api swarm_attachment swarm_constraint swarm_csi swarm_base swarm_task_link swarm_template
-       swarm_volume_mounts)
+          src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp
+          src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
+  LINK swarm::api swarm_attachment swarm_conditions swarm_constraint swarm_csi swarm_base swarm_task_link swarm_template
+       swarm_volume_mounts swarm_task_io)
 
 swarm_add_test(agent_parts_test LABEL unit
   SOURCES tests/bolt_tasks_test.cpp tests/state_machine_test.cpp tests/task_log_test.cpp tests/dependencies_test.cpp
@@ -16,5 +18,6 @@ swarm_add_test(agent_parts_test LABEL unit
 swarm_add_test(agent_test LABEL unit
   SOURCES tests/logs_test.cpp tests/networks_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp
           tests/streams_test.cpp tests/local_volumes_test.cpp tests/slot_order_test.cpp
+          tests/reboot_test.cpp tests/restarts_test.cpp
   LINK agent_lib swarm_csi_fake swarm_fakes swarm_core_internal spdlog::spdlog)
-swarm_add_test(agent_usage_test LABEL unit SOURCES tests/usage_test.cpp LINK agent_lib swarm_fakes)
+swarm_add_test(agent_usage_test LABEL unit SOURCES tests/disks_test.cpp tests/usage_test.cpp LINK agent_lib swarm_fakes)

@@ -37,6 +37,7 @@ constexpr SettingDescriptor kSettings[] = {
      "Control group in which each container gets its own. It is created if it is missing."},
     supervisor::kUnenforcedLimitsSetting,
     supervisor::kOrphansAfterSetting,
+    supervisor::kHelperTimeoutSetting,
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {

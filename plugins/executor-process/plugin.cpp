@@ -28,6 +28,7 @@ constexpr SettingDescriptor kSettings[] = {
     supervisor::kCgroupParentSetting,
     supervisor::kUnenforcedLimitsSetting,
     supervisor::kOrphansAfterSetting,
+    supervisor::kHelperTimeoutSetting,
 };
 
 constexpr swarm::UnitDescriptor kUnits[] = {

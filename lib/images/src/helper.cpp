@@ -1,6 +1,7 @@
 #include "helper.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 
 #include "base/child_process.h"
 #include "base/fd.h"
+#include "base/hang_detector.h"
 #include "base/strings.h"
 #include "formats.h"
 #include "helper_protocol.h"
@@ -20,8 +22,25 @@ namespace {
 
 constexpr std::size_t kLongestHelperOutput = 16 << 20;
 
-std::vector<std::string> ReadFields(int from) {
-  auto fields = base::Split(base::ReadAll(from, kLongestHelperOutput), '\0');
+// Every task that needs the layer waits for this program, so it is killed if it hangs.
+std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
+  constexpr int kMillisecondsBetweenLooks = 5000;
+  using base::HangDetector;
+  HangDetector detector(HangDetector::Progress::kAnyWork);
+  std::string text;
+  while (text.size() < kLongestHelperOutput && !*hung) {
+    pollfd readable{from, POLLIN, 0};
+    if (TEMP_FAILURE_RETRY(poll(&readable, 1, kMillisecondsBetweenLooks)) == 0) {
+      *hung = detector.Look(base::ThreadsOfTree(program)) == HangDetector::Verdict::kHung;
+      continue;
+    }
+    char buffer[16384];
+    const ssize_t size = TEMP_FAILURE_RETRY(read(from, buffer, sizeof buffer));
+    if (size <= 0) break;
+    text.append(buffer, static_cast<std::size_t>(size));
+  }
+  if (*hung) kill(program, SIGKILL);
+  auto fields = base::Split(text, '\0');
   fields.pop_back();
   return fields;
 }
@@ -48,14 +67,16 @@ Result<std::vector<std::string>> Helper::Run(const std::string& command,
   if (pid < 0) return SystemError("run", program_);
   writing.Reset();
   std::vector<std::string> fields;
+  bool hung = false;
   {
     const std::stop_callback on_stop(stop, [pid] { kill(pid, SIGKILL); });
-    fields = ReadFields(reading.get());
+    fields = ReadFields(reading.get(), pid, &hung);
   }
   reading.Reset();
   const int status = base::WaitForChild(pid);
   if (status < 0) return SystemError("wait for", program_);
   if (stop.stop_requested()) return Stopped();
+  if (hung) return Status(Code::kInternal, program_ + " hung and was killed; try again");
   if (!WIFEXITED(status)) {
     return Status(Code::kInternal,
                   program_ + " was ended by signal " + std::to_string(WTERMSIG(status)));

@@ -1,5 +1,6 @@
 #include "supervisor/output.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <time.h>
@@ -7,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -17,7 +19,17 @@ OutputLog::OutputLog(std::string folder, std::uint64_t file_size, int file_count
     : folder_(std::move(folder)),
       limit_(file_size),
       files_(std::max(1, file_count)),
-      clock_(clock) {}
+      clock_(clock) {
+  // A task that its node restarts continues its newest file.
+  DIR* const names = opendir(folder_.c_str());
+  if (names == nullptr) return;
+  while (const dirent* entry = readdir(names)) {
+    number_ = std::max<std::uint64_t>(number_, std::strtoull(entry->d_name, nullptr, 10));
+  }
+  closedir(names);
+  file_.Reset(open((folder_ + "/" + std::to_string(number_)).c_str(), O_WRONLY | O_CLOEXEC));
+  if (file_) size_ = static_cast<std::uint64_t>(lseek(file_.get(), 0, SEEK_END));
+}
 
 void OutputLog::Add(OutputStream& stream, std::string_view data) {
   while (!data.empty()) {

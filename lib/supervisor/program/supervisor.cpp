@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -40,6 +41,7 @@ std::string Supervisor::Start(const std::function<void()>& let_go) {
   sigaddset(&child, SIGCHLD);
   sigprocmask(SIG_BLOCK, &child, nullptr);
   children_.Reset(signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK));
+  Reserve("/exit");
   for (const std::string& note : plan_.notes) log_.Note(note);
   std::string failure = children_ ? Launch(let_go) : WithErrno("cannot wait for processes");
   // Whoever could read them has them.
@@ -56,6 +58,7 @@ std::string Supervisor::Start(const std::function<void()>& let_go) {
   EndStragglers();
   workload_->Destroy();
   RemoveGroups(plan_.control_groups);
+  (void)rename((folder_ + "/exit.new").c_str(), (folder_ + "/error.new").c_str());
   WriteAtomically(folder_ + "/error", failure, true);
   return failure;
 }
@@ -122,7 +125,6 @@ std::string Supervisor::Launch(const std::function<void()>& let_go) {
     health_.emplace(plan_.health, SteadyNanos());
     TellHealth("");
   }
-  ReserveExit();
   if (plan_.own_network) gate.Remove();
   return {};
 }
@@ -135,9 +137,10 @@ bool Supervisor::WriteRecord() {
   return WriteAtomically(folder_ + "/pid", record, true);
 }
 
-// So that the status can be written when the disk is full.
-void Supervisor::ReserveExit() {
-  const base::Fd file(open((folder_ + "/exit.new").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+// So that the file can be written when the disk is full.
+void Supervisor::Reserve(const char* name) {
+  const base::Fd file(
+      open((folder_ + name + ".new").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (file) (void)base::WriteAll(file.get(), std::string(64, ' '));
 }
 
@@ -159,8 +162,10 @@ void Supervisor::Run() {
 
 int Supervisor::Timeout() const {
   if (!health_) return -1;
-  if (probe_ && probe_->timed_out) return -1;
-  const std::int64_t due = probe_ ? probe_->begun + plan_.health.timeout : health_->next();
+  std::int64_t due = probe_ ? probe_->begun + plan_.health.timeout : health_->next();
+  const bool killed = probe_ && probe_->timed_out;
+  if (killed && unwritten_health_.empty()) return -1;
+  if (!unwritten_health_.empty()) due = killed ? health_retry_ : std::min(due, health_retry_);
   const std::int64_t left = (due - SteadyNanos() + 999'999) / 1'000'000;
   return static_cast<int>(std::clamp<std::int64_t>(left, 0, 1'000'000'000));
 }
@@ -241,6 +246,7 @@ void Supervisor::Reap() {
 void Supervisor::OnClock() {
   if (!health_ || ended_) return;
   const std::int64_t now = SteadyNanos();
+  if (!unwritten_health_.empty() && now >= health_retry_) WriteHealth();
   if (!probe_ && now >= health_->next()) return BeginProbe();
   if (probe_ && !probe_->timed_out && now >= probe_->begun + plan_.health.timeout) {
     probe_->timed_out = true;
@@ -295,8 +301,17 @@ void Supervisor::EndProbe(int status) {
 }
 
 void Supervisor::TellHealth(const std::string& text) {
+  unwritten_health_ = std::string(NameOf(health_->state())) + "\n" + text;
+  WriteHealth();
+}
+
+void Supervisor::WriteHealth() {
   // Not durable: after a crash of the machine nobody asks.
-  WriteAtomically(folder_ + "/health", std::string(NameOf(health_->state())) + "\n" + text, false);
+  if (WriteAtomically(folder_ + "/health", unwritten_health_, false)) {
+    unwritten_health_.clear();
+    Reserve("/health");
+  }
+  health_retry_ = SteadyNanos() + 1'000'000'000;
 }
 
 // What the command left behind goes with it, as in a container whose first process has ended.
@@ -323,7 +338,8 @@ void Supervisor::TellExit() {
   RemoveGroups(plan_.control_groups);
   // A full disk may pass: nobody else knows the status.
   while (!WriteAtomically(folder_ + "/exit", outcome + "\n", true)) {
-    if (access(folder_.c_str(), F_OK) != 0) return;
+    // A disk that has failed stays read-only, and the task must not look alive for that long.
+    if (errno == EROFS || access(folder_.c_str(), F_OK) != 0) return;
     sleep(1);
   }
 }

@@ -159,7 +159,9 @@ std::vector<std::string> ControlGroups::Apply(const std::string& name, const Res
     const std::string folder = controllers_.at("memory").folder + "/" + name;
     plan->oom_events = folder + (version == 1 ? "/memory.oom_control" : "/memory.events");
     if (version == 2 && limits.swappiness) {
-      missing.push_back("memory swappiness: control groups of version 2 have none");
+      // It is a hint and no limit, so the task runs without it, as on a Docker Engine.
+      plan->notes.emplace_back(
+          "not applied: memory swappiness, which control groups of version 2 lack");
     }
   } else if (limits.memory > 0) {
     miss("the memory limit");

@@ -21,7 +21,7 @@ void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
 
 }  // namespace
 
-Result<ProcessOptions> ReadOptions(const InstanceContext& context, const std::string& plugin) {
+Result<ProcessOptions> ReadOptions(InstanceContext& context, const std::string& plugin) {
   const Settings& settings = context.settings();
   ProcessOptions options;
   options.hostname = settings.GetString("hostname");
@@ -30,6 +30,14 @@ Result<ProcessOptions> ReadOptions(const InstanceContext& context, const std::st
   options.cpus = settings.GetInteger("cpus");
   options.memory = settings.GetInteger("memory");
   options.orphans_after = settings.GetDuration("orphans_after");
+  options.helper_timeout = settings.GetDuration("helper_timeout");
+  if (options.helper_timeout > Duration::zero() &&
+      options.helper_timeout < std::chrono::seconds(5)) {
+    return Status(
+        Code::kInvalidArgument,
+        "helper_timeout of " + plugin + " would end healthy tasks; set 5s or more, or 0 for never");
+  }
+  options.node_conditions = context.Find<conditions::Registry>();
   auto& rules = options.rules;
   rules.state_dir = settings.GetString("state_dir");
   rules.no_new_privileges = settings.GetBool("no_new_privileges");
@@ -53,8 +61,8 @@ ExecutorBase::ExecutorBase(const std::string& name, Runtime& runtime, const Logg
     : name_(name),
       options_(std::move(options)),
       logger_(logger.ForModule("executor-" + name)),
-      core_(std::make_shared<ProcessCore>(runtime, logger_, options_.rules,
-                                          options_.orphans_after)) {}
+      core_(std::make_shared<ProcessCore>(runtime, logger_, options_.rules, options_.orphans_after,
+                                          options_.helper_timeout, options_.node_conditions)) {}
 
 ExecutorBase::~ExecutorBase() = default;
 
@@ -96,7 +104,6 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
   if (id.empty() || id.find('/') != std::string::npos || id.front() == '.') {
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   }
-  core_->Claim(id);
   auto controller = Control(task, std::move(dependencies));
   if (controller.ok()) return std::unique_ptr<Controller>(*std::move(controller));
   // It may run from before a change of the settings. The agent reports it as failed.

@@ -51,8 +51,11 @@ ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::str
       task_id_(std::move(task_id)),
       dependencies_(std::move(dependencies)),
       folder_(core_->files(), core_->FolderOf(task_id_)) {
+  core_->Claim(task_id_);
   Take(std::move(setup));
 }
+
+ProcessController::~ProcessController() { core_->Unclaim(task_id_); }
 
 void ProcessController::Take(TaskSetup setup) {
   manners_ = std::move(setup.manners);
@@ -72,6 +75,10 @@ std::shared_ptr<void> ProcessController::Logs(bool follow, std::int64_t tail, st
   // The reader lives as long as somebody wants to know.
   auto* kept = reader.get();
   return {kept, [reader = std::move(reader)](void*) { reader->Stop(); }};
+}
+
+void ProcessController::ForgetRun(Function<void(Status)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable { done(folder_.ForgetRun()); });
 }
 
 // --- operations ---
@@ -103,7 +110,8 @@ void ProcessController::OnStart() {
     if (!started.ok()) return Finish(StepResult::Failed(started));
     OnceLaunched([this](const std::string& words) {
       const ProcessView after = Look();
-      if (after.state == ProcessState::kPrepared) {
+      // The processes of a start that was killed may not have ended yet.
+      if (after.state == ProcessState::kPrepared || words == ProcessCore::kHungStart) {
         const std::string why = words.empty() ? "it ended without a word" : words;
         return Finish(Fail("the helper program " + core_->helper() + " failed: " + why));
       }
@@ -154,6 +162,7 @@ void ProcessController::OnRemove() {
 void ProcessController::OnInterrupt() {
   exit_watch_.reset();
   folder_watch_.reset();
+  watched_.reset();
 }
 
 void ProcessController::Finish(StepResult result) {
@@ -214,6 +223,10 @@ Result<std::string> ProcessController::CompletePlan() const {
 Status ProcessController::Launch() {
   if (!beginning_) return {Code::kInternal, "the task was started before"};
   SWARM_ASSIGN_OR_RETURN(const std::string plan, CompletePlan());
+  // For package/stop-tasks, which has defaults.
+  const auto grace = std::chrono::ceil<std::chrono::seconds>(manners_.grace).count();
+  (void)WriteForAll(folder_.file("stop"),
+                    std::to_string(manners_.stop_signal) + " " + std::to_string(grace) + "\n");
   return core_->Launch(task_id_, plan);
 }
 
@@ -282,6 +295,8 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     }
   }
   if (!exit_watch_) {
+    watched_ = core_->watchdog().WatchSupervisor(task_id_, view.record, manners_.stop_signal,
+                                                 manners_.grace);
     exit_watch_ = core_->watcher().Exit(view.record.supervisor, view.record.supervisor_start,
                                         Resume([this] { Await(then_); }));
   }
@@ -305,6 +320,7 @@ void ProcessController::StopUnhealthy(const ProcessView& view) {
 }
 
 StepResult ProcessController::Outcome(const ProcessView& view) {
+  if (watched_ && watched_->hung) return Fail("the task was ended because its supervisor hung");
   if (view.state == ProcessState::kFailed) return Fail(view.error);
   if (view.state == ProcessState::kLost) {
     return Fail("how the process ended is not known: its supervisor or the machine was stopped");

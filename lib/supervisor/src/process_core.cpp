@@ -43,7 +43,8 @@ std::string SuffixOf(const std::string& state_dir) {
   return "." + std::string(out, 8);
 }
 
-ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after)
+ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after,
+                         Duration helper_timeout, conditions::Registry* node_conditions)
     : logger_(std::move(logger)),
       files_(runtime.files()),
       rules_(std::move(rules)),
@@ -52,7 +53,8 @@ ProcessCore::ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Durat
       pump_(runtime),
       loop_(runtime.NewLoop(rules_.containers ? "executor-oci" : "executor-process",
                             LoopKind::kBlocking)),
-      volume_folders_(runtime, loop_, pump_, rules_) {}
+      volume_folders_(runtime, loop_, pump_, rules_),
+      watchdog_(*loop_, logger_, helper_timeout, node_conditions) {}
 ProcessCore::~ProcessCore() = default;
 
 Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_orphan) {
@@ -74,16 +76,17 @@ Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_
     RemoveEmptyGroups();
     RemoveDesertedGroups();
     volume_folders_.CleanUp();
+    if (orphans_after_ > Duration::zero()) {
+      sweep_ = loop_->After(orphans_after_, [this] { SweepOrphans(); });
+    }
   });
-  if (orphans_after_ > Duration::zero()) {
-    sweep_ = loop_->After(orphans_after_, [this] { SweepOrphans(); });
-  }
   return Status::Ok();
 }
 
 void ProcessCore::Stop() {
   if (std::exchange(stopped_, true)) return;
   loop_->Stop();
+  watchdog_.Stop();
   watcher_.Stop();
   pump_.Stop();
   // They are on their way to the background; not to leave zombies.
@@ -102,7 +105,14 @@ void ProcessCore::Stop() {
 
 void ProcessCore::Claim(const std::string& task_id) {
   const std::lock_guard lock(mutex_);
-  if (!swept_) claimed_.insert(task_id);
+  claimed_.insert(task_id);
+}
+
+void ProcessCore::Unclaim(const std::string& task_id) {
+  const std::lock_guard lock(mutex_);
+  claimed_.erase(claimed_.find(task_id));
+  // It may be about to get another controller.
+  if (orphans_after_ > Duration::zero()) released_.insert(task_id);
 }
 
 void ProcessCore::Dismiss(const std::string& task_id) {
@@ -120,7 +130,8 @@ Status ProcessCore::Launch(const std::string& task_id, const std::string& plan) 
   auto watch = watcher_.Exit(helper.pid, 0, Bind(std::weak_ptr(loop_), weak_from_this(), ended));
   // Short of descriptors: it takes a moment only.
   if (!watch) loop_->Post(ended);
-  launching_[task_id] = {std::move(helper), std::move(watch), {}};
+  auto watched = watchdog_.WatchStart(task_id, helper.pid);
+  launching_[task_id] = {std::move(helper), std::move(watch), {}, std::move(watched)};
   return Status::Ok();
 }
 
@@ -132,7 +143,8 @@ void ProcessCore::OnceLaunched(const std::string& task_id,
 void ProcessCore::OnHelperEnded(const std::string& task_id) {
   auto entry = launching_.extract(task_id);
   if (entry.empty()) return;
-  const std::string words = Finish(std::move(entry.mapped().helper));
+  std::string words = Finish(std::move(entry.mapped().helper));
+  if (entry.mapped().watched->hung) words = kHungStart;
   for (auto& launched : entry.mapped().launched) launched(words);
 }
 
@@ -160,26 +172,41 @@ void ProcessCore::RemoveDesertedGroups() {
   });
 }
 
-void ProcessCore::SweepOrphans() {
-  std::set<std::string> claimed;
-  {
-    const std::lock_guard lock(mutex_);
-    swept_ = true;
-    claimed.swap(claimed_);
+// The tasks of which anything is on this machine, but that have had no controller since the last
+// call.
+std::set<std::string> ProcessCore::FindUnclaimed() {
+  std::set<std::string> out;
+  for (const std::string& parent : task_parents_) {
+    if (const auto names = files_.List(parent); names.ok())
+      out.insert(names->begin(), names->end());
   }
-  const auto folders = files_.List(rules_.state_dir + "/tasks");
-  if (!folders.ok()) return;
-  for (const std::string& task_id : *folders) {
-    if (claimed.contains(task_id)) continue;
+  for (const std::string& name : rules_.groups.Names(rules_.group_suffix)) {
+    out.insert(name.substr(0, name.size() - rules_.group_suffix.size()));
+  }
+  const std::lock_guard lock(mutex_);
+  std::erase_if(out, [this](const std::string& id) {
+    return id.empty() || id.starts_with('.') || claimed_.contains(id) || released_.contains(id);
+  });
+  released_.clear();
+  return out;
+}
+
+// It is repeated, so that a removal that failed or was missed leaks nothing.
+void ProcessCore::SweepOrphans() {
+  const Duration pause = std::max<Duration>(orphans_after_, std::chrono::seconds(1));
+  sweep_ = loop_->After(pause, [this] { SweepOrphans(); });
+  for (const std::string& task_id : FindUnclaimed()) {
     logger_.Warn("Removing a task that nobody knows", {{"task.id", task_id}});
     SweepOrphan(task_id);
   }
 }
 
 void ProcessCore::SweepOrphan(const std::string& task_id) {
-  ProcessController& task = *orphans_.emplace_back(make_orphan_(task_id));
+  if (orphans_.contains(task_id)) return;
+  ProcessController& task = *(orphans_[task_id] = make_orphan_(task_id));
   task.Shutdown([this, &task, task_id](const StepResult&) {
-    task.Remove([this, task_id](const StepResult& result) {
+    task.Remove([this, &task, task_id](const StepResult& result) {
+      task.Close([this, task_id] { loop_->Post([this, task_id] { orphans_.erase(task_id); }); });
       if (result.status.ok()) return;
       logger_.Warn("Removing a task that nobody knows failed",
                    {{"task.id", task_id}, {"error", result.status.ToString()}});

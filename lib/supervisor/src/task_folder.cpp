@@ -150,6 +150,14 @@ HealthView TaskFolder::Health() {
   return {text->substr(0, end), text->substr(end + 1)};
 }
 
+Status TaskFolder::ForgetRun() {
+  if (Locked()) return {Code::kUnavailable, "the task's supervisor has not ended yet"};
+  for (const char* name : {"health", "unconnected", "error", "exit", "pid"}) {
+    SWARM_RETURN_IF_ERROR(files_->RemoveAll(file(name)));
+  }
+  return Status::Ok();
+}
+
 Status TaskFolder::Remove() { return files_->RemoveAll(path_); }
 
 }  // namespace swarm::supervisor

@@ -51,6 +51,8 @@ class TaskLog {
   const std::string& path() const { return path_; }
   // Durable once it returns.
   Status Append(const std::vector<TaskRecord>& records);
+  // After a failed Append: false if its records are stored, and only the rewrite has failed.
+  bool lost_records() const { return uncertain_; }
 
  private:
   // Replaces the file by its newest records.

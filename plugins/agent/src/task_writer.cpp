@@ -1,10 +1,37 @@
 #include "task_writer.h"
 
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include "take_over.h"
 
 namespace swarm::agent {
+namespace {
+
+constexpr Duration kWriteRetry = std::chrono::seconds(1);
+constexpr Duration kWriteStall = std::chrono::seconds(20);
+
+// Leaves out what later records replace, so that a disk that stays full does not fill the memory.
+std::vector<TaskRecord> WithoutOutdated(std::vector<TaskRecord> records) {
+  std::set<std::string> forgotten;
+  std::set<std::string> with_status;
+  std::vector<TaskRecord> out;
+  for (; !records.empty(); records.pop_back()) {
+    TaskRecord& record = records.back();
+    if (forgotten.contains(record.task_id)) continue;
+    if (record.kind == TaskRecord::Kind::kForgotten) forgotten.insert(record.task_id);
+    if (record.kind == TaskRecord::Kind::kStatus && !with_status.insert(record.task_id).second)
+      continue;
+    out.push_back(std::move(record));
+  }
+  std::ranges::reverse(out);
+  return out;
+}
+
+}  // namespace
 
 TaskWriter::TaskWriter(Parts parts) : parts_(std::move(parts)) {
   if (parts_.directory.empty()) return;
@@ -23,7 +50,7 @@ void TaskWriter::Open(Function<void(Result<StoredTasks>)> done) {
   auto opened = Bind(parts_.weak_loop, weak_from_this(),
                      [this, done = std::move(done)](Result<StoredTasks> tasks) mutable {
                        done(std::move(tasks));
-                       OnWritten({});
+                       OnWritten({}, {});
                      });
   Worker().Post([log = log_, files = &parts_.runtime.files(), directory = parts_.directory,
                  logger = parts_.log, opened = std::move(opened)]() mutable {
@@ -43,19 +70,53 @@ void TaskWriter::Append(TaskRecord record) {
 
 void TaskWriter::Flush() {
   scheduled_ = false;
-  if (busy_ || pending_.empty()) return;
-  busy_ = true;
-  auto written =
-      Bind(parts_.weak_loop, weak_from_this(), [this](const Status& status) { OnWritten(status); });
-  Worker().Post([log = log_, records = std::exchange(pending_, {}),
-                 written = std::move(written)]() mutable { written(log->Append(records)); });
+  if (!busy_ && !retry_ && !pending_.empty()) Write();
 }
 
-void TaskWriter::OnWritten(const Status& status) {
+void TaskWriter::Write() {
+  busy_ = true;
+  if (!trying_since_) trying_since_ = parts_.runtime.clock().SteadyNow();
+  auto written = Bind(parts_.weak_loop, weak_from_this(),
+                      [this](const Status& status, std::vector<TaskRecord> lost) {
+                        OnWritten(status, std::move(lost));
+                      });
+  Worker().Post(
+      [log = log_, records = std::exchange(pending_, {}), written = std::move(written)]() mutable {
+        const Status status = log->Append(records);
+        if (!log->lost_records()) records.clear();
+        written(status, WithoutOutdated(std::move(records)));
+      });
+}
+
+std::string TaskWriter::Stall() const {
+  if (!trying_since_ || parts_.runtime.clock().SteadyNow() - *trying_since_ < kWriteStall)
+    return {};
+  return "writes to " + parts_.directory + (last_write_.ok() ? " hang" : " fail") +
+         ": check that disk and the kernel's log";
+}
+
+void TaskWriter::OnWritten(const Status& status, std::vector<TaskRecord> lost) {
   busy_ = false;
+  const bool worked = std::exchange(last_write_, status).ok();
+  if (lost.empty() || status.code() == Code::kResourceExhausted) trying_since_.reset();
   if (!status.ok()) {
-    parts_.log.Error("Writing the task file failed", {{"error", status.ToString()}});
+    if (worked) {
+      parts_.log.Error("Writing the task file failed; it is tried again",
+                       {{"error", status.ToString()}});
+    }
+    if (closed_) {
+      pending_.clear();
+      return EndThread();
+    }
+    pending_.insert(pending_.begin(), std::make_move_iterator(lost.begin()),
+                    std::make_move_iterator(lost.end()));
+    retry_ = parts_.loop.After(kWriteRetry, [this] {
+      const auto fired = std::move(retry_);
+      Write();
+    });
+    return;
   }
+  if (!worked) parts_.log.Info("The task file is written again");
   if (!pending_.empty()) return Flush();
   if (closed_) return EndThread();
   idle_ = parts_.loop.After(parts_.idle, [this] {
@@ -74,8 +135,9 @@ void TaskWriter::Close(Function<void()> done) {
   closed_ = std::move(done);
   idle_.reset();
   if (busy_) return;
-  if (pending_.empty()) return EndThread();
-  Flush();
+  retry_.reset();
+  if (pending_.empty() && last_write_.ok()) return EndThread();
+  Write();
 }
 
 }  // namespace swarm::agent

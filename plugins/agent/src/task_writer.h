@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,15 +30,19 @@ class TaskWriter : public std::enable_shared_from_this<TaskWriter> {
 
   // First.
   void Open(Function<void(Result<StoredTasks>)> done);
-  // Soon; together with what else gathers. A failure is logged, and the agent goes on: the manager
-  // tells it everything again.
+  // Soon; together with what else gathers. A failed write is repeated, and the agent goes on.
   void Append(TaskRecord record);
   // `done` once everything appended is on disk (or has failed) and no thread is left.
   void Close(Function<void()> done);
+  // Says what is wrong if writes have hung or failed for long, other than for lack of space.
+  std::string Stall() const;
+  // Whether everything that was appended is on disk.
+  bool written() const { return !busy_ && pending_.empty(); }
 
  private:
   void Flush();
-  void OnWritten(const Status& status);
+  void Write();
+  void OnWritten(const Status& status, std::vector<TaskRecord> lost);
   void EndThread();
   Loop& Worker();
 
@@ -45,6 +50,9 @@ class TaskWriter : public std::enable_shared_from_this<TaskWriter> {
   std::shared_ptr<TaskLog> log_;  // null: nothing is kept
   std::unique_ptr<Loop> worker_;
   std::unique_ptr<Timer> idle_;
+  std::unique_ptr<Timer> retry_;
+  Status last_write_;
+  std::optional<SteadyTime> trying_since_;
   std::vector<TaskRecord> pending_;
   bool busy_ = false;
   bool scheduled_ = false;

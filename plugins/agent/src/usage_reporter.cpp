@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "node_monitor.h"
 #include "swarm/bind.h"
 #include "swarmd/v1/usage.pb.h"
 #include "usage_machine.h"
@@ -137,6 +138,7 @@ void UsageReporter::Send() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   idle_until_ = now + idle_interval_;
   ::swarmd::v1::UsageReport report;
+  if (parts_.monitor) parts_.monitor->Report(&report);
   const MachineSample machine =
       parts_.own_machine ? SampleMachine(parts_.runtime.files()) : MachineSample();
   if (machine.memory_bytes) report.mutable_machine()->set_memory_bytes(*machine.memory_bytes);

@@ -19,6 +19,8 @@
 
 namespace swarm::agent {
 
+class NodeMonitor;
+
 // The running tasks that can be measured, with their IDs.
 using UsageSources = std::vector<std::pair<std::string, UsageSource*>>;
 
@@ -33,6 +35,7 @@ class UsageReporter : public std::enable_shared_from_this<UsageReporter> {
     bool own_machine = false;
     // The result is used at once, and not kept.
     Function<UsageSources()> sources;
+    std::shared_ptr<const NodeMonitor> monitor = nullptr;
   };
   explicit UsageReporter(Parts parts) : parts_(std::move(parts)) {}
 

@@ -65,6 +65,7 @@ OciExecutor::OciExecutor(Runtime& runtime, const Logger& logger, images::Images&
   host_->allowance = options_.allowance;
   host_->runtime_root =
       options_.runtime_dir + "/oci" + supervisor::SuffixOf(options_.common.rules.state_dir);
+  core()->AddTaskFolders(host_->runtime_root);
 }
 
 OciExecutor::~OciExecutor() { core()->Stop(); }

@@ -95,7 +95,8 @@ TEST_F(ControlGroupsTest, VersionTwo) {
   EXPECT_EQ(Value(plan, "cpu.max"), mount + "/swarmd/t=1000 100000");
   EXPECT_EQ(plan.oom_events, mount + "/swarmd/t/memory.events");
   limits.swappiness = 10;
-  EXPECT_EQ(groups.Apply("t", limits, &plan).size(), 1u) << "there is none in version 2";
+  EXPECT_TRUE(groups.Apply("t", limits, &plan).empty());
+  EXPECT_EQ(plan.notes.size(), 1u) << "there is none in version 2";
 }
 
 TEST_F(ControlGroupsTest, BothAtOnce) {

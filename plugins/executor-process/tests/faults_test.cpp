@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -127,6 +128,72 @@ TEST_F(FaultsTest, ATaskThatIsKnownIsNoOrphan) {
   EXPECT_TRUE(
       Eventually([&] { return !rig_.runtime().files().Exists(rig_.folder() + "/tasks/orphan"); }));
   EXPECT_EQ(View().state, ProcessState::kRunning);
+}
+
+TEST_F(FaultsTest, ATaskWhoseRemovalWasMissedIsRemovedWithoutARestart) {
+  rig_.options().orphans_after = std::chrono::milliseconds(1);
+  rig_.Restart();
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(StartUp().status.ok());
+  const ProcessRecord record = View().record;
+  Close();
+  EXPECT_TRUE(Eventually([&] { return View().state == ProcessState::kAbsent; }));
+  EXPECT_EQ(StartTimeOf(record.process), 0u);
+}
+
+TEST_F(FaultsTest, AFailedWriteOfTheHealthIsRepeated) {
+  auto& check = *container().mutable_healthcheck();
+  check.add_test("CMD-SHELL");
+  check.add_test("echo >> " + rig_.folder() + "/probes");
+  check.mutable_interval()->set_nanos(100'000'000);
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+  const std::string obstacle = rig_.TaskFile("health.new");
+  ASSERT_EQ(mkdir(obstacle.c_str(), 0700), 0);
+  const Pending start = Begin(&Controller::Start);
+  EXPECT_TRUE(Eventually([&] { return ReadText(rig_.folder() + "/probes").size() > 1; }));
+  EXPECT_EQ(rmdir(obstacle.c_str()), 0);
+  EXPECT_TRUE(Await(start).status.ok());
+}
+
+// --- a supervisor that hangs ---
+
+TEST_F(FaultsTest, AStoppedSupervisorIsContinuedAndKeepsTheExitStatus) {
+  rig_.options().helper_timeout = std::chrono::seconds(9);
+  rig_.Restart();
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(StartUp().status.ok());
+  ASSERT_EQ(kill(View().record.supervisor, SIGSTOP), 0);
+  EXPECT_EQ(Run(&Controller::Shutdown).exit_code, 143);
+}
+
+// In these two, the supervisor opens a pipe that nobody reads.
+TEST_F(FaultsTest, AHungSupervisorIsEndedAfterItsTaskHasStoppedInOrder) {
+  const std::string mark = rig_.folder() + "/mark";
+  MakeShell("trap 'echo stopped > " + mark + "; exit' TERM; until test -p " +
+            rig_.TaskFile("log/1") + "; do sleep 0.05; done; echo up; echo up > " + mark +
+            "; sleep 3600 & wait");
+  ASSERT_TRUE(StartUp().status.ok());
+  ASSERT_EQ(mkfifo(rig_.TaskFile("log/1").c_str(), 0600), 0);
+  ASSERT_TRUE(Eventually([&] { return ReadText(mark) == "up\n"; }));
+  Close();
+  rig_.options().helper_timeout = std::chrono::milliseconds(300);
+  rig_.Restart();
+  ASSERT_TRUE(TryMake().ok());
+  EXPECT_EQ(Run(&Controller::Wait).status.message(),
+            "the task was ended because its supervisor hung");
+  EXPECT_EQ(ReadText(mark), "stopped\n");
+}
+
+TEST_F(FaultsTest, AHungStartFails) {
+  rig_.options().helper_timeout = std::chrono::milliseconds(300);
+  rig_.Restart();
+  Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
+  ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+  ASSERT_EQ(mkfifo(rig_.TaskFile("pid.new").c_str(), 0600), 0);
+  const StepResult start = Run(&Controller::Start);
+  EXPECT_TRUE(start.status.message().ends_with("it hung during the start, and was killed"))
+      << start.status;
 }
 
 // --- a disk that is full ---

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "conditions/placement.h"
 #include "constraint/eligibility.h"
 #include "constraint/spread.h"
 
@@ -97,7 +98,8 @@ class Fit {
     return rules_.may_take(*load.node) && room && !(host_port_ && place.own > 0) &&
            reserved_.nano_cpus() <= load.free_cpus &&
            reserved_.memory_bytes() <= load.free_memory && eligibility_.Allows(*load.node) &&
-           eligibility_.CanRun(*load.node);
+           eligibility_.CanRun(*load.node) &&
+           !conditions::RestrictionOf(load.node->description()).avoided;
   }
 
  private:

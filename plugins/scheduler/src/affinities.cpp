@@ -22,6 +22,8 @@ std::vector<NodeState*> Scheduler::NodesOf(const volumes::Affinity& affinity) co
 // or reservation, and a new leader would do so because the node has yet to find it.
 bool Scheduler::MayFitSoon(const NodeState& node, const Pipeline& pipeline) const {
   const Filter filter = pipeline.Judge(node).filter;
+  // A full disk still has the data, and the task would begin without it elsewhere.
+  if (filter == Filter::kDisk) return true;
   if (filter == Filter::kResources || filter == Filter::kHostPort) {
     return stopping_.contains(node.node().id());
   }

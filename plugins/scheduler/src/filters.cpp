@@ -36,6 +36,7 @@ constexpr Text kTexts[] = {
     {"executor missing on 1 node", "executor missing on ", " nodes"},
     {"no executor for images on 1 node", "no executor for images on ", " nodes"},
     {"executor unavailable on 1 node", "executor unavailable on ", " nodes"},
+    {"disk full or stalled on 1 node", "disk full or stalled on ", " nodes"},
 };
 
 std::string Say(const Text& text, int count) {
@@ -134,6 +135,8 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
     enabled_.push_back(Filter::kVolumes);
     enabled_.push_back(Filter::kVolumeLimit);
   }
+  // After the others, so that only a disk is named whose repair would help.
+  enabled_.push_back(Filter::kDisk);
   if (surroundings.plugins) judges_ = surroundings.plugins->JudgesFor(*task_);
 }
 
@@ -155,6 +158,8 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
       return !state.ignores_images();
     case Filter::kUnavailable:
       return !constraint::OutageOf(node.description(), executor_.name());
+    case Filter::kDisk:
+      return state.restriction().refusal.empty();
     case Filter::kPlatform:
       return HasPlatform(task_->spec->placement(), node);
     case Filter::kHostPort:
@@ -178,7 +183,8 @@ Verdict Pipeline::Judge(const NodeState& node) const {
   for (const Filter filter : enabled_) {
     if (Passes(filter, node)) continue;
     if (filter == Filter::kPlugins) return {filter, FirstMissing(plugins_, node.node())};
-    if (filter == Filter::kUnavailable) return {filter, 0, false, node.shared()};
+    if (filter == Filter::kUnavailable || filter == Filter::kDisk)
+      return {filter, 0, false, node.shared()};
     if (filter != Filter::kConstraints) return {filter};
     const auto unmet = std::find_if(
         constraints_.begin(), constraints_.end(),
@@ -186,6 +192,7 @@ Verdict Pipeline::Judge(const NodeState& node) const {
     return {filter, static_cast<std::size_t>(unmet - constraints_.begin())};
   }
   Verdict verdict;
+  verdict.if_needed = node.restriction().avoided;
   for (std::size_t i = 0; i < judges_.size(); ++i) {
     const Fit fit = judges_[i]->Judge(node);
     if (fit == Fit::kNo) return {Filter::kJudge, i};
@@ -224,10 +231,12 @@ void Verdicts::Set(NodeIndex node, Verdict verdict) {
   const Refusal refusal{verdict.filter, static_cast<std::uint32_t>(verdict.part)};
   count(refusal, 1);
   count(std::exchange(by_node_[node], refusal), -1);
+  unavailable_.erase(node);
+  without_disk_.erase(node);
   if (verdict.filter == Filter::kUnavailable) {
     unavailable_[node] = std::move(verdict.unavailable);
-  } else {
-    unavailable_.erase(node);
+  } else if (verdict.filter == Filter::kDisk) {
+    without_disk_[node] = std::move(verdict.unavailable);
   }
 }
 
@@ -263,8 +272,13 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
   }
   if (refuses(Filter::kExecutor)) add(pipeline.executor().Advice(Lack::kExecutor));
   if (refuses(Filter::kImages)) add(pipeline.executor().Advice(Lack::kImages));
+  constexpr std::size_t kLongest = 400;
+  if (refuses(Filter::kDisk)) {
+    const pb::NodeDescription& node = without_disk_.begin()->second->description();
+    const std::string why(conditions::RestrictionOf(node).refusal);
+    out += base::StatusText("; on " + node.hostname() + ", " + why, kLongest);
+  }
   if (refuses(Filter::kUnavailable)) {
-    constexpr std::size_t kLongest = 400;
     const pb::NodeDescription& node = unavailable_.begin()->second->description();
     const auto outage = constraint::OutageOf(node, pipeline.executor().name());
     out += base::StatusText("; executor " + std::string(outage->executor) + " on " +

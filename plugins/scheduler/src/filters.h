@@ -31,6 +31,7 @@ enum class Filter : std::uint8_t {
   kExecutor,
   kImages,
   kUnavailable,
+  kDisk,
   kJudge,  // of a plugin
   kNone,   // passes all
 };
@@ -40,7 +41,7 @@ struct Verdict {
   Filter filter = Filter::kNone;  // the first one that it fails
   std::size_t part = 0;           // the number of the constraint, plugin or judge that refuses it
   bool if_needed = false;         // it may have the task, but others should come first
-  NodePtr unavailable = nullptr;  // for kUnavailable: the node, which has the reason
+  NodePtr unavailable = nullptr;  // for kUnavailable and kDisk: the node, which has the reason
 };
 
 // What filters look at besides the task and the node. Null: the cluster has none.
@@ -102,7 +103,7 @@ class Verdicts {
   // "; unmet: node.labels.zone == eu-1", the constraints that keep most nodes away first; or "".
   std::string Unmet(const pb::Placement& placement) const;
   // "; missing: network driver overlay (…)": the executor and the plugin that most nodes lack, each
-  // with its cure; then why the executor of one node is unavailable; or "".
+  // with its cure; then why the executor of one node is unavailable, and why one disk is; or "".
   std::string Missing(const Pipeline& pipeline) const;
 
  private:
@@ -113,6 +114,7 @@ class Verdicts {
   };
   std::vector<Refusal> by_node_;
   std::map<NodeIndex, NodePtr> unavailable_;
+  std::map<NodeIndex, NodePtr> without_disk_;
   std::vector<int> unmet_;    // nodes, by constraint
   std::vector<int> missing_;  // nodes, by plugin
   std::vector<int> refused_;  // nodes, by judge

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/placement.h"
 #include "constraint/needs.h"
 #include "swarm/placement.h"
 #include "swarm/runtime.h"
@@ -60,9 +61,12 @@ class NodeState final : public NodeFacts {
   void SetNode(NodePtr node) {
     node_ = std::move(node);
     ignores_images_ = node_ && constraint::IgnoresImages(*node_);
+    restriction_ =
+        node_ ? conditions::RestrictionOf(node_->description()) : conditions::Restriction();
   }
   // Known beforehand, because nearly every task asks it of every node.
   bool ignores_images() const { return ignores_images_; }
+  const conditions::Restriction& restriction() const { return restriction_; }
   // Ready and active: new tasks may come.
   bool open() const;
 
@@ -104,6 +108,7 @@ class NodeState final : public NodeFacts {
   double cost_ = 0;
   std::uint32_t active_ = 0;
   bool ignores_images_ = false;
+  conditions::Restriction restriction_;
   // Sorted. A large cluster has about as many entries as tasks, so they must be small.
   std::vector<std::pair<ServiceNumber, std::uint32_t>> active_by_service_;
   std::map<HostPort, int> ports_;  // counted: two tasks may overlap while one stops

@@ -26,6 +26,29 @@ TEST_F(SchedulerTest, AnAssignedTaskSaysSo) {
   EXPECT_TRUE(task->status.err.empty());
 }
 
+TEST_F(SchedulerTest, ANodeThatIsShortOfSpaceComesLastAndAFullOneGetsNothing) {
+  const auto with = [](std::string_view condition, const char* message) {
+    return [=](pb::Node& node) {
+      node.mutable_description()->set_hostname(node.id());
+      node.mutable_description()->mutable_engine();
+      conditions::SetLabel(condition, message, node.mutable_description());
+    };
+  };
+  Start();
+  world_.AddNode("full", with(conditions::kDiskFull, "no room"));
+  world_.AddService("web", 5);
+  AddTasks("web", 1);
+  EXPECT_EQ(Error("task0"), "no suitable node (disk full or stalled on 1 node); on full, no room");
+  world_.AddNode("stalled", with(conditions::kDiskStalled, "hangs"));
+  world_.AddNode("short", with(conditions::kLowInodes, "few inodes"));
+  world_.AddNode("slow", with(conditions::kDiskSlow, "slow"));
+  AddTasks("web", 3, "more");
+  EXPECT_EQ(PerNode("web"), (std::map<std::string, int>{{"short", 1}, {"slow", 3}}));
+  world_.EditNode("full", with(conditions::kDiskFull, ""));
+  AddTasks("web", 1, "last");
+  EXPECT_EQ(world_.GetTask("last0")->node_id, "full");
+}
+
 // Pinned by SwarmKit.
 TEST_F(SchedulerTest, SpreadsTasksThatWereThereBeforeAndNewOnes) {
   for (int i = 0; i < 5; ++i) world_.AddNode("n" + std::to_string(i));

@@ -142,6 +142,9 @@ void Query::AddNodes(const api::GetUsageRequest& request, Duration step,
     row->set_hostname(node->description().hostname());
     const NodeState state = StateOf(node->id());
     if (state.report != nullptr) SetFigures(state.report->machine, row->mutable_machine());
+    if (state.report != nullptr && state.report->disk) *row->mutable_disk() = *state.report->disk;
+    const conditions::Messages held = reports_.ConditionsOf(*node);
+    row->mutable_conditions()->insert(held.begin(), held.end());
     const TaskTotal total = reports_.TotalOfNode(node->id());
     if (state.up) SetFigures(total.figures, row->mutable_tasks());
     row->set_running_tasks(total.running);

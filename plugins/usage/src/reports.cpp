@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status_text.h"
+
 namespace swarm::usage {
 namespace {
 
@@ -19,6 +21,22 @@ Figures Plausible(const api::UsageFigures& reported) {
   }
   if (reported.has_memory_bytes() && reported.memory_bytes() <= kMostBytes) {
     out.memory_bytes = reported.memory_bytes();
+  }
+  return out;
+}
+
+std::optional<api::DiskSpace> DiskOf(const api::UsageReport& report) {
+  const api::DiskSpace& disk = report.disk();
+  if (disk.size_bytes() == 0 || disk.free_bytes() > disk.size_bytes()) return std::nullopt;
+  constexpr std::size_t kLargest = 8192;
+  return disk.ByteSizeLong() <= kLargest ? std::optional(disk) : std::nullopt;
+}
+
+conditions::Messages KnownConditionsOf(const api::UsageReport& report) {
+  conditions::Messages out;
+  for (const auto& [name, message] : report.conditions()) {
+    if (std::ranges::count(conditions::kNames, std::string_view(name)) == 0) continue;
+    out[name] = base::StatusText(message, conditions::kLongestMessage);
   }
   return out;
 }
@@ -126,7 +144,8 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
     services_[task.task->service_id].Add(task.figures);
   }
   DropNode(node_id);
-  nodes_[node_id] = {now, wall_now, Plausible(report.machine()), std::move(tasks), sum};
+  nodes_[node_id] = {now, wall_now,       Plausible(report.machine()), std::move(tasks),
+                     sum, DiskOf(report), KnownConditionsOf(report)};
 }
 
 void Reports::DropStale(SteadyTime now, Duration max_age, Duration max_idle_age) {
@@ -156,6 +175,14 @@ TaskTotal Reports::TotalOfService(const std::string& service_id) const {
 TaskTotal Reports::TotalOfNode(const std::string& node_id) const {
   const NodeReport* node = OfNode(node_id);
   return TotalOf(running_.OnNode(node_id), node != nullptr ? &node->sum : nullptr);
+}
+
+conditions::Messages Reports::ConditionsOf(const pb::Node& node) const {
+  conditions::Messages out = conditions::Of(node);
+  if (const NodeReport* report = OfNode(node.id())) {
+    out.insert(report->reported_conditions.begin(), report->reported_conditions.end());
+  }
+  return out;
 }
 
 const NodeReport* Reports::OfNode(const std::string& node_id) const {

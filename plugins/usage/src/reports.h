@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "conditions/labels.h"
 #include "figures.h"
 #include "swarm/store.h"
 #include "swarmd/v1/usage.pb.h"
@@ -45,6 +46,8 @@ struct NodeReport {
   Figures machine;
   std::vector<TaskReport> tasks;  // sorted by ID
   FigureSum sum;                  // of `tasks`
+  std::optional<api::DiskSpace> disk;
+  conditions::Messages reported_conditions;
 };
 
 // Its memory is bounded by the store: one entry for each node and running task, and a History for
@@ -70,6 +73,9 @@ class Reports {
   // These look at no task.
   TaskTotal TotalOfService(const std::string& service_id) const;
   TaskTotal TotalOfNode(const std::string& node_id) const;
+
+  // Those in the store, and those that the node has reported since.
+  conditions::Messages ConditionsOf(const pb::Node& node) const;
 
   // Each is null if there is none.
   const NodeReport* OfNode(const std::string& node_id) const;

@@ -43,6 +43,7 @@ void UsageMetrics::Publish(const View& view, const Reports& reports, SteadyTime 
   health_.Refresh(view, now);
   previous_ = std::exchange(gauges_, {});
   PublishTotals(reports);
+  PublishConditions(view, reports);
   PublishNamed(view, reports);
   previous_.clear();
 }
@@ -74,6 +75,18 @@ void UsageMetrics::PublishTotals(const Reports& reports) {
       static_cast<double>(machines.memory_bytes.value_or(0)));
 }
 
+void UsageMetrics::PublishConditions(const View& view, const Reports& reports) {
+  std::map<std::string, double> counts;
+  for (const auto& node : FirstObjects<pb::Node>(view, view.Count(Table::kNode))) {
+    for (const auto& [name, message] : reports.ConditionsOf(*node)) ++counts[name];
+  }
+  for (const std::string_view known : conditions::kNames) {
+    const std::string name(known);
+    Set({"swarm_nodes_with_condition", "Nodes that have the condition", {{"condition", name}}},
+        counts[name]);
+  }
+}
+
 void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
   for (const auto& service : FirstObjects<pb::Service>(view, named_)) {
     const decltype(MetricName::labels) labels = {{"service", service->spec().annotations().name()}};
@@ -99,6 +112,10 @@ void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
     if (report == nullptr) continue;
     const decltype(MetricName::labels) labels = {{"node_id", node->id()},
                                                  {"node", node->description().hostname()}};
+    if (report->disk) {
+      Set({"swarm_node_disk_free_bytes", "Free space of the node's fullest disk", labels},
+          static_cast<double>(report->disk->free_bytes()));
+    }
     if (report->machine.cpus) {
       Set({"swarm_node_cpus", "Busy processors of the node's machine", labels},
           *report->machine.cpus);

@@ -29,6 +29,7 @@ class UsageMetrics {
 
   void Set(MetricName name, double value);
   void PublishTotals(const Reports& reports);
+  void PublishConditions(const View& view, const Reports& reports);
   void PublishNamed(const View& view, const Reports& reports);
 
   Metrics& metrics_;

@@ -290,6 +290,25 @@ TEST_F(UsageTest, NodesAreToldOfANewIntervalAFewAtATime) {
   EXPECT_EQ(*told, 100);
 }
 
+TEST_F(UsageTest, ConditionsNeedNoWriteToTheStoreAndAreBounded) {
+  KeptMetrics metrics;
+  Reports reports;
+  reports.Begin(*world_.view());
+  api::UsageReport report;
+  report.mutable_disk()->set_size_bytes(10);
+  report.mutable_disk()->set_free_bytes(11);
+  (*report.mutable_conditions())["disk-stalled"] = std::string(5000, 'x');
+  (*report.mutable_conditions())["invented"] = "x";
+  reports.Take(*world_.view(), "a", report, world_.sim().Now(), {});
+  EXPECT_FALSE(reports.OfNode("a")->disk.has_value());
+  EXPECT_THAT(reports.ConditionsOf(*world_.view()->Get<pb::Node>("a")),
+              ElementsAre(testing::Pair("disk-stalled", std::string(300, 'x'))));
+  UsageMetrics published(metrics, *world_.view(), 0);
+  published.Publish(*world_.view(), reports, world_.sim().Now());
+  EXPECT_EQ(metrics["swarm_nodes_with_condition disk-stalled"], 1);
+  EXPECT_EQ(metrics["swarm_nodes_with_condition cloned"], 0);
+}
+
 TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
   KeptMetrics metrics;
   Reports reports;

@@ -51,7 +51,7 @@ function showBanner() {
 
 function showOverview(overview) {
   state.overview = overview;
-  const {services, failing, running, waiting, nodes, ready, leader, manager, user} = overview;
+  const {services, failing, running, waiting, nodes, ready, impaired, leader, manager, user} = overview;
   const allNodes = Object.values(nodes).reduce((sum, count) => sum + count, 0);
   const tile = (name, value, note, bad) => make('div', {class: 'card'}, make('dt', {}, name),
       make('dd', {}, make('strong', {}, value), ' ', make('span', {class: bad ? 'bad' : 'quiet'}, note)));
@@ -59,7 +59,8 @@ function showOverview(overview) {
       tile('Services', number(services), failing > 0 && number(failing) + ' failing', true),
       tile('Running tasks', number(running), waiting > 0 && number(waiting) + ' waiting'),
       tile('Nodes ready', number(ready) + ' of ' + number(allNodes),
-           ready < allNodes && number(allNodes - ready) + ' missing', true),
+           ready < allNodes ? number(allNodes - ready) + ' missing' : impaired > 0 && number(impaired) + ' impaired',
+           true),
       tile('Leader', leader || 'None', overview.managers + (overview.managers === 1 ? ' manager' : ' managers'))));
   replace(byId('manager'), manager);
   replace(byId('user'), user.name ? user.name + ' (' + user.role + ')' : '');

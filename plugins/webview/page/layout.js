@@ -64,13 +64,16 @@ export function objectView({kind, id, tab, signal, tables, usage, parts}) {
       this.title = parts.name?.(object) ?? object.name;
       this.element.hidden = false;
       replace(above, parts.above(object));
-      replace(title, make('h1', {}, this.title), parts.state(object));
       replace(actions, ...parts.actions?.(() => object, path) ?? []);
-      replace(problem, parts.problem(object));
-      replace(list, ...facts(parts.facts(object)));
-      const showCharts = () => replace(charts, ...usage.cards(id));
-      showCharts();
-      usage.refresh([id], showCharts);
+      // Each of these may depend on the leader's figures.
+      const show = () => {
+        replace(title, make('h1', {}, this.title), parts.state(object));
+        replace(problem, parts.problem(object));
+        replace(list, ...facts(parts.facts(object)));
+        replace(charts, ...usage.cards(id));
+      };
+      show();
+      usage.refresh([id], show);
       await showPanel();
     },
   };

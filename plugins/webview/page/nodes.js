@@ -9,16 +9,29 @@ import {taskTable} from './tasks.js';
 import {Usage} from './usage.js';
 import {volumePanel} from './volumes.js';
 
-// Without a leader nobody marks a manager as down, so its reachability counts first.
-function stateOf(node) {
-  if (node.state !== 'ready') return badge(node.state);
-  if (node.reachability === 'unreachable') return badge('unreachable');
-  return badge({drain: 'drained', pause: 'paused'}[node.availability] ?? 'ready');
+// A leader whose disk hangs stores nothing, but still has the nodes' reports.
+function conditionsOf(node, usage) {
+  return Object.entries({...usage.items[node.id]?.conditions, ...node.conditions})
+      .map((pair) => pair.join(': ')).join('; ');
 }
 
-function problemOf(node) {
+function freeSpaceOf(node, usage) {
+  const disk = usage.items[node.id]?.disk;
+  return disk ? bytes(disk.free) + ' of ' + bytes(disk.size) : '';
+}
+
+// Without a leader nobody marks a manager as down, so its reachability counts first.
+function stateOf(node, usage) {
+  if (node.state !== 'ready') return badge(node.state);
+  if (node.reachability === 'unreachable') return badge('unreachable');
+  const active = conditionsOf(node, usage) ? 'impaired' : 'ready';
+  return badge({drain: 'drained', pause: 'paused'}[node.availability] ?? active);
+}
+
+function problemOf(node, usage) {
   if (node.state !== 'ready') return node.message;
-  return node.reachability === 'unreachable' ? 'This manager gets no answer from it.' : '';
+  return conditionsOf(node, usage) ||
+      (node.reachability === 'unreachable' ? 'This manager gets no answer from it.' : '');
 }
 
 export function nodesView() {
@@ -28,12 +41,13 @@ export function nodesView() {
     empty: 'There are no nodes.',
     columns: [
       ['Node', (node) => withNote(link('nodes', node.id, node.name), node.address)],
-      ['State', (node) => withNote(stateOf(node), problemOf(node), 'bad'), 'wide'],
+      ['State', (node) => withNote(stateOf(node, usage), problemOf(node, usage), 'bad'), 'wide'],
       ['Role', (node) => withNote(node.role, node.reachability,
                                   {leader: 'good', unreachable: 'bad'}[node.reachability]), 'tight'],
       ['Version', (node) => node.version, 'tight'],
       ['Tasks', (node) => number(node.running), 'tight'],
       ...usage.columns(),
+      ['Disk free', (node) => freeSpaceOf(node, usage), 'usage'],
     ],
     load: (query) => get('/nodes', query),
     search: true,
@@ -53,18 +67,20 @@ function nodeActions(node, path) {
 }
 
 export function nodeView(id, tab, signal) {
+  const usage = new Usage('nodes');
   return objectView({
-    kind: 'nodes', id, tab, signal, tables: ['node', 'task'], usage: new Usage('nodes'),
+    kind: 'nodes', id, tab, signal, tables: ['node', 'task'], usage,
     parts: {
       above: () => breadcrumbs(make('a', {href: '#/nodes'}, 'Nodes')),
-      state: stateOf,
+      state: (node) => stateOf(node, usage),
       actions: nodeActions,
-      problem: (node) => problemOf(node) && callout('Reason', problemOf(node)),
+      problem: (node) => problemOf(node, usage) && callout('Reason', problemOf(node, usage)),
       facts: (node) => [
         ['Role', [node.role, node.reachability].filter(Boolean).join(', ')],
         ['Availability', node.availability], ['Address', node.address], ['Version', node.version],
         ['Machine', [node.platform, node.cpus && node.cpus + ' CPUs', node.memory && bytes(node.memory)]
             .filter(Boolean).join(', ')],
+        ['Disk free', freeSpaceOf(node, usage)],
         ['Labels', Object.entries(node.labels).map((pair) => pair.join('=')).join('\n')], ['ID', node.id],
       ],
       panels: () => ({Tasks: () => taskTable({node: id}), Volumes: () => volumePanel({node: id})}),

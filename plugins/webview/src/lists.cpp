@@ -13,6 +13,7 @@
 #include "access/task_error.h"
 #include "base/json.h"
 #include "base/strings.h"
+#include "conditions/labels.h"
 #include "constraint/needs.h"
 #include "health.h"
 
@@ -299,10 +300,12 @@ Json Overview(const Snapshot& cluster) {
     if (diagnosis.health == Health::kFailing) ++failing;
   }
   std::size_t ready = 0;
+  std::size_t impaired = 0;
   std::map<std::string, std::size_t> node_states;
   for (const auto& node : AllOf<pb::Node>(cluster.view)) {
     ++node_states[Word(node->status().state())];
     if (IsReady(cluster, *node)) ++ready;
+    if (!conditions::Of(*node).empty()) ++impaired;
   }
   Json unreachable = Json::array();
   for (const Member& member : cluster.managers) {
@@ -322,6 +325,7 @@ Json Overview(const Snapshot& cluster) {
       {"networks", networks},
       {"nodes", node_states},
       {"ready", ready},
+      {"impaired", impaired},
       {"managers", cluster.managers.size()},
       {"unreachable", std::move(unreachable)},
       {"leader", NodeName(cluster.view, leader.node_id)},
@@ -383,6 +387,7 @@ Json Describe(const Snapshot& cluster, const pb::Node& node) {
           {"availability", Word(node.spec().availability())},
           {"state", Word(node.status().state())},
           {"message", node.status().message()},
+          {"conditions", conditions::Of(node)},
           {"address", node.status().addr()},
           {"version", VersionOf(node)},
           {"platform", platform.os().empty() ? "" : platform.os() + "/" + platform.architecture()},
@@ -497,7 +502,8 @@ Json Nodes(const Snapshot& cluster, const Range& range) {
     return !Matches(range, NameOf(*node) + " " + node->status().addr());
   });
   const auto order = [&](const pb::Node& node) {
-    return std::tuple(IsReady(cluster, node), node.role() != pb::MANAGER, NameOf(node), node.id());
+    return std::tuple(IsReady(cluster, node), conditions::Of(node).empty(),
+                      node.role() != pb::MANAGER, NameOf(node), node.id());
   };
   return Part(
       std::move(nodes), range, [&](const auto& a, const auto& b) { return order(*a) < order(*b); },

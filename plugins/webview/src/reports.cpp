@@ -62,6 +62,10 @@ Json UsageToJson(const api::GetUsageResponse& response) {
     const api::UsageFigures& figures =
         node.machine().has_memory_bytes() ? node.machine() : node.tasks();
     items[node.node_id()] = UsageItem(figures, node.cpus(), node.memory_bytes(), &node.history());
+    Json& item = items[node.node_id()];
+    for (const auto& [name, message] : node.conditions()) item["conditions"][name] = message;
+    if (!node.has_disk()) continue;
+    item["disk"] = {{"free", node.disk().free_bytes()}, {"size", node.disk().size_bytes()}};
   }
   return {{"items", std::move(items)}, {"interval", response.interval_milliseconds() / 1000.0}};
 }

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "monitoring/usage.h"
+#include "nodes/node_summary.h"
 #include "output/display.h"
 #include "output/table.h"
 #include "output/words.h"
@@ -133,7 +134,11 @@ Board::Row Board::UsageCells(const ::swarmd::v1::UsageFigures& usage, bool parti
 
 void Board::SetUsage(const ::swarmd::v1::GetUsageResponse& usage) {
   auto& cells = usage_.emplace();
-  for (const auto& row : usage.nodes()) cells[row.node_id()] = UsageCells(row.machine(), false);
+  node_usage_.clear();
+  for (const auto& row : usage.nodes()) {
+    cells[row.node_id()] = UsageCells(row.machine(), false);
+    node_usage_[row.node_id()] = row;
+  }
   for (const auto& row : usage.services()) {
     cells[row.service_id()] = UsageCells(row.usage(), IsPartial(row));
   }
@@ -151,7 +156,25 @@ Board::Row Board::WithUsage(Row row, const std::string& id) const {
 std::vector<std::string> Board::Titles(std::size_t view) const {
   std::vector<std::string> titles = TitlesOf(view);
   if (usage_) titles.insert(titles.end() - 1, {"CPU", "Memory"});
+  if (static_cast<View>(view) != View::kNodes) return titles;
+  if (KnowsDisks()) titles.insert(titles.end() - 1, "Disk Free");
+  if (CountImpairedNodes() > 0) titles.emplace_back("Problem");
   return titles;
+}
+
+const ::swarmd::v1::NodeUsage& Board::UsageOfNode(const std::string& id) const {
+  const auto found = node_usage_.find(id);
+  return found != node_usage_.end() ? found->second : ::swarmd::v1::NodeUsage::default_instance();
+}
+
+std::size_t Board::CountImpairedNodes() const {
+  return static_cast<std::size_t>(std::ranges::count_if(nodes_, [this](const auto& node) {
+    return !ErrorsOf(node.second, UsageOfNode(node.first)).empty();
+  }));
+}
+
+bool Board::KnowsDisks() const {
+  return std::ranges::any_of(node_usage_, [](const auto& node) { return node.second.has_disk(); });
 }
 
 bool Board::Type(const std::string& keys) {
@@ -204,6 +227,8 @@ std::vector<Board::Row> Board::NodeRows() {
   Counts all = counts();
   // A grant that is limited to stacks gets no counts of nodes.
   const bool known = !all.nodes.empty() || all.running == 0;
+  const bool disks = KnowsDisks();
+  const bool problems = CountImpairedNodes() > 0;
   std::vector<Row> out;
   for (const auto& [id, node] : nodes_) {
     const pb::ManagerStatus& manager = node.manager_status();
@@ -218,6 +243,12 @@ std::vector<Board::Row> Board::NodeRows() {
          {known ? std::to_string(count) : "-", Padded(count)},
          node.status().addr()},
         id));
+    const auto& usage = UsageOfNode(id);
+    Row& row = out.back();
+    const auto left =
+        usage.has_disk() ? static_cast<std::int64_t>(usage.disk().free_bytes()) : INT64_MAX;
+    if (disks) row.insert(row.end() - 1, Cell(DiskFreeText(usage), Padded(left)));
+    if (problems) row.emplace_back(Join(ErrorsOf(node, usage), "; "));
   }
   return out;
 }
@@ -272,6 +303,8 @@ std::vector<Board::Row> Board::Rows(View view, WallTime now) {
                          : view == View::kServices ? ServiceRows()
                                                    : TaskRows(now);
   const bool current = view == view_;
+  // The columns of nodes come and go.
+  if (current && sort_ >= Titles(static_cast<std::size_t>(view)).size()) sort_ = 0;
   const std::size_t column = current ? sort_ : 0;
   std::stable_sort(out.begin(), out.end(), [column](const Row& a, const Row& b) {
     return Precedes(a[column].order, b[column].order);
@@ -286,7 +319,9 @@ std::string Board::Summary() const {
   const auto count = [](auto number, const std::string& thing) {
     return std::to_string(number) + " " + thing + (number == 1 ? "" : "s");
   };
-  return count(nodes_.size(), "node") + ", " + std::to_string(down) + " down; " +
+  const std::size_t impaired = CountImpairedNodes();
+  return count(nodes_.size(), "node") + ", " + std::to_string(down) + " down" +
+         (impaired > 0 ? ", " + std::to_string(impaired) + " impaired; " : "; ") +
          count(services_.size(), "service") + "; " + count(counts().running, "task") + " running";
 }
 

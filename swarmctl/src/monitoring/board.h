@@ -12,11 +12,10 @@
 #include "output/full_screen.h"
 #include "services/service_summary.h"
 #include "swarm/runtime.h"
+#include "swarmd/v1/usage.pb.h"
 
 namespace swarmd::v1 {
 class GetTaskSummaryResponse;
-class GetUsageResponse;
-class UsageFigures;
 }  // namespace swarmd::v1
 
 namespace swarm::ctl {
@@ -73,6 +72,10 @@ class Board {
   std::vector<Row> ServiceRows();
   std::vector<Row> TaskRows(WallTime now);
   std::vector<pb::Task*> SortedTasks();
+  const ::swarmd::v1::NodeUsage& UsageOfNode(const std::string& id) const;
+  // Nodes that are up, but have a condition or an unavailable executor.
+  std::size_t CountImpairedNodes() const;
+  bool KnowsDisks() const;
   bool IsUp(const std::string& node) const;
   std::string Summary() const;
 
@@ -81,6 +84,7 @@ class Board {
   std::map<std::string, pb::Task> tasks_;
   std::optional<Counts> summary_;
   std::optional<std::map<std::string, Row>> usage_;  // by the ID of any object
+  std::map<std::string, ::swarmd::v1::NodeUsage> node_usage_;
 
   View view_ = View::kTasks;
   std::size_t sort_ = 0;  // column

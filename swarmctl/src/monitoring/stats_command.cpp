@@ -1,10 +1,12 @@
 // swarmctl stats.
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <vector>
 
 #include "manager/resolve.h"
 #include "monitoring/usage.h"
+#include "nodes/node_summary.h"
 #include "output/listing.h"
 
 namespace swarm::ctl {
@@ -83,6 +85,8 @@ void ShowTaskUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
 
 void ShowNodeUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
   SortByName(usage.mutable_nodes(), [](const api::NodeUsage& row) { return row.hostname(); });
+  const bool any_error = std::ranges::any_of(
+      usage.nodes(), [](const api::NodeUsage& row) { return !row.conditions().empty(); });
   ShowUsage(run, form, usage.nodes(),
             {"Node",
              "CPU",
@@ -92,7 +96,10 @@ void ShowNodeUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
              "Tasks",
              "Task CPU",
              "Task Memory",
-             {"ID", Column::Use::kField}},
+             "Disk Free",
+             {"Disk Total", Column::Use::kExpendable},
+             {"ID", Column::Use::kField},
+             {"Error", any_error ? Column::Use::kShown : Column::Use::kField}},
             [](const api::NodeUsage& row) {
               return Cells{row.hostname().empty() ? row.node_id() : row.hostname(),
                            CpuUsageText(row.machine()),
@@ -102,7 +109,10 @@ void ShowNodeUsage(Invocation& run, Form form, api::GetUsageResponse& usage) {
                            std::to_string(row.running_tasks()),
                            CpuUsageText(row.tasks(), IsPartial(row)),
                            MemoryUsageText(row.tasks(), IsPartial(row)),
-                           row.node_id()};
+                           DiskFreeText(row),
+                           MemoryLimitText(row.disk().size_bytes()),
+                           row.node_id(),
+                           OneLine(Join(ErrorsOf({}, row), "; "))};
             });
 }
 
@@ -159,12 +169,16 @@ std::string MemoryUsageText(const api::UsageFigures& usage, bool partial) {
   return usage.has_memory_bytes() ? (partial ? ">=" : "") + IecBytes(usage.memory_bytes()) : "-";
 }
 
+std::string DiskFreeText(const api::NodeUsage& node) {
+  return node.has_disk() ? IecBytes(node.disk().free_bytes()) : "-";
+}
+
 Command StatsCommand() {
   return {"stats",
           {},
           "[service...]",
           "Show the CPU and memory that services, tasks or nodes use",
-          {{"nodes", 0, FlagKind::kBool, "", "Show nodes"},
+          {{"nodes", 0, FlagKind::kBool, "", "Show nodes, with their free disk space"},
            {"tasks", 0, FlagKind::kBool, "", "Show the tasks of all services"},
            {"stack", 0, FlagKind::kString, "", "Show only the services or tasks of this stack"},
            FormatFlag(),

@@ -16,6 +16,9 @@ inline constexpr char kGetUsage[] = "/swarmd.v1.Usage/GetUsage";
 std::string CpuUsageText(const ::swarmd::v1::UsageFigures& usage, bool partial = false);
 std::string MemoryUsageText(const ::swarmd::v1::UsageFigures& usage, bool partial = false);
 
+// "12 GiB", or "-".
+std::string DiskFreeText(const ::swarmd::v1::NodeUsage& node);
+
 // Of a service or a node.
 template <class Row>
 bool IsPartial(const Row& row) {

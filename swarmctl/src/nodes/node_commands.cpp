@@ -1,5 +1,6 @@
 // swarmctl node: ls, inspect, ps, update, remove, and the changes of availability and role.
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <tuple>
@@ -9,6 +10,7 @@
 #include "cli/list_changes.h"
 #include "cluster/join_command.h"
 #include "manager/resolve.h"
+#include "monitoring/usage.h"
 #include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
 #include "nodes/node_summary.h"
@@ -33,9 +35,28 @@ std::string ShownManagerStatus(const pb::Node& node) {
   return node.spec().desired_role() == pb::MANAGER ? "UNKNOWN" : "";
 }
 
+using UsageByNode = std::map<std::string, ::swarmd::v1::NodeUsage>;
+
+// Of all nodes if `id` is empty. A leader that gives no figures soon does not hold up the rest.
+UsageByNode UsageOfNodes(Client& client, const std::string& id = "") {
+  ::swarmd::v1::GetUsageRequest request;
+  request.set_nodes(true);
+  if (!id.empty()) request.add_node_ids(id);
+  const auto call = client.Begin(kGetUsage, Payload::Of(std::move(request)));
+  if (!call.ok() || !(*call)->Wait(std::chrono::seconds(2))) return {};
+  const Result<Payload> reply = (*call)->Take();
+  if (!reply.ok()) return {};
+  UsageByNode out;
+  if (const auto usage = reply->As<::swarmd::v1::GetUsageResponse>(); usage.ok()) {
+    for (const auto& row : (*usage)->nodes()) out[row.node_id()] = row;
+  }
+  return out;
+}
+
 // Why it takes no tasks, or not all.
-std::string ErrorOfNode(const pb::Node& node, const std::map<std::string, std::string>& reasons) {
-  if (node.status().state() == pb::NodeStatus::READY) return Join(UnavailableExecutors(node), "; ");
+std::string ErrorOfNode(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage,
+                        const std::map<std::string, std::string>& reasons) {
+  if (node.status().state() == pb::NodeStatus::READY) return Join(ErrorsOf(node, usage), "; ");
   const auto reason = reasons.find(node.id());
   return reason != reasons.end() && !reason->second.empty() ? reason->second
                                                             : node.status().message();
@@ -58,9 +79,14 @@ Status ListNodes(Invocation& run) {
       found.nodes().begin(), found.nodes().end(),
       [](const pb::Node& node) { return node.status().state() == pb::NodeStatus::READY; });
   const auto reasons = all_ready ? std::map<std::string, std::string>() : EngineReasons(run.client);
-  const bool any_error = !all_ready || std::ranges::any_of(found.nodes(), [](const pb::Node& node) {
-    return !UnavailableExecutors(node).empty();
-  });
+  UsageByNode usage;
+  if (form == Form::kText || form == Form::kTemplate) usage = UsageOfNodes(run.client);
+  const bool any_disk = std::ranges::any_of(
+      found.nodes(), [&usage](const pb::Node& node) { return usage[node.id()].has_disk(); });
+  const bool any_error =
+      !all_ready || std::ranges::any_of(found.nodes(), [&usage](const pb::Node& node) {
+        return !ErrorsOf(node, usage[node.id()]).empty();
+      });
   const bool any_version = std::ranges::any_of(
       found.nodes(), [](const pb::Node& node) { return !SwarmdVersionOf(node).empty(); });
   using Use = Column::Use;
@@ -77,8 +103,9 @@ Status ListNodes(Invocation& run) {
                {"Engine Version", Use::kField},
                {"Labels", Use::kField},
                {"Version", any_version ? Use::kShown : Use::kField},
+               {"Disk Free", any_disk ? Use::kExpendable : Use::kField},
                {"Error", any_error ? Use::kShown : Use::kField}},
-              [&reasons](const pb::Node& node) {
+              [&reasons, &usage](const pb::Node& node) {
                 return std::vector<std::string>{
                     node.id(),
                     ShownName(node),
@@ -92,7 +119,8 @@ Status ListNodes(Invocation& run) {
                     node.description().engine().engine_version(),
                     PairText(node.spec().annotations().labels(), ","),
                     SwarmdVersionOf(node),
-                    OneLine(ErrorOfNode(node, reasons))};
+                    DiskFreeText(usage[node.id()]),
+                    OneLine(ErrorOfNode(node, usage[node.id()], reasons))};
               });
   return Status::Ok();
 }
@@ -106,7 +134,7 @@ Status InspectNode(Invocation& run) {
     pb::ListTasksRequest::Filters filters;
     filters.add_node_ids(node.id());
     SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
-    run.out += NodeSummary(node);
+    run.out += NodeSummary(node, UsageOfNodes(run.client, node.id())[node.id()]);
     if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
     return Status::Ok();
   });

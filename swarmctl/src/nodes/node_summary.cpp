@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "conditions/labels.h"
 #include "constraint/availability.h"
 #include "constraint/needs.h"
 #include "output/table.h"
@@ -32,6 +33,15 @@ void PrintResources(const pb::Resources& resources, Table& table) {
   }
 }
 
+void PrintDisk(const ::swarmd::v1::DiskSpace& disk, Table& table) {
+  table.Line("Disk:\t");
+  table.Line("  Path\t: " + disk.path());
+  table.Line("  Free\t: " + IecBytes(disk.free_bytes()) + " of " + IecBytes(disk.size_bytes()));
+  if (disk.inodes() == 0) return;
+  table.Line("  Free Inodes\t: " + std::to_string(disk.free_inodes()) + " of " +
+             std::to_string(disk.inodes()));
+}
+
 void PrintEngine(const pb::EngineDescription& engine, Table& table) {
   std::map<std::string, std::set<std::string>> plugins;
   for (const auto& plugin : engine.plugins()) plugins[plugin.type()].insert(plugin.name());
@@ -45,11 +55,11 @@ void PrintEngine(const pb::EngineDescription& engine, Table& table) {
   if (!engine.labels().empty()) table.Line("Engine Labels\t: " + PairText(engine.labels(), " "));
 }
 
-void PrintStatus(const pb::Node& node, Table& table) {
+void PrintStatus(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage, Table& table) {
   table.Line("Status:\t");
   table.Line("  State\t: " + pb::NodeStatus::State_Name(node.status().state()));
   if (!node.status().message().empty()) table.Line("  Message\t: " + node.status().message());
-  for (const std::string& text : UnavailableExecutors(node)) table.Line("  Error\t: " + text);
+  for (const std::string& text : ErrorsOf(node, usage)) table.Line("  Error\t: " + text);
   table.Line("  Availability\t: " + pb::NodeSpec::Availability_Name(node.spec().availability()));
   if (!node.status().addr().empty()) table.Line("  Address\t: " + node.status().addr());
   if (!node.has_manager_status()) return;
@@ -68,9 +78,13 @@ std::string SwarmdVersionOf(const pb::Node& node) {
   return found == labels.end() ? "" : OneLine(found->second);
 }
 
-std::vector<std::string> UnavailableExecutors(const pb::Node& node) {
+std::vector<std::string> ErrorsOf(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage) {
   constexpr std::string_view kPrefix = constraint::kUnavailablePrefix;
   std::vector<std::string> out;
+  conditions::Messages held = conditions::Of(node);
+  for (const auto& [name, message] : usage.conditions()) held.emplace(name, message);
+  out.reserve(held.size());
+  for (const auto& [name, message] : held) out.push_back(Join({name, message}, ": "));
   // What a node that is down has reported last may not hold any more.
   if (node.status().state() != pb::NodeStatus::READY) return out;
   for (const auto& [label, reason] : node.description().engine().labels()) {
@@ -81,13 +95,13 @@ std::vector<std::string> UnavailableExecutors(const pb::Node& node) {
   return out;
 }
 
-std::string NodeSummary(const pb::Node& node) {
+std::string NodeSummary(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage) {
   Table table = SummaryTable();
   table.Line("ID\t: " + node.id());
   if (node.has_description()) table.Line("Hostname\t: " + node.description().hostname());
   const auto& labels = node.spec().annotations().labels();
   if (!labels.empty()) table.Line("Node Labels\t: " + PairText(labels, " "));
-  PrintStatus(node, table);
+  PrintStatus(node, usage, table);
   const pb::NodeDescription& description = node.description();
   if (description.has_platform()) {
     table.Line("Platform:\t");
@@ -95,6 +109,7 @@ std::string NodeSummary(const pb::Node& node) {
     table.Line("  Architecture\t: " + description.platform().architecture());
   }
   if (description.has_resources()) PrintResources(description.resources(), table);
+  if (usage.has_disk()) PrintDisk(usage.disk(), table);
   if (description.has_engine()) PrintEngine(description.engine(), table);
   if (const std::string version = SwarmdVersionOf(node); !version.empty()) {
     table.Line("Swarmd Version\t: " + version);

@@ -33,6 +33,18 @@ TEST_F(UsageCommandsTest, StatsNeverShowsUnknownAsZero) {
   EXPECT_THAT(Run({"stats", "--format", "json"}).out, HasSubstr("\"usage\": {}"));
 }
 
+TEST_F(UsageCommandsTest, NodesShowTheirConditionsWithAndWithoutFigures) {
+  AnswerText<pb::ListNodesResponse>("ListNodes", R"(nodes { id: "a" status { state: READY }
+    description { engine { labels { key: "swarm.condition.cloned" value: "twice" } } } })");
+  const std::string format = "{{.DiskFree}}|{{.Error}}";
+  EXPECT_EQ(Run({"node", "ls", "--format", format}).out, "-|cloned: twice\n");
+  AnswerText<api::GetUsageResponse>("GetUsage", R"(nodes { node_id: "a"
+    disk { size_bytes: 4096 free_bytes: 1024 } conditions { key: "disk-slow" value: "slow" } })");
+  EXPECT_EQ(Run({"node", "ls", "--format", format}).out,
+            "1.0 KiB|cloned: twice; disk-slow: slow\n");
+  EXPECT_EQ(Run({"stats", "--nodes", "--format", format}).out, "1.0 KiB|disk-slow: slow\n");
+}
+
 TEST_F(UsageCommandsTest, AManagerWithoutThePluginsIsExplained) {
   Refuse("GetUsage", {Code::kUnimplemented, "unknown service"});
   Refuse("ListRecords", {Code::kUnimplemented, "unknown service"});

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/mount.h>
 
 #include <filesystem>
 #include <fstream>
@@ -146,6 +147,33 @@ TEST_F(MonitoringTest, AServiceThatFailsInALoopShowsInWhatTheRulesRead) {
   for (std::sregex_iterator it(page.begin(), page.end(), rule), end; it != end; ++it) {
     EXPECT_THAT(text, HasSubstr("# TYPE " + (*it)[1].str() + " "));
   }
+}
+
+TEST_F(MonitoringTest, AFullDiskIsShownAndKeepsTasksAwayUntilThereIsRoom) {
+  const TemporaryFolder folder;
+  const std::string disk = folder / "disk";
+  std::filesystem::create_directory(disk);
+  if (mount("tmpfs", disk.c_str(), "tmpfs", 0, "size=64k") != 0) GTEST_SKIP() << "mounts need root";
+  const std::shared_ptr<void> mounted(nullptr, [&](void*) { umount2(disk.c_str(), MNT_DETACH); });
+  WriteText(disk + "/filler", std::string(65536, 'x'));
+  TestNode manager;
+  ASSERT_TRUE(
+      manager.StartWithConfig("listen: {metrics: \"127.0.0.1:0\"}\n"
+                              "plugins: {agent: {use: agent, disk_folders: [\"" +
+                              disk + "\"]}}\n"))
+      << manager.log();
+  const auto shows = [&](const Words& command, const std::string& text) {
+    return Eventually([&] { return manager.Ctl(command).out.find(text) != std::string::npos; },
+                      60s);
+  };
+  ASSERT_TRUE(shows({"node", "ls", "--format", "json"}, "swarm.condition.disk-full"));
+  EXPECT_TRUE(shows({"node", "ls", "--format", "{{.DiskFree}} {{.Error}}"}, "0 B disk-full: "));
+  EXPECT_THAT(Get(AddressOf(manager, "listen.metrics"), "/metrics").body,
+              HasSubstr("swarm_node_condition{condition=\"disk-full\"} 1\n"));
+  manager.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--args", "sleep,3600"});
+  EXPECT_TRUE(shows({"service", "ps", "web", "--format", "json"}, disk + " is full"));
+  std::filesystem::remove(disk + "/filler");
+  EXPECT_TRUE(shows({"service", "ls"}, "1/1"));
 }
 
 TEST_F(MonitoringTest, ThePagesTellWhetherAWorkerCanWork) {

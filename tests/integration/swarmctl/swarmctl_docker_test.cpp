@@ -31,7 +31,9 @@ std::string Comparable(std::string text) {
   text = std::regex_replace(text, std::regex("\\b[0-9a-z]{25}\\b"), "ID");
   text = std::regex_replace(text, std::regex("\\b(now|[0-9]+ seconds? ago)"), "AGO");
   text = std::regex_replace(text, std::regex(" +"), " ");
-  // Only swarmd reports its version in `node ls`.
+  // Only swarmd reports its free space and its version in `node ls`.
+  text = std::regex_replace(text, std::regex("(Version) Disk Free(\n[- ]+) -+\n"), "$1$2\n");
+  text = std::regex_replace(text, std::regex("(REACHABLE \\* [0-9.]+) [0-9.]+ .iB\n"), "$1\n");
   text = std::regex_replace(text, std::regex("(Manager Status) Version(\n[- ]+) -+\n"), "$1$2\n");
   return std::regex_replace(text, std::regex("(REACHABLE \\*) [0-9.]+\n"), "$1\n");
 }

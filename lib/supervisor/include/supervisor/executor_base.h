@@ -19,11 +19,13 @@ struct ProcessOptions {
   std::int64_t cpus = 0;    // 0: the machine's
   std::int64_t memory = 0;  // bytes; 0: the machine's
   Duration orphans_after = std::chrono::minutes(10);
+  Duration helper_timeout = std::chrono::seconds(30);
+  conditions::Registry* node_conditions = nullptr;
   NodeRules rules;  // what Start finds out is left out
 };
 
 // Reads the keys of supervisor/settings.h and `helper`, and the instance's parameters.
-Result<ProcessOptions> ReadOptions(const InstanceContext& context, const std::string& plugin);
+Result<ProcessOptions> ReadOptions(InstanceContext& context, const std::string& plugin);
 
 class ExecutorBase : public Provides<Executor>, public volumes::DiskVolumeStore {
  public:

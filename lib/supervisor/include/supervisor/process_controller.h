@@ -11,6 +11,7 @@
 #include "supervisor/task_network.h"
 #include "swarm/controller_base.h"
 #include "swarm/task_access.h"
+#include "task_io/restartable.h"
 
 namespace swarm::supervisor {
 
@@ -20,10 +21,12 @@ class ProcessController : public ControllerBase,
                           public TaskExec,
                           public TaskFiles,
                           public TaskPorts,
+                          public task_io::Restartable,
                           public UsageSource {
  public:
   ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id, TaskSetup setup,
                     std::shared_ptr<const Dependencies> dependencies);
+  ~ProcessController() override;
 
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since,
                              Function<void(LogLine)> line,
@@ -34,6 +37,7 @@ class ProcessController : public ControllerBase,
   void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
+  void ForgetRun(Function<void(Status)> done) noexcept override;
 
  protected:
   void OnPrepare() override;
@@ -117,6 +121,7 @@ class ProcessController : public ControllerBase,
   Status unconnected_;  // why its networks have refused the task
   std::unique_ptr<Watch> exit_watch_;
   std::unique_ptr<Watch> folder_watch_;
+  std::shared_ptr<const WatchedHelper> watched_;
 };
 
 }  // namespace swarm::supervisor

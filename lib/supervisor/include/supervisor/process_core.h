@@ -16,6 +16,7 @@
 #include "supervisor/setup.h"
 #include "supervisor/task_folder.h"
 #include "supervisor/volume_folders.h"
+#include "supervisor/watchdog.h"
 #include "supervisor/watcher.h"
 #include "swarm/executor.h"
 #include "swarm/log.h"
@@ -32,12 +33,18 @@ std::string SuffixOf(const std::string& state_dir);
 // Threading: [loop] unless tagged.
 class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
  public:
+  // In place of the words of a helper program that the watchdog has killed.
+  static constexpr const char* kHungStart = "it hung during the start, and was killed";
+
   // Creates the controller that stops and removes a task which nobody knows.
   using MakeOrphan = Function<std::unique_ptr<ProcessController>(const std::string& task_id)>;
 
-  ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after);
+  ProcessCore(Runtime& runtime, Logger logger, NodeRules rules, Duration orphans_after,
+              Duration helper_timeout, conditions::Registry* node_conditions);
   ~ProcessCore();
 
+  // [main] Before Start: another folder with an entry for each task, which its removal deletes.
+  void AddTaskFolders(std::string parent) { task_parents_.push_back(std::move(parent)); }
   // [main] Before anything else; NotFound when there is no helper program.
   Status Start(const std::string& configured_helper, MakeOrphan make_orphan);
   // [main] Lets go of the processes, which run on. Idempotent.
@@ -47,6 +54,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   const Logger& logger() const { return logger_; }
   FileSystem& files() { return files_; }
   Watcher& watcher() { return watcher_; }
+  Watchdog& watchdog() { return watchdog_; }
   task_io::Pump& pump() { return pump_; }
   VolumeFolders& volume_folders() { return volume_folders_; }
   // Constant once started, like the path of the helper program.
@@ -55,8 +63,9 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::string FolderOf(const std::string& task_id) const {
     return rules_.state_dir + "/tasks/" + task_id;
   }
-  // [any] The task has an owner, so its folder is no orphan.
+  // [any] The task has a controller, so it is no orphan until Unclaim.
   void Claim(const std::string& task_id);
+  void Unclaim(const std::string& task_id);
   // [any] The task gets no controller, so it is stopped and removed if it runs.
   void Dismiss(const std::string& task_id);
 
@@ -73,11 +82,13 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
     LaunchedHelper helper;
     std::unique_ptr<Watch> watch;
     std::vector<Function<void(const std::string& words)>> launched;
+    std::shared_ptr<const WatchedHelper> watched;
   };
 
   void OnHelperEnded(const std::string& task_id);
   void RemoveEmptyGroups();
   void RemoveDesertedGroups();
+  std::set<std::string> FindUnclaimed();
   void SweepOrphans();
   void SweepOrphan(const std::string& task_id);
 
@@ -89,16 +100,18 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   MakeOrphan make_orphan_;
   Watcher watcher_;
   task_io::Pump pump_;
-  std::map<std::string, Launching> launching_;               // by task id
-  std::vector<std::unique_ptr<ProcessController>> orphans_;  // while they are removed, and after
+  std::map<std::string, Launching> launching_;                         // by task id
+  std::map<std::string, std::unique_ptr<ProcessController>> orphans_;  // while they are removed
+  std::vector<std::string> task_parents_{rules_.state_dir + "/tasks"};
   std::unique_ptr<Timer> sweep_;
   std::unique_ptr<Timer> deserted_groups_;
   std::mutex mutex_;
-  std::set<std::string> claimed_;  // guarded by mutex_; empty once there is no use for it
-  bool swept_ = false;             // guarded by mutex_
-  bool stopped_ = false;           // [main]
+  std::multiset<std::string> claimed_;  // guarded by mutex_
+  std::set<std::string> released_;      // guarded by mutex_; since the last sweep
+  bool stopped_ = false;                // [main]
   const std::shared_ptr<Loop> loop_;
   VolumeFolders volume_folders_;
+  Watchdog watchdog_;
 };
 
 }  // namespace swarm::supervisor

@@ -55,6 +55,13 @@ inline constexpr SettingDescriptor kUnenforcedLimitsSetting = {
     0,
     0,
     "reject,run"};
+inline constexpr SettingDescriptor kHelperTimeoutSetting = {
+    "helper_timeout",
+    SettingType::kDuration,
+    "30s",
+    "Time without progress after which a supervisor is ended with its task. At least 5s. 0: never.",
+    0,
+    24LL * 3600 * 1'000'000'000};
 inline constexpr SettingDescriptor kOrphansAfterSetting = {
     "orphans_after",
     SettingType::kDuration,

@@ -47,7 +47,7 @@ class Supervisor {
   std::string CreateProcess(const std::function<void()>& let_go);
   std::string MakePipes(Streams* streams, std::vector<base::Fd>* child_ends);
   bool WriteRecord();
-  void ReserveExit();
+  void Reserve(const char* name);
   void WaitForEvents();
   int Timeout() const;
   void ReadPipe(Pipe& pipe);
@@ -58,6 +58,7 @@ class Supervisor {
   void BeginProbe();
   void EndProbe(int status);
   void TellHealth(const std::string& text);
+  void WriteHealth();
   void EndStragglers();
   void TellExit();
 
@@ -76,6 +77,8 @@ class Supervisor {
   int status_ = 0;
   std::optional<Health> health_;
   std::optional<Probe> probe_;
+  std::string unwritten_health_;  // empty: the file is up to date
+  std::int64_t health_retry_ = 0;
 };
 
 }  // namespace swarm::supervisor

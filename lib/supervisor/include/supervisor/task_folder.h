@@ -66,6 +66,8 @@ class TaskFolder {
   // In the state kStarting: kills the helper program and what it has begun.
   void KillStart();
   HealthView Health();
+  // Leads from an end back to kPrepared. The output stays.
+  Status ForgetRun();
   Status Remove();
 
  private:

@@ -1,0 +1,59 @@
+// Finds supervisors that hang. A stopped one is continued. Another one is ended with its task,
+// since only the parent of a process gets its exit status, and the managers then replace both.
+// Threading: [loop], the executor's.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/hang_detector.h"
+#include "conditions/condition.h"
+#include "supervisor/task_folder.h"
+#include "swarm/log.h"
+#include "swarm/runtime.h"
+
+namespace swarm::supervisor {
+
+// It is watched for as long as its owner holds it.
+struct WatchedHelper {
+  std::string task_id;
+  base::HangDetector detector;
+  pid_t launcher = 0;      // during the start: the executor's child
+  ProcessRecord record{};  // afterwards
+  int stop_signal = 0;
+  Duration grace{};   // what is left of it, once the helper has hung
+  bool hung = false;  // its task is being ended
+  base::HangDetector::Verdict last = base::HangDetector::Verdict::kWorking;
+};
+
+class Watchdog {
+ public:
+  // With a `timeout` of zero it does nothing. `registry` may be null.
+  Watchdog(Loop& loop, Logger logger, Duration timeout, conditions::Registry* registry);
+
+  std::shared_ptr<const WatchedHelper> WatchStart(std::string task_id, pid_t launcher);
+  std::shared_ptr<const WatchedHelper> WatchSupervisor(std::string task_id, ProcessRecord record,
+                                                       int stop_signal, Duration grace);
+  // [main] After the loop has stopped.
+  void Stop();
+
+ private:
+  using Verdict = base::HangDetector::Verdict;
+
+  std::shared_ptr<const WatchedHelper> Add(WatchedHelper helper);
+  void Arm();
+  void LookAtAll();
+  static Verdict LookAtStart(WatchedHelper& helper);
+  Verdict LookAtSupervisor(WatchedHelper& helper) const;
+
+  Loop& loop_;
+  const Logger logger_;
+  const Duration interval_;
+  std::optional<conditions::Condition> condition_;  // empty after Stop
+  std::vector<std::weak_ptr<WatchedHelper>> helpers_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::supervisor

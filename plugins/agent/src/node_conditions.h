@@ -1,0 +1,45 @@
+// The unit that collects the conditions which the plugins of this node raise.
+// Threading: [any].
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "conditions/condition.h"
+#include "conditions/labels.h"
+#include "swarm/provides.h"
+
+namespace swarm::agent {
+
+class NodeConditions final : public Provides<conditions::Registry> {
+ public:
+  static Result<std::unique_ptr<NodeConditions>> Create(InstanceContext& context) {
+    return std::make_unique<NodeConditions>(context.runtime().clock());
+  }
+  explicit NodeConditions(const Clock& clock) : clock_(clock) {}
+
+  void Start(Function<void(Status)> done) noexcept override { done({}); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+  void Set(const void* source, std::string_view name, std::string message) noexcept override;
+
+  // Each condition that holds, with the message of its oldest source.
+  conditions::Messages Read();
+
+ private:
+  struct Raised {
+    const void* source;
+    std::string name;
+    std::string message;
+    SteadyTime until;
+  };
+  void DropExpired();
+
+  const Clock& clock_;
+  std::mutex mutex_;
+  std::vector<Raised> raised_;  // guarded by mutex_; the oldest first
+};
+
+}  // namespace swarm::agent

@@ -1,0 +1,58 @@
+// Watches this machine's disks, and publishes the node's conditions: in its description, its usage
+// reports and its metrics. Nothing on the agent's loop waits for a disk.
+// Threading: [loop], the agent's.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "disk_space.h"
+#include "node_conditions.h"
+#include "swarm/agent.h"
+#include "swarm/metrics.h"
+#include "task_writer.h"
+
+namespace swarmd::v1 {
+class UsageReport;
+}  // namespace swarmd::v1
+
+namespace swarm::agent {
+
+class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
+ public:
+  NodeMonitor(InstanceContext& context, const AgentParameters& agent, std::weak_ptr<Loop> loop);
+  // [blocking]
+  ~NodeMonitor();
+
+  // Calls `changed` whenever the conditions have changed, until Stop.
+  void Start(std::shared_ptr<const TaskWriter> writer, Function<void()> changed);
+  void Stop();
+
+  void Describe(pb::NodeDescription* description) const;
+  void Report(::swarmd::v1::UsageReport* report) const;
+
+ private:
+  void OnTick();
+  void OnSamples(std::vector<DiskSample> disks);
+  void Publish();
+  void SetGauges();
+
+  InstanceContext& context_;
+  const std::weak_ptr<Loop> loop_;
+  NodeConditions* const raised_;  // by plugins; may be null
+  const DiskThreshold low_;
+  const DiskThreshold full_;
+  const std::vector<std::string> folders_;
+  std::shared_ptr<const TaskWriter> writer_;
+  Function<void()> changed_;
+  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Loop> sampler_;  // null if there are no folders
+  bool sampling_ = false;
+  std::vector<DiskSample> disks_;  // the fullest first
+  conditions::Messages own_;       // those that this object has found
+  conditions::Messages published_;
+  std::vector<std::shared_ptr<Gauge>> gauges_;
+};
+
+}  // namespace swarm::agent
