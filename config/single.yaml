@@ -191,6 +191,9 @@ plugins:
     # The same number for nodes that have not reconnected since a change of leader, or are being
     # demoted. Allowed: 1 to 1000.
     unknown_grace_multiplier: 6
+    # Time after the restore of a backup for which nodes that have not reconnected keep their tasks.
+    # Allowed: 0s to 24h.
+    restore_grace: 10m
     # Period over which the registrations of one node are counted. Allowed: 1ms to 24h.
     rate_limit_window: 8s
     # Registrations that one node may make within the window. 0: unlimited. Allowed: 0 to 1000000.

@@ -8,6 +8,8 @@
 #include <set>
 
 #include "components.h"
+#include "constraint/mass_loss.h"
+#include "constraint/node_shutdown.h"
 #include "fakes/world.h"
 #include "invariants.h"
 #include "runs.h"
@@ -122,8 +124,26 @@ class Chaos {
     const TaskPtr task = running[Draw(running.size())];
     world_.SetState(task->id, Draw(3) == 0 ? pb::COMPLETE : pb::FAILED);
   }
+  void LoseMostNodes() {
+    const std::uint64_t spared = Draw(8);
+    for (std::uint64_t i = 0; i < 4; ++i) {
+      if (i == spared) continue;
+      world_.EditNode("n" + std::to_string(i), [](pb::Node& node) {
+        node.mutable_status()->set_state(pb::NodeStatus::DOWN);
+        node.mutable_status()->set_message(std::string(constraint::kMassLossSuffix));
+      });
+    }
+  }
+  void EndATaskWithItsNode() {
+    const auto running = world_.Running(AnyService());
+    if (running.empty()) return;
+    world_.EditTask(running[Draw(running.size())]->id, [](Task& task) {
+      task.status.state = pb::SHUTDOWN;
+      task.status.message = constraint::kNodeShutDownMessage;
+    });
+  }
   void Act() {
-    switch (Draw(10)) {
+    switch (Draw(12)) {
       case 0:
         ++done_["scale"];
         return world_.UpdateService(AnyService(), [this](pb::ServiceSpec& spec) {
@@ -137,8 +157,10 @@ class Chaos {
         });
       case 3:
         ++done_["down"];
-        return EditAnyNode(
-            [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+        return EditAnyNode([](pb::Node& n) {
+          n.mutable_status()->set_state(pb::NodeStatus::DOWN);
+          n.mutable_status()->clear_message();
+        });
       case 4:
       case 5:
         ++done_["up"];
@@ -164,6 +186,12 @@ class Chaos {
         if (services_.size() > 4) return;
         ++done_["create"];
         return AddService(Draw(3) == 0);
+      case 9:
+        ++done_["mass loss"];
+        return LoseMostNodes();
+      case 10:
+        ++done_["shutdown"];
+        return EndATaskWithItsNode();
       default:
         ++done_["fail"];
         return FailATask();
@@ -197,8 +225,8 @@ TEST(ChaosSimulationTest, NothingForbiddenHappensAndAllEndsAsAsked) {
   for (const auto& [what, count] : done) std::printf(" %s %d", what.c_str(), count);
   std::printf("\n");
   if (!seeds.all) return;
-  for (const char* what :
-       {"scale", "update", "down", "up", "drain", "leader", "remove", "create", "fail"}) {
+  for (const char* what : {"scale", "update", "down", "up", "drain", "leader", "remove", "create",
+                           "fail", "mass loss", "shutdown"}) {
     EXPECT_GT(done[what], 0) << what << " never happened";
   }
 }

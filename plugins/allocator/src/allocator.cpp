@@ -42,6 +42,8 @@ bool IsGivenUp(const Task& task) {
   return task.status.state < pb::PENDING && task.desired_state == pb::SHUTDOWN;
 }
 
+bool HasNetworks(const Task& task) { return task.extras && !task.extras->networks.empty(); }
+
 bool SameList(const google::protobuf::RepeatedPtrField<pb::NetworkAttachment>& a,
               const std::vector<pb::NetworkAttachment>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
@@ -139,12 +141,13 @@ void Allocator::BeforeScan(const View& view) {
   });
 }
 
-void Allocator::OnScanned(const TaskPtr& task, const View&) {
+void Allocator::OnScanned(const TaskPtr& task, const View& view) {
   if (IsTerminal(task->status.state)) return;
   if (task->status.state < pb::PENDING) MakeDue(GroupOf(*task)).tasks.insert(task->id);
-  if (!task->extras || task->extras->networks.empty()) return;
+  if (!HasNetworks(*task)) return;
   Report("task.id", task->id, ledger_.RestoreTask(*task));
   (void)usage_.Set(*task);
+  (void)lost_.Note(*task, view);
 }
 
 void Allocator::AfterScan(const View& view) {
@@ -253,18 +256,29 @@ void Allocator::OnNode(const Event& event) {
   const bool known = before && CanOverlay(*before) == CanOverlay(node) &&
                      before->attachments_size() == node.attachments_size();
   if (!known) nodes_.insert(node.id());
+  if (node.status().state() != pb::NodeStatus::DOWN) return;
+  const ViewPtr view = context_.Read();
+  (void)view->FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
+    freed_ = lost_.Note(*task, *view) || freed_;
+    return true;
+  });
 }
 
 void Allocator::OnTask(const Event& event) {
   const Task& task = *event.task;
   const bool gone = event.change == Change::kRemove;
-  if (gone || IsTerminal(task.status.state)) {
+  const bool detached = event.old_task && HasNetworks(*event.old_task) && !HasNetworks(task);
+  if (gone || detached || IsTerminal(task.status.state)) {
+    lost_.Forget(detached ? *event.old_task : task);
     StopWaiting(task);
     freed_ = ledger_.FreeTask(task.id) || freed_;
     nodes_.merge(usage_.Remove(task.id));
     return;
   }
-  if (task.extras && !task.extras->networks.empty()) nodes_.merge(usage_.Set(task));
+  if (HasNetworks(task)) {
+    nodes_.merge(usage_.Set(task));
+    if (task.desired_state > pb::COMPLETE) freed_ = lost_.Note(task, *context_.Read()) || freed_;
+  }
   if (IsGivenUp(task)) MakeDue(GroupOf(task)).tasks.insert(task.id);
   if (!IsWanted(task)) return;
   // Its waiting is written already: only a change elsewhere can help.
@@ -325,6 +339,14 @@ void Allocator::Pump() {
     AllocateServices(view, round.get());
     AllocateNodes(view, round.get());
     AllocateTasks(view, round.get());
+  }
+  for (const std::string& network_id : ledger_.networks().TakeExhausted()) {
+    const std::set<std::string> tasks = lost_.Take(network_id);
+    if (tasks.empty()) continue;
+    context_.logger().Info(
+        "a full network takes back the addresses of tasks on nodes that are down",
+        {{"network.id", network_id}, {"tasks", std::to_string(tasks.size())}});
+    round->lost.insert(round->lost.end(), tasks.begin(), tasks.end());
   }
   if (!round->empty()) return Write(std::move(round));
   if (due_.empty()) return;
@@ -534,6 +556,9 @@ void Allocator::Undo(const Round& round, const Status& why) {
     const ServicePtr stored = view->Get<pb::Service>(change.id);
     if (stored && MessageDifferencer::Equals(stored->endpoint(), *change.endpoint)) continue;
     waiting_services_.emplace(change.id, why);
+  }
+  for (const std::string& id : round.lost) {
+    if (const TaskPtr task = view->GetTask(id)) (void)lost_.Note(*task, *view);
   }
   for (const auto& change : round.nodes) waiting_nodes_.insert(change.id);
   for (const auto& change : round.tasks) {

@@ -18,6 +18,7 @@
 #include "base/fair_queue.h"
 #include "base/task_scan.h"
 #include "ledger.h"
+#include "lost_tasks.h"
 #include "node_usage.h"
 #include "swarm/component.h"
 
@@ -84,6 +85,7 @@ class Allocator final : public base::ScanningLogic {
   ComponentContext& context_;
   Ledger ledger_;
   NodeUsage usage_;
+  LostTasks lost_;
 
   // To be looked at. Sets and maps, in order of ids, so that a simulation replays.
   std::set<std::string> networks_;

@@ -361,6 +361,7 @@ Result<std::string> Networks::TakeAddress(const std::string& id, const std::stri
       if (pool.addresses.Take(address->value - pool.subnet.base.value)) {
         return ToText(*address, pool.subnet);
       }
+      exhausted_.insert(id);
       return Status(Code::kResourceExhausted, "its address " + preferred + " is in use");
     }
     return Wrong("address " + preferred + " is in none of its subnets");
@@ -374,6 +375,7 @@ Result<std::string> Networks::TakeAddress(const std::string& id, const std::stri
       }
     }
   }
+  exhausted_.insert(id);
   return Status(Code::kResourceExhausted, "its subnets have no address left");
 }
 

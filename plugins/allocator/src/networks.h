@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,8 @@ class Networks {
   // next free one when it is empty.
   Result<std::string> TakeAddress(const std::string& id, const std::string& preferred);
   void FreeAddress(const std::string& id, const std::string& address);
+  // The networks that had no address to give since the last call.
+  std::set<std::string> TakeExhausted() { return std::exchange(exhausted_, {}); }
 
   // After everything stored has been taken, before anything new is.
   void Resume();
@@ -91,6 +94,7 @@ class Networks {
 
   DefaultPools defaults_;
   std::map<std::string, State> networks_;
+  std::set<std::string> exhausted_;
   Serial<std::uint32_t> vxlan_ids_;
   std::uint64_t next_default_ = 0;  // number of the default subnet where the next search begins
 };

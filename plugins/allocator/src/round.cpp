@@ -24,6 +24,8 @@ Result<bool> Allocator::Round::Step(Transaction& tx) {
     status = Apply(tx, nodes[index]);
   } else if (within(tasks.size())) {
     status = Apply(tx, tasks[index]);
+  } else if (within(lost.size())) {
+    status = TakeAddressesFrom(tx, lost[index]);
   } else {
     return false;
   }
@@ -78,6 +80,17 @@ Status Allocator::Round::Apply(Transaction& tx, const TaskChange& change) {
   changed->status.message = kAllocated;
   changed->status.err.clear();
   changed->status.timestamp = now;
+  return tx.UpdateTask(std::move(changed));
+}
+
+// The task keeps its state. If it counted as ended, its volumes could get a second writer.
+Status Allocator::Round::TakeAddressesFrom(Transaction& tx, const std::string& task_id) {
+  const TaskPtr stored = tx.GetTask(task_id);
+  if (!stored || !LostTasks::IsLost(*stored, tx)) return Status::Ok();
+  auto extras = std::make_shared<TaskExtras>(*stored->extras);
+  extras->networks.clear();
+  auto changed = std::make_shared<Task>(*stored);
+  changed->extras = std::move(extras);
   return tx.UpdateTask(std::move(changed));
 }
 

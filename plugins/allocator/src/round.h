@@ -28,7 +28,7 @@ struct Allocator::Round {
   };
 
   bool empty() const {
-    return networks.empty() && services.empty() && nodes.empty() && tasks.empty();
+    return networks.empty() && services.empty() && nodes.empty() && tasks.empty() && lost.empty();
   }
   // The next change, for Batch.
   Result<bool> Step(Transaction& tx);
@@ -38,6 +38,7 @@ struct Allocator::Round {
   std::vector<ServiceChange> services;
   std::vector<NodeChange> nodes;
   std::vector<TaskChange> tasks;
+  std::vector<std::string> lost;  // tasks that give up their addresses
 
   // Of services asked about in this round: what their tasks get.
   struct Settled {
@@ -51,6 +52,7 @@ struct Allocator::Round {
   Status Apply(Transaction& tx, const ServiceChange& change);
   Status Apply(Transaction& tx, const NodeChange& change);
   Status Apply(Transaction& tx, const TaskChange& change);
+  static Status TakeAddressesFrom(Transaction& tx, const std::string& task_id);
 
   std::size_t next_ = 0;
 };

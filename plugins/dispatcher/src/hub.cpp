@@ -8,6 +8,7 @@
 
 #include "base/cluster_name.h"
 #include "constraint/defaults.h"
+#include "constraint/mass_loss.h"
 #include "service/size.h"
 #include "swarm/times.h"
 
@@ -70,6 +71,7 @@ void Hub::Start() {
   if (!nodes.ok()) return;
   for (const auto& node : *nodes) {
     if (node->status().state() == pb::NodeStatus::DOWN) {
+      if (constraint::IsInMassLoss(*node)) mass_lost_.insert(node->id());
       OrphanAfter(node->id(), parts_.options.orphan_after);
     } else {
       MarkUnknown(node);
@@ -81,6 +83,7 @@ void Hub::Stop() {
   if (std::exchange(stopped_, true)) return;
   subscription_.reset();
   poll_.reset();
+  return_timer_.reset();
   assignments_.Stop();
   priority_.Stop();
   // Whom the agents turn to next may have become a manager since the list was last compared.
@@ -221,6 +224,8 @@ void Hub::OnNodeEvent(const Event& event) {
   auto node = std::static_pointer_cast<const pb::Node>(event.object);
   if (event.change == Change::kRemove) {
     down_.erase(node->id());
+    silent_.erase(node->id());
+    mass_lost_.erase(node->id());
     return Dismiss(node->id());
   }
   NodeRecord* record = Find(node->id());

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -84,19 +85,25 @@ class Hub : public std::enable_shared_from_this<Hub> {
   Result<NodeRecord*> Check(const CallContext& context, const std::string& session_id);
   Status CheckRate(NodeRecord* record) const;
   std::string AddressOf(const CallContext& context) const;
-  NodeReport ReadyReport(const CallContext& context, const pb::SessionRequest& request) const;
-  void Register(const std::string& node_id, ServerStreamPtr stream);
+  // The status of a node that has a session.
+  NodeReport ConnectedReport(const std::string& node_id);
+  NodeReport SessionReport(const std::string& node_id, const CallContext& context,
+                           const pb::SessionRequest& request);
+  void Admit(const std::string& node_id, ServerStreamPtr stream, const pb::SessionRequest& request);
+  void Register(const std::string& node_id, ServerStreamPtr stream, const std::string& previous_id);
   void OpenSession(NodeRecord* record, ServerStreamPtr stream);
+  void OnSessionClosed(NodeRecord* record);
   Payload SessionMessage(const NodeRecord& record) const;
   void MarkUnknown(const std::shared_ptr<const pb::Node>& node);
   // How long the node may be silent.
   Duration Grace(const NodeRecord& record, Duration period) const;
   void Arm(NodeRecord* record, Duration grace);
   // The node has called with a valid session.
-  void OnHeard(NodeRecord* record, Duration grace);
+  void OnHeard(NodeRecord* record, Duration period);
   // A timer that was `due` has fired.
   void CheckForStall(SteadyTime due);
   void OnDeadline(const std::string& node_id);
+  void MarkDown(const std::string& node_id);
   void ReportDown(const std::string& node_id, std::string_view message);
   void Drop(const std::string& node_id, const Status& why);
   // The node was removed from the cluster.
@@ -104,6 +111,19 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void OrphanAfter(const std::string& node_id, Duration wait);
   void Orphan(const std::string& node_id);
   void OnOrphaned(const std::string& node_id, const Status& status);
+
+  // clones.cpp
+  // Returns whether it has taken over this request for a new session.
+  bool InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
+                      const pb::SessionRequest& request);
+  void RefuseContender(NodeRecord* record);
+  void RefuseClone(const pb::Node& node, ServerStream& stream);
+
+  // mass_loss.cpp
+  void DetectMassLoss();
+  void MarkSilentDown();
+  // `was_cut_off`: its agent has run all the while.
+  void OnReturn(const std::string& node_id, bool was_cut_off);
 
   // assigning.cpp
   void Assign(ServerStreamPtr stream, const std::string& session_id, bool tasks_only);
@@ -131,6 +151,12 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know
   // Nodes that are down, each with the timer until its tasks are orphaned.
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
+  // The nodes of a mass loss.
+  std::set<std::string> silent_;     // about to be down
+  std::set<std::string> mass_lost_;  // down, and without a session since
+  std::set<std::string> returned_;   // take no new tasks yet
+  std::unique_ptr<Timer> return_timer_;
+  SteadyTime next_count_;      // of silent nodes
   pb::SessionMessage common_;  // what every session is told alike
   int defaults_ = 1;           // the cluster's; each session is told with its node
   Duration period_{};

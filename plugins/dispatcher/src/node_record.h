@@ -42,10 +42,22 @@ struct NodeRecord {
   SteadyTime fires_at;
   std::unique_ptr<Timer> timer;
   bool awaited = false;  // has not called since this leader began, or since it stood still
+  SteadyTime next_heartbeat;
+  std::unique_ptr<Timer> shutdown_timer;
+
+  std::string displaced_id;   // the session before this one
+  bool retaken = false;       // this session is that of an agent which had been displaced
+  ServerStreamPtr contender;  // is refused if the present agent resumes its session in time
+  std::unique_ptr<Timer> probe_timer;
+  std::string clone;  // the message of the refusal, while a clone keeps asking
+  std::unique_ptr<Timer> clone_timer;
 
   std::int64_t attempts = 0;
   std::optional<SteadyTime> window_start;
 
+  bool WasDisplaced(const std::string& session) const {
+    return !session.empty() && session == displaced_id;
+  }
   bool IsBeingDemoted() const {
     return node && node->spec().desired_role() == pb::WORKER &&
            node->certificate().role() == pb::MANAGER;

@@ -26,6 +26,10 @@ constexpr SettingDescriptor kSettings[] = {
      "The same number for nodes that have not reconnected since a change of leader, or are being "
      "demoted",
      1, 1000},
+    {"restore_grace", SettingType::kDuration, "10m",
+     "Time after the restore of a backup for which nodes that have not reconnected keep their "
+     "tasks",
+     0, 24 * kHour},
     {"rate_limit_window", SettingType::kDuration, "8s",
      "Period over which the registrations of one node are counted", kMillisecond, 24 * kHour},
     {"rate_limit_attempts", SettingType::kInteger, "3",
@@ -59,6 +63,7 @@ Options Options::From(const Settings& settings) {
   o.heartbeat_epsilon = settings.GetDuration("heartbeat_epsilon");
   o.grace_multiplier = settings.GetInteger("grace_multiplier");
   o.unknown_grace_multiplier = settings.GetInteger("unknown_grace_multiplier");
+  o.restore_grace = settings.GetDuration("restore_grace");
   o.rate_limit_window = settings.GetDuration("rate_limit_window");
   o.rate_limit_attempts = settings.GetInteger("rate_limit_attempts");
   o.flush_interval = settings.GetDuration("flush_interval");

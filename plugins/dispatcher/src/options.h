@@ -13,6 +13,7 @@ struct Options {
   Duration heartbeat_epsilon{};
   std::int64_t grace_multiplier = 0;
   std::int64_t unknown_grace_multiplier = 0;
+  Duration restore_grace{};
   Duration rate_limit_window{};
   std::int64_t rate_limit_attempts = 0;
   Duration flush_interval{};

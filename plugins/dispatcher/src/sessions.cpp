@@ -1,8 +1,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/restore_record.h"
 #include "base/host_port.h"
 #include "constraint/defaults.h"
+#include "constraint/mass_loss.h"
+#include "constraint/node_shutdown.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -13,7 +16,14 @@ constexpr std::string_view kLeaderChange =
 constexpr std::string_view kHeartbeatFailure = "heartbeat failure";
 constexpr std::string_view kHeartbeatFailureUnknown =
     "heartbeat failure for node in \"unknown\" state";
+constexpr std::string_view kShutDown = "the machine was shut down";
+constexpr std::string_view kReturned =
+    "connected again; it takes new tasks once the other silent nodes have had time to return";
+constexpr std::string_view kAwaitedAfterRestore =
+    "has not connected since the restore; if it is lost, `swarmctl node drain` moves its tasks now";
 
+// An agent also closes its session to renew it, and its last reports may still be unwritten.
+constexpr Duration kClosedForGood = std::chrono::seconds(1);
 // A removed node has this long to hear that its tasks are to end.
 constexpr Duration kFarewell = std::chrono::seconds(5);
 // A timer that is this late, or half a period, shows that the manager has stood still.
@@ -30,6 +40,33 @@ std::string HostOf(std::string_view address) {
 Status NotRegistered() { return {Code::kNotFound, "node not registered"}; }
 Status InvalidSession() { return {Code::kInvalidArgument, "session invalid"}; }
 Status Stopped() { return {Code::kAborted, "dispatcher is stopped"}; }
+
+// Agents end their tasks when they read that they were "removed from swarm".
+Status NodeNotFound(const Reader& store, const std::string& node_id) {
+  if (!backup::LastRestore(store)) return {Code::kUnknown, "node not found"};
+  return {Code::kPermissionDenied,
+          "node not found: node " + node_id +
+              " was removed from swarm by the restore of a backup from before it joined; run "
+              "`swarmctl leave --force` and `swarmctl join` on it"};
+}
+
+// What is left of `grace` for a node that may have to be told the restored manager's address.
+Duration RestoreGraceLeft(const Reader& store, const pb::Node& node, WallTime now, Duration grace) {
+  const auto restore = backup::LastRestore(store);
+  if (!restore) return {};
+  const bool has_returned = node.meta().version().index() > restore->index &&
+                            node.status().message() != kAwaitedAfterRestore;
+  return has_returned ? Duration() : grace - std::chrono::abs(now - restore->time);
+}
+
+bool RunsTasks(const Reader& store, const std::string& node_id) {
+  bool found = false;
+  (void)store.FindTasks(By::Node(node_id), [&found](const TaskPtr& task) {
+    found = task->status.state >= pb::STARTING && !IsTerminal(task->status.state);
+    return !found;
+  });
+  return found;
+}
 
 Duration Times(Duration period, std::int64_t factor) { return period * factor; }
 
@@ -74,9 +111,18 @@ std::string Hub::AddressOf(const CallContext& context) const {
   return own.empty() ? "127.0.0.1" : own;
 }
 
-NodeReport Hub::ReadyReport(const CallContext& context, const pb::SessionRequest& request) const {
+NodeReport Hub::ConnectedReport(const std::string& node_id) {
   NodeReport report;
-  report.state = pb::NodeStatus::READY;
+  const bool waits = returned_.contains(node_id);
+  report.state = waits ? pb::NodeStatus::UNKNOWN : pb::NodeStatus::READY;
+  if (waits) report.message = kReturned;
+  if (const NodeRecord* record = Find(node_id)) report.clone = record->clone;
+  return report;
+}
+
+NodeReport Hub::SessionReport(const std::string& node_id, const CallContext& context,
+                              const pb::SessionRequest& request) {
+  NodeReport report = ConnectedReport(node_id);
   report.address = AddressOf(context);
   if (request.has_description()) {
     report.description = std::make_shared<const pb::NodeDescription>(request.description());
@@ -88,28 +134,37 @@ void Hub::Session(ServerStreamPtr stream, const pb::SessionRequest& request) {
   auto caller = CallerOf(*stream->context());
   if (!caller.ok()) return stream->Finish(caller.status());
   NodeRecord* record = Find(*caller);
-  NodeReport report = ReadyReport(*stream->context(), request);
   if (record && !request.session_id().empty() && record->session_id == request.session_id()) {
-    writes_->ReportNode(*caller, std::move(report));
+    RefuseContender(record);
+    writes_->ReportNode(*caller, SessionReport(*caller, *stream->context(), request));
     return OpenSession(record, std::move(stream));
   }
-  if (Status rate = CheckRate(record); !rate.ok()) return stream->Finish(rate);
-  if (!parts_.store.Read()->Get<pb::Node>(*caller)) {
-    return stream->Finish({Code::kUnknown, "node not found"});
-  }
-  writes_->ReportNode(*caller, std::move(report),
-                      [this, node_id = *caller, stream](const Status& written) mutable {
-                        if (written.ok()) return Register(node_id, std::move(stream));
-                        stream->Finish(written);
-                        // The refused report may have replaced this one before it was written.
-                        if (down_.contains(node_id)) ReportDown(node_id, kHeartbeatFailure);
-                      });
+  const ViewPtr view = parts_.store.Read();
+  const auto node = view->Get<pb::Node>(*caller);
+  if (!node) return stream->Finish(NodeNotFound(*view, *caller));
+  if (!InterceptClone(*node, stream, request)) Admit(*caller, std::move(stream), request);
 }
 
-void Hub::Register(const std::string& node_id, ServerStreamPtr stream) {
+void Hub::Admit(const std::string& node_id, ServerStreamPtr stream,
+                const pb::SessionRequest& request) {
+  if (Status rate = CheckRate(Find(node_id)); !rate.ok()) return stream->Finish(rate);
+  OnReturn(node_id, !request.session_id().empty());
+  writes_->ReportNode(
+      node_id, SessionReport(node_id, *stream->context(), request),
+      [this, node_id, stream, previous_id = request.session_id()](const Status& written) mutable {
+        if (written.ok()) return Register(node_id, std::move(stream), previous_id);
+        stream->Finish(written);
+        // The refused report may have replaced this one before it was written.
+        if (down_.contains(node_id)) ReportDown(node_id, kHeartbeatFailure);
+      });
+}
+
+void Hub::Register(const std::string& node_id, ServerStreamPtr stream,
+                   const std::string& previous_id) {
   auto node = parts_.store.Read()->Get<pb::Node>(node_id);
   if (!node) return stream->Finish({Code::kUnknown, "node not found"});
   down_.erase(node_id);
+  mass_lost_.erase(node_id);
   auto& record = nodes_[node_id];
   if (!record) {
     record = std::make_unique<NodeRecord>();
@@ -117,15 +172,15 @@ void Hub::Register(const std::string& node_id, ServerStreamPtr stream) {
     CountNodes();
   }
   record->EndStreams(InvalidSession());
-  record->session_id = NewId(*random_);
+  record->retaken = record->WasDisplaced(previous_id);
+  record->displaced_id = std::exchange(record->session_id, NewId(*random_));
   record->node = std::move(node);
   // The time of its last session may have run out while this one was being written down.
-  if (writes_->HasNode(node_id) || record->node->status().state() != pb::NodeStatus::READY) {
-    NodeReport report;
-    report.state = pb::NodeStatus::READY;
+  if (NodeReport report = ConnectedReport(node_id);
+      writes_->HasNode(node_id) || record->node->status().state() != report.state) {
     writes_->ReportNode(node_id, std::move(report));
   }
-  OnHeard(record.get(), Grace(*record, period_));
+  OnHeard(record.get(), period_);
   OpenSession(record.get(), std::move(stream));
 }
 
@@ -135,10 +190,26 @@ void Hub::OpenSession(NodeRecord* record, ServerStreamPtr stream) {
   auto feed = std::make_shared<Feed>(FeedParts(Duration::zero()), std::move(stream),
                                      [this, record] { return SessionMessage(*record); });
   record->sessions.push_back(feed);
+  record->shutdown_timer.reset();
   feed->Begin([this, id = record->id](const std::shared_ptr<Feed>& gone) {
-    if (NodeRecord* owner = Find(id)) std::erase(owner->sessions, gone);
+    NodeRecord* owner = Find(id);
+    if (!owner) return;
+    std::erase(owner->sessions, gone);
+    if (owner->sessions.empty()) OnSessionClosed(owner);
   });
   feed->Wake();
+}
+
+void Hub::OnSessionClosed(NodeRecord* record) {
+  record->shutdown_timer = parts_.loop.After(kClosedForGood, [this, record] {
+    const auto fired = std::move(record->shutdown_timer);
+    const std::string id = record->id;
+    // The successors of tasks that are still stopping must wait for them.
+    if (constraint::IsShuttingDown(record->node->description()) &&
+        !RunsTasks(*parts_.store.Read(), id)) {
+      MarkDown(id);
+    }
+  });
 }
 
 Payload Hub::SessionMessage(const NodeRecord& record) const {
@@ -162,7 +233,7 @@ void Hub::Heartbeat(const CallContext& context, const pb::HeartbeatRequest& requ
   auto record = Check(context, request.session_id());
   if (!record.ok()) return reply(record.status());
   Duration period = DrawPeriod();
-  OnHeard(*record, Grace(**record, period));
+  OnHeard(*record, period);
   pb::HeartbeatResponse response;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period);
   response.mutable_period()->set_seconds(seconds.count());
@@ -179,9 +250,17 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   CountNodes();
   NodeReport report;
   report.state = pb::NodeStatus::UNKNOWN;
-  report.message = kLeaderChange;
+  const Duration usual = Times(period_, parts_.options.unknown_grace_multiplier);
+  const Duration restored = RestoreGraceLeft(
+      *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
+  report.message = restored > usual ? kAwaitedAfterRestore : kLeaderChange;
+  // The leader before this one was still waiting for the other nodes of a mass loss.
+  if (node->status().message() == kReturned) {
+    report.message = kReturned;
+    mass_lost_.insert(node->id());
+  }
   writes_->ReportNode(node->id(), std::move(report));
-  Arm(record.get(), Times(period_, parts_.options.unknown_grace_multiplier));
+  Arm(record.get(), std::max(usual, restored));
 }
 
 // A demoted Docker Engine calls its own stopped manager until it has a worker's certificate, with
@@ -203,8 +282,10 @@ void Hub::Arm(NodeRecord* record, Duration grace) {
 
 // Thousands of nodes cannot all connect at once. While they keep returning, those that are silent
 // may only be waiting for their turn. Each node counts once, so this ends.
-void Hub::OnHeard(NodeRecord* record, Duration grace) {
-  Arm(record, grace);
+void Hub::OnHeard(NodeRecord* record, Duration period) {
+  Arm(record, Grace(*record, period));
+  record->next_heartbeat = parts_.runtime.clock().SteadyNow() + period;
+  silent_.erase(record->id);
   if (!std::exchange(record->awaited, false)) return;
   none_down_before_ =
       std::max(none_down_before_, parts_.runtime.clock().SteadyNow() +
@@ -230,19 +311,34 @@ void Hub::OnDeadline(const std::string& node_id) {
   const std::string id = node_id;
   auto timer = std::move(record->timer);
   CheckForStall(record->fires_at);
-  const Duration left =
-      std::max(record->deadline, none_down_before_) - parts_.runtime.clock().SteadyNow();
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  if (std::max(record->deadline, none_down_before_) <= now) DetectMassLoss();
+  const Duration left = std::max(record->deadline, none_down_before_) - now;
   if (left > Duration::zero()) return Arm(record, left);
-  parts_.log.Warn("A node stopped reporting", {{"node.id", id}});
-  ReportDown(id, record->session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);
-  Drop(id, NotRegistered());
-  OrphanAfter(id, parts_.options.orphan_after);
+  if (silent_.contains(id)) return MarkSilentDown();
+  MarkDown(id);
+}
+
+void Hub::MarkDown(const std::string& node_id) {
+  const NodeRecord& record = *nodes_.at(node_id);
+  if (constraint::IsShuttingDown(record.node->description())) {
+    parts_.log.Info("A node has shut down", {{"node.id", node_id}});
+    ReportDown(node_id, kShutDown);
+  } else {
+    parts_.log.Warn("A node stopped reporting", {{"node.id", node_id}});
+    ReportDown(node_id, record.session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);
+  }
+  silent_.erase(node_id);
+  returned_.erase(node_id);
+  Drop(node_id, NotRegistered());
+  OrphanAfter(node_id, parts_.options.orphan_after);
 }
 
 void Hub::ReportDown(const std::string& node_id, std::string_view message) {
   NodeReport report;
   report.state = pb::NodeStatus::DOWN;
   report.message = message;
+  if (mass_lost_.contains(node_id)) report.message += constraint::kMassLossSuffix;
   writes_->ReportNode(node_id, std::move(report));
 }
 
@@ -261,6 +357,7 @@ void Hub::Dismiss(const std::string& node_id) {
   if (found.empty()) return;
   CountNodes();
   auto& record = dismissed_[node_id] = std::move(found.mapped());
+  record->shutdown_timer.reset();
   for (auto& assignee : record->assignees) {
     assignee->set.WithdrawAll();
     Touch(assignee);

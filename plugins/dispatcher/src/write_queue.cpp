@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/labels.h"
 #include "constraint/availability.h"
+#include "constraint/node_shutdown.h"
 #include "generation/volumes.h"
 #include "swarm/placement.h"
 #include "swarm/store_errors.h"
@@ -52,6 +54,8 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
     return;
   }
   constraint::ClearOutages(stored);
+  for (const std::string_view name : conditions::kNames) conditions::SetLabel(name, "", stored);
+  stored->mutable_engine()->mutable_labels()->erase(std::string(constraint::kShuttingDownLabel));
   for (const auto& [key, value] : reported.engine().labels()) {
     (*stored->mutable_engine()->mutable_labels())[key] = value;
   }
@@ -119,6 +123,9 @@ struct WriteQueue::Flight {
     status->set_message(report.message);
     if (!report.address.empty()) status->set_addr(report.address);
     if (report.description) ApplyDescription(*report.description, node->mutable_description());
+    if (node->has_description()) {
+      conditions::SetLabel(conditions::kCloned, report.clone, node->mutable_description());
+    }
     if (MessageDifferencer::Equals(*node, *stored)) return {};
     return tx.Update(std::move(node));
   }

@@ -25,6 +25,7 @@ namespace swarm::dispatcher {
 struct NodeReport {
   pb::NodeStatus::State state = pb::NodeStatus::UNKNOWN;
   std::string message;
+  std::string clone;                                       // the condition "cloned"; empty: none
   std::string address;                                     // empty: as it was
   std::shared_ptr<const pb::NodeDescription> description;  // null: as it was
 };

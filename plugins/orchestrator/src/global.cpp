@@ -18,6 +18,14 @@ Slot NotAssigned(Slot tasks) {
   return tasks;
 }
 
+// An update passes a lost node by, so an outdated task is not kept there.
+Slot NotKept(const pb::Service& service, Slot tasks, const View& view) {
+  std::erase_if(tasks, [&](const TaskPtr& task) {
+    return IsKept(*task, view) && IsUpToDate(service, *task, view);
+  });
+  return tasks;
+}
+
 void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
   for (const TaskPtr& task : tasks) {
     if (IsWanted(*task)) ops.push_back({Op::Kind::kShutdown, task->id, {}});
@@ -67,7 +75,7 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
     return true;
   });
   // Left are those on nodes that are down, drained or gone.
-  for (const auto& [node_id, tasks] : by_node) ShutDown(tasks, ops);
+  for (const auto& [node_id, tasks] : by_node) ShutDown(NotKept(*service, tasks, *view), ops);
   tools_.LimitCreations(*service, slots.size(), ops);
 
   if (!slots.empty()) tools_.updates.Update(service, tools_.cluster, slots);
@@ -89,7 +97,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
   });
   std::vector<Op> ops;
   if (IsInvalid(node.get())) {
-    ShutDown(tasks, ops);
+    ShutDown(NotKept(*service, std::move(tasks), *view), ops);
   } else if (!eligibility.CanRun(*node)) {
     ShutDown(NotAssigned(std::move(tasks)), ops);
   } else if (!IsPaused(*node) && eligibility.Allows(*node)) {
@@ -118,9 +126,9 @@ void Global::Restart(const ServicePtr& service, const std::vector<std::string>& 
     const TaskPtr task = view->GetTask(id);
     if (!task) continue;
     const auto node = view->Get<pb::Node>(task->node_id);
-    // Its node is lost: it was shut down when that happened.
-    if (IsInvalid(node.get())) continue;
-    if (IsPaused(*node) || !eligibility.Allows(*node) || !eligibility.CanRun(*node)) {
+    if (IsKept(*task, *view)) continue;
+    if (IsInvalid(node.get()) || IsPaused(*node) || !eligibility.Allows(*node) ||
+        !eligibility.CanRun(*node)) {
       ops.push_back({Op::Kind::kShutdown, id, {}});
     } else {
       restart.push_back(id);

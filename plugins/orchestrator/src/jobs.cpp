@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "constraint/eligibility.h"
+#include "constraint/mass_loss.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -34,6 +35,7 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
   const pb::ReplicatedJob& job = service.spec().replicated_job();
   std::map<std::uint64_t, Slot> slots;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    if (constraint::IsStandby(*task)) return true;
     if (IsOfThisRun(service, *task)) {
       slots[task->slot].push_back(task);
     } else {

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "constraint/availability.h"
+#include "constraint/mass_loss.h"
 #include "constraint/needs.h"
+#include "constraint/node_shutdown.h"
 #include "constraint/nodes.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
@@ -55,6 +57,7 @@ Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
       replicated_(tools_),
       global_(tools_),
       jobs_(tools_),
+      standbys_(tools_),
       reaper_(context),
       enforcer_(context) {}
 
@@ -84,6 +87,7 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   if (service == findings_.modes.end()) return findings_.orphans.push_back(task->id);
   const Mode mode = service->second;
   if (mode == Mode::kOther) return;
+  if (constraint::IsStandby(*task)) return findings_.standbys.push_back(task);
   // Only what limits restarts needs its history. That of jobs is read when it is needed.
   if (!IsJob(mode) && task->has_spec_version && task->spec->restart().max_attempts() > 0) {
     findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
@@ -101,6 +105,12 @@ void Orchestrator::AfterScan(const View& view) {
   reaper_.AfterScan(view);
   for (const auto& [service_id, slots] : findings.replaced) RebuildHistory(slots);
   for (const auto& [task, mode] : findings.to_repair) RepairTask(task, mode, view);
+  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    if (constraint::IsInMassLoss(node)) standbys_.OnNode(node, false, view);
+    return true;
+  });
+  for (const TaskPtr& task : findings.standbys) standbys_.OnTask(*task);
   Delete(std::move(findings.orphans));
   enforcer_.AfterScan();
   (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
@@ -121,6 +131,7 @@ void Orchestrator::Follow(const Commit& commit) {
       restarts_.OnTask(event);
       updates_.OnTask(event);
       OnTask(event, *view);
+      standbys_.OnTask(*event.task);
       reaper_.OnTask(event);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
       OnCluster(std::static_pointer_cast<const pb::Cluster>(event.object));
@@ -146,6 +157,7 @@ void Orchestrator::OnCluster(ClusterPtr cluster) {
 
 void Orchestrator::OnService(const Event& event) {
   const auto& service = static_cast<const pb::Service&>(*event.object);
+  standbys_.OnService(service.id());
   if (event.change == Change::kRemove) {
     global_services_.erase(service.id());
     global_jobs_.erase(service.id());
@@ -181,7 +193,9 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
     }
     return;
   }
-  if (IsTerminal(task.status.state) || IsLost(task, view)) QueueRestart(task.service_id, task.id);
+  if (IsTerminal(task.status.state) || (IsLost(task, view) && !IsKept(task, view))) {
+    QueueRestart(task.service_id, task.id);
+  }
 }
 
 // How a job stands follows from all of its tasks, so each end is a reason to look at them.
@@ -197,6 +211,7 @@ void Orchestrator::OnJobTask(const Event& event, const View& view) {
 void Orchestrator::OnNode(const Event& event, const View& view) {
   const auto& node = static_cast<const pb::Node&>(*event.object);
   const bool removed = event.change == Change::kRemove;
+  standbys_.OnNode(node, removed, view);
   if (removed || IsInvalid(&node)) return NodeLost(node.id(), removed, view);
   if (node.spec().availability() == pb::NodeSpec::PAUSE) return;
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
@@ -222,7 +237,7 @@ void Orchestrator::NodeLost(const std::string& node_id, bool removed, const View
       } else if (IsWanted(*task)) {
         QueueNode(task->service_id, node_id);
       }
-    } else if (IsWanted(*task)) {
+    } else if (IsWanted(*task) && !IsKept(*task, view)) {
       QueueRestart(task->service_id, task->id);
     }
     return true;
@@ -259,6 +274,7 @@ void Orchestrator::RebuildHistory(const std::map<SlotKey, Slot>& slots) {
     while (first != tasks.begin() && (*std::prev(first))->spec_version == version) --first;
     // The first of them was no restart.
     for (++first; first != tasks.end(); ++first) {
+      if (constraint::EndedWithNode(**std::prev(first))) continue;
       restarts_.Record(**first, ToWallTime((*first)->created_at));
     }
   }

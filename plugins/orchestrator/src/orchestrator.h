@@ -18,6 +18,7 @@
 #include "reaper.h"
 #include "replicated.h"
 #include "service/small_service_priority.h"
+#include "standbys.h"
 #include "swarm/component.h"
 #include "task_writes.h"
 #include "tools.h"
@@ -37,6 +38,7 @@ class Orchestrator final : public base::ScanningLogic {
     std::unordered_map<std::string, Mode> modes;  // of all services
     std::unordered_set<std::string> sound_nodes;  // no task is lost there
     std::vector<std::string> orphans;
+    std::vector<TaskPtr> standbys;
     std::vector<std::pair<TaskPtr, Mode>> to_repair;
     std::map<std::string, std::map<SlotKey, Slot>> replaced;
   };
@@ -84,6 +86,7 @@ class Orchestrator final : public base::ScanningLogic {
   Replicated replicated_;
   Global global_;
   Jobs jobs_;
+  Standbys standbys_;
   Reaper reaper_;
   Enforcer enforcer_;
   Findings findings_;

@@ -5,6 +5,8 @@
 
 #include "base/task_times.h"
 #include "constraint/availability.h"
+#include "constraint/mass_loss.h"
+#include "constraint/node_shutdown.h"
 #include "job_rules.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -20,18 +22,6 @@ pb::RestartPolicy PolicyOf(const pb::TaskSpec& spec) {
   pb::RestartPolicy any;
   any.set_condition(pb::RestartPolicy::ANY);
   return any;
-}
-
-// Whether an up-to-date task is on its way, or there, in the place of one that has to end: it was
-// to serve only until that runs, and two successors would be one too many.
-bool HasSuccessor(const View& view, const pb::Service& service, const Task& task) {
-  bool found = false;
-  FindInSlot(view, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
-    found = other->id != task.id && IsWanted(*other) && !IsTerminal(other->status.state) &&
-            IsUpToDate(service, *other, view);
-    return !found;
-  });
-  return found && !IsUpToDate(service, task, view);
 }
 
 // Ends a new task's waiting. The slot of a job may have completed meanwhile, because the task
@@ -88,6 +78,7 @@ RestartSupervisor::RestartSupervisor(
 Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   // A job's task that did not fail was lost with its node; to wait would gain nothing.
   if (IsOfJob(old_task) && !HasFailed(old_task)) return Duration::zero();
+  if (constraint::EndedWithNode(old_task)) return Duration::zero();
   const pb::RestartPolicy& policy = old_task.spec->restart();
   return policy.has_delay() ? ToDuration(policy.delay()) : kDefaultDelay;
 }
@@ -100,6 +91,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
   for (const std::string& id : task_ids) {
     const TaskPtr task = view->GetTask(id);
     if (!task || !IsWanted(*task)) continue;
+    if (constraint::IsStandby(*task) || IsKept(*task, *view)) continue;
     const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
     const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
     const bool drained = node && node->spec().availability() == pb::NodeSpec::DRAIN;
@@ -115,7 +107,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     Replacement next;
     next.old_id = id;
     next.slot = SlotOf(*task, mode);
-    next.counts = !stranded;
+    next.counts = !stranded && !constraint::EndedWithNode(*task);
     const bool again =
         IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
                     : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
@@ -169,7 +161,7 @@ bool RestartSupervisor::ShouldRestart(const Task& task) {
     default:
       return false;
   }
-  return policy.max_attempts() == 0 || !Exhausted(task, policy);
+  return policy.max_attempts() == 0 || constraint::EndedWithNode(task) || !Exhausted(task, policy);
 }
 
 bool RestartSupervisor::Exhausted(const Task& task, const pb::RestartPolicy& policy) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "constraint/availability.h"
+#include "constraint/mass_loss.h"
 #include "service/up_to_date.h"
 
 namespace swarm::orchestrator {
@@ -72,8 +73,9 @@ SlotKey SlotOf(const Task& task, Mode mode) {
 void FindInSlot(const Reader& reader, const std::string& service_id, const SlotKey& slot,
                 Function<bool(const TaskPtr&)> visit) {
   const By by = slot.node_id.empty() ? By::Slot(service_id, slot.number) : By::Node(slot.node_id);
-  (void)reader.FindTasks(
-      by, [&](const TaskPtr& task) { return task->service_id != service_id || visit(task); });
+  (void)reader.FindTasks(by, [&](const TaskPtr& task) {
+    return task->service_id != service_id || constraint::IsStandby(*task) || visit(task);
+  });
 }
 
 bool IsInvalid(const pb::Node* node) {
@@ -87,10 +89,28 @@ bool IsLost(const Task& task, const Reader& reader) {
   return IsInvalid(node.get()) || constraint::IsStranded(task, *node);
 }
 
+bool IsKept(const Task& task, const Reader& reader) {
+  const pb::TaskState state = task.status.state;
+  if (!IsWanted(task) || state < pb::STARTING || IsTerminal(state)) return false;
+  const NodePtr node = reader.Get<pb::Node>(task.node_id);
+  return node && constraint::IsInMassLoss(*node) &&
+         node->spec().availability() != pb::NodeSpec::DRAIN;
+}
+
 bool IsUpToDate(const pb::Service& service, const Task& task, const View& view) {
   if (HasVersionOf(service, task)) return true;
   const auto node = task.node_id.empty() ? nullptr : view.Get<pb::Node>(task.node_id);
   return services::IsUpToDate(service, task, node.get());
+}
+
+bool HasSuccessor(const View& view, const pb::Service& service, const Task& task) {
+  bool found = false;
+  FindInSlot(view, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
+    found = other->id != task.id && IsWanted(*other) && !IsTerminal(other->status.state) &&
+            IsUpToDate(service, *other, view);
+    return !found;
+  });
+  return found && !IsUpToDate(service, task, view);
 }
 
 bool UpToDate::operator()(const Task& task, const View& view) {

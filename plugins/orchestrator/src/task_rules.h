@@ -48,7 +48,7 @@ struct SlotKey {
 SlotKey SlotOf(const Task& task, Mode mode);
 // For services that are no jobs: the task tells alone.
 SlotKey SlotOf(const Task& task);
-// Calls `visit` for each task of the slot until it returns false.
+// Calls `visit` for each task of the slot, except standbys, until it returns false.
 void FindInSlot(const Reader& reader, const std::string& service_id, const SlotKey& slot,
                 Function<bool(const TaskPtr&)> visit);
 
@@ -59,9 +59,15 @@ using Slot = std::vector<TaskPtr>;
 bool IsInvalid(const pb::Node* node);
 // Whether the task is on such a node, or cannot start because its executor is unavailable.
 bool IsLost(const Task& task, const Reader& reader);
+// Whether the task may still run on a node that fell silent with most others. Standbys replaces it.
+bool IsKept(const Task& task, const Reader& reader);
 
 // Whether the task still is what its service asks for; its node is looked up.
 bool IsUpToDate(const pb::Service& service, const Task& task, const View& view);
+
+// Whether an up-to-date task is on its way, or there, in the place of one that has to end: it was
+// to serve only until that runs, and two successors would be one too many.
+bool HasSuccessor(const View& view, const pb::Service& service, const Task& task);
 
 // The same for many tasks of one service. Comparing specifications is slow, and most tasks share
 // theirs, so answers are kept.

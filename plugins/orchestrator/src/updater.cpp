@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/node_shutdown.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
@@ -401,8 +402,8 @@ void Updater::OnTask(const Event& event) {
   }
   if (!IsWanted(task)) return GivenUp(task.id);
   if (FindsNoNode(task)) LookForWaitingLater();
-  // Its node was removed: it will be given up, which is no failure either.
-  if (task.status.state == pb::ORPHANED) return;
+  // Its node was removed or shut down: it will be given up, which is no failure either.
+  if (task.status.state == pb::ORPHANED || constraint::EndedWithNode(task)) return;
   if (task.status.state == pb::RUNNING) Monitor(task.id);
   if (IsTerminal(task.status.state)) TaskEnded(task);
   if (!over() && task.status.state >= pb::RUNNING && waiting_.contains(task.id)) {

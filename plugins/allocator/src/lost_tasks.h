@@ -1,0 +1,51 @@
+// The tasks that were given up with a node that is down, and still have addresses. Such a task may
+// yet run, so it loses them only when a network has no others.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "swarm/store.h"
+
+namespace swarm::allocator {
+
+class LostTasks {
+ public:
+  static bool IsLost(const Task& task, const Reader& reader) {
+    if (task.desired_state <= pb::COMPLETE || IsTerminal(task.status.state) || !task.extras ||
+        task.extras->networks.empty()) {
+      return false;
+    }
+    const auto node = reader.Get<pb::Node>(task.node_id);
+    return node && node->status().state() == pb::NodeStatus::DOWN;
+  }
+
+  // Returns whether the task is one of them.
+  bool Note(const Task& task, const Reader& reader) {
+    if (!IsLost(task, reader)) return false;
+    for (const auto& attachment : task.extras->networks) {
+      by_network_[attachment.network().id()].insert(task.id);
+    }
+    return true;
+  }
+  void Forget(const Task& task) {
+    if (!task.extras) return;
+    for (const auto& attachment : task.extras->networks) {
+      const auto found = by_network_.find(attachment.network().id());
+      if (found == by_network_.end()) continue;
+      found->second.erase(task.id);
+      if (found->second.empty()) by_network_.erase(found);
+    }
+  }
+  // Their nodes may have returned since.
+  std::set<std::string> Take(const std::string& network_id) {
+    auto found = by_network_.extract(network_id);
+    return found.empty() ? std::set<std::string>() : std::move(found.mapped());
+  }
+
+ private:
+  std::map<std::string, std::set<std::string>> by_network_;
+};
+
+}  // namespace swarm::allocator

@@ -1,0 +1,101 @@
+// Most nodes fall silent at once, and return one by one.
+#include "constraint/mass_loss.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "constraint/node_shutdown.h"
+#include "hub.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+// For the orchestrator to withdraw the standbys of the node that has returned last.
+constexpr Duration kStandbysWithdrawn = std::chrono::seconds(3);
+
+struct Silence {
+  std::size_t all = 0;
+  std::size_t silent = 0;
+
+  void Count(bool is_silent) {
+    ++all;
+    silent += is_silent ? 1 : 0;
+  }
+  bool IsOfMost() const { return silent >= 2 && 2 * silent > all; }
+};
+
+bool HasStandbys(const Reader& store) {
+  bool found = false;
+  (void)store.FindTasks(By::DesiredState(pb::READY), [&found](const TaskPtr& task) {
+    found = constraint::IsStandby(*task);
+    return !found;
+  });
+  return found;
+}
+
+}  // namespace
+
+void Hub::DetectMassLoss() {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  const Duration slack = period_ / 10;
+  if (!silent_.empty() || now < next_count_) return;
+  // Thousands of deadlines may pass within one period.
+  next_count_ = now + slack;
+  const SteadyTime horizon = now + period_ * std::max(parts_.options.grace_multiplier,
+                                                      parts_.options.unknown_grace_multiplier);
+  Silence others;
+  Silence workers;
+  std::vector<NodeRecord*> found;
+  for (const auto& [id, record] : nodes_) {
+    // Silence after a restore, or during a demotion or a shutdown, has a known cause.
+    if (id == parts_.node.node_id || record->deadline > horizon || record->IsBeingDemoted() ||
+        constraint::IsShuttingDown(record->node->description())) {
+      continue;
+    }
+    const bool silent = record->session_id.empty() || now > record->next_heartbeat + slack;
+    others.Count(silent);
+    if (record->node->role() == pb::WORKER) workers.Count(silent);
+    if (silent) found.push_back(record.get());
+  }
+  if (!others.IsOfMost() && !workers.IsOfMost()) return;
+  parts_.log.Warn(
+      "Most nodes fell silent at once; their tasks are kept until other nodes can take them. "
+      "Check this manager's network",
+      {{"silent", std::to_string(others.silent)}, {"of", std::to_string(others.all)}});
+  for (NodeRecord* record : found) {
+    silent_.insert(record->id);
+    record->awaited = true;
+    none_down_before_ = std::max(none_down_before_, record->deadline);
+  }
+}
+
+// In one batch, or the scheduler would take those that are not yet down for room.
+void Hub::MarkSilentDown() {
+  writes_->SetPaused(true);
+  for (const std::string& id : std::exchange(silent_, {})) {
+    mass_lost_.insert(id);
+    MarkDown(id);
+  }
+  writes_->SetPaused(false);
+}
+
+// The first node to return would otherwise get the tasks of all others.
+void Hub::OnReturn(const std::string& node_id, bool was_cut_off) {
+  if (!mass_lost_.contains(node_id)) return;
+  if (was_cut_off && HasStandbys(*parts_.store.Read())) returned_.insert(node_id);
+  if (returned_.empty()) return;
+  const bool all = std::ranges::all_of(
+      mass_lost_, [&](const std::string& id) { return id == node_id || returned_.contains(id); });
+  const Duration wait = period_ * (all ? 0 : parts_.options.unknown_grace_multiplier);
+  return_timer_ = parts_.loop.After(std::max(wait, kStandbysWithdrawn), [this] {
+    const auto fired = std::move(return_timer_);
+    writes_->SetPaused(true);
+    for (const std::string& id : std::exchange(returned_, {})) {
+      const NodeRecord* record = Find(id);
+      if (record && !record->session_id.empty()) writes_->ReportNode(id, ConnectedReport(id));
+    }
+    writes_->SetPaused(false);
+  });
+}
+
+}  // namespace swarm::dispatcher

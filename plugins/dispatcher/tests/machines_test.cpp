@@ -1,0 +1,120 @@
+// Machines that shut down, clones behind one address, and nodes after a restore.
+#include <gmock/gmock.h>
+
+#include "backup/restore_record.h"
+#include "conditions/labels.h"
+#include "constraint/clones.h"
+#include "constraint/needs.h"
+#include "constraint/node_shutdown.h"
+#include "rig.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+class MachinesTest : public testing::Test {
+ protected:
+  using Stream = std::unique_ptr<Received<pb::SessionMessage>>;
+
+  MachinesTest() { rig.PutNode("n1"); }
+  Stream Open(std::string_view previous_id = "", bool shuts_down = false) {
+    pb::SessionRequest request;
+    request.set_session_id(std::string(previous_id));
+    auto& labels = *request.mutable_description()->mutable_engine()->mutable_labels();
+    labels[std::string(constraint::kAgentVersionLabel)] = release;
+    if (shuts_down) labels[std::string(constraint::kShuttingDownLabel)] = "true";
+    return rig.Open<pb::SessionMessage>("n1", "Session", request);
+  }
+  static std::string IdOf(const Stream& stream) { return stream->messages.at(0)->session_id(); }
+  pb::NodeStatus::State State() { return rig.NodeStatus("n1").state(); }
+  bool ShowsClone() { return conditions::Of(*rig.Stored<pb::Node>("n1")).contains("cloned"); }
+  void PutResource(const std::string& kind, const std::string& id) {
+    pb::Extension extension;
+    extension.set_id(id);
+    extension.mutable_annotations()->set_name(kind);
+    rig.Put(extension);
+    pb::Resource resource;
+    resource.set_id(id);
+    resource.set_kind(kind);
+    resource.mutable_annotations()->set_name(id);
+    (*resource.mutable_annotations()->mutable_labels())["node"] = "n1";
+    rig.Put(resource);
+  }
+  // Two agents displace each other. Returns the second request of the later one.
+  Stream Compete() {
+    rig.Start();
+    const Stream first = Open();
+    const Stream second = Open();
+    original = Open(IdOf(first));
+    return Open(IdOf(second));
+  }
+
+  Rig rig{Rig::Texts{{"rate_limit_attempts", "0"}}};
+  std::string release = "0.3.0";
+  Stream original;
+};
+
+TEST_F(MachinesTest, OfTwoMachinesBehindOneAddressTheFirstIsServed) {
+  const Stream clone = Compete();
+  ASSERT_TRUE(original->end);
+  original = Open(IdOf(original));
+  ASSERT_TRUE(clone->end);
+  EXPECT_TRUE(constraint::IsCloneRefusal(*clone->end));
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_TRUE(ShowsClone());
+    rig.sim.RunFor(11s);
+    ASSERT_TRUE(rig.Beat("n1", IdOf(original)).ok());
+  }
+  EXPECT_FALSE(ShowsClone());
+}
+
+TEST_F(MachinesTest, EarlierAgentsAreNotTakenForClones) {
+  release = "0.2.0";
+  EXPECT_FALSE(Compete()->messages.empty());
+}
+
+TEST_F(MachinesTest, TwoHostsOfOneEngineAreNotTakenForClones) {
+  PutResource("engine", "e1");
+  EXPECT_FALSE(Compete()->messages.empty());
+}
+
+TEST_F(MachinesTest, AMachineThatHasShutDownIsDownAtOnceAndNoCloneTakesItsPlace) {
+  rig.Start();
+  Open("", true).reset();
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(State(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(rig.NodeStatus("n1").message(), "the machine was shut down");
+  EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end);
+  rig.sim.RunFor(5min);
+  EXPECT_FALSE(Open(constraint::kRefusedCloneSession)->end);
+}
+
+TEST_F(MachinesTest, AMachineIsNotDownEarlyWhileItsTasksStop) {
+  rig.Start();
+  rig.PutTask(MakeTask("t", "n1", pb::RUNNING));
+  Open("", true).reset();
+  rig.sim.RunFor(14s);
+  EXPECT_EQ(State(), pb::NodeStatus::READY);
+}
+
+TEST_F(MachinesTest, ARestoredManagerWaitsLongerForNodesThatHaveNotReturned) {
+  rig.PutNode("returns");
+  PutResource(backup::kRestoreKind, backup::kRestoreId);
+  rig.Start();
+  rig.sim.RunFor(5min);
+  EXPECT_FALSE(rig.Session("returns")->end);
+  rig.Stop();
+  rig.Start();
+  rig.sim.RunFor(4min);
+  EXPECT_EQ(rig.NodeStatus("returns").state(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(State(), pb::NodeStatus::UNKNOWN);
+  rig.sim.RunFor(61s);
+  EXPECT_EQ(State(), pb::NodeStatus::DOWN);
+
+  const Stream later = rig.Session("later");
+  ASSERT_TRUE(later->end);
+  EXPECT_EQ(later->end->code(), Code::kPermissionDenied);
+  EXPECT_THAT(later->end->message(), testing::HasSubstr("node later was removed from swarm"));
+}
+
+}  // namespace
+}  // namespace swarm::dispatcher
