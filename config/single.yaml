@@ -247,6 +247,20 @@ plugins:
     # Time without an answer after which an executor gets no new tasks, and those that it has not
     # started go to other nodes. Allowed: 0s to 24h.
     unavailable_after: 30s
+    # With less free space, the node gets only tasks that no other node can take. 0: never. Allowed:
+    # 0 to 1024TiB.
+    low_disk_space: 2GiB
+    # The same as a percentage of the disk's space and inodes. The smaller of both counts. Allowed:
+    # 0 to 75.
+    low_disk_percent: 5
+    # With less free space, the node gets no new tasks. 0: never. Allowed: 0 to 1024TiB.
+    full_disk_space: 32MiB
+    # The same as a percentage of the disk's space and inodes. The smaller of both counts. Allowed:
+    # 0 to 75.
+    full_disk_percent: 1
+    # Folders whose disks are watched. Empty: the state folder, and its folders for images and
+    # executors.
+    disk_folders: []
     # Wait before an operation is retried after a temporary failure. It doubles with each retry.
     # Allowed: 1ms to 1h.
     retry_initial: 1s
@@ -317,6 +331,9 @@ plugins:
       # Time after the start when tasks that no manager has asked for are stopped and removed. 0:
       # never. Allowed: 0s to 8760h.
       orphans_after: 10m
+      # Time without progress after which a supervisor is ended with its task. At least 5s. 0:
+      # never. Allowed: 0s to 24h.
+      helper_timeout: 30s
     # # Runs tasks as containers of a Docker Engine.
     # - use: docker
       # # Name by which tasks select this executor.
@@ -448,6 +465,9 @@ plugins:
       # # Time after the start when tasks that no manager has asked for are stopped and removed. 0:
       # # never. Allowed: 0s to 8760h.
       # orphans_after: 10m
+      # # Time without progress after which a supervisor is ended with its task. At least 5s. 0:
+      # # never. Allowed: 0s to 24h.
+      # helper_timeout: 30s
     # # Simulates tasks without running anything, with delays and failures as configured.
     # - use: sim
       # # Name by which tasks select this executor.
