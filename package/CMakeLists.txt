@@ -25,6 +25,7 @@ endforeach()
 # --- the service ---
 # Its files name places, which are known when it is installed.
 install(SCRIPT install_service.cmake COMPONENT swarmd)
+install(PROGRAMS stop-tasks DESTINATION lib/swarmd COMPONENT swarmd)
 
 # --- documentation ---
 set(doc share/doc/swarmd)

@@ -1,6 +1,9 @@
 #include "swarm/plugin.h"
 
+#include <iterator>
+
 #include "agent_unit.h"
+#include "node_conditions.h"
 #include "options.h"
 #include "swarm/fingerprint.h"
 
@@ -8,6 +11,7 @@ namespace {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"agent/1", swarm::Scope::kInstance, "", "", swarm::agent::AgentUnit::Create},
+    swarm::UnitOf<swarm::agent::NodeConditions>(swarm::Scope::kNode),
 };
 
 }  // namespace
@@ -20,4 +24,4 @@ SWARM_PLUGIN(agent) = {SWARM_PLUGIN_HEADER,
                        swarm::agent::kSettings,
                        swarm::agent::kSettingCount,
                        kUnits,
-                       1};
+                       std::size(kUnits)};

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/journal.h"
 #include "base/open_files.h"
 #include "default_executor.h"
 #include "flags.h"
@@ -109,7 +110,7 @@ class Program {
     if (!file.empty()) {
       auto read = ReadConfig(file);
       if (!read.ok()) {
-        std::cerr << "Error: " << read.status().message() << "\n";
+        std::cerr << ErrorLines(read.status().message());
         return false;
       }
       text = std::move(*read);
@@ -117,7 +118,7 @@ class Program {
     config::LoadResult loaded = config::Load(
         text, file.empty() ? "built-in configuration" : file, flags_.overrides, Finder(),
         [this](const std::string& state_dir) { return executor_.Choose(state_dir); });
-    for (const std::string& error : loaded.errors) std::cerr << "Error: " << error << "\n";
+    for (const std::string& error : loaded.errors) std::cerr << ErrorLines(error);
     *out = std::move(loaded.config);
     return loaded.errors.empty();
   }
@@ -159,7 +160,7 @@ class Program {
   bool FitTogether(const config::NodeConfig& config) {
     if (host::CheckPlugins(config.plugins).empty()) return true;
     for (const std::string& gap : host::CheckPlugins(config.plugins, Available(config)))
-      std::cerr << "Error: " << gap << "\n";
+      std::cerr << ErrorLines(gap);
     return false;
   }
 

@@ -17,6 +17,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/journal.h"
 #include "base/log.h"
 #include "base/log_levels.h"
 #include "config/token_file.h"
@@ -34,6 +35,7 @@ namespace {
 
 // SIGINT, SIGTERM and SIGHUP: the first asks the node to stop, a second ends the process at once.
 // SIGQUIT does the same, but the node removes its tasks first.
+// SIGPWR says that the machine shuts down, so the node stops its tasks first.
 // The handlers pass the signal's number through a pipe to a thread. They are handlers, not a mask
 // and ignored signals, because programs that plugins start would inherit those and could not be
 // stopped in order.
@@ -42,7 +44,7 @@ class Signals {
   Signals() {
     SWARM_CHECK(pipe2(pipe_, O_CLOEXEC) == 0, "a pipe is there for the signals");
     Handle(SIGPIPE, [](int) {});
-    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) {
+    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPWR}) {
       struct sigaction present{};
       // Ignored from the start, as nohup does: it stays so.
       if (sigaction(number, nullptr, &present) == 0 && present.sa_handler == SIG_IGN) continue;
@@ -59,8 +61,9 @@ class Signals {
         stopping = true;
         logger.Info("stopping; a second signal ends at once",
                     {{"signal", "SIG" + std::string(sigabbrev_np(number))}});
-        const auto mode =
-            number == SIGQUIT ? node::StopMode::kLeave : node::StopMode::kAsConfigured;
+        const auto mode = number == SIGQUIT  ? node::StopMode::kLeave
+                          : number == SIGPWR ? node::StopMode::kWithMachine
+                                             : node::StopMode::kAsConfigured;
         if (const Status status = stop(mode); !status.ok()) logger.Warn(status.message());
       }
     });
@@ -125,6 +128,8 @@ void WarnOfLocalAddress(const std::string& address, const Logger& logger) {
 // A node that still waits for its managers after that time has started too: whoever started the
 // service need not wait with it.
 constexpr std::chrono::seconds kLongestStart(5);
+// For the node's own stop, after its tasks have ended.
+constexpr std::chrono::seconds kLongestStop(60);
 
 constexpr int kFailed = 1;
 constexpr int kFatal = 3;
@@ -135,7 +140,7 @@ int Fail(const Logger& logger, LogFormat format, const Status& status, int code 
   if (format == LogFormat::kJson) {
     logger.Error(status.message());
   } else {
-    std::cerr << "Error: " << status.message() << std::endl;
+    std::cerr << ErrorLines(status.message());
   }
   return code;
 }
@@ -206,6 +211,7 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
   signals.Start(
       [&](node::StopMode mode) {
         service_manager.Tell("STOPPING=1\nSTATUS=stopping");
+        if (service_manager.IsSystemStopping()) mode = node::StopMode::kWithMachine;
         const std::lock_guard lock(mutex);
         stopping = true;
         return node ? node->Stop(mode) : Status::Ok();
@@ -230,6 +236,10 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
     setup.on_waiting = [&](const std::string& what_for) {
       ready = true;
       service_manager.Tell("READY=1\nSTATUS=" + what_for);
+    };
+    setup.on_stopping_tasks = [&](Duration longest) {
+      service_manager.Tell("STATUS=stopping the tasks\nEXTEND_TIMEOUT_USEC=" +
+                           std::to_string((longest + kLongestStop) / std::chrono::microseconds(1)));
     };
     setup.on_fatal = [&] { fatal = true; };
     setup.on_left = [&] {

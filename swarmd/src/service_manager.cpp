@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
+#include <cstdio>
 #include <cstdlib>
 
 namespace swarm::daemon {
@@ -32,6 +34,16 @@ void ServiceManager::Tell(const std::string& state) const {
       sendto(fd, state.data(), state.size(), MSG_NOSIGNAL | MSG_DONTWAIT,
              reinterpret_cast<const sockaddr*>(&address), size);
   close(fd);
+}
+
+bool ServiceManager::IsSystemStopping() const {
+  if (socket_.empty()) return false;
+  FILE* const answer = popen("timeout 20 systemctl is-system-running 2> /dev/null", "re");
+  if (answer == nullptr) return false;
+  std::array<char, 32> line{};
+  const std::size_t size = std::fread(line.data(), 1, line.size(), answer);
+  pclose(answer);
+  return std::string(line.data(), size) == "stopping\n";
 }
 
 }  // namespace swarm::daemon

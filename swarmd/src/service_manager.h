@@ -15,6 +15,8 @@ class ServiceManager {
   // [any] `state`: lines such as "READY=1" and "STATUS=for people". Does nothing without a service
   // manager.
   void Tell(const std::string& state) const;
+  // [blocking] Whether it is shutting the system down. It sends the same signal as for a restart.
+  bool IsSystemStopping() const;
 
  private:
   std::string socket_;

@@ -1,5 +1,5 @@
 # The life of a node, and keeping leader-scope plugins in step with leadership.
-target_sources(swarm_core PRIVATE addresses.cpp departure.cpp forced_start.cpp guests.cpp
+target_sources(swarm_core PRIVATE address_wait.cpp addresses.cpp departure.cpp forced_start.cpp guests.cpp
   hand_over.cpp identity.cpp kept_sockets.cpp known_managers.cpp leader_scope.cpp life.cpp listeners.cpp
   log_marker.cpp managing.cpp membership_actions.cpp membership_service.cpp membership_state.cpp
   no_listeners.cpp node.cpp node_addresses.cpp own_gateway.cpp peers_file.cpp refusal_log.cpp

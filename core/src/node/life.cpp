@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/machine_shutdown.h"
 #include "node/refusal_log.h"
 #include "swarm/files.h"
 #include "swarm/task_networks.h"
@@ -73,6 +74,7 @@ Status Node::Life::Start() {
 Status Node::Life::Stop(StopMode mode) {
   if (!started_) return {Code::kFailedPrecondition, "node: not started"};
   Then([this, mode] {
+    if (mode == StopMode::kWithMachine) return BeginMachineShutdown();
     removes_tasks_ =
         mode == StopMode::kLeave || (mode == StopMode::kAsConfigured && config_.node.leave_on_stop);
     OnMembership({MembershipEvent::kStop});
@@ -194,7 +196,7 @@ void Node::Life::CheckReady(Function<void(Status)> done) {
 
 Status Node::Life::Readiness() const {
   const auto no = [](const std::string& why) { return Status(Code::kUnavailable, why); };
-  if (stopping()) return NodeStopping();
+  if (stopping() || machine_stops_) return NodeStopping();
   if (state_.standing == Standing::kOutside || state_.standing == Standing::kLocked)
     return no(state_.why.empty() ? "this node waits for a decision" : state_.why);
   if (role_.phase == RolePhase::kManaging) {
@@ -204,6 +206,34 @@ Status Node::Life::Readiness() const {
   }
   if (metrics_.session->value() == 0) return no("this node has no session with a manager");
   return Status::Ok();
+}
+
+// The node stays whole until its tasks have ended, because they need its networks and its session.
+void Node::Life::BeginMachineShutdown() {
+  if (std::exchange(machine_stops_, true)) return;
+  logger_.Info("the machine is shutting down: stopping this node's tasks");
+  // A demotion would end the hand-over without a word.
+  hand_over_limit_ = loop_->After(std::chrono::seconds(10), Then([this] { StopTasks(); }));
+  rpc::Forwarder* calls = leader_calls_.forwarder();
+  if (!HasLeader() || calls == nullptr) return StopTasks();
+  auto* consensus = host_->manager().FindAs<Consensus>(kConsensusRole);
+  hand_over_ = std::make_unique<HandOver>(*loop_, runtime_.clock(), logger_, *calls, *consensus);
+  hand_over_->GiveUpLeadership([this, consensus] {
+    if (consensus->Leader().self) SetStage(rpc::Stage::kServing);
+    Then([this] { StopTasks(); })();
+  });
+}
+
+void Node::Life::StopTasks() {
+  if (!std::exchange(hand_over_limit_, nullptr)) return;
+  hand_over_.reset();
+  auto stop = Then([this] { (void)Stop(StopMode::kAsConfigured); });
+  auto* agent = dynamic_cast<base::MachineShutdown*>(agent_);
+  if (agent == nullptr) return stop();
+  agent->StopTasks(Then([this](Duration longest) {
+                     if (setup_.on_stopping_tasks) setup_.on_stopping_tasks(longest);
+                   }),
+                   std::move(stop));
 }
 
 // Stops the parts in the reverse order of their start.

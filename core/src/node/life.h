@@ -80,6 +80,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void StopListeners();
   void Ready();
   Status Readiness() const;
+  void BeginMachineShutdown();
+  void StopTasks();
   void ShutDown(const Status& why);
   void AddManagerSteps();
   void NextStep();
@@ -97,6 +99,11 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void WaitForRequest(const Status& why);
   void Demote();
   void GiveUpDemotion(const Status& why);
+  void UseNewAddress(const RequestPtr& request);
+  void Withdraw(Function<void()> next);
+
+  // address_wait.cpp
+  void AwaitAddresses();
 
   // safe_mode.cpp
   void BeginSafeMode();
@@ -169,6 +176,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<Timer> demotion_timer_;
   Departure departure_{files_, config_.node.state_dir};
   NodeAddresses addresses_{files_, config_, logger_};
+  std::unique_ptr<Timer> address_timer_;
   std::optional<ForcedStart> forced_;
 
   NodeInfo info_;
@@ -179,6 +187,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<Renewal> renewal_;
   int untrusted_sessions_ = 0;      // in a row, that ended with an unknown authority
   bool only_join_address_ = false;  // no other manager is known
+  bool just_joined_ = false;        // this run has got the node's first certificate
 
   RoleState role_;
   std::unique_ptr<Timer> role_timer_;  // for the limit of the role's phase
@@ -193,9 +202,11 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::vector<std::pair<std::string, Executor*>> executors_;
   Agent* agent_ = nullptr;
 
-  bool removes_tasks_ = false;           // the node was asked to stop in that way
-  std::unique_ptr<HandOver> hand_over_;  // only during the shutdown
-  std::deque<Step> steps_;               // the rest of the shutdown
+  bool machine_stops_ = false;
+  std::unique_ptr<Timer> hand_over_limit_;  // until the tasks are stopped in any case
+  bool removes_tasks_ = false;              // the node was asked to stop in that way
+  std::unique_ptr<HandOver> hand_over_;     // only during the shutdown
+  std::deque<Step> steps_;                  // the rest of the shutdown
 };
 
 }  // namespace swarm::node

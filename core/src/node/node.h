@@ -30,6 +30,7 @@ enum class StopMode : unsigned char {
   kAsConfigured,  // node.on_stop
   kDetach,        // tasks keep running and are found again by the next start
   kLeave,         // tasks are removed first
+  kWithMachine,   // the machine shuts down: tasks are stopped first, and then as configured
 };
 
 struct NodeSetup {
@@ -62,6 +63,8 @@ struct NodeSetup {
   // The node is outside of any cluster, locked or in safe mode, and waits for a person; on the
   // node's loop.
   Function<void(const std::string& what_for)> on_waiting = nullptr;
+  // With kWithMachine: how long the tasks may take to stop; on the node's loop.
+  Function<void(Duration)> on_stopping_tasks = nullptr;
 };
 
 // Threading: [any] but construction and destruction. Destroyed after on_closed, or before Start.

@@ -269,8 +269,8 @@ class DiskStore final : public Store {
     const auto layers =
         waiter->unpack ? parts_.layers.PathsOf(image->chain_ids) : std::vector<std::string>();
     if (result.ok() && layers) {
-      return Finish(*waiter,
-                    UnpackedImage{image->config.digest, image->configuration.container, *layers});
+      return Finish(*waiter, UnpackedImage{image->config.digest, image->configuration.container,
+                                           *layers, image->manifest});
     }
     // Somebody has removed the image a moment before the lease.
     if (result.ok()) result = {Code::kNotFound, "it has been removed"};

@@ -42,7 +42,8 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
   core_ = std::make_shared<Core>(Core::Parts{
       *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
       Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
-      observer, dial, own_machine_});
+      observer, dial, own_machine_,
+      own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }
@@ -81,6 +82,12 @@ void AgentUnit::Stop(Function<void()> done) noexcept {
 
 void AgentUnit::Leave(Function<void(Status)> done) noexcept {
   loop_->Post([core = core_, done = std::move(done)]() mutable { core->Leave(std::move(done)); });
+}
+
+void AgentUnit::StopTasks(Function<void(Duration)> begun, Function<void()> done) noexcept {
+  loop_->Post([core = core_, begun = std::move(begun), done = std::move(done)]() mutable {
+    core->StopTasks(std::move(begun), std::move(done));
+  });
 }
 
 void AgentUnit::SetTlsInfo(pb::NodeTLSInfo info) noexcept {

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "base/machine_shutdown.h"
 #include "csi_plugins.h"
 #include "swarm/agent.h"
 #include "swarm/plugin.h"
@@ -12,7 +13,7 @@ namespace swarm::agent {
 
 class Core;
 
-class AgentUnit final : public Instance, public Agent {
+class AgentUnit final : public Instance, public Agent, public base::MachineShutdown {
  public:
   // InvalidArgument without parameters that suffice.
   static Result<std::unique_ptr<Instance>> Create(InstanceContext& context);
@@ -26,6 +27,7 @@ class AgentUnit final : public Instance, public Agent {
   void Stop(Function<void()> done) noexcept override;
   void Leave(Function<void(Status)> done) noexcept override;
   void SetTlsInfo(pb::NodeTLSInfo info) noexcept override;
+  void StopTasks(Function<void(Duration)> begun, Function<void()> done) noexcept override;
 
  private:
   Status ServeOwnVolumes();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/clones.h"
 #include "constraint/defaults.h"
 #include "core.h"
 #include "swarm/task_networks.h"
@@ -38,6 +39,7 @@ void Core::OpenSession() {
 
 void Core::OnRegistered() {
   registered_ = true;
+  worker_->SetConnected(true);
   backoff_ = Duration::zero();
   session_id_ = session_->id();
   parts_.parameters.managers->Report(session_->channel(), true);
@@ -56,6 +58,7 @@ void Core::OnRegistered() {
 
 void Core::OnSessionEnd(const Status& why) {
   if (stopped_) return;
+  worker_->SetConnected(false);
   registered_ = false;
   reporter_->End();
   volume_reports_->End();
@@ -81,15 +84,18 @@ void Core::OnSessionEnd(const Status& why) {
   if (why.code() == Code::kPermissionDenied &&
       why.message().find("node " + parts_.parameters.node_id + " was removed from swarm") !=
           std::string::npos) {
-    OnRemoved();
+    EndAllTasks("This node was removed from the cluster: its tasks are ended");
+  } else if (constraint::IsCloneRefusal(why)) {
+    session_id_ = constraint::kRefusedCloneSession;
+    EndAllTasks("Another machine is served as this node: the tasks here are ended");
   }
   Connect(delay);
 }
 
-// No manager will ever name this node's tasks again; replacements run elsewhere.
-void Core::OnRemoved() {
+// No manager will name them to this machine again, and they run elsewhere.
+void Core::EndAllTasks(const std::string& why) {
   if (worker_->task_count() == 0) return;
-  parts_.log.Warn("This node was removed from the cluster: its tasks are ended");
+  parts_.log.Warn(why);
   pb::AssignmentsMessage none;
   none.set_type(pb::AssignmentsMessage::COMPLETE);
   worker_->Apply(none);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "constraint/needs.h"
+#include "proc_files.h"
 #include "swarm/fingerprint.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
@@ -64,26 +65,40 @@ void Core::Start(Function<void(Status)> done) {
       std::make_shared<VolumeUsers>([this](const std::string& id) { worker_->Continue(id); });
   volume_calls_ =
       std::make_unique<VolumeCalls>(parts_.weak_loop, VolumeStoresOf(p.executors), volume_users);
-  worker_ = std::make_shared<Worker>(Worker::Parts{
-      parts_.loop, parts_.weak_loop, clock, parts_.runtime.files(), parts_.log, parts_.options,
-      p.node_id, p.executors, p.networks, writer_, dependencies_, volumes_, volume_users,
-      [this](const std::string& id, const pb::TaskStatus& s) {
-        reporter_->Report(id, s);
-        if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
-      },
-      [this](const std::string& id) { reporter_->Forget(id); },
-      [this](const std::string& id) { logs_->OnTask(id); },
-      [this](const std::string& id) { logs_->OnTaskGoing(id); },
-      parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}), parts_.observer});
+  worker_ = std::make_shared<Worker>(
+      Worker::Parts{parts_.loop,
+                    parts_.weak_loop,
+                    clock,
+                    parts_.runtime.files(),
+                    parts_.log,
+                    parts_.options,
+                    p.node_id,
+                    p.executors,
+                    p.networks,
+                    writer_,
+                    dependencies_,
+                    volumes_,
+                    volume_users,
+                    [this](const std::string& id, const pb::TaskStatus& s) {
+                      reporter_->Report(id, s);
+                      if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
+                    },
+                    [this](const std::string& id) { reporter_->Forget(id); },
+                    [this](const std::string& id) { logs_->OnTask(id); },
+                    [this](const std::string& id) { logs_->OnTaskGoing(id); },
+                    parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}),
+                    parts_.observer,
+                    ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id")});
   logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, p.node_id, *worker_});
   streams_ = std::make_shared<StreamListener>(StreamListener::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
       std::move(parts_.dial), [this](const std::string& id) { return worker_->FindController(id); },
       std::bind_front(&Core::ServeVolumes, this)});
-  usage_ = std::make_shared<UsageReporter>(
-      UsageReporter::Parts{parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log,
-                           parts_.own_machine, [this] { return worker_->UsageSourcesOfTasks(); }});
+  usage_ = std::make_shared<UsageReporter>(UsageReporter::Parts{
+      parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log, parts_.own_machine,
+      [this] { return worker_->UsageSourcesOfTasks(); }, parts_.monitor});
+  if (parts_.monitor) parts_.monitor->Start(writer_, [this] { Describe(nullptr); });
   // Tasks that were here before need the description for their templates.
   Describe([weak = weak_from_this(), done = std::move(done)]() mutable {
     auto self = weak.lock();
@@ -157,6 +172,8 @@ void Core::OnDescribed(const std::string& executor, const Result<pb::NodeDescrip
     CompleteDescription(fresh.get());
   }
   health_.Describe(fresh.get());
+  if (parts_.monitor) parts_.monitor->Describe(fresh.get());
+  DescribeShutdown(fresh.get());
   if (!p.hostname.empty()) fresh->set_hostname(p.hostname);
   *fresh->mutable_tls_info() = p.tls_info;
   description_ = std::move(fresh);
@@ -247,6 +264,8 @@ void Core::Stop(Function<void()> done) {
   connect_timer_.reset();
   describe_timer_.reset();
   recheck_timer_.reset();
+  if (parts_.monitor) parts_.monitor->Stop();
+  shutdown_timer_.reset();
   describe_limit_.reset();
   if (described_) std::exchange(described_, nullptr)();
   reporter_->End();

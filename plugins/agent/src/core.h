@@ -11,6 +11,7 @@
 #include "csi_plugins.h"
 #include "executor_health.h"
 #include "log_subscriptions.h"
+#include "node_monitor.h"
 #include "options.h"
 #include "reporter.h"
 #include "session.h"
@@ -40,13 +41,16 @@ class Core : public std::enable_shared_from_this<Core> {
     Metrics& metrics = NoMetrics();
     attachment::TaskObserver* observer = nullptr;
     Function<Result<std::shared_ptr<Channel>>(const Peer&)> dial = nullptr;
-    bool own_machine = false;  // false for a guest, whose tasks run elsewhere
+    bool own_machine = false;                        // false for a guest, whose tasks run elsewhere
+    std::shared_ptr<NodeMonitor> monitor = nullptr;  // null for a guest
   };
   explicit Core(Parts parts);
 
   void Start(Function<void(Status)> done);
   void Stop(Function<void()> done);
   void Leave(Function<void(Status)> done);
+  // See base::MachineShutdown.
+  void StopTasks(Function<void(Duration)> begun, Function<void()> done);
   void SetTlsInfo(pb::NodeTLSInfo info);
   void ServeVolumes(const NodeVolumeRequest& request, VolumeCalls::Answered done);
 
@@ -65,6 +69,10 @@ class Core : public std::enable_shared_from_this<Core> {
   void DescribeSoon();
   void EndLeaving(const Status& status);
 
+  // shutdown.cpp
+  void DescribeShutdown(pb::NodeDescription* description) const;
+  void AwaitShutdown(SteadyTime last_busy);
+
   // connecting.cpp: sessions
   void Connect(Duration delay);
   void OpenSession();
@@ -72,7 +80,7 @@ class Core : public std::enable_shared_from_this<Core> {
   void OnSessionEnd(const Status& why);
   // Renews the session if the manager has an outdated description.
   void OfferAnew();
-  void OnRemoved();
+  void EndAllTasks(const std::string& why);
   void OnMessage(const pb::SessionMessage& message);
   void OnManagers(const pb::SessionMessage& message);
   void OnNode(const pb::SessionMessage& message);
@@ -116,6 +124,9 @@ class Core : public std::enable_shared_from_this<Core> {
   bool started_ = false;
   std::vector<Function<void(Status)>> leaving_;
   std::unique_ptr<Timer> leave_timer_;
+  bool shutting_down_ = false;
+  Function<void()> tasks_stopped_;
+  std::unique_ptr<Timer> shutdown_timer_;
 };
 
 }  // namespace swarm::agent

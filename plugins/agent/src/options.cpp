@@ -31,6 +31,18 @@ constexpr SettingDescriptor kSettings[] = {
      "Time without an answer after which an executor gets no new tasks, and those that it has not "
      "started go to other nodes",
      0, 24 * kHour},
+    {"low_disk_space", SettingType::kBytes, "2GiB",
+     "With less free space, the node gets only tasks that no other node can take. 0: never", 0,
+     std::int64_t{1} << 50},
+    {"low_disk_percent", SettingType::kInteger, "5",
+     "The same as a percentage of the disk's space and inodes. The smaller of both counts", 0, 75},
+    {"full_disk_space", SettingType::kBytes, "32MiB",
+     "With less free space, the node gets no new tasks. 0: never", 0, std::int64_t{1} << 50},
+    {"full_disk_percent", SettingType::kInteger, "1",
+     "The same as a percentage of the disk's space and inodes. The smaller of both counts", 0, 75},
+    {"disk_folders", SettingType::kStringList, "[]",
+     "Folders whose disks are watched. Empty: the state folder, and its folders for images and "
+     "executors"},
     {"retry_initial", SettingType::kDuration, "1s",
      "Wait before an operation is retried after a temporary failure. It doubles with each retry",
      kMillisecond, kHour},

@@ -37,6 +37,7 @@ class Reporter : public std::enable_shared_from_this<Reporter> {
              Function<void(const Status&)> failed);
   // Keeps what is queued for the next session.
   void End();
+  bool idle() const { return pending_.empty() && sent_.empty(); }
 
  private:
   using Batch = std::vector<std::pair<std::string, pb::TaskStatus>>;

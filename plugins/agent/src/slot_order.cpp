@@ -3,11 +3,20 @@
 #include <algorithm>
 
 namespace swarm::agent {
+namespace {
+
+std::string SlotNameOf(const pb::Task& task) {
+  return task.service_annotations().name() + "." + std::to_string(task.slot());
+}
+
+}  // namespace
+
+bool SlotOrder::IsTaken(const pb::Task& task) const { return slots_.contains(SlotNameOf(task)); }
 
 void SlotOrder::Add(const pb::Task& task, bool started) {
   const std::string& service = task.service_annotations().name();
   if (service.empty() || slot_of_.contains(task.id())) return;
-  auto& slot = *slots_.try_emplace(service + "." + std::to_string(task.slot())).first;
+  auto& slot = *slots_.try_emplace(SlotNameOf(task)).first;
   slot.second.push_back(
       {task.id(), task.service_id(), started, task.desired_state() < pb::SHUTDOWN});
   slot_of_[task.id()] = &slot;

@@ -22,6 +22,8 @@ class SlotOrder {
   Status Start(const std::string& task_id);
   // Returns the tasks that may have waited for this one.
   std::vector<std::string> End(const std::string& task_id);
+  // Whether the task's slot has one that has not ended.
+  bool IsTaken(const pb::Task& task) const;
 
  private:
   struct Member {

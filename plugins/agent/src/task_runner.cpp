@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/status_text.h"
+#include "constraint/node_shutdown.h"
 #include "gotext/runes.h"
 #include "swarm/progress.h"
 
@@ -71,6 +72,7 @@ void TaskRunner::PublishProgress() {
 void TaskRunner::Run() {
   if (running_ != Operation::kNone || retry_) return;
   if (closing_) return ContinueClosing();
+  if (held_ && desired_ < pb::SHUTDOWN) return;
   while (true) {
     Step step = NextStep(status_.state(), desired_);
     if (step.nothing) {
@@ -134,6 +136,12 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
   if (!controller_) return;
   const pb::TaskStatus before = status_;
   Outcome outcome = ApplyResult(step, result, &status_, std::exchange(cancelled_, false));
+  cannot_stop_ = step.operation == Operation::kShutdown && outcome == Outcome::kRetry;
+  if (with_node_ && status_.state() == pb::SHUTDOWN) {
+    const bool complete = may_complete_ && result.exit_code == 0;
+    if (complete) status_.set_state(pb::COMPLETE);
+    status_.set_message(complete ? "finished" : std::string(constraint::kNodeShutDownMessage));
+  }
   Observe(result);
   Publish(before);
   progress_.clear();
@@ -167,6 +175,23 @@ void TaskRunner::Update(std::unique_ptr<pb::Task> task) {
   if (closing_ || task->desired_state() < desired_) return;
   desired_ = task->desired_state();
   update_ = std::move(task);
+  Reconsider();
+}
+
+void TaskRunner::Hold(bool held) {
+  held_ = held;
+  if (!held) Run();
+}
+
+void TaskRunner::StopWithNode(bool may_complete) {
+  if (closing_ || desired_ >= pb::SHUTDOWN) return;
+  desired_ = pb::SHUTDOWN;
+  with_node_ = true;
+  may_complete_ = may_complete;
+  Reconsider();
+}
+
+void TaskRunner::Reconsider() {
   retry_.reset();
   backoff_.Reset();
   // Preparing and starting go on to their end unless the task is to stop; waiting begins anew.

@@ -45,6 +45,11 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   void Continue() { Run(); }
   // A newer version; the desired state only rises.
   void Update(std::unique_ptr<pb::Task> task);
+  // While it is held, the task makes no step towards its start.
+  void Hold(bool held);
+  // Stops the task because its machine shuts down, or has done so. With `may_complete`, the exit
+  // code 0 makes it COMPLETE.
+  void StopWithNode(bool may_complete);
   // Cancels what is under way and lets go of the task, after removing its traces if `remove`.
   // `done` runs once, later. Further calls do nothing.
   void Close(bool remove, Function<void()> done);
@@ -55,9 +60,13 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   // For its other optional interfaces, under the same rule.
   Controller* controller() const { return controller_.get(); }
   pb::TaskState desired() const { return desired_; }
+  // Its executor has failed to stop it, and is asked again.
+  bool cannot_stop() const { return cannot_stop_; }
 
  private:
   void Run();
+  // Acts on a new version or desired state.
+  void Reconsider();
   void Launch(const Step& step);
   bool IsReady(const Step& step);
   // Whether nobody looks for the task here any more. If not, Run follows.
@@ -88,6 +97,10 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   bool progress_shown_ = false;            // the manager has one in place of the status's message
   std::unique_ptr<Timer> progress_pause_;  // after a text was published
   bool waited_ = false;                    // the error of the status is from `ready`
+  bool held_ = false;
+  bool with_node_ = false;
+  bool may_complete_ = false;
+  bool cannot_stop_ = false;
   bool closing_ = false;
   bool remove_ = false;
   Function<void()> closed_;

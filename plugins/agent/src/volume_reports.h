@@ -25,6 +25,7 @@ class VolumeReports : public std::enable_shared_from_this<VolumeReports> {
   void Begin(std::shared_ptr<Channel> channel, std::string session_id);
   // Keeps what was not heard for the next session.
   void End();
+  bool idle() const { return pending_.empty() && sent_.empty(); }
 
  private:
   void Send();

@@ -53,6 +53,7 @@ class Volumes {
   void Leave(Function<void()> done);
   // Leaves everything as it is.
   void Close();
+  bool empty() const { return entries_.empty(); }
 
  private:
   struct Entry {

@@ -4,6 +4,7 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <unordered_set>
 #include <utility>
 
@@ -15,6 +16,10 @@
 
 namespace swarm::agent {
 namespace {
+
+// Labels that only the task file has.
+constexpr std::string_view kBootLabel = "swarm.boot-id";
+constexpr std::string_view kRestartsLabel = "swarm.restarts";
 
 // The task without what changes while it runs.
 std::string Encode(const pb::Task& task) {
@@ -74,6 +79,13 @@ Worker::Worker(Parts parts)
           parts_.loop, parts_.weak_loop, VolumeStoresOf(parts_.executors),
           [this](const std::string& id, bool changed) { OnVolumesLocated(id, changed); })) {}
 
+pb::Task Worker::Entry::Parse() const {
+  pb::Task task;
+  // It was parsed or encoded before.
+  (void)task.ParseFromString(*data);
+  return task;
+}
+
 void Worker::Restore(StoredTasks tasks) {
   for (auto& [id, stored] : tasks) {
     pb::Task task;
@@ -88,6 +100,11 @@ void Worker::Restore(StoredTasks tasks) {
     entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored.task);
     entry.slot_volumes = !TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored.task).empty();
     entry.external = !TakeTaskLabel(kExternalTaskLabel, &task, &stored.task).empty();
+    entry.boot_id = TakeTaskLabel(kBootLabel, &task, &stored.task);
+    if (const auto count = TakeTaskLabel(kRestartsLabel, &task, &stored.task); !count.empty()) {
+      entry.restarts = std::make_unique<Restarts>();
+      entry.restarts->history.count = std::strtoull(count.c_str(), nullptr, 10);
+    }
     if (entry.slot_volumes) KeepData();
     entry.data = std::make_shared<const std::string>(std::move(stored.task));
     entry.status = std::move(status);
@@ -100,6 +117,11 @@ void Worker::Restore(StoredTasks tasks) {
     }
     if (!entry.external && stored.assigned && IsExternal(entry.executor)) {
       entry.external = true;
+      Store(id, entry);
+    }
+    // An earlier release has stored it.
+    if (entry.boot_id.empty() && !parts_.boot_id.empty() && stored.assigned) {
+      entry.boot_id = parts_.boot_id;
       Store(id, entry);
     }
     // The stored state may be older than the task's start.
@@ -150,6 +172,7 @@ void Worker::Apply(const pb::AssignmentsMessage& message) {
   }
   for (const pb::Task* task : wanted) Assign(*task);
   if (!complete) return;
+  ResumeAfterBoot();
   TellKeepers();
   TellNetworks();
 }
@@ -195,6 +218,7 @@ void Worker::Assign(const pb::Task& task) {
   // What runs here knows its status better than the manager does.
   if (fresh) {
     entry.status = task.status();
+    entry.boot_id = parts_.boot_id;
     entry.executor = ChooseExecutor(parts_.executors, task);
     entry.slot_volumes = GetsSlotVolumes(task, entry.executor);
     entry.external = IsExternal(entry.executor);
@@ -289,6 +313,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
 void Worker::Begin(const std::string& id) {
   const auto found = tasks_.find(id);
   if (found == tasks_.end() || !found->second.runner) return;
+  FollowMachine(found->second);
   found->second.runner->Begin();
   parts_.touched(id);
 }
@@ -338,6 +363,9 @@ Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, p
 
 void Worker::Store(const std::string& id, const Entry& entry) {
   std::string bytes = *entry.data;
+  if (entry.restart_count() > 0)
+    bytes += EncodeTaskLabel(kRestartsLabel, std::to_string(entry.restart_count()));
+  if (!entry.boot_id.empty()) bytes += EncodeTaskLabel(kBootLabel, entry.boot_id);
   if (entry.external) bytes += EncodeTaskLabel(kExternalTaskLabel, "true");
   if (entry.slot_volumes) bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, "true");
   bytes += EncodeTaskLabel(kExecutorLabel, entry.executor);
@@ -354,9 +382,11 @@ std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const
 Status Worker::CheckReady(const std::string& id, Operation operation) {
   const Entry& entry = tasks_.at(id);
   if (!HasExecutor(parts_.executors, entry.executor)) return Status::Ok();
-  if (entry.lacks_login) {
+  // A task that has run here has its image.
+  if (entry.lacks_login && entry.restart_count() == 0) {
     return {Code::kUnavailable, "waiting for a manager to send the registry login again"};
   }
+  if (operation == Operation::kStart) SWARM_RETURN_IF_ERROR(CheckRestartIsStored(id, entry));
   SWARM_RETURN_IF_ERROR(parts_.volume_users->Acquire(id));
   SWARM_RETURN_IF_ERROR(sharing_->Locate(id));
   if (!entry.volumes.empty()) SWARM_RETURN_IF_ERROR(parts_.volumes->Take(id, entry.volumes));
@@ -393,17 +423,24 @@ Status Worker::Expand(pb::Task* task) const {
 void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   auto found = tasks_.find(id);
   if (found == tasks_.end()) return;
-  found->second.status = status;
+  Entry& entry = found->second;
+  entry.status = status;
+  entry.changed = parts_.clock.SteadyNow();
+  entry.MentionRestarts();
   if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
-  if (IsTerminal(status.state()) && !found->second.volumes.empty()) parts_.volumes->Release(id);
-  parts_.writer->Append({TaskRecord::Kind::kStatus, id, status.SerializeAsString()});
-  parts_.report(id, status);
+  if (IsTerminal(status.state()) && !entry.volumes.empty()) parts_.volumes->Release(id);
+  parts_.writer->Append({TaskRecord::Kind::kStatus, id, entry.status.SerializeAsString()});
+  parts_.report(id, entry.status);
   parts_.touched(id);
-  if (IsTerminal(status.state())) Release(id);
+  if (!IsTerminal(status.state())) return;
+  Release(id);
+  PlanRestart(id);
 }
 
 void Worker::SetProgress(const std::string& id, const pb::TaskStatus& status) {
-  if (tasks_.contains(id)) parts_.report(id, status);
+  const auto found = tasks_.find(id);
+  // The managers know a restarted task as running.
+  if (found != tasks_.end() && found->second.restart_count() == 0) parts_.report(id, status);
 }
 
 std::vector<std::string> Worker::TaskIds() const {

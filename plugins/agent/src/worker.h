@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "restart_rules.h"
 #include "slot_order.h"
 #include "stray_tasks.h"
 #include "swarm/bind.h"
@@ -54,6 +56,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     Function<void(const std::string& id)> going;
     std::shared_ptr<Gauge> task_count;
     attachment::TaskObserver* observer = nullptr;
+    std::string boot_id;  // empty: not known
   };
   explicit Worker(Parts parts);
 
@@ -70,6 +73,14 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void Continue(const std::string& id);
   // The next complete message says what the manager knows. Statuses that differ are reported anew.
   void ReportWhatWasMissed() { compare_statuses_ = true; }
+  bool has_compared() const { return !compare_statuses_; }
+  // Whether the node has a session. After some seconds without one, it restarts tasks by itself.
+  void SetConnected(bool connected);
+
+  // The machine shuts down: stops the tasks that have started, and starts no more. Returns for how
+  // long IsStopping may be true.
+  Duration StopAll();
+  bool IsStopping();
 
   // Removes every task and accepts no more; `done` runs once all are gone.
   void Leave(Function<void()> done);
@@ -87,6 +98,11 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::optional<LogTask> FindTask(const std::string& id) const override;
 
  private:
+  struct Restarts {
+    RestartHistory history;
+    std::string reason;  // of the last one
+    std::unique_ptr<Timer> timer;
+  };
   // Of tasks there are many on a node: all but the status is kept serialised.
   struct Entry {
     std::shared_ptr<const std::string> data;  // without status and meta
@@ -98,8 +114,32 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     bool lacks_login = false;            // it is from the task log, which keeps no logins
     bool slot_volumes = false;           // see volumes::kSlotVolumesLabel
     bool external = false;               // see kExternalTaskLabel
+    std::string boot_id;                 // of the boot in which it may start
+    SteadyTime changed;                  // when its status was set
+    std::unique_ptr<Restarts> restarts;  // null until this node plans one
+
+    pb::Task Parse() const;
+    std::uint64_t restart_count() const { return restarts ? restarts->history.count : 0; }
+    bool HasStarted() const { return status.state() >= pb::STARTING || restart_count() > 0; }
+    void MentionRestarts();
   };
 
+  // worker_reboot.cpp
+  bool IsOfEarlierBoot(const Entry& entry) const;
+  // Stops or holds the task if the machine shuts down, or has booted since it was assigned.
+  void FollowMachine(const Entry& entry);
+  // A manager has said which of the held tasks are still wanted.
+  void ResumeAfterBoot();
+
+  // worker_restarts.cpp
+  // Nothing unless the task is to be restarted. Each step asks, because a manager may be back.
+  std::optional<Duration> RestartDelay(const std::string& id) const;
+  void PlanRestart(const std::string& id);
+  void PrepareRestart(const std::string& id, const VolumeLists& lists);
+  void Restart(const std::string& id);
+  Status CheckRestartIsStored(const std::string& id, const Entry& entry);
+
+  // worker.cpp
   void Assign(const pb::Task& task);
   bool GetsSlotVolumes(const pb::Task& task, const std::string& executor) const;
   bool IsExternal(const std::string& executor) const;
@@ -147,6 +187,10 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   bool compare_statuses_ = false;
   bool networks_told_ = false;
   std::vector<Function<void()>> when_ended_;
+  std::optional<SteadyTime> shutdown_began_;
+  std::map<std::string, Duration> stopping_;  // grace periods, by task id
+  bool alone_ = false;
+  std::unique_ptr<Timer> alone_timer_;  // null during a session
 };
 
 }  // namespace swarm::agent

@@ -10,6 +10,7 @@
 
 #include "swarm/executor.h"
 #include "swarm/progress.h"
+#include "task_io/restartable.h"
 
 namespace swarm::agent {
 
@@ -74,7 +75,28 @@ class FakeExecutor : public Executor, public TaskKeeper {
   }
 };
 
-class FakeController : public Controller, public LogSource, public ProgressSource {
+// The same without TaskKeeper, so the agent takes its tasks for processes of this machine.
+class LocalExecutor final : public Executor {
+ public:
+  explicit LocalExecutor(FakeExecutor& fake) : fake_(fake) {}
+  void Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept override {
+    fake_.Describe(std::move(done));
+  }
+  void Configure(const pb::Node&) noexcept override {}
+  Result<std::unique_ptr<Controller>> NewController(
+      const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept override {
+    return fake_.NewController(task, std::move(dependencies));
+  }
+  void SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept override {}
+
+ private:
+  FakeExecutor& fake_;
+};
+
+class FakeController : public Controller,
+                       public LogSource,
+                       public ProgressSource,
+                       public task_io::Restartable {
  public:
   FakeController(FakeExecutor& executor, FakeTask& task) : executor_(executor), task_(task) {
     executor_.live_controllers += 1;
@@ -94,6 +116,10 @@ class FakeController : public Controller, public LogSource, public ProgressSourc
   void Shutdown(StepDone done) noexcept override { Begin("shutdown", std::move(done)); }
   void Terminate(StepDone done) noexcept override { Begin("terminate", std::move(done)); }
   void Remove(StepDone done) noexcept override { Begin("remove", std::move(done)); }
+  void ForgetRun(Function<void(Status)> done) noexcept override {
+    task_.calls.push_back("forget");
+    done(Status::Ok());
+  }
   void Cancel() noexcept override {
     task_.calls.push_back("cancel");
     if (task_.done) task_.End(StepResult::Failed({Code::kCancelled, "context canceled"}));

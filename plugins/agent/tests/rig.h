@@ -242,6 +242,7 @@ class Rig {
   std::shared_ptr<FakeEvents> events = std::make_shared<FakeEvents>();
   FakeExecutor executor;
   FakeExecutor other;
+  LocalExecutor local{executor};
   AgentParameters parameters;
   // Those that differ from their defaults. Without a delay, tests see every state of a task.
   fakes::SettingReader::Texts settings = {{"report_delay", "0s"}};

@@ -89,6 +89,8 @@ class Core : public std::enable_shared_from_this<Core> {
   // No operation is under way or follows. A removal that was begun is finished all the same, once
   // the engine can be reached.
   void Forget(Handle& handle);
+  // The next Begin starts the task's container even if it has exited.
+  void StartAgain(const std::string& task_id) { to_start_again_.insert(task_id); }
   void SetNode(std::string node_id) {
     volumes_->SetNode(node_id);
     node_id_ = std::move(node_id);
@@ -202,6 +204,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::multimap<std::string, HandlePtr, std::less<>> handles_;
   // Tasks that the agent has given up before their removal was done.
   std::map<std::string, HandlePtr> unfinished_;
+  std::set<std::string> to_start_again_;  // task ids
   std::string node_id_;
   // Networks made here that bear no label of ours: the cluster's id of each, and the engine's.
   std::map<std::string, std::string> unmarked_networks_;

@@ -63,6 +63,13 @@ void DockerController::Close(Function<void()> done) noexcept {
   ControllerBase::Close(std::move(done));
 }
 
+void DockerController::ForgetRun(Function<void(Status)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable {
+    core_->StartAgain(handle_->task_id);
+    done(Status::Ok());
+  });
+}
+
 void DockerController::SetProgressHandler(Function<void(std::string)> report) noexcept {
   Post([this, report = std::move(report)]() mutable { handle_->progress = std::move(report); });
 }

@@ -6,6 +6,7 @@
 #include "core.h"
 #include "swarm/controller_base.h"
 #include "swarm/progress.h"
+#include "task_io/restartable.h"
 
 namespace swarm::executor_docker {
 
@@ -15,6 +16,7 @@ class DockerController final : public ControllerBase,
                                public TaskExec,
                                public TaskFiles,
                                public TaskPorts,
+                               public task_io::Restartable,
                                public UsageSource {
  public:
   DockerController(std::shared_ptr<Core> core, HandlePtr handle);
@@ -32,6 +34,7 @@ class DockerController final : public ControllerBase,
   void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
+  void ForgetRun(Function<void(Status)> done) noexcept override;
 
  private:
   void OnPrepare() override { Run(&Core::Prepare, Core::Patience::kTells); }

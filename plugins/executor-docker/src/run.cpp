@@ -79,11 +79,14 @@ Flow<StepResult> Core::Begin(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) co_return Fail(kDestroyed);
-  if (look.view->state == RunState::kCreated) {
+  const bool again =
+      look.view->state == RunState::kExited && to_start_again_.contains(handle.task_id);
+  if (look.view->state == RunState::kCreated || again) {
     const Status slot = CheckSlotIsFree(*handle.task);
     if (!slot.ok()) co_return StepResult::Retry(slot);
     StepResult started = co_await SendStart(handle);
     if (!started.status.ok()) co_return started;
+    to_start_again_.erase(handle.task_id);
     co_return co_await AwaitHealth(handle);
   }
   // Started before: by us, whose answer was lost, or before a restart of this process.

@@ -96,6 +96,7 @@ Flow<StepResult> Core::SendRemove(std::string container) {
 // The container first: what it still uses cannot go before.
 Flow<StepResult> Core::Remove(Handle& handle) {
   handle.removal = Removal::kBegun;
+  to_start_again_.erase(handle.task_id);
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (look.view) {

@@ -1,5 +1,6 @@
 // What a controller asks of the engine in each of its steps.
 #include "controller_fixture.h"
+#include "task_io/restartable.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -47,6 +48,20 @@ TEST_F(ControllerTest, ARenamedContainerIsStillTheTasks) {
   Controller& second = Control(TaskOf("t1"));
   Launch(second);
   EXPECT_EQ(engine().containers.size(), 1u);
+}
+
+TEST_F(ControllerTest, AnEndedContainerStartsAgainOnlyAfterForgetRun) {
+  Controller& first = Control(TaskOf("t1"));
+  Launch(first);
+  EXPECT_TRUE(Run(first, &Controller::Terminate).status.ok());
+  Launch(first);
+  EXPECT_EQ(first.ContainerStatus()->pid(), 0);
+  dynamic_cast<task_io::Restartable&>(first).ForgetRun([](const Status&) {});
+  Close(first);
+  Controller& second = Control(TaskOf("t1"));
+  Launch(second);
+  EXPECT_NE(second.ContainerStatus()->pid(), 0);
+  EXPECT_EQ(Calls("POST /containers/create"), 1);
 }
 
 TEST_F(ControllerTest, TasksOfOneImageShareAPull) {

@@ -33,6 +33,7 @@ struct UnpackedImage {
   // Absolute paths of folders, the base layer first. Whiteouts are in the form that overlayfs
   // reads.
   std::vector<std::string> layers;
+  std::string manifest = {};  // its digest
 };
 
 struct ImageRequest {

@@ -1,0 +1,27 @@
+// How an agent tells the managers that its machine shuts down.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "swarm/task.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::constraint {
+
+// An engine label, from the beginning of the shutdown until the node's next start.
+inline constexpr std::string_view kShuttingDownLabel = "swarm.shutting-down";
+// The message of a task in the state SHUTDOWN that has ended because its machine did.
+inline constexpr std::string_view kNodeShutDownMessage = "node shut down";
+
+inline bool IsShuttingDown(const pb::NodeDescription& node) {
+  return node.engine().labels().contains(std::string(kShuttingDownLabel));
+}
+
+// Such a task has neither failed nor completed, whatever its exit code is.
+inline bool EndedWithNode(const Task& task) {
+  return task.status.state == pb::SHUTDOWN && task.status.message == kNodeShutDownMessage;
+}
+
+}  // namespace swarm::constraint

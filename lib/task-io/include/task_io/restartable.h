@@ -1,0 +1,19 @@
+// Optional for a Controller: its task can run again under the same id. An agent needs that while no
+// manager can create a new task.
+#pragma once
+
+#include "swarm/export.h"
+#include "swarm/function.h"
+#include "swarm/status.h"
+
+namespace swarm::task_io {
+
+class SWARM_EXPORT Restartable {
+ public:
+  virtual ~Restartable() = default;
+  // The task has ended. After an OK, its next controller starts it again instead of adopting the
+  // earlier run. Its output stays. `done` may run on any thread, and need not run after Close.
+  virtual void ForgetRun(Function<void(Status)> done) noexcept = 0;
+};
+
+}  // namespace swarm::task_io

@@ -1,0 +1,24 @@
+// Reads files below /proc, which have no size.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "swarm/files.h"
+
+namespace swarm::agent {
+
+// Empty if it cannot be read to its end.
+inline std::string ReadProc(FileSystem& files, const std::string& name) {
+  constexpr std::size_t kPiece = 4096;
+  const auto file = files.Open("/proc/" + name, {});
+  if (!file.ok()) return "";
+  for (std::string text;;) {
+    const auto piece = (*file)->Read(text.size(), kPiece);
+    if (!piece.ok()) return "";
+    if (piece->empty()) return text;
+    text += *piece;
+  }
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,58 @@
+// The agent's part in the shutdown of its machine.
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "constraint/availability.h"
+#include "constraint/node_shutdown.h"
+#include "core.h"
+
+namespace swarm::agent {
+namespace {
+
+constexpr Duration kShutdownPoll = std::chrono::milliseconds(50);
+// After the last task has ended. What the managers miss, they hear after the boot.
+constexpr Duration kTimeToFindManager = std::chrono::seconds(3);
+constexpr Duration kTimeToReport = std::chrono::seconds(8);
+
+}  // namespace
+
+void Core::StopTasks(Function<void(Duration)> begun, Function<void()> done) {
+  if (stopped_ || !started_ || std::exchange(shutting_down_, true)) return done();
+  tasks_stopped_ = std::move(done);
+  // First, so that the managers do not send the replacements here.
+  auto description = std::make_shared<pb::NodeDescription>(*description_);
+  DescribeShutdown(description.get());
+  description_ = std::move(description);
+  if (registered_) OfferAnew();
+  begun(worker_->StopAll() + kTimeToReport);
+  AwaitShutdown(parts_.runtime.clock().SteadyNow());
+}
+
+void Core::DescribeShutdown(pb::NodeDescription* description) const {
+  if (!shutting_down_) return;
+  auto& labels = *description->mutable_engine()->mutable_labels();
+  labels[std::string(constraint::kShuttingDownLabel)] = "true";
+  for (const auto& [name, executor] : parts_.parameters.executors) {
+    labels[std::string(constraint::kUnavailablePrefix) + name] = "the machine is shutting down";
+  }
+}
+
+void Core::AwaitShutdown(SteadyTime last_busy) {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  if (worker_->IsStopping()) {
+    last_busy = now;
+  } else if (registered_ && worker_->has_compared() && reporter_->idle() && volumes_->empty() &&
+             volume_reports_->idle()) {
+    return std::exchange(tasks_stopped_, nullptr)();
+  } else if (now - last_busy >= (registered_ ? kTimeToReport : kTimeToFindManager)) {
+    parts_.log.Warn("The shutdown goes on without an answer from the managers");
+    return std::exchange(tasks_stopped_, nullptr)();
+  }
+  shutdown_timer_ = parts_.loop.After(kShutdownPoll, [this, last_busy] {
+    const auto fired = std::move(shutdown_timer_);
+    AwaitShutdown(last_busy);
+  });
+}
+
+}  // namespace swarm::agent

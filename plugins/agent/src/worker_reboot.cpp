@@ -1,0 +1,77 @@
+// What a shutdown and the next boot of the machine mean for its tasks.
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "swarm/task.h"
+#include "swarm/times.h"
+#include "worker.h"
+
+namespace swarm::agent {
+namespace {
+
+// Beyond its grace period: for a task to leave the load balancers, and to be killed.
+constexpr Duration kShutdownMargin = std::chrono::seconds(30);
+
+Duration GracePeriodOf(const pb::Task& task) {
+  const pb::ContainerSpec& spec = task.spec().container();
+  if (!spec.has_stop_grace_period()) return std::chrono::seconds(10);
+  return std::clamp<Duration>(ToDuration(spec.stop_grace_period()), Duration::zero(),
+                              std::chrono::hours(24));
+}
+
+}  // namespace
+
+Duration Worker::StopAll() {
+  shutdown_began_ = parts_.clock.SteadyNow();
+  Duration longest{};
+  for (auto& [id, entry] : tasks_) {
+    if (!entry.runner || IsTerminal(entry.status.state())) continue;
+    FollowMachine(entry);
+    if (!entry.HasStarted()) continue;
+    const Duration grace = GracePeriodOf(entry.Parse());
+    stopping_.emplace(id, grace);
+    longest = std::max(longest, grace);
+  }
+  return longest + kShutdownMargin;
+}
+
+bool Worker::IsStopping() {
+  const Duration spent = parts_.clock.SteadyNow() - *shutdown_began_;
+  std::erase_if(stopping_, [this, spent](const auto& one) {
+    const auto found = tasks_.find(one.first);
+    if (found == tasks_.end() || IsTerminal(found->second.status.state())) return true;
+    // An executor that cannot send the signal has no use for the grace period.
+    const Duration grace = found->second.runner->cannot_stop() ? Duration::zero() : one.second;
+    if (spent < grace + kShutdownMargin) return false;
+    parts_.log.Warn("The shutdown goes on although a task has not stopped",
+                    {{"task.id", one.first}, {"error", found->second.status.err()}});
+    return true;
+  });
+  return !stopping_.empty();
+}
+
+bool Worker::IsOfEarlierBoot(const Entry& entry) const {
+  // An external task may run on another machine.
+  return !parts_.boot_id.empty() && entry.boot_id != parts_.boot_id && !entry.external;
+}
+
+void Worker::FollowMachine(const Entry& entry) {
+  const bool rebooted = IsOfEarlierBoot(entry);
+  if ((!rebooted && !shutdown_began_) || IsTerminal(entry.status.state())) return;
+  if (!entry.HasStarted()) return entry.runner->Hold(true);
+  // A job may have done its work while no agent ran, and must not do it twice.
+  entry.runner->StopWithNode(rebooted && entry.Parse().has_job_iteration());
+}
+
+void Worker::ResumeAfterBoot() {
+  if (shutdown_began_) return;
+  for (auto& [id, entry] : tasks_) {
+    if (!entry.runner || entry.HasStarted() || !IsOfEarlierBoot(entry)) continue;
+    entry.boot_id = parts_.boot_id;
+    Store(id, entry);
+    entry.runner->Hold(false);
+  }
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,144 @@
+// Restarts of tasks while no manager can replace them. Such a task keeps its id.
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "constraint/local_restart.h"
+#include "proc_files.h"
+#include "swarm/task.h"
+#include "task_io/restartable.h"
+#include "worker.h"
+
+namespace swarm::agent {
+namespace {
+
+// An election takes less, and so does the restart of a manager.
+constexpr Duration kAloneAfter = std::chrono::seconds(5);
+// Whatever the policy says, a task that fails at once must not keep the machine busy.
+constexpr Duration kShortestRestartDelay = std::chrono::seconds(1);
+constexpr Duration kWritePoll = std::chrono::milliseconds(50);
+
+task_io::Restartable* RestartableOf(const std::shared_ptr<TaskRunner>& runner) {
+  return runner ? dynamic_cast<task_io::Restartable*>(runner->controller()) : nullptr;
+}
+
+Status CheckPayloads(const pb::Task& task, const Dependencies& dependencies) {
+  const pb::ContainerSpec& spec = task.spec().container();
+  bool all = true;
+  for (const auto& secret : spec.secrets()) all &= dependencies.Secret(secret.secret_id()).ok();
+  for (const auto& config : spec.configs()) all &= dependencies.Config(config.config_id()).ok();
+  if (all) return Status::Ok();
+  return {Code::kFailedPrecondition, "its secrets or configs are no longer in this node's memory"};
+}
+
+}  // namespace
+
+void Worker::SetConnected(bool connected) {
+  if (connected) {
+    alone_ = false;
+    alone_timer_.reset();
+  } else if (!alone_timer_) {
+    alone_timer_ = parts_.loop.After(kAloneAfter, [this] {
+      alone_ = true;
+      for (const auto& [id, entry] : tasks_) PlanRestart(id);
+    });
+  }
+}
+
+std::optional<Duration> Worker::RestartDelay(const std::string& id) const {
+  const auto found = tasks_.find(id);
+  if (!alone_ || refusing_ || shutdown_began_ || found == tasks_.end()) return std::nullopt;
+  const Entry& entry = found->second;
+  // The desired state of a job is COMPLETE. It might run twice, so it waits for the managers.
+  if (!IsTerminal(entry.status.state()) || RestartableOf(entry.runner) == nullptr ||
+      entry.runner->desired() != pb::RUNNING || entry.external || IsOfEarlierBoot(entry)) {
+    return std::nullopt;
+  }
+  const pb::Task task = entry.Parse();
+  if (slots_.IsTaken(task)) return std::nullopt;
+  return RestartDelayOf(task, entry.status.state(),
+                        entry.restarts ? entry.restarts->history : RestartHistory(), entry.changed);
+}
+
+void Worker::PlanRestart(const std::string& id) {
+  const std::optional<Duration> delay = RestartDelay(id);
+  if (!delay) return;
+  Entry& entry = tasks_.at(id);
+  if (!entry.restarts) entry.restarts = std::make_unique<Restarts>();
+  const Duration left = *delay - (parts_.clock.SteadyNow() - entry.changed);
+  entry.restarts->timer = parts_.loop.After(std::max(left, kShortestRestartDelay), [this, id] {
+    if (!RestartDelay(id)) return;
+    const auto fired = std::move(tasks_.at(id).restarts->timer);
+    const VolumeStores stores = VolumeStoresOf(parts_.executors);
+    if (stores.empty() || tasks_.at(id).Parse().spec().container().mounts().empty())
+      return PrepareRestart(id, {});
+    ListStores(stores, false, parts_.weak_loop, weak_from_this(),
+               [this, id](const VolumeLists& lists) { PrepareRestart(id, lists); });
+  });
+}
+
+void Worker::PrepareRestart(const std::string& id, const VolumeLists& lists) {
+  if (!RestartDelay(id)) return;
+  const Entry& entry = tasks_.at(id);
+  const VolumeStores stores = VolumeStoresOf(parts_.executors);
+  for (std::size_t i = 0; i < lists.size(); ++i) {
+    if (!lists[i].ok() && stores[i].executor == entry.executor) return PlanRestart(id);
+  }
+  pb::Task task = entry.Parse();
+  Status may = CheckPayloads(task, TaskDependencies(parts_.dependencies, task, entry.data, node_));
+  if (may.ok()) may = Expand(&task);
+  if (may.ok()) may = CheckStorageIsLocal(task, lists, ReadProc(parts_.files, "self/mounts"));
+  if (!may.ok()) {
+    return parts_.log.Warn("A task has ended, and only a manager can restart it",
+                           {{"task.id", id}, {"reason", may.message()}});
+  }
+  RestartableOf(entry.runner)
+      ->ForgetRun(Bind(parts_.weak_loop, weak_from_this(), [this, id](const Status& forgotten) {
+        forgotten.ok() ? Restart(id) : PlanRestart(id);
+      }));
+}
+
+void Worker::Restart(const std::string& id) {
+  if (!RestartDelay(id) || !tasks_.at(id).restarts) return;
+  Entry& entry = tasks_.at(id);
+  Restarts& restarts = *entry.restarts;
+  pb::Task task = entry.Parse();
+  RecordRestart(task, parts_.clock.SteadyNow(), &restarts.history);
+  restarts.reason = entry.status.err().empty() ? "exit code 0" : entry.status.err();
+  const std::string count = std::to_string(restarts.history.count);
+  parts_.log.Warn("Restarting a task, because no manager answers",
+                  {{"task.id", id},
+                   {"service", task.service_annotations().name()},
+                   {"attempt", count},
+                   {"reason", restarts.reason}});
+  // The managers take no state back, so they must not hear of the end.
+  parts_.forget(id);
+  // Under another name, because the task stays.
+  EndRunner(id + "." + count, std::exchange(entry.runner, nullptr), false);
+  entry.status.Clear();
+  entry.status.set_state(pb::ASSIGNED);
+  Store(id, entry);
+  Resolve(id, &entry, std::move(task));
+  Begin(id);
+}
+
+// An agent that found the task's end in its file would start the slot's next task beside it.
+Status Worker::CheckRestartIsStored(const std::string& id, const Entry& entry) {
+  if (entry.restart_count() == 0 || parts_.writer->written()) return Status::Ok();
+  entry.restarts->timer = parts_.loop.After(kWritePoll, [this, id] {
+    const auto fired = std::move(tasks_.at(id).restarts->timer);
+    Continue(id);
+  });
+  return {Code::kUnavailable, ""};
+}
+
+void Worker::Entry::MentionRestarts() {
+  const std::uint64_t count = restart_count();
+  if (count == 0 || status.state() != pb::RUNNING || status.message() != "started") return;
+  status.set_message(std::string(constraint::kRestartedPrefix) + std::to_string(count) +
+                     (count == 1 ? " time" : " times") + " without a manager" +
+                     (restarts->reason.empty() ? "" : ", after " + restarts->reason));
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,124 @@
+// The shutdown of the machine, and its next boot.
+#include <gmock/gmock.h>
+
+#include "constraint/availability.h"
+#include "constraint/node_shutdown.h"
+#include "rig.h"
+#include "swarm/files.h"
+
+namespace swarm::agent {
+namespace {
+
+class RebootTest : public testing::Test {
+ protected:
+  RebootTest() {
+    rig.parameters.executors.front().second = &rig.local;
+    Boot("first");
+  }
+
+  void Boot(const std::string& id) {
+    rig.Stop();
+    FileSystem& files = rig.machine.runtime().files();
+    ASSERT_TRUE(files.CreateDirectory("/proc/sys/kernel/random", 0755).ok());
+    ASSERT_TRUE(WriteFileAtomically(files, "/proc/sys/kernel/random/boot_id", id, 0644).ok());
+    rig.Start();
+  }
+  void RunDatabase() {
+    db.mutable_spec()->mutable_container()->mutable_stop_grace_period()->set_seconds(600);
+    rig.Assign({db});
+    rig.executor.automatic = false;
+  }
+  void ShutDown() {
+    rig.unit->StopTasks([this](Duration longest) { limit = longest; }, [this] { over = true; });
+    rig.sim.Settle();
+  }
+  void ExitWithZero(const std::string& id) {
+    ASSERT_EQ(rig.executor.tasks[id].running, "shutdown");
+    StepResult result;
+    result.exit_code = 0;
+    rig.executor.tasks[id].End(result);
+    rig.sim.RunFor(100ms);
+  }
+  void ExpectEndedWithNode(const std::string& id) {
+    EXPECT_EQ(rig.manager.Newest(id).state(), pb::SHUTDOWN);
+    EXPECT_EQ(rig.manager.Newest(id).message(), constraint::kNodeShutDownMessage);
+  }
+
+  Rig rig;
+  pb::Task db = MakeTask("db");
+  Duration limit{};
+  bool over = false;
+};
+
+TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
+  RunDatabase();
+  ShutDown();
+  const pb::NodeDescription described = rig.manager.session_requests.back().description();
+  EXPECT_TRUE(constraint::IsShuttingDown(described));
+  EXPECT_TRUE(constraint::OutageOf(described, "other"));
+  EXPECT_GT(limit, 600s);
+  rig.Assign({db, MakeTask("late")});
+  rig.sim.RunFor(590s);
+  EXPECT_FALSE(over);
+  EXPECT_THAT(rig.executor.tasks["late"].calls, testing::IsEmpty());
+  rig.Assign({db, MakeTask("late")});
+  ExitWithZero("db");
+  EXPECT_TRUE(over);
+  ExpectEndedWithNode("db");
+}
+
+TEST_F(RebootTest, TheShutdownNeedsNoManager) {
+  RunDatabase();
+  rig.manager.mute = true;
+  ShutDown();
+  ExitWithZero("db");
+  rig.sim.RunFor(3s);
+  EXPECT_TRUE(over);
+  rig.manager.mute = false;
+  Boot("second");
+  ExpectEndedWithNode("db");
+  EXPECT_FALSE(constraint::IsShuttingDown(rig.manager.session_requests.back().description()));
+}
+
+TEST_F(RebootTest, AHungExecutorHoldsItUpOnlyUntilTheLimit) {
+  RunDatabase();
+  ShutDown();
+  rig.sim.RunFor(limit);
+  EXPECT_TRUE(over);
+}
+
+TEST_F(RebootTest, AnEngineThatIsAwayGetsNoGracePeriod) {
+  RunDatabase();
+  ShutDown();
+  rig.executor.tasks["db"].End(StepResult::Retry({Code::kUnavailable, "no engine"}));
+  rig.sim.RunFor(40s);
+  EXPECT_TRUE(over);
+}
+
+TEST_F(RebootTest, OnlyAJobCompletesInAnEarlierBoot) {
+  pb::Task job = MakeTask("job", pb::COMPLETE);
+  job.mutable_job_iteration();
+  rig.Assign({db, job});
+  rig.executor.automatic = false;
+  Boot("first");
+  EXPECT_EQ(rig.executor.tasks["db"].running, "wait");
+  Boot("second");
+  ExitWithZero("db");
+  ExitWithZero("job");
+  ExpectEndedWithNode("db");
+  EXPECT_EQ(rig.manager.Newest("job").state(), pb::COMPLETE);
+}
+
+TEST_F(RebootTest, AfterABootATaskStartsOnlyIfAManagerStillWantsIt) {
+  ShutDown();
+  rig.Assign({db});
+  Boot("second");
+  EXPECT_THAT(rig.executor.tasks["db"].calls, testing::IsEmpty());
+  rig.Assign({db});
+  EXPECT_EQ(rig.executor.tasks["db"].running, "wait");
+  Boot("second");
+  EXPECT_EQ(rig.executor.tasks["db"].running, "wait");
+}
+
+}  // namespace
+}  // namespace swarm::agent

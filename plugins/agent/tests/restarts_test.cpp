@@ -1,0 +1,148 @@
+// A node without a manager restarts its tasks.
+#include <gmock/gmock.h>
+
+#include "constraint/clones.h"
+#include "restart_rules.h"
+#include "rig.h"
+
+namespace swarm::agent {
+namespace {
+
+class LocalRestartTest : public testing::Test {
+ protected:
+  LocalRestartTest() {
+    policy.set_condition(pb::RestartPolicy::ON_FAILURE);
+    policy.mutable_delay()->set_seconds(20);
+    rig.parameters.executors.front().second = &rig.local;
+    rig.Start();
+  }
+
+  void LoseManager(const std::vector<pb::Task>& tasks) {
+    rig.Assign(tasks);
+    rig.manager.refuse = rig.manager.beat_error = Status(Code::kUnavailable, "gone");
+    rig.sim.RunFor(15s);
+  }
+  void RegainManager() {
+    rig.manager.refuse = rig.manager.beat_error = std::nullopt;
+    rig.sim.RunFor(9s);
+  }
+  bool Runs() { return rig.executor.tasks["web"].running == "wait"; }
+  bool RunsAfterCrash(Duration wait = 21s) {
+    EXPECT_TRUE(Runs());
+    if (Runs()) rig.executor.tasks["web"].End(StepResult::Failed({Code::kUnknown, "exit 3"}));
+    rig.sim.RunFor(wait);
+    return Runs();
+  }
+
+  Rig rig;
+  pb::Task web = MakeTask("web");
+  pb::RestartPolicy& policy = *web.mutable_spec()->mutable_restart();
+};
+
+TEST_F(LocalRestartTest, ItWaitsForTheDelayAndTellsTheManagerLater) {
+  LoseManager({web});
+  EXPECT_FALSE(RunsAfterCrash(19s));
+  rig.sim.RunFor(2s);
+  EXPECT_TRUE(RunsAfterCrash());
+  RegainManager();
+  EXPECT_EQ(rig.manager.Newest("web").message(),
+            "restarted 2 times without a manager, after exit 3");
+  for (const auto& [id, status] : rig.manager.reports) EXPECT_LE(status.state(), pb::RUNNING);
+  EXPECT_EQ(rig.executor.live_controllers, 1);
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, AManagerThatReturnsDuringTheDelayDecides) {
+  LoseManager({web});
+  EXPECT_FALSE(RunsAfterCrash(1s));
+  RegainManager();
+  rig.sim.RunFor(30s);
+  EXPECT_FALSE(Runs());
+  EXPECT_EQ(rig.manager.Newest("web").state(), pb::FAILED);
+}
+
+TEST_F(LocalRestartTest, AttemptsOutlastTheAgent) {
+  policy.set_max_attempts(2);
+  LoseManager({web});
+  EXPECT_TRUE(RunsAfterCrash());
+  rig.Stop();
+  rig.Start();
+  EXPECT_TRUE(RunsAfterCrash());
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, AttemptsCountWithinTheWindow) {
+  policy.set_max_attempts(1);
+  policy.mutable_window()->set_seconds(30);
+  LoseManager({web});
+  EXPECT_TRUE(RunsAfterCrash(60s));
+  EXPECT_TRUE(RunsAfterCrash());
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, TheConditionCounts) {
+  EXPECT_FALSE(RestartDelayOf(web, pb::COMPLETE, {}, {}));
+  policy.set_condition(pb::RestartPolicy::NONE);
+  EXPECT_FALSE(RestartDelayOf(web, pb::FAILED, {}, {}));
+  EXPECT_TRUE(RestartDelayOf(MakeTask("any"), pb::COMPLETE, {}, {}));
+  EXPECT_FALSE(RestartDelayOf(MakeTask("any"), pb::SHUTDOWN, {}, {}));
+}
+
+TEST_F(LocalRestartTest, NotBesideItsSuccessor) {
+  LoseManager({web, MakeTask("next")});
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
+  LoseManager({web});
+  rig.manager.refuse = Status(Code::kAlreadyExists, std::string(constraint::kCloneRefusal));
+  rig.sim.RunFor(60s);
+  EXPECT_EQ(rig.executor.live_controllers, 0);
+  EXPECT_EQ(rig.manager.session_requests.back().session_id(), constraint::kRefusedCloneSession);
+}
+
+TEST_F(LocalRestartTest, NotAJob) {
+  web.set_desired_state(pb::COMPLETE);
+  LoseManager({web});
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, NotWithoutItsSecrets) {
+  web.mutable_spec()->mutable_container()->add_secrets()->set_secret_id("lost");
+  LoseManager({web});
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+TEST_F(LocalRestartTest, ItsReplacementWaitsForIt) {
+  LoseManager({web});
+  EXPECT_TRUE(RunsAfterCrash());
+  RegainManager();
+  rig.Assign({MakeTask("next", pb::READY), web});
+  rig.executor.automatic = false;
+  web.set_desired_state(pb::SHUTDOWN);
+  rig.Assign({MakeTask("next"), web});
+  EXPECT_EQ(rig.manager.Newest("next").err(), "waiting for the slot's earlier task web to end");
+}
+
+TEST_F(LocalRestartTest, NotOnStorageThatOtherNodesReach) {
+  NodeVolume share;
+  share.set_name("share");
+  (*share.mutable_options())["type"] = "nfs";
+  pb::Mount& mount = *web.mutable_spec()->mutable_container()->add_mounts();
+  const auto is_local = [&](pb::Mount::Type type, const std::string& source) {
+    mount.set_type(type);
+    mount.set_source(source);
+    return CheckStorageIsLocal(web, {std::vector{share}}, "a / ext4 rw\nb:/ /my\\040nas nfs4 rw\n")
+        .ok();
+  };
+  EXPECT_TRUE(is_local(pb::Mount::VOLUME, "data"));
+  EXPECT_TRUE(is_local(pb::Mount::BIND, "/my nas2"));
+  EXPECT_FALSE(is_local(pb::Mount::VOLUME, "share"));
+  EXPECT_FALSE(is_local(pb::Mount::CLUSTER, "data"));
+  EXPECT_FALSE(is_local(pb::Mount::BIND, "/my nas/db"));
+  LoseManager({web});
+  EXPECT_FALSE(RunsAfterCrash());
+}
+
+}  // namespace
+}  // namespace swarm::agent
