@@ -10,9 +10,19 @@
 namespace swarm::executor_oci {
 namespace {
 
-// In the task's folder: a ContainerSpec with the image's stop signal and health check. A running
-// container can then be taken over whatever has become of its image.
+// In the task's folder: a ContainerSpec with the image's digest, stop signal and health check. A
+// running container can then be taken over whatever has become of its image.
 constexpr const char* kImageDefaults = "image";
+
+// A task that its node restarts gets the image that it had. Nobody has to be asked for a digest.
+std::string ImageToAcquire(const std::string& image, FileSystem& files,
+                           const supervisor::TaskFolder& folder) {
+  pb::ContainerSpec before;
+  const bool launched = files.Exists(folder.file("lock")) &&
+                        before.ParseFromString(supervisor::ReadWhole(folder.file(kImageDefaults)));
+  if (!launched || before.image().empty()) return image;
+  return image.substr(0, image.find('@')) + "@" + before.image();
+}
 
 }  // namespace
 
@@ -87,7 +97,8 @@ void ContainerController::WithPlan(Function<void()> then) {
   const pb::ContainerSpec& spec = task_.spec().container();
   current_ = false;
   acquiring_ = host_->images->Acquire(
-      {task_id(), spec.image(), spec.pull_options().registry_auth()},
+      {task_id(), ImageToAcquire(spec.image(), core().files(), folder()),
+       spec.pull_options().registry_auth()},
       Resume([this](std::string text) {
         if (report_) report_(std::move(text));
       }),
@@ -133,6 +144,7 @@ Status ContainerController::WriteTaskFiles(const pb::Task& task, const superviso
       folder().file("resolv.conf"),
       supervisor::ResolvConf(spec.dns_config(), "", supervisor::ReadWhole("/etc/resolv.conf"))));
   pb::ContainerSpec defaults;
+  defaults.set_image(image_->manifest);
   defaults.set_stop_signal(image_->config.stop_signal);
   if (image_->config.healthcheck) *defaults.mutable_healthcheck() = *image_->config.healthcheck;
   return WriteForAll(folder().file(kImageDefaults), defaults.SerializeAsString());
