@@ -26,6 +26,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& c
   swarm::raft::MemberOptions options = swarm::raft::ReadOptions(context.settings(), context.node());
   SWARM_RETURN_IF_ERROR(swarm::raft::CheckOptions(options));
   options.metrics = &swarm::FindMetrics(context);
+  options.conditions = context.Find<swarm::conditions::Registry>();
   return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::raft::RaftConsensus>(
       context.runtime(), std::move(options), context.logger(), Around(context),
       [&context](swarm::Status why) { swarm::ReportFatal(context, std::move(why)); }));

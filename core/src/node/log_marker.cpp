@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/replaced_logs.h"
+
 namespace swarm::node {
 
 LogMarker::LogMarker(FileSystem& files, const std::string& state_dir, std::string node_id)
@@ -43,17 +45,14 @@ Status LogMarker::Set() {
   return WriteFileAtomically(files_, path_, node_id_, 0600);
 }
 
-Status LogMarker::RemoveWithLog() {
+Result<std::string> LogMarker::SetLogAside() {
   if (files_.Exists(path_)) {
     SWARM_RETURN_IF_ERROR(files_.Remove(path_));
     SWARM_RETURN_IF_ERROR(files_.SyncDirectory(state_dir_ + "/certificates"));
   }
-  // A part of a log would look like a damaged one.
   SWARM_RETURN_IF_ERROR(files_.RemoveAll(removed_folder_));
-  if (files_.Exists(log_folder_))
-    SWARM_RETURN_IF_ERROR(files_.Rename(log_folder_, removed_folder_));
-  SWARM_RETURN_IF_ERROR(files_.SyncDirectory(state_dir_));
-  return files_.RemoveAll(removed_folder_);
+  if (!files_.Exists(log_folder_)) return std::string();
+  return base::SetLogAside(files_, state_dir_);
 }
 
 }  // namespace swarm::node

@@ -20,12 +20,12 @@ class LogMarker {
 
   // DataLoss, with the cures, if this node had a log and has none.
   Status CheckLog() const;
-  // Whether RemoveWithLog has something to do.
+  // Whether SetLogAside has something to do.
   bool HasTraces() const;
   // Does nothing if consensus keeps no log in the state folder.
   Status Set();
-  // Removes the marker and the log. A crash leaves either the whole log or none.
-  Status RemoveWithLog();
+  // Removes the marker. Returns the folder that the log was moved to, or "" if there was no log.
+  Result<std::string> SetLogAside();
 
  private:
   bool IsSet() const;
@@ -35,7 +35,7 @@ class LogMarker {
   const std::string node_id_;
   const std::string path_;
   const std::string log_folder_;
-  const std::string removed_folder_;  // the log's while it is being removed
+  const std::string removed_folder_;  // a log that an earlier release was deleting
 };
 
 }  // namespace swarm::node

@@ -7,8 +7,29 @@
 #include "swarm/consensus.h"
 #include "swarm/files.h"
 #include "swarm/proxy.h"
+#include "swarmkit/v1/health.pb.h"
 
 namespace swarm::node {
+namespace {
+
+// Finds out whether a manager of this node's cluster runs at `address`.
+void FindManager(Network& network, const std::string& address, Function<void(bool)> done) {
+  DialOptions dial;
+  dial.server_name = "swarm-manager";
+  const auto channel = network.Dial(address, std::move(dial));
+  if (!channel.ok()) return done(false);
+  pb::HealthCheckRequest request;
+  request.set_service("Raft");
+  CallOptions options;
+  options.timeout = std::chrono::seconds(2);
+  (*channel)->Call("/docker.swarmkit.v1.Health/Check", std::move(options),
+                   Payload::Of(std::move(request)),
+                   [held = *channel, done = std::move(done)](const Result<Payload>& reply) mutable {
+                     done(reply.ok() || reply.status().code() == Code::kPermissionDenied);
+                   });
+}
+
+}  // namespace
 
 void Node::Life::OnRole(const RoleEvent& event) {
   const RolePhase before = role_.phase;
@@ -63,10 +84,19 @@ void Node::Life::StartManager() {
   if (!instances_.empty() && !state_.restarting) logger_.Info("this node becomes a manager");
   StopListeners();
   leader_calls_.End();
-  auto started = Then([this](const Status& status) { OnManagerStarted(status); });
+  const auto started = [this](const Status& status) { OnManagerStarted(status); };
   const Status prepared = PrepareManager();
-  if (!prepared.ok()) return started(prepared);
-  host_->manager().Start(info_, std::move(started));
+  if (!prepared.ok()) return Then(started)(prepared);
+  const auto start = [this, started](bool found) {
+    info_.force_join = found;
+    if (found) info_.join_address = configured_address_;
+    host_->manager().Start(info_, Then(started));
+  };
+  // The cluster may have been restored at the join address. But that address may also be left over
+  // from the first start, and then it must not take the place of a manager that still exists.
+  const bool asks = instances_.empty() && !configured_address_.empty() && !info_.force_new_cluster;
+  if (!asks || !HasLog()) return start(false);
+  FindManager(*setup_.network, configured_address_, Then(start));
 }
 
 Status Node::Life::PrepareManager() {
@@ -80,6 +110,8 @@ Status Node::Life::PrepareManager() {
   SWARM_ASSIGN_OR_RETURN(LogKeys keys, identities_->LoadLogKeys(Request()));
   info_.log_key = std::move(keys.current);
   info_.log_key_pending = std::move(keys.pending);
+  if (listeners_->real() && !instances_.empty())
+    SWARM_RETURN_IF_ERROR(addresses_.CheckPresent(true));
   SWARM_RETURN_IF_ERROR(Listen(addresses_.listen(), identity_.credentials));
   info_.advertise_address = OwnAddressForOthers();
   const auto other = managers_->Other(info_.advertise_address);
@@ -226,6 +258,7 @@ void Node::Life::StopManager() {
   info_.force_new_cluster = restarts;
   restarts ? managers_->Clear() : RememberManagers();
   managers_->SetLocal(nullptr);
+  hand_over_.reset();
   leadership_.reset();
   metrics_.leader->Set(0);
   safe_mode_refusals_.clear();
@@ -260,10 +293,16 @@ void Node::Life::RememberManagers() {
 void Node::Life::ForgetLog() {
   info_.force_new_cluster = false;
   // Durable first: a log that comes back after a power cut cannot be read without its key.
-  const Status removed = log_marker_->RemoveWithLog();
-  if (!removed.ok()) {
-    logger_.Warn("the log was not removed", {{"error", removed.message()}});
+  const Result<std::string> folder = log_marker_->SetLogAside();
+  if (!folder.ok()) {
+    logger_.Warn("the log was not set aside", {{"error", folder.status().message()}});
     return Then([this] { OnRole({RoleEvent::kStopped}); })();
+  }
+  if (!folder->empty()) {
+    logger_.Warn(
+        "this manager's log was set aside. It holds the cluster's keys and secrets: delete the "
+        "folder when you no longer need it",
+        {{"folder", *folder}});
   }
   identities_->SaveLogKeys(config_.node.state_dir, {}, Then([this](const Status& saved) {
                              if (!saved.ok()) {

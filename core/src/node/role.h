@@ -42,7 +42,7 @@ struct RoleEvent {
     kStarted,
     kNotStarted,  // nothing is left of the manager
     kRemoved,     // from the group of managers
-    kStopped,     // the manager has stopped and its log is deleted, unless it restarts
+    kStopped,     // the manager has stopped and its log is set aside, unless it restarts
     kTimeout,     // PhaseLimit is over
     kExpelled,    // from the cluster
     kReadmitted,  // the cluster talks to the node again

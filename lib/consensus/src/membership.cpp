@@ -1,5 +1,8 @@
 #include "consensus/membership.h"
 
+#include <algorithm>
+#include <chrono>
+
 #include "etcd/raftpb.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "wal/wire.h"
@@ -7,6 +10,25 @@
 namespace swarm::consensus {
 
 using docker::swarmkit::v1::ClusterSnapshot;
+
+// As in SwarmKit.
+constexpr std::uint64_t kLargestMemberId = std::uint64_t{1} << 63U;
+
+std::vector<RaftId> VotersOf(const Membership& membership) {
+  return std::vector<RaftId>(membership.voters.begin(), membership.voters.end());
+}
+
+std::uint64_t NewMemberId(Random& random) { return (random.Next() >> 1U) + 1; }
+
+std::uint64_t Membership::log_id() const {
+  return !removed.empty() && *removed.rbegin() > kLargestMemberId ? *removed.rbegin() : 0;
+}
+
+// A backup cannot know the logs that were begun after it, so only the time can order them.
+std::uint64_t Membership::NextLogId(WallTime now) const {
+  const std::int64_t time = now.time_since_epoch() / std::chrono::microseconds(1);
+  return std::max(log_id(), kLargestMemberId | static_cast<std::uint64_t>(time)) + 1;
+}
 
 Status Membership::Apply(const wal::Entry& entry) {
   if (entry.type == wal::EntryType::kNormal) return Status::Ok();
@@ -72,8 +94,11 @@ Result<SnapshotParts> SplitSnapshot(std::string_view data, std::span<const RaftI
     return Status(Code::kDataLoss, "unrecognized snapshot version " + std::to_string(version));
   }
   Membership& membership = parts.membership;
-  for (const RaftId voter : voters) membership.voters.insert(voter.value());
   for (const auto& member : cluster.members()) membership.members[member.raft_id()] = member;
+  for (const auto& [id, member] : membership.members) membership.voters.insert(id);
+  if (membership.voters.empty()) {
+    for (const RaftId voter : voters) membership.voters.insert(voter.value());
+  }
   membership.removed.insert(cluster.removed().begin(), cluster.removed().end());
   return parts;
 }

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "consensus/set_aside.h"
+#include "base/replaced_logs.h"
 #include "salvage.h"
 
 namespace swarm::consensus {
@@ -24,7 +24,7 @@ Status CreateFirst(Runtime& runtime, const Options& options) {
   }
   SWARM_RETURN_IF_ERROR(CheckMayFound(runtime.files(), options));
   RaftMember self;
-  self.set_raft_id((runtime.NewRandom()->Next() >> 1) + 1);
+  self.set_raft_id(NewMemberId(*runtime.NewRandom()));
   self.set_node_id(options.node_id);
   self.set_addr(options.address);
   // SwarmKit always writes the status, empty.
@@ -125,26 +125,35 @@ Status EntryWriter::Flush(RaftId vote, bool sync) {
 // How far the log is committed may be behind what this member's group has acknowledged, since that
 // number is not synced by itself. So all that is there counts: none of it can have been decided
 // otherwise by this group, which has only this member from now on.
-Status ForceNewGroup(OpenedMember& member, RequestIds& ids) {
-  const wal::HardState state = member.storage.contents.hard_state;
+Result<OpenedMember> ForceNewGroup(Runtime& runtime, const Options& options, OpenedMember member,
+                                   const Logger& log) {
+  const WallTime now = runtime.clock().Now();
+  RequestIds ids(now);
+  member.self.set_raft_id(NewMemberId(*runtime.NewRandom()));
   EntryWriter writer(member);
-  const std::set<std::uint64_t> voters = member.membership.voters;
-  for (const std::uint64_t voter : voters) {
-    if (voter == member.self.raft_id()) continue;
-    writer.Add(wal::EntryType::kConfChange, RemoveMemberChange(voter, ids.Next()));
-    SWARM_RETURN_IF_ERROR(member.membership.Apply(member.storage.contents.entries.back()));
-  }
-  if (!voters.contains(member.self.raft_id())) {
-    writer.Add(wal::EntryType::kConfChange, AddMemberChange(member.self));
-    SWARM_RETURN_IF_ERROR(member.membership.Apply(member.storage.contents.entries.back()));
-  }
-  return writer.Flush(state.vote, true);
+  constexpr auto kChange = wal::EntryType::kConfChange;
+  // First, so that nobody takes the removals for those of the former group.
+  writer.Add(kChange, RemoveMemberChange(member.membership.NextLogId(now), ids.Next()));
+  writer.Add(kChange, AddMemberChange(member.self));
+  for (const std::uint64_t voter : member.membership.voters)
+    writer.Add(kChange, RemoveMemberChange(voter, ids.Next()));
+
+  // Each file of a log names the member, so the log is written anew.
+  member.storage.log->Close();
+  wal::IntactPart all{std::move(member.storage.snapshot), std::move(member.storage.contents)};
+  all.contents.metadata = member.self.SerializeAsString();
+  all.contents.hard_state = {member.term, RaftId(), member.last};
+  SWARM_ASSIGN_OR_RETURN(const std::string copy, wal::ReplaceLog(runtime, options.storage, all));
+  all = {};
+  // The new log has every entry of it.
+  SWARM_RETURN_IF_ERROR(runtime.files().RemoveAll(copy));
+  return OpenMember(runtime, options, log);
 }
 
 Status CreateJoined(Runtime& runtime, const Options& options, const RaftMember& self) {
   // The group runs this consensus, so the cluster has moved here and the other log is out of date.
   if (HasOtherLog(runtime.files(), options))
-    SWARM_RETURN_IF_ERROR(SetAside(runtime, StateFolder(options), {"raft"}).status());
+    SWARM_RETURN_IF_ERROR(base::SetLogAside(runtime.files(), StateFolder(options)).status());
   SWARM_RETURN_IF_ERROR(
       wal::CreateStorage(runtime.files(), options.storage, self.SerializeAsString()));
   SWARM_ASSIGN_OR_RETURN(wal::Storage storage, wal::OpenStorage(runtime, options.storage));

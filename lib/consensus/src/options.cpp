@@ -8,6 +8,10 @@ SnapshotRules Options::RulesIn(const SnapshotRules& cluster) const {
           log_entries_for_slow_followers.value_or(cluster.entries_for_slow_followers)};
 }
 
+std::string StateFolder(const Options& options) {
+  return options.storage.directory.substr(0, options.storage.directory.rfind('/'));
+}
+
 Options ReadOptions(const Settings& settings, const NodeInfo& node) {
   const auto number = [&settings](std::string_view key) {
     return static_cast<std::uint64_t>(settings.GetInteger(key));

@@ -33,10 +33,6 @@ Result<std::string> MetadataFromSnapshot(const wal::Snapshot& snapshot, const Op
 
 }  // namespace
 
-std::string StateFolder(const Options& options) {
-  return options.storage.directory.substr(0, options.storage.directory.rfind('/'));
-}
-
 // Ours are the folders of lib/wal, with what a repair or a crash has left of them.
 bool HasOtherLog(FileSystem& files, const Options& options) {
   const auto names = files.List(options.storage.directory);

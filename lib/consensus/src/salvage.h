@@ -10,7 +10,6 @@
 
 namespace swarm::consensus {
 
-std::string StateFolder(const Options& options);
 // Whether the log's folder holds the files of another consensus plugin.
 bool HasOtherLog(FileSystem& files, const Options& options);
 

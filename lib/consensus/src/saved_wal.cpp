@@ -44,13 +44,13 @@ Result<SavedContent> SavedWal::Read(const NodeInfo& node) noexcept {
 
 // The log is written under another name, so that a crash leaves all of it or none.
 Status SavedWal::Create(const NodeInfo& node, const StoreImage& image,
-                        const std::vector<RaftId>& former) noexcept {
+                        const std::vector<RaftId>&) noexcept {
   FileSystem& files = runtime_.files();
   wal::StorageOptions options = StorageOf(node);
   const std::string folder = options.directory;
   options.directory += ".new";
   SWARM_RETURN_IF_ERROR(files.RemoveAll(options.directory));
-  if (Status written = Write(options, node, image, former); !written.ok()) {
+  if (Status written = Write(options, node, image); !written.ok()) {
     static_cast<void>(files.RemoveAll(options.directory));
     return written;
   }
@@ -59,17 +59,17 @@ Status SavedWal::Create(const NodeInfo& node, const StoreImage& image,
 }
 
 Status SavedWal::Write(const wal::StorageOptions& options, const NodeInfo& node,
-                       const StoreImage& image, const std::vector<RaftId>& former) {
+                       const StoreImage& image) {
   docker::swarmkit::v1::RaftMember self;
-  self.set_raft_id((runtime_.NewRandom()->Next() >> 1U) + 1);
+  self.set_raft_id(NewMemberId(*runtime_.NewRandom()));
   self.set_node_id(node.node_id);
   // The member corrects its address in the log when it starts, but only if the log names one.
   self.set_addr(node.advertise_address.empty() ? "0.0.0.0:0" : node.advertise_address);
   self.mutable_status();
   Membership membership;
   membership.members[self.raft_id()] = self;
-  // A former member that comes back is told so, drops its log and joins anew.
-  for (const RaftId id : former) membership.removed.insert(id.value());
+  // The former members are not listed as removed, because they would give up their logs for that.
+  membership.removed.insert(membership.NextLogId(runtime_.clock().Now()));
 
   SWARM_RETURN_IF_ERROR(wal::CreateStorage(runtime_.files(), options, self.SerializeAsString()));
   SWARM_ASSIGN_OR_RETURN(const wal::Storage storage, wal::OpenStorage(runtime_, options));

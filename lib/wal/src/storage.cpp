@@ -68,6 +68,12 @@ Result<Storage> OpenStorage(Runtime& runtime, const StorageOptions& options) {
                   "log in " + options.directory + ": no key to encrypt it with");
   }
   FileSystem& files = runtime.files();
+  // ReplaceLog was interrupted between its two renames.
+  if (const std::string log = options.log_directory();
+      !files.Exists(log) && files.Exists(log + ".broken") && files.Exists(log + ".new")) {
+    SWARM_RETURN_IF_ERROR(files.Rename(log + ".new", log));
+    SWARM_RETURN_IF_ERROR(files.SyncDirectory(options.directory));
+  }
   if (!files.Exists(options.snapshot_directory())) {
     SWARM_RETURN_IF_ERROR(files.CreateDirectory(options.snapshot_directory(), 0700));
     SWARM_RETURN_IF_ERROR(files.SyncDirectory(options.directory));
@@ -124,6 +130,7 @@ Result<std::string> ReplaceLog(Runtime& runtime, const StorageOptions& options,
   if (files.Exists(options.log_directory())) {
     copy = UnusedCopyPath(files, options.log_directory());
     SWARM_RETURN_IF_ERROR(files.Rename(options.log_directory(), copy));
+    SWARM_RETURN_IF_ERROR(files.SyncDirectory(options.directory));
   }
   SWARM_RETURN_IF_ERROR(files.Rename(next.directory, options.log_directory()));
   SWARM_RETURN_IF_ERROR(files.SyncDirectory(options.directory));

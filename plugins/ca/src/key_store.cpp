@@ -2,13 +2,14 @@
 
 #include <utility>
 
+#include "base/replaced_logs.h"
 #include "log_keys.h"
 #include "swarm/files.h"
 
 namespace swarm::ca {
 
 KeyStore::KeyStore(Runtime& runtime, std::string_view state_dir)
-    : runtime_(runtime), files_(runtime.files(), state_dir) {}
+    : runtime_(runtime), state_dir_(state_dir), files_(runtime.files(), state_dir) {}
 
 Result<pki::KeyFile> KeyStore::Read(const std::string& kek) const {
   SWARM_ASSIGN_OR_RETURN(const std::string pem, ReadFile(runtime_.files(), files_.KeyPath()));
@@ -24,6 +25,22 @@ Result<std::string> KeyStore::Reseal(pki::KeyFile file, const std::string& old_k
   const bool sealed_now = old_kek.empty() && !next.key.empty() && !keys.current.empty();
   if (sealed_now) file.headers[std::string(pki::kRaftDekNeedsRotationHeader)] = "true";
   return file.Format(next.key, *runtime_.NewRandom());
+}
+
+// The keys of logs that were set aside are locked as the node's own is. One that cannot be read or
+// written must not keep the node's own from being locked.
+void KeyStore::ResealReplaced(const std::string& old_kek, const Kek& next) {
+  const auto names = runtime_.files().List(state_dir_ + "/replaced");
+  if (!names.ok()) return;
+  for (const std::string& name : *names) {
+    KeyStore replaced(runtime_, state_dir_ + "/replaced/" + name);
+    const Result<pki::KeyFile> file = replaced.Read(old_kek);
+    if (!file.ok()) continue;
+    const std::string used = file->encrypted ? old_kek : std::string();
+    if (used == next.key) continue;
+    const Result<std::string> text = Reseal(*file, used, next);
+    if (text.ok()) static_cast<void>(replaced.files_.WriteKey(*text));
+  }
 }
 
 Result<std::string> KeyStore::SavePair(const std::string& certificate_pem,
@@ -43,14 +60,23 @@ Result<std::string> KeyStore::SavePair(const std::string& certificate_pem,
       use = {old_kek, old->KekVersion()};
     }
   }
+  if (role != pb::MANAGER && file.encrypted &&
+      file.headers.contains(std::string(pki::kRaftDekHeader))) {
+    SWARM_ASSIGN_OR_RETURN(const std::string locked, ReadFile(runtime_.files(), files_.KeyPath()));
+    SWARM_RETURN_IF_ERROR(
+        WriteFileAtomically(runtime_.files(), state_dir_ + base::kLockedLogKey, locked, 0600));
+  }
   SWARM_ASSIGN_OR_RETURN(std::string text, Reseal(std::move(file), old_kek, use));
   SWARM_RETURN_IF_ERROR(files_.WritePair({certificate_pem, std::move(text)}));
+  if (role == pb::MANAGER) ResealReplaced(old_kek, use);
   return use.key;
 }
 
 Result<std::string> KeyStore::ChangeKek(const std::string& known, const Kek& next) {
   SWARM_ASSIGN_OR_RETURN(const pki::KeyFile file, Read(known));
   std::string old = file.encrypted ? known : std::string();
+  // A crash may have come between the files.
+  if (old == next.key) ResealReplaced(old, next);
   if (next.version < file.KekVersion() || old == next.key) return old;
   // A new node's file has version 0 whatever the cluster's first version says.
   const bool initial = next.version == 0 && old.empty();
@@ -60,6 +86,7 @@ Result<std::string> KeyStore::ChangeKek(const std::string& known, const Kek& nex
   }
   SWARM_ASSIGN_OR_RETURN(const std::string text, Reseal(file, old, next));
   SWARM_RETURN_IF_ERROR(files_.WriteKey(text));
+  ResealReplaced(old, next);
   return next.key;
 }
 
@@ -70,6 +97,8 @@ Status KeyStore::WriteLogKeys(pki::KeyFile file, const std::string& kek, const L
 }
 
 Status KeyStore::SaveLogKeys(const std::string& known, const LogKeys& keys) {
+  if (keys.current.empty())
+    SWARM_RETURN_IF_ERROR(runtime_.files().Remove(state_dir_ + base::kLockedLogKey));
   SWARM_ASSIGN_OR_RETURN(pki::KeyFile file, Read(known));
   const std::string kek = file.encrypted ? known : std::string();
   return WriteLogKeys(std::move(file), kek, keys);

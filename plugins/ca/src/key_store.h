@@ -43,8 +43,10 @@ class KeyStore {
   Status WriteLogKeys(pki::KeyFile file, const std::string& kek, const LogKeys& keys);
   // `file` with its log keys sealed anew, as text.
   Result<std::string> Reseal(pki::KeyFile file, const std::string& old_kek, const Kek& next);
+  void ResealReplaced(const std::string& old_kek, const Kek& next);
 
   Runtime& runtime_;
+  const std::string state_dir_;
   pki::NodeFiles files_;
 };
 

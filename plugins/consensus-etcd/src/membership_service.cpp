@@ -42,6 +42,13 @@ void CallJoin(Channel& manager, v1::JoinSharedLogRequest request,
   manager.Call(kJoinMethod, std::move(options), Payload::Of(std::move(request)), std::move(done));
 }
 
+void CallProbe(Channel& manager, Function<void(const Reply<v1::ProbeSharedLogResponse>&)> done) {
+  CallOptions options;
+  options.timeout = std::chrono::seconds(5);
+  CallUnary<v1::ProbeSharedLogResponse>(manager, kProbeMethod, std::move(options),
+                                        v1::ProbeSharedLogRequest(), std::move(done));
+}
+
 MembershipService::MembershipService(Context& context, const Replica& replica, ChangeGroup change)
     : context_(context), replica_(replica), change_(std::move(change)) {}
 
@@ -55,12 +62,15 @@ Status MembershipService::Register(Router& router) {
       context_.loop, [this](const CallContextPtr& call,
                             const std::shared_ptr<const v1::JoinSharedLogRequest>& request,
                             UnaryReply reply) { OnJoin(*call, *request, std::move(reply)); });
-  auto probe = [node_id = context_.node.node_id](const CallContextPtr&, const auto&,
-                                                 UnaryReply reply) {
-    v1::ProbeSharedLogResponse response;
-    response.set_node_id(node_id);
-    reply(Payload::Of(std::move(response)));
-  };
+  auto probe =
+      callbacks_.Wrap(context_.loop, [this](const CallContextPtr&,
+                                            const std::shared_ptr<const v1::ProbeSharedLogRequest>&,
+                                            UnaryReply reply) {
+        v1::ProbeSharedLogResponse response;
+        response.set_node_id(context_.node.node_id);
+        response.set_log_id(replica_.local().log_id());
+        reply(Payload::Of(std::move(response)));
+      });
   SWARM_RETURN_IF_ERROR(add(kJoinMethod, MakeUnaryHandler<v1::JoinSharedLogRequest>(join)));
   SWARM_RETURN_IF_ERROR(add(kProbeMethod, MakeUnaryHandler<v1::ProbeSharedLogRequest>(probe)));
   return add("/docker.swarmkit.v1.RaftMembership/Join", std::make_shared<RefuseRaft>());
@@ -109,10 +119,8 @@ void MembershipService::Probe(const std::string& node_id, const std::string& add
   }
   const auto channel = DialManager(context_.network, address);
   if (!channel.ok()) return done(refusal(channel.status().message()));
-  CallOptions options;
-  options.timeout = std::chrono::seconds(5);
-  CallUnary<v1::ProbeSharedLogResponse>(
-      **channel, kProbeMethod, std::move(options), v1::ProbeSharedLogRequest(),
+  CallProbe(
+      **channel,
       callbacks_.Wrap(context_.loop, [node_id, refusal, held = *channel, done = std::move(done)](
                                          const Reply<v1::ProbeSharedLogResponse>& reply) mutable {
         if (!reply.ok()) return done(refusal(reply.status().message()));
@@ -131,6 +139,14 @@ void MembershipService::Admit(const std::string& node_id, v1::JoinSharedLogReque
     const bool known = found != members.end();
     if (request.member_id() != 0 && (!known || found->id() != request.member_id())) {
       return Status(Code::kNotFound, "node " + node_id + " was removed from the managers");
+    }
+    if (known && request.member_id() == 0 && found->address() != request.address() &&
+        replica_.state().alive.contains(found->id())) {
+      return Status(
+          Code::kFailedPrecondition,
+          "the machine at " + found->address() + " has taken the place of node " + node_id +
+              "\nhint: to join as a new node, move certificates, raft and state.json out of "
+              "the state folder, and start with --join-addr and --join-token");
     }
     records::Member& member = known ? *found : AddMember(group, node_id, *context_.random);
     const bool new_key =

@@ -17,6 +17,8 @@ namespace swarm::etcd {
 Result<std::shared_ptr<Channel>> DialManager(Network& network, const std::string& address);
 void CallJoin(Channel& manager, swarmd::v1::JoinSharedLogRequest request,
               Function<void(Result<Payload>)> done);
+void CallProbe(Channel& manager,
+               Function<void(const Reply<swarmd::v1::ProbeSharedLogResponse>&)> done);
 
 // Threading: [loop].
 class MembershipService {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "consensus/set_aside.h"
+#include "base/replaced_logs.h"
 #include "encryption.h"
 #include "local_file.h"
 #include "membership_service.h"
@@ -73,7 +73,33 @@ void Opening::Continue(const State& state) {
   const records::SealedGroup& sealed = state.group.value;
   replaces_folder_ = sealed.cluster_id() == node.cluster_id &&
                      sealed.log_id() != local_->log_id() && !node.join_address.empty();
-  replaces_folder_ ? Enter(state) : Finish(*local_);
+  if (replaces_folder_) return Enter(state);
+  if (!node.force_join) return Finish(*local_);
+  CompareLogs(state.alive.size() > state.alive.count(local_->member_id()));
+}
+
+// The cluster may have been restored under another prefix. A manager that is told to join it must
+// not lead beside it, but a join address that is left over takes none from a group that works.
+void Opening::CompareLogs(bool others_run) {
+  auto manager = DialManager(context_.network, context_.node.join_address);
+  if (!manager.ok()) return Finish(*local_);
+  manager_ = *std::move(manager);
+  const auto compare = [this, others_run](const Reply<swarmd::v1::ProbeSharedLogResponse>& there) {
+    if (!there.ok() || (*there)->log_id().empty() || (*there)->log_id() == local_->log_id())
+      return Finish(*local_);
+    const Status why(
+        Code::kFailedPrecondition,
+        "the manager at " + context_.node.join_address +
+            " has another log of this cluster than the one under the prefix " +
+            context_.options.prefix +
+            "\nhint: to join that manager, give this node the same plugins.consensus. To go "
+            "on with this prefix, stop that manager");
+    if (!others_run) return Finish(why);
+    context_.log.Error("The cluster's managers have two different logs, and exchange no changes",
+                       {{"error", why.message()}});
+    Finish(*local_);
+  };
+  CallProbe(*manager_, callbacks_.Wrap(context_.loop, compare));
 }
 
 void Opening::Enter(const State& state) {
@@ -235,7 +261,7 @@ void Opening::Save(const records::Group& group, std::uint64_t index) {
   const records::Member* self = FindNode(group, node.node_id);
   if (self == nullptr) return Finish(Status(Code::kAborted, "the group has removed this manager"));
   if (replaces_folder_) {
-    const auto moved = consensus::SetAside(context_.runtime, node.state_dir, {"raft"});
+    const auto moved = base::SetLogAside(context_.runtime.files(), node.state_dir);
     if (!moved.ok()) return Finish(moved.status());
     context_.log.Warn("The former log of this manager was set aside", {{"folder", *moved}});
   }

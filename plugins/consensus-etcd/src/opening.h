@@ -28,6 +28,7 @@ class Opening {
 
  private:
   void Continue(const State& state);
+  void CompareLogs(bool others_run);
   void Enter(const State& state);
   void Found(const StoreImage* image);
   void Create(const records::Group& group, const records::Snapshot* snapshot);

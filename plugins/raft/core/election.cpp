@@ -8,7 +8,7 @@ namespace swarm::raft {
 
 bool Raft::Promotable() const {
   const Progress* self = group_.Find(id());
-  return self && !self->learner() && !log_.unstable().snapshot();
+  return self && !self->learner() && !log_.unstable().snapshot() && !doubt_;
 }
 
 bool Raft::HasUnappliedConfChange() const {
@@ -157,6 +157,7 @@ void Raft::BecomeLeader() {
   Reset(term_);
   leader_ = id();
   role_ = Role::kLeader;
+  leaderless_terms_ = 0;
   ties_ = 0;
   Progress* self = group_.Find(id());
   RAFT_INVARIANT(self, "only members are elected");

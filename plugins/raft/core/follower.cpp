@@ -11,6 +11,11 @@ std::string Text(Index index) { return std::to_string(index.value()); }
 }  // namespace
 
 void Raft::HandleAppend(const Message& message) {
+  // A heartbeat does not tell the leader's whole commit index.
+  if (doubt_ && doubt_->leader_commit == Index() && message.commit >= log_.committed()) {
+    doubt_->leader_commit = message.commit;
+    ReviewDoubt();
+  }
   if (message.index < log_.committed()) {
     Send({.type = MessageType::kAppendResponse, .to = message.from, .index = log_.committed()});
     return;
@@ -74,13 +79,36 @@ bool Raft::RestoreFrom(const SnapshotRef& snapshot) {
   }
   // A snapshot from before this member was added is welcome too: leaders of 2021 send them, and
   // the entry that adds it follows.
-  if (Group::Error error = group_.Restore(snapshot->conf_state, snapshot->position.index)) {
+  if (Group::Error error =
+          RestoreGroup(snapshot->conf_state, snapshot->listed, snapshot->position.index)) {
     Break("a snapshot's configuration makes no sense: " + *error);
     return false;
   }
   restored_ = snapshot->position.index;
   log_.Restore(snapshot);
   return true;
+}
+
+Group::Error Raft::RestoreGroup(const ConfState& named, const std::vector<RaftId>& listed,
+                                Index last) {
+  doubt_.reset();
+  if (listed.empty() || std::ranges::is_permutation(listed, named.voters) ||
+      options_.variant.has(Fault::kTrustsPatchedSnapshots))
+    return group_.Restore(named, last);
+  doubt_ = Doubt{named.voters, Index()};
+  Group::Error error = group_.Restore({.voters = listed}, last);
+  ReviewDoubt();
+  return error;
+}
+
+// Two of the three ends need no leader, or members that all restart in doubt would never get one.
+void Raft::ReviewDoubt() {
+  if (!doubt_) return;
+  const std::vector<RaftId>& voters = configuration().voters.incoming.ids();
+  const bool caught_up = doubt_->leader_commit > Index() && log_.applied() >= doubt_->leader_commit;
+  if (caught_up || voters == std::vector{id()} ||
+      std::ranges::is_permutation(voters, doubt_->named))
+    doubt_.reset();
 }
 
 }  // namespace swarm::raft

@@ -62,6 +62,10 @@ bool Raft::SendSnapshot(RaftId to, Progress& progress) {
   if (!progress.recently_active()) return false;
   SnapshotRef snapshot = log_.LatestSnapshot();
   if (!snapshot) return false;
+  if (options_.variant.patches_snapshots()) {
+    snapshot = std::make_shared<const Snapshot>(
+        Snapshot{snapshot->position, configuration().ToState(), snapshot->data, snapshot->listed});
+  }
   // Writing the present members into an older snapshot would not be safe. Its receiver applies the
   // changes since then on top, and could win an election in a group that never existed.
   const bool must_list = options_.snapshots_list_their_receiver && !options_.variant.rules_2021();

@@ -52,6 +52,9 @@ struct Options {
   // and half of one without the leader is enough to vote for another. Without effect beside
   // pre_vote.
   bool short_ties = false;
+  // From the second term in a row without a leader on, each doubles the time that an election may
+  // take, since slow disks may need longer than the timeout for a vote. Only with pre_vote.
+  bool election_backoff = false;
   // A leader that is no longer a voter becomes a follower at once, instead of carrying on until
   // another takes over.
   bool step_down_on_removal = false;

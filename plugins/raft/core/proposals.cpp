@@ -94,6 +94,7 @@ std::optional<ConfState> Raft::ApplyConfChange(const Entry& entry) {
           " changes the group as it cannot be: " + *error);
     return std::nullopt;
   }
+  ReviewDoubt();
   UseConfiguration();
   return configuration().ToState();
 }

@@ -12,6 +12,8 @@ namespace {
 // elects, say one that was away while the group moved on, must not go on so: with every candidacy
 // its term rises, which costs the others their leader, and theirs has to overtake it.
 constexpr int kShortTies = 2;
+// How often the time for an election is doubled at most.
+constexpr int kMostDoublings = 4;
 
 bool IsVoteTraffic(MessageType type) {
   return type == MessageType::kVote || type == MessageType::kVoteResponse ||
@@ -69,7 +71,7 @@ Raft::Raft(Options options, const Storage& storage, const Saved& saved)
       group_(Inflights(options_.max_inflight_appends, options_.max_inflight_bytes)) {
   RAFT_INVARIANT(options_.id != kNobody, "a member has an id");
   RAFT_INVARIANT(options_.election_ticks > options_.heartbeat_ticks, "heartbeats are in time");
-  if (Group::Error error = group_.Restore(saved.conf_state, log_.LastIndex()))
+  if (Group::Error error = RestoreGroup(saved.conf_state, saved.listed, log_.LastIndex()))
     Break("the configuration that was saved makes no sense: " + *error);
   if (saved.hard_state.commit > log_.LastIndex()) {
     Break("entries up to " + std::to_string(saved.hard_state.commit.value()) +
@@ -94,6 +96,7 @@ void Raft::Reset(Term term) {
   if (term_ != term) {
     term_ = term;
     vote_ = kNobody;
+    leaderless_terms_ = std::min(leaderless_terms_, kMostDoublings) + 1;
     suspicion_ticks_ = 0;
   }
   leader_ = kNobody;
@@ -143,6 +146,9 @@ void Raft::Tick() {
 }
 
 int Raft::TimeToStand() const {
+  const bool awaits_votes = vote_ != kNobody && role_ != Role::kPreCandidate;
+  if (options_.election_backoff && options_.pre_vote && awaits_votes && leaderless_terms_ > 1)
+    return election_timeout_ << (leaderless_terms_ - 1);
   if (ties_ == 0 || ties_ > kShortTies || !ShortensTies()) return election_timeout_;
   return std::max(election_timeout_ * 3 / 10, 1);
 }
@@ -269,6 +275,7 @@ StepResult Raft::StepOther(Message& message) {
       if (!follower) BecomeFollower(message.term, message.from);
       election_elapsed_ = 0;
       ties_ = 0;
+      leaderless_terms_ = 0;
       suspicion_ticks_ = 0;
       leader_ = message.from;
       if (message.type == MessageType::kAppend) HandleAppend(message);

@@ -28,8 +28,9 @@ namespace swarm::raft {
 // What a member starts from: nothing, or what it had written and applied.
 struct Saved {
   HardState hard_state{};
-  ConfState conf_state{};  // as of `applied`
-  Index applied{};         // usually the snapshot's
+  ConfState conf_state{};        // as of `applied`
+  Index applied{};               // usually the snapshot's
+  std::vector<RaftId> listed{};  // as in Snapshot
 };
 
 struct SoftState {
@@ -214,6 +215,8 @@ class Raft {
   void HandleHeartbeat(const Message& message);
   void HandleSnapshot(const Message& message);
   bool RestoreFrom(const SnapshotRef& snapshot);
+  Group::Error RestoreGroup(const ConfState& named, const std::vector<RaftId>& listed, Index last);
+  void ReviewDoubt();
 
   // proposals.cpp
   Proposed ProposeEntries(std::vector<Entry> entries);
@@ -244,6 +247,16 @@ class Raft {
   int ties_ = 0;
   // For so many more ticks this member takes part in the election that follows a suspicion.
   int suspicion_ticks_ = 0;
+  int leaderless_terms_ = 0;  // entered since it last knew a leader
+
+  // Set while the two lists of members in its snapshot disagree, and the log has not settled it.
+  // Even the data's list can be ahead of the log if a Docker Engine took the snapshot during its
+  // start. Meanwhile this member votes, but does not stand.
+  struct Doubt {
+    std::vector<RaftId> named;  // by the sender
+    Index leader_commit;        // 0: not heard yet
+  };
+  std::optional<Doubt> doubt_;
 
   // While leading:
   RaftId transferee_;  // kNobody: none

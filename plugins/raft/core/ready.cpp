@@ -67,6 +67,7 @@ void Raft::Applied(Index index) {
 void Raft::AppliedTo(Index index) {
   const std::uint64_t bytes = log_.AppliedTo(index);
   uncommitted_bytes_ -= std::min(uncommitted_bytes_, bytes);
+  ReviewDoubt();
   MaybeLeaveJoint();
 }
 

@@ -76,6 +76,9 @@ struct Snapshot {
   Position position;  // of the last entry it contains
   ConfState conf_state;
   Payload data;
+  // The voters that the data lists, in order; empty: unknown. They count, because Docker Engines
+  // and release 0.1.0 write the members of a later time into `conf_state` when they send it.
+  std::vector<RaftId> listed{};
 };
 
 using SnapshotRef = std::shared_ptr<const Snapshot>;

@@ -18,6 +18,11 @@ constexpr Duration kProbePause = std::chrono::seconds(1);
 // As SwarmKit has it: the longest a change may take, and how often that is acted on.
 constexpr std::int64_t kStuckMs = 30'000;
 constexpr Duration kStuckPause = std::chrono::minutes(1);
+// A leader's write may take so many election timeouts, and so many times what the others need.
+constexpr int kStallFactor = 3;
+// A follower whose write hangs for longer takes no more entries, which would only fill its memory.
+constexpr Duration kLongestBacklog = std::chrono::minutes(1);
+constexpr Duration kOtherLogPause = std::chrono::minutes(5);
 
 }  // namespace
 
@@ -33,7 +38,7 @@ Driver::Driver(Runtime& runtime, MemberOptions options, Logger log, Function<voi
       watch_(runtime.clock(), loop_, [this](const Status& why) { SuspectLeader(why); }),
       random_(runtime.NewRandom()),
       ids_(runtime.clock().Now()),
-      disk_(runtime, options_.log, log_, loop_, *this, *options_.metrics) {}
+      disk_(runtime, options_.log, log_, loop_, *this, *options_.metrics, options_.conditions) {}
 
 void Driver::Start(std::shared_ptr<Transport> transport, std::vector<RaftMember> peers,
                    Function<void(Status)> done) {
@@ -53,7 +58,7 @@ void Driver::Begin(const consensus::OpenedMember& opened, Function<void(Status)>
   if (const std::optional<wal::Snapshot>& snapshot = opened.storage.snapshot) {
     Restore(snapshot->mark.index, snapshot->voters, snapshot->data);
   }
-  MakeCore(opened.storage.contents.hard_state);
+  MakeCore(opened.storage);
   UseMembers();
   Turn();
   done(Status::Ok());
@@ -73,23 +78,25 @@ void Driver::Restore(Index index, const std::vector<RaftId>& voters, std::string
   state_->OnRestore({index, std::string(parts.store)});
 }
 
-void Driver::MakeCore(const wal::HardState& state) {
+void Driver::MakeCore(const wal::Storage& saved) {
+  const wal::HardState& state = saved.contents.hard_state;
   hard_state_ = {state.term, state.vote, state.commit};
   ConfState group;
-  for (const std::uint64_t voter : membership_.voters) group.voters.push_back(RaftId(voter));
+  if (saved.snapshot) group.voters = saved.snapshot->voters;
   Options options;
   options.id = RaftId(self_.raft_id());
   options.max_applying_bytes = 4 << 20;
   options.forward_proposals = false;
   options.apply_written_only = true;
   options.short_ties = true;
+  options.election_backoff = true;
   const Timing timing = timing_.InForce();
   options.election_ticks = timing.election_ticks;
   options.heartbeat_ticks = timing.heartbeat_ticks;
   options.pre_vote = timing.pre_vote;
   options.random = [this](std::uint64_t bound) { return random_->Below(bound); };
   core_ = std::make_unique<Raft>(std::move(options), disk_.entries(),
-                                 Saved{hard_state_, group, applied_});
+                                 Saved{hard_state_, group, applied_, VotersOf(membership_)});
   timing_.Control(*core_, *transport_);
 }
 
@@ -102,8 +109,10 @@ void Driver::ScheduleTick() {
 void Driver::Tick() {
   tick_.reset();
   ScheduleTick();
-  core_->Tick();
+  // A vote counts only once it is written, so the time for an election begins then.
+  if (core_->leader() != kNobody || disk_.pending() < timing_.tick()) core_->Tick();
   LeaveIfStuck();
+  LeaveIfDiskStalls();
   Turn();
   // Nobody has taken over in time.
   if (yielding_ && core_->transferee() == kNobody) {
@@ -153,7 +162,32 @@ void Driver::LeaveIfStuck() {
   core_->TransferLeadership(*heir);
 }
 
+// Heartbeats need no disk, so nobody else would notice. It leaves only if the others have shown
+// that they commit without it, and much faster.
+void Driver::LeaveIfDiskStalls() {
+  const auto self = core_->members().find(core_->id());
+  if (core_->role() != Role::kLeader || self == core_->members().end()) return unwritten_.reset();
+  const Log& log = core_->log();
+  if (!unwritten_ || unwritten_->index <= self->second.match()) {
+    unwritten_ = Unwritten{log.LastIndex()};
+    return;
+  }
+  ++unwritten_->age;
+  if (log.committed() < unwritten_->index) unwritten_->others_took = unwritten_->age;
+  const Duration waited = unwritten_->age * timing_.tick();
+  const Duration usual = options_.election_timeout + unwritten_->others_took * timing_.tick();
+  if (waited < kStallFactor * usual || core_->transferee() != kNobody) return;
+  const std::optional<RaftId> heir = Heir();
+  if (!heir) return;
+  unwritten_.reset();
+  log_.Error("The leader's disk has not written what the others have: another manager should lead",
+             {{"seconds", std::to_string(waited / std::chrono::seconds(1))},
+              {"folder", options_.log.storage.directory}});
+  Yield(*heir);
+}
+
 void Driver::Receive(Message message) {
+  if (message.type == MessageType::kAppend && disk_.pending() > kLongestBacklog) return;
   WithCore([this, message = std::move(message)]() mutable {
     if (!removed_ && !failed_) core_->Step(std::move(message));
   });
@@ -169,8 +203,22 @@ void Driver::ReportSnapshot(RaftId id, bool arrived) {
 
 void Driver::ReportActivity(RaftId id, bool active) { table_.SetActive(id, active); }
 
-void Driver::ReportRemoved() {
-  loop_->Post([this] {
+void Driver::ReportOtherLog(const Status& refusal) {
+  loop_->Post([this, refusal] {
+    const SteadyTime now = runtime_.clock().SteadyNow();
+    if (now < next_other_log_report_) return;
+    next_other_log_report_ = now + kOtherLogPause;
+    log_.Error("The cluster's managers have two different logs, and exchange no changes",
+               {{"error", refusal.message()}});
+  });
+}
+
+void Driver::ReportRemoved(RaftId by) {
+  loop_->Post([this, by] {
+    // The manager at that member's address may have another log by now. If it is right, this
+    // member soon has no leader, and is told again.
+    const RaftId leader = core_ != nullptr ? core_->leader() : kNobody;
+    if (by != kNobody && leader != kNobody && leader != by) return;
     if (std::exchange(removed_, true)) return;
     log_.Warn("This manager was removed from the group");
     StepDown();
@@ -323,14 +371,17 @@ Status Driver::TransferLeadership() {
   }
   WithCore([this] {
     const std::optional<RaftId> heir = Heir();
-    if (!leads_ || !heir) return;
-    if (hold_ != nullptr) ProposeWaiting();
-    // Proposals are refused from now on, so calls should wait for the next leader.
-    yielding_ = true;
-    table_.SetLeader(core_->id(), false);
-    core_->TransferLeadership(*heir);
+    if (leads_ && heir) Yield(*heir);
   });
   return Status::Ok();
+}
+
+void Driver::Yield(RaftId heir) {
+  if (hold_ != nullptr) ProposeWaiting();
+  // Proposals are refused from now on, so calls should wait for the next leader.
+  yielding_ = leads_;
+  table_.SetLeader(core_->id(), false);
+  core_->TransferLeadership(heir);
 }
 
 void Driver::HandOver(Function<void()> done) {

@@ -66,7 +66,11 @@ class Driver final : private MemberDisk::Owner {
   void ReportUnreachable(RaftId id);
   void ReportSnapshot(RaftId id, bool arrived);
   void ReportActivity(RaftId id, bool active);
-  void ReportRemoved();
+  // `by`: the member that says so, or kNobody if it is certain.
+  void ReportRemoved(RaftId by = kNobody);
+  void ReportOtherLog(const Status& refusal);
+  // Which set of defaults the cluster has.
+  int defaults() const { return defaults_; }
 
   // [any] Puts a change of the group into the log and waits until it is applied here. One at a
   // time. Unknown with SwarmKit's text when this member does not lead.
@@ -86,6 +90,13 @@ class Driver final : private MemberDisk::Owner {
     Index index;
     ProposalEpoch epoch;
     Sequence sequence;
+  };
+  // An entry that this leader has not written yet. Times are in ticks, which do not pass while the
+  // whole process stands still.
+  struct Unwritten {
+    Index index;
+    std::int64_t age = 0;
+    std::int64_t others_took = 0;  // to commit it; they have not while this equals `age`
   };
   struct PendingChange {
     std::uint64_t id = 0;
@@ -108,7 +119,7 @@ class Driver final : private MemberDisk::Owner {
   // driver.cpp [loop]
   void Begin(const consensus::OpenedMember& opened, Function<void(Status)> done);
   void Restore(Index index, const std::vector<RaftId>& voters, std::string_view data);
-  void MakeCore(const wal::HardState& state);
+  void MakeCore(const wal::Storage& saved);
   void Turn();
   void Handle(Ready ready);
   void Finish(Ready& batch);
@@ -123,6 +134,8 @@ class Driver final : private MemberDisk::Owner {
   void Break();
   std::optional<RaftId> Heir() const;
   void LeaveIfStuck();
+  void LeaveIfDiskStalls();
+  void Yield(RaftId heir);
   void OnWritten(std::vector<Ready> batches) override;
   void OnDiskFull(const Status& why) override;
   // [any]
@@ -164,6 +177,7 @@ class Driver final : private MemberDisk::Owner {
   consensus::Proposals proposals_;
   MemberTable table_;
   std::atomic<std::uint64_t> commit_{0};
+  std::atomic<int> defaults_{1};
   std::atomic<bool> ending_{false};  // nothing begins any more
   std::atomic<bool> stopping_{false};
   std::atomic<bool> failed_{false};
@@ -202,6 +216,8 @@ class Driver final : private MemberDisk::Owner {
   bool removed_ = false;
   Function<void()> on_removed_;
   std::optional<SteadyTime> stuck_since_;  // when it last gave leadership away for a stuck store
+  std::optional<Unwritten> unwritten_;
+  SteadyTime next_other_log_report_;
 
   MemberDisk disk_;
 };

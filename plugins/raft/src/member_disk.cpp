@@ -57,7 +57,8 @@ std::vector<CommittedEntry> ChangesIn(const std::vector<Entry>& entries) {
 }  // namespace
 
 MemberDisk::MemberDisk(Runtime& runtime, consensus::Options options, Logger log,
-                       std::shared_ptr<Loop> loop, Owner& owner, Metrics& metrics)
+                       std::shared_ptr<Loop> loop, Owner& owner, Metrics& metrics,
+                       conditions::Registry* registry)
     : runtime_(runtime),
       options_(std::move(options)),
       log_(std::move(log)),
@@ -68,6 +69,7 @@ MemberDisk::MemberDisk(Runtime& runtime, consensus::Options options, Logger log,
                                 "Time to write what was added to the log, with the disk's sync"})),
       snapshot_times_(metrics.GetHistogram(
           {"swarm_raft_snapshot_latency_seconds", "Time to write a snapshot of the store"})),
+      watch_(runtime.clock(), *loop_, log_, options_.storage.directory, registry),
       key_(options_.storage.pending_key.empty() ? options_.storage.key
                                                 : options_.storage.pending_key),
       readable_(options_.storage),
@@ -82,11 +84,9 @@ void MemberDisk::Open(ReplicatedState& state, Opened done) {
 
 void MemberDisk::OpenFolder(Opened done) {
   Result<consensus::OpenedMember> opened = consensus::OpenMember(runtime_, options_, log_);
-  if (opened.ok() && options_.force_new_cluster && !opened->alone()) {
-    consensus::RequestIds ids(runtime_.clock().Now());
-    Status forced = consensus::ForceNewGroup(*opened, ids);
-    if (!forced.ok()) opened = std::move(forced);
-  }
+  // Also if it is alone, because the folder may be an old copy whose group has grown since.
+  if (opened.ok() && options_.force_new_cluster && !options_.founder)
+    opened = consensus::ForceNewGroup(runtime_, options_, *std::move(opened), log_);
   if (opened.ok()) {
     wal_ = std::move(opened->storage.log);
     snapshots_ = std::move(opened->storage.snapshots);
@@ -115,7 +115,7 @@ void MemberDisk::BeginWith(const wal::SnapshotMark& mark, const std::vector<Raft
   snapshot_index_ = applied_ = mark.index;
   snapshot_bytes_ = data.size();
   bytes_since_snapshot_ = 0;
-  entries_.Reset(MakeReference(mark, voters));
+  entries_.Reset(MakeReference(mark, VotersOf(groups_.begin()->second.members)));
   held_bytes_ = 0;
 }
 
@@ -128,6 +128,7 @@ void MemberDisk::Stop(const HardState& last) {
   stopping_ = true;
   disk_->Stop();
   background_->Stop();
+  watch_.Stop();
   retry_.reset();
   snapshot_retry_.reset();
   zeros_timer_.reset();
@@ -149,13 +150,19 @@ void MemberDisk::Add(Ready batch) {
   const bool empty = !NeedsDisk(batch) && batch.messages_after_write.empty() && batch.mark.empty();
   if (empty) return;
   const std::lock_guard lock(mutex_);
+  // Each heartbeat brings such a batch, and they must not pile up behind a write that hangs.
+  if (!NeedsDisk(batch) && batch.messages_after_write.empty() && !queue_.empty() &&
+      !NeedsDisk(queue_.back()) && queue_.back().messages_after_write.empty())
+    queue_.pop_back();
   queue_.push_back(std::move(batch));
 }
 
 void MemberDisk::WriteNext() {
   if (full()) return;
   std::unique_lock lock(mutex_);
-  if (!writing_ && !queue_.empty()) BeginWrite(std::move(lock));
+  if (queue_.empty()) return;
+  writing_ ? lock.unlock() : BeginWrite(std::move(lock));
+  watch_.Wake();
 }
 
 void MemberDisk::BeginWrite(std::unique_lock<std::mutex> lock) {
@@ -166,6 +173,8 @@ void MemberDisk::BeginWrite(std::unique_lock<std::mutex> lock) {
   queue_.pop_front();
   lock.unlock();  // the disk's thread needs it as soon as it wakes
   const bool installs = batches.front().snapshot != nullptr;
+  // A large snapshot takes long on any disk.
+  if (!installs) watch_.BeginWrite();
   RunOn(*disk_, installs ? &MemberDisk::MarkInstalled : &MemberDisk::WriteLog, std::move(batches));
 }
 
@@ -201,6 +210,7 @@ void MemberDisk::WriteLog(std::vector<Ready> batches) {
   TakeFollowing(batches);
   const SteadyTime begun = runtime_.clock().SteadyNow();
   const Status written = AppendToLog(batches);
+  watch_.EndWrite();
   write_times_->Observe(runtime_.clock().SteadyNow() - begun);
   if (!written.ok()) return OnWriteFailed(std::move(batches), written);
   if (const SnapshotRef& installed = batches.front().snapshot) {
@@ -360,7 +370,7 @@ void MemberDisk::OnCaptured(Result<StoreImage> image) {
   const GroupState& group = std::prev(groups_.upper_bound(image->index))->second;
   OwnSnapshot snapshot;
   snapshot.mark = {image->index, group.term};
-  for (const std::uint64_t id : group.members.voters) snapshot.voters.push_back(RaftId(id));
+  snapshot.voters = VotersOf(group.members);
   snapshot.head = consensus::SnapshotHead(group.members, image->data.size());
   bytes_since_snapshot_ = 0;
   snapshot_bytes_ = image->data.size();
@@ -510,6 +520,9 @@ Result<wal::Snapshot> MemberDisk::ReadSnapshot(Index least) {
   std::vector<std::string> broken;
   SWARM_ASSIGN_OR_RETURN(std::optional<wal::Snapshot> newest, snapshots_->Load(unsealer, broken));
   if (!newest || newest->mark.index < least) return Status(Code::kNotFound, "it is gone");
+  // The members that another leader has written into it are not passed on.
+  SWARM_ASSIGN_OR_RETURN(const auto parts, consensus::SplitSnapshot(newest->data, newest->voters));
+  newest->voters = VotersOf(parts.membership);
   return *std::move(newest);
 }
 

@@ -20,6 +20,7 @@
 
 #include "consensus/opening.h"
 #include "core/raft.h"
+#include "disk_watch.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
 #include "swarm/metrics.h"
@@ -50,7 +51,8 @@ class MemberDisk {
 
   // `loop`: the owner's.
   MemberDisk(Runtime& runtime, consensus::Options options, Logger log, std::shared_ptr<Loop> loop,
-             Owner& owner, Metrics& metrics = NoMetrics());
+             Owner& owner, Metrics& metrics = NoMetrics(),
+             conditions::Registry* registry = nullptr);
 
   // Reads the member's folder, or creates it. `done` gets everything but the entries, which are in
   // entries() by then. `state` is the store that snapshots are taken of.
@@ -68,6 +70,8 @@ class MemberDisk {
   void DropUnwritten();
   // Whether a write waits for space on the disk.
   bool full() const { return retry_ != nullptr; }
+  // For how long the present write of entries or of a vote has lasted. Zero if there is none.
+  Duration pending() const { return watch_.pending(); }
   const MemoryStorage& entries() const { return entries_; }
 
   // The store got this entry. `group` is the membership from this entry on.
@@ -164,6 +168,7 @@ class MemberDisk {
   std::atomic<bool> stopping_{false};
   const std::shared_ptr<Histogram> write_times_;
   const std::shared_ptr<Histogram> snapshot_times_;
+  DiskWatch watch_;
 
   mutable std::mutex mutex_;  // guards what the owner's loop and the disk's share
   std::deque<Ready> queue_;   // to be written

@@ -53,6 +53,7 @@ void MemberTable::SetMembership(const consensus::Membership& membership) {
     members[id] = std::move(known);
   }
   members_ = std::move(members);
+  log_id_ = membership.log_id();
   removed_.clear();
   for (const std::uint64_t id : membership.removed) removed_.insert(RaftId(id));
   Count();
@@ -121,6 +122,11 @@ RaftId MemberTable::self() const {
 RaftId MemberTable::leader() const {
   const std::lock_guard lock(mutex_);
   return leader_;
+}
+
+std::uint64_t MemberTable::log_id() const {
+  const std::lock_guard lock(mutex_);
+  return log_id_;
 }
 
 bool MemberTable::IsMember(RaftId id) const {

@@ -32,6 +32,7 @@ class MemberTable {
   std::vector<Member> Members() const;
   RaftId self() const;
   RaftId leader() const;
+  std::uint64_t log_id() const;
   bool IsMember(RaftId id) const;
   bool IsRemoved(RaftId id) const;
   // All but oneself, and those among them that were not reached last time.
@@ -61,6 +62,7 @@ class MemberTable {
   docker::swarmkit::v1::RaftMember self_;
   std::map<RaftId, Known> members_;
   std::set<RaftId> removed_;
+  std::uint64_t log_id_ = 0;
   RaftId leader_;
   bool ready_ = false;
   SteadyTime leaderless_since_;

@@ -80,7 +80,7 @@ Status MembershipService::CheckLeads() const {
 RaftId MembershipService::NewRaftId() {
   const std::lock_guard lock(mutex_);
   while (true) {
-    const RaftId id((random_->Next() >> 1) + 1);
+    const RaftId id(consensus::NewMemberId(*random_));
     if (!driver_->table().IsMember(id) && !driver_->table().IsRemoved(id)) return id;
   }
 }

@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "conditions/condition.h"
 #include "consensus/options.h"
 #include "swarm/metrics.h"
 #include "swarm/runtime.h"
@@ -13,7 +14,7 @@ namespace swarm::raft {
 
 struct MemberOptions {
   consensus::Options log;
-  // Tell the group the present address although there is a log.
+  // The operator has named the join address. If a later log is there, it replaces this one.
   bool force_join = false;
   // The fast profile: a leader that was silent for so long is given up, and heartbeats come ten
   // times as often.
@@ -26,6 +27,7 @@ struct MemberOptions {
   int election_tick = 0;
   // For what operators watch. Outlives the member.
   Metrics* metrics = &NoMetrics();
+  conditions::Registry* conditions = nullptr;
 
   bool never_fast() const { return !pre_vote || heartbeat_tick > 0 || election_tick > 0; }
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "health_check.h"
+#include "other_log.h"
 #include "swarm/rpc_typed.h"
 #include "swarmkit/v1/raft.pb.h"
 #include "wire.h"
@@ -61,6 +62,8 @@ bool Join(Message& last, Message& next) {
   }
 }
 
+}  // namespace
+
 // Pinned by SwarmKit: only these pairs of code and text mean it. The second is the word of a
 // manager whose cluster has removed the whole node.
 bool SaysRemoved(const Status& outcome) {
@@ -70,8 +73,6 @@ bool SaysRemoved(const Status& outcome) {
          (outcome.code() == Code::kPermissionDenied &&
           text.find("was removed from swarm") != std::string::npos);
 }
-
-}  // namespace
 
 // One stream with all pieces of one snapshot, each sent once the one before has left.
 class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
@@ -303,7 +304,7 @@ void Peer::OnProbed(const Status& outcome) {
     if (stopped_) return;
   }
   parts_->events->activity(id_, outcome.ok());
-  if (SaysRemoved(outcome)) parts_->events->removed();
+  if (SaysRemoved(outcome)) parts_->events->removed(id_);
 }
 
 void Peer::Tell(const Status& outcome) {
@@ -313,7 +314,8 @@ void Peer::Tell(const Status& outcome) {
   }
   parts_->events->activity(id_, outcome.ok());
   if (outcome.ok()) return;
-  if (SaysRemoved(outcome)) return parts_->events->removed();
+  if (SaysRemoved(outcome)) return parts_->events->removed(id_);
+  if (IsOtherLog(outcome)) parts_->events->other_log(outcome);
   parts_->events->unreachable(id_);
 }
 

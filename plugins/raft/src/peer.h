@@ -20,6 +20,9 @@ namespace swarm::raft {
 // way outlives certificates and roots.
 Result<std::shared_ptr<Channel>> DialManager(Network& network, const std::string& address);
 
+// Whether a manager has answered that the caller was removed.
+bool SaysRemoved(const Status& outcome);
+
 // Where connections come from, and who hears of what becomes of messages. Threading: [any].
 struct PeerParts {
   Function<Result<std::shared_ptr<Channel>>(const std::string& address) const> dial;

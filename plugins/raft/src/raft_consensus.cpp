@@ -1,8 +1,10 @@
 #include "raft_consensus.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "base/replaced_logs.h"
 #include "swarm/files.h"
 
 namespace swarm::raft {
@@ -37,8 +39,11 @@ std::shared_ptr<TransportEvents> EventsFor(const std::shared_ptr<Driver>& driver
   events->activity = [weak](RaftId id, bool active) {
     if (auto d = weak.lock()) d->ReportActivity(id, active);
   };
-  events->removed = [weak] {
-    if (auto d = weak.lock()) d->ReportRemoved();
+  events->removed = [weak](RaftId by) {
+    if (auto d = weak.lock()) d->ReportRemoved(by);
+  };
+  events->other_log = [weak](const Status& refusal) {
+    if (auto d = weak.lock()) d->ReportOtherLog(refusal);
   };
   return events;
 }
@@ -90,14 +95,44 @@ void RaftConsensus::Begin(Function<void(Status)> done) {
   if (!transport_) return driver_->Start(std::make_shared<NoTransport>(), {}, std::move(done));
   if (Status status = receiver_->Register(*around_->router); !status.ok()) return done(status);
   const bool has_log = wal::StorageExists(runtime_.files(), options_.log.storage);
-  if (has_log || options_.log.join_address.empty()) {
-    return driver_->Start(transport_, {}, [this, done = std::move(done)](Status status) mutable {
-      if (status.ok()) aside_->Post([this] { CheckMembership(); });
-      done(std::move(status));
-    });
-  }
+  const auto shared = std::make_shared<Function<void(Status)>>(std::move(done));
   join_until_ = runtime_.clock().SteadyNow() + kJoinTimeout;
-  Join(std::make_shared<Function<void(Status)>>(std::move(done)));
+  if (!has_log && !options_.log.join_address.empty()) return Join(shared);
+  if (!has_log || !options_.force_join) return Continue(shared);
+  IdentifyLog(
+      *peers_, options_.log.join_address,
+      OnAside([this, shared](const Result<LogIdentity>& there) { CompareLogs(there, shared); }));
+}
+
+void RaftConsensus::Continue(const SharedDone& done) {
+  driver_->Start(transport_, {}, [this, done](Status status) {
+    if (status.ok()) aside_->Post([this] { CheckMembership(); });
+    (*done)(std::move(status));
+  });
+}
+
+void RaftConsensus::CompareLogs(const Result<LogIdentity>& there, const SharedDone& done) {
+  // Most starts need not read the log twice.
+  if (there.ok() ? there->log_id() == 0 : !SaysRemoved(there.status())) return Continue(done);
+  const auto own = consensus::OpenMember(runtime_, options_.log, log_);
+  if (!own.ok()) return (*done)(own.status().WithContext("consensus raft"));
+  own->storage.log->Close();
+  const Result<bool> superseded = IsSuperseded(*own, there, options_.log);
+  if (!superseded.ok()) return (*done)(superseded.status());
+  if (!*superseded) return Continue(done);
+
+  // A join address that has stayed in a unit file must not take a manager from a group that works.
+  superseded_ = RaftId(own->self.raft_id());
+  std::vector<RaftMember> others;
+  for (const auto& [id, member] : own->membership.members) {
+    if (RaftId(id) != superseded_) others.push_back(member);
+  }
+  const std::size_t for_majority = std::max<std::size_t>(own->membership.voters.size() / 2, 1);
+  AreRunning(peers_, std::move(others), for_majority, OnAside([this, done](bool works) {
+               if (!works) return Join(done);
+               driver_->ReportOtherLog(OtherLog(options_.log.join_address));
+               Continue(done);
+             }));
 }
 
 // A member that cannot write its log counts for the majority all the same.
@@ -151,6 +186,16 @@ Status RaftConsensus::AskToJoin(Router* router, const std::string& manager,
 }
 
 void RaftConsensus::Joined(const JoinResponse& response, const SharedDone& done) {
+  if (superseded_ != kNobody) {
+    // It is the same group after all, and a member must never forget what it has written.
+    if (RaftId(response.raft_id()) == superseded_) {
+      joining_->End();
+      return Continue(done);
+    }
+    const auto folder = base::SetLogAside(runtime_.files(), consensus::StateFolder(options_.log));
+    if (!folder.ok()) return (*done)(folder.status().WithContext("setting the former log aside"));
+    log_.Warn("The former log of this manager was set aside", {{"folder", *folder}});
+  }
   std::vector<RaftMember> peers(response.members().begin(), response.members().end());
   RaftMember self;
   self.set_raft_id(response.raft_id());
@@ -184,9 +229,23 @@ void RaftConsensus::CheckMembership() {
   }
   const std::string manager = SomeOther();
   // Alone it leads soon.
-  if (manager.empty()) return again();
+  if (manager.empty() || (!known.empty() && driver_->table().Others().empty())) return again();
+  if (silent) return TellAddress(manager, known);
+  // A manager with another log would admit this one as a new member.
+  IdentifyLog(*peers_, manager,
+              OnAside([this, manager, known, again](const Result<LogIdentity>& there) {
+                const MemberTable& table = driver_->table();
+                const bool same = there.ok() ? there->log_id() == table.log_id() ||
+                                                   RaftId(there->caller_member_id()) == table.self()
+                                             : there.status().code() == Code::kUnimplemented;
+                same ? TellAddress(manager, known) : again();
+              }));
+}
+
+void RaftConsensus::TellAddress(const std::string& manager, const std::string& known) {
+  const auto again = [this] { Later([this] { CheckMembership(); }); };
   log_.Debug("Another manager is told where this member is",
-             {{"address", address}, {"before", known}, {"manager", manager}});
+             {{"address", options_.log.address}, {"before", known}, {"manager", manager}});
   const Status asked =
       AskToJoin(nullptr, manager, [this, known, again](const Result<JoinResponse>& response) {
         joining_->End();

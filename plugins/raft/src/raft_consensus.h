@@ -9,9 +9,11 @@
 #include "driver.h"
 #include "joining.h"
 #include "membership_service.h"
+#include "other_log.h"
 #include "profile_keeper.h"
 #include "receiver.h"
 #include "rpc_transport.h"
+#include "swarm/bind.h"
 #include "swarm/consensus.h"
 #include "swarm/network.h"
 #include "swarm/plugin.h"
@@ -59,8 +61,19 @@ class RaftConsensus final : public Instance, public Consensus {
  private:
   using SharedDone = std::shared_ptr<Function<void(Status)>>;
 
+  // [any] Returns a callback that runs `fn` on aside_, unless this member has ended.
+  template <class Fn>
+  auto OnAside(Fn fn) {
+    const std::weak_ptr<Loop> loop = aside_;
+    return Bind(loop, loop, [this, fn = std::move(fn)](const auto& outcome) {
+      if (!ended_) fn(outcome);
+    });
+  }
+
   // [aside]
   void Begin(Function<void(Status)> done);
+  void CompareLogs(const Result<LogIdentity>& there, const SharedDone& done);
+  void Continue(const SharedDone& done);
   Status CheckRoomForLog();
   void Join(const SharedDone& done);
   void Joined(const docker::swarmkit::v1::JoinResponse& response, const SharedDone& done);
@@ -68,6 +81,7 @@ class RaftConsensus final : public Instance, public Consensus {
   Status AskToJoin(Router* router, const std::string& manager,
                    Function<void(Result<docker::swarmkit::v1::JoinResponse>)> done);
   void CheckMembership();
+  void TellAddress(const std::string& manager, const std::string& known);
   // A manager to ask; empty: none is known.
   std::string SomeOther();
   void Later(Function<void()> fn);
@@ -88,12 +102,13 @@ class RaftConsensus final : public Instance, public Consensus {
   std::unique_ptr<Timer> retry_;  // on aside_, as all up to asked_
   bool ended_ = false;
   SteadyTime join_until_;
+  RaftId superseded_;  // its id in the log that it gives up by joining
   int silence_ = 0;
   std::size_t asked_ = 0;
   bool attached_ = false;
   bool stopped_ = false;
   // Waits for files, peers and the driver's end, which no other loop must. Last: ends first.
-  std::unique_ptr<Loop> aside_;
+  std::shared_ptr<Loop> aside_;
 };
 
 }  // namespace swarm::raft

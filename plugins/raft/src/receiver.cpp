@@ -5,6 +5,7 @@
 
 #include "base/encoding.h"
 #include "health_check.h"
+#include "other_log.h"
 #include "swarm/rpc_typed.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "wal/wire.h"
@@ -16,9 +17,12 @@ namespace {
 namespace pb = ::docker::swarmkit::v1;
 
 constexpr Duration kSenderDialBack = std::chrono::seconds(2);
+constexpr Duration kFormerLeaderMemory = std::chrono::minutes(1);
 // Reading a larger frame takes too long for the thread of all connections.
 constexpr std::size_t kLargeFrame = 64 << 10;
 constexpr std::ptrdiff_t kParsedAtOnce = 4 << 20;
+
+Status MemberRemoved() { return {Code::kNotFound, "raft: member was removed from the cluster"}; }
 
 // Piece by piece: the whole as messages would take several times the memory.
 bool IsStore(std::string_view store) {
@@ -39,13 +43,16 @@ bool IsStore(std::string_view store) {
 }
 
 // A snapshot that cannot be taken apart must not replace anything: some peers send such.
-Status CheckSnapshot(const Message& message) {
+Status ReadSnapshotData(Message& message) {
   if (message.type != MessageType::kSnapshot) return Status::Ok();
   if (message.snapshot->data->empty()) {
     return {Code::kInvalidArgument, "a snapshot without content"};
   }
   SWARM_ASSIGN_OR_RETURN(const consensus::SnapshotParts parts,
                          consensus::SplitSnapshot(*message.snapshot->data));
+  Snapshot snapshot = *message.snapshot;
+  snapshot.listed = VotersOf(parts.membership);
+  message.snapshot = std::make_shared<const Snapshot>(std::move(snapshot));
   if (IsStore(parts.store)) return Status::Ok();
   return {Code::kInvalidArgument, "the snapshot's part for the store is damaged; send it again"};
 }
@@ -146,7 +153,8 @@ auto ReplyWith(UnaryReply reply) {
 Receiver::Receiver(Runtime& runtime, std::shared_ptr<Driver> driver,
                    std::shared_ptr<RpcTransport> transport,
                    std::shared_ptr<MembershipService> membership)
-    : driver_(std::move(driver)),
+    : clock_(runtime.clock()),
+      driver_(std::move(driver)),
       transport_(std::move(transport)),
       membership_(std::move(membership)),
       aside_(runtime.NewLoop("raft-receiver", LoopKind::kBlocking)) {}
@@ -202,6 +210,16 @@ Status Receiver::Register(Router& router) {
                         reply(::swarm::Payload::Of(TellTiming(driver.profile(), driver.options())));
                       })));
   SWARM_RETURN_IF_ERROR(
+      add(kIdentifyLog, MakeUnaryHandler<swarmd::v1::IdentifyLogRequest>(
+                            [weak](const CallContextPtr& context, const auto&, UnaryReply reply) {
+                              auto self = weak.lock();
+                              if (!self || !context->caller()) return;
+                              auto log =
+                                  DescribeLog(self->driver_->table(), context->caller()->node_id);
+                              if (!log.ok()) return reply(log.status());
+                              reply(::swarm::Payload::Of(*std::move(log)));
+                            })));
+  SWARM_RETURN_IF_ERROR(
       add("/docker.swarmkit.v1.RaftMembership/Join",
           MakeUnaryHandler<pb::JoinRequest>([weak](const CallContextPtr& context,
                                                    const auto& request, UnaryReply reply) {
@@ -234,9 +252,9 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
                        Function<void(Status)> done) {
   const MemberTable& table = driver_->table();
   const RaftId from(wire.from());
-  if (table.IsRemoved(from)) {
-    return done(Status(Code::kNotFound, "raft: member was removed from the cluster"));
-  }
+  if (RaftId(wire.to()) != table.self() && table.log_id() != 0 && !table.IsMember(from))
+    return done(AnswerFormerGroup(wire));
+  if (table.IsRemoved(from)) return done(MemberRemoved());
   std::optional<Message> message = FromWire(std::move(wire));
   // Forwarded proposals are never taken: a leader would not know whom to tell.
   if (!message || message->type == MessageType::kProposal || message->to != table.self()) {
@@ -248,7 +266,7 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
         Status(Code::kPermissionDenied, "Permission denied: node " + context.caller()->node_id +
                                             " speaks for the raft member of node " + known_as));
   }
-  if (Status good = CheckSnapshot(*message); !good.ok()) return done(std::move(good));
+  if (Status good = ReadSnapshotData(*message); !good.ok()) return done(std::move(good));
   transport_->Heard(from);
   if (message->type == MessageType::kVote) {
     return AfterDialBack(*std::move(message), std::move(done));
@@ -256,6 +274,21 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
   driver_->ReportActivity(from, true);
   driver_->Receive(*std::move(message));
   done(Status::Ok());
+}
+
+// Before the defaults of version 3, managers that a forced new cluster has left out return by
+// themselves, as in SwarmKit. But not while they are a group that works.
+Status Receiver::AnswerFormerGroup(const raftpb::Message& wire) {
+  const MemberTable& table = driver_->table();
+  const SteadyTime now = clock_.SteadyNow();
+  if (wire.type() == raftpb::MsgHeartbeat) former_group_works_until_ = now + kFormerLeaderMemory;
+  const bool stands = wire.type() == raftpb::MsgPreVote || wire.type() == raftpb::MsgVote;
+  if (stands && driver_->defaults() < 3 && table.IsRemoved(RaftId(wire.from())) &&
+      now >= former_group_works_until_.load())
+    return MemberRemoved();
+  Status refusal = OtherLog(table.AddressOf(table.self()));
+  driver_->ReportOtherLog(refusal);
+  return refusal;
 }
 
 // A candidate that cannot be reached could win, and then lead nobody.

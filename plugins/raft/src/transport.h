@@ -22,8 +22,10 @@ struct TransportEvents {
   Function<void(RaftId, bool arrived)> snapshot;
   // It was reached, or could not be.
   Function<void(RaftId, bool active)> activity;
-  // The group says that this member was removed from it, or from the whole cluster.
-  Function<void()> removed;
+  // It says that this member was removed from the group, or from the whole cluster.
+  Function<void(RaftId)> removed;
+  // The manager at its address has refused a message, because it has another log.
+  Function<void(const Status&)> other_log;
 };
 
 // Threading: [any], one call at a time. After Stop nothing is told any more.

@@ -22,7 +22,8 @@ swarm_optimise_for_tests(raft_simulation_test swarm_raft_core_variants)
 
 # Single rules.
 swarm_add_test(raft_core_test LABEL unit
-  SOURCES group_test.cpp replication_test.cpp timing_test.cpp voting_test.cpp LINK swarm_raft_core_variants)
+  SOURCES group_test.cpp patched_snapshot_test.cpp replication_test.cpp timing_test.cpp voting_test.cpp
+  LINK swarm_raft_core_variants)
 
 # One way to one member.
 swarm_add_test(raft_transport_test LABEL unit
@@ -50,7 +51,8 @@ swarm_add_test(raft_profile_test LABEL unit
 
 # Whole groups of the plugin on virtual machines.
 swarm_add_test(raft_group_test LABEL simulation
-  SOURCES group/conformance_test.cpp group/group_rig.cpp group/group_test.cpp receiver_test.cpp
+  SOURCES group/conformance_test.cpp group/group_rig.cpp group/group_test.cpp
+          group/other_log_test.cpp group/sick_disk_test.cpp receiver_test.cpp
   LINK raft_lib swarm_core_internal swarm_consensus_conformance)
 swarm_add_test(raft_group_profile_test LABEL simulation
   SOURCES group/group_rig.cpp group/profile_test.cpp

@@ -85,6 +85,29 @@ TEST_F(ReceiverTest, LargeSnapshotsAreReadElsewhere) {
   EXPECT_THAT(stream_->outcome->message(), HasSubstr("part for the store is damaged"));
 }
 
+TEST_F(ReceiverTest, TheMembersOfASnapshotAreThoseOfItsDataAlsoAfterARestart) {
+  const RaftId self = rig_.IdOf(0);
+  consensus::Membership then;
+  for (const RaftId id : {self, RaftId(8), RaftId(9)})
+    then.members[id.value()].set_raft_id(id.value());
+  const Snapshot patched{
+      {Index(100), Term(9)}, {.voters = {self}}, MakePayload(consensus::SnapshotHead(then, 0))};
+  SnapshotPieces pieces({.type = MessageType::kSnapshot,
+                         .to = self,
+                         .from = RaftId(9),
+                         .term = Term(9),
+                         .snapshot = std::make_shared<const Snapshot>(patched)});
+  stream_->Bring(::swarm::Payload::Of(pieces.Next()));
+  stream_->Bring(std::nullopt);
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(rig_.RunUntil([this] { return rig_.raft(0).Members().size() == 3; }));
+    rig_.simulation().Settle();
+    EXPECT_FALSE(rig_.RunUntil([this] { return rig_.Leader() == 0; }, std::chrono::seconds(30)));
+    rig_.Crash(0);
+    rig_.Start(0);
+  }
+}
+
 TEST_F(ReceiverTest, LargeFramesAreParsedElsewhere) {
   stream_->Bring(::swarm::Payload::FromBytes(std::string(100'000, '\xff')));
   EXPECT_EQ(stream_->outcome, std::nullopt);

@@ -176,7 +176,7 @@ TEST_F(SingleTest, ForcedToGoOnAloneItKeepsWhatItHas) {
   ASSERT_EQ(rig_.Boot(), Status::Ok());
   EXPECT_THAT(rig_.state().Names(), ElementsAre("a", "b", "c"));
   EXPECT_EQ(rig_.consensus().Members().size(), 1U);
-  EXPECT_EQ(rig_.consensus().Members()[0].raft_id, RaftId(11));
+  EXPECT_NE(rig_.consensus().Members()[0].raft_id, RaftId(11)) << "the former group writes to that";
   rig_.Shutdown();
   rig_.setup.node.force_new_cluster = false;
   ASSERT_EQ(rig_.Boot(), Status::Ok());

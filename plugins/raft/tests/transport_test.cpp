@@ -122,7 +122,7 @@ class PeerTest : public ::testing::Test {
     parts_->events->unreachable = [this](RaftId) { ++unreachable_; };
     parts_->events->snapshot = [this](RaftId, bool arrived) { snapshots_.push_back(arrived); };
     parts_->events->activity = [this](RaftId, bool active) { active_ = active; };
-    parts_->events->removed = [this] { ++removed_; };
+    parts_->events->removed = [this](RaftId) { ++removed_; };
     parts_->clock = &machine_.runtime().clock();
     parts_->dial = [this](const std::string& address) -> Result<std::shared_ptr<Channel>> {
       dialled_.push_back(address);

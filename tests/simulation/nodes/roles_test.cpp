@@ -72,13 +72,14 @@ class RolesSimulationTest : public testing::TestWithParam<int> {
       return !node.id().empty() && node.role() == pb::WORKER && !node.has_manager_status();
     });
   }
-  Status Demote(int at) {
+  Status Demote(int at) { return SetRole(at, pb::WORKER); }
+  Status SetRole(int at, pb::NodeRole role) {
     const pb::Node node = Listed(at);
     pb::UpdateNodeRequest request;
     request.set_node_id(node.id());
     *request.mutable_node_version() = node.meta().version();
     *request.mutable_spec() = node.spec();
-    request.mutable_spec()->set_desired_role(pb::WORKER);
+    request.mutable_spec()->set_desired_role(role);
     return nodes_.Ask<pb::UpdateNodeResponse>(kM1, "UpdateNode", request).status();
   }
 
@@ -136,11 +137,45 @@ TEST_P(RolesSimulationTest, NobodyIsDemotedAtTheExpenseOfTheMajority) {
   EXPECT_THAT(nodes_.log(kM3), HasSubstr("the managers have taken this node out"));
   ASSERT_EQ(Demote(kM2), Status::Ok());
   ExpectWorker(kM2);
-  // As if it had been killed before it could delete the log.
+  // As if it had been killed before it could set the log aside.
   nodes_.PowerOff(kM2);
   ASSERT_EQ(files(kM2).CreateDirectory("/state/raft", 0700), Status::Ok());
   nodes_.PowerOn(kM2);
   ExpectWorker(kM2);
+}
+
+TEST_P(RolesSimulationTest, TheLastTwoLogsOfADemotedManagerStayAndFollowAutolock) {
+  const auto is_locked = [&](const std::string& name) {
+    const auto key =
+        ReadFile(files(kM3), "/state/replaced/" + name + "/certificates/swarm-node.key");
+    EXPECT_THAT(key.ok() ? *key : "", HasSubstr("raft-dek"));
+    return key.ok() && key->find("ENCRYPTED") != std::string::npos;
+  };
+  ASSERT_EQ(Demote(kM3), Status::Ok());
+  ExpectWorker(kM3);
+  EXPECT_FALSE(is_locked("log-1"));
+
+  const auto all =
+      nodes_.Ask<pb::ListClustersResponse>(kM1, "ListClusters", pb::ListClustersRequest());
+  pb::UpdateClusterRequest lock;
+  lock.set_cluster_id(all->clusters(0).id());
+  *lock.mutable_cluster_version() = all->clusters(0).meta().version();
+  *lock.mutable_spec() = all->clusters(0).spec();
+  lock.mutable_spec()->mutable_encryption_config()->set_auto_lock_managers(true);
+  ASSERT_EQ(nodes_.Ask<pb::UpdateClusterResponse>(kM1, "UpdateCluster", lock).status(),
+            Status::Ok());
+  for (const char* kept : {"log-1", "log-2"}) {
+    ASSERT_TRUE(Eventually([&] {
+      const auto key = ReadFile(files(kM3), "/state/certificates/swarm-node.key");
+      return key->find("ENCRYPTED") == std::string::npos && SetRole(kM3, pb::MANAGER).ok();
+    }));
+    ExpectManager(kM3);
+    ASSERT_TRUE(Eventually([&] { return Demote(kM3).ok(); }));
+    ExpectWorker(kM3);
+    EXPECT_TRUE(is_locked(kept));
+  }
+  EXPECT_TRUE(is_locked("log-3"));
+  EXPECT_THAT(*files(kM3).List("/state/replaced"), testing::ElementsAre("log-2", "log-3"));
 }
 
 // Pinned by SwarmKit: the majority is lost for good; one manager goes on with what there was, and

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "swarm/runtime.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/raft.pb.h"
 #include "wal/types.h"
@@ -23,7 +24,17 @@ struct Membership {
 
   // Takes in one log entry; only configuration changes matter. DataLoss when one is malformed.
   Status Apply(const wal::Entry& entry);
+
+  // 0 for the log that the cluster was founded with. A log that was restored or forced later has a
+  // greater id. It is stored in `removed`, which every kind of manager replicates, as a number that
+  // is too large for a member.
+  std::uint64_t log_id() const;
+  // For a log that replaces this one.
+  std::uint64_t NextLogId(WallTime now) const;
 };
+
+std::vector<RaftId> VotersOf(const Membership& membership);
+std::uint64_t NewMemberId(Random& random);
 
 // A raftpb.ConfChange. `member`: for additions, else null.
 std::string AddMemberChange(const docker::swarmkit::v1::RaftMember& member);
@@ -34,7 +45,8 @@ struct SnapshotParts {
   Membership membership;
   std::string_view store;  // a serialised StoreSnapshot, within the data
 };
-// `voters`: the data does not name them, the snapshot's position does.
+// The voters are the members that the data lists. Those of the snapshot's metadata, `voters`, count
+// only if it lists none, because some leaders write the members of a later time there.
 Result<SnapshotParts> SplitSnapshot(std::string_view data, std::span<const RaftId> voters = {});
 // All of a snapshot's data but the store's part, which follows it.
 std::string SnapshotHead(const Membership& membership, std::size_t store_size);

@@ -42,9 +42,11 @@ void ReportRepairs(const wal::Storage& storage, const Logger& log);
 Status CreateJoined(Runtime& runtime, const Options& options,
                     const docker::swarmkit::v1::RaftMember& self);
 
-// [blocking] Makes a larger group's log one of this member alone: all that the log holds is
-// committed, and the others are removed.
-Status ForceNewGroup(OpenedMember& member, RequestIds& ids);
+// [blocking] Turns the log into that of a new group with this manager alone, in which all that the
+// log holds is committed. The log and the member get new ids, so no message of the former group is
+// addressed to it. A crash leaves the former log or the new one.
+Result<OpenedMember> ForceNewGroup(Runtime& runtime, const Options& options, OpenedMember member,
+                                   const Logger& log);
 
 // Adds entries behind the last.
 class EntryWriter {

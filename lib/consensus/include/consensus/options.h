@@ -37,6 +37,8 @@ struct Options {
   SnapshotRules RulesIn(const SnapshotRules& cluster) const;
 };
 
+std::string StateFolder(const Options& options);
+
 // From a section whose schema has the keys snapshot_interval, keep_old_snapshots,
 // log_entries_for_slow_followers (each -1: absent), segment_bytes, zero_ahead_bytes and fips.
 Options ReadOptions(const Settings& settings, const NodeInfo& node);

@@ -28,8 +28,7 @@ class SavedWal final : public Provides<SavedLog> {
 
  private:
   wal::StorageOptions StorageOf(const NodeInfo& node) const;
-  Status Write(const wal::StorageOptions& options, const NodeInfo& node, const StoreImage& image,
-               const std::vector<RaftId>& former);
+  Status Write(const wal::StorageOptions& options, const NodeInfo& node, const StoreImage& image);
 
   Runtime& runtime_;
   const Logger logger_;

@@ -24,6 +24,7 @@ struct Totals {
   int elections = 0;
   int restores = 0;
   int transfers = 0;
+  int sick_disks = 0;
 };
 
 class Chaos {
@@ -55,7 +56,7 @@ class Chaos {
   void Event(Totals& totals) {
     const int at = static_cast<int>(random_.Below(static_cast<std::uint64_t>(rig_.size())));
     const int other = (at + 1) % rig_.size();
-    switch (random_.Below(12)) {
+    switch (random_.Below(13)) {
       case 0:
         if (rig_.up(at)) {
           ++totals.crashes;
@@ -78,6 +79,7 @@ class Chaos {
         break;
       case 5:
         rig_.net().HealAll();
+        HealDisks();
         break;
       case 6:
         rig_.net().SetLoss(random_.Below(3) == 0 ? 0.02 : 0.0);
@@ -88,15 +90,25 @@ class Chaos {
           static_cast<void>(rig_.raft(rig_.Leader()).TransferLeadership());
         }
         break;
+      case 8:
+        ++totals.sick_disks;
+        rig_.SetDiskDelay(at,
+                          random_.Below(2) == 0 ? 3600s : Duration(random_.Below(3'000'000'000)));
+        break;
       default:
         if (rig_.Leader() >= 0) rig_.Propose(rig_.Leader(), 1 + static_cast<int>(random_.Below(6)));
         break;
     }
   }
 
+  void HealDisks() {
+    for (int at = 0; at < rig_.size(); ++at) rig_.SetDiskDelay(at, {});
+  }
+
   // The faults end: everybody is there again, has everything, and the group works.
   void Calm() {
     rig_.NoMoreCrashes();
+    HealDisks();
     rig_.net().HealAll();
     rig_.net().SetLoss(0);
     for (int at = 0; at < rig_.size(); ++at) {
@@ -142,12 +154,13 @@ TEST(RaftChaosTest, OneHistoryWhateverHappens) {
             << totals.crashes << ", partitions " << totals.partitions << ", connections broken "
             << totals.broken << ", writes torn " << totals.torn << " and lost " << totals.lost
             << ", snapshots installed or loaded " << totals.restores << ", transfers "
-            << totals.transfers << "\n";
+            << totals.transfers << ", slow or hung disks " << totals.sick_disks << "\n";
   if (count < 10) return;
   EXPECT_GT(totals.acknowledged, count * 20);
   EXPECT_GT(totals.elections, static_cast<int>(count) * 2);
   EXPECT_GT(totals.crashes, count);
   EXPECT_GT(totals.torn, 0U);
+  EXPECT_GT(totals.sick_disks, 0);
   EXPECT_GT(totals.restores, 0);
   EXPECT_GT(totals.partitions, count);
 }

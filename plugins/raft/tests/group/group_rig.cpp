@@ -70,6 +70,11 @@ void GroupRig::Attach(int at) {
   if (listening.ok()) node.listening = *std::move(listening);
 }
 
+void GroupRig::StartToJoin(int at, int through) {
+  nodes_[Size(at)].told_to_join = true;
+  Start(at, through);
+}
+
 void GroupRig::Start(int at, int through, bool force_new) {
   Attach(at);
   Node& node = nodes_[Size(at)];
@@ -83,6 +88,8 @@ void GroupRig::Start(int at, int through, bool force_new) {
   options.log.snapshot_interval = settings_.snapshot_interval;
   options.log.log_entries_for_slow_followers = 3;
   options.log.force_new_cluster = force_new;
+  options.force_join = std::exchange(node.told_to_join, false);
+  options.conditions = &node.conditions;
   options.election_timeout = settings_.election_timeout;
   if (through >= 0) options.log.join_address = Address(through);
   const bool foreign = settings_.foreign.contains(at);
@@ -96,7 +103,8 @@ void GroupRig::Start(int at, int through, bool force_new) {
     around.router = node.filter.get();
   }
   node.state = std::make_unique<RecordingState>(node.machine->runtime());
-  node.raft = std::make_unique<RaftConsensus>(node.machine->runtime(), std::move(options), Logger(),
+  node.runtime = std::make_unique<SlowDiskRuntime>(node.machine->runtime(), node.disk_delay);
+  node.raft = std::make_unique<RaftConsensus>(*node.runtime, std::move(options), Logger(),
                                               std::move(around), [](Status) {});
   node.raft->Attach(*node.state);
   node.started = false;

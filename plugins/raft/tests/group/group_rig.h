@@ -14,6 +14,7 @@
 #include "raft_consensus.h"
 #include "rpc/router.h"
 #include "simulation/virtual_network.h"
+#include "slow_disk.h"
 #include "swarm/simulation.h"
 
 namespace swarm::raft::testing {
@@ -41,6 +42,8 @@ class GroupRig {
   // Member `at` starts on what its disk has; joins through `through` when that is nothing; or goes
   // on alone by force.
   void Start(int at, int through = -1, bool force_new = false);
+  // As with --join-addr.
+  void StartToJoin(int at, int through);
   bool Started(int at) const { return nodes_[Size(at)].started; }
   Status StartOutcome(int at) const { return nodes_[Size(at)].outcome; }
   // In order, with its hand-over; or by losing its power.
@@ -51,6 +54,11 @@ class GroupRig {
   // In the middle of its next write, which is torn.
   void CrashAtNextSync(int at);
   void NoMoreCrashes();
+  // How long each write to its log takes from now on.
+  void SetDiskDelay(int at, Duration delay) { nodes_[Size(at)].disk_delay = delay; }
+  bool Has(int at, std::string_view condition) const {
+    return nodes_[Size(at)].conditions.raised.contains(condition);
+  }
   // What encrypts the log from the next start on.
   void SetKey(int at, std::string key) { nodes_[Size(at)].key = std::move(key); }
   bool up(int at) const { return nodes_[Size(at)].raft != nullptr; }
@@ -99,8 +107,19 @@ class GroupRig {
   static std::string NodeId(int at) { return "node-" + std::to_string(at + 1); }
 
  private:
+  struct Conditions final : conditions::Registry {
+    void Set(const void*, std::string_view name, std::string message) noexcept override {
+      raised.insert(name);
+      if (message.empty()) raised.erase(name);
+    }
+    std::set<std::string_view> raised;
+  };
   struct Node {
     Machine* machine = nullptr;
+    Duration disk_delay{};
+    std::unique_ptr<SlowDiskRuntime> runtime;
+    Conditions conditions;
+    bool told_to_join = false;
     std::unique_ptr<Network> network;
     std::shared_ptr<rpc::RouterImpl> router;
     std::unique_ptr<Router> filter;

@@ -20,6 +20,7 @@ struct Counters {
   std::uint64_t conf_changes_refused = 0;
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_installed = 0;
+  std::uint64_t snapshots_patched = 0;
   std::uint64_t entries_replaced = 0;
   std::uint64_t lost = 0;
   std::uint64_t duplicated = 0;
@@ -45,7 +46,7 @@ struct Counters {
   std::uint64_t faults() const { return crashes + partitions + clock_jumps + disks_full; }
 
   using Named = std::pair<std::string_view, std::uint64_t Counters::*>;
-  static constexpr std::array<Named, 32> kAll = {{
+  static constexpr std::array<Named, 33> kAll = {{
       {"steps", &Counters::steps},
       {"acknowledged", &Counters::acknowledged},
       {"proposals_dropped", &Counters::proposals_dropped},
@@ -57,6 +58,7 @@ struct Counters {
       {"conf_changes_refused", &Counters::conf_changes_refused},
       {"snapshots_taken", &Counters::snapshots_taken},
       {"snapshots_installed", &Counters::snapshots_installed},
+      {"snapshots_patched", &Counters::snapshots_patched},
       {"entries_replaced", &Counters::entries_replaced},
       {"lost", &Counters::lost},
       {"duplicated", &Counters::duplicated},

@@ -18,6 +18,7 @@ SimMember::SimMember(MemberSettings settings, World& world, Oracle& oracle, Coun
     Snapshot first;
     first.position = {Index(1), Term(1)};
     first.conf_state.voters = settings_.voters;
+    first.listed = settings_.voters;
     first.data = MakePayload(std::to_string(oracle_.StateAt(Index(1))));
     storage_.Reset(std::make_shared<const Snapshot>(std::move(first)));
     hard_state_ = {Term(1), kNobody, Index(1)};
@@ -28,7 +29,6 @@ SimMember::SimMember(MemberSettings settings, World& world, Oracle& oracle, Coun
 
 void SimMember::Start() {
   const SnapshotRef snapshot = storage_.LatestSnapshot();
-  conf_state_ = snapshot ? snapshot->conf_state : ConfState();
   applied_ = snapshot ? snapshot->position.index : Index();
 
   Options options;
@@ -41,13 +41,17 @@ void SimMember::Start() {
   options.heartbeat_ticks = timing.heartbeat_ticks;
   options.pre_vote = timing.pre_vote;
   options.short_ties = true;  // but for those that ask first
+  // Planted faults show sooner with many elections.
+  options.election_backoff = settings_.variant.has(Fault::kNone);
   options.apply_written_only = settings_.pipelined;
   options.max_inflight_appends = 4;  // small, so that windows fill
   options.max_append_bytes = settings_.append_bytes;
   options.max_applying_bytes = 200;
   options.random = [this](std::uint64_t bound) { return dice_.Below(bound); };
+  const Snapshot saved = snapshot ? *snapshot : Snapshot();
   raft_ = std::make_unique<Raft>(std::move(options), storage_,
-                                 Saved{hard_state_, conf_state_, applied_});
+                                 Saved{hard_state_, saved.conf_state, applied_, saved.listed});
+  conf_state_ = raft_->configuration().ToState();
   oracle_.Restarted(*raft_);
 }
 
@@ -146,7 +150,8 @@ bool SimMember::HasRoomFor(const Write& write) {
 void SimMember::Tick() {
   if (raft_->role() != Role::kLeader) Hurry(true);
   // As the product does it: a new member needs a snapshot that lists it.
-  if (const SnapshotRef last = storage_.LatestSnapshot(); last && !settings_.variant.rules_2021()) {
+  if (const SnapshotRef last = storage_.LatestSnapshot();
+      last && !settings_.variant.rules_2021() && !settings_.variant.patches_snapshots()) {
     const auto listed = [&last](RaftId voter) { return last->conf_state.Lists(voter); };
     if (!std::ranges::all_of(conf_state_.voters, listed)) TakeSnapshot();
   }
@@ -263,7 +268,8 @@ void SimMember::Install(const Snapshot& snapshot) {
   const Index index = snapshot.position.index;
   if (!oracle_.Knows(index) || *snapshot.data != std::to_string(oracle_.StateAt(index)))
     oracle_.Violated("a snapshot is not the state after its last entry");
-  conf_state_ = snapshot.conf_state;
+  if (snapshot.listed != snapshot.conf_state.voters) ++counters_.snapshots_patched;
+  conf_state_ = {.voters = snapshot.listed};
   applied_ = index;
   batches_.clear();
   if (std::exchange(fast_, world_.FastAt(applied_)) != fast_) UseTiming();
@@ -303,6 +309,7 @@ void SimMember::TakeSnapshot() {
   Snapshot snapshot;
   snapshot.position = {applied_, *storage_.TermAt(applied_)};
   snapshot.conf_state = conf_state_;
+  snapshot.listed = conf_state_.voters;
   snapshot.data = MakePayload(std::to_string(oracle_.StateAt(applied_)));
   storage_.SetSnapshot(std::make_shared<const Snapshot>(std::move(snapshot)));
   const std::uint64_t keep = dice_.Below(6);

@@ -16,6 +16,7 @@ Simulation::Simulation(SimulationOptions options)
   const std::uint64_t size = dice_.Percent(60) ? 3 : 5;
   for (std::uint64_t id = 1; id <= size; ++id) voters.push_back(RaftId(id));
   for (std::uint64_t id = 1; id <= size; ++id) AddMember(voters);
+  groups_[Index(1)] = {voters.begin(), voters.end()};
 }
 
 void Simulation::AddMember(std::vector<RaftId> voters, bool foreign) {
@@ -32,6 +33,9 @@ void Simulation::AddMember(std::vector<RaftId> voters, bool foreign) {
     settings.variant = Variant::Rules2021();
     settings.pipelined = false;
   }
+  if (options_.fault == Fault::kTrustsPatchedSnapshots ||
+      (options_.fault == Fault::kNone && options_.seed % 3 == 0))
+    settings.variant.PatchSnapshots();
   World& world = *this;
   members_.push_back(
       std::make_unique<SimMember>(std::move(settings), world, oracle_, counters_, dice_));
@@ -53,7 +57,18 @@ SimulationResult Simulation::Run() {
   return {oracle_.violation(), stuck_, counters_, oracle_.trace()};
 }
 
+// Only the majorities of groups that follow one another are sure to have a member in common.
+void Simulation::CheckGroupOf(const SimMember& member) {
+  const std::vector<RaftId>& voters = member.raft().configuration().voters.incoming.ids();
+  const auto is_it = [&voters](const auto& group) {
+    return std::ranges::equal(group.second, voters);
+  };
+  if (!voters.empty() && std::ranges::none_of(groups_, is_it))
+    oracle_.Violated("a member counts its majorities in a group that never existed");
+}
+
 void Simulation::Send(Message message) {
+  if (message.type == MessageType::kAppendResponse) CheckGroupOf(*Find(message.from));
   if (!healing_ && dice_.PerMille(30)) {
     ++counters_.lost;
     Lose(message);
@@ -70,6 +85,10 @@ void Simulation::Applied(RaftId member, const Entry& entry) {
   if (const auto change = DecodeConfChange(entry); IsConfChange(entry) && change) {
     const ConfChangeStep& step = change->steps.front();
     if (step.type == ConfChangeType::kRemove) removed_.insert(step.member);
+    std::set<RaftId> group = groups_.rbegin()->second;
+    group.insert(step.member);
+    if (step.type == ConfChangeType::kRemove) group.erase(step.member);
+    groups_.emplace(entry.index, std::move(group));
   }
   if (profiles_) NoteProfile(member, entry);
   const auto at = pending_.find(entry.index);

@@ -96,6 +96,7 @@ class Simulation : private World {
   void SuspectRightly(SimMember& leader, const std::vector<SimMember*>& followers);
 
   void AddMember(std::vector<RaftId> voters, bool foreign = false);
+  void CheckGroupOf(const SimMember& member);
   void Deliver(Message message);
   void Lose(const Message& message);
   bool Reaches(RaftId from, RaftId to) const;
@@ -125,9 +126,10 @@ class Simulation : private World {
   bool healing_ = false;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<Message> network_;
-  std::map<RaftId, int> side_;  // of a partition; absent: 0
-  std::set<RaftId> removed_;    // from the group, as somebody applied it
-  std::set<RaftId> gone_;       // of these, those that have stopped for good
+  std::map<RaftId, int> side_;                // of a partition; absent: 0
+  std::set<RaftId> removed_;                  // from the group, as somebody applied it
+  std::set<RaftId> gone_;                     // of these, those that have stopped for good
+  std::map<Index, std::set<RaftId>> groups_;  // that have existed, by the entry that made them
   std::uint64_t next_write_ = 1;
   std::map<Index, Pending> pending_;  // proposals by where they should come
   // What any client was told, which everybody who asks afterwards must be told too.

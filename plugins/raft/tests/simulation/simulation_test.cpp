@@ -92,8 +92,8 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedFaultTest,
                          ::testing::Values(Fault::kCommitsEarlierTerms, Fault::kForgetsVote,
                                            Fault::kIgnoresCandidatesLog, Fault::kSaysBeforeWritten,
                                            Fault::kLeadsBeforeWritten, Fault::kChangesTogether,
-                                           Fault::kTrustsItsLeadership,
-                                           Fault::kTrustsItsSuspicion));
+                                           Fault::kTrustsItsLeadership, Fault::kTrustsItsSuspicion,
+                                           Fault::kTrustsPatchedSnapshots));
 
 // The same of the leader that keeps the group's timing profile.
 class PlantedProfileFaultTest : public ::testing::TestWithParam<ProfileFault> {};

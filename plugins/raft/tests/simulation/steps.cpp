@@ -42,7 +42,8 @@ void Simulation::StepMember(SimMember& member) {
     if (dice_.Percent(5)) member.Start();
     return;
   }
-  if (dice_.Percent(3)) member.TakeSnapshot();
+  // Only an old snapshot gets a patch that matters.
+  if (dice_.Percent(member.settings().variant.patches_snapshots() ? 1 : 3)) member.TakeSnapshot();
   if (dice_.Percent(85)) member.TakeWork();
   if (dice_.Percent(70)) member.FinishWrite();
   if (dice_.Percent(60)) member.ApplyBatch();

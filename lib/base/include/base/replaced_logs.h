@@ -1,0 +1,58 @@
+// Keeps the logs that a manager has given up, as "replaced/log-N" in its state folder. Each of
+// these folders has the log and its key file where a state folder has them.
+// Threading: [blocking].
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "swarm/files.h"
+#include "swarm/status.h"
+
+namespace swarm::base {
+
+inline constexpr std::size_t kReplacedLogsKept = 2;
+// A worker's key file is never encrypted. So a locked manager that gets a worker's certificate
+// leaves its former key file here, below the state folder, until its log is set aside.
+inline constexpr char kLockedLogKey[] = "/certificates/locked-log.key";
+
+// Moves the folder "raft" away, and returns the folder that holds it now. Deletes the oldest such
+// folder if there are too many. After an error or a crash, the call can be repeated.
+inline Result<std::string> SetLogAside(FileSystem& files, const std::string& state_dir) {
+  const std::string parent = state_dir + "/replaced";
+  const auto path = [&parent](std::uint64_t n) { return parent + "/log-" + std::to_string(n); };
+  SWARM_RETURN_IF_ERROR(files.CreateDirectory(parent, 0700));
+  SWARM_ASSIGN_OR_RETURN(const auto names, files.List(parent));
+  std::vector<std::uint64_t> numbers;
+  for (const std::string& name : names) {
+    std::uint32_t number = 0;
+    if (name.starts_with("log-"))
+      std::from_chars(name.data() + 4, name.data() + name.size(), number);
+    if (name == "log-" + std::to_string(number) && files.Exists(path(number) + "/raft"))
+      numbers.push_back(number);
+  }
+  std::ranges::sort(numbers);
+  const std::string folder = path(numbers.empty() ? 1 : numbers.back() + 1);
+  SWARM_RETURN_IF_ERROR(files.CreateDirectory(folder + "/certificates", 0700));
+
+  // In this order, because the worker's certificate may arrive just now.
+  const std::string key_name = "/certificates/swarm-node.key";
+  Result<std::string> key = ReadFile(files, state_dir + key_name);
+  if (files.Exists(state_dir + kLockedLogKey)) key = ReadFile(files, state_dir + kLockedLogKey);
+  if (!key.ok() && key.status().code() != Code::kNotFound) return key.status();
+  if (key.ok()) SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, folder + key_name, *key, 0600));
+
+  for (const std::string& made : {folder, parent, state_dir})
+    SWARM_RETURN_IF_ERROR(files.SyncDirectory(made));
+  SWARM_RETURN_IF_ERROR(files.Rename(state_dir + "/raft", folder + "/raft"));
+  for (const std::string& changed : {folder, state_dir})
+    SWARM_RETURN_IF_ERROR(files.SyncDirectory(changed));
+  for (std::size_t i = 0; i + kReplacedLogsKept <= numbers.size(); ++i)
+    static_cast<void>(files.RemoveAll(path(numbers[i])));
+  return folder;
+}
+
+}  // namespace swarm::base

@@ -1,0 +1,55 @@
+// A former manager comes back after its cluster was restored on another machine.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "etcd_servers.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+class FormerManagerTest : public testing::Test {
+ protected:
+  // The machine `name` continues the cluster of m1, which is stopped.
+  void RestoreAs(const std::string& name, const std::string& consensus) {
+    ASSERT_TRUE(cluster_.StartNode("m1"));
+    const std::string file = cluster_.folder() / "cluster.backup";
+    former().GoodCtl({"cluster", "backup", file});
+    ASSERT_TRUE(former().Stop());
+    TestNode& restored = cluster_.AddNode("m2");
+    for (TestNode* node : {&former(), &restored})
+      node->Configure("plugins:\n  " + consensus + "\n");
+    ASSERT_TRUE(restored.Start({"--restore", file, "--hostname", name}));
+  }
+  TestNode& former() { return cluster_["m1"]; }
+  bool Return() { return former().Start({"--join-addr", cluster_["m2"].address()}); }
+
+  TestCluster cluster_;
+};
+
+TEST_F(FormerManagerTest, JoinsAtAnAddressThatItHasNeverKnown) {
+  ASSERT_NO_FATAL_FAILURE(RestoreAs("m2", "consensus: {use: raft}"));
+  ASSERT_TRUE(Return());
+  EXPECT_TRUE(ManagerIs(cluster_["m2"], "m1", "REACHABLE"));
+  EXPECT_TRUE(std::filesystem::exists(former().state() + "/replaced/log-1/raft"));
+}
+
+TEST_F(FormerManagerTest, DoesNotStartIfAnotherMachineHasItsId) {
+  ASSERT_NO_FATAL_FAILURE(RestoreAs("m1", "consensus: {use: raft}"));
+  EXPECT_FALSE(Return());
+  EXPECT_THAT(former().log(), testing::HasSubstr("has taken the place of node"));
+}
+
+TEST_F(FormerManagerTest, DoesNotStartIfAnotherMachineHasItsIdInEtcd) {
+  const EtcdServers etcd;
+  ASSERT_NO_FATAL_FAILURE(RestoreAs("m1", etcd.Consensus()));
+  EXPECT_FALSE(Return());
+  EXPECT_THAT(former().log(), testing::HasSubstr("has taken the place of node"));
+  cluster_.KillNodes();
+}
+
+}  // namespace
+}  // namespace swarm::test
