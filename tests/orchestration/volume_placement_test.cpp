@@ -6,6 +6,7 @@
 #include <set>
 
 #include "claims.h"
+#include "constraint/mass_loss.h"
 #include "fakes/world.h"
 #include "plans.h"
 #include "reports.h"
@@ -238,6 +239,22 @@ TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndNamesTheWaysOut) {
   EXPECT_THAT(Notice("db", VolumeNotice::WAITING), HasSubstr("volume forget data --node n1"));
   EXPECT_EQ(Call(Forget, "data", "n1"), "");
   EXPECT_THAT(Place("db"), kElsewhere);
+}
+
+TEST_F(LocalVolumesTest, AKeptTaskIsGivenUpWithItsCopy) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  AddOnN1("cache", {"files"});
+  world_.EditNode("n1", [](pb::Node& node) {
+    node.mutable_status()->set_state(pb::NodeStatus::DOWN);
+    node.mutable_status()->set_message(std::string(constraint::kMassLossSuffix));
+  });
+  Pass();
+  EXPECT_THAT(Places("db"), testing::UnorderedElementsAre("n1", ""));
+  EXPECT_EQ(Import("data"), "");
+  EXPECT_EQ(Call(Forget, "files", "n1"), "");
+  EXPECT_THAT(Places("db"), testing::ElementsAre(kElsewhere));
+  EXPECT_THAT(Places("cache"), testing::ElementsAre(kElsewhere));
 }
 
 TEST_F(LocalVolumesTest, AnImportTakesThePlaceOfALostCopyForGood) {

@@ -101,9 +101,9 @@ Status CheckQuorumWithout(const std::string& id, const Members& members) {
         Code::kNotFound,
         "can't find manager in raft memberlist\nhint: node " + id +
             " is not among the managers: it was promoted and has not joined them yet, or a start "
-            "with --force-new-cluster left it out. Start swarmd there again, and read its log if "
-            "that does not help; or remove the node with --force and let it join anew as a "
-            "worker"};
+            "with --force-new-cluster left it out. Start swarmd there again with --join-addr of a "
+            "manager, and read its log if that does not help; or remove the node with --force and "
+            "let it join anew as a worker"};
   }
   return reachable < (members.size() - 1) / 2 + 1 ? LossOfQuorum() : Status::Ok();
 }

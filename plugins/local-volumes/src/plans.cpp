@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/eligibility.h"
+#include "constraint/mass_loss.h"
 #include "users.h"
 #include "volumes/task_mounts.h"
 
@@ -91,6 +92,18 @@ std::string InUseText(const Copy& copy, const std::vector<TaskPtr>& tasks) {
 
 std::vector<TaskPtr> UsersOf(const Reader& store, const Copy& copy) {
   return NodeUsers(store, copy.node_id()).Of(copy.volume());
+}
+
+// Their node may return, and they would go on writing to a copy that no longer counts.
+Status GiveUpKeptUsers(Transaction& tx, const Copy& copy) {
+  if (!constraint::IsInMassLoss(*NodeOf(tx, copy))) return Status::Ok();
+  for (const TaskPtr& user : UsersOf(tx, copy)) {
+    auto task = std::make_shared<Task>(*tx.GetTask(user->id));
+    if (!IsWanted(*task) || task->status.state < pb::STARTING) continue;
+    task->desired_state = pb::SHUTDOWN;
+    SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(task)));
+  }
+  return Status::Ok();
 }
 
 Status CheckUnused(const Copy& copy, const std::vector<TaskPtr>& tasks, const std::string& hint) {
@@ -264,6 +277,7 @@ Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request
 Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request) {
   SWARM_ASSIGN_OR_RETURN(Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
   SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
+  SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, copy));
   auto users = UsersOf(tx, copy);
   std::erase_if(users, [](const TaskPtr& task) { return !IsWanted(*task); });
   // A folder can be given up at any time, since it may be shared by means that we do not know.
@@ -401,6 +415,7 @@ Status Switch(Transaction& tx, const Plan& plan) {
     auto source = i < plan.sources.size() ? GetCopy(tx, NameOf(written), plan.sources[i].node_id())
                                           : std::nullopt;
     if (source) {
+      SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, *source));
       if (source->operation() == "moved") {
         SWARM_RETURN_IF_ERROR(CheckUnused(*source, UsersOf(tx, *source), kScaleHint));
       }

@@ -184,6 +184,12 @@ void Orchestrator::NoteMode(const pb::Service& service) {
 void Orchestrator::OnTask(const Event& event, const View& view) {
   const Task& task = *event.task;
   if (task.service_id.empty()) return;
+  // A standby also goes if another component has stopped the kept task, which leaves the slot
+  // empty.
+  if (task.desired_state == pb::REMOVE && event.old_task &&
+      constraint::IsStandby(*event.old_task)) {
+    return QueueReconcileAfterEvents(task.service_id);
+  }
   if (IsOfJob(task)) return OnJobTask(event, view);
   if (!IsWanted(task)) return;
   if (event.change == Change::kRemove) {
