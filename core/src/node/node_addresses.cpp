@@ -68,9 +68,13 @@ Status NodeAddresses::Save() const {
 void NodeAddresses::Load() {
   unreadable_ = {};
   for (std::size_t i = 0; i < texts_.size(); ++i) {
-    const auto text = ReadFile(files_, config_.node.state_dir + kAddressFiles[i]);
+    const std::string path = config_.node.state_dir + kAddressFiles[i];
+    const auto text = ReadFile(files_, path);
     texts_[i] = text.ok() ? text->substr(0, text->find('\n')) : "";
-    if (!text.ok() && text.status().code() != Code::kNotFound) unreadable_ = text.status();
+    if (text.ok() || text.status().code() == Code::kNotFound) continue;
+    unreadable_ = {Code::kUnavailable, "its addresses cannot be read: " + text.status().message() +
+                                           "\nhint: make " + path +
+                                           " a readable file and restart swarmd"};
   }
   if (texts_[kListen].empty() || texts_[kConfigured] == config_.listen.remote) return;
   const auto configured = base::HostPort::Split(config_.listen.remote);
@@ -97,7 +101,7 @@ std::string NodeAddresses::Resolve(Slot slot) const {
 }
 
 Status NodeAddresses::CheckPresent(bool manager) const {
-  if (!unreadable_.ok()) return unreadable_.WithContext("this node's addresses cannot be read");
+  if (!unreadable_.ok()) return unreadable_;
   const auto missing = [](const std::string& what, const std::string& cure) {
     return Status(Code::kUnavailable,
                   "the " + what +

@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstring>
+#include <fstream>
 #include <utility>
 
 #include "base/child_process.h"
@@ -16,8 +18,18 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr int kMillisecondsToEnd = 5000;
+constexpr std::chrono::minutes kLongestStart{1};
 
 }  // namespace
+
+std::string ProcessStatus(pid_t process, const std::string& field) {
+  const std::string prefix = field + ":\t";
+  std::ifstream status("/proc/" + std::to_string(process) + "/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with(prefix)) return line.substr(prefix.size());
+  }
+  return "";
+}
 
 std::string ReadShortText(int file) {
   std::string text(1024, '\0');
@@ -35,7 +47,8 @@ Result<std::string> RunHelper(std::vector<std::string> command, int input) {
   if (child < 0) {
     return Status(Code::kFailedPrecondition, "cannot run " + program + ": " + std::strerror(errno));
   }
-  base::WaitForChild(child);
+  if (!base::WaitForChild(child, kLongestStart))
+    return Status(Code::kUnavailable, program + " did not start within a minute");
   return ReadShortText(words.get());
 }
 

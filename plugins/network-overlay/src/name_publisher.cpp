@@ -23,6 +23,8 @@ constexpr const char* kNameProgram = "swarm-names";
 // Shorter than the timeouts of resolvers, so that they do not notice a killed helper.
 constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
 constexpr int kMostUnanswered = 4;
+// A helper that wants a processor may also be in an endless loop.
+constexpr int kMostUnansweredIfRunnable = 30;
 constexpr int kLastChanceMilliseconds = 2000;
 
 // `call` is bind or connect. An abstract address belongs to its network namespace, so only who can
@@ -36,9 +38,12 @@ base::Fd HandoverSocket(const std::string& address, decltype(&connect) call) {
   return out;
 }
 
+base::Fd OpenHelpersLock(const std::string& state_dir) {
+  return base::Fd(open((state_dir + "/lock").c_str(), O_RDWR | O_CLOEXEC));
+}
+
 void EndNameHelpers(const std::string& state_dir) {
-  const base::Fd lock(open((state_dir + "/lock").c_str(), O_RDWR | O_CLOEXEC));
-  EndHelpers(lock.get(), LockPart::kNames);
+  EndHelpers(OpenHelpersLock(state_dir).get(), LockPart::kNames);
 }
 
 }  // namespace
@@ -196,11 +201,15 @@ bool NamePublisher::SendSync() {
 
 // The thread that answers the tasks answers this too. A healthy helper is not waited for.
 bool NamePublisher::Ping() {
-  if (unanswered_ >= kMostUnanswered) {
+  const bool slow =
+      unanswered_ >= kMostUnanswered &&
+      IsRunnable(LockedBy(OpenHelpersLock(options_.state_dir).get(), LockPart::kNames));
+  const int most = slow ? kMostUnansweredIfRunnable : kMostUnanswered;
+  if (unanswered_ >= most) {
     pollfd answer{channel_.get(), POLLIN, 0};
     TEMP_FAILURE_RETRY(poll(&answer, 1, kLastChanceMilliseconds));
   }
-  return ReadReplies(false) && unanswered_ < kMostUnanswered && SendSync();
+  return ReadReplies(false) && unanswered_ < most && SendSync();
 }
 
 Status NamePublisher::Start() {

@@ -11,7 +11,6 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -26,15 +25,6 @@ namespace {
 constexpr std::chrono::seconds kHelperCleans{2};
 constexpr std::chrono::milliseconds kWait{10};
 constexpr int kSilentChecksUntilHung = 4;
-
-// The helper of each release wakes every two seconds, and the kernel counts that. Empty: unknown.
-std::string WakeupsOf(pid_t helper) {
-  std::ifstream status("/proc/" + std::to_string(helper) + "/status");
-  for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("voluntary_ctxt_switches:")) return line;
-  }
-  return "";
-}
 
 std::string WhyNot() { return std::string(": ") + std::strerror(errno); }
 
@@ -106,7 +96,10 @@ Status SwitchHolder::Start(const std::string& program, const links::NetworkNames
 }
 
 bool SwitchHolder::EndIfHung() {
-  const std::string now = WakeupsOf(LockedBy(lock_.get(), LockPart::kHolder));
+  const pid_t helper = LockedBy(lock_.get(), LockPart::kHolder);
+  if (IsRunnable(helper)) return false;
+  // The helper of each release wakes every two seconds, and the kernel counts that.
+  const std::string now = ProcessStatus(helper, "voluntary_ctxt_switches");
   const bool silent = std::exchange(wakeups_, now) == now && !now.empty();
   silent_checks_ = silent ? silent_checks_ + 1 : 0;
   // Only once, because a process that waits for a disk ends when that answers.

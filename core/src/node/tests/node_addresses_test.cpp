@@ -119,6 +119,26 @@ TEST_F(NodeAddressesTest, WhatIsMissingIsNamedAndNotReplacedByADefault) {
   EXPECT_THAT(addresses.CheckPresent(true).message(), HasSubstr("of listen.remote"));
 }
 
+TEST_F(NodeAddressesTest, AnUnreadableFileIsNamed) {
+  ASSERT_EQ(files().CreateDirectory("/state/listen-address", 0700), Status::Ok());
+  NodeAddresses addresses(files(), config_, {});
+  addresses.Load();
+  EXPECT_THAT(addresses.CheckPresent(true).message(), HasSubstr("make /state/listen-address"));
+}
+
+TEST_F(NodeAddressesTest, ADataPathThatIsGoneIsReplacedInItsFile) {
+  for (const char* file : {kAddressFiles[2], kAddressFiles.back()})
+    ASSERT_TRUE(
+        WriteFileAtomically(files(), std::string("/state") + file, "203.0.113.9", 0600).ok());
+  NodeAddresses addresses(files(), config_, {});
+  addresses.Load();
+  EXPECT_THAT(addresses.CheckPresent(false).message(), HasSubstr("/state/data-path-address"));
+  ASSERT_TRUE(WriteFileAtomically(files(), "/state/data-path-address", "lo\n", 0600).ok());
+  addresses.Load();
+  EXPECT_EQ(addresses.CheckPresent(false), Status::Ok());
+  EXPECT_EQ(addresses.data_path(), "127.0.0.1");
+}
+
 TEST_F(NodeAddressesTest, WithVersion3AnotherPortDoesNotWidenTheAddress) {
   config_.version = 3;
   NodeAddresses addresses(files(), config_, {});
