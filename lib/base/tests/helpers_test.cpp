@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 
@@ -9,6 +10,7 @@
 #include "base/child_process.h"
 #include "base/encoding.h"
 #include "base/fair_queue.h"
+#include "base/hang_detector.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
@@ -18,6 +20,12 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
+
+TEST(HangDetectorTest, AThreadThatNeverSleepsWorks) {
+  HangDetector detector;
+  for (int look = 0; look < 3 * HangDetector::kLooks; ++look)
+    EXPECT_EQ(detector.Look({gettid()}), HangDetector::Verdict::kWorking);
+}
 
 // Returns the items of the next turns. Each takes as much work as it is large.
 std::string TakeTurns(FairQueue<char>& queue, int turns) {

@@ -26,7 +26,7 @@ constexpr std::size_t kLongestHelperOutput = 16 << 20;
 std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
   constexpr int kMillisecondsBetweenLooks = 5000;
   using base::HangDetector;
-  HangDetector detector(HangDetector::Progress::kAnyWork);
+  HangDetector detector;
   std::string text;
   while (text.size() < kLongestHelperOutput && !*hung) {
     pollfd readable{from, POLLIN, 0};

@@ -172,16 +172,13 @@ void ProcessCore::RemoveDesertedGroups() {
   });
 }
 
-// The tasks of which anything is on this machine, but that have had no controller since the last
+// The tasks that have files on this machine, but that have had no controller since the last
 // call.
 std::set<std::string> ProcessCore::FindUnclaimed() {
   std::set<std::string> out;
   for (const std::string& parent : task_parents_) {
     if (const auto names = files_.List(parent); names.ok())
       out.insert(names->begin(), names->end());
-  }
-  for (const std::string& name : rules_.groups.Names(rules_.group_suffix)) {
-    out.insert(name.substr(0, name.size() - rules_.group_suffix.size()));
   }
   const std::lock_guard lock(mutex_);
   std::erase_if(out, [this](const std::string& id) {
@@ -198,6 +195,11 @@ void ProcessCore::SweepOrphans() {
   for (const std::string& task_id : FindUnclaimed()) {
     logger_.Warn("Removing a task that nobody knows", {{"task.id", task_id}});
     SweepOrphan(task_id);
+  }
+  // Only empty groups go: a node in another mount namespace may have the same suffix.
+  for (const std::string& name : rules_.groups.Names(rules_.group_suffix)) {
+    if (files_.Exists(FolderOf(name.substr(0, name.size() - rules_.group_suffix.size())))) continue;
+    for (const PlanGroup& group : rules_.groups.All(name)) (void)rmdir(group.folder.c_str());
   }
 }
 

@@ -19,14 +19,13 @@ Watchdog::Watchdog(Loop& loop, Logger logger, Duration timeout, conditions::Regi
       condition_(std::in_place, registry, conditions::kHelperHung) {}
 
 std::shared_ptr<const WatchedHelper> Watchdog::WatchStart(std::string task_id, pid_t launcher) {
-  return Add({std::move(task_id), HangDetector(HangDetector::Progress::kAnyWork), launcher});
+  return Add({std::move(task_id), HangDetector(), launcher});
 }
 
 std::shared_ptr<const WatchedHelper> Watchdog::WatchSupervisor(std::string task_id,
                                                                ProcessRecord record,
                                                                int stop_signal, Duration grace) {
-  return Add({std::move(task_id), HangDetector(HangDetector::Progress::kWakeUps), 0,
-              std::move(record), stop_signal, grace});
+  return Add({std::move(task_id), HangDetector(), 0, std::move(record), stop_signal, grace});
 }
 
 void Watchdog::Stop() {

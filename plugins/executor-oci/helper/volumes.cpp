@@ -125,11 +125,17 @@ std::string FileBeside(const PlanMount& volume, const char* ending) {
          volume.source.substr(volume.source.rfind('/') + 1) + ending;
 }
 
-// Containers that start together wait for the first.
+// Containers that start together wait for the first. They poll, because the watchdog ends a start
+// that sleeps for long.
 std::string LockVolume(const PlanMount& volume, base::Fd* lock) {
   const std::string path = FileBeside(volume, ".lock");
   lock->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  return *lock && flock(lock->get(), LOCK_EX) == 0 ? "" : WithErrno("cannot lock " + path);
+  while (*lock) {
+    if (flock(lock->get(), LOCK_EX | LOCK_NB) == 0) return {};
+    if (errno != EWOULDBLOCK) break;
+    usleep(50'000);
+  }
+  return WithErrno("cannot lock " + path);
 }
 
 // If the marker came back after a crash, the next copy would overwrite the user's data.

@@ -64,6 +64,23 @@ TEST_F(SpreadTest, FromTheFullestToTheEmptiest) {
   EXPECT_EQ(Next("web"), "a>c");
 }
 
+TEST_F(SpreadTest, NotToANodeThatIsShortOfSpace) {
+  for (const char* node : {"a", "b"}) AddNode(node);
+  world_.AddService("web", 4);
+  AddTasks("web", "a", 4);
+  const auto with = [this](const std::string& condition) {
+    world_.EditNode("b", [&](pb::Node& node) {
+      auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+      labels.clear();
+      labels["swarm.condition." + condition] = "why";
+    });
+    return Next("web");
+  };
+  EXPECT_EQ(with("low-disk-space"), "");
+  EXPECT_EQ(with("disk-full"), "");
+  EXPECT_EQ(with("disk-slow"), "a>b");
+}
+
 TEST_F(SpreadTest, OneMoreIsEven) {
   for (const char* node : {"a", "b"}) AddNode(node);
   world_.AddService("web", 3);

@@ -19,23 +19,16 @@ class HangDetector {
   // Looks count and time does not, so that a machine that was suspended blames nobody.
   static constexpr int kLooks = 6;
 
-  enum class Progress : unsigned char {
-    kWakeUps,  // for a program that serves events, so an endless loop is a hang
-    kAnyWork,
-  };
   enum class Verdict : unsigned char {
     kWorking,
     kResumed,  // a signal had stopped it, and it has now got SIGCONT
     kBlocked,  // it has waited for a disk during kLooks looks; killing it would not help
-    kHung,     // it has made no progress during kLooks looks
+    kHung,     // it has slept without waking up during kLooks looks
   };
-
-  explicit HangDetector(Progress progress) : progress_(progress) {}
 
   Verdict Look(const std::vector<pid_t>& threads);
 
  private:
-  Progress progress_;
   std::uint64_t wake_ups_ = 0;
   int idle_looks_ = 0;
   bool blocked_ = false;
