@@ -111,6 +111,7 @@ ALL = (
     Stage("upgrade", "a cluster is upgraded from the previous release",
           (RELEASE, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
           with_release("upgrade")),
+    Stage("faults", "the default product under each kind of fault", (PROGRAMS,), of_dev("faults")),
     Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart")),
     Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
           (Selection("fuzz", frozenset(["fuzzer"])),)),
