@@ -106,17 +106,17 @@ void Overlay::StartExchange() {
 // Managers may see a node with several interfaces at any of them, so it keeps an address that it
 // still has. At a new address it is a new member, and all its records are new.
 void Overlay::FollowAddress() {
-  const bool moved = wanted_address_ != address_ && !IsLoopback(wanted_address_) &&
-                     (IsLoopback(address_) || InterfaceWith(address_).empty());
+  const bool named = data_path_ == address_;
+  bool moved = wanted_address_ != address_ && !IsLoopback(wanted_address_) &&
+               (IsLoopback(address_) || InterfaceWith(address_).empty());
+  // An address that the operator has named stays on its interface, also while a VPN is down.
+  if (moved && named)
+    moved = saved_.LastInterface(kForTunnels, address_, "") == InterfaceWith(wanted_address_);
   if (!moved && FindPrivateAddresses() == private_) return;
   if (moved) {
     parts_.log.Info("This node's address has changed, and its networks follow",
                     {{"old", address_}, {"new", wanted_address_}});
-    // A data path that the operator has named stays on its interface.
-    if (data_path_ == address_ &&
-        saved_.LastInterface(kForTunnels, address_, "") == InterfaceWith(wanted_address_)) {
-      data_path_ = wanted_address_;
-    }
+    if (named) data_path_ = wanted_address_;
     address_ = wanted_address_;
   }
   exchange_.reset();
