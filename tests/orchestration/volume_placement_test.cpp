@@ -195,6 +195,25 @@ TEST_F(LocalVolumesTest, AnUpdateStaysOnABusyNodeThatItsPredecessorFills) {
   }
 }
 
+TEST_F(LocalVolumesTest, ATaskWaitsForRoomOnTheDiskThatHasItsData) {
+  Start(2);
+  AddOnN1("db", {"data"});
+  const auto raise = [this](const std::string& condition) {
+    world_.EditNode("n1", [&](pb::Node& node) {
+      auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+      labels.erase("swarm.condition.disk-full");
+      labels["swarm.condition." + condition] = "no room";
+    });
+    Pass();
+  };
+  raise("disk-full");
+  Update("db", Force);
+  EXPECT_EQ(Place("db"), "");
+  EXPECT_THAT(Error("db"), HasSubstr("on n1, no room"));
+  raise("low-disk-space");
+  EXPECT_EQ(Place("db"), "n1");
+}
+
 TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndSaySo) {
   Start(2);
   AddOnN1("db", {"data"});
