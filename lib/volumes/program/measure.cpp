@@ -1,6 +1,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -16,6 +17,7 @@ namespace swarm::volumes::program {
 namespace {
 
 constexpr int kDeepestFolder = 1000;
+constexpr std::uint64_t kEntriesPerAlarm = 64;
 
 struct Totals {
   std::uint64_t disk_bytes = 0;
@@ -42,7 +44,7 @@ int AddFolder(int parent, const char* name, int depth, Totals* totals) {
       return errno;
     }
     if (S_ISSOCK(info.st_mode)) continue;
-    ++totals->entries;
+    if (++totals->entries % kEntriesPerAlarm == 0) alarm(kIdleSeconds);
     // Each hard link counts for its share, which needs no table of the files seen.
     const std::uint64_t links = S_ISDIR(info.st_mode) ? 1 : std::max<nlink_t>(info.st_nlink, 1);
     totals->disk_bytes += static_cast<std::uint64_t>(info.st_blocks) * S_BLKSIZE / links;
@@ -56,6 +58,7 @@ int AddFolder(int parent, const char* name, int depth, Totals* totals) {
 
 void MeasureFolders() {
   for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
+    alarm(kIdleSeconds);
     Totals totals;
     const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals);
     const std::string line =

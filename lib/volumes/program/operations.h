@@ -7,6 +7,10 @@
 
 namespace swarm::volumes::program {
 
+// `measure` and `note` end by SIGALRM after this time without progress, so that later work gets a
+// new process. Exports and imports have the timeouts of their streams.
+inline constexpr unsigned kIdleSeconds = 120;
+
 // Sends the outcome to swarmd and exits.
 [[noreturn]] void Exit(Code code, const std::string& why = "");
 // The outcome of an action, such as "read /x", that has failed with the number `error`.

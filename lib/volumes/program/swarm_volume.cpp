@@ -80,6 +80,7 @@ void AppendRecords(const std::filesystem::path& list, std::span<const std::strin
   } else if (operation == "sweep" && arguments.size() == 1) {
     Sweep(arguments[0]);
   } else if (operation == "note" && !arguments.empty()) {
+    alarm(kIdleSeconds);
     AppendRecords(arguments[0], arguments.subspan(1));
   } else {
     Exit(Code::kUnimplemented, "swarm-volume is of another release than swarmd; restart swarmd");
