@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/replaced_logs.h"
 #include "node/node_addresses.h"
 
 namespace swarm::node {
@@ -17,6 +18,19 @@ Status RemoveAgentState(FileSystem& files, const std::string& folder) {
     if (name != "volumes") SWARM_RETURN_IF_ERROR(files.RemoveAll(prefix + name));
   }
   return files.SyncDirectory(folder);
+}
+
+Status MarkAsLeft(FileSystem& files, const std::string& replaced) {
+  if (replaced.empty()) return {};
+  SWARM_ASSIGN_OR_RETURN(const auto names, files.List(replaced));
+  const std::string prefix = replaced + "/";
+  for (const std::string& name : names) {
+    const std::string folder = prefix + name;
+    if (files.Exists(folder + "/certificates") && !files.Exists(folder + base::kFormerClusterMark))
+      SWARM_RETURN_IF_ERROR(
+          WriteFileAtomically(files, folder + base::kFormerClusterMark, "", 0600));
+  }
+  return {};
 }
 
 }  // namespace
@@ -35,14 +49,25 @@ bool Departure::HasCluster() const {
          files_.Exists(state_dir_ + "/state.json");
 }
 
+std::string Departure::KeptLogs() const {
+  const std::string folder = state_dir_ + "/replaced";
+  const auto names = files_.List(folder);
+  return names.ok() && !names->empty() ? folder : "";
+}
+
 Status Departure::Leave(const std::string& join_address) {
   // First, so that a crash leaves no half of a member that comes back.
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
-  SWARM_RETURN_IF_ERROR(RemoveAgentState(files_, state_dir_ + "/worker"));
+  // If an operator has removed the membership by hand, the tasks still run. The next agent needs
+  // their records to stop them.
+  if (HasCluster()) SWARM_RETURN_IF_ERROR(RemoveAgentState(files_, state_dir_ + "/worker"));
   // The nodes that this one hosts are in "engines", with their keys.
-  for (const char* part : {"/certificates", "/raft", "/engines", "/replaced", "/state.json"}) {
+  for (const char* part : {"/engines", "/state.json"})
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
-  }
+  if (files_.Exists(state_dir_ + "/raft"))
+    SWARM_RETURN_IF_ERROR(base::SetLogAside(files_, state_dir_).status());
+  SWARM_RETURN_IF_ERROR(MarkAsLeft(files_, KeptLogs()));
+  SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + "/certificates"));
   for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));
   return files_.SyncDirectory(state_dir_);
 }

@@ -21,8 +21,10 @@ class SWARM_EXPORT Departure {
   Result<std::optional<std::string>> Read() const;
   // Whether the state folder has anything of a cluster.
   bool HasCluster() const;
-  // Removes all that the node has of its cluster. Begun, it is carried on by the next call, also
-  // after a crash.
+  // The folder with the logs that were set aside, or "" if there are none.
+  std::string KeptLogs() const;
+  // Sets a manager's log aside, and removes all else that the node has of its cluster. Begun, it is
+  // carried on by the next call, also after a crash.
   Status Leave(const std::string& join_address);
   // The node enters a cluster.
   Status Forget();

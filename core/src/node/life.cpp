@@ -272,6 +272,13 @@ void Node::Life::ShutDown(const Status& why) {
     if (state_.departs) {
       // The record stays for the next start: a join or a renewal may still write a certificate.
       const Status left = departure_.Leave(configured_address_);
+      if (const std::string kept = departure_.KeptLogs(); !kept.empty()) {
+        service_.SetKeptLogs(kept);
+        logger_.Warn(
+            "this node keeps a manager's log, with its cluster's keys and secrets: delete the "
+            "folder when you no longer need it",
+            {{"folder", kept}});
+      }
       if (setup_.on_left) setup_.on_left();
       OnMembership({MembershipEvent::kDeparted, left});
     }

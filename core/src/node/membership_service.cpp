@@ -123,25 +123,25 @@ Status MembershipService::Leave(bool force, UnaryReply& reply) {
   if (!force && (standing == Standing::kManager || standing == Standing::kLocked)) {
     return {Code::kFailedPrecondition,
             "this node is a manager\nhint: demote it first with `swarmctl node demote NODE`, or "
-            "run `swarmctl leave --force`. The last manager takes the cluster's services, secrets "
-            "and all other data with it"};
+            "run `swarmctl leave --force`. When the last manager leaves, the cluster ends"};
   }
   membership_.Submit({MembershipRequest::kStepDown,
-                      [this, done = Respond(std::move(reply))](const Status& status) mutable {
+                      [this, done = Respond(std::move(reply), true)](const Status& status) mutable {
                         if (!status.ok()) return done(status);
                         membership_.Leave(std::move(done));
                       }});
   return {};
 }
 
-Function<void(Status)> MembershipService::Respond(UnaryReply reply) {
-  return [this, reply = std::move(reply)](const Status& status) mutable {
+Function<void(Status)> MembershipService::Respond(UnaryReply reply, bool leaves) {
+  return [this, leaves, reply = std::move(reply)](const Status& status) mutable {
     if (!status.ok()) return reply(status);
     const Membership::Now now = membership_.Look();
     swarmd::v1::MembershipResponse response;
     response.set_state(StateOnWire(now.standing));
     response.set_node_id(now.node_id);
     response.set_ready(ready_ && !stopping_);
+    if (leaves) response.set_kept_logs(kept_logs_);
     reply(Payload::Of(std::move(response)));
   };
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <string>
 #include <string_view>
 
 #include "node/own_membership.h"
@@ -24,6 +25,8 @@ class MembershipService final : public CallTarget {
   bool ready() const { return ready_; }
   // The node stops, so its loop takes no more requests.
   void SetStopping() { stopping_ = true; }
+  // [loop] The node's, before it answers a request to leave.
+  void SetKeptLogs(const std::string& folder) { kept_logs_ = folder; }
 
  private:
   void ServeStream(const ServerStreamPtr& stream);
@@ -31,12 +34,13 @@ class MembershipService final : public CallTarget {
   Status Serve(std::string_view method, const Payload& request, UnaryReply& reply);
   Status Leave(bool force, UnaryReply& reply);
   // Replies with the error, or with the node's state at that time.
-  Function<void(Status)> Respond(UnaryReply reply);
+  Function<void(Status)> Respond(UnaryReply reply, bool leaves = false);
 
   OwnMembership& membership_;
   CallTarget& table_;
   std::atomic<bool> ready_ = false;
   std::atomic<bool> stopping_ = false;
+  std::string kept_logs_;
 };
 
 }  // namespace swarm::node

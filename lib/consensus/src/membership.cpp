@@ -44,6 +44,8 @@ Status Membership::Apply(const wal::Entry& entry) {
       voters.insert(id);
       [[fallthrough]];
     case raftpb::ConfChangeUpdateNode:
+      // A snapshot's members are its voters, so a late update must not bring one back.
+      if (!voters.contains(id)) break;
       if (docker::swarmkit::v1::RaftMember member; member.ParseFromString(change.context())) {
         members[id] = std::move(member);
       }

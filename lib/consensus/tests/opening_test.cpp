@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "etcd/raftpb.pb.h"
 #include "swarm/simulation.h"
 
 namespace swarm::consensus {
@@ -85,6 +86,20 @@ TEST_F(OpeningTest, AnUnencryptedLogDoesNotMatterBesideTheEncryptedOne) {
   const Result<OpenedMember> opened = Open();
   ASSERT_TRUE(opened.ok()) << opened.status();
   EXPECT_EQ(opened->last, Index(1));
+}
+
+TEST(GroupMembershipTest, AnUpdateAfterTheRemovalMakesNoVoter) {
+  Membership group;
+  raftpb::ConfChange change;
+  change.set_node_id(7);
+  for (const auto type :
+       {raftpb::ConfChangeAddNode, raftpb::ConfChangeRemoveNode, raftpb::ConfChangeUpdateNode}) {
+    change.set_type(type);
+    ASSERT_EQ(
+        group.Apply({Term(1), Index(1), wal::EntryType::kConfChange, change.SerializeAsString()}),
+        Status::Ok());
+  }
+  EXPECT_THAT(SplitSnapshot(SnapshotHead(group, 0))->membership.voters, IsEmpty());
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ void KeyStore::ResealReplaced(const std::string& old_kek, const Kek& next) {
   if (!names.ok()) return;
   for (const std::string& name : *names) {
     KeyStore replaced(runtime_, state_dir_ + "/replaced/" + name);
+    if (runtime_.files().Exists(replaced.state_dir_ + base::kFormerClusterMark)) continue;
     const Result<pki::KeyFile> file = replaced.Read(old_kek);
     if (!file.ok()) continue;
     const std::string used = file->encrypted ? old_kek : std::string();

@@ -20,6 +20,8 @@ constexpr std::int64_t kStuckMs = 30'000;
 constexpr Duration kStuckPause = std::chrono::minutes(1);
 // A leader's write may take so many election timeouts, and so many times what the others need.
 constexpr int kStallFactor = 3;
+// A busy disk has shorter pauses, however short the election timeout is.
+constexpr Duration kShortestStall = std::chrono::seconds(3);
 // A follower whose write hangs for longer takes no more entries, which would only fill its memory.
 constexpr Duration kLongestBacklog = std::chrono::minutes(1);
 constexpr Duration kOtherLogPause = std::chrono::minutes(5);
@@ -176,7 +178,8 @@ void Driver::LeaveIfDiskStalls() {
   if (log.committed() < unwritten_->index) unwritten_->others_took = unwritten_->age;
   const Duration waited = unwritten_->age * timing_.tick();
   const Duration usual = options_.election_timeout + unwritten_->others_took * timing_.tick();
-  if (waited < kStallFactor * usual || core_->transferee() != kNobody) return;
+  if (waited < std::max(kStallFactor * usual, kShortestStall) || core_->transferee() != kNobody)
+    return;
   const std::optional<RaftId> heir = Heir();
   if (!heir) return;
   unwritten_.reset();

@@ -85,7 +85,8 @@ void MemberDisk::Open(ReplicatedState& state, Opened done) {
 void MemberDisk::OpenFolder(Opened done) {
   Result<consensus::OpenedMember> opened = consensus::OpenMember(runtime_, options_, log_);
   // Also if it is alone, because the folder may be an old copy whose group has grown since.
-  if (opened.ok() && options_.force_new_cluster && !options_.founder)
+  // A node that has the root's key in a file counts as a founder at every start.
+  if (opened.ok() && options_.force_new_cluster && (!options_.founder || !opened->alone()))
     opened = consensus::ForceNewGroup(runtime_, options_, *std::move(opened), log_);
   if (opened.ok()) {
     wal_ = std::move(opened->storage.log);

@@ -227,8 +227,13 @@ Status Leave(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool has_agent = before.state() == State::WORKER || before.state() == State::MANAGER;
   const auto data = has_agent ? DataOnThisNode(run) : std::vector<LocalVolume>();
-  SWARM_RETURN_IF_ERROR(Change(run, "LeaveCluster", std::move(request)).status());
+  SWARM_ASSIGN_OR_RETURN(const State after, Change(run, "LeaveCluster", std::move(request)));
   run.out += "This node has left its cluster.\n";
+  if (!after.kept_logs().empty()) {
+    run.err += "Warning: the log that this node had as a manager stays in " + after.kept_logs() +
+               ". It holds the cluster's keys and secrets: delete that folder when you no longer "
+               "need it\n";
+  }
   WarnOfDataAfterLeave(run, data);
   // A locked manager runs no agent.
   if (before.state() == State::LOCKED) {
@@ -315,16 +320,18 @@ Command JoinClusterCommand() {
 }
 
 Command LeaveCommand() {
-  return {"leave",
-          {},
-          "",
-          "Take this node out of its cluster",
-          {{"force", 'f', FlagKind::kBool, "", "Leave even if this node is a manager"}},
-          {},
-          Leave,
-          Completes::kNothing,
-          "The node removes its tasks and all that it has of the cluster. The cluster lists it as\n"
-          "down until `swarmctl node remove` removes it there. Its volumes stay on the machine."};
+  return {
+      "leave",
+      {},
+      "",
+      "Take this node out of its cluster",
+      {{"force", 'f', FlagKind::kBool, "", "Leave even if this node is a manager"}},
+      {},
+      Leave,
+      Completes::kNothing,
+      "The node removes its tasks and its certificates. The cluster lists it as\n"
+      "down until `swarmctl node remove` removes it there. Its volumes stay on the machine.\n"
+      "So does a manager's log, with the cluster's secrets, in `replaced` in the state folder."};
 }
 
 Command UnlockCommand() {

@@ -1,4 +1,4 @@
-// A node that has left its cluster keeps nothing of it, whenever the power fails.
+// A node that has left its cluster keeps only a manager's log, whenever the power fails.
 #include "node/departure.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,8 @@ class DepartureTest : public testing::Test {
     for (const char* folder : {"/state", "/state/certificates", "/state/raft"}) {
       EXPECT_TRUE(files().CreateDirectory(folder, 0700).ok());
     }
-    for (const char* file : {"/state/certificates/node.key", "/state/raft/log", "/state/mine"}) {
+    for (const char* file :
+         {"/state/certificates/swarm-node.key", "/state/raft/log", "/state/mine"}) {
       EXPECT_TRUE(WriteFileAtomically(files(), file, "x", 0600).ok());
     }
   }
@@ -37,6 +38,25 @@ TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
   ASSERT_EQ(departure().Forget(), Status::Ok());
   machine_.Crash();
   EXPECT_EQ(*departure().Read(), std::nullopt);
+}
+
+TEST_F(DepartureTest, SetsTheLogAsideWithItsKey) {
+  EXPECT_EQ(departure().KeptLogs(), "");
+  // The next start and the next join repeat it.
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_EQ(departure().Leave(""), Status::Ok());
+    machine_.Crash();
+    for (const char* file : {"raft/log", "certificates/swarm-node.key", "former-cluster"})
+      EXPECT_TRUE(files().Exists(departure().KeptLogs() + "/log-1/" + file)) << file;
+  }
+}
+
+TEST_F(DepartureTest, KeepsTheRecordsOfTasksIfTheMembershipWasRemovedByHand) {
+  ASSERT_TRUE(files().CreateDirectory("/state/worker", 0700).ok());
+  for (const char* folder : {"/state/certificates", "/state/raft"})
+    ASSERT_TRUE(files().RemoveAll(folder).ok());
+  ASSERT_EQ(departure().Leave(""), Status::Ok());
+  EXPECT_TRUE(files().Exists("/state/worker"));
 }
 
 TEST_F(DepartureTest, KeepsTheFilesOfClusterVolumesThatAreStillMounted) {

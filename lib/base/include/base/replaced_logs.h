@@ -18,6 +18,9 @@ inline constexpr std::size_t kReplacedLogsKept = 2;
 // A worker's key file is never encrypted. So a locked manager that gets a worker's certificate
 // leaves its former key file here, below the state folder, until its log is set aside.
 inline constexpr char kLockedLogKey[] = "/certificates/locked-log.key";
+// A file in each folder below "replaced" whose cluster the node has left. The unlock key of its
+// next cluster must not lock such a folder.
+inline constexpr char kFormerClusterMark[] = "/former-cluster";
 
 // Moves the folder "raft" away, and returns the folder that holds it now. Deletes the oldest such
 // folder if there are too many. After an error or a crash, the call can be repeated.
