@@ -41,12 +41,14 @@ TEST(ConvergenceTest, CountsWhatRuns) {
 
 TEST(ConvergenceTest, OutdatedAndStoppingTasksAreLeft) {
   Observation seen = Seen(kTwo, {kFirstRuns, kSecondRuns,
-                                 R"(id: "old" slot: 1 node_id: "n" desired_state: SHUTDOWN
+                                 R"(id: "old" slot: 1 node_id: "m" desired_state: SHUTDOWN
                                     status { state: RUNNING })"});
   EXPECT_EQ(ProgressText(Once(seen)), "2/2 running, 1 to be stopped");
   EXPECT_FALSE(Once(seen).reached);
-  seen.down_nodes.insert("n");
+  seen.down_nodes.insert("m");
   EXPECT_TRUE(Once(seen).reached) << "what a node that is down reports is old";
+  seen.down_nodes.insert("n");
+  EXPECT_EQ(Once(seen).done, 0U) << "also of tasks that are kept there";
   seen.down_nodes.clear();
   seen.tasks.pop_back();
   seen.up_to_date.erase("2");

@@ -106,6 +106,17 @@ TEST_P(NodeLossTest, KeptTasksFailOverOnAFullNetwork) {
   EXPECT_EQ(world_.Wanted("web").size(), 8U);
 }
 
+TEST_P(NodeLossTest, KeptTasksOnAFullNetworkWaitForANewNode) {
+  AddOnSubnet("10.9.0.0/28");
+  SetStatus("a", pb::NodeStatus::UNKNOWN);
+  LoseWithMost("b");
+  LoseWithMost("a");
+  EXPECT_EQ(world_.Wanted("web").size(), 16U);
+  world_.AddNode("c");
+  Pass();
+  EXPECT_EQ(RunningOn("c"), 8);
+}
+
 TEST_P(NodeLossTest, AKeptTaskFailsOverOnceItsServiceAllowsAnotherNode) {
   world_.AddService("web", 1, [](pb::Service& service) {
     service.mutable_spec()->mutable_task()->mutable_placement()->add_constraints("node.id==b");

@@ -87,9 +87,13 @@ void Hub::RefuseContender(NodeRecord* record) {
 }
 
 void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
+  // A manager's copy that leaves would demote the original too.
+  const char* cure = node.role() == pb::MANAGER
+                         ? "switch the copy off, then restart swarmd on the original"
+                         : "run `swarmctl leave` and `swarmctl join` on the copy";
   const std::string message = std::string(constraint::kCloneRefusal) + ": " + node.status().addr() +
-                              " is served and " + AddressOf(*stream.context()) +
-                              " is refused; run `swarmctl leave` and `swarmctl join` on the copy";
+                              " is served and " + AddressOf(*stream.context()) + " is refused; " +
+                              cure;
   stream.Finish({Code::kAlreadyExists, message});
   NodeRecord* record = Find(node.id());
   if (!record || record->session_id.empty()) return;

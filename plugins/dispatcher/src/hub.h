@@ -92,6 +92,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void Admit(const std::string& node_id, ServerStreamPtr stream, const pb::SessionRequest& request);
   void Register(const std::string& node_id, ServerStreamPtr stream, const std::string& previous_id);
   void OpenSession(NodeRecord* record, ServerStreamPtr stream);
+  bool RunsTasks(const std::string& node_id) const;
   void OnSessionClosed(NodeRecord* record);
   Payload SessionMessage(const NodeRecord& record) const;
   void MarkUnknown(const std::shared_ptr<const pb::Node>& node);

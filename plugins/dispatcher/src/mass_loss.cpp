@@ -57,7 +57,9 @@ void Hub::DetectMassLoss() {
     if (record->node->role() == pb::WORKER) workers.Count(silent);
     if (silent) found.push_back(record.get());
   }
-  if (!others.IsOfMost() && !workers.IsOfMost()) return;
+  // No third node shows that this manager's link works.
+  const bool only_peer = others.all == 1 && others.silent == 1 && RunsTasks(found.front()->id);
+  if (!only_peer && !others.IsOfMost() && !workers.IsOfMost()) return;
   parts_.log.Warn(
       "Most nodes fell silent at once; their tasks are kept until other nodes can take them. "
       "Check this manager's network",

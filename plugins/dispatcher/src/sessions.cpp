@@ -59,15 +59,6 @@ Duration RestoreGraceLeft(const Reader& store, const pb::Node& node, WallTime no
   return has_returned ? Duration() : grace - std::chrono::abs(now - restore->time);
 }
 
-bool RunsTasks(const Reader& store, const std::string& node_id) {
-  bool found = false;
-  (void)store.FindTasks(By::Node(node_id), [&found](const TaskPtr& task) {
-    found = task->status.state >= pb::STARTING && !IsTerminal(task->status.state);
-    return !found;
-  });
-  return found;
-}
-
 Duration Times(Duration period, std::int64_t factor) { return period * factor; }
 
 }  // namespace
@@ -200,13 +191,21 @@ void Hub::OpenSession(NodeRecord* record, ServerStreamPtr stream) {
   feed->Wake();
 }
 
+bool Hub::RunsTasks(const std::string& node_id) const {
+  bool found = false;
+  (void)parts_.store.Read()->FindTasks(By::Node(node_id), [&found](const TaskPtr& task) {
+    found = task->status.state >= pb::STARTING && !IsTerminal(task->status.state);
+    return !found;
+  });
+  return found;
+}
+
 void Hub::OnSessionClosed(NodeRecord* record) {
   record->shutdown_timer = parts_.loop.After(kClosedForGood, [this, record] {
     const auto fired = std::move(record->shutdown_timer);
     const std::string id = record->id;
     // The successors of tasks that are still stopping must wait for them.
-    if (constraint::IsShuttingDown(record->node->description()) &&
-        !RunsTasks(*parts_.store.Read(), id)) {
+    if (constraint::IsShuttingDown(record->node->description()) && !RunsTasks(id)) {
       MarkDown(id);
     }
   });

@@ -4,6 +4,7 @@
 #include "backup/restore_record.h"
 #include "conditions/labels.h"
 #include "constraint/clones.h"
+#include "constraint/mass_loss.h"
 #include "constraint/needs.h"
 #include "constraint/node_shutdown.h"
 #include "rig.h"
@@ -94,6 +95,14 @@ TEST_F(MachinesTest, AMachineIsNotDownEarlyWhileItsTasksStop) {
   Open("", true).reset();
   rig.sim.RunFor(14s);
   EXPECT_EQ(State(), pb::NodeStatus::READY);
+}
+
+TEST_F(MachinesTest, TheOnlyOtherNodeKeepsItsTasksWhenItFallsSilent) {
+  rig.Start();
+  rig.PutTask(MakeTask("t", "n1", pb::RUNNING));
+  original = Open();
+  rig.sim.RunFor(16s);
+  EXPECT_TRUE(constraint::IsInMassLoss(*rig.Stored<pb::Node>("n1")));
 }
 
 TEST_F(MachinesTest, ARestoredManagerWaitsLongerForNodesThatHaveNotReturned) {

@@ -80,18 +80,16 @@ void Standbys::OnTask(const Task& task) {
 }
 
 void Standbys::OnNode(const pb::Node& node, bool removed, const View& view) {
-  if (removed || !constraint::IsInMassLoss(node)) {
-    lost_nodes_.erase(node.id());
-  } else {
-    lost_nodes_.insert(node.id());
+  const bool lost = !removed && constraint::IsInMassLoss(node);
+  if (lost) lost_nodes_.insert(node.id());
+  if (lost || lost_nodes_.erase(node.id()) > 0) {
     (void)view.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
       OnTask(*task);
       return true;
     });
   }
-  for (const auto& [service_id, watched] : services_) {
-    if (!watched.timer) ReviewSoon(service_id);
-  }
+  if (node.status().state() != pb::NodeStatus::READY) return;
+  for (const std::string& service_id : std::exchange(without_node_, {})) ReviewSoon(service_id);
 }
 
 void Standbys::ReviewSoon(const std::string& service_id, Duration least) {
@@ -118,7 +116,8 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
   // No other node can take the task of a global service.
   const Mode mode = service ? ModeOf(*service) : Mode::kOther;
   if (mode != Mode::kReplicated && mode != Mode::kReplicatedJob) standbys.clear();
-  const bool eligible = !standbys.empty() && HasEligibleNode(*service, *view);
+  without_node_.erase(service_id);
+  std::optional<bool> eligible;
   const std::size_t most = std::max<std::size_t>(kPortion / 2, standbys.size() / 4);
   std::vector<Step> steps;
   for (auto next = standbys.begin(); next != standbys.end() && steps.size() < most;) {
@@ -142,7 +141,8 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
 }
 
 Standbys::Step Standbys::Plan(const pb::Service& service, const TaskPtr& kept,
-                              const TaskPtr& standby, bool has_eligible_node, const View& view) {
+                              const TaskPtr& standby, std::optional<bool>& has_eligible_node,
+                              const View& view) {
   using Kind = Step::Kind;
   const bool replaceable = kept && IsWanted(*kept) && !IsTerminal(kept->status.state) &&
                            (IsOfJob(*kept) ? IsOfThisRun(service, *kept)
@@ -157,8 +157,11 @@ Standbys::Step Standbys::Plan(const pb::Service& service, const TaskPtr& kept,
   if (standby->status.state >= pb::ASSIGNED) return {Kind::kTakeOver, kept, standby->id};
   if (!IsKept(*kept, view)) return {Kind::kRemove, kept, standby->id};
   // On a full network, the standby reaches the scheduler only with the kept task's address.
-  const bool lacks_address = standby->status.state == pb::NEW && !standby->status.err.empty();
-  return lacks_address && has_eligible_node ? Step{Kind::kTakeOver, kept, standby->id} : Step();
+  if (standby->status.state != pb::NEW || standby->status.err.empty()) return {};
+  if (!has_eligible_node.has_value()) has_eligible_node = HasEligibleNode(service, view);
+  if (*has_eligible_node) return {Kind::kTakeOver, kept, standby->id};
+  without_node_.insert(service.id());
+  return {};
 }
 
 void Standbys::Write(const ServicePtr& service, std::vector<Step> steps, Function<void()> release) {

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,12 +36,14 @@ class Standbys {
 
   void ReviewSoon(const std::string& service_id, Duration least = {});
   void Review(const std::string& service_id, Function<void()> release);
+  // Fills in `has_eligible_node` when it is first needed, since that reads all nodes.
   Step Plan(const pb::Service& service, const TaskPtr& kept, const TaskPtr& standby,
-            bool has_eligible_node, const View& view);
+            std::optional<bool>& has_eligible_node, const View& view);
   void Write(const ServicePtr& service, std::vector<Step> steps, Function<void()> release);
 
   Tools& tools_;
   std::set<std::string> lost_nodes_;
+  std::set<std::string> without_node_;  // services that lack both addresses and an eligible node
   std::map<std::string, Watched> services_;
 };
 

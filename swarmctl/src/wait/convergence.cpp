@@ -66,6 +66,11 @@ bool RunsToCompletion(const Observation& seen, const pb::Task& task) {
          !seen.down_nodes.contains(task.node_id());
 }
 
+// A task may stay wanted on a node that is down, but nobody knows whether it runs.
+bool HoldsSlot(const Observation& seen, const pb::Task& task) {
+  return task.desired_state() <= pb::RUNNING && !seen.down_nodes.contains(task.node_id());
+}
+
 }  // namespace
 
 Progress Judge::Assess(const Observation& seen) {
@@ -101,7 +106,7 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
   for (const auto& [name, tasks] : slots) {
     CountSlot(seen, tasks, job, out);
     const bool alive = std::any_of(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
-      return job ? RunsToCompletion(seen, *t) : t->desired_state() <= pb::RUNNING;
+      return job ? RunsToCompletion(seen, *t) : HoldsSlot(seen, *t);
     });
     active += alive ? 1 : 0;
     const pb::Task& newest = *tasks.front();
@@ -155,7 +160,7 @@ void Judge::CountSlot(const Observation& seen, const std::vector<const pb::Task*
       counted = true;
       ++out->states[state];
       out->done += state == pb::COMPLETE ? 1 : 0;
-    } else if (task->desired_state() <= pb::RUNNING && current && !counted) {
+    } else if (HoldsSlot(seen, *task) && current && !counted) {
       counted = true;
       ++out->states[state];
       out->done += state == pb::RUNNING ? 1 : 0;

@@ -15,7 +15,6 @@ namespace {
 using namespace std::chrono_literals;
 using google::protobuf::util::MessageDifferencer;
 
-// While nodes are asked for because of tasks that still have to stop.
 constexpr Duration kAskNodesAgain = 2s;
 
 // Reports may come later than what was asked for.
@@ -29,10 +28,15 @@ bool WantSame(const pb::Service& a, const pb::Service& b) {
          MessageDifferencer::Equals(a.spec(), b.spec());
 }
 
-// A node that is down may be the reason why such a task does not stop.
-bool HasStoppingTask(const Observation& seen) {
+// A node that is down may be the reason why a task does not stop. And if its tasks are kept, no
+// standby shows that for those that may not be restarted.
+bool DependsOnNodes(const Observation& seen) {
   return std::ranges::any_of(seen.tasks, [](const pb::Task& t) {
-    return t.desired_state() > pb::COMPLETE && t.status().state() <= pb::RUNNING;
+    if (t.desired_state() > pb::COMPLETE) return t.status().state() <= pb::RUNNING;
+    const pb::RestartPolicy& restart = t.spec().restart();
+    return t.desired_state() == pb::RUNNING && t.status().state() == pb::RUNNING &&
+           t.spec().has_restart() &&
+           (restart.condition() == pb::RestartPolicy::NONE || restart.max_attempts() > 0);
   });
 }
 
@@ -88,7 +92,7 @@ Result<std::map<std::string, Observation>> ObserveAll(Client& client,
   }
   std::optional<std::set<std::string>> down;
   for (auto& [id, seen] : out) {
-    if (!HasStoppingTask(seen)) continue;
+    if (!DependsOnNodes(seen)) continue;
     if (!down) {
       SWARM_ASSIGN_OR_RETURN(down, DownNodes(client));
     }
@@ -180,9 +184,8 @@ Status Observer::AskForAll() {
   return Status::Ok();
 }
 
-// Asked for only when there may be tasks that no node stops.
 Status Observer::AskForDownNodes() {
-  const bool any = HasStoppingTask(seen_);
+  const bool any = DependsOnNodes(seen_);
   const SteadyTime now = clock_();
   if (any && listens() && nodes_asked_ && now - *nodes_asked_ < kAskNodesAgain) return Status::Ok();
   seen_.down_nodes.clear();
