@@ -58,7 +58,8 @@ void Core::OnRegistered() {
 
 void Core::OnSessionEnd(const Status& why) {
   if (stopped_) return;
-  worker_->SetConnected(false);
+  // A leader in safe mode has answered, and wants no task to be started.
+  worker_->SetConnected(why.message().find(" is in safe mode") != std::string::npos);
   registered_ = false;
   reporter_->End();
   volume_reports_->End();

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <filesystem>
+#include <map>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "base/strings.h"
@@ -14,50 +17,83 @@ namespace swarm::agent {
 namespace {
 
 constexpr auto kLocalFileSystems = std::to_array<std::string_view>(
-    {"bcachefs", "btrfs", "cgroup", "cgroup2", "devtmpfs", "exfat", "ext2", "ext3", "ext4", "f2fs",
-     "overlay", "proc", "sysfs", "tmpfs", "vfat", "xfs", "zfs"});
+    {"bcachefs", "btrfs", "cgroup", "cgroup2",   "devpts", "devtmpfs", "exfat",   "ext2",
+     "ext3",     "ext4",  "f2fs",   "hugetlbfs", "mqueue", "nsfs",     "overlay", "proc",
+     "ramfs",    "sysfs", "tmpfs",  "vfat",      "xfs",    "zfs"});
 
-bool IsLocalFileSystem(std::string_view type) {
-  return std::ranges::count(kLocalFileSystems, type) > 0;
-}
+// Linux follows no more in one path.
+constexpr int kMostLinks = 40;
 
-bool IsLocalFolder(const std::string& folder, std::string_view mount_table) {
-  // The table has a blank in a path as an octal number.
-  const std::string path = base::Join(base::Split(volumes::CleanPath(folder), ' '), "\\040") + "/";
-  std::size_t longest = 0;
-  bool local = false;
-  for (const std::string& line : base::Split(mount_table, '\n')) {
+// Whether the file system at each mount point is local. The keys are those of MountKey.
+using MountPoints = std::map<std::string, bool>;
+
+MountPoints ParseMountPoints(std::string_view table) {
+  MountPoints points;
+  for (const std::string& line : base::Split(table, '\n')) {
     const std::vector<std::string> fields = base::Split(line, ' ');
     if (fields.size() < 3) continue;
-    const std::string point = fields[1] == "/" ? "/" : fields[1] + "/";
-    if (!path.starts_with(point) || point.size() < longest) continue;
-    longest = point.size();
-    local = IsLocalFileSystem(fields[2]);
+    points[fields[1] == "/" ? "/" : fields[1] + "/"] =
+        std::ranges::count(kLocalFileSystems, fields[2]) > 0;
   }
-  return local;
+  return points;
 }
 
-bool IsLocalVolume(const NodeVolume& volume, std::string_view mount_table) {
+// The path as the mount table escapes it, with a slash at its end.
+std::string MountKey(std::string path) {
+  path = base::Join(base::Split(path, '\\'), "\\134");
+  path = base::Join(base::Split(path, ' '), "\\040");
+  path = base::Join(base::Split(path, '\t'), "\\011");
+  path = base::Join(base::Split(path, '\n'), "\\012");
+  return path.ends_with('/') ? path : path + "/";
+}
+
+// Follows links name by name, because realpath would hang on a file server that is out of reach.
+bool IsLocalFolder(const std::string& folder, const MountPoints& points) {
+  if (!points.contains("/")) return false;
+  const std::filesystem::path whole = volumes::CleanPath(folder);
+  std::deque<std::filesystem::path> names(whole.begin(), whole.end());
+  std::filesystem::path reached;
+  for (int links = 0; !names.empty();) {
+    const std::filesystem::path next = volumes::CleanPath(reached / names.front());
+    names.pop_front();
+    const auto point = points.find(MountKey(next));
+    if (point != points.end() && !point->second) return false;
+    std::error_code no_link;
+    const std::filesystem::path target = std::filesystem::read_symlink(next, no_link);
+    if (no_link) {
+      reached = next;
+      continue;
+    }
+    if (++links > kMostLinks) return false;
+    names.insert(names.begin(), target.begin(), target.end());
+  }
+  // A bind mount includes the mounts below its source.
+  return std::ranges::all_of(points, [key = MountKey(reached)](const auto& point) {
+    return point.second || !point.first.starts_with(key);
+  });
+}
+
+bool IsLocalVolume(const NodeVolume& volume, const MountPoints& points) {
   if (!volume.driver().empty() && volume.driver() != "local") return false;
   if (volume.options().empty()) return true;
   const std::string folder = volumes::BoundFolder(volume);
-  if (!folder.empty()) return IsLocalFolder(folder, mount_table);
+  if (!folder.empty()) return IsLocalFolder(folder, points);
   const auto type = volume.options().find("type");
   return type != volume.options().end() && type->second == "tmpfs";
 }
 
-bool IsLocalMount(const pb::Mount& mount, const VolumeLists& lists, std::string_view mount_table) {
+bool IsLocalMount(const pb::Mount& mount, const VolumeLists& lists, const MountPoints& points) {
   if (mount.type() == pb::Mount::TMPFS) return true;
-  if (mount.type() == pb::Mount::BIND) return IsLocalFolder(mount.source(), mount_table);
+  if (mount.type() == pb::Mount::BIND) return IsLocalFolder(mount.source(), points);
   if (mount.type() != pb::Mount::VOLUME) return false;
   // A volume remembers its options, so a mount need not name them.
   for (const auto& list : lists) {
     if (!list.ok()) continue;
     for (const NodeVolume& volume : *list) {
-      if (volume.name() == mount.source() && !IsLocalVolume(volume, mount_table)) return false;
+      if (volume.name() == mount.source() && !IsLocalVolume(volume, points)) return false;
     }
   }
-  return IsLocalVolume(volumes::VolumeOf(mount), mount_table);
+  return IsLocalVolume(volumes::VolumeOf(mount), points);
 }
 
 }  // namespace
@@ -90,10 +126,11 @@ void RecordRestart(const pb::Task& task, SteadyTime now, RestartHistory* history
 
 Status CheckStorageIsLocal(const pb::Task& task, const VolumeLists& lists,
                            std::string_view mount_table) {
+  const MountPoints points = ParseMountPoints(mount_table);
   for (const pb::Mount& mount : task.spec().container().mounts()) {
     // The managers attach and detach a cluster volume, also one that is only read.
     const bool harmless = mount.readonly() && mount.type() != pb::Mount::CLUSTER;
-    if (harmless || IsLocalMount(mount, lists, mount_table)) continue;
+    if (harmless || IsLocalMount(mount, lists, points)) continue;
     return {Code::kFailedPrecondition,
             "its replacement on another node may use the same storage at " + mount.target()};
   }

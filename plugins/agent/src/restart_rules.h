@@ -1,5 +1,5 @@
 // Whether a node without a manager may start a task again that has ended.
-// Threading: [any]; pure functions.
+// Threading: [any].
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ std::optional<Duration> RestartDelayOf(const pb::Task& task, pb::TaskState state
 void RecordRestart(const pb::Task& task, SteadyTime now, RestartHistory* history);
 
 // The managers may have replaced the task elsewhere, so it must write only to what no other node
-// can reach. `mount_table` has the format of /proc/self/mounts.
+// can reach. `mount_table` has the format of /proc/self/mounts. Reads links on local disks.
 Status CheckStorageIsLocal(const pb::Task& task, const VolumeLists& lists,
                            std::string_view mount_table);
 

@@ -80,6 +80,8 @@ void Worker::PlanRestart(const std::string& id) {
 
 void Worker::PrepareRestart(const std::string& id, const VolumeLists& lists) {
   if (!RestartDelay(id)) return;
+  // On a full or hung disk the start would wait, and returning managers would take it for running.
+  if (!parts_.writer->written()) return PlanRestart(id);
   const Entry& entry = tasks_.at(id);
   const VolumeStores stores = VolumeStoresOf(parts_.executors);
   for (std::size_t i = 0; i < lists.size(); ++i) {

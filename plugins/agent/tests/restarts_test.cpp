@@ -1,9 +1,13 @@
 // A node without a manager restarts its tasks.
 #include <gmock/gmock.h>
 
+#include <filesystem>
+#include <random>
+
 #include "constraint/clones.h"
 #include "restart_rules.h"
 #include "rig.h"
+#include "support/process.h"
 
 namespace swarm::agent {
 namespace {
@@ -58,6 +62,14 @@ TEST_F(LocalRestartTest, AManagerThatReturnsDuringTheDelayDecides) {
   RegainManager();
   rig.sim.RunFor(30s);
   EXPECT_FALSE(Runs());
+  EXPECT_EQ(rig.manager.Newest("web").state(), pb::FAILED);
+}
+
+TEST_F(LocalRestartTest, AFullDiskDoesNotHideTheEndFromTheManager) {
+  LoseManager({web});
+  rig.machine.disk().SetCapacity(1);
+  EXPECT_FALSE(RunsAfterCrash());
+  RegainManager();
   EXPECT_EQ(rig.manager.Newest("web").state(), pb::FAILED);
 }
 
@@ -142,6 +154,43 @@ TEST_F(LocalRestartTest, NotOnStorageThatOtherNodesReach) {
   EXPECT_FALSE(is_local(pb::Mount::BIND, "/my nas/db"));
   LoseManager({web});
   EXPECT_FALSE(RunsAfterCrash());
+}
+
+bool IsLocalBind(const std::string& source, const std::string& table) {
+  pb::Task task;
+  pb::Mount& mount = *task.mutable_spec()->mutable_container()->add_mounts();
+  mount.set_type(pb::Mount::BIND);
+  mount.set_source(source);
+  return CheckStorageIsLocal(task, {}, table).ok();
+}
+
+TEST(LocalStorageTest, AShareIsFoundBehindLinksAndBelowTheFolder) {
+  const test::TemporaryFolder folder;
+  const std::string root = std::filesystem::canonical(folder.path());
+  const std::string table = "a / ext4 rw\nb:/ " + root + "/nas nfs4 rw\n";
+  std::filesystem::create_directory(folder / "disk");
+  std::filesystem::create_symlink(root + "/nas/", folder / "absolute");
+  std::filesystem::create_symlink("../absolute", folder / "disk/relative");
+  std::filesystem::create_symlink("./disk/", folder / "near");
+  std::filesystem::create_symlink("loop", folder / "loop");
+  EXPECT_TRUE(IsLocalBind(folder / "near/db", table));
+  for (const char* name : {"absolute", "near/relative/db", "loop", ""})
+    EXPECT_FALSE(IsLocalBind(folder / name, table)) << name;
+}
+
+TEST(LocalStorageTest, MangledLinesOfTheMountTableHideNoShare) {
+  constexpr std::string_view kCharacters = " \n\\/04.";
+  std::mt19937 random(7);
+  for (int run = 0; run < 2000; ++run) {
+    std::string table = "a / ext4 rw\nb /no\\040such xfs rw 0 0\n";
+    for (auto changes = random() % 6; changes > 0; --changes) {
+      const std::size_t at = random() % table.size();
+      table[at] = kCharacters[random() % kCharacters.size()];
+      table.erase(at, random() % 4);
+    }
+    EXPECT_FALSE(IsLocalBind("/no such/\\\t\n/db", table + "\nc /no\\040such/\\134\\011\\012 nfs"))
+        << table;
+  }
 }
 
 }  // namespace

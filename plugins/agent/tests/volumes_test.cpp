@@ -135,6 +135,26 @@ TEST_F(AgentVolumesTest, AVolumeStaysUntilItsLastTaskHasEnded) {
   EXPECT_EQ(TaskOf("late").calls, (Calls{"prepare", "start", "wait"}));
 }
 
+TEST_F(AgentVolumesTest, TheMachinesShutdownWaitsUntilAVolumeIsGivenBack) {
+  rig_.Start();
+  rig_.Assign({MakeUser("t")});
+  SendVolume();
+  const auto over = std::make_shared<bool>(false);
+  rig_.unit->StopTasks([](Duration) {}, [over] { *over = true; });
+  rig_.sim.Settle();
+  pb::AssignmentsMessage all;
+  all.set_type(pb::AssignmentsMessage::COMPLETE);
+  AddVolume(&all);
+  Send(std::move(all));
+  rig_.sim.RunFor(2s);
+  EXPECT_FALSE(*over);
+  SendVolume(true);
+  rig_.sim.RunFor(1s);
+  EXPECT_TRUE(*over);
+  EXPECT_FALSE(IsMounted());
+  EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1"));
+}
+
 TEST_F(AgentVolumesTest, AFailureIsShownAndTriedAgain) {
   storage_.refuse = [](const std::string&, const std::string& method) {
     return method == "NodeStageVolume" ? Status(Code::kInternal, "no such disk") : Status();

@@ -2,6 +2,7 @@
 #include <signal.h>
 
 #include "process_fixture.h"
+#include "task_io/restartable.h"
 
 namespace swarm::executor_process {
 namespace {
@@ -54,6 +55,29 @@ TEST_F(LogsTest, BothStreamsWithTheirNewlines) {
   EXPECT_EQ(reading->text(true), "bad\n");
   for (std::size_t i = 1; i < reading->lines.size(); ++i) {
     EXPECT_GE(reading->lines[i].unix_nanos, reading->lines[i - 1].unix_nanos);
+  }
+}
+
+TEST_F(LogsTest, ATaskThatItsNodeRestartsKeepsItsOutput) {
+  const auto forget_run = [this] {
+    const auto result = std::make_shared<std::optional<bool>>();
+    dynamic_cast<task_io::Restartable&>(*controller_)
+        .ForgetRun([this, result](const Status& status) {
+          rig_.Note([result, ok = status.ok()] { *result = ok; });
+        });
+    return rig_.Until([result] { return result->has_value(); }) && **result;
+  };
+  MakeShell("echo run; exec sleep 300");
+  for (const char* output : {"run\n", "run\nrun\n"}) {
+    ASSERT_TRUE(StartUp().status.ok());
+    ASSERT_TRUE(Eventually([&] { return Output() == output; })) << Output();
+    EXPECT_EQ(ReadAll()->text(), output);
+    EXPECT_EQ(ReadText(rig_.TaskFile("stop")), "15 10\n");
+    EXPECT_FALSE(forget_run()) << "it still runs";
+    EXPECT_EQ(Run(&Controller::Terminate).exit_code, 128 + SIGKILL);
+    ASSERT_TRUE(Eventually(forget_run));
+    Close();
+    ASSERT_TRUE(TryMake().ok());
   }
 }
 
