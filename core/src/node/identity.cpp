@@ -318,9 +318,8 @@ void Node::Life::OnExpelled() {
   const Status why(
       Code::kFailedPrecondition,
       "this node was removed from its cluster, which gives it no more tasks. A restore does that "
-      "to "
-      "nodes that joined after the backup\nhint: to let it join again, run `swarmctl leave "
-      "--force` and `swarmctl join` "
+      "to nodes that joined after the backup\nhint: to let it join again, run "
+      "`swarmctl leave --force` and `swarmctl join` "
       "here. Or stop it, remove certificates, raft and state.json from the state directory " +
           config_.node.state_dir + ", and start it with a join address and token");
   logger_.Error("this node was removed from its cluster", {{"error", why.message()}});

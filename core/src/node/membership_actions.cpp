@@ -253,7 +253,10 @@ void Node::Life::UseNewAddress(const RequestPtr& request) {
               "\nhint: if the cluster has moved, check the address and that its manager runs");
         }
         logger_.Info("this node uses a new address of its cluster", {{"manager", address}});
-        managers_->SetManagers({{"", address}});
+        // The others stay until a manager sends a new list, because the address may be only another
+        // name of one of them.
+        for (const Peer& former : managers_->All()) managers_->ReportRemote(former, false);
+        managers_->Begin({{"", address}});
         SaveManagers(managers_->All());
         OnMembership({MembershipEvent::kRedirected});
       }));

@@ -27,7 +27,8 @@ void ShutDown(MembershipStep& step, const Status& why) {
   step.actions.push_back({MembershipAction::kShutDown, why});
 }
 
-Status CheckAllowed(const MembershipState& state, MembershipRequest::Kind kind) {
+Status CheckAllowed(const MembershipState& state, const MembershipRequest& request) {
+  const MembershipRequest::Kind kind = request.kind;
   const Standing standing = state.standing;
   if (state.stage == MembershipState::kStopping) return NodeStopping();
   if (kind == MembershipRequest::kLeave)
@@ -45,7 +46,7 @@ Status CheckAllowed(const MembershipState& state, MembershipRequest::Kind kind) 
     return Refusal("this node is no manager, so it has no data for a new cluster: run this on one");
   }
   if (standing == Standing::kOutside) return {};
-  if (kind == MembershipRequest::kJoin && standing == Standing::kWorker)
+  if (kind == MembershipRequest::kJoin && standing == Standing::kWorker && request.may_redirect)
     return state.redirecting ? Refusal("this node is trying another address: wait for that")
                              : Status::Ok();
   std::string text = "this node is in a cluster already\nhint: `swarmctl leave` takes it out";
@@ -59,7 +60,7 @@ void OnRequest(MembershipStep& step, RequestPtr request, const Status& bad_argum
   MembershipState& state = step.state;
   // A client that has just made the node leave waits at a socket that opens during this time.
   if (state.stage == MembershipState::kStarting) return state.deferred.push_back(request);
-  const Status allowed = CheckAllowed(state, request->kind);
+  const Status allowed = CheckAllowed(state, *request);
   if (!allowed.ok()) return Answer(step, request, allowed);
   if (!bad_arguments.ok()) return Answer(step, request, bad_arguments);
   if (request->kind == MembershipRequest::kLeave) {

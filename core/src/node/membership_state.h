@@ -17,7 +17,7 @@ Status NotInCluster();
 Status ManagerLocked();
 Status NodeStopping();
 
-// The step function reads only `kind`. Each request is answered exactly once.
+// The step function reads only `kind` and `may_redirect`. Each request is answered exactly once.
 struct MembershipRequest {
   enum Kind : unsigned char { kInit, kJoin, kForceNewCluster, kUnlock, kStepDown, kLeave };
   Kind kind;
@@ -25,6 +25,7 @@ struct MembershipRequest {
   std::string manager = {};  // the address to join at
   std::string secret = {};   // the join token or the unlock key
   swarmd::v1::InitClusterRequest options = {};
+  bool may_redirect = true;  // on a worker, a kJoin names a new address of its cluster
 };
 using RequestPtr = std::shared_ptr<MembershipRequest>;
 

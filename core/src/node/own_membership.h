@@ -25,6 +25,7 @@ class OwnMembership final : public Membership {
         how.address.empty() ? MembershipRequest::kInit : MembershipRequest::kJoin, std::move(done),
         how.address, how.token};
     request.options.set_auto_lock(how.auto_lock);
+    request.may_redirect = false;  // the SDK promises a refusal unless the node is outside
     Submit(std::move(request));
   }
   void Unlock(std::string key, Function<void(Status)> done) noexcept override {

@@ -99,16 +99,14 @@ Status Restoring::CheckNotInUse(const std::string& folder) {
   return {};
 }
 
-// The nodes that this machine may be. Without a certificate it becomes the first: the manager of
-// its host name, or else a new node, because labels and volumes belong to the machine that was
-// lost.
+// The nodes that this machine may be. Without a certificate it becomes the first: `former` if that
+// is given, or else a new node.
 std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
+                                               const pb::Node* former,
                                                const std::string& state_dir) {
-  std::vector<std::string> ids = {NewId(*context_.runtime().NewRandom())};
+  std::vector<std::string> ids = {former ? former->id() : NewId(*context_.runtime().NewRandom())};
   for (const pb::Node& node : objects.nodes()) {
-    if (!IsManager(node)) continue;
-    const bool same_name = node.description().hostname() == context_.node().hostname;
-    ids.insert(same_name ? ids.begin() : ids.end(), node.id());
+    if (IsManager(node)) ids.push_back(node.id());
   }
   const Result<std::string> earlier = ReadFile(files_, NewNodePath(state_dir));
   if (earlier.ok() && std::ranges::count(objects.nodes(), *earlier, &pb::Node::id) == 0)
@@ -116,7 +114,7 @@ std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
   return ids;
 }
 
-// For a machine that has a manager's name, but nothing of its state folder.
+// For a machine that has a manager's ID, but not the rest of its state folder.
 void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
   const auto& labels = node->spec().annotations().labels();
   if (labels.empty()) return;
@@ -148,21 +146,27 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
     return one.spec().annotations().name() == base::kClusterName;
   });
   if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
-  const std::vector<std::string> managers = Candidates(objects, request.state_dir);
+  pb::Node* namesake = FindManagerNamed(&objects, context_.node().hostname);
+  const bool empty_disk = !files_.Exists(request.state_dir + "/worker");
+  // Labels and volumes belong to the disk that was lost, and that may come back with its ID.
+  const bool is_new = empty_disk && constraint::KeepsData(constraint::DefaultsOf(&*cluster));
+  const std::vector<std::string> managers =
+      Candidates(objects, is_new ? nullptr : namesake, request.state_dir);
   SWARM_RETURN_IF_ERROR(restorer->RestoreIdentity(request, *cluster, managers, former));
   SWARM_ASSIGN_OR_RETURN(const NodeIdentity identity, identities->LoadOrCreate(request));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, identities->LoadLogKeys(request));
 
   const WallTime now = context_.runtime().clock().Now();
-  if (pb::Node* own = FindNode(&objects, identity.node_id); own == nullptr) {
-    AddManager(identity.node_id, contents.header, now, &objects);
+  pb::Node* own = FindNode(&objects, identity.node_id);
+  if (own == nullptr) {
+    AddManager(identity.node_id, namesake, contents.header, now, &objects);
     SWARM_RETURN_IF_ERROR(
         WriteFileAtomically(files_, NewNodePath(request.state_dir), identity.node_id, 0600));
     context_.logger().Warn(
-        "no manager of the backup has this host name, so this machine is a new node, without their "
+        "this machine is none of the backup's managers, so it is a new node, without their "
         "labels and volumes; remove those that are lost with `swarmctl node remove --force`",
         {{"node.id", identity.node_id}});
-  } else if (!files_.Exists(request.state_dir + "/worker")) {
+  } else if (empty_disk) {
     ReviewLabels(*cluster, own);
   }
   RecordRestore(contents.header, now, &objects);
@@ -173,11 +177,12 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   node.cluster_id = identity.cluster_id;
   node.root_certificate_pem = identity.credentials->roots_pem;
   node.log_key = keys.current;
+  const pb::Node* same_host = own ? own : namesake;
   std::vector<RaftId> members;
   members.reserve(static_cast<std::size_t>(contents.header.members_size()));
   for (const auto& member : contents.header.members()) {
     members.emplace_back(member.raft_id());
-    if (member.node_id() == node.node_id) node.advertise_address = member.address();
+    if (same_host && member.node_id() == same_host->id()) node.advertise_address = member.address();
   }
   const StoreImage image{Index(contents.header.index()), std::move(contents.store)};
   return log->Create(node, image, members);

@@ -27,7 +27,7 @@ class Restoring final : public Provides<Restorer> {
  private:
   Status CheckNotInUse(const std::string& folder);
   Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former);
-  std::vector<std::string> Candidates(const pb::StoreSnapshot& objects,
+  std::vector<std::string> Candidates(const pb::StoreSnapshot& objects, const pb::Node* former,
                                       const std::string& state_dir);
   void ReviewLabels(const pb::Cluster& cluster, pb::Node* node);
   Status PutBack(const std::string& state_dir, const std::string& former);

@@ -56,8 +56,15 @@ pb::Node* FindNode(pb::StoreSnapshot* objects, std::string_view id) {
   return nullptr;
 }
 
-void AddManager(const std::string& id, const swarmd::v1::BackupHeader& header, WallTime now,
-                pb::StoreSnapshot* objects) {
+pb::Node* FindManagerNamed(pb::StoreSnapshot* objects, std::string_view hostname) {
+  for (pb::Node& node : *objects->mutable_nodes()) {
+    if (IsManager(node) && node.description().hostname() == hostname) return &node;
+  }
+  return nullptr;
+}
+
+void AddManager(const std::string& id, pb::Node* namesake, const swarmd::v1::BackupHeader& header,
+                WallTime now, pb::StoreSnapshot* objects) {
   pb::Node& node = PutObject(id, header, now, objects->mutable_nodes());
   node.set_role(pb::MANAGER);
   node.mutable_spec()->set_desired_role(pb::MANAGER);
@@ -65,15 +72,17 @@ void AddManager(const std::string& id, const swarmd::v1::BackupHeader& header, W
   node.mutable_certificate()->set_cn(id);
   node.mutable_certificate()->set_role(pb::MANAGER);
   node.mutable_certificate()->mutable_status()->set_state(pb::IssuanceStatus::ISSUED);
-  pb::Node* author = FindNode(objects, header.node_id());
-  if (author == nullptr) return;
-  node.set_vxlanudpport(author->vxlanudpport());
+  pb::Node* former = namesake ? namesake : FindNode(objects, header.node_id());
+  if (former == nullptr) return;
+  node.set_vxlanudpport(former->vxlanudpport());
   // Managers that were kept free of tasks stay so.
-  node.mutable_spec()->set_availability(author->spec().availability());
-  if (header.members_size() > 1) return;
-  // The only manager is evidently lost, so its tasks need not wait for its return.
-  author->mutable_status()->set_state(pb::NodeStatus::DOWN);
-  author->mutable_status()->set_message("its backup was restored on another machine");
+  node.mutable_spec()->set_availability(former->spec().availability());
+  if (namesake == nullptr && header.members_size() > 1) return;
+  // That manager is evidently lost, so its tasks need not wait for its return.
+  former->mutable_status()->set_state(pb::NodeStatus::DOWN);
+  former->mutable_status()->set_message("its backup was restored on another machine");
+  // Commands refuse a name that two nodes have.
+  if (namesake) namesake->mutable_description()->mutable_hostname()->append("-lost");
 }
 
 void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,

@@ -18,10 +18,12 @@ Result<pb::StoreSnapshot> TakeEditable(std::string* store);
 bool IsManager(const pb::Node& node);
 // Null if there is none.
 pb::Node* FindNode(pb::StoreSnapshot* objects, std::string_view id);
+pb::Node* FindManagerNamed(pb::StoreSnapshot* objects, std::string_view hostname);
 
-// Adds the node of a machine that was none of the backup's managers.
-void AddManager(const std::string& id, const swarmd::v1::BackupHeader& header, WallTime now,
-                pb::StoreSnapshot* objects);
+// Adds the node of a machine that was none of the backup's managers. `namesake` is the one with its
+// host name, if any.
+void AddManager(const std::string& id, pb::Node* namesake, const swarmd::v1::BackupHeader& header,
+                WallTime now, pb::StoreSnapshot* objects);
 // Adds or replaces the object that LastRestore reads.
 void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
                    pb::StoreSnapshot* objects);

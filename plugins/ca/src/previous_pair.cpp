@@ -51,7 +51,7 @@ std::optional<Held> ValidWorkerPair(FileSystem& files, const pki::NodeFiles& pat
                   ? ReadPlainPair(files, previous + ".crt", previous + ".key", root, now)
                   : ReadPlainPair(files, paths.CertificatePath(), paths.KeyPath(), root, now);
   // The machine may have joined anew since.
-  if (!held.ok() ||
+  if (!held.ok() || RoleOf(held->chain.front()) != pb::WORKER ||
       held->chain.front().subject().common_name != last->front().subject().common_name)
     return std::nullopt;
   return std::move(*held);

@@ -41,8 +41,7 @@ class CacheService final : public ComponentLogic {
         handlers_(host.router()) {}
 
   void Begin(const ViewPtr& view) override {
-    restore_ = backup::LastRestore(*view);
-    // A forced log may be an old copy of the state folder.
+    restore_ = LastRestoreOrForcedStart(*view);
     if (forced_) restore_ = backup::RestoreRecord{context_.Now(), view->index().value()};
     ReloadCatalog();
     Tick();
@@ -108,6 +107,11 @@ class CacheService final : public ComponentLogic {
   void Tick() {
     directory_.Tick();
     relay_.Tick();
+    if (std::exchange(forced_, false)) {
+      context_.Update(
+          [id = context_.NewId()](Transaction& tx) { return RecordForcedStart(tx, id); },
+          [this](const Status& status) { forced_ = !status.ok(); });
+    }
     for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
@@ -479,7 +483,7 @@ class CacheService final : public ComponentLogic {
 
   ComponentContext& context_;
   const std::string self_;
-  const bool forced_;
+  bool forced_;  // this manager had a forced start, of which later leaders have yet to be told
   const SteadyTime started_;
   std::optional<backup::RestoreRecord> restore_;
   NodeIds newcomers_;      // managers whose session has had no order to keep images yet

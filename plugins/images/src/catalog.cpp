@@ -8,6 +8,8 @@
 namespace swarm::image_sharing {
 namespace {
 
+constexpr const char* kForcedStartId = "forcedstart00000000000000";
+
 // The store compares names without regard to case, which matters in a tag.
 std::string RecordId(const std::string& name) { return KeyOf(name).substr(0, 25); }
 
@@ -56,6 +58,25 @@ Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_i
   record->mutable_annotations()->set_name("image-" + id);
   record->mutable_payload()->PackFrom(image);
   return old ? tx.Update(std::move(record)) : tx.Create(std::move(record));
+}
+
+Status RecordForcedStart(Transaction& tx, const std::string& kind_id) {
+  SWARM_RETURN_IF_ERROR(RegisterImageKind(tx, kind_id));
+  if (const auto old = tx.Get<pb::Resource>(kForcedStartId))
+    return tx.Update(std::make_shared<pb::Resource>(*old));
+  auto record = std::make_shared<pb::Resource>();
+  record->set_id(kForcedStartId);
+  record->set_kind(kImageKind);
+  record->mutable_annotations()->set_name("image-forced-start");
+  return tx.Create(std::move(record));
+}
+
+std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader) {
+  const auto restore = backup::LastRestore(reader);
+  const auto forced = reader.Get<pb::Resource>(kForcedStartId);
+  if (!forced || (restore && restore->index >= forced->meta().version().index())) return restore;
+  return backup::RestoreRecord{ToWallTime(forced->meta().updated_at()),
+                               forced->meta().version().index()};
 }
 
 Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,

@@ -22,6 +22,9 @@ using Catalog = std::map<std::string, api::Image, std::less<>>;
 Catalog ReadCatalog(const Reader& reader);
 // `kind_id` is used if the store does not know the kind yet.
 Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_id);
+// A forced log may be an old copy of the state folder, so for images it counts as a restore.
+Status RecordForcedStart(Transaction& tx, const std::string& kind_id);
+std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader);
 // A name from before the `restore` leaves a tombstone, so that no node brings it back.
 Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
                          const std::optional<backup::RestoreRecord>& restore);

@@ -377,6 +377,26 @@ TEST_F(SharingTest, ImagesFromAfterTheBackupStayUntilTheyAreRemoved) {
   EXPECT_FALSE(Resolve(manager, "", "app").ok());
 }
 
+TEST_F(SharingTest, TheLeadersAfterAForcedStartKeepLaterImagesToo) {
+  for (const std::string name : {"m1", "m2"}) {
+    world_.sim().RunFor(1min);
+    images::ImageInfo image = InfoOf(name, name, true);
+    image.named_at = world_.runtime().clock().Now() - 1s;
+    TestNode& away = AddNode(name);
+    away.Attach(nullptr);
+    away.store.Add(image, name);
+    for (const bool forced : {true, false}) {
+      world_.Stop();
+      world_.context().node_info.force_new_cluster = forced;
+      Lead();
+    }
+    away.Attach(away.channel);
+    world_.sim().RunFor(30s);
+    EXPECT_TRUE(ReadCatalog(*world_.view()).contains(images::FullName(name).value()));
+    EXPECT_EQ(Resolve(away, "", name).value().digest, DigestOf(name));
+  }
+}
+
 TEST_F(SharingTest, PruneLeavesManagersWhatServicesName) {
   Lead();
   TestNode& manager = AddNode("m1");

@@ -79,6 +79,23 @@ TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {
   EXPECT_EQ(runs.all[1].after->job_status().job_iteration().index(), 1U);
 }
 
+TEST_F(RunsTest, GoesOnAfterAClockThatWasAhead) {
+  const PluginDescriptor& plugin = swarm_plugin_schedules;
+  Machine& leader = world_.sim().AddMachine("leader");
+  fakes::FakeContext context(leader.runtime());
+  context.Provide<Store>(kStoreRole, world_.store());
+  context.values = fakes::SettingReader::Read({plugin.settings, plugin.setting_count});
+  const auto instance = plugin.units[0].create(context).value();
+  leader.JumpClock(20 * 24h);
+  instance->Start([](const Status&) {});
+  world_.AddRestarted("web", {{"", "0 * * * *"}});
+  EXPECT_TRUE(world_.Until([&] { return world_.Restarts("web") == 1; }, 2h));
+  world_.sim().RunFor(10min);
+  leader.JumpClock(-20 * 24h);
+  EXPECT_TRUE(world_.Until([&] { return world_.Restarts("web") == 2; }, 2h));
+  instance->Stop([] {});
+}
+
 TEST_F(RunsTest, FollowsTheZonesClock) {
   world_.Lead({{"zone", "Asia/Tokyo"}});  // nine hours ahead
   world_.AddJob("here", {{"", world_.DailyIn(10h)}});

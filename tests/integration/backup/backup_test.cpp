@@ -136,20 +136,24 @@ TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
   EXPECT_TRUE(Eventually([&] { return manager.GoodCtl({"node", "ls", "-q"}) == nodes; }));
 }
 
-TEST_F(BackupTest, WithVersion3LabelsGoWithTheStateFolder) {
+TEST_F(BackupTest, WithVersion3IdAndLabelsGoWithTheStateFolder) {
   cluster_.defaults().version3 = true;
   ASSERT_TRUE(cluster_.StartNode("m1"));
   TestNode& manager = cluster_["m1"];
   manager.GoodCtl({"node", "update", "m1", "--label-add", "disk=db"});
   manager.GoodCtl({"cluster", "backup", file_});
+  const std::string id = manager.Json({"node", "ls"}).at(0).at("id");
   for (const bool lost : {false, true}) {
     ASSERT_TRUE(manager.Stop());
     if (lost) std::filesystem::remove_all(manager.state());
     ASSERT_TRUE(manager.Start({"--restore", file_}));
-    EXPECT_EQ(manager.Json({"node", "ls"}).contains("/0/spec/annotations/labels/disk"_json_pointer),
-              !lost);
+    ASSERT_TRUE(Eventually([&] { return manager.Ctl({"node", "inspect", "m1"}).code == 0; }));
+    const std::string node = manager.Json({"node", "inspect", "m1"}).dump();
+    EXPECT_EQ(node.find(id) == std::string::npos, lost);
+    EXPECT_EQ(node.find(R"("disk":"db")") == std::string::npos, lost);
   }
-  EXPECT_THAT(manager.log(), HasSubstr("--label-add disk=db"));
+  EXPECT_THAT(manager.Json({"node", "inspect", "m1-lost"}).dump(), HasSubstr(R"("disk":"db")"));
+  manager.GoodCtl({"node", "remove", "--force", "m1-lost"});
 }
 
 TEST_F(BackupTest, TheKeptKeyOpensTheBackupAlsoThroughAPipe) {

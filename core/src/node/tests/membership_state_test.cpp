@@ -132,6 +132,15 @@ TEST(MembershipStateTest, Table) {
     EXPECT_EQ(Show(NextMembership(row.state, row.event)), row.step) << "row " << &row - rows;
 }
 
+TEST(MembershipStateTest, APluginsJoinDoesNotRedirectAWorker) {
+  MembershipState worker;
+  worker.stage = MembershipState::kRunning;
+  worker.standing = Standing::kWorker;
+  const Event join = Ask(Request::kJoin);
+  join.request->may_redirect = false;
+  EXPECT_EQ(NextMembership(worker, join).actions.at(0).status.code(), Code::kFailedPrecondition);
+}
+
 std::multiset<RequestPtr> OpenRequests(const MembershipState& state) {
   std::multiset<RequestPtr> open(state.deferred.begin(), state.deferred.end());
   open.insert({state.entering, state.stepping_down, state.leaving, state.redirecting});
