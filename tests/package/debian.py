@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 
 import machines
 from machines import HERE, eventually
@@ -46,24 +47,52 @@ def prepare_root(folder, codename, *ages, also=""):
     os.symlink(output_of("clean-debian", codename, also, *packages), os.path.join(folder, codename))
 
 
+def play(nodes, *steps):
+    """Returns the exit code of the test. The steps put their machines into `nodes`, by name."""
+    for step in steps:
+        begin, title = time.monotonic(), step.__name__.replace("_", " ")
+        try:
+            step()
+        except (RuntimeError, OSError, subprocess.SubprocessError) as error:
+            print("FAILED: %s: %s" % (title, error))
+            for name, node in nodes.items():
+                print("== %s\n%s" % (name, node.log()))
+            if "m1" in nodes:
+                print(nodes["m1"].finish(
+                    "swarmctl node ls; swarmctl task ls --all; "
+                    "swarmctl --timeout 20s service logs --tail 10 $(swarmctl service ls -q) 2>&1").stdout)
+            return 1
+        print("%5.1f s  %s" % (time.monotonic() - begin, title))
+    return 0
+
+
 class Debian(machines.Machine):
     numbers = itertools.count(1)
 
     def __init__(self, name, address, folder, codename, packages, registry=None):
         self.folder = "%s/%s-%d" % (folder, name, next(self.numbers))
         root = os.readlink(os.path.join(folder, codename))
-        super().__init__(name, address,
-                         [HERE + "/clean-machine", name, self.folder, root, folder + "/shared"],
-                         self.folder + ".log")
-        eventually(name + " has booted",
-                   lambda: self.finish("systemctl is-active multi-user.target").returncode == 0)
-        self.type("ip route add default via " + machines.BRIDGE)
+        self.name, self.address = name, address
+        self.words = [HERE + "/clean-machine", name, self.folder, root, folder + "/shared"]
+        os.mkdir(self.folder)
+        machines.hide(self.folder)
+        self.boot()
         if registry:
-            self.type("echo %s >> /etc/hosts" % registry.hosts_line)
-            with open(registry.certificate, encoding="utf-8") as file:
-                self.type("cat >> /etc/ssl/certs/ca-certificates.crt", typed=file.read())
+            registry.introduce_to(self)
         self.bring(packages)
         self.before = self.traces()
+
+    def boot(self):
+        super().__init__(self.name, self.address, self.words, self.folder + ".log")
+        self.type("ip route add default via " + machines.BRIDGE)
+        eventually(self.name + " has booted",
+                   lambda: self.finish("systemctl is-active multi-user.target").returncode == 0)
+
+    def shut_down(self):
+        """The first half of a reboot. The machine stays off until `boot`."""
+        # In a container, systemd leaves the real machine's disks alone. The shutdown may kill this shell.
+        self.finish("systemd-detect-virt --container && systemctl reboot")
+        self.await_end()
 
     def bring(self, packages):
         """Puts the packages where the operator is."""
@@ -75,7 +104,7 @@ class Debian(machines.Machine):
                               PATH="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", **options)
 
     def log(self):
-        return self.finish("journalctl --output cat --unit swarmd --lines 30").stdout
+        return self.finish("journalctl --output cat --unit swarmd --lines 80").stdout
 
     def traces(self):
         """All that swarmd could leave behind, a line for each thing."""

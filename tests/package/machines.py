@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import zlib
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 SOURCE = os.path.dirname(os.path.dirname(HERE))
@@ -27,6 +28,11 @@ def eventually(what, condition, limit=90, pause=0.1):
         time.sleep(pause)
 
 
+def hardware_address(name):
+    """It is the same after a reboot, so the neighbours' ARP caches stay valid."""
+    return "02:00:" + zlib.crc32(name.encode()).to_bytes(4, "big").hex(":")
+
+
 class Machine:
     """On the bridge of the test. `words`: the first process, which sets the name and makes `booted`."""
 
@@ -44,7 +50,8 @@ class Machine:
                 not booted or os.path.exists(booted)))
         except RuntimeError as error:
             raise RuntimeError("%s\n%s" % (error, run("tail", "-n", "30", log))) from None
-        run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", self.pid)
+        run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "address",
+            hardware_address(name), "netns", self.pid)
         run("ip", "link", "set", name, "master", "bridge", "up")
         for words in ("link set lo up", "address add %s/24 dev eth0" % address, "link set eth0 up"):
             run("nsenter", "--target", self.pid, "--net", "ip", *words.split())
@@ -69,7 +76,10 @@ class Machine:
 
     def end(self):
         os.kill(int(self.pid), signal.SIGKILL)
-        self.process.wait()
+        self.await_end()
+
+    def await_end(self):
+        self.process.wait(300)
         # Its name is free again at once.
         subprocess.run(["ip", "link", "delete", self.name], capture_output=True)
 
@@ -155,7 +165,7 @@ def main(inside, usage, arguments, prepare=lambda *_: None, own_groups=False):
     many of them there may be."""
     if sys.argv[1:2] == ["--inside"]:
         sys.stdout.reconfigure(line_buffering=True)
-        for words in ("link set lo up", "link add bridge type bridge",
+        for words in ("link set lo up", "link add bridge address %s type bridge" % hardware_address("bridge"),
                       "address add %s/24 dev bridge" % BRIDGE, "link set bridge up"):
             run("ip", *words.split())
         bind_text(sys.argv[2], "/etc/resolv.conf", "nameserver 127.0.0.1\n")

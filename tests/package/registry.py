@@ -65,6 +65,11 @@ class Registry:
             urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.certificate)))
         eventually("the registry answers", self.answers)
 
+    def introduce_to(self, machine):
+        with open(self.certificate, encoding="utf-8") as file:
+            machine.type("echo %s >> /etc/hosts; cat >> /etc/ssl/certs/ca-certificates.crt" % self.hosts_line,
+                         typed=file.read())
+
     def call(self, method, path, data=None, kind="application/octet-stream"):
         headers = {"Content-Type": kind}
         if self.login:
