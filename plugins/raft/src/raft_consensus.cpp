@@ -231,6 +231,24 @@ void RaftConsensus::CheckMembership() {
   // Alone it leads soon.
   if (manager.empty() || (!known.empty() && driver_->table().Others().empty())) return again();
   if (silent) return TellAddress(manager, known);
+  IdentifyLog(
+      *peers_, known, OnAside([this, manager, known, again](const Result<LogIdentity>& there) {
+        // The former address may still lead to this process, which would answer with its new one.
+        const bool cloned = there.ok() && RaftId(there->member_id()) == driver_->table().self() &&
+                            there->caller_address() == known;
+        if (!cloned) return TellAddressInSameLog(manager, known);
+        if (!std::exchange(clone_logged_, true)) {
+          log_.Error(
+              "Two machines have the identity of this manager, and the group keeps the original. "
+              "Stop swarmd on this copy, and empty its state folder",
+              {{"original", known}, {"copy", options_.log.address}});
+        }
+        again();
+      }));
+}
+
+void RaftConsensus::TellAddressInSameLog(const std::string& manager, const std::string& known) {
+  const auto again = [this] { Later([this] { CheckMembership(); }); };
   // A manager with another log would admit this one as a new member.
   IdentifyLog(*peers_, manager,
               OnAside([this, manager, known, again](const Result<LogIdentity>& there) {

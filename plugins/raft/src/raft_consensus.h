@@ -81,6 +81,7 @@ class RaftConsensus final : public Instance, public Consensus {
   Status AskToJoin(Router* router, const std::string& manager,
                    Function<void(Result<docker::swarmkit::v1::JoinResponse>)> done);
   void CheckMembership();
+  void TellAddressInSameLog(const std::string& manager, const std::string& known);
   void TellAddress(const std::string& manager, const std::string& known);
   // A manager to ask; empty: none is known.
   std::string SomeOther();
@@ -104,6 +105,7 @@ class RaftConsensus final : public Instance, public Consensus {
   SteadyTime join_until_;
   RaftId superseded_;  // its id in the log that it gives up by joining
   int silence_ = 0;
+  bool clone_logged_ = false;
   std::size_t asked_ = 0;
   bool attached_ = false;
   bool stopped_ = false;

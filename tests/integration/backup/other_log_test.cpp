@@ -51,5 +51,24 @@ TEST_F(FormerManagerTest, DoesNotStartIfAnotherMachineHasItsIdInEtcd) {
   cluster_.KillNodes();
 }
 
+TEST_F(FormerManagerTest, ACopyOfItsDiskDoesNotTakeThePlaceOfARunningManager) {
+  ASSERT_TRUE(cluster_.StartNode("m1"));
+  ASSERT_TRUE(cluster_.StartNode("m2"));
+  ASSERT_TRUE(cluster_.AwaitManagers(2));
+  TestNode& original = cluster_["m2"];
+  const TestNode& copy = cluster_.AddNode("copy");
+  ASSERT_TRUE(original.Stop());
+  Good(Execute({"cp", "-aT", original.state(), copy.state()}));
+  ASSERT_TRUE(original.StartAsEntered());
+  // It never becomes ready, for which TestNode would wait.
+  const Process copied({BuildDirectory() + "/bin/swarmd", "-d", copy.state(), "--listen-remote-api",
+                        copy.address(), "--listen-control-api", copy.socket()},
+                       copy.log_path());
+  const std::string both = "original=" + original.address() + " copy=" + copy.address();
+  EXPECT_TRUE(Eventually([&] { return copy.log().find(both) != std::string::npos; }, 60s));
+  EXPECT_THAT(former().GoodCtl({"node", "inspect", "m2"}), testing::HasSubstr(original.address()));
+  cluster_.KillNodes();
+}
+
 }  // namespace
 }  // namespace swarm::test
