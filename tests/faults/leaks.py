@@ -25,7 +25,7 @@ def network_objects(node, process):
         yield from ("address" for each in link["addr_info"] if each["family"] == "inet")
     for entry in json.loads(node.type(enter + "nft --json list ruleset"))["nftables"]:
         for kind, item in entry.items():
-            yield "nft " + kind
+            yield f"nft table {item['name']}" if kind == "table" else "nft " + kind
             yield from (f"nft element of {item['name']}" for _ in item.get("elem", []))
 
 

@@ -310,7 +310,7 @@ TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) 
   std::string tasks;
   EXPECT_TRUE(Eventually([&] {
     tasks = node_.Ctl({"service", "ps", "late", "--all", "--no-trunc"}).out;
-    return tasks.find("No space left on device") != std::string::npos;
+    return tasks.find("disk full or stalled on 1 node") != std::string::npos;
   })) << tasks;
 
   disk.Free();
