@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "consensus/timing_label.h"
+#include "other_log.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
 #include "swarmkit/v1/health.pb.h"
@@ -29,7 +30,7 @@ class WithoutProof final : public Router {
   explicit WithoutProof(Router& router) : router_(router) {}
   Result<std::unique_ptr<Registration>> Register(
       std::string_view method, std::shared_ptr<UnaryHandler> handler) noexcept override {
-    if (method == kGetTiming) return std::unique_ptr<Registration>();
+    if (method == kGetTiming || method == kIdentifyLog) return std::unique_ptr<Registration>();
     return router_.Register(method, std::move(handler));
   }
   Result<std::unique_ptr<Registration>> Register(
