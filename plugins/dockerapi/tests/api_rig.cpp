@@ -616,9 +616,11 @@ Response ApiRig::Receive(int connection) {
   Response out;
   std::size_t length = std::string::npos;
   std::array<char, 16384> bytes;
-  // An engine that the client was joined to does not close the connection.
+  // An engine that the client was joined to does not close the connection. The timer of libFuzzer
+  // interrupts reads.
   for (ssize_t got = 0;
-       out.body.size() < length && (got = read(connection, bytes.data(), bytes.size())) > 0;) {
+       out.body.size() < length &&
+       (got = TEMP_FAILURE_RETRY(read(connection, bytes.data(), bytes.size()))) > 0;) {
     out.body.append(bytes.data(), static_cast<std::size_t>(got));
     const std::size_t end = out.head.empty() ? out.body.find("\r\n\r\n") : std::string::npos;
     if (end == std::string::npos) continue;
