@@ -8,8 +8,8 @@
 
 namespace swarm {
 
-// The label of the cluster object that holds the version of the node that founded the cluster. It
-// is absent for version 1.
+// The label of the cluster object that is "2" if the node that founded the cluster had version 2 or
+// a later one. It is absent for version 1.
 inline constexpr std::string_view kConfigVersionLabel = "swarm.version";
 
 // Optional second interface of an InstanceContext (dynamic_cast). Threading: [any].

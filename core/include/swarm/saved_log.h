@@ -3,7 +3,7 @@
 // manager whose certificate has expired cannot issue itself a new one.
 //
 // Every consensus keeps its local files in the folder "raft" of the state folder. The node takes
-// that folder for the sign that it has a log, and removes it when it stops being a manager.
+// that folder for the sign that it has a log, and sets it aside when it stops being a manager.
 #pragma once
 
 #include <string>

@@ -28,6 +28,9 @@ void SetDefaults(int defaults, pb::Node* node);
 // of a Compose project are adapted to the cluster.
 constexpr bool KeepsData(int defaults) { return defaults >= 3; }
 
+// Whether the keys of a Compose file mean what they mean to Compose, where Docker Swarm differs.
+constexpr bool FollowsCompose(int defaults) { return defaults >= 3; }
+
 // Whether only services that name an executor may run without their image. A switch from 1 to 3
 // does not bring this rule, so that processes go on. `cluster` may be null.
 bool RequiresImages(const pb::Cluster* cluster);
