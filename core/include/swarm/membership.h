@@ -42,12 +42,14 @@ class SWARM_EXPORT Membership {
 
   virtual ~Membership();
   virtual Now Look() const noexcept = 0;
-  // Calls `done` once the node is ready, or with what was wrong; it then goes on waiting.
-  // FailedPrecondition unless it is outside.
+  // Calls `done` once the node is ready, or with what was wrong; it then goes on waiting. If its
+  // manager fails to start, that is Aborted, and the plugins are created again as after Leave.
+  // FailedPrecondition unless it is outside; Unavailable while it stops.
   virtual void Enter(Entrance how, Function<void(Status)> done) noexcept = 0;
-  // The same for a locked node. `key`: SWMKEY-1-...
+  // Like Enter, for a locked node; a wrong key leaves it locked. `key`: SWMKEY-1-...
   virtual void Unlock(std::string key, Function<void(Status)> done) noexcept = 0;
-  // Removes this node's tasks and all that it has of its cluster; the other members are not asked.
+  // Removes this node's tasks and its membership; the other members are not asked. A manager's log
+  // and keys, and so the cluster's secrets, are kept below "replaced" in the state folder.
   // Calls `done` when that is so. Soon after, all plugins are stopped, and those of the node's
   // scope are created again, outside.
   virtual void Leave(Function<void(Status)> done) noexcept = 0;
