@@ -20,6 +20,23 @@ Status RemoveAgentState(FileSystem& files, const std::string& folder) {
   return files.SyncDirectory(folder);
 }
 
+// The log cannot be read without them.
+Status RemoveAllButKeys(FileSystem& files, const std::string& folder) {
+  SWARM_ASSIGN_OR_RETURN(const auto names, files.List(folder));
+  const std::string prefix = folder + "/";
+  for (const std::string& name : names) {
+    if (!name.ends_with(".key")) SWARM_RETURN_IF_ERROR(files.RemoveAll(prefix + name));
+  }
+  return files.SyncDirectory(folder);
+}
+
+bool IsDiskFull(const Status& status) { return status.code() == Code::kResourceExhausted; }
+
+Status HintIfFull(const Status& status, const std::string& then) {
+  if (!IsDiskFull(status)) return status;
+  return {status.code(), status.message() + "\nhint: make room on that disk, then " + then};
+}
+
 Status MarkAsLeft(FileSystem& files, const std::string& replaced) {
   if (replaced.empty()) return {};
   SWARM_ASSIGN_OR_RETURN(const auto names, files.List(replaced));
@@ -55,20 +72,40 @@ std::string Departure::KeptLogs() const {
   return names.ok() && !names->empty() ? folder : "";
 }
 
-Status Departure::Leave(const std::string& join_address) {
-  // First, so that a crash leaves no half of a member that comes back.
-  SWARM_RETURN_IF_ERROR(WriteFileAtomically(files_, path_, join_address, 0600));
+Status Departure::Record(const std::string& join_address) {
+  const auto recorded = Read();
+  if (recorded.ok() && *recorded == join_address) return files_.SyncDirectory(state_dir_);
+  return WriteFileAtomically(files_, path_, join_address, 0600);
+}
+
+Status Departure::RemoveTasks() {
   // If an operator has removed the membership by hand, the tasks still run. The next agent needs
   // their records to stop them.
-  if (HasCluster()) SWARM_RETURN_IF_ERROR(RemoveAgentState(files_, state_dir_ + "/worker"));
+  return HasCluster() ? RemoveAgentState(files_, state_dir_ + "/worker") : Status::Ok();
+}
+
+Status Departure::KeepLog() {
+  if (files_.Exists(state_dir_ + "/raft"))
+    SWARM_RETURN_IF_ERROR(base::SetLogAside(files_, state_dir_).status());
+  return MarkAsLeft(files_, KeptLogs());
+}
+
+Status Departure::Leave(const std::string& join_address) {
+  // First, so that a crash leaves no half of a member that comes back. A member is whole without
+  // the records of its tasks.
+  Status status = Record(join_address);
+  if (IsDiskFull(status) && RemoveTasks().ok()) status = Record(join_address);
+  SWARM_RETURN_IF_ERROR(HintIfFull(status, "repeat the command"));
+  SWARM_RETURN_IF_ERROR(RemoveTasks());
   // The nodes that this one hosts are in "engines", with their keys.
   for (const char* part : {"/engines", "/state.json"})
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
-  if (files_.Exists(state_dir_ + "/raft"))
-    SWARM_RETURN_IF_ERROR(base::SetLogAside(files_, state_dir_).status());
-  SWARM_RETURN_IF_ERROR(MarkAsLeft(files_, KeptLogs()));
-  SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + "/certificates"));
   for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));
+  const std::string certificates = state_dir_ + "/certificates";
+  status = KeepLog();
+  if (IsDiskFull(status) && RemoveAllButKeys(files_, certificates).ok()) status = KeepLog();
+  SWARM_RETURN_IF_ERROR(HintIfFull(status, "restart swarmd, which completes the departure"));
+  SWARM_RETURN_IF_ERROR(files_.RemoveAll(certificates));
   return files_.SyncDirectory(state_dir_);
 }
 

@@ -24,7 +24,8 @@ class SWARM_EXPORT Departure {
   // The folder with the logs that were set aside, or "" if there are none.
   std::string KeptLogs() const;
   // Sets a manager's log aside, and removes all else that the node has of its cluster. Begun, it is
-  // carried on by the next call, also after a crash.
+  // carried on by the next call, also after a crash. On a full disk, it uses the room that it
+  // frees.
   Status Leave(const std::string& join_address);
   // The node enters a cluster.
   Status Forget();
@@ -32,6 +33,10 @@ class SWARM_EXPORT Departure {
   const std::string& path() const { return path_; }
 
  private:
+  Status Record(const std::string& join_address);
+  Status RemoveTasks();
+  Status KeepLog();
+
   FileSystem& files_;
   const std::string state_dir_;
   const std::string path_;

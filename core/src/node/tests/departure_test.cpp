@@ -69,5 +69,25 @@ TEST_F(DepartureTest, KeepsTheFilesOfClusterVolumesThatAreStillMounted) {
   EXPECT_TRUE(files().Exists("/state/worker/volumes/file"));
 }
 
+TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
+  ASSERT_TRUE(files().CreateDirectory("/state/worker", 0700).ok());
+  for (const char* file : {"/state/worker/tasks", "/state/certificates/swarm-node.crt"})
+    ASSERT_TRUE(WriteFileAtomically(files(), file, "x", 0600).ok());
+  machine_.disk().SetCapacity(5);  // a byte for each file
+  ASSERT_EQ(departure().Leave("h"), Status::Ok());
+  EXPECT_TRUE(files().Exists("/state/replaced/log-1/certificates/swarm-node.key"));
+  machine_.disk().SetCapacity(0);
+  EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "the next start repeats it";
+}
+
+TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfOthersTakeThatRoom) {
+  machine_.disk().SetCapacity(0);
+  EXPECT_TRUE(departure().Leave("").message().ends_with("completes the departure"));
+  machine_.disk().SetCapacity(100);
+  ASSERT_EQ(departure().Leave(""), Status::Ok());
+  for (const char* file : {"raft/log", "certificates/swarm-node.key"})
+    EXPECT_TRUE(files().Exists(departure().KeptLogs() + "/log-1/" + file)) << file;
+}
+
 }  // namespace
 }  // namespace swarm::node
