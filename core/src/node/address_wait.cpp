@@ -11,8 +11,12 @@ constexpr Duration kBetweenAddressChecks = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void Node::Life::AwaitAddresses() {
-  const Status present = listeners_->real() ? addresses_.CheckPresent(HasLog()) : Status::Ok();
+Status Node::Life::CheckAddresses(bool manager) const {
+  return listeners_->real() ? addresses_.CheckPresent(manager) : Status::Ok();
+}
+
+void Node::Life::AwaitAddresses(bool manager) {
+  const Status present = CheckAddresses(manager);
   if (present.ok()) {
     if (address_timer_) {
       logger_.Info("this node's addresses are up");
@@ -31,7 +35,8 @@ void Node::Life::AwaitAddresses() {
     logger_.Warn(why);
     if (setup_.on_waiting) setup_.on_waiting(why.substr(0, why.find('\n')));
   }
-  address_timer_ = loop_->After(kBetweenAddressChecks, Then([this] { AwaitAddresses(); }));
+  address_timer_ =
+      loop_->After(kBetweenAddressChecks, Then([this, manager] { AwaitAddresses(manager); }));
 }
 
 }  // namespace swarm::node

@@ -171,6 +171,10 @@ ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,
     const bool ours = std::find(candidates.begin(), candidates.end(), known) != candidates.end();
     if (ours) return {base::HostPort{known, listening.port}.ToString(), {}};
   }
+  // The network is not up yet. With a loopback address, this manager would cut itself off from the
+  // others as soon as it leads.
+  if (candidates.empty() && hints.towards && seen.empty() && !hints.before.empty())
+    return {base::HostPort{base::HostOf(hints.before), listening.port}.ToString(), {}};
   ChosenAddress chosen{Dialable(bound, own), std::move(candidates)};
   const std::string host = base::HostOf(chosen.address);
   const auto is_v6 = [](const std::string& text) { return text.find(':') != std::string::npos; };

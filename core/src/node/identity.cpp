@@ -115,7 +115,12 @@ Status Node::Life::LoadIdentity() {
   if (request.join_address.empty()) request.join_address = former;
   auto identity = identities_->LoadOrCreate(request);
   if (identity.ok()) {
-    Identified(std::move(*identity), known);
+    // A node that was stopped during its promotion has no log, so only now is it known to manage.
+    if (identity->role == pb::MANAGER && !former.empty() && !CheckAddresses(true).ok()) {
+      AwaitAddresses(true);
+    } else {
+      Identified(std::move(*identity), known);
+    }
     return {};
   }
   const bool joins = identity.status().code() == Code::kNotFound && !request.join_address.empty();

@@ -99,11 +99,15 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void WaitForRequest(const Status& why);
   void Demote();
   void GiveUpDemotion(const Status& why);
+  // The manager must show a certificate of this node's root. Calls `done` on the loop.
+  void CallManagerAt(const std::string& address, std::string_view method, Payload request,
+                     Duration timeout, Function<void(Status)> done);
   void UseNewAddress(const RequestPtr& request);
   void Withdraw(Function<void()> next);
 
   // address_wait.cpp
-  void AwaitAddresses();
+  Status CheckAddresses(bool manager) const;
+  void AwaitAddresses(bool manager);
 
   // safe_mode.cpp
   void BeginSafeMode();

@@ -12,22 +12,7 @@
 namespace swarm::node {
 namespace {
 
-// Finds out whether a manager of this node's cluster runs at `address`.
-void FindManager(Network& network, const std::string& address, Function<void(bool)> done) {
-  DialOptions dial;
-  dial.server_name = "swarm-manager";
-  const auto channel = network.Dial(address, std::move(dial));
-  if (!channel.ok()) return done(false);
-  pb::HealthCheckRequest request;
-  request.set_service("Raft");
-  CallOptions options;
-  options.timeout = std::chrono::seconds(2);
-  (*channel)->Call("/docker.swarmkit.v1.Health/Check", std::move(options),
-                   Payload::Of(std::move(request)),
-                   [held = *channel, done = std::move(done)](const Result<Payload>& reply) mutable {
-                     done(reply.ok() || reply.status().code() == Code::kPermissionDenied);
-                   });
-}
+constexpr Duration kJoinAddressTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -96,7 +81,13 @@ void Node::Life::StartManager() {
   // from the first start, and then it must not take the place of a manager that still exists.
   const bool asks = instances_.empty() && !configured_address_.empty() && !info_.force_new_cluster;
   if (!asks || !HasLog()) return start(false);
-  FindManager(*setup_.network, configured_address_, Then(start));
+  pb::HealthCheckRequest request;
+  request.set_service("Raft");
+  CallManagerAt(configured_address_, "/docker.swarmkit.v1.Health/Check",
+                Payload::Of(std::move(request)), kJoinAddressTimeout,
+                Then([start](const Status& status) {
+                  start(status.ok() || status.code() == Code::kPermissionDenied);
+                }));
 }
 
 Status Node::Life::PrepareManager() {
@@ -110,8 +101,7 @@ Status Node::Life::PrepareManager() {
   SWARM_ASSIGN_OR_RETURN(LogKeys keys, identities_->LoadLogKeys(Request()));
   info_.log_key = std::move(keys.current);
   info_.log_key_pending = std::move(keys.pending);
-  if (listeners_->real() && !instances_.empty())
-    SWARM_RETURN_IF_ERROR(addresses_.CheckPresent(true));
+  if (!instances_.empty()) SWARM_RETURN_IF_ERROR(CheckAddresses(true));
   SWARM_RETURN_IF_ERROR(Listen(addresses_.listen(), identity_.credentials));
   info_.advertise_address = OwnAddressForOthers();
   const auto other = managers_->Other(info_.advertise_address);

@@ -19,22 +19,6 @@ constexpr Duration kSettleTimeout = std::chrono::seconds(5);
 // How long the other managers may take to remove this one from their group.
 constexpr Duration kDemotionTimeout = std::chrono::seconds(15);
 
-// Calls the manager at `address`, which must show a certificate of this node's root.
-void CallManagerAt(Network& network, const std::string& address, std::string_view method,
-                   Payload request, Function<void(std::shared_ptr<Channel>, Status)> done) {
-  DialOptions dial;
-  dial.server_name = "swarm-manager";
-  const auto channel = network.Dial(address, std::move(dial));
-  if (!channel.ok()) return done(nullptr, channel.status());
-  CallOptions options;
-  options.timeout = kSettleTimeout;
-  // The channel goes to `done`, so that it does not end within its own callback.
-  (*channel)->Call(method, std::move(options), std::move(request),
-                   [held = *channel, done = std::move(done)](const Result<Payload>& reply) mutable {
-                     done(std::move(held), reply.status());
-                   });
-}
-
 }  // namespace
 
 void Node::Life::OnMembership(const MembershipEvent& event) {
@@ -69,7 +53,7 @@ void Node::Life::Act(const MembershipAction& action) {
     case MembershipAction::kWait:
       return WaitForRequest(action.status.ok() ? WhyOutside() : action.status);
     case MembershipAction::kIdentify:
-      return action.request ? Identify(action.request.get()) : AwaitAddresses();
+      return action.request ? Identify(action.request.get()) : AwaitAddresses(HasLog());
     case MembershipAction::kDiscard:
       if (const Status gone = ForgetCluster(configured_address_); !gone.ok())
         logger_.Warn("the next start may enter a cluster", {{"error", gone.message()}});
@@ -223,6 +207,25 @@ void Node::Life::Demote() {
       }));
 }
 
+void Node::Life::CallManagerAt(const std::string& address, std::string_view method, Payload request,
+                               Duration timeout, Function<void(Status)> done) {
+  DialOptions dial;
+  dial.server_name = "swarm-manager";
+  const auto channel = setup_.network->Dial(address, std::move(dial));
+  if (!channel.ok()) return done(channel.status());
+  CallOptions options;
+  options.timeout = timeout;
+  auto finish = Bind(std::weak_ptr(loop_), weak_from_this(),
+                     [done = std::move(done)](const std::shared_ptr<Channel>&,
+                                              const Status& status) mutable { done(status); });
+  // The channel goes to the loop, so that it does not end within its own callback.
+  (*channel)->Call(
+      method, std::move(options), std::move(request),
+      [held = *channel, finish = std::move(finish)](const Result<Payload>& reply) mutable {
+        finish(std::move(held), reply.status());
+      });
+}
+
 // The node's certificate admits it, so the token does not count.
 void Node::Life::UseNewAddress(const RequestPtr& request) {
   const std::string address = request->manager;
@@ -239,9 +242,8 @@ void Node::Life::UseNewAddress(const RequestPtr& request) {
   pb::NodeCertificateStatusRequest question;
   question.set_node_id(identity_.node_id);
   CallManagerAt(
-      *setup_.network, address, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus",
-      Payload::Of(std::move(question)),
-      Then([this, address, refuse](const std::shared_ptr<Channel>&, const Status& status) {
+      address, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus", Payload::Of(std::move(question)),
+      kSettleTimeout, Then([this, address, refuse](const Status& status) {
         if (status.code() == Code::kNotFound) {
           return refuse(
               "the manager at " + address +
@@ -266,8 +268,7 @@ void Node::Life::UseNewAddress(const RequestPtr& request) {
 void Node::Life::Withdraw(Function<void()> next) {
   pb::RemoveNodeRequest remove;
   remove.set_node_id(identity_.node_id);
-  auto removed = [this, next = std::move(next)](const std::shared_ptr<Channel>&,
-                                                Status status) mutable {
+  auto removed = [this, next = std::move(next)](Status status) mutable {
     for (const char* part : {"/state.json", "/certificates"}) {
       if (status.ok()) status = files_.RemoveAll(config_.node.state_dir + part);
     }
@@ -277,9 +278,8 @@ void Node::Life::Withdraw(Function<void()> next) {
     }
     next();
   };
-  CallManagerAt(*setup_.network, config_.join.address, "/docker.swarmkit.v1.Control/RemoveNode",
-                Payload::Of(std::move(remove)),
-                Bind(std::weak_ptr(loop_), weak_from_this(), std::move(removed)));
+  CallManagerAt(config_.join.address, "/docker.swarmkit.v1.Control/RemoveNode",
+                Payload::Of(std::move(remove)), kSettleTimeout, std::move(removed));
 }
 
 // The node leaves anyway, because it was told to.

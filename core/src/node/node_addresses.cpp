@@ -42,8 +42,8 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
   // Earlier versions follow a change of such an address instead of waiting for it.
   const std::string tunnels = base::HostOf(texts_[DataPathSlot()]);
-  if (config_.version >= 3 && base::IpAddress::Parse(tunnels) && !IsAbsent(tunnels))
-    texts_[kLocal] = tunnels;
+  if (tunnels != texts_[kLocal])
+    texts_[kLocal] = config_.version >= 3 && !IsAbsent(tunnels) ? tunnels : "";
   const bool takes_default = options.default_port() != 0 && config_.version >= 2 &&
                              config_.listen.remote == "0.0.0.0:4242" &&
                              config_.listen.advertise.empty();
@@ -57,6 +57,8 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
 }
 
 Status NodeAddresses::Save() const {
+  if (texts_[kLocal].empty())
+    SWARM_RETURN_IF_ERROR(files_.Remove(config_.node.state_dir + kAddressFiles[kLocal]));
   for (std::size_t i = 0; i < texts_.size(); ++i) {
     const std::string path = config_.node.state_dir + kAddressFiles[i];
     if (!texts_[i].empty())
@@ -76,6 +78,8 @@ void NodeAddresses::Load() {
                                            "\nhint: make " + path +
                                            " a readable file and restart swarmd"};
   }
+  // An address that the operator has edited is as local as the one that it replaces.
+  if (!texts_[kLocal].empty()) texts_[kLocal] = base::HostOf(texts_[DataPathSlot()]);
   if (texts_[kListen].empty() || texts_[kConfigured] == config_.listen.remote) return;
   const auto configured = base::HostPort::Split(config_.listen.remote);
   if (config_.version >= 3 && configured.wildcard() && !configured.port.empty()) {
@@ -115,8 +119,11 @@ Status NodeAddresses::CheckPresent(bool manager) const {
     const bool required = by_name || slot == kListen || given == texts_[kLocal];
     if (given.empty() || !required || (base::IpAddress::Parse(host) && !IsAbsent(host)))
       return Status::Ok();
-    return missing((by_name ? "interface " : "address ") + given + " of " + flag,
-                   "replace it in " + config_.node.state_dir + kAddressFiles[slot]);
+    const std::string& folder = config_.node.state_dir;
+    std::string cure = "replace it in " + folder + kAddressFiles[slot];
+    if (slot != kListen && given == texts_[kLocal])
+      cure += " (for the address of a NAT, remove " + folder + kAddressFiles[kLocal] + ")";
+    return missing((by_name ? "interface " : "address ") + given + " of " + flag, cure);
   };
   if (manager) {
     SWARM_RETURN_IF_ERROR(check(kListen, "--listen-addr"));

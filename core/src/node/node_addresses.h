@@ -13,7 +13,7 @@
 namespace swarm::node {
 
 // In the state folder. "configured-listen-address" has listen.remote as it was at that time.
-// "local-address" has the IP address of the data path if the machine had it then, so no NAT has it.
+// "local-address" exists if the machine had the address of the data path then, so no NAT has it.
 inline constexpr std::array<const char*, 5> kAddressFiles = {
     "/advertise-address", "/listen-address", "/data-path-address", "/configured-listen-address",
     "/local-address"};

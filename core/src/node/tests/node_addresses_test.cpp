@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "node/addresses.h"
 #include "swarm/simulation.h"
 
 namespace swarm::node {
@@ -147,6 +148,33 @@ TEST_F(NodeAddressesTest, WithVersion3AnotherPortDoesNotWidenTheAddress) {
   config_.listen.remote = "0.0.0.0:6000";
   addresses.Load();
   EXPECT_EQ(addresses.listen(), "127.0.0.1:6000");
+}
+
+TEST_F(NodeAddressesTest, AnEditedAddressIsWaitedForLikeTheOneThatItReplaces) {
+  config_.version = 3;
+  for (const char* first : {"lo", "127.0.0.1"}) {
+    NodeAddresses addresses(files(), config_, {});
+    const auto advertise = [&addresses](const char* address) {
+      swarmd::v1::InitClusterRequest request;
+      request.set_advertise_address(address);
+      addresses.Use(request);
+      EXPECT_EQ(addresses.Save(), Status::Ok());
+    };
+    advertise(first);
+    ASSERT_TRUE(WriteFileAtomically(files(), "/state/advertise-address", "203.0.113.9", 0600).ok());
+    addresses.Load();
+    EXPECT_THAT(addresses.CheckPresent(false).message(), HasSubstr("remove /state/local-address"));
+    advertise("203.0.113.10");
+    addresses.Load();
+    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok()) << "forced anew behind a NAT";
+  }
+}
+
+TEST_F(NodeAddressesTest, AManagerAmongOthersKeepsItsAddressUntilTheNetworkIsUp) {
+  AddressHints hints{"", "10.0.0.1:4242"};
+  EXPECT_EQ(ChooseAddress("0.0.0.0:4242", hints, {}).address, "127.0.0.1:4242");
+  hints.towards = [] { return std::string(); };
+  EXPECT_EQ(ChooseAddress("0.0.0.0:4242", hints, {}).address, "10.0.0.1:4242");
 }
 
 }  // namespace
