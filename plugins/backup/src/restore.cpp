@@ -167,6 +167,10 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
         "labels and volumes; remove those that are lost with `swarmctl node remove --force`",
         {{"node.id", identity.node_id}});
   } else if (empty_disk) {
+    context_.logger().Warn(
+        "this machine has taken the ID of one of the backup's managers. Never start its former "
+        "disk again: it knows nothing of this restore, and both could lead under one ID",
+        {{"node.id", identity.node_id}});
     ReviewLabels(*cluster, own);
   }
   RecordRestore(contents.header, now, &objects);

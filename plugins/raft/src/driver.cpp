@@ -230,6 +230,14 @@ void Driver::ReportRemoved(RaftId by) {
   });
 }
 
+void Driver::LastAcknowledged(RaftId member, Function<void(Position)> done) {
+  WithCore([this, member, done = std::move(done)]() mutable {
+    const auto found = core_->members().find(member);
+    const Index match = found == core_->members().end() ? Index() : found->second.match();
+    done({match, core_->log().TermAt(match).value_or(Term())});
+  });
+}
+
 void Driver::WatchRemoval(Function<void()> fn) {
   loop_->Post([this, fn = std::move(fn)]() mutable {
     if (removed_) return fn();
@@ -240,6 +248,7 @@ void Driver::WatchRemoval(Function<void()> fn) {
 // All the work there is. Nothing that is called from here may come back here.
 void Driver::Turn() {
   do {
+    table_.SetLastEntry(core_->log().Last());
     if (hold_ != nullptr && !AwaitsCommit()) ProposeWaiting();
     while (core_->HasReady() && !failed_) Handle(core_->TakeReady());
     if (!core_->fault().empty()) return Break();

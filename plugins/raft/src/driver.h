@@ -76,6 +76,10 @@ class Driver final : private MemberDisk::Owner {
   // time. Unknown with SwarmKit's text when this member does not lead.
   void Change(ConfChangeType type, RaftMember member, Function<void(Status)> done);
 
+  // [any] The last entry that `member` has acknowledged to this leader in its term, or zero. The
+  // term is also zero if a snapshot has replaced the entry.
+  void LastAcknowledged(RaftId member, Function<void(Position)> done);
+
   // [any] What this member knows of the group's timing.
   ProfileStatus profile() const { return timing_.Status(CommitIndex()); }
   // [any] While it leads: whether heartbeats come as the fast profile needs them, also under the

@@ -129,6 +129,16 @@ std::uint64_t MemberTable::log_id() const {
   return log_id_;
 }
 
+void MemberTable::SetLastEntry(Position last) {
+  const std::lock_guard lock(mutex_);
+  last_entry_ = last;
+}
+
+Position MemberTable::last_entry() const {
+  const std::lock_guard lock(mutex_);
+  return last_entry_;
+}
+
 bool MemberTable::IsMember(RaftId id) const {
   const std::lock_guard lock(mutex_);
   return members_.contains(id);

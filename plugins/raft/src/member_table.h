@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "consensus/membership.h"
+#include "core/types.h"
 #include "swarm/consensus.h"
 #include "swarm/metrics.h"
 #include "swarm/runtime.h"
@@ -27,12 +28,14 @@ class MemberTable {
   // 0: nobody. `ready`: it takes proposals, as far as this member knows.
   void SetLeader(RaftId leader, bool ready);
   void SetActive(RaftId id, bool active);
+  void SetLastEntry(Position last);
 
   LeaderInfo Leader() const;
   std::vector<Member> Members() const;
   RaftId self() const;
   RaftId leader() const;
   std::uint64_t log_id() const;
+  Position last_entry() const;  // of this member's log
   bool IsMember(RaftId id) const;
   bool IsRemoved(RaftId id) const;
   // All but oneself, and those among them that were not reached last time.
@@ -63,6 +66,7 @@ class MemberTable {
   std::map<RaftId, Known> members_;
   std::set<RaftId> removed_;
   std::uint64_t log_id_ = 0;
+  Position last_entry_;
   RaftId leader_;
   bool ready_ = false;
   SteadyTime leaderless_since_;

@@ -6,6 +6,7 @@
 
 #include "base/host_port.h"
 #include "health_check.h"
+#include "other_log.h"
 #include "swarm/store_errors.h"
 
 namespace swarm::raft {
@@ -20,6 +21,17 @@ std::string Reachable(base::HostPort wanted, const std::string& remote_address) 
   const auto remote = base::HostPort::Split(remote_address);
   if (wanted.wildcard() && !remote.port.empty()) wanted.host = remote.host;
   return wanted.ToString();
+}
+
+Status CheckHasEntry(const Result<LogIdentity>& log, Position entry, const std::string& original) {
+  // Docker Engines and earlier releases cannot tell.
+  if (entry.index == Index() || log.status().code() == Code::kUnimplemented) return {};
+  if (!log.ok()) return log.status().WithContext("asking for the log at the member's new address");
+  if (Index(log->last_index()) >= entry.index && Term(log->last_term()) >= entry.term) return {};
+  return {Code::kDataLoss, "this manager has acknowledged entry " +
+                               std::to_string(entry.index.value()) + " at " + original +
+                               ", and the log here lacks it\nhint: stop swarmd on this older copy "
+                               "of its disk. Start the original, or replace it as a lost manager"};
 }
 
 Status Unknown(const char* text) { return {Code::kUnknown, text}; }
@@ -130,19 +142,34 @@ void MembershipService::FitProfile(const std::shared_ptr<Joiner>& joiner,
 }
 
 void MembershipService::Admit(const std::shared_ptr<Joiner>& joiner) {
+  for (const Member& known : driver_->Members()) {
+    if (known.node_id != joiner->node_id) continue;
+    return known.address == joiner->address ? Answer(joiner, known.raft_id) : Move(joiner, known);
+  }
+  Propose(joiner, ConfChangeType::kAddVoter, NewRaftId());
+}
+
+// The machine at the new address may have an older copy of the member's disk. Its vote could elect
+// a leader that lacks what the member has acknowledged.
+void MembershipService::Move(const std::shared_ptr<Joiner>& joiner, const Member& known) {
+  driver_->LastAcknowledged(
+      known.raft_id, [self = shared_from_this(), joiner, known](Position acknowledged) {
+        IdentifyLog(*self->parts_, joiner->address,
+                    [self, joiner, known, acknowledged](const Result<LogIdentity>& there) {
+                      const Status complete = CheckHasEntry(there, acknowledged, known.address);
+                      if (!complete.ok()) return self->Refuse(joiner, complete);
+                      self->Propose(joiner, ConfChangeType::kUpdate, known.raft_id);
+                    });
+      });
+}
+
+void MembershipService::Propose(const std::shared_ptr<Joiner>& joiner, ConfChangeType type,
+                                RaftId id) {
   RaftMember member;
+  member.set_raft_id(id.value());
   member.set_node_id(joiner->node_id);
   member.set_addr(joiner->address);
   member.mutable_status();
-  auto type = ConfChangeType::kAddVoter;
-  for (const Member& known : driver_->Members()) {
-    if (known.node_id != joiner->node_id) continue;
-    if (known.address == joiner->address) return Answer(joiner, known.raft_id);
-    type = ConfChangeType::kUpdate;
-    member.set_raft_id(known.raft_id.value());
-  }
-  if (type == ConfChangeType::kAddVoter) member.set_raft_id(NewRaftId().value());
-  const RaftId id(member.raft_id());
   driver_->Change(type, std::move(member), [self = shared_from_this(), joiner, id](Status outcome) {
     if (!outcome.ok()) return self->Refuse(joiner, std::move(outcome));
     self->Answer(joiner, id);

@@ -44,6 +44,8 @@ class MembershipService : public std::enable_shared_from_this<MembershipService>
   void CheckJoiner(std::shared_ptr<Joiner> joiner);
   void FitProfile(const std::shared_ptr<Joiner>& joiner, std::shared_ptr<Channel> channel);
   void Admit(const std::shared_ptr<Joiner>& joiner);
+  void Move(const std::shared_ptr<Joiner>& joiner, const Member& known);
+  void Propose(const std::shared_ptr<Joiner>& joiner, ConfChangeType type, RaftId id);
   void Answer(const std::shared_ptr<Joiner>& joiner, RaftId id);
   void Refuse(const std::shared_ptr<Joiner>& joiner, Status why);
   Status CheckLeads() const;

@@ -37,6 +37,9 @@ Result<LogIdentity> DescribeLog(const MemberTable& table, const std::string& cal
   LogIdentity identity;
   identity.set_log_id(table.log_id());
   identity.set_member_id(table.self().value());
+  const Position last = table.last_entry();
+  identity.set_last_index(last.index.value());
+  identity.set_last_term(last.term.value());
   for (const Member& member : table.Members()) {
     if (member.node_id != caller_node) continue;
     identity.set_caller_member_id(member.raft_id.value());

@@ -25,6 +25,7 @@ Result<LogIdentity> DescribeLog(const MemberTable& table, const std::string& cal
 
 // The answer to a message of the former group. `address` is that of a manager with the later log.
 Status OtherLog(const std::string& address);
+// For the answer of a peer, of which only the code and the text cross the wire.
 bool IsOtherLog(const Status& answer);
 
 // Whether `own` should be given up for the log at the join address, which has answered `there`.

@@ -273,6 +273,10 @@ void RaftConsensus::TellAddress(const std::string& manager, const std::string& k
         if (response.ok()) {
           log_.Info("The group knows this member's address",
                     {{"address", options_.log.address}, {"before", known}});
+        } else if (response.status().code() == Code::kDataLoss &&
+                   !std::exchange(refusal_logged_, true)) {
+          log_.Error("The group refuses this manager's new address",
+                     {{"error", response.status().message()}});
         }
         again();
       });

@@ -106,6 +106,7 @@ class RaftConsensus final : public Instance, public Consensus {
   RaftId superseded_;  // its id in the log that it gives up by joining
   int silence_ = 0;
   bool clone_logged_ = false;
+  bool refusal_logged_ = false;
   std::size_t asked_ = 0;
   bool attached_ = false;
   bool stopped_ = false;

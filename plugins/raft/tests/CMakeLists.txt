@@ -52,7 +52,7 @@ swarm_add_test(raft_profile_test LABEL unit
 # Whole groups of the plugin on virtual machines.
 swarm_add_test(raft_group_test LABEL simulation
   SOURCES group/conformance_test.cpp group/group_rig.cpp group/group_test.cpp
-          group/other_log_test.cpp group/sick_disk_test.cpp receiver_test.cpp
+          group/copied_disk_test.cpp group/other_log_test.cpp group/sick_disk_test.cpp receiver_test.cpp
   LINK raft_lib swarm_core_internal swarm_consensus_conformance)
 swarm_add_test(raft_group_profile_test LABEL simulation
   SOURCES group/group_rig.cpp group/profile_test.cpp

@@ -66,7 +66,8 @@ void GroupRig::Attach(int at) {
   node.router->SetSelf({NodeId(at), "cluster", {"swarm-manager"}});
   if (!settings_.foreign.contains(at)) node.router->Declare("swarmd.v1.Managers");
   node.network = network_.Attach(*node.machine, Identity{NodeId(at), "cluster", {"swarm-manager"}});
-  auto listening = network_.Listen(*node.machine, Address(at), node.router);
+  if (node.address.empty()) node.address = Address(at);
+  auto listening = network_.Listen(*node.machine, node.address, node.router);
   EXPECT_TRUE(listening.ok()) << listening.status();
   if (listening.ok()) node.listening = *std::move(listening);
 }
@@ -85,7 +86,7 @@ void GroupRig::Start(int at, int through, bool force_new) {
   options.log.storage.segment_bytes = 64 << 10;
   options.log.storage.zero_ahead_bytes = 0;
   options.log.node_id = NodeId(at);
-  options.log.address = Address(at);
+  options.log.address = node.address;
   options.log.snapshot_interval = settings_.snapshot_interval;
   options.log.log_entries_for_slow_followers = 3;
   options.log.force_new_cluster = force_new;

@@ -61,6 +61,8 @@ class GroupRig {
   }
   // What encrypts the log from the next start on.
   void SetKey(int at, std::string key) { nodes_[Size(at)].key = std::move(key); }
+  // Where it listens from the next start on; empty: at Address(at).
+  void SetAddress(int at, std::string address) { nodes_[Size(at)].address = std::move(address); }
   bool up(int at) const { return nodes_[Size(at)].raft != nullptr; }
 
   int size() const { return static_cast<int>(nodes_.size()); }
@@ -128,6 +130,7 @@ class GroupRig {
     std::unique_ptr<conformance::RecordingState> state;
     std::unique_ptr<RaftConsensus> raft;
     std::string key = std::string(32, 'k');
+    std::string address;
     bool started = false;
     bool crashed = false;  // its objects are still there
     Status outcome;
