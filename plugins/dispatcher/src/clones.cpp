@@ -24,13 +24,17 @@ constexpr Duration kCloneGoneAfter = std::chrono::seconds(30);
 constexpr Duration kExpectedBack = std::chrono::minutes(5);
 
 // The agent of an engine that is known by its address moves between hosts, and two may overlap.
-bool IsHostedEngine(const Reader& store, const std::string& node_id) {
+// All engines of a host move at once, so one search fills `known` for them all.
+bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<std::string>* known) {
+  if (known->contains(node_id)) return true;
   const auto engines = store.Find<pb::Resource>(By::OfKind("engine"));
-  return engines.ok() && std::ranges::any_of(*engines, [&node_id](const auto& engine) {
-           const auto& labels = engine->annotations().labels();
-           const auto node = labels.find("node");
-           return node != labels.end() && node->second == node_id;
-         });
+  if (!engines.ok()) return false;
+  known->clear();
+  for (const auto& engine : *engines) {
+    const auto& labels = engine->annotations().labels();
+    if (const auto node = labels.find("node"); node != labels.end()) known->insert(node->second);
+  }
+  return known->contains(node_id);
 }
 
 // Docker Engines and earlier agents would keep their tasks running after a refusal.
@@ -66,7 +70,7 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
                            ? record->retaken
                            : AddressOf(*stream->context()) != node.status().addr();
   if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||
-      IsHostedEngine(*parts_.store.Read(), node.id())) {
+      IsHostedEngine(*parts_.store.Read(), node.id(), &hosted_engines_)) {
     return false;
   }
   record->EndStreams({Code::kAborted, "node must reconnect: another machine has its identity"});

@@ -152,6 +152,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know
   // Nodes that are down, each with the timer until its tasks are orphaned.
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
+  std::set<std::string> hosted_engines_;  // their nodes, as of the last search
   // The nodes of a mass loss.
   std::set<std::string> silent_;     // about to be down
   std::set<std::string> mass_lost_;  // down, and without a session since
