@@ -1,5 +1,6 @@
 #include "switch_other_networks.h"
 
+#include <algorithm>
 #include <set>
 
 #include "rules_text.h"
@@ -32,6 +33,9 @@ Result<std::vector<links::Prefix>> FitBesideOtherNetworks(SwitchKernel& kernel,
 }
 
 std::string OtherNetworksRules(const std::vector<const PluggedTask*>& tasks) {
+  const Table table{"other_networks"};
+  if (std::ranges::all_of(tasks, [](const auto* task) { return task->other_routes.empty(); }))
+    return RemoveTable(table);
   std::string chain = "\n  chain leaving {\n    type nat hook postrouting priority srcnat + 1\n";
   for (const PluggedTask* task : tasks) {
     for (const links::Prefix& clients : task->other_routes) {
@@ -39,7 +43,7 @@ std::string OtherNetworksRules(const std::vector<const PluggedTask*>& tasks) {
       chain.append(" ip saddr ").append(clients.ToString()).append(" masquerade\n");
     }
   }
-  return NewTable({"other_networks"}, chain + "  }\n", {});
+  return NewTable(table, chain + "  }\n", {});
 }
 
 }  // namespace swarm::network_overlay

@@ -294,6 +294,29 @@ TEST_F(OverlayUnitTest, ListensAtItsPrivateAddressOnlyIfItNeverHadThePublicOne) 
   EXPECT_FALSE(Connect(hosts_->At(0), hosts_->Ip(0), 7946, 200));
 }
 
+TEST_F(OverlayUnitTest, GossipStaysOnAVpnThatHasDropped) {
+  const std::string vpn = "10.80.0.1";
+  const std::string up = "ip link add wg0 up type bridge; ip address add " + vpn + "/24 dev wg0";
+  const auto listens = [&] { return !!Connect(hosts_->At(0), vpn, 7946, 200); };
+  const auto seen_at = [this](const std::string& address) {
+    node_.mutable_status()->set_addr(address);
+    unit_->Configure(node_);
+    Disconnect("nobody");  // waits for the plugin's loop
+  };
+  hosts_->Shell(0, up + "; ip route add 10.80.0.0/16 via " + hosts_->Ip(1));
+  node_.clear_status();
+  ASSERT_EQ(Start(), Status::Ok());
+  unit_->SetDataPathAddress(vpn);
+  seen_at(vpn);
+  ASSERT_TRUE(swarm::test::Eventually(listens));
+  hosts_->Shell(0, "ip link delete wg0");
+  seen_at(hosts_->Ip(0));
+  EXPECT_FALSE(Connect(hosts_->At(0), hosts_->Ip(0), 7946, 200));
+  hosts_->Shell(0, up);
+  EXPECT_TRUE(swarm::test::Eventually(listens));
+  hosts_->Shell(0, "ip link delete wg0");
+}
+
 TEST_F(OverlayUnitTest, ALaterTaskTakesTheAddressOfOneThatStillStops) {
   ASSERT_EQ(Start(), Status::Ok());
   ConnectRequest earlier = NewTaskOnOverlay();

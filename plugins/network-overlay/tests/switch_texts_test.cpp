@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "switch_encryption.h"
+#include "switch_other_networks.h"
 #include "switch_task.h"
 #include "switch_traces.h"
 
@@ -21,6 +22,10 @@ TEST(SwitchTextsTest, FindsTheTablesOfOneSwitch) {
   EXPECT_EQ(RemovalOfTables(kTables, "swarm1a2b3c4d"),
             "delete table ip swarm1a2b3c4d\ndelete table inet swarm1a2b3c4d_uplink\n");
   EXPECT_EQ(RemovalOfTables({}, "swarm1a2b3c4d"), "");
+}
+
+TEST(SwitchTextsTest, NoEmptyTableStaysForOtherNetworks) {
+  EXPECT_THAT(OtherNetworksRules({}), testing::EndsWith("delete table ip other_networks\n"));
 }
 
 TEST(SwitchTextsTest, BothEndsOfATunnelFindTheSameKeys) {
