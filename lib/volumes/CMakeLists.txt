@@ -22,3 +22,12 @@ add_dependencies(swarm_disk_volumes swarm-volume)
 # For the tests of executors.
 add_library(swarm_volume_client INTERFACE)
 target_include_directories(swarm_volume_client INTERFACE tests)
+
+if(SWARM_TESTS)
+  add_library(short_alarm MODULE tests/short_alarm.cpp)
+  target_link_libraries(short_alarm PRIVATE swarm_warnings)
+  set_target_properties(short_alarm PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+  add_test(NAME volume_alarm_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tests/volume_alarm_test.py
+    $<TARGET_FILE:swarm-volume> $<TARGET_FILE:short_alarm>)
+  set_tests_properties(volume_alarm_test PROPERTIES LABELS "integration;waits" TIMEOUT 180)
+endif()

@@ -9,7 +9,7 @@ from shop import answers
 def check_nodes(cluster):
     """Returns the machines by the ids of their nodes."""
     for node in cluster.nodes:
-        check(node.swarmd.exists(), f"swarmd of {node.name} has ended by itself")
+        node.check_running()
     listed = sorted(cluster.get("/nodes"), key=lambda each: each["Description"].get("Hostname", ""))
     names = [each["Description"].get("Hostname") for each in listed]
     check(names == [node.name for node in cluster.nodes], f"the nodes are {names}")

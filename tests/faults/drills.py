@@ -30,6 +30,10 @@ def await_condition(cluster, node, name):
     return retry(message)
 
 
+def await_log(node, text):
+    retry(lambda: check(node.has_logged(text), f"{node.name} has not logged: {text}"))
+
+
 @drill
 def reboot_database(cluster, shop, dice):
     """The database gets its own stop signal, and runs again although it has exited with 0."""
@@ -51,7 +55,8 @@ def reboot_under_load(cluster, shop, dice):
         node.shut_down()
         cluster.revive([node])
         retry(lambda: check_all(cluster, shop))
-    check(not counts["requests lost"], f"during the reboot of {node.name}: {dict(counts)}")
+    check(counts["requests answered"] and not counts["requests lost"],
+          f"during the reboot of {node.name}: {dict(counts)}")
 
 
 @drill
@@ -150,7 +155,7 @@ def clock_ahead(cluster, shop, dice):
         node.start(days_ahead=days)
     time.sleep(OUTAGE_SECONDS)
     for node in nodes:
-        node.stop(signal.SIGKILL)
+        node.stop(signal.SIGKILL, may_have_ended=days == 100)
 
 
 @drill
@@ -176,10 +181,15 @@ def late_interface(cluster, shop, dice):
     node.boot()
     node.type("ip address flush eth0 && ip link set eth0 down name late")
     node.start()
-    time.sleep(5)
+    if node in cluster.restricted:
+        await_log(node, "waiting for its network")
+        check(not node.type("ss -Hltn sport = 4242"), f"{node.name} listens without its interface")
+    else:
+        await_log(node, "Stands for election" if node in cluster.managers else "session with the manager")
     node.type(f"ip link set late name eth0 up && ip address add {node.address}/24 dev eth0 && "
               f"ip route add default via {BRIDGE}")
     retry(lambda: check_all(cluster, shop))
+    check(not node.has_logged("127.0.0.1:4242"), f"{node.name} has chosen its loopback address")
     if node in cluster.restricted:
         listeners = node.type("ss -Hltn sport = 4242").splitlines()
         check(all(node.address in line for line in listeners), f"{node.name} listens at {listeners}")
@@ -195,7 +205,8 @@ def restore_beside_majority(cluster, shop, dice):
     node.stop()
     node.start("--restore", backup)
     cluster.must("node ls", at=node)
-    time.sleep(10)
+    # It has answered the others. They may not log that, because they do so only every five minutes.
+    await_log(node, "two different logs")
     with cluster.avoiding(node):
         shop.write()
         node.stop()

@@ -72,6 +72,7 @@ class Node(machines.Machine):
 
     def cut_power(self):
         """The machine falls silent, and its disk loses all that was not synced."""
+        self.check_running()
         run("ip", "link", "set", self.name, "down")
         with self.open_disk() as disk:
             fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack("I", EXT4_GOING_FLAGS_NOLOGFLUSH))
@@ -89,11 +90,22 @@ class Node(machines.Machine):
                  self.build + "/bin/swarmd", "--config", "/run/swarmd.yaml", *flags]
         pid = self.path("/run/started")
         pid.unlink(missing_ok=True)
+        self.log_at_start = len(read(self.log))
         self.path("/run/commands").write_text(f"echo $$ > /run/started; exec env {shlex.join(words)}\n")
         eventually(f"swarmd starts on {self.name}", lambda: read(pid))
         self.swarmd = self.path("/proc/" + read(pid).strip())
 
-    def stop(self, number=signal.SIGTERM):
+    def has_logged(self, text):
+        """Since the last start of swarmd."""
+        return text in read(self.log)[self.log_at_start:]
+
+    def check_running(self):
+        """Also before a fault, after which the next start would hide a crash."""
+        check(not self.swarmd or self.swarmd.exists(), f"swarmd of {self.name} has ended by itself")
+
+    def stop(self, number=signal.SIGTERM, may_have_ended=False):
+        if not may_have_ended:
+            self.check_running()
         if self.swarmd:
             send([self.swarmd], number)
             send([self.swarmd], signal.SIGCONT)

@@ -12,7 +12,7 @@ def page(address):
     """Its text, or what went wrong."""
     try:
         with urllib.request.urlopen("http://%s:8080/" % address, timeout=10) as answer:
-            if "nginx" not in answer.headers["Server"]:
+            if "nginx" not in answer.headers.get("Server", ""):
                 return "error: not nginx"
             return answer.read().decode().strip()
     except (OSError, http.client.HTTPException) as error:
@@ -38,6 +38,7 @@ class Visitor(threading.Thread):
         self.start()
 
     def __exit__(self, failure, *_):
+        check(failure or self.is_alive(), "the visitor has ended early")
         self.end.set()
         self.join()
         print("  meanwhile: %s, longest wait %.2f s" % (dict(self.pages), self.longest))
