@@ -19,7 +19,7 @@ class CopiedDiskTest : public ::testing::Test {
     Copy("/state/raft", "/copy");
     rig_.Start(2);
     ASSERT_TRUE(rig_.CommitOne() && rig_.Agree() && rig_.CommitOne() && rig_.Agree());
-    rig_.Crash(2);
+    rig_.Stop(2);
     Copy("/state/raft", "/original");
   }
   void TearDown() override { EXPECT_EQ(rig_.Check(), ""); }
