@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "privileges/labels.h"
+#include "privileges/network_mode.h"
 #include "swarm/placement.h"
 
 namespace swarm::constraint {
@@ -61,10 +62,12 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
   // Docker Engines that are workers would ignore these labels, and open a port on every address,
   // for example.
   const std::string_view privileged = label(privileges::kPrivilegedLabel);
-  needs_swarmd_ =
-      (!privileged.empty() && privileged != "false") || !label(privileges::kDevicesLabel).empty() ||
-      !label(privileges::kGpusLabel).empty() || !label(privileges::kPublishAddressLabel).empty() ||
-      !label(privileges::kDockerSocketLabel).empty();
+  no_network_ = privileges::HasNoNetwork(spec);
+  needs_swarmd_ = no_network_ || (!privileged.empty() && privileged != "false") ||
+                  !label(privileges::kDevicesLabel).empty() ||
+                  !label(privileges::kGpusLabel).empty() ||
+                  !label(privileges::kPublishAddressLabel).empty() ||
+                  !label(privileges::kDockerSocketLabel).empty();
   has_command_ = !container.command().empty() || !container.args().empty();
   needs_images_ = spec.has_container() && name_.empty() && (images_required || !has_command_);
 }
@@ -72,6 +75,7 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
 ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
   if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
+  if (no_network_ && PredatesDefaults(node)) return Lack::kExecutor;
   const pb::EngineDescription& engine = node.description().engine();
   const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
   // Docker Engines list nothing.
@@ -89,6 +93,11 @@ std::string ExecutorNeed::Advice(Lack lack) const {
                "{use: process}]\" under plugins in the node's YAML file, or the same with docker; "
                "to run as a process, the service needs ") +
            (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
+  }
+  if (no_network_) {
+    return "a node with swarmd 0.3.0 or later" +
+           (name_.empty() ? "" : " and executor " + ShownName(name_)) +
+           " (others would ignore swarm.network-mode=none)";
   }
   if (name_.empty()) {
     return "a node that runs swarmd (Docker Engines would ignore the service's privileges, "

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "privileges/network_mode.h"
 #include "privileges/publish_addresses.h"
 
 namespace swarm::privileges {
@@ -125,9 +126,26 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   return out;
 }
 
+// `connected`: the task has networks or published ports.
+Status CheckNetworkMode(const pb::TaskSpec& spec, bool connected) {
+  if (!HasNoNetwork(spec)) return {};
+  const std::string& value = spec.container().labels().at(std::string(kNetworkModeLabel));
+  if (value != "none")
+    return Wrong(kNetworkModeLabel, value, "is no mode; write none, or leave the label out");
+  if (!connected) return {};
+  return Wrong(kNetworkModeLabel, value,
+               "allows neither networks nor published ports; remove them or the label");
+}
+
 }  // namespace
 
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
+  if (const auto* value = Find(service.annotations().labels(), {}, kNetworkModeLabel)) {
+    return Wrong(kNetworkModeLabel, *value,
+                 "has no effect as a label of the service; set it with --container-label");
+  }
+  SWARM_RETURN_IF_ERROR(CheckNetworkMode(
+      service.task(), !service.task().networks().empty() || !service.endpoint().ports().empty()));
   SWARM_ASSIGN_OR_RETURN(Labelled out,
                          Read(service.annotations().labels(), service.task().container().labels()));
   if (out.publish_address.empty()) return out;
@@ -145,6 +163,8 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
 }
 
 Result<Labelled> ReadLabels(const pb::Task& task) {
+  SWARM_RETURN_IF_ERROR(
+      CheckNetworkMode(task.spec(), !task.networks().empty() || !task.endpoint().ports().empty()));
   SWARM_ASSIGN_OR_RETURN(
       Labelled out, Read(task.service_annotations().labels(), task.spec().container().labels()));
   if (out.publish_address.empty()) return out;

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "privileges/network_mode.h"
 #include "privileges/publish_addresses.h"
 
 namespace swarm::privileges {
@@ -20,6 +21,21 @@ TEST(Labels, NothingIsAskedForWithoutThem) {
   ASSERT_TRUE(read.ok());
   EXPECT_FALSE(read->privileged || read->gpus);
   EXPECT_TRUE(read->devices.empty() && read->publish_address.empty());
+}
+
+TEST(Labels, NoNetworkIsAskedForByTheContainerAndExcludesNetworksAndPorts) {
+  EXPECT_FALSE(ReadLabels(With(kNetworkModeLabel, "none")).ok());
+  pb::ServiceSpec spec;
+  auto& labels = *spec.mutable_task()->mutable_container()->mutable_labels();
+  labels[std::string(kNetworkModeLabel)] = "host";
+  EXPECT_FALSE(ReadLabels(spec).ok());
+  labels[std::string(kNetworkModeLabel)] = "none";
+  EXPECT_TRUE(ReadLabels(spec).ok());
+  spec.mutable_endpoint()->add_ports();
+  EXPECT_FALSE(ReadLabels(spec).ok());
+  spec.clear_endpoint();
+  spec.mutable_task()->add_networks();
+  EXPECT_FALSE(ReadLabels(spec).ok());
 }
 
 TEST(Labels, DevicesAreWrittenAsForDockerRun) {

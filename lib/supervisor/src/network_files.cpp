@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <sstream>
+#include <string_view>
 
 namespace swarm::supervisor {
 namespace {
 
 constexpr std::size_t kShortId = 12;
+constexpr std::string_view kHostGateway = "host-gateway";
 
 using Words = std::vector<std::string>;
 
@@ -49,7 +51,11 @@ std::string HostnameOf(const pb::Task& task) {
   return wanted.empty() ? task.id().substr(0, kShortId) : wanted;
 }
 
-std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses) {
+std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses,
+                      std::string host_address) {
+  for (const pb::NetworkAttachment& use : task.networks()) {
+    if (use.network().spec().annotations().name() == "host") host_address = "127.0.0.1";
+  }
   std::string out =
       "127.0.0.1\tlocalhost\n"
       "::1\tlocalhost ip6-localhost ip6-loopback\n"
@@ -58,7 +64,13 @@ std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addr
       "ff02::1\tip6-allnodes\n"
       "ff02::2\tip6-allrouters\n";
   // In the words of the file itself: "10.0.0.1 name".
-  for (const std::string& host : task.spec().container().hosts()) out += host + "\n";
+  for (const std::string& host : task.spec().container().hosts()) {
+    if (host.substr(0, host.find_first_of(" \t")) != kHostGateway) {
+      out += host + "\n";
+    } else if (!host_address.empty()) {
+      out += host_address + host.substr(kHostGateway.size()) + "\n";
+    }
+  }
   const std::string name = HostnameOf(task);
   // A program that looks for the first part of its name finds it too.
   const std::string first = name.substr(0, name.find('.'));

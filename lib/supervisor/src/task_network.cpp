@@ -1,12 +1,18 @@
 #include "supervisor/task_network.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <utility>
 
+#include "attachment/host_gateway.h"
+#include "privileges/network_mode.h"
 #include "supervisor/network_files.h"
 #include "supervisor/system.h"
 
@@ -21,6 +27,27 @@ std::string MachineResolvConf() {
   return behind.empty() ? text : behind;
 }
 
+// For networks that name no address: a machine answers at any of its addresses on all interfaces.
+std::string FirstMachineAddress() {
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return "";
+  std::array<char, INET_ADDRSTRLEN> text{};
+  for (const ifaddrs* one = all; one != nullptr && text[0] == 0; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
+    if ((one->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP) continue;
+    inet_ntop(AF_INET, &reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr, text.data(),
+              text.size());
+  }
+  freeifaddrs(all);
+  return text.data();
+}
+
+std::string HostAddressFor(const pb::Task& task, TaskNetworks* networks) {
+  if (networks == nullptr || task.spec().container().hosts().empty()) return "";
+  auto* gateway = dynamic_cast<attachment::HostGateway*>(networks);
+  return gateway != nullptr ? gateway->HostAddress() : FirstMachineAddress();
+}
+
 }  // namespace
 
 Status WriteForAll(const std::string& path, const std::string& text) {
@@ -30,7 +57,31 @@ Status WriteForAll(const std::string& path, const std::string& text) {
   return {Code::kUnknown, WithErrno("cannot write " + path)};
 }
 
+Status CheckAllCarried(const TaskNetworks& networks, const pb::Task& task) {
+  if (task.networks_size() < 2) return Status::Ok();
+  pb::Task alone = task;
+  for (const pb::NetworkAttachment& use : task.networks()) {
+    const pb::NetworkSpec& spec = use.network().spec();
+    alone.clear_networks();
+    *alone.add_networks() = use;
+    if (spec.annotations().name() == "bridge" || networks.Carries(alone)) continue;
+    return {
+        Code::kFailedPrecondition,
+        "this node cannot connect the task to network " + spec.annotations().name() +
+            ", which has the driver \"" + spec.driver_config().name() +
+            "\"; replace it by an overlay network, or run the service with the executor docker"};
+  }
+  return Status::Ok();
+}
+
+TaskNetwork::TaskNetwork(TaskNetworks* networks, std::shared_ptr<const pb::Task> task)
+    : networks_(privileges::HasNoNetwork(task->spec()) ? nullptr : networks),
+      task_id_(task->id()),
+      carried_(networks_ != nullptr && networks_->Carries(*task)),
+      task_(std::move(task)) {}
+
 void TaskNetwork::Connect(std::int32_t pid, Function<void(Result<ConnectedTask>)> done) const {
+  if (networks_ == nullptr) return done(ConnectedTask());
   ConnectRequest request;
   request.task = *task_;
   request.network_namespace = "/proc/" + std::to_string(pid) + "/ns/net";
@@ -38,7 +89,7 @@ void TaskNetwork::Connect(std::int32_t pid, Function<void(Result<ConnectedTask>)
   const std::string short_id = task_id_.substr(0, 12);
   request.names = {short_id};
   if (const std::string name = HostnameOf(*task_); name != short_id) request.names.push_back(name);
-  networks_.Connect(std::move(request), std::move(done));
+  networks_->Connect(std::move(request), std::move(done));
 }
 
 Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolder& folder) {
@@ -53,7 +104,8 @@ Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolde
         WriteForAll(folder.file("resolv.conf"),
                     ResolvConf(service, connected->resolv_conf, MachineResolvConf())));
     SWARM_RETURN_IF_ERROR(
-        WriteForAll(folder.file("hosts"), HostsFile(*task_, connected->addresses)));
+        WriteForAll(folder.file("hosts"),
+                    HostsFile(*task_, connected->addresses, HostAddressFor(*task_, networks_))));
     if (!base::WriteAll(gate.get(), "!"))
       return {Code::kUnknown, WithErrno("cannot start the process")};
   }

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "hub.h"
+#include "service/size.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -61,6 +62,7 @@ void Hub::Assign(ServerStreamPtr stream, const std::string& session_id, bool tas
 
 Payload Hub::NextMessage(Assignee& assignee) {
   if (assignee.tasks_only) return Payload::FromBytes(assignee.set.TakeAllTasks(task_writer_));
+  assignee.set.UpdateNames(names_);
   const bool complete = assignee.sequence == 0;
   pb::AssignmentsMessage head;
   head.set_type(complete ? pb::AssignmentsMessage::COMPLETE : pb::AssignmentsMessage::INCREMENTAL);
@@ -71,6 +73,19 @@ Payload Hub::NextMessage(Assignee& assignee) {
   if (!complete) assignments_.OnSent(assignee.set.node_id(), tasks);
   if (assignee.set.has_changes()) assignee.feed->Wake();
   return Payload::FromBytes(std::move(message));
+}
+
+void Hub::SpreadNames() {
+  const auto fired = std::move(names_timer_);
+  const std::set<std::string> changed = names_.TakeChanged();
+  for (const auto& [id, record] : nodes_) {
+    for (const auto& assignee : record->assignees) {
+      if (assignee->tasks_only || !assignee->set.NeedsNamesOf(changed)) continue;
+      assignee->set.UpdateNames(names_);
+      if (assignee->HasNews()) assignments_.Add(assignee, services::kLargeService);
+    }
+  }
+  assignments_.Serve();
 }
 
 void Hub::AskDrivers(const std::shared_ptr<Assignee>& assignee) {

@@ -66,8 +66,10 @@ bool SameForAgent(const Task& a, const Task& b) {
 }
 
 void AssignmentSet::Load(const Reader& reader) {
+  const auto node = reader.Get<pb::Node>(node_id_);
+  takes_names_ = node && !constraint::PredatesDefaults(*node);
   // The default executor changes only with a restart, and so with a new session.
-  if (const auto node = reader.Get<pb::Node>(node_id_); node && constraint::IgnoresImages(*node)) {
+  if (node && constraint::IgnoresImages(*node)) {
     forbids_default_ = constraint::ClusterRequiresImages(reader);
   }
   // An unknown index would be a defect of the store; a node without tasks is the safe reading.
@@ -127,11 +129,48 @@ void AssignmentSet::Release(const std::vector<Key>& keys) {
 void AssignmentSet::ReleaseTask(const Assigned* assigned) {
   if (!assigned->holds) return;
   assigned->holds = false;
+  CountNameScopes(*assigned->task, -1);
   Release(DependenciesOf(*assigned->task->spec));
   waiting_.erase(assigned->task->id);
   if (auto own = own_values_.extract(assigned->task->id)) {
     for (const Key& key : own.mapped()) changes_[key] = Item{true, {}};
   }
+}
+
+void AssignmentSet::CountNameScopes(const Task& task, int change) {
+  if (!takes_names_ || !task.extras) return;
+  for (const pb::NetworkAttachment& use : task.extras->networks) {
+    const NameScope scope(use.network().id(),
+                          task.service_annotations ? StackOf(*task.service_annotations) : "");
+    const int count = name_scopes_[scope] += change;
+    if (count == 0) name_scopes_.erase(scope);
+    if (count == 0 || count == change) names_version_ = 0;
+  }
+}
+
+bool AssignmentSet::NeedsNamesOf(const std::set<std::string>& network_ids) const {
+  if (name_scopes_.size() <= network_ids.size()) {
+    return std::ranges::any_of(
+        name_scopes_, [&](const auto& scope) { return network_ids.contains(scope.first.first); });
+  }
+  return std::ranges::any_of(network_ids, [this](const std::string& id) {
+    const auto scope = name_scopes_.lower_bound({id, ""});
+    return scope != name_scopes_.end() && scope->first.first == id;
+  });
+}
+
+void AssignmentSet::UpdateNames(NameDirectory& directory) {
+  if (std::exchange(names_version_, directory.version()) == directory.version()) return;
+  auto before = std::exchange(name_lists_, {});
+  for (const auto& [scope, tasks] : name_scopes_) {
+    const NameDirectory::List list = directory.Find(scope);
+    if (!list || !name_lists_.emplace(list->id(), list).second) continue;
+    const auto old = before.extract(list->id());
+    if (old && (old.mapped() == list || old.mapped()->spec().data() == list->spec().data()))
+      continue;
+    changes_[{Type::kConfig, list->id()}] = Item{false, list};
+  }
+  for (const auto& [id, list] : before) changes_[{Type::kConfig, id}] = Item{true, {}};
 }
 
 // Each task gets a value of its own: the driver may make another one for each.
@@ -181,9 +220,13 @@ bool AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
     ReleaseTask(&assigned);
   } else if (fresh) {
     assigned.holds = true;
+    CountNameScopes(*task, 1);
     Hold(reader, DependenciesOf(*task->spec));
     // What runs has its secrets.
     if (task->status.state < pb::RUNNING) WishFor(reader, task);
+  } else if (tell && assigned.holds) {
+    CountNameScopes(*task, 1);
+    CountNameScopes(*assigned.task, -1);
   }
   // A task that is to stop waits for nothing.
   if (task->desired_state > pb::RUNNING) waiting_.erase(task->id);

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -17,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "name_directory.h"
 #include "swarm/store.h"
 #include "swarmkit/v1/dispatcher.pb.h"
 #include "task_wire/writer.h"
@@ -41,6 +43,11 @@ class AssignmentSet {
   void OnVolume(const Reader& reader, const pb::Volume& volume);
   // The node is to have nothing any more.
   void WithdrawAll();
+
+  // Whether a task needs the names on one of these networks.
+  bool NeedsNamesOf(const std::set<std::string>& network_ids) const;
+  // Adds the lists of names that the node lacks to its changes, and removes those it does not need.
+  void UpdateNames(NameDirectory& directory);
 
   // A value that a driver has to make for a task.
   struct Wish {
@@ -96,6 +103,8 @@ class AssignmentSet {
   void WishFor(const Reader& reader, const TaskPtr& task);
   // Whether the change has to wait for the value of a secret.
   bool IsHeldBack(const Key& key, const Item& item) const;
+  // `change`: 1 or -1.
+  void CountNameScopes(const Task& task, int change);
   void ReleaseTask(const Assigned* assigned);
   void Publish(const Reader& reader, const pb::Volume& volume,
                const pb::VolumePublishStatus& status, PublishedVolume* known);
@@ -108,6 +117,10 @@ class AssignmentSet {
   std::map<Key, std::uint32_t> users_;  // of secrets and configs
   std::map<std::string, PublishedVolume, std::less<>> volumes_;
   std::map<Key, Item> changes_;
+  bool takes_names_ = false;              // Docker Engines and earlier releases do not
+  std::map<NameScope, int> name_scopes_;  // with the number of tasks in each
+  std::map<std::string, NameDirectory::List> name_lists_;  // that the node has, by id
+  std::uint64_t names_version_ = 0;  // of the directory; 0: the scopes have changed
   std::vector<Wish> wishes_;
   std::unordered_map<std::string, std::uint32_t> waiting_;  // tasks, with the values they lack
   std::unordered_map<std::string, std::vector<Key>> own_values_;  // of one task each, by its id

@@ -19,6 +19,8 @@ using google::protobuf::util::MessageDifferencer;
 
 // One entry of the log. All other commits wait behind what is under way.
 constexpr std::size_t kBulkBatchSize = 200;
+// The services of a deployment share a message. New tasks do not wait: theirs has the newest names.
+constexpr Duration kNamesInterval = std::chrono::milliseconds(250);
 
 bool IsOlder(const Commit& commit, Index since) { return commit.index && *commit.index <= since; }
 
@@ -66,6 +68,9 @@ void Hub::Start() {
       clusters.ok() && !clusters->empty()) {
     ReadCluster(*clusters->front());
   }
+  if (const auto all = view->Find<pb::Service>(By::All()); all.ok()) {
+    for (const auto& service : *all) names_.Set(*service);
+  }
   PollManagers();
   auto nodes = view->Find<pb::Node>(By::All());
   if (!nodes.ok()) return;
@@ -83,6 +88,7 @@ void Hub::Stop() {
   if (std::exchange(stopped_, true)) return;
   subscription_.reset();
   poll_.reset();
+  names_timer_.reset();
   return_timer_.reset();
   assignments_.Stop();
   priority_.Stop();
@@ -118,6 +124,7 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   *common.mutable_network_bootstrap_keys() = cluster.network_bootstrap_keys();
   PublishCommon(std::move(common));
   const int defaults = constraint::DefaultsOf(&cluster);
+  names_.SetEnabled(constraint::FollowsCompose(defaults));
   if (std::exchange(defaults_, defaults) != defaults) WakeSessions();
 }
 
@@ -185,6 +192,11 @@ void Hub::OnCommit(const Commit& commit) {
       case Table::kNode:
         OnNodeEvent(event);
         break;
+      case Table::kService: {
+        const auto& service = static_cast<const pb::Service&>(*event.object);
+        event.change == Change::kRemove ? names_.Remove(service.id()) : names_.Set(service);
+        break;
+      }
       case Table::kVolume:
         OnVolumeEvent(event, commit, *view);
         break;
@@ -205,6 +217,9 @@ void Hub::OnCommit(const Commit& commit) {
     if (assignee->HasNews()) assignments_.Add(assignee, size);
   }
   assignments_.Serve();
+  if (names_.has_changes() && !names_timer_) {
+    names_timer_ = parts_.loop.After(kNamesInterval, [this] { SpreadNames(); });
+  }
 }
 
 void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& view) {

@@ -129,6 +129,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // assigning.cpp
   void Assign(ServerStreamPtr stream, const std::string& session_id, bool tasks_only);
   Payload NextMessage(Assignee& assignee);
+  // Tells the nodes on the networks whose services have changed.
+  void SpreadNames();
   // Has the values made that its tasks wait for.
   void AskDrivers(const std::shared_ptr<Assignee>& assignee);
   void OnValue(const std::shared_ptr<Assignee>& assignee, const AssignmentSet::Wish& wish,
@@ -147,6 +149,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   AssignmentQueue assignments_;
   services::SmallServicePriority priority_;
   task_wire::TaskWriter task_writer_;
+  NameDirectory names_;
+  std::unique_ptr<Timer> names_timer_;
   std::unique_ptr<Subscription> subscription_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> nodes_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "names.h"
 #include "networking.h"
+#include "privileges/network_mode.h"
 #include "swarm/times.h"
 
 namespace swarm::executor_docker {
@@ -153,7 +154,11 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (context.gate) AddGate(spec, *context.gate, &body);
   const auto networks = context.gate ? context.gate->engine_networks : NetworksOf(task);
   AddFirstNetwork(networks, &body);
-  if (!context.gate || !networks.empty()) MoveInterfaceSysctls(context, &body);
+  if (privileges::HasNoNetwork(task.spec())) {
+    body["HostConfig"]["NetworkMode"] = "none";
+  } else if (!context.gate || !networks.empty()) {
+    MoveInterfaceSysctls(context, &body);
+  }
   SWARM_RETURN_IF_ERROR(AddMounts(spec, context, &body["HostConfig"]));
   return body;
 }

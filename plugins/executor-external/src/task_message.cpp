@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "privileges/labels.h"
+#include "privileges/network_mode.h"
 #include "supervisor/setup.h"
 #include "swarm/task.h"
 #include "swarm/times.h"
@@ -138,6 +139,7 @@ Status TakeStop(pb::ContainerSpec* from, TaskPlan* plan) {
 }
 
 Status AddNetwork(const pb::Task& task, TaskPlan* plan) {
+  if (privileges::HasNoNetwork(task.spec())) return Refusal("the network mode none");
   for (const pb::NetworkAttachment& attachment : task.networks()) {
     const pb::NetworkSpec& network = attachment.network().spec();
     if (network.ingress()) return Refusal("ports in mode ingress (only in mode host)");

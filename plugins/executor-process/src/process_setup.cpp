@@ -5,7 +5,9 @@
 #include <memory>
 
 #include "mount_options/tmpfs.h"
+#include "privileges/network_mode.h"
 #include "supervisor/network_files.h"
+#include "supervisor/task_network.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::executor_process {
@@ -20,8 +22,20 @@ PlanMount MountOf(const std::string& file, const pb::Task& task, const NodeRules
   return out;
 }
 
+Status SetUpOwnNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
+  if (!rules.permissions.Has(CAP_SYS_ADMIN)) return NotPermitted("a network of its own");
+  out->plan.own_network = true;
+  out->plan.hostname = HostnameOf(task);
+  for (const char* file : {"hosts", "resolv.conf"}) {
+    out->plan.mounts.push_back(MountOf(file, task, rules));
+  }
+  out->networked = std::make_shared<const pb::Task>(task);
+  return Status::Ok();
+}
+
 // The machine's network, or one of its own that the node's networks connect.
 Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
+  if (privileges::HasNoNetwork(task.spec())) return SetUpOwnNetwork(task, rules, out);
   bool host = false;
   std::string other;  // the first that is not the machine's
   for (const auto& attachment : task.networks()) {
@@ -51,14 +65,10 @@ Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out
     return Unsupported(other + ", which this node's plugin for networks does not know");
   }
   if (host) return Unsupported(other + " together with \"host\"");
-  if (!rules.permissions.Has(CAP_SYS_ADMIN)) return NotPermitted("a network of its own");
-  out->plan.own_network = true;
-  out->plan.hostname = HostnameOf(task);
-  for (const char* file : {"hosts", "resolv.conf"}) {
-    out->plan.mounts.push_back(MountOf(file, task, rules));
+  if (const Status all = CheckAllCarried(*rules.networks, task); !all.ok()) {
+    out->plan.notes.push_back(all.message());
   }
-  out->networked = std::make_shared<const pb::Task>(task);
-  return Status::Ok();
+  return SetUpOwnNetwork(task, rules, out);
 }
 
 // Fields that would change what the program sees in ways that only a container can.

@@ -21,6 +21,15 @@ TEST(NetworkFilesTest, HostsHasOneLineForEachAddress) {
   EXPECT_TRUE(text.ends_with("10.0.1.7\tweb\n10.0.2.9\tweb\n")) << text;
 }
 
+TEST(NetworkFilesTest, HostGatewayIsAnAddressOrLeftOut) {
+  pb::Task task;
+  task.mutable_spec()->mutable_container()->add_hosts("host-gateway machine");
+  EXPECT_TRUE(HostsFile(task, {}, "192.0.2.1").ends_with("\n192.0.2.1 machine\n"));
+  EXPECT_EQ(HostsFile(task, {}), HostsFile({}, {}));
+  task.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("host");
+  EXPECT_TRUE(HostsFile(task, {}).ends_with("\n127.0.0.1 machine\n"));
+}
+
 TEST(NetworkFilesTest, ServersOfTheNetworksStay) {
   pb::ContainerSpec::DNSConfig service;
   service.add_nameservers("192.0.2.1");

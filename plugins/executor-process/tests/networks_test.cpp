@@ -6,6 +6,7 @@
 
 #include <thread>
 
+#include "constraint/defaults.h"
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
 #include "runtime/production.h"
@@ -161,7 +162,7 @@ TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
     waiting.Reset();
     test::ReadText(folder.file("hosts"));
   });
-  TaskNetwork network(networks_, std::make_shared<pb::Task>(task_));
+  TaskNetwork network(&networks_, std::make_shared<pb::Task>(task_));
   EXPECT_EQ(network.Take(ConnectedTask(), folder).message(), "");
 }
 
@@ -194,6 +195,20 @@ TEST_F(NetworksTest, OthersHaveTheMachinesNetwork) {
   host->mutable_annotations()->set_name("host");
   EXPECT_EQ(OutputOf("readlink /proc/self/ns/net"), NamespaceAt("/proc/self/ns/net") + "\n");
   EXPECT_TRUE(networks_.calls().empty());
+}
+
+TEST_F(NetworksTest, ANetworkThatIsLeftOutFailsTheTaskWithTheDefaults3) {
+  networks_.carries = [](const pb::Task& task) {
+    return task.networks(0).network().spec().annotations().name() == "web";
+  };
+  task_.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("lan");
+  pb::Node node;
+  constraint::SetDefaults(3, &node);
+  rig_.executor().Configure(node);
+  MakeShell("exec sleep 3600");
+  ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+  EXPECT_THAT(Run(&Controller::Start).status.message(), HasSubstr("to network lan"));
+  EXPECT_TRUE(networks_.requests().empty());
 }
 
 }  // namespace

@@ -23,11 +23,16 @@ Endpoint EndpointIn(const NameMessage& message) {
 }
 
 Asker AskerIn(const NameMessage& message) {
-  return {.networks = {message.networks().begin(), message.networks().end()},
-          .servers = {message.servers().begin(), message.servers().end()},
-          .outside = message.outside(),
-          .stack = message.stack(),
-          .space = {message.network_namespace(), message.namespace_inode()}};
+  Asker out{.networks = {message.networks().begin(), message.networks().end()},
+            .servers = {message.servers().begin(), message.servers().end()},
+            .outside = message.outside(),
+            .stack = message.stack(),
+            .space = {message.network_namespace(), message.namespace_inode()}};
+  for (const OwnNameRecord& own : message.own_names()) {
+    out.own_names.push_back(
+        {own.name(), {own.addresses().begin(), own.addresses().end()}, own.last_resort()});
+  }
+  return out;
 }
 
 }  // namespace
@@ -67,6 +72,12 @@ NameMessage NameMessageOf(const std::string& gateway_address, const Asker& asker
   out.set_stack(asker.stack);
   out.set_network_namespace(asker.space.path);
   out.set_namespace_inode(asker.space.inode);
+  for (const OwnName& own : asker.own_names) {
+    OwnNameRecord& record = *out.add_own_names();
+    record.set_name(own.name);
+    record.mutable_addresses()->Assign(own.addresses.begin(), own.addresses.end());
+    record.set_last_resort(own.last_resort);
+  }
   return out;
 }
 

@@ -150,7 +150,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
     }
     return reply;
   }
-  NameAnswer found = names_.Find(asker.networks, question.name, asker.stack);
+  NameAnswer found = names_.Find(asker.networks, question.name, asker.stack, asker.own_names);
   if (!found.known) return std::nullopt;
   // Many clients take the first address, and each task should get its part of them.
   std::shuffle(found.addresses.begin(), found.addresses.end(), random_);

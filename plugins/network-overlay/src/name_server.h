@@ -34,6 +34,7 @@ struct Asker {
   bool outside = true;
   std::string stack = {};    // whose services it finds first
   NamespacePath space = {};  // the task's, from which `servers` are asked
+  std::vector<OwnName> own_names = {};
 };
 
 struct NameServerOptions {

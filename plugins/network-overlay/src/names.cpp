@@ -10,6 +10,8 @@
 namespace swarm::network_overlay {
 
 struct Names::Network {
+  static constexpr int kWithoutTasks = static_cast<int>(Standing::kNotReady);
+
   // What a name leads to.
   struct Target {
     int doubt = 0;  // first, so that the surest come first
@@ -50,8 +52,9 @@ struct Names::Network {
     if (service.empty()) return;
     CountTask(endpoint, "tasks." + service, change);
     if (endpoint.virtual_ip.empty()) return CountTask(endpoint, service, change);
-    CountName(service, {0, endpoint.virtual_ip, true, endpoint.service}, change);
-    CountName(service, {0, endpoint.virtual_ip6, true, endpoint.service}, change);
+    const int doubt = endpoint.address.empty() ? kWithoutTasks : 0;
+    CountName(service, {doubt, endpoint.virtual_ip, true, endpoint.service}, change);
+    CountName(service, {doubt, endpoint.virtual_ip6, true, endpoint.service}, change);
   }
   // All names that the endpoint gives.
   void CountNames(const Endpoint& endpoint, int change) {
@@ -65,18 +68,19 @@ struct Names::Network {
     if (!endpoint.address6.empty()) Count(pointers, endpoint.address6, pointer, change);
   }
   // The surest targets of the name, among those of services that begin with `prefix`.
-  NameAnswer Find(const std::string& text, const std::string& prefix) const {
+  NameAnswer Find(const std::string& text, const std::string& prefix, bool needs_tasks) const {
     NameAnswer answer{.known = false, .addresses = {}, .pointer = {}, .changes_soon = false};
     const auto found = targets.find(text);
     if (found == targets.end()) return answer;
     const Target* last = nullptr;
     for (const auto& [target, count] : found->second) {
       if (!target.service.starts_with(prefix)) continue;
+      if (needs_tasks && target.doubt == kWithoutTasks) break;
       if (last != nullptr && last->doubt != target.doubt) break;
       if (last == nullptr || last->address != target.address) {
         answer.addresses.push_back(target.address);
       }
-      if (!target.is_virtual_ip) answer.changes_soon = true;
+      if (!target.is_virtual_ip || target.doubt == kWithoutTasks) answer.changes_soon = true;
       last = &target;
     }
     answer.known = last != nullptr;
@@ -120,9 +124,14 @@ void Names::Remove(const std::string& network, const std::string& endpoint_id) {
 }
 
 NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_view name,
-                       const std::string& stack) const {
+                       const std::string& stack, const std::vector<OwnName>& own) const {
   std::string wanted = base::ToLower(name);
   if (wanted.ends_with('.')) wanted.pop_back();
+  if (const auto self = std::ranges::find(own, wanted, &OwnName::name); self != own.end()) {
+    NameAnswer others = self->last_resort ? Find(networks, name, stack) : NameAnswer();
+    if (others.known) return others;
+    return {.known = true, .addresses = self->addresses, .pointer = {}, .changes_soon = true};
+  }
   // The services of a stack are named "STACK_SERVICE".
   std::vector<std::string> prefixes = {""};
   if (!stack.empty()) prefixes.insert(prefixes.begin(), stack + "_");
@@ -133,11 +142,14 @@ NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_vie
     const std::string part = wanted.substr(0, end);
     const std::string on = end == wanted.size() ? "" : wanted.substr(end + 1);
     for (const std::string& prefix : prefixes) {
-      for (const std::string& id : networks) {
-        const auto network = networks_.find(id);
-        if (network == networks_.end() || network->second->name.empty()) continue;
-        if (!on.empty() && base::ToLower(network->second->name) != on) continue;
-        if (NameAnswer answer = network->second->Find(part, prefix); answer.known) return answer;
+      for (const bool needs_tasks : {true, false}) {
+        for (const std::string& id : networks) {
+          const auto network = networks_.find(id);
+          if (network == networks_.end() || network->second->name.empty()) continue;
+          if (!on.empty() && base::ToLower(network->second->name) != on) continue;
+          NameAnswer answer = network->second->Find(part, prefix, needs_tasks);
+          if (answer.known) return answer;
+        }
       }
     }
   }

@@ -18,6 +18,13 @@ struct NameAnswer {
   bool changes_soon = true;            // a list of tasks, not a virtual IP: clients keep it shortly
 };
 
+// A name of a task's service that leads this task to itself.
+struct OwnName {
+  std::string name;  // in lower case
+  std::vector<std::string> addresses;
+  bool last_resort = false;  // only while it leads nowhere else
+};
+
 // Threading: one user at a time.
 class Names {
  public:
@@ -28,13 +35,15 @@ class Names {
   // An endpoint that is not ready has no names. Its service keeps its virtual IP, which refuses
   // connections while no task is ready. A name leads to doubtful tasks only if it has no others,
   // and to lost ones only after those: they may run on while their swarmd is down.
+  // An endpoint without an address says only that its service exists. Services that have tasks
+  // come before it, if they share a name.
   void Set(const Endpoint& endpoint);
   void Remove(const std::string& network, const std::string& endpoint_id);
 
   // `networks`: ids of those that the asking task is on, in order. The first that knows the name
   // answers, but services of `stack` come before all others. Case does not matter.
   NameAnswer Find(const std::vector<std::string>& networks, std::string_view name,
-                  const std::string& stack = "") const;
+                  const std::string& stack = "", const std::vector<OwnName>& own = {}) const;
   NameAnswer FindAddress(const std::vector<std::string>& networks, std::string_view address) const;
 
  private:

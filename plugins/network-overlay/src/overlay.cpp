@@ -5,6 +5,7 @@
 
 #include "addresses.h"
 #include "base/host_port.h"
+#include "constraint/defaults.h"
 #include "icmp_echoes.h"
 #include "records.h"
 #include "requirements.h"
@@ -56,6 +57,7 @@ void Overlay::Configure(const pb::Node& node) {
   // The first time, the agent has not reached a manager yet.
   const pb::Node known = node.has_status() ? node : saved_.Node();
   if (known.id() != node.id()) return;
+  follows_compose_ = constraint::FollowsCompose(constraint::DefaultsOf(known));
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);
@@ -218,7 +220,7 @@ void Overlay::LimitCatchingUp() {
 
 void Overlay::EndCatchingUp() {
   if (!std::exchange(catching_up_, false)) return;
-  for (auto& [id, network] : networks_) network.virtual_ips = VirtualIpsOf(network.endpoints, {});
+  for (auto& [id, network] : networks_) network.virtual_ips = WantedVirtualIps(network);
   for (const auto& [id, task] : tasks_) {
     if (!task.gateway_address.empty()) RenewTaskRules(task);
   }
@@ -238,6 +240,8 @@ void Overlay::Stop(Function<void()> done) {
   RunBatch();
   ApplyChanges();
   if (left) saved_.SetIngressPorts(false);
+  SaveNameLists();
+  if (left) saved_.SaveNameLists({});
   apply_.reset();
   forget_.reset();
   repair_.reset();

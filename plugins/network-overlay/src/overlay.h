@@ -74,6 +74,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Disconnect(const std::string& task_id, Function<void()> done);
   void Retain(const std::set<std::string>& task_ids);
   std::vector<std::string> ListPeers(const std::string& network_id) const;
+  void SetServiceNames(const std::vector<pb::Config>& lists, bool complete);
+  // Only after a task was connected.
+  std::string HostAddress() const { return switch_->host_end(); }
   // Tasks that run keep their networks, and ports answer on, unless the node has left its cluster.
   void Stop(Function<void()> done);
 
@@ -81,11 +84,12 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // One that a task of this node, or its published ports, are on.
   struct Network {
     OverlayNetwork network;
-    bool installed = false;                         // in the kernel
-    std::set<std::string> tasks;                    // ids, of this node
-    Endpoints endpoints;                            // of all nodes
-    Peers peers;                                    // of all nodes
-    std::set<std::string> disputed;                 // addresses that the log has named
+    bool installed = false;          // in the kernel
+    std::set<std::string> tasks;     // ids, of this node
+    Endpoints endpoints;             // of all nodes
+    Endpoints listed;                // one without an address for each service in `name_lists_`
+    Peers peers;                     // of all nodes
+    std::set<std::string> disputed;  // addresses that the log has named
     std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
     std::vector<PublishedService> ports;  // of the ingress network
@@ -172,6 +176,11 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::vector<std::string> NetworksOfTask(const Task& task) const;
   std::string NewRecordId();
 
+  // overlay_names.cpp: names that do not wait for a ready task
+  void UseNameLists(Network& network);
+  void SaveNameLists();
+  void SetAsker(const Task& task);
+
   // overlay_networks.cpp: what all nodes tell, and what is made of it
   Network& Know(const OverlayNetwork& network);
   int MtuOf(const Network& network) const;
@@ -193,6 +202,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // Runs `done` when the rules have followed all that is known now.
   void AfterChanges(Function<void()> done);
   void RunAfterChanges();
+  std::map<std::string, VirtualIp> WantedVirtualIps(const Network& network) const;
   void ApplyVirtualIps(Network& network);
   void ApplyPublished();
   std::vector<ReachPeer> OtherNodes(const Network& ingress) const;
@@ -202,6 +212,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   SavedTasks saved_;
   PublishedPorts published_;
   NamePublisher names_;
+  NameLists name_lists_ = saved_.LoadNameLists();
+  std::unique_ptr<Timer> save_lists_;   // null: the file is up to date
   std::unique_ptr<Switch> switch_;      // null until the node's address is known
   std::unique_ptr<Exchange> exchange_;  // null: no other node can reach this one
   Status no_overlays_;                  // why this node offers none
@@ -241,6 +253,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
   int last_withdrawal_ = 0;
+  bool follows_compose_ = false;  // the cluster's defaults do
   bool serves_names_ = false;
   bool restored_ = false;
   // After a restart the kernel knows more of other nodes than this does, so its rules stay.

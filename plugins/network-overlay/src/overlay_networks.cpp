@@ -38,6 +38,7 @@ Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
   if (!fresh) return entry->second;
   entry->second.network = network;
   if (!network.ingress) names_.SetNetwork(network.id, network.name);
+  UseNameLists(entry->second);
   if (exchange_) exchange_->Attach(network.id);
   return entry->second;
 }
@@ -149,7 +150,9 @@ void Overlay::OnPeer(Network& network, const RecordNews& news) {
     return;
   }
   network.peers.Set(news.record.key, news.record.owner, *peer);
-  if (network.network.ingress) Changed(network);
+  if (network.network.ingress || network.virtual_ips.contains(WithoutPrefix(peer->address))) {
+    Changed(network);
+  }
   if (network.peers.ClaimsOf(peer->address).size() > 1) return Settle(network, peer->address);
   Route(network, *peer);
 }
@@ -198,9 +201,11 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.outranked = network.peers.IsOutranked(endpoint.address, endpoint.member, members_);
   withdrawn_ |= !endpoint.ready;
   if (!network.network.ingress) names_.Set(endpoint);
-  // The name leads there from now on, and without rules a connection would hang.
-  const bool new_virtual_ip = !network.network.ingress && !endpoint.virtual_ip.empty() &&
-                              !network.virtual_ips.contains(endpoint.virtual_ip);
+  // The name leads there from now on, and without rules a connection would hang or be refused.
+  const auto known = network.virtual_ips.find(endpoint.virtual_ip);
+  const bool new_virtual_ip =
+      !network.network.ingress && !endpoint.virtual_ip.empty() &&
+      (known == network.virtual_ips.end() || (endpoint.ready && known->second.tasks.empty()));
   network.endpoints[endpoint.id] = std::move(endpoint);
   Changed(network, new_virtual_ip);
 }
@@ -281,10 +286,34 @@ void Overlay::RunAfterChanges() {
   for (auto& waiting : std::exchange(after_changes_, {})) waiting();
 }
 
+std::map<std::string, VirtualIp> Overlay::WantedVirtualIps(const Network& network) const {
+  auto known = network.virtual_ips;
+  // The address of a removed service may now be that of a task which has no endpoint yet.
+  const auto release = [&](const std::string& address) {
+    if (known.erase(address) > 0 && network.network.ipv6_subnet) {
+      known.erase(Twin(*network.network.ipv6_subnet, address));
+    }
+  };
+  for (const auto& [address, virtual_ip] : network.virtual_ips) {
+    if (virtual_ip.tasks.empty() && !network.peers.ClaimsOf(address).empty()) release(address);
+  }
+  for (const std::string& id : network.tasks) {
+    const auto task = tasks_.find(id);
+    if (task == tasks_.end()) continue;
+    for (const PlannedNetwork& planned : task->second.plan.networks) {
+      if (planned.network.id == network.network.id) release(planned.endpoint.address);
+    }
+  }
+  for (const auto& [id, service] : network.listed) {
+    known.try_emplace(service.virtual_ip);
+    if (!service.virtual_ip6.empty()) known.try_emplace(service.virtual_ip6);
+  }
+  return VirtualIpsOf(network.endpoints, known);
+}
+
 void Overlay::ApplyVirtualIps(Network& network) {
   if (catching_up_) return;
-  const auto before = std::move(network.virtual_ips);
-  network.virtual_ips = VirtualIpsOf(network.endpoints, before);
+  const auto before = std::exchange(network.virtual_ips, WantedVirtualIps(network));
   links::ElementChanges changes;
   for (const auto& [address, virtual_ip] : before) {
     if (!network.virtual_ips.contains(address)) ReplaceVirtualIp(virtual_ip, {}, changes);

@@ -188,6 +188,7 @@ Status Overlay::Join(Task& task) {
   for (const PlannedNetwork& planned : task.plan.networks) {
     Network& network = Know(planned.network);
     network.tasks.insert(task.plan.task_id);
+    if (network.virtual_ips.contains(planned.endpoint.address)) ApplyVirtualIps(network);
     SWARM_RETURN_IF_ERROR(Install(network));
   }
   if (task.plan.ingress) {
@@ -228,11 +229,6 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   plug.other_networks = plan.other_networks;
   plug.standalone = plan.standalone;
   ConnectedTask out;
-  const Asker asker{plan.SearchOrder(),
-                    plan.name_servers,
-                    plan.outside,
-                    plan.stack,
-                    {task.saved.network_namespace(), task.saved.namespace_inode()}};
   for (const PlannedNetwork& planned : plan.networks) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
     out.addresses.push_back(planned.address);
@@ -243,7 +239,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
-  if (plan.OnOverlay() || plan.needs_name_server) names_.SetAsker(task.gateway_address, asker);
+  SetAsker(task);
   if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting && !plan.standalone));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
@@ -368,6 +364,12 @@ void Overlay::Announce(const std::string& task_id) {
   // Without a manager, new rules would lack the tasks of all other nodes.
   if (caught_up_) EndCatchingUp();
   SetReady(found->second, true);
+  if (!follows_compose_) return;
+  // Its service's name leads it to itself until the virtual IP has a task.
+  AfterChanges([this, task_id] {
+    const auto task = tasks_.find(task_id);
+    if (task != tasks_.end() && !task->second.gateway_address.empty()) SetAsker(task->second);
+  });
 }
 
 void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {

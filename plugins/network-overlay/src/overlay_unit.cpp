@@ -131,8 +131,27 @@ void OverlayUnit::Connect(ConnectRequest request,
                                                       : "this node cannot connect containers: ";
     return done(Status(Code::kFailedPrecondition, what + unable_.message()));
   }
-  Post([request = std::move(request), done = std::move(done)](Overlay& overlay) mutable {
-    overlay.Connect(std::move(request), std::move(done));
+  Post([this, request = std::move(request), done = std::move(done)](Overlay& overlay) mutable {
+    auto answer = [this, &overlay,
+                   done = std::move(done)](Result<ConnectedTask> connected) mutable {
+      if (connected.ok()) {
+        const std::lock_guard lock(mutex_);
+        host_address_ = overlay.HostAddress();
+      }
+      done(std::move(connected));
+    };
+    overlay.Connect(std::move(request), std::move(answer));
+  });
+}
+
+std::string OverlayUnit::HostAddress() noexcept {
+  const std::lock_guard lock(mutex_);
+  return host_address_;
+}
+
+void OverlayUnit::SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept {
+  Post([lists = std::move(lists), complete](Overlay& overlay) {
+    overlay.SetServiceNames(lists, complete);
   });
 }
 

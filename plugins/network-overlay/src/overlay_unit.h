@@ -9,14 +9,19 @@
 #include <string_view>
 #include <vector>
 
+#include "attachment/host_gateway.h"
 #include "attachment/roles.h"
+#include "attachment/service_names.h"
 #include "overlay.h"
 #include "swarm/provides.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::network_overlay {
 
-class OverlayUnit final : public Provides<TaskNetworks>, public attachment::PeerSource {
+class OverlayUnit final : public Provides<TaskNetworks>,
+                          public attachment::PeerSource,
+                          public attachment::ServiceNameSink,
+                          public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
   OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options,
@@ -40,6 +45,8 @@ class OverlayUnit final : public Provides<TaskNetworks>, public attachment::Peer
   void SetDataPathAddress(std::string_view address) noexcept override;
   void ListPeers(std::string network_id,
                  Function<void(std::vector<std::string>)> done) noexcept override;
+  void SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept override;
+  std::string HostAddress() noexcept override;
 
  private:
   template <class Fn>
@@ -56,6 +63,7 @@ class OverlayUnit final : public Provides<TaskNetworks>, public attachment::Peer
   std::atomic<bool> offers_overlays_ = true;
   std::mutex mutex_;
   std::map<std::string, std::string> labels_;  // guarded by mutex_
+  std::string host_address_;                   // guarded by mutex_
 };
 
 }  // namespace swarm::network_overlay

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "constraint/defaults.h"
 #include "switch_lock.h"
 
 namespace swarm::network_overlay {
@@ -14,6 +15,7 @@ constexpr std::string_view kTaskPrefix = "task-";
 constexpr const char* kMemberFile = "member";
 constexpr const char* kIngressFile = "ingress";
 constexpr const char* kNodeFile = "node";
+constexpr const char* kNameListsFile = "services";
 
 // The files are not encrypted, and networks need no registry login. Returns whether it had one.
 bool RemoveLogin(SavedTask* saved) {
@@ -123,7 +125,25 @@ void SavedTasks::SaveNode(const pb::Node& node) {
   kept.set_vxlanudpport(node.vxlanudpport());
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
+  constraint::SetDefaults(constraint::DefaultsOf(node), &kept);
   (void)Write(kNodeFile, kept.SerializeAsString());
+}
+
+NameLists SavedTasks::LoadNameLists() {
+  SavedNameLists saved;
+  const auto content = ReadFile(files_, folder_ + "/" + kNameListsFile);
+  if (!content.ok() || !saved.ParseFromString(*content)) return {};
+  NameLists out;
+  for (const auto& [id, list] : saved.lists()) out.emplace(id, list);
+  return out;
+}
+
+void SavedTasks::SaveNameLists(const NameLists& lists) {
+  SavedNameLists saved;
+  saved.mutable_lists()->insert(lists.begin(), lists.end());
+  if (!lists.empty() && Write(kNameListsFile, saved.SerializeAsString()).ok()) return;
+  // Old lists may have addresses that belong to others by now.
+  (void)files_.Remove(folder_ + "/" + kNameListsFile);
 }
 
 // Not synced: after a power cut no task runs, and nothing here is needed.

@@ -1,6 +1,7 @@
 // The connected tasks of this node on disk, so that a restart of swarmd finds them again.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,6 +14,9 @@
 namespace swarm::network_overlay {
 
 namespace pb = ::docker::swarmkit::v1;
+
+// Those of attachment/service_names.h, by their ids.
+using NameLists = std::map<std::string, std::string>;
 
 // Threading: [blocking], one user at a time.
 class SavedTasks {
@@ -50,6 +54,8 @@ class SavedTasks {
   // What managers said of this node last, for a start without them.
   pb::Node Node();
   void SaveNode(const pb::Node& node);
+  NameLists LoadNameLists();
+  void SaveNameLists(const NameLists& lists);
 
  private:
   std::string Kept(const std::string& name, const std::string& address);

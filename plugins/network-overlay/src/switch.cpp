@@ -196,6 +196,7 @@ Status KernelSwitch::Maintain() {
   }));
   if (advice != advice_ && !advice.empty()) log_.Warn(advice);
   advice_ = std::move(advice);
+  SWARM_RETURN_IF_ERROR(RepairUplink(*kernel_, name(), ends_, uses_ipv6_));
   // The kernel may have removed another switch's uplink only after this one was opened.
   return RemoveOrphans();
 }

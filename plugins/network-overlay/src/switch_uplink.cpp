@@ -205,7 +205,9 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
   if (const auto ends = Existing(kernel, name)) return *ends;
   SWARM_RETURN_IF_ERROR(kernel.host_links.Remove(name));
   SWARM_RETURN_IF_ERROR(kernel.links.Remove(kUplink));
-  SWARM_RETURN_IF_ERROR(kernel.host_links.AddPair({.name = name, .up = true},
+  // udev replaces a MAC that the kernel has chosen, and the switch would go on using the old one.
+  const std::string mac = links::MacOf(static_cast<std::uint32_t>(HashOf(name)));
+  SWARM_RETURN_IF_ERROR(kernel.host_links.AddPair({.name = name, .mac = mac, .up = true},
                                                   {.name = kUplink, .space = &kernel.inside}));
   SWARM_ASSIGN_OR_RETURN(const links::Link outer, kernel.host_links.Find(name));
   SWARM_ASSIGN_OR_RETURN(const links::Link inner, kernel.links.Find(kUplink));
@@ -228,6 +230,17 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
     return Status::Ok();
   }));
   return ends;
+}
+
+Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                    bool ipv6) {
+  links::Links& host = kernel.host_links;
+  SWARM_ASSIGN_OR_RETURN(const links::Link outer, host.Find(name));
+  if (!outer.up) SWARM_RETURN_IF_ERROR(host.Change(outer.index, {.up = true}));
+  SWARM_RETURN_IF_ERROR(host.AddAddress(outer.index, {ends.host}));
+  const Status routed = host.AddRoute({{ends.inside}, 0, outer.index});
+  if (routed.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(routed);
+  return ipv6 ? host.AddAddress(outer.index, OwnTwin({ends.host, 30})) : Status::Ok();
 }
 
 Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,

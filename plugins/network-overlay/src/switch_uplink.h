@@ -23,6 +23,10 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name);
 Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                        const links::Prefix& gateway);
 
+// A network manager may have taken the host's end down, or removed its addresses.
+Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
+                    bool ipv6);
+
 // Gives the gateway and the uplink the twins of their addresses.
 Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                    const links::Prefix& gateway);

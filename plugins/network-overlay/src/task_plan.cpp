@@ -21,6 +21,8 @@ namespace {
 constexpr const char* kTunnelIds = "com.docker.network.driver.overlay.vxlanid_list";
 constexpr const char* kMtu = "com.docker.network.driver.mtu";
 constexpr const char* kStack = "com.docker.stack.namespace";
+// It is searched once for each alias.
+constexpr std::size_t kLongestHealthCommand = 4096;
 
 std::string Option(const pb::Driver& driver, const char* key) {
   const auto found = driver.options().find(key);
@@ -298,6 +300,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   out.name_servers.assign(dns.nameservers().begin(), dns.nameservers().end());
   // The name server would ask itself.
   std::erase(out.name_servers, "127.0.0.11");
+  out.health_command = base::ToLower(
+      Words(task.spec().container().healthcheck().test()).substr(0, kLongestHealthCommand));
   const auto& labels = task.service_annotations().labels();
   if (labels.contains(kStack)) out.stack = labels.at(kStack);
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);

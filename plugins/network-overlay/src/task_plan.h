@@ -29,6 +29,7 @@ struct TaskPlan {
   std::string stack;  // empty: of none
   std::vector<std::string> name_servers;
   std::string resolv_conf;
+  std::string health_command;  // its beginning, in lower case
   // The name server at the gateway has to be added to `resolv_conf`, which names no other.
   bool needs_name_server = false;
   bool outside = true;

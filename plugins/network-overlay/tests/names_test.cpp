@@ -30,6 +30,34 @@ class NamesTest : public testing::Test {
   Names names_;
 };
 
+TEST_F(NamesTest, AServiceWithoutTasksYieldsASharedAliasExceptInItsOwnStack) {
+  Endpoint idle = MakeTask("n1", "blue_web", 1, "");
+  idle.ready = false;
+  idle.virtual_ip = "10.0.1.100";
+  idle.aliases = {"web"};
+  names_.Set(idle);
+  EXPECT_THAT(Find("web"), ElementsAre("10.0.1.100"));
+  EXPECT_THAT(Find("tasks.web"), ElementsAre());
+  for (const char* network : {"n2", "n1"}) {
+    Endpoint live = MakeTask(network, "green_web", 1, "10.0.2.1");
+    live.virtual_ip = "10.0.2.100";
+    live.aliases = {"web"};
+    names_.Set(live);
+    EXPECT_THAT(Find("web"), ElementsAre("10.0.2.100"));
+    EXPECT_THAT(names_.Find({"n1", "n2"}, "web", "blue").addresses, ElementsAre("10.0.1.100"));
+  }
+}
+
+TEST_F(NamesTest, AnOwnNameComesFirstOrLast) {
+  const auto find = [this](bool last_resort) {
+    return names_.Find({"n1"}, "DB.", "", {{"db", {"10.0.1.9"}, last_resort}}).addresses;
+  };
+  EXPECT_THAT(find(true), ElementsAre("10.0.1.9"));
+  names_.Set(MakeTask("n1", "db", 1, "10.0.1.1"));
+  EXPECT_THAT(find(true), ElementsAre("10.0.1.1"));
+  EXPECT_THAT(find(false), ElementsAre("10.0.1.9"));
+}
+
 TEST_F(NamesTest, AServiceIsItsVirtualIpOrItsTasks) {
   for (int i = 1; i <= 2; ++i) {
     Endpoint web = MakeTask("n1", "web", i, "10.0.1." + std::to_string(i));

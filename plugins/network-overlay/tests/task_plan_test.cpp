@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "own_names.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -207,6 +209,33 @@ TEST(TaskPlanTest, WhatIsMissingIsNamed) {
   request = Request();
   request.task.mutable_networks(0)->mutable_network()->clear_ipam();
   EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("network n1-name"));
+}
+
+TEST(TaskPlanTest, AHostIsToldFromAProgramOrUserOfTheSameName) {
+  for (const char* command : {"wget http://db", "curl db:80", "curl db:$port", "nc -z db 5432",
+                              "curl db/up", "ping -h db", "psql x://me@db", "psql --host=db"}) {
+    EXPECT_TRUE(NamesHost(command, "db")) << command;
+  }
+  for (const char* command : {"", "db", "db status", "ready -u db 2>&1", "curl localhost/db/up",
+                              "curl http://db2", "curl my-db:80", "curl http://db.example.org"}) {
+    EXPECT_FALSE(NamesHost(command, "db")) << command;
+  }
+}
+
+TEST(TaskPlanTest, AReadyTaskKeepsOnlyTheOwnNamesThatItsHealthCheckCalls) {
+  ConnectRequest request = Request();
+  request.task.mutable_spec()->mutable_container()->mutable_healthcheck()->add_test("curl W:80");
+  const auto own = [&request](bool starting) {
+    std::string out;
+    for (const OwnName& one : OwnNamesOf(*PlanTask(request, ""), starting)) {
+      out += one.name + (one.last_resort ? "? " : " ");
+    }
+    return out;
+  };
+  EXPECT_EQ(own(true), "web web.n1-name w w.n1-name ");
+  EXPECT_EQ(own(false), "w ");
+  request.task.clear_endpoint();
+  EXPECT_EQ(own(true), "web? web.n1-name? w w.n1-name? ");
 }
 
 }  // namespace

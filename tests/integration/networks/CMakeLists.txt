@@ -24,6 +24,8 @@ swarm_add_test(firewalls_test LABEL integration WAITS TIMEOUT 600 SOURCES firewa
   LINK swarm_test_cluster)
 swarm_add_test(task_names_test LABEL integration WAITS TIMEOUT 600 SOURCES task_names_test.cpp
   LINK swarm_test_cluster)
+swarm_add_test(compose_networks_test LABEL integration WAITS TIMEOUT 600
+  SOURCES compose_networks_test.cpp LINK swarm_test_cluster)
 swarm_add_test(network_mtu_test LABEL integration WAITS TIMEOUT 400 SOURCES mtu_test.cpp
   LINK swarm_test_cluster)
 swarm_add_test(network_cures_test LABEL integration WAITS TIMEOUT 400 SOURCES cures_test.cpp

@@ -13,8 +13,10 @@ namespace pb = ::docker::swarmkit::v1;
 // As a container has it: of the task, or else from its id.
 std::string HostnameOf(const pb::Task& task);
 
-// `addresses` may have a prefix length.
-std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses);
+// `addresses` may have a prefix length. `host_address` replaces the word host-gateway. Without it,
+// such lines are left out, unless the task is on the network host.
+std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses,
+                      std::string host_address = "");
 
 // `networks`: what the task's networks want there, whose servers know the names of services. If
 // that is empty, `machine` counts, and the service may choose the servers too.

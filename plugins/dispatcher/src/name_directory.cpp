@@ -1,0 +1,93 @@
+#include "name_directory.h"
+
+#include "attachment/service_names.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+const auto& NetworksIn(const pb::ServiceSpec& spec) {
+  return spec.task().networks().empty() ? spec.networks() : spec.task().networks();
+}
+#pragma GCC diagnostic pop
+
+void AppendEntries(const std::map<std::string, std::string>& entries, pb::Config& list) {
+  std::string& data = *list.mutable_spec()->mutable_data();
+  for (const auto& [id, entry] : entries) {
+    if (data.size() + entry.size() <= kLongestNameList) data += entry;
+  }
+}
+
+}  // namespace
+
+std::string StackOf(const pb::Annotations& service) {
+  const auto found = service.labels().find("com.docker.stack.namespace");
+  return found == service.labels().end() ? "" : found->second;
+}
+
+void NameDirectory::SetEnabled(bool enabled) {
+  if (std::exchange(enabled_, enabled) == enabled) return;
+  ++version_;
+  for (const auto& [id, network] : networks_) changed_.insert(id);
+}
+
+void NameDirectory::Set(const pb::Service& service) {
+  const pb::Annotations& annotations = service.spec().annotations();
+  Entries entries;
+  for (const auto& virtual_ip : service.endpoint().virtual_ips()) {
+    for (const pb::NetworkAttachmentConfig& use : NetworksIn(service.spec())) {
+      if (use.target() != virtual_ip.network_id() || virtual_ip.addr().empty()) continue;
+      entries[{use.target(), StackOf(annotations)}] = attachment::EncodeNamedService(
+          {annotations.name(), virtual_ip.addr(), {use.aliases().begin(), use.aliases().end()}});
+    }
+  }
+  Replace(service.id(), std::move(entries));
+}
+
+void NameDirectory::Replace(const std::string& service_id, Entries entries) {
+  Entries& known = services_[service_id];
+  if (known != entries) {
+    for (const auto& [scope, entry] : known) Put(scope, service_id, "");
+    for (const auto& [scope, entry] : entries) Put(scope, service_id, entry);
+    known = std::move(entries);
+  }
+  if (known.empty()) services_.erase(service_id);
+}
+
+void NameDirectory::Put(const NameScope& scope, const std::string& service_id,
+                        const std::string& entry) {
+  Network& network = networks_[scope.first];
+  Stack& stack = network.stacks[scope.second];
+  network.list = stack.list = nullptr;
+  network.bytes -= std::exchange(stack.entries[service_id], entry).size();
+  network.bytes += entry.size();
+  if (entry.empty()) stack.entries.erase(service_id);
+  if (stack.entries.empty()) network.stacks.erase(scope.second);
+  if (network.stacks.empty()) networks_.erase(scope.first);
+  if (!enabled_) return;
+  ++version_;
+  changed_.insert(scope.first);
+}
+
+NameDirectory::List NameDirectory::Find(const NameScope& scope) {
+  const auto found = networks_.find(scope.first);
+  if (!enabled_ || found == networks_.end()) return nullptr;
+  Network& network = found->second;
+  const bool whole = network.bytes <= kLongestNameList;
+  const auto own = network.stacks.find(scope.second);
+  if (!whole && own == network.stacks.end()) return nullptr;
+  List& cached = whole ? network.list : own->second.list;
+  if (cached) return cached;
+  auto list = std::make_shared<pb::Config>();
+  list->set_id(attachment::NameListId(scope.first, whole ? "" : scope.second));
+  if (whole) {
+    for (const auto& [name, stack] : network.stacks) AppendEntries(stack.entries, *list);
+  } else {
+    AppendEntries(own->second.entries, *list);
+  }
+  cached = std::move(list);
+  return cached;
+}
+
+}  // namespace swarm::dispatcher

@@ -1,0 +1,67 @@
+// The names and virtual IPs of all services, as the lists of attachment/service_names.h. A list is
+// encoded once for all nodes. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "swarm/store.h"
+
+namespace swarm::dispatcher {
+
+// Bounds what a change of a service costs for each node on its network.
+inline constexpr std::size_t kLongestNameList = 32 << 10;
+
+// The ID of a network, and a stack. Services outside of stacks have the stack "".
+using NameScope = std::pair<std::string, std::string>;
+
+std::string StackOf(const pb::Annotations& service);
+
+class NameDirectory {
+ public:
+  using List = std::shared_ptr<const pb::Config>;
+
+  // Without it, there are no lists.
+  void SetEnabled(bool enabled);
+  void Set(const pb::Service& service);
+  void Remove(const std::string& service_id) { Replace(service_id, {}); }
+
+  // For a task in this scope: all services of the network, or those of its stack if that would be
+  // too long. Null if there are none.
+  List Find(const NameScope& scope);
+  // Rises with each change.
+  std::uint64_t version() const { return version_; }
+  bool has_changes() const { return !changed_.empty(); }
+  // The IDs of the networks that have changed since the last call.
+  std::set<std::string> TakeChanged() { return std::exchange(changed_, {}); }
+
+ private:
+  using Entries = std::map<NameScope, std::string>;
+  struct Stack {
+    std::map<std::string, std::string> entries;  // by service ID
+    List list;                                   // null: not encoded yet
+  };
+  struct Network {
+    std::map<std::string, Stack> stacks;
+    std::size_t bytes = 0;
+    List list;
+  };
+
+  void Replace(const std::string& service_id, Entries entries);
+  // An empty entry is removed.
+  void Put(const NameScope& scope, const std::string& service_id, const std::string& entry);
+
+  bool enabled_ = false;
+  std::uint64_t version_ = 1;
+  std::unordered_map<std::string, Entries> services_;
+  std::unordered_map<std::string, Network> networks_;
+  std::set<std::string> changed_;
+};
+
+}  // namespace swarm::dispatcher

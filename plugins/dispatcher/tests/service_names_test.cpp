@@ -1,0 +1,102 @@
+// Which node hears of the names of which services.
+#include "attachment/service_names.h"
+
+#include "constraint/defaults.h"
+#include "rig.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+class ServiceNamesTest : public conformance::AssignmentsFixture {
+ protected:
+  ServiceNamesTest() : AssignmentsFixture(CalmDispatcher({})) {}
+
+  void UseDefaults3() {
+    pb::Cluster cluster = DefaultCluster();
+    constraint::SetFoundingDefaults(3, &cluster);
+    rig.Put(cluster);
+  }
+  static pb::Annotations InStack(const std::string& name) {
+    pb::Annotations out;
+    out.set_name(name);
+    (*out.mutable_labels())["com.docker.stack.namespace"] = name.substr(0, name.find('_'));
+    return out;
+  }
+  void PutService(const std::string& name, const std::string& network, int aliases = 1) {
+    pb::Service service;
+    service.set_id(name);
+    *service.mutable_spec()->mutable_annotations() = InStack(name);
+    auto& use = *service.mutable_spec()->mutable_task()->add_networks();
+    use.set_target(network);
+    for (int i = 0; i < aliases; ++i) use.add_aliases("alias");
+    auto& virtual_ip = *service.mutable_endpoint()->add_virtual_ips();
+    virtual_ip.set_network_id(network);
+    virtual_ip.set_addr("10.0.1.2/24");
+    rig.Put(service);
+  }
+  void AssignTask() {
+    stream = rig.Assignments("n1", session);
+    stream->Take();
+    Task task = MakeTask("t", "n1", pb::ASSIGNED);
+    auto extras = std::make_shared<TaskExtras>();
+    extras->networks.emplace_back().mutable_network()->set_id("back");
+    task.extras = extras;
+    task.service_annotations = std::make_shared<pb::Annotations>(InStack("shop_web"));
+    rig.PutTask(std::move(task));
+  }
+  std::vector<Names> ToldSoon() {
+    rig.sim.RunFor(1s);
+    return Told();
+  }
+  static std::vector<Names> Once(const Names& changes) { return {changes}; }
+};
+
+TEST_F(ServiceNamesTest, TheyComeBeforeTheTaskAndFollowOnlyItsNetworks) {
+  UseDefaults3();
+  PutService("shop_db", "back");
+  AssignTask();
+  const pb::Config& first = stream->messages.at(0)->changes(0).assignment().config();
+  EXPECT_EQ(attachment::DecodeNameList(first.spec().data()),
+            (std::vector<attachment::NamedService>{{"shop_db", "10.0.1.2/24", {"alias"}}}));
+  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/", "+task:t"}));
+
+  PutService("shop_far", "other");
+  rig.Edit<pb::Service>("shop_db", [](auto& s) { s.mutable_spec()->mutable_global(); });
+  EXPECT_TRUE(ToldSoon().empty());
+  PutService("blog_a", "back");
+  PutService("blog_b", "back");
+  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+  rig.Write([](Transaction& tx) { return tx.Delete(Table::kTask, "t"); });
+  EXPECT_EQ(ToldSoon(), Once({"-config:service-names/back/", "-task:t"}));
+}
+
+TEST_F(ServiceNamesTest, OnACrowdedNetworkANodeHearsOnlyOfItsStacks) {
+  UseDefaults3();
+  PutService("shop_db", "back");
+  PutService("blog_large", "back", 5000);
+  AssignTask();
+  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/shop", "+task:t"}));
+  PutService("blog_more", "back");
+  EXPECT_TRUE(ToldSoon().empty());
+  rig.Write([](Transaction& tx) { return tx.Delete(Table::kService, "blog_large"); });
+  EXPECT_EQ(ToldSoon(), Once({"-config:service-names/back/shop", "+config:service-names/back/"}));
+}
+
+TEST_F(ServiceNamesTest, TheyBeginWithTheDefaults3) {
+  PutService("shop_db", "back");
+  AssignTask();
+  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+  UseDefaults3();
+  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+}
+
+TEST_F(ServiceNamesTest, ADockerEngineGetsNone) {
+  UseDefaults3();
+  rig.Edit<pb::Node>("n1", [](auto& node) { node.mutable_description()->mutable_engine(); });
+  PutService("shop_db", "back");
+  AssignTask();
+  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+}
+
+}  // namespace
+}  // namespace swarm::dispatcher
