@@ -717,6 +717,11 @@ plugins:
       plain_http: []
       # PEM files with authorities that sign the certificates of registries, besides the machine's.
       authorities: []
+      # By registry or mirror, a PEM file with the certificate that it is shown and with its key.
+      client_certificates: {}
+      # A config.json of Docker's client with this node's own logins and credential helpers. They
+      # are used if a service has no login, or if that is refused. Empty: none.
+      docker_config: ""
       # Platform of the images to pull, such as linux/arm/v7. Empty: this machine's.
       platform: ""
       # How many blobs are downloaded at once. Allowed: 1 to 32.

@@ -9,13 +9,15 @@ swarm_add_library(swarm_image_store
           src/formats.cpp
   LINK swarm_base swarm_registry)
 
-# Only this program links libarchive, so a node's own process never maps it.
+# A program of its own, so that a node's process parses no archive.
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
+pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 add_executable(swarm-unpack
   helper/input.cpp helper/layer_stack.cpp helper/layer_writer.cpp helper/swarm_unpack.cpp
-  helper/system.cpp)
+  helper/pack.cpp helper/system.cpp)
 target_include_directories(swarm-unpack PRIVATE src)
-target_link_libraries(swarm-unpack PRIVATE PkgConfig::archive OpenSSL::Crypto swarm_basics swarm_warnings)
+target_link_libraries(swarm-unpack
+  PRIVATE PkgConfig::archive PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
 install(TARGETS swarm-unpack RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm_image_store swarm-unpack)
 

@@ -1,7 +1,7 @@
 # A client for image registries.
 swarm_add_library(swarm_registry
   SOURCES src/challenge.cpp src/client.cpp src/description.cpp src/digest.cpp src/login.cpp
-          src/reference.cpp src/token.cpp src/transport.cpp
+          src/reason.cpp src/reference.cpp src/token.cpp src/transport.cpp
   LINK swarm_http swarm_base OpenSSL::Crypto)
 if(SWARM_TESTS)
   # A registry in the hands of a test, on loopback.

@@ -39,7 +39,9 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
   namespace image_updates = swarm::image_updates;
   SWARM_ASSIGN_OR_RETURN(image_updates::Options options,
                          image_updates::OptionsFrom(host.settings()));
+  options.node = host.Find<swarm::registry::NodeSettings>();
   std::string authorities =
+      swarm::registry::AuthoritiesOf(options.node) +
       swarm::registry::ReadAuthorities(host.runtime().files(), options.tls_ca, host.logger());
   return swarm::MakeComponent(
       host, {"image-updates", {swarm::Table::kService}},

@@ -2,7 +2,9 @@
 #include <iterator>
 
 #include "cache_service.h"
+#include "client_images.h"
 #include "node_images.h"
+#include "node_registries.h"
 #include "swarm/fingerprint.h"
 
 namespace {
@@ -27,6 +29,11 @@ constexpr swarm::SettingDescriptor kSettings[] = {
      "Registries and mirrors without TLS, as host:port. Those on loopback need not be named."},
     {"authorities", SettingType::kStringList, "[]",
      "PEM files with authorities that sign the certificates of registries, besides the machine's."},
+    {"client_certificates", SettingType::kStringMap, "{}",
+     "By registry or mirror, a PEM file with the certificate that it is shown and with its key."},
+    {"docker_config", SettingType::kString, "\"\"",
+     "A config.json of Docker's client with this node's own logins and credential helpers. They "
+     "are used if a service has no login, or if that is refused. Empty: none."},
     {"platform", SettingType::kString, "\"\"",
      "Platform of the images to pull, such as linux/arm/v7. Empty: this machine's."},
     {"parallel_downloads", SettingType::kInteger, "4", "How many blobs are downloaded at once.", 1,
@@ -46,8 +53,10 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 constexpr const char* kNeedsImages = swarm::images::Images::kRole;
 
 constexpr swarm::UnitDescriptor kUnits[] = {
-    UnitOf<sharing::NodeImages>(Scope::kNode),
+    UnitOf<sharing::NodeRegistries>(Scope::kNode),
+    UnitOf<sharing::NodeImages>(Scope::kNode, swarm::registry::NodeSettings::kRole),
     UnitOf<sharing::NodeArchives>(Scope::kNode, kNeedsImages),
+    UnitOf<sharing::ClientImages>(Scope::kNode, kNeedsImages),
     UnitOf<sharing::WorkerLink>(Scope::kNode, kNeedsImages),
     UnitOf<sharing::ManagerLink>(Scope::kManager, kNeedsImages),
     {"component/1", Scope::kLeader, "store/1", "", &sharing::CreateCacheService},

@@ -22,6 +22,7 @@
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "prometheus.h"
+#include "registry/reason.h"
 #include "registry/reference.h"
 #include "registry/token.h"
 #include "swarm/check.h"
@@ -147,6 +148,7 @@ void Registry(std::string_view input) {
   Ignore(registry::ParseServiceLogin(input));
   Ignore(registry::ParseChallenges(input));
   Ignore(registry::ReadToken({200, {}, std::string(input)}));
+  Ignore(registry::QuotedReason({403, {}, std::string(input)}, true));
   Ignore(registry::OriginOf(input));
 }
 

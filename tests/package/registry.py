@@ -12,7 +12,7 @@ import urllib.request
 
 from machines import BRIDGE, SOURCE, eventually, run
 
-HUB = "index.docker.io"
+HUB = "registry-1.docker.io"
 
 
 def digest(data):

@@ -79,7 +79,9 @@ TEST_F(TransportTest, ARedirectShowsTheLoginToNoOtherServer) {
   EXPECT_EQ(Send({"GET", one_ + "/a", login, ""}).get()->body, "GETsecret");
   const auto reply = Send({"POST", one_ + "/moved", login, "body"}).get();
   EXPECT_EQ(reply->body, "GET");
-  EXPECT_EQ(reply->redirected_to, other_ + "/a");
+  Request unfollowed{"GET", one_ + "/moved", login, ""};
+  unfollowed.follow_redirects = false;
+  EXPECT_EQ(Send(unfollowed).get()->redirected_to, other_ + "/a");
 }
 
 TEST_F(TransportTest, OnlyAReceiverTakesALargeBody) {

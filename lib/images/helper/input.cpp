@@ -3,11 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
+#include <utility>
 
 #include "system.h"
 
 namespace swarm::images::helper {
 namespace {
+
+constexpr std::size_t kTarBlock = 512;
+// 512 MiB, as in Docker. libarchive cannot be told to go beyond 128 MiB.
+constexpr int kLargestZstdWindowLog = 29;
 
 [[noreturn]] void FailToRead(archive* from) {
   const char* why = archive_error_string(from);
@@ -15,15 +21,24 @@ namespace {
        std::string("it is no complete tar archive: ") + (why ? why : "it is damaged"));
 }
 
-la_ssize_t ReadInput(archive*, void* input, const void** buffer) {
-  const std::string_view bytes = static_cast<Input*>(input)->Next();
-  *buffer = bytes.data();
-  return static_cast<la_ssize_t>(bytes.size());
-}
-
 }  // namespace
 
-Input::Input() {
+bool HasZstd(int file) {
+  std::string magic(4, '\0');
+  // Such a stream may also begin with a frame that is skipped.
+  return pread(file, magic.data(), magic.size(), 0) == 4 &&
+         (magic == "\x28\xb5\x2f\xfd" ||
+          ((magic[0] & 0xf0) == 0x50 && magic.ends_with("\x2a\x4d\x18")));
+}
+
+Input::Input(int file) : file_(file) {
+  if (HasZstd(file)) {
+    zstd_ = ZSTD_createDCtx();
+    if (zstd_ == nullptr) Fail(kHelperCannotWork, "no memory is left");
+    ZSTD_DCtx_setParameter(zstd_, ZSTD_d_windowLogMax, kLargestZstdWindowLog);
+    packed_.resize(ZSTD_DStreamInSize());
+    return;
+  }
   // Any other result means that libarchive would run a program for the job.
   for (const auto support : {archive_read_support_filter_gzip, archive_read_support_filter_zstd,
                              archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
@@ -33,17 +48,43 @@ Input::Input() {
   }
   archive_read_support_format_raw(archive_);
   archive_read_support_format_empty(archive_);
-  if (archive_read_open_fd(archive_, STDIN_FILENO, buffer_.size()) != ARCHIVE_OK)
-    FailToRead(archive_);
+  if (archive_read_open_fd(archive_, file, buffer_.size()) != ARCHIVE_OK) FailToRead(archive_);
   archive_entry* entry = nullptr;
   const int result = archive_read_next_header(archive_, &entry);
   ended_ = result == ARCHIVE_EOF;
   if (!ended_ && result != ARCHIVE_OK) FailToRead(archive_);
 }
 
+Input::~Input() {
+  ZSTD_freeDCtx(zstd_);
+  archive_read_free(archive_);
+}
+
+std::size_t Input::ReadZstd() {
+  ZSTD_outBuffer out{buffer_.data(), buffer_.size(), 0};
+  while (out.pos < out.size) {
+    if (unread_.pos == unread_.size) {
+      const int size = Check(static_cast<int>(read(file_, packed_.data(), packed_.size())), "read",
+                             "the archive");
+      unread_ = {packed_.data(), static_cast<std::size_t>(size), 0};
+      if (size == 0 && !in_frame_) break;
+    }
+    const std::size_t before = out.pos;
+    const std::size_t result = ZSTD_decompressStream(zstd_, &out, &unread_);
+    if (ZSTD_isError(result))
+      Fail(kHelperBadArchive, std::string("its zstd cannot be read: ") + ZSTD_getErrorName(result));
+    in_frame_ = result != 0;
+    if (in_frame_ && unread_.size == 0 && out.pos == before)
+      Fail(kHelperBadArchive, "its zstd is cut off");
+  }
+  return out.pos;
+}
+
 std::string_view Input::Next() {
   if (ended_) return {};
-  const la_ssize_t size = archive_read_data(archive_, buffer_.data(), buffer_.size());
+  const la_ssize_t size = zstd_ != nullptr
+                              ? static_cast<la_ssize_t>(ReadZstd())
+                              : archive_read_data(archive_, buffer_.data(), buffer_.size());
   if (size < 0) FailToRead(archive_);
   ended_ = size == 0;
   const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(size));
@@ -62,21 +103,62 @@ std::string Input::Digest() {
   return hash_.Finish();
 }
 
-TarReader::TarReader(Input& input) {
+// Some writers end with the last byte of the last file, and libarchive wants whole blocks.
+std::string_view TarReader::Feed() {
+  if (!again_.empty()) return std::exchange(again_, {});
+  chunk_start_ += static_cast<std::int64_t>(chunk_.size());
+  chunk_ = input_.Next();
+  size_ += static_cast<std::int64_t>(chunk_.size());
+  if (const std::size_t rest = chunk_.size() % kTarBlock; rest != 0) {
+    chunk_ = padded_.assign(chunk_).append(kTarBlock - rest, '\0');
+  }
+  return chunk_;
+}
+
+void TarReader::CheckComplete(std::int64_t end) const {
+  if (end > size_)
+    Fail(kHelperBadArchive, "it is no complete tar archive: its last entry is cut off");
+}
+
+void TarReader::OpenAt(std::int64_t position) {
+  if (position < chunk_start_) Fail(kHelperCannotWork, "libarchive has read beyond a header");
+  again_ = chunk_.substr(static_cast<std::size_t>(position - chunk_start_));
+  start_ = position;
+  archive_read_free(std::exchange(archive_, archive_read_new()));
+  const auto feed = [](archive*, void* self, const void** buffer) {
+    const std::string_view bytes = static_cast<TarReader*>(self)->Feed();
+    *buffer = bytes.data();
+    return static_cast<la_ssize_t>(bytes.size());
+  };
   archive_read_support_format_tar(archive_);
   archive_read_support_format_empty(archive_);
   // Otherwise some versions take files whose names begin with "._" for metadata of macOS.
   archive_read_set_format_option(archive_, "tar", "mac-ext", nullptr);
-  if (archive_read_open(archive_, &input, nullptr, ReadInput, nullptr) != ARCHIVE_OK)
-    FailToRead(archive_);
+  if (archive_read_open(archive_, this, nullptr, feed, nullptr) != ARCHIVE_OK) FailToRead(archive_);
 }
 
 archive_entry* TarReader::NextEntry() {
+  if (std::exchange(false_size_, false)) OpenAt(Position());
   archive_entry* entry = nullptr;
   const int result = archive_read_next_header(archive_, &entry);
-  if (result == ARCHIVE_EOF) return nullptr;
+  if (result == ARCHIVE_EOF) {
+    // The end is two empty blocks. libarchive stops at one, and would drop the entries behind it.
+    const std::int64_t mark = Position() - start_ - archive_read_header_position(archive_);
+    if (mark == static_cast<std::int64_t>(kTarBlock) && Position() < size_) {
+      Fail(kHelperBadArchive, "it is damaged: it has an empty block in place of a header");
+    }
+    return nullptr;
+  }
   // libarchive warns of names that are not ASCII, and leaves their bytes as they are.
   if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead(archive_);
+  // It also only warns when it drops a pax header, and the entry's name with it.
+  const char* warning = result == ARCHIVE_WARN ? archive_error_string(archive_) : nullptr;
+  if (warning != nullptr && std::strstr(warning, "malformed pax") != nullptr) FailToRead(archive_);
+  CheckComplete(Position());
+  // Only files have content, whatever a header says. libarchive would skip the next entries as
+  // such.
+  false_size_ = archive_entry_size(entry) > 0 && (archive_entry_hardlink(entry) != nullptr ||
+                                                  archive_entry_filetype(entry) != AE_IFREG);
   return entry;
 }
 
@@ -87,6 +169,7 @@ bool TarReader::NextBlock(std::string_view& bytes, std::int64_t& offset) {
   const int result = archive_read_data_block(archive_, &data, &size, &at);
   if (result == ARCHIVE_EOF) return false;
   if (result != ARCHIVE_OK) FailToRead(archive_);
+  CheckComplete(Position() + static_cast<std::int64_t>(size));
   bytes = {static_cast<const char*>(data), size};
   offset = at;
   return true;

@@ -1,8 +1,10 @@
-// Reads the archive on standard input, compressed or not.
+// Reads an archive, compressed or not.
 #pragma once
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <unistd.h>
+#include <zstd.h>
 
 #include <cstdint>
 #include <string>
@@ -13,30 +15,39 @@
 
 namespace swarm::images::helper {
 
-// The uncompressed bytes.
+bool HasZstd(int file);
+
+// The uncompressed bytes of a file.
 class Input {
  public:
-  Input();
-  ~Input() { archive_read_free(archive_); }
+  explicit Input(int file = STDIN_FILENO);
+  ~Input();
   Input(const Input&) = delete;
   Input& operator=(const Input&) = delete;
 
-  // Empty at the end. Valid until the next call.
+  // Whole blocks of tar, except for the last bytes. Empty at the end. Valid until the next call.
   std::string_view Next();
   // Reads the rest, and returns the digest of everything.
   std::string Digest();
 
  private:
+  std::size_t ReadZstd();
+
+  const int file_;
+  ZSTD_DCtx* zstd_ = nullptr;
+  std::vector<char> packed_;
+  ZSTD_inBuffer unread_{};  // of packed_
+  bool in_frame_ = false;
   archive* const archive_ = archive_read_new();
   std::vector<char> buffer_ = std::vector<char>(256 << 10);
   Sha256 hash_;
   bool ended_ = false;
 };
 
-// The entries of the tar archive in these bytes.
+// The entries of the tar archive in these bytes, as Go reads them, for which images are made.
 class TarReader {
  public:
-  explicit TarReader(Input& input);
+  explicit TarReader(Input& input) : input_(input) { OpenAt(0); }
   ~TarReader() { archive_read_free(archive_); }
   TarReader(const TarReader&) = delete;
   TarReader& operator=(const TarReader&) = delete;
@@ -47,7 +58,21 @@ class TarReader {
   bool NextBlock(std::string_view& bytes, std::int64_t& offset);
 
  private:
-  archive* const archive_ = archive_read_new();
+  // Lets a new reader of libarchive begin at a position within chunk_.
+  void OpenAt(std::int64_t position);
+  std::string_view Feed();
+  std::int64_t Position() const { return start_ + archive_filter_bytes(archive_, 0); }
+  void CheckComplete(std::int64_t end) const;
+
+  Input& input_;
+  archive* archive_ = nullptr;
+  std::int64_t start_ = 0;  // where that reader began
+  std::string_view chunk_;  // the last bytes of the input, with padding
+  std::string_view again_;  // the part of them that a new reader gets first
+  std::string padded_;
+  std::int64_t chunk_start_ = 0;
+  std::int64_t size_ = 0;    // of the input so far, without padding
+  bool false_size_ = false;  // of the present entry
 };
 
 // "/a/b" of "./a//c/../b/", and "" of the root. Fails if the name leads out of the root.

@@ -96,6 +96,12 @@ std::string WithRealParent(const std::string& path) {
   return error ? path : CleanPath((parent / BaseOf(path)).c_str());
 }
 
+// Whether this layer has something on the way to the folder that leads to no folder.
+bool IsReplaced(std::string folder) {
+  while (!folder.empty() && TypeAt(folder) == 0) folder = ParentOf(folder);
+  return TypeAt(folder + "/") != S_IFDIR;
+}
+
 }  // namespace
 
 std::uint64_t LayerWriter::WriteAll(TarReader& tar) {
@@ -118,8 +124,11 @@ void LayerWriter::Add(TarReader& tar, archive_entry* entry) {
   const std::string named = CleanPath(archive_entry_pathname(entry));
   // A container's root gets its owner and mode from the executor.
   if (named.empty()) return;
-  const std::string folder = MakeFolders(ParentOf(named));
+  CheckLength(named);
   const std::string name = BaseOf(named);
+  // kaniko lists what was in a folder after the link that replaces it, and that hides all already.
+  if (name.starts_with(kWhiteoutPrefix) && IsReplaced(ParentOf(named))) return;
+  const std::string folder = MakeFolders(ParentOf(named));
   const std::string path = folder + "/" + name;
   CheckLength(path);
   if (name.starts_with(kWhiteoutPrefix)) return AddWhiteout(folder, name);
@@ -249,6 +258,8 @@ void LayerWriter::MakeImplicitFolder(const std::string& path) {
 // A folder sorts before its contents, so it is opaque before they are looked up.
 void LayerWriter::ApplyWhiteouts() {
   for (const std::string& path : whiteouts_) {
+    // A link has replaced its folder since.
+    if (WithRealParent(path) != path) continue;
     const mode_t type = TypeAt(path);
     if (type == S_IFDIR) MakeOpaque(path);
     // A whiteout that hides nothing would show in the listing of a folder that only this layer has.

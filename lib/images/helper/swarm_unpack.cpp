@@ -16,6 +16,7 @@
 #include "input.h"
 #include "layer_stack.h"
 #include "layer_writer.h"
+#include "pack.h"
 #include "system.h"
 
 namespace swarm::images::helper {
@@ -97,14 +98,6 @@ void Split(std::uint64_t reserve, const std::string& path) {
   }
 }
 
-void Decompress(std::uint64_t reserve) {
-  DiskWriter disk(kHelperOutputFile, reserve);
-  Input input;
-  for (std::string_view bytes = input.Next(); !bytes.empty(); bytes = input.Next()) {
-    disk.Write(kHelperOutputFile, bytes, "the archive");
-  }
-}
-
 int Run(const std::vector<std::string>& arguments) {
   // The next start of the store removes the folder that this process writes to.
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -121,8 +114,8 @@ int Run(const std::vector<std::string>& arguments) {
     _exit(0);
   } else if (command == "split" && count == 3) {
     Split(reserve, arguments[2]);
-  } else if (command == "decompress" && count == 2) {
-    Decompress(reserve);
+  } else if (command == "pack" && count >= 3) {
+    Pack(reserve, arguments[2], std::span(arguments).subspan(3));
   } else {
     std::fputs(
         "swarm-unpack unpacks images for swarmd, which runs it. It is not for use by hand.\n",

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/json.h"
+#include "base/strings.h"
 #include "registry/reference.h"
 
 namespace swarm::images {
@@ -68,8 +69,13 @@ class FieldReader {
     static const Json kNull;
     return kNull;
   }
+  // Go reads keys in any case, so images have them in any case.
   static const Json& At(const Json& parent, const char* key) {
-    const auto found = parent.find(key);
+    if (!parent.is_object()) return Null();
+    auto found = parent.find(key);
+    for (auto other = parent.begin(); found == parent.end() && other != parent.end(); ++other) {
+      if (base::EqualsIgnoreCase(other.key(), key)) found = other;
+    }
     return found == parent.end() ? Null() : *found;
   }
   const Json& Get(const Json& parent, const char* key, bool (Json::*fits)() const noexcept) {
@@ -282,8 +288,11 @@ Result<Configuration> ParseConfiguration(std::string_view text) {
   for (const auto& volume : read.Object(config, "Volumes").items())
     container.volumes.push_back(volume.key());
   const Json& labels = read.Object(config, "Labels");
-  for (const auto& label : labels.items())
-    container.labels[label.key()] = read.Text(labels, label.key().c_str());
+  for (const auto& label : labels.items()) {
+    const Json& value = label.value();
+    if (!value.is_string() && !value.is_null()) read.Refuse(label.key().c_str());
+    container.labels[label.key()] = value.is_string() ? value.get<std::string>() : "";
+  }
   if (const Json& health = read.Object(config, "Healthcheck"); !health.is_null()) {
     container.healthcheck = ReadHealthCheck(read, health);
   }

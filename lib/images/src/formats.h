@@ -31,6 +31,10 @@ Platform MachinePlatform();
 Result<Platform> ParsePlatform(std::string_view text);
 // Lower is better; none if the machine cannot run it. What an image leaves out fits.
 std::optional<int> RankOn(const Platform& machine, const Platform& image);
+// Builders often write a wrong architecture, and the kernel may emulate another one.
+inline bool MayRunOn(const Platform& machine, const Platform& image) {
+  return image.os.empty() || image.os == machine.os;
+}
 
 struct Descriptor {
   std::string digest;

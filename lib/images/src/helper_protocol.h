@@ -6,8 +6,8 @@
 //   swarm-unpack split RESERVE FOLDER
 //       Stores each file in FOLDER under its digest's hexadecimal digits. Prints three fields for
 //       each entry: "file", name and digest, or "link", name and the name that it leads to.
-//   swarm-unpack decompress RESERVE
-//       Writes the uncompressed archive to descriptor 3.
+//   swarm-unpack pack RESERVE MANIFEST [NAME PATH]...
+//       Writes an archive to descriptor 3: these files, without zstd, and the text manifest.json.
 //
 // RESERVE is the number of bytes that must stay free on the disk. Each printed field ends with a
 // zero byte. After a failure, the last thing printed is the reason.

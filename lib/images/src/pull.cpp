@@ -59,6 +59,11 @@ Result<Pull::Target> Pull::Resolve() {
   if (own) best = known({own->digest, own->manifest, own->loaded, false, own->named_at});
   const bool pinned = !reference_.digest.empty();
   if (own && pinned) return *best;
+  if (request_.registry_only) {
+    const auto digest = pinned ? Result<std::string>(reference_.digest) : AskRegistry(false);
+    if (!digest.ok()) return WithAdvice(digest.status());
+    return Target{{*digest, "", false, false, parts_.clock.Now()}, {Source::kRegistry}};
+  }
 
   const auto peer = parts_.remote.ResolveAtPeers(Task(), stop_.get_token());
   peers_timed_out_ = peer.status().code() == Code::kDeadlineExceeded;
@@ -108,9 +113,12 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, indexes));
   const Platform& platform = image->configuration.platform;
   if (request_.unpack && !RankOn(parts_.platform, platform)) {
-    return Status(
-        Code::kFailedPrecondition,
-        "it is for " + platform.ToString() + ", and this node is " + parts_.platform.ToString());
+    const std::string mismatch =
+        " is for " + platform.ToString() + ", and this node is " + parts_.platform.ToString();
+    if (!MayRunOn(parts_.platform, platform))
+      return Status(Code::kFailedPrecondition, "it" + mismatch);
+    parts_.options.log(ShortName(request_.full_name) + " says that it" + mismatch +
+                       ". If that is true, its tasks fail with \"exec format error\"");
   }
   Pin(image->Digests());
   Pin(image->chain_ids);
@@ -243,7 +251,10 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
   if (peers_first_ && sources.front() == Source::kRegistry)
     std::reverse(sources.begin(), sources.end());
   std::uint64_t furthest = incoming.size();
+  const bool alone = sources.size() == 1 && !parts_.options.mirrors.contains(reference_.registry);
   for (int failures = 1;; ++failures) {
+    // A slow server is waited for only when the other sources have had their turn.
+    download.slow_start = failures == 2 || (failures == 1 && alone);
     Status why;
     bool again = false;
     for (const Source source : sources) {
@@ -307,15 +318,15 @@ Status Pull::Pause(int failures, const Status& why, const std::stop_token& stop)
 Status Pull::WithAdvice(const Status& of_registry) const {
   const Code code = of_registry.code();
   if (code == Code::kResourceExhausted) {
-    return {code, reference_.registry +
-                      " limits the rate of pulls; wait, give the service a login, or set a mirror"};
+    return {code, of_registry.message() + "; wait, use a login, or set a mirror"};
   }
   if ((code != Code::kUnauthenticated && code != Code::kPermissionDenied) || !login_.empty())
     return of_registry;
   SWARM_RETURN_IF_ERROR(registry::ParseServiceLogin(request_.registry_auth).status());
-  return {code, reference_.registry +
-                    " has no such image, or wants a login; check the name, or give the service a "
-                    "login with --with-registry-auth"};
+  return {code,
+          of_registry.message() + "; check the name, or " +
+              (request_.registry_only ? "run `docker login`"
+                                      : "give the service a login with --with-registry-auth")};
 }
 
 void Pull::AskPeersFor(Peers::Request task) {

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "http/bound.h"
+#include "registry/node_settings.h"
 #include "registry/transport.h"
+#include "swarm/bind.h"
 #include "workers.h"
 
 namespace swarm::images {
@@ -12,17 +14,17 @@ Remote::Remote(Runtime& runtime, const StoreOptions& options, std::string author
     : options_(options), loop_(runtime.NewLoop("images-registry", LoopKind::kShared)) {
   // Downloads of layers must not hold up questions about tags.
   const std::size_t connections = 8 + options.parallel_downloads;
-  const auto on_loop = [this](auto done) {
-    return [this, done = std::move(done)](Result<http::Reply> reply) mutable {
-      loop_->Post(
-          [done = std::move(done), reply = std::move(reply)]() mutable { done(std::move(reply)); });
-    };
+  const auto on_loop = [loop = std::weak_ptr(loop_)](auto done) {
+    return Bind(loop, loop, std::move(done));
   };
+  authorities += registry::AuthoritiesOf(options.registries);
   client_ = std::make_unique<registry::Client>(
       http::Bound(
           registry::MakeTransport(runtime, options.timeout, std::move(authorities), connections),
           on_loop),
-      runtime.clock(), registry::ClientOptions{options.plain_http, options.mirrors});
+      runtime.clock(),
+      registry::WithNodeSettings({options.plain_http, options.mirrors}, options.registries,
+                                 on_loop));
 }
 
 Remote::~Remote() { loop_->Stop(); }

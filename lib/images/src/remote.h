@@ -40,7 +40,7 @@ class Remote {
   Result<T> AskPeers(const std::stop_token& stop, Ask ask);
 
   const StoreOptions& options_;
-  const std::unique_ptr<Loop> loop_;
+  const std::shared_ptr<Loop> loop_;
   std::unique_ptr<registry::Client> client_;  // of the loop
 };
 

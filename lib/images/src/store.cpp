@@ -27,10 +27,13 @@ constexpr Duration kCollectionPeriod = std::chrono::minutes(1);
 // After a question has timed out, the following tasks do not all wait for the same.
 constexpr Duration kReuseAfterTimeout = std::chrono::minutes(1);
 
+enum class Acquisition : std::uint8_t { kUnpacked, kPacked, kFromRegistry };
+
 // One call of Acquire.
 struct Waiter {
   ImageRequest request;
   bool unpack = true;
+  bool registry_only = false;
   Function<void(std::string)> progress;
   Function<void(Result<UnpackedImage>)> done;
   std::atomic<bool> cancelled = false;
@@ -79,13 +82,21 @@ class DiskStore final : public Store {
 
   std::shared_ptr<void> Acquire(ImageRequest request, Function<void(std::string)> progress,
                                 Function<void(Result<UnpackedImage>)> done) noexcept override {
-    return Enqueue(std::move(request), true, std::move(progress), std::move(done));
+    return Enqueue(std::move(request), Acquisition::kUnpacked, std::move(progress),
+                   std::move(done));
   }
 
   std::shared_ptr<void> AcquirePacked(
       ImageRequest request, Function<void(std::string)> progress,
       Function<void(Result<UnpackedImage>)> done) noexcept override {
-    return Enqueue(std::move(request), false, std::move(progress), std::move(done));
+    return Enqueue(std::move(request), Acquisition::kPacked, std::move(progress), std::move(done));
+  }
+
+  std::shared_ptr<void> AcquireFromRegistry(
+      ImageRequest request, Function<void(std::string)> progress,
+      Function<void(Result<UnpackedImage>)> done) noexcept override {
+    return Enqueue(std::move(request), Acquisition::kFromRegistry, std::move(progress),
+                   std::move(done));
   }
 
   void Release(std::string_view task_id) noexcept override {
@@ -152,6 +163,12 @@ class DiskStore final : public Store {
     });
   }
 
+  void Tag(ImageInfo image, std::string name,
+           Function<void(Result<ImageInfo>)> done) noexcept override {
+    removals_.Run([this, image = std::move(image), name = std::move(name),
+                   done = std::move(done)]() mutable { done(AddName(image, name)); });
+  }
+
   void Remove(std::string image, bool force,
               Function<void(Result<Removed>)> done) noexcept override {
     removals_.Run([this, image = std::move(image), force, done = std::move(done)]() mutable {
@@ -165,12 +182,31 @@ class DiskStore final : public Store {
   }
 
  private:
-  std::shared_ptr<void> Enqueue(ImageRequest request, bool unpack,
+  // [blocking]
+  Result<ImageInfo> AddName(const ImageInfo& info, const std::string& name) {
+    SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(name));
+    if (full_name.find('@') != std::string::npos) {
+      return Status(Code::kInvalidArgument,
+                    "the new name " + name + " has a digest; give it a tag");
+    }
+    // A pull may collect the image at any moment until its blobs are pinned.
+    SWARM_ASSIGN_OR_RETURN(auto blobs, BlobsOf("image@" + info.manifest));
+    const auto pin = parts_.collector.Pin(std::move(blobs));
+    const std::vector<std::string> indexes = parts_.catalog.IndexesOf(info.manifest);
+    const ImagePtr image = parts_.catalog.Get(info.manifest);
+    if (!image) return Status(Code::kNotFound, "image " + info.id + " has been removed");
+    SWARM_RETURN_IF_ERROR(parts_.catalog.Add(
+        image, indexes, full_name, {info.digest, info.manifest, true, true, parts_.clock.Now()}));
+    return Find(full_name);
+  }
+
+  std::shared_ptr<void> Enqueue(ImageRequest request, Acquisition how,
                                 Function<void(std::string)> progress,
                                 Function<void(Result<UnpackedImage>)> done) {
     const auto waiter = std::make_shared<Waiter>();
     waiter->request = std::move(request);
-    waiter->unpack = unpack;
+    waiter->unpack = how == Acquisition::kUnpacked;
+    waiter->registry_only = how == Acquisition::kFromRegistry;
     waiter->progress = std::move(progress);
     waiter->done = std::move(done);
     loop_->Post([this, waiter] { Begin(waiter); });
@@ -190,23 +226,26 @@ class DiskStore final : public Store {
     const auto full_name = FullName(request.image);
     if (!full_name.ok()) return Finish(*waiter, full_name.status());
     const ImagePtr leased = parts_.catalog.LeasedBy(request.task_id);
-    const ImagePtr image = leased ? leased : WithoutAsking(*full_name);
+    const ImagePtr image = leased || waiter->registry_only ? leased : WithoutAsking(*full_name);
     if (image && IsReady(*image, waiter->unpack)) return Deliver(waiter, image);
 
     Pull::Request wanted{*full_name, request.registry_auth, waiter->unpack,
                          leased ? leased->manifest : ""};
+    wanted.registry_only = waiter->registry_only;
+    // Such a pull says nothing about what other nodes have under the name.
+    const std::string answers = leased || waiter->registry_only ? "" : *full_name;
     const auto silent = silent_until_.find(*full_name);
     wanted.registry_is_silent =
         silent != silent_until_.end() && parts_.clock.SteadyNow() < silent->second;
     const std::string key = wanted.full_name + (wanted.unpack ? " 1 " : " 0 ") + wanted.manifest +
-                            " " + wanted.registry_auth;
+                            (wanted.registry_only ? " 1 " : " 0 ") + wanted.registry_auth;
     Job& job = jobs_[key];
     job.waiters.push_back(waiter);
     if (job.pull) return;
     job.pull = std::make_shared<Pull>(parts_, std::move(wanted));
     job.pull->AskPeersFor({request.task_id, request.image});
     pulls_.Run(
-        [this, key, pull = job.pull, answers = leased ? std::string() : *full_name]() mutable {
+        [this, key, pull = job.pull, answers]() mutable {
           Result<ImagePtr> result = pull->Run();
           loop_->Post([this, key, pull = std::move(pull), answers, result = std::move(result)] {
             OnPulled(key, *pull, answers, result);
@@ -231,7 +270,7 @@ class DiskStore final : public Store {
   bool IsReady(const Image& image, bool unpack) const {
     if (unpack)
       return parts_.layers.PathsOf(image.chain_ids) &&
-             RankOn(parts_.platform, image.configuration.platform);
+             MayRunOn(parts_.platform, image.configuration.platform);
     return std::all_of(image.layers.begin(), image.layers.end(),
                        [this](const Descriptor& layer) { return parts_.blobs.Has(layer.digest); });
   }

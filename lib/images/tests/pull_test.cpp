@@ -103,7 +103,7 @@ TEST_F(PullTest, UnpacksEveryKindOfImageAndReadsItsConfiguration) {
     const BuiltImage image = BuildImage(
         {.layers = {Tar({{"a", task}}), Tar({{"b", "2"}})},
          .config =
-             R"({"Entrypoint":["/e"],"Cmd":"c","Env":["A=1"],"User":"me","WorkingDir":"/w","StopSignal":"SIGQUIT",
+             R"({"Entrypoint":["/e"],"cmd":"c","ENV":["A=1"],"User":"me","WorkingDir":"/w","StopSignal":"SIGQUIT",
           "Volumes":{"/z":{},"/a":{}},"Labels":{"k":"v"},"Healthcheck":{"Test":["CMD","x"],"Interval":1500000000,"Retries":2}})",
          .compression = compression,
          .docker_types = compression == Compression::kGzip});
@@ -142,8 +142,12 @@ TEST_F(PullTest, ChoosesThePlatformAndKnowsTheImageByItsIndex) {
   EXPECT_THAT(node_.Fetch("b", name_),
               FailsWith(Code::kFailedPrecondition, "only for linux/s390x"));
   Push(server_, "team/app:v1", foreign);
-  EXPECT_THAT(node_.Unpack("b", name_),
-              FailsWith(Code::kFailedPrecondition, "it is for linux/s390x"));
+  // Without an index, the architecture is often only a wrong label.
+  if (geteuid() == 0) {
+    EXPECT_THAT(node_.Unpack("b", name_), Succeeds());
+  }
+  Push(server_, "team/app:v1", index);
+  ASSERT_THAT(node_.Fetch("d", name_), Succeeds());
 
   ASSERT_EQ(node_.Open(), Status::Ok());
   const std::size_t asked = server_.requests().size();
@@ -267,7 +271,7 @@ TEST_F(PullTest, AsksMirrorsFirstAndPassesOneThatLies) {
   RegistryServer mirror;
   Push(mirror, "team/app:v1", image_);
   mirror.Intercept([this](const Request& request) {
-    return request.path.ends_with(image_.layers[1]) ? Answer(200, "", "lie") : "";
+    return request.path.find(image_.layers[1]) != std::string::npos ? Answer(200, "", "lie") : "";
   });
   ASSERT_EQ(
       node_.Open([&](StoreOptions& options) { options.mirrors[server_.host()] = {mirror.host()}; }),

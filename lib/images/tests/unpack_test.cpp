@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#include <cstdio>
 #include <optional>
 
 #include "registry/reference.h"
@@ -32,6 +33,17 @@ std::string AttributeOf(const std::string& path, const char* name) {
   char value[256];
   const ssize_t size = lgetxattr(path.c_str(), name, value, sizeof value);
   return size < 0 ? "none" : std::string(value, static_cast<std::size_t>(size));
+}
+
+// The headers of an entry without content, which claim a size. The owner needs a pax header.
+std::string WithFalseSize(const std::string& name, TarEntry::Type type) {
+  std::string tar = Tar({{name, "first", type, 0755, 3'000'000}});
+  tar.resize(1536);
+  tar.replace(1024 + 124, 11, "00000001000").replace(1024 + 148, 8, 8, ' ');
+  unsigned sum = 0;
+  for (const char c : tar.substr(1024)) sum += static_cast<unsigned char>(c);
+  std::snprintf(&tar[1024 + 148], 7, "%06o", sum & 0777777);
+  return tar;
 }
 
 class UnpackTest : public testing::Test {
@@ -194,6 +206,51 @@ TEST_F(UnpackTest, ReadsWhatGnuTarWrites) {
   }
 }
 
+TEST_F(UnpackTest, ReadsWhatGoReadsAndDropsNoEntry) {
+  const std::string last = Tar({{"empty"}, {"last", "hello"}});
+  // With the second size, the link's header ends a piece of the input.
+  for (const std::size_t size : {512U, (256U << 10) - 2048}) {
+    const auto image =
+        Unpack({Tar({{"first", std::string(size, 'x')}}).substr(0, 512 + size) +
+                WithFalseSize("hard", kHardLink) + WithFalseSize("soft", kSymbolicLink) +
+                WithFalseSize("dir", kFolder) + last.substr(0, 1029)});
+    ASSERT_THAT(image, Succeeds());
+    EXPECT_THAT(NamesIn(image->layers[0]),
+                ElementsAre("dir", "empty", "first", "hard", "last", "soft"));
+    EXPECT_EQ(ReadText(image->layers[0] + "/last"), "hello");
+  }
+  const std::string one_empty_block = last.substr(0, 2048);
+  EXPECT_THAT(Unpack({one_empty_block}), Succeeds());
+  EXPECT_THAT(Unpack({one_empty_block + last}), FailsWith(Code::kInvalidArgument, "empty block"));
+  for (const std::size_t size : {500U, 1028U}) {
+    EXPECT_THAT(Unpack({last.substr(0, size)}), FailsWith(Code::kInvalidArgument, "cut off"));
+  }
+}
+
+TEST_F(UnpackTest, ReadsZstdWithALongWindow) {
+  const std::string tar = Tar({{"a", "1"}});
+  BuiltImage image = BuildImage({.name = "app.invalid/app", .layers = {tar}});
+  std::string packed = Compress(tar, Compression::kZstd);
+  ASSERT_EQ(packed[4] & 0x20, 0) << "the frame names its window";
+  packed[5] = static_cast<char>((28 - 10) << 3);
+  image.blobs[image.layers[0]] = packed.substr(0, packed.size() - 1);
+  ASSERT_THAT(node_.Load(DockerArchive({image})), Succeeds());
+  EXPECT_THAT(node_.Unpack("a", image.name), FailsWith(Code::kInvalidArgument, "cut off"));
+  image.blobs[image.layers[0]] = packed;
+  ASSERT_THAT(node_.Load(DockerArchive({image})), Succeeds());
+  EXPECT_THAT(node_.Unpack("b", image.name), Succeeds());
+}
+
+TEST_F(UnpackTest, WhiteoutsOfAFolderThatALinkReplacesLeaveItsTargetAlone) {
+  ASSERT_NO_FATAL_FAILURE(
+      Mount({Tar({{"a/d/x"}, {"b/d/x"}, {"c/d/x"}}), Tar({{"a", "c", kSymbolicLink},
+                                                          {"a/.wh.d"},
+                                                          {"b/.wh.d"},
+                                                          {"b", "c", kSymbolicLink},
+                                                          {"c/d/y"}})}));
+  EXPECT_THAT(NamesIn(root_ + "/a/d"), ElementsAre("x", "y"));
+}
+
 TEST_F(UnpackTest, NoArchiveReachesOutsideOfItsFolder) {
   const TemporaryFolder outside;
   WriteText(outside / "secret", "secret");
@@ -203,7 +260,6 @@ TEST_F(UnpackTest, NoArchiveReachesOutsideOfItsFolder) {
   const std::vector<std::vector<std::string>> refused = {
       {Tar({{up + "/secret", "x"}})},
       {Tar({{"out", outside.path(), kSymbolicLink}, {"out/secret", "x"}})},
-      {Tar({{"out", up, kSymbolicLink}, {"out/.wh.secret"}})},
       {Tar({{"hard", outside / "secret", kHardLink}})},
       {Tar({{"hard", up + "/secret", kHardLink}})},
       {link, Tar({{"hard", "out/secret", kHardLink}})},
@@ -219,6 +275,7 @@ TEST_F(UnpackTest, NoArchiveReachesOutsideOfItsFolder) {
   }
   EXPECT_EQ(NamesIn(node_.folder + "/l").size(), 1U);
   const std::vector<std::vector<std::string>> confined = {
+      {Tar({{"out", up, kSymbolicLink}, {"out/.wh.secret"}})},
       {Tar({{outside / "secret", "x"}})},
       {Tar({{"up", "../../../../../../../..", kSymbolicLink}, {"up" + outside / "secret", "x"}})},
       {Tar({{"file", outside / "secret", kSymbolicLink}, {"file", "x", kFile, 0777, 9, 9}})},

@@ -7,6 +7,8 @@
 #include "base/encoding.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
+#include "base/strings.h"
+#include "registry/reason.h"
 #include "registry/token.h"
 #include "swarm/bind.h"
 
@@ -18,6 +20,10 @@ constexpr Duration kPasswordsLife = std::chrono::hours(1);
 // Asked again a little early, since the way takes time.
 constexpr Duration kMargin = std::chrono::seconds(10);
 constexpr Duration kLongestRateLimit = std::chrono::hours(1);
+// How long a refused login is passed over. Trying it for each layer could lock its account.
+constexpr Duration kSkipRefusedLogin = std::chrono::minutes(1);
+constexpr int kMostRedirects = 10;
+constexpr const char* kDockerHubHost = "registry-1.docker.io";
 
 // First the lists of several platforms, whose digest is the image's.
 constexpr const char* kAccept =
@@ -31,22 +37,30 @@ std::string HeaderOf(const http::Reply& reply, const char* name) {
   return found == reply.headers.end() ? std::string() : found->second;
 }
 
-Status ErrorOf(int status) {
+Status ErrorOf(int status, bool anonymous = false, const std::string& reason = "") {
+  const char* const hidden = "it has no such image, or wants a login";
   switch (status) {
     case 401:
-      return {Code::kUnauthenticated, "the login is refused"};
+      return {Code::kUnauthenticated, (anonymous ? hidden : "the login is refused") + reason};
     case 403:
-      return {Code::kPermissionDenied, "the login does not permit it"};
+      if (!reason.empty()) return {Code::kPermissionDenied, "it denies access" + reason};
+      return {Code::kPermissionDenied, anonymous ? hidden : "the login does not permit it"};
     case 404:
-      return {Code::kNotFound, "there is no such image"};
+      return {Code::kNotFound, "there is no such image" + reason};
     case 429:
-      return {Code::kResourceExhausted, "the registry wants fewer questions"};
+      return {Code::kResourceExhausted, "it limits the rate of requests" + reason};
     default:
       // The registry works and refuses this request, as Harbor does with 412 for a blocked image.
       // Only a timeout may pass by itself.
       return {status < 500 && status != 408 ? Code::kFailedPrecondition : Code::kUnavailable,
-              "the registry answered with HTTP status " + std::to_string(status)};
+              "the registry answered with HTTP status " + std::to_string(status) + reason};
   }
+}
+
+Status WantsLoginElsewhere(const std::string& server) {
+  return {Code::kPermissionDenied,
+          "it redirects to " + server +
+              ", which wants a login and gets one only for images that are named after it"};
 }
 
 void NoteRateLimit(const http::Reply& reply, const std::string& key, SteadyTime now,
@@ -61,6 +75,21 @@ bool IsLoopback(const std::string& host) {
   const auto address = base::IpAddress::Parse(name);
   return name == "localhost" || (address && address->loopback());
 }
+
+// The server of a URL in one spelling, or nothing.
+std::string ServerNameOf(const std::string& url) {
+  const auto origin = OriginOf(base::ToLower(url));
+  if (!origin.ok()) return "";
+  const std::string& host = origin->host;
+  return host.ends_with(origin->tls ? ":443" : ":80") ? host.substr(0, host.rfind(':')) : host;
+}
+
+std::string CertificateFor(const ClientOptions& options, const std::string& host) {
+  const auto found = options.client_certificates.find(host);
+  return found != options.client_certificates.end() ? found->second : "";
+}
+
+bool UsesTls(const std::string& url) { return base::EqualsIgnoreCase(url.substr(0, 6), "https:"); }
 
 // Tells a sink where in the blob the bytes of one answer belong.
 class SinkReceiver final : public http::Receiver {
@@ -93,11 +122,24 @@ struct Client::Question {
   Download download;     // has a digest if this is one
   http::Reply document;  // the result of a download without a sink
   Function<void(Result<Pinned>)> done;
-  std::vector<std::string> hosts;  // those still to ask
-  Status why;                      // of the last one that failed
+  std::vector<std::string> hosts;  // those still to ask; a mirror may have a path
+  Status why;                      // of the registry itself
 
   // About the host that is asked at the moment.
   std::string host;
+  bool mirror = false;
+  std::string root;         // of its API, such as "/v2/"
+  std::string repository;   // as it is named there
+  bool node_asked = false;  // for its login
+  std::string node_fault;   // why it gave none
+  Status refusal;           // of an earlier login
+  std::string refused_key;  // that login's token_key()
+
+  // About the login that is tried at the moment.
+  Login shown;
+  bool of_node = false;
+  std::string elsewhere;  // the server that has answered, if the host has redirected to another
+  bool logged_in_elsewhere = false;
   bool plain = false;
   Status other_scheme;  // why a host on loopback did not answer the first attempt
   bool whole = false;   // ask for the manifest itself, not only for its headers
@@ -106,16 +148,29 @@ struct Client::Question {
 
   bool only_login() const { return image.repository.empty(); }
   bool downloads() const { return !download.digest.empty(); }
-  // Mirrors get no login.
-  const Login& login_here() const {
-    static const Login kNobody;
-    return host == image.registry ? login : kNobody;
-  }
-  std::string limit_key() const { return host + "\n" + login_here().username; }
+  bool has_own_login() const { return !mirror && !login.empty(); }
+  // By the caller's login, which is the one that it gives to RetryAfter.
+  std::string limit_key() const { return host + "\n" + (mirror ? "" : login.username); }
   std::string token_key() const {
-    const Login& own = login_here();
-    return host + "\n" + image.repository + "\n" + own.username + "\n" + own.password + "\n" +
-           own.identity_token;
+    return host + "\n" + repository + "\n" + shown.username + "\n" + shown.password + "\n" +
+           shown.identity_token + "\n" + shown.registry_token;
+  }
+  std::string token_key_at(const std::string& other) const {
+    return host + " " + other + "\n" + repository;
+  }
+
+  void TakeNextHost() {
+    const std::string next = std::move(hosts.front());
+    hosts.erase(hosts.begin());
+    mirror = next != image.registry;
+    host = next.substr(0, next.find('/'));
+    const std::string path = next.substr(host.size()) + "/";
+    const std::size_t api = path.find("/v2/");
+    root = api == path.npos ? "/v2/" : path.substr(0, api + 4);
+    repository = path.substr(api == path.npos ? 1 : root.size()) + image.repository;
+    node_asked = of_node = false;
+    node_fault.clear();
+    refusal = Status::Ok();
   }
 };
 
@@ -130,6 +185,12 @@ Client::QuestionPtr Client::NewQuestion(Reference image, Login login, bool with_
   const auto mirrors = options_.mirrors.find(image.registry);
   if (with_mirrors && mirrors != options_.mirrors.end()) question->hosts = mirrors->second;
   question->hosts.push_back(image.registry);
+  const auto others = options_.fallback_mirrors.find(image.registry);
+  if (with_mirrors && question->hosts.size() == 1 && others != options_.fallback_mirrors.end()) {
+    std::vector<std::string>& hosts = question->hosts;
+    hosts.insert(image.digest.empty() ? hosts.end() : hosts.begin(), others->second.begin(),
+                 others->second.end());
+  }
   question->image = std::move(image);
   question->login = std::move(login);
   return question;
@@ -178,40 +239,58 @@ Duration Client::RetryAfter(const std::string& registry, const Login& login) con
 
 void Client::AskNext(const QuestionPtr& question) {
   if (question->hosts.empty()) return question->done(question->why);
-  question->host = std::move(question->hosts.front());
-  question->hosts.erase(question->hosts.begin());
-  if (RetryAfter(question->host, question->login_here()) > Duration::zero()) {
+  question->TakeNextHost();
+  if (RetryAfter(question->host, question->mirror ? Login() : question->login) > Duration::zero()) {
     return GiveUp(question, ErrorOf(429));
   }
+  if (question->has_own_login()) return AskWith(question, question->login);
+  if (!options_.find_login || question->only_login()) return AskWith(question, {});
+  AskWithNodeLogin(question);
+}
+
+void Client::AskWithNodeLogin(const QuestionPtr& question) {
+  question->node_asked = true;
+  auto ask = [this, question](const Result<Login>& login) {
+    question->node_fault = login.status().message();
+    question->of_node =
+        login.ok() && !login->empty() && (question->mirror || *login != question->login);
+    if (question->of_node) return AskWith(question, *login);
+    if (question->refusal.ok()) return AskWith(question, {});
+    GiveUp(question, std::exchange(question->refusal, Status::Ok()));
+  };
+  options_.find_login(question->host, Bind(std::weak_ptr(alive_), std::move(ask)));
+}
+
+void Client::AskWith(const QuestionPtr& question, Login login) {
+  question->shown = std::move(login);
   question->plain = IsPlain(question->host) || found_plain_.contains(question->host);
   question->other_scheme = Status::Ok();
   question->whole = question->downloads();
-  question->logged_in = false;
-  question->authorization.clear();
-  const std::string& own = question->login_here().registry_token;
-  if (!own.empty()) question->authorization = "Bearer " + own;
-  const auto token = tokens_.find(question->token_key());
-  if (token != tokens_.end() && token->second.expires > clock_.SteadyNow()) {
-    question->authorization = token->second.text;
-  }
+  question->logged_in = question->logged_in_elsewhere = false;
+  question->authorization = KeptToken(question->token_key());
+  const std::string& own = question->shown.registry_token;
+  if (question->authorization.empty() && !own.empty()) question->authorization = "Bearer " + own;
   Ask(question);
 }
 
 void Client::Ask(const QuestionPtr& question) {
   http::Request request;
   request.method = question->whole || question->only_login() ? "GET" : "HEAD";
-  request.url = question->host == kDockerHub ? "https://index.docker.io"
+  request.url = question->host == kDockerHub ? std::string("https://") + kDockerHubHost
                 : question->plain            ? "http://" + question->host
                                              : "https://" + question->host;
-  request.url += "/v2/";
+  request.url += question->root;
   const Download& download = question->download;
   if (question->downloads()) {
-    request.url += question->image.repository + (download.manifest ? "/manifests/" : "/blobs/") +
-                   download.digest;
+    request.url +=
+        question->repository + (download.manifest ? "/manifests/" : "/blobs/") + download.digest;
   } else if (!question->only_login()) {
-    request.url += question->image.repository + "/manifests/" + question->image.tag;
+    request.url += question->repository + "/manifests/" + question->image.tag;
   }
+  // A mirror of several registries learns in this way which one is meant, as from containerd.
+  if (question->mirror) request.url += "?ns=" + http::Escape(question->image.registry);
   if (download.sink) {
+    request.slow_start = download.slow_start;
     request.receiver = std::make_shared<SinkReceiver>(download.sink);
     if (const std::uint64_t size = download.sink->size(); size > 0 && !download.manifest) {
       request.headers.emplace_back("Range", "bytes=" + std::to_string(size) + "-");
@@ -225,16 +304,17 @@ void Client::Ask(const QuestionPtr& question) {
   if (!question->authorization.empty()) {
     request.headers.emplace_back("Authorization", question->authorization);
   }
-  Send(std::move(request),
-       [this, question](Result<http::Reply> reply) { OnReply(question, std::move(reply)); });
+  request.certificate = CertificateFor(options_, question->host);
+  Follow(question, request, ServerNameOf(request.url), 0,
+         [this, question](Result<http::Reply> reply) { OnReply(question, std::move(reply)); });
 }
 
 void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
   const std::string& host = question->host;
   const bool either_scheme = IsLoopback(host) && !IsPlain(host);
   if (!reply.ok()) {
-    const bool try_plain =
-        either_scheme && !question->plain && reply.status().code() == Code::kUnavailable;
+    const bool try_plain = either_scheme && !question->plain && question->elsewhere.empty() &&
+                           reply.status().code() == Code::kUnavailable;
     if (!try_plain) {
       found_plain_.erase(host);
       return GiveUp(question,
@@ -246,7 +326,7 @@ void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
   }
   if (either_scheme && question->plain) {
     // Servers with TLS answer a plain request with 400.
-    if (reply->status == 400) {
+    if (reply->status == 400 && question->elsewhere.empty()) {
       found_plain_.erase(host);
       return GiveUp(question, question->other_scheme.ok() ? ErrorOf(400) : question->other_scheme);
     }
@@ -254,53 +334,64 @@ void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
     question->other_scheme = Status::Ok();
   }
   NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
-  if (reply->status == 401 && !reply->redirected_to.empty()) {
-    // Another server must not choose where the registry's login is sent.
-    const auto origin = OriginOf(reply->redirected_to);
-    if (!origin.ok() || origin->host != host) {
-      return GiveUp(question,
-                    {Code::kPermissionDenied, "it redirects to a server that wants a login"});
-    }
+  const int status = reply->status;
+  const bool here = question->elsewhere.empty();
+  if (status == 304 && question->known.host == host) return Succeed(question, question->known);
+  if (status == 401 &&
+      !std::exchange(here ? question->logged_in : question->logged_in_elsewhere, true)) {
+    return Authenticate(question, *reply);
   }
-  if (reply->status == 304 && question->known.host == question->host) {
-    return question->done(question->known);
-  }
-  if (reply->status == 401 && !question->logged_in) return Authenticate(question, *reply);
-  if (question->only_login() || question->downloads()) {
-    if (reply->status != 200 && reply->status != 206)
-      return GiveUp(question, ErrorOf(reply->status));
-    question->document = *std::move(reply);
-    return question->done(Pinned());
-  }
-  // Not every registry answers HEAD, and not every answer has the digest.
+  const bool tag = !question->only_login() && !question->downloads();
   std::string digest = HeaderOf(*reply, "docker-content-digest");
-  const bool incomplete = reply->status == 405 || (reply->status == 200 && !IsDigest(digest));
-  if (incomplete && !question->whole) {
+  // Not every registry answers HEAD, not every answer has the digest, and the reason of a refusal
+  // is in the body. But a wrong password is not tried twice.
+  const bool refused = status == 401 ? question->authorization.starts_with("Bearer")
+                                     : status / 100 == 4 && status != 408 && status != 429;
+  if (tag && !question->whole &&
+      (refused || status == 501 || (status == 200 && !IsDigest(digest)))) {
     question->whole = true;
     return Ask(question);
   }
-  if (reply->status != 200) return GiveUp(question, ErrorOf(reply->status));
+  if (status != 200 && (tag || status != 206)) {
+    const Status why =
+        ErrorOf(status, !here || question->shown.empty(), QuotedReason(*reply, here));
+    return GiveUp(question, here ? why : why.WithContext("it redirects to " + question->elsewhere));
+  }
+  if (!tag) {
+    question->document = *std::move(reply);
+    return Succeed(question, {});
+  }
   if (!IsDigest(digest)) digest = DigestOf(reply->body);
-  question->done(Pinned{std::move(digest), HeaderOf(*reply, "etag"), question->host});
+  Succeed(question, {std::move(digest), HeaderOf(*reply, "etag"), host});
+}
+
+void Client::Succeed(const QuestionPtr& question, Pinned answer) {
+  if (!question->refusal.ok()) {
+    KeepToken(question->refused_key,
+              {question->authorization, clock_.SteadyNow() + kSkipRefusedLogin});
+  }
+  question->done(std::move(answer));
 }
 
 void Client::Authenticate(const QuestionPtr& question, const http::Reply& refusal) {
-  question->logged_in = true;
-  const Login& login = question->login_here();
+  const bool here = question->elsewhere.empty();
+  const Login& login = question->shown;
   for (const Challenge& challenge : ParseChallenges(HeaderOf(refusal, "www-authenticate"))) {
     if (challenge.scheme == "bearer") return AskToken(question, challenge);
-    if (challenge.scheme != "basic" || login.username.empty()) continue;
+    if (challenge.scheme != "basic" || login.username.empty() || !here) continue;
     question->authorization = "Basic " + base::EncodeBase64(login.username + ":" + login.password);
     KeepToken(question->token_key(),
               {question->authorization, clock_.SteadyNow() + kPasswordsLife});
     return Ask(question);
   }
-  GiveUp(question, {Code::kUnauthenticated, "the registry wants a login"});
+  if (!here) return GiveUp(question, WantsLoginElsewhere(question->elsewhere));
+  GiveUp(question, {Code::kUnauthenticated, "the registry wants a login" + QuotedReason(refusal)});
 }
 
 void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
-  http::Request request =
-      TokenRequest(challenge, question->login_here(), question->image.repository);
+  // Another server must not choose where the registry's login is sent.
+  http::Request request = TokenRequest(
+      challenge, question->elsewhere.empty() ? question->shown : Login(), question->repository);
   const auto origin = OriginOf(request.url);
   if (!origin.ok()) {
     return GiveUp(question, {Code::kUnavailable, "the registry names a login server that is " +
@@ -310,25 +401,84 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
       !(IsLoopback(origin->host) && IsLoopback(question->host))) {
     return GiveUp(question, {Code::kFailedPrecondition,
                              "its login server " + origin->host +
-                                 " has no TLS; permit that in the settings if it is meant so"});
+                                 " has no TLS; add it to plain_http if it is meant so"});
   }
-  Send(std::move(request),
-       [this, question](const Result<http::Reply>& reply) { OnToken(question, reply); });
+  // Not the token server's own entry, or any registry could name that server and get its token.
+  request.certificate = CertificateFor(options_, question->host);
+  Follow(nullptr, request, question->elsewhere.empty() ? ServerNameOf(request.url) : "", 0,
+         [this, question](const Result<http::Reply>& reply) { OnToken(question, reply); });
 }
 
 void Client::OnToken(const QuestionPtr& question, const Result<http::Reply>& reply) {
   if (reply.ok()) NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
   const auto token = reply.ok() ? ReadToken(*reply) : Result<TokenAnswer>(reply.status());
+  const bool here = question->elsewhere.empty();
+  if (token.status().code() == Code::kUnauthenticated) {
+    if (!here) return GiveUp(question, WantsLoginElsewhere(question->elsewhere));
+    if (question->shown.empty()) return GiveUp(question, ErrorOf(401, true, QuotedReason(*reply)));
+  }
   if (!token.ok()) return GiveUp(question, token.status());
-  question->authorization = "Bearer " + token->token;
-  KeepToken(question->token_key(),
-            {question->authorization, clock_.SteadyNow() + token->lifetime - kMargin});
+  const std::string text = "Bearer " + token->token;
+  if (here) question->authorization = text;
+  KeepToken(here ? question->token_key() : question->token_key_at(question->elsewhere),
+            {text, clock_.SteadyNow() + token->lifetime - kMargin});
   Ask(question);
 }
 
+// The order of logins is the caller's and then the node's, or else the node's and then none.
 void Client::GiveUp(const QuestionPtr& question, const Status& why) {
-  question->why = why.WithContext(question->host);
+  const bool denied = why.code() == Code::kUnauthenticated || why.code() == Code::kPermissionDenied;
+  if (denied) tokens_.erase(question->token_key());
+  // Some registries hide what a login may not see.
+  const bool refused = denied || why.code() == Code::kNotFound;
+  Status all = question->of_node && refused ? why.WithContext("with this node's login") : why;
+  const bool try_node =
+      refused && options_.find_login && !question->node_asked && !question->only_login();
+  const bool try_none = denied && question->of_node && !question->has_own_login();
+  if (try_node || try_none) {
+    question->refusal = std::move(all);
+    question->refused_key = question->token_key();
+    question->of_node = false;
+    return try_node ? AskWithNodeLogin(question) : AskWith(question, {});
+  }
+  if (const Status& earlier = question->refusal; refused && !earlier.ok()) {
+    all =
+        question->of_node ? Status(all.code(), earlier.message() + "; " + all.message()) : earlier;
+  }
+  if (refused && !question->node_fault.empty()) {
+    all = {all.code(), all.message() + "; this node has no login: " + question->node_fault};
+  }
+  if (!question->mirror) question->why = all.WithContext(question->host);
   AskNext(question);
+}
+
+// libcurl would show a client certificate, and a body with a refresh token, to any server.
+void Client::Follow(const QuestionPtr& question, const http::Request& request,
+                    const std::string& home, int redirects, OnResponse done) {
+  const std::string server = ServerNameOf(request.url);
+  if (question) question->elsewhere = server == home ? "" : server;
+  http::Request sent = request;
+  sent.follow_redirects = false;
+  if (server != home) {
+    sent.certificate.clear();
+    sent.body.clear();
+    std::erase_if(sent.headers, [](const auto& header) { return header.first == "Authorization"; });
+    const std::string token = question ? KeptToken(question->token_key_at(server)) : "";
+    if (!token.empty()) sent.headers.emplace_back("Authorization", token);
+  }
+  Send(std::move(sent), [this, question, next = request, home, redirects,
+                         done = std::move(done)](Result<http::Reply> reply) mutable {
+    if (!reply.ok() || reply->redirected_to.empty()) return done(std::move(reply));
+    const std::string& url = reply->redirected_to;
+    const char* fault = redirects == kMostRedirects ? "it redirects too often"
+                        : ServerNameOf(url).empty()
+                            ? "it redirects to something that is no web server"
+                        : UsesTls(next.url) && !UsesTls(url) ? "it redirects from https to http"
+                                                             : nullptr;
+    if (fault != nullptr) return done(Status(Code::kUnavailable, fault));
+    next.url = url;
+    Follow(question, next, home, redirects + 1, std::move(done));
+  });
 }
 
 void Client::Send(http::Request request, OnResponse done) {
@@ -340,6 +490,12 @@ void Client::Send(http::Request request, OnResponse done) {
 bool Client::IsPlain(const std::string& host) const {
   const auto& plain = options_.plain_http;
   return std::find(plain.begin(), plain.end(), host) != plain.end();
+}
+
+std::string Client::KeptToken(const std::string& key) const {
+  const auto token = tokens_.find(key);
+  return token != tokens_.end() && token->second.expires > clock_.SteadyNow() ? token->second.text
+                                                                              : "";
 }
 
 void Client::KeepToken(const std::string& key, Token token) {

@@ -5,6 +5,8 @@
 
 #include "base/encoding.h"
 #include "base/json.h"
+#include "base/strings.h"
+#include "registry/reason.h"
 
 namespace swarm::registry {
 namespace {
@@ -47,9 +49,14 @@ http::Request TokenRequest(const Challenge& challenge, const Login& login,
   std::string scope = ValueOf(challenge, "scope");
   if (scope.empty() && !repository.empty()) scope = "repository:" + repository + ":pull";
   const std::string service = ValueOf(challenge, "service");
-  std::string query;
-  if (!scope.empty()) query = "scope=" + http::Escape(scope);
-  if (!service.empty()) query += (query.empty() ? "service=" : "&service=") + http::Escape(service);
+  std::vector<std::string> fields;
+  // OAuth 2 has all scopes in one field, and the older protocol has a field for each.
+  for (const std::string& one :
+       base::SplitNonEmpty(scope, login.identity_token.empty() ? " " : "\n")) {
+    fields.push_back("scope=" + http::Escape(one));
+  }
+  if (!service.empty()) fields.push_back("service=" + http::Escape(service));
+  const std::string query = base::Join(fields, "&");
   http::Request request;
   request.url = ValueOf(challenge, "realm");
   if (!login.identity_token.empty()) {
@@ -71,7 +78,7 @@ http::Request TokenRequest(const Challenge& challenge, const Login& login,
 
 Result<TokenAnswer> ReadToken(const http::Reply& reply) {
   if (reply.status == 401 || reply.status == 403) {
-    return Status(Code::kUnauthenticated, "the login is refused");
+    return Status(Code::kUnauthenticated, "the login is refused" + QuotedReason(reply));
   }
   if (reply.status != 200) {
     Code code =
@@ -79,8 +86,8 @@ Result<TokenAnswer> ReadToken(const http::Reply& reply) {
     // OAuth 2 refuses a refresh token that has expired in this way (RFC 6749, section 5.2).
     if (reply.status == 400) code = Code::kUnauthenticated;
     if (reply.status == 429) code = Code::kResourceExhausted;
-    return Status(code,
-                  "its login server answered with HTTP status " + std::to_string(reply.status));
+    return Status(code, "its login server answered with HTTP status " +
+                            std::to_string(reply.status) + QuotedReason(reply));
   }
   const nlohmann::json body = base::ParseJson(reply.body);
   TokenAnswer out;

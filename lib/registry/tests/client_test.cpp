@@ -7,6 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "base/encoding.h"
+#include "registry/reason.h"
+#include "registry/token.h"
 #include "swarm/simulation.h"
 
 namespace swarm::registry {
@@ -48,6 +51,7 @@ http::Reply Found(const std::string& etag = "") {
 http::Reply Wants(const std::string& challenge) {
   return {401, {{"www-authenticate", challenge}}, ""};
 }
+http::Reply MovedTo(const std::string& url) { return {307, {}, "", url}; }
 const http::Reply kToken{200, {}, R"({"token":"t1","expires_in":300})"};
 
 class ClientTest : public testing::Test {
@@ -61,6 +65,16 @@ class ClientTest : public testing::Test {
                      [&answer](Result<Pinned> result) { answer = std::move(result); });
     if (!answer) return Status(Code::kInternal, "no answer");
     return *answer;
+  }
+
+  // The node's password for each host is that host's name.
+  void GiveNodeLogins() {
+    options_.find_login = [](const std::string& host, Function<void(Result<Login>)> done) {
+      done(Login{"node", host, "", ""});
+    };
+  }
+  static std::string NodeLoginFor(const std::string& host) {
+    return "Basic " + base::EncodeBase64("node:" + host);
   }
 
   Simulation sim_{1};
@@ -156,7 +170,7 @@ TEST_F(ClientTest, ChecksALogin) {
   EXPECT_EQ(check("wrong"), Status(Code::kUnauthenticated, "h.example: the login is refused"));
 }
 
-TEST_F(ClientTest, MirrorsAreAskedFirstAndWithoutALogin) {
+TEST_F(ClientTest, MirrorsAreAskedFirstAndWithoutTheRegistrysLogin) {
   options_.mirrors["docker.io"] = {"m1.example", "m2.example:5000"};
   options_.plain_http = {"m2.example:5000"};
   script_.replies = {http::Reply{503, {}, ""}, Wants("Basic realm=x"), Wants("Basic realm=x"),
@@ -164,15 +178,119 @@ TEST_F(ClientTest, MirrorsAreAskedFirstAndWithoutALogin) {
   const auto answer = Ask("busybox", {"me", "pass", "", ""});
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_EQ(answer->host, "docker.io");
-  EXPECT_EQ(script_.asked[0].url, "https://m1.example/v2/library/busybox/manifests/latest");
-  EXPECT_EQ(script_.asked[1].url, "http://m2.example:5000/v2/library/busybox/manifests/latest");
+  EXPECT_EQ(script_.asked[0].url,
+            "https://m1.example/v2/library/busybox/manifests/latest?ns=docker.io");
+  EXPECT_EQ(script_.asked[1].url,
+            "http://m2.example:5000/v2/library/busybox/manifests/latest?ns=docker.io");
+  EXPECT_EQ(script_.asked[2].url,
+            "https://registry-1.docker.io/v2/library/busybox/manifests/latest");
   EXPECT_EQ(script_.Header(1, "Authorization"), "");
   EXPECT_NE(script_.Header(3, "Authorization"), "");
 }
 
+TEST_F(ClientTest, AMirrorHasAPathAndALoginOfItsOwn) {
+  GiveNodeLogins();
+  options_.mirrors["h.example"] = {"a.example/cache", "b.example/api/v2"};
+  script_.replies = {http::Reply{503, {}, ""}, Wants("Basic realm=x"), Found()};
+  ASSERT_TRUE(Ask("h.example/app:1", {"me", "pass", "", ""}).ok());
+  EXPECT_EQ(script_.asked[0].url, "https://a.example/v2/cache/app/manifests/1?ns=h.example");
+  EXPECT_EQ(script_.asked[1].url, "https://b.example/api/v2/app/manifests/1?ns=h.example");
+  EXPECT_EQ(script_.Header(2, "Authorization"), NodeLoginFor("b.example"));
+}
+
+TEST_F(ClientTest, AFallbackMirrorIsAskedForATagLast) {
+  options_.fallback_mirrors["h.example"] = {"m.example"};
+  script_.replies = {Found(), Status(Code::kUnavailable, "away"), Found()};
+  EXPECT_EQ(Ask("h.example/app")->host, "h.example");
+  EXPECT_EQ(Ask("h.example/app")->host, "m.example");
+}
+
+TEST_F(ClientTest, TheNodesLoginTakesOverFromOneThatHasExpired) {
+  GiveNodeLogins();
+  const Login expired{"me", "old", "", ""};
+  const http::Reply wants = Wants("Basic realm=x");
+  script_.replies = {wants, wants, wants, Found(), Found()};
+  ASSERT_TRUE(Ask("h.example/app", expired).ok());
+  ASSERT_TRUE(Ask("h.example/app", expired).ok());
+  EXPECT_EQ(script_.Header(4, "Authorization"), NodeLoginFor("h.example"));
+  script_.replies.assign(4, wants);
+  EXPECT_EQ(Ask("h.example/other", expired).status().message(),
+            "h.example: the login is refused; with this node's login: the login is refused");
+  // `docker login` must not succeed with the node's.
+  for (const Login& login : {expired, Login()}) {
+    script_.replies.assign(2, wants);
+    Status checked;
+    client_->Check("h.example", login, [&](const Status& status) { checked = status; });
+    EXPECT_EQ(checked.code(), Code::kUnauthenticated);
+    EXPECT_NE(script_.Header(script_.asked.size() - 1, "Authorization"), NodeLoginFor("h.example"));
+  }
+}
+
+TEST_F(ClientTest, AWrongLoginOfTheNodeHidesNoPublicImage) {
+  GiveNodeLogins();
+  const http::Reply wants = Wants(R"(Bearer realm="https://a.example/t")");
+  script_.replies = {wants, http::Reply{401, {}, ""}, wants, kToken, Found()};
+  EXPECT_TRUE(Ask("h.example/app").ok());
+  EXPECT_EQ(script_.Header(3, "Authorization"), "");
+}
+
+TEST_F(ClientTest, NoCredentialFollowsARedirectToAnotherServer) {
+  GiveNodeLogins();
+  options_.client_certificates = {{"h.example", "h.pem"}, {"o.example", "o.pem"}};
+  const http::Reply moved = MovedTo("https://o.example/x");
+  script_.replies = {MovedTo("https://H.example:443/y"),
+                     moved,
+                     Wants(R"(Bearer realm="https://o.example/t")"),
+                     kToken,
+                     moved,
+                     Found()};
+  ASSERT_TRUE(Ask("h.example/app", {"me", "pass", "", "own"}).ok());
+  std::vector<std::string> shown(script_.asked.size());
+  for (std::size_t i = 0; i < shown.size(); ++i) {
+    shown[i] = script_.asked[i].certificate + script_.Header(i, "Authorization");
+  }
+  const std::string own = "h.pemBearer own";
+  EXPECT_EQ(shown, (std::vector<std::string>{own, own, "", "", own, "Bearer t1"}));
+
+  script_.replies = {Wants(R"(Bearer realm="https://h.example/t")"), moved, kToken, Found()};
+  ASSERT_TRUE(Ask("h.example/app", {"", "", "refresh", ""}).ok());
+  EXPECT_NE(script_.asked[7].body, "");
+  EXPECT_EQ(script_.asked[8].body, "");
+
+  script_.replies = {Wants(R"(Bearer realm="https://h.example/t")"), kToken, Found()};
+  ASSERT_TRUE(Ask("stranger.example/app").ok());
+  EXPECT_EQ(script_.asked[11].certificate, "");
+}
+
+TEST_F(ClientTest, RedirectsHaveLimits) {
+  for (const char* url : {"http://h.example/", "ftp://h.example/"}) {
+    script_.replies = {MovedTo(url)};
+    EXPECT_EQ(Ask("h.example/app").status().code(), Code::kUnavailable);
+  }
+  script_.replies.assign(11, MovedTo("https://h.example/"));
+  EXPECT_EQ(Ask("h.example/app").status().message(), "h.example: it redirects too often");
+}
+
+TEST_F(ClientTest, ARefusedHeadIsRepeatedAsGetWhichHasTheReason) {
+  script_.replies = {http::Reply{404, {}, ""}, Found(), http::Reply{403, {}, ""},
+                     http::Reply{403, {}, R"({"errors":[7,{"message":"no\n\u001bquota"}]})"}};
+  EXPECT_TRUE(Ask("h.example/app").ok());
+  EXPECT_EQ(Ask("h.example/app").status().message(),
+            "h.example: it denies access (it says: \"no ?quota\")");
+  EXPECT_EQ(QuotedReason({403, {}, "<html>"}, true) + QuotedReason({403, {}, "a page"}), "");
+  EXPECT_LT(QuotedReason({403, {}, std::string(5000, 'x')}, true).size(), 500U);
+}
+
+TEST_F(ClientTest, AsksForEachScope) {
+  const Challenge two{"bearer", {{"realm", "https://a.example/t"}, {"scope", "aa bb"}}};
+  EXPECT_EQ(TokenRequest(two, {}, "app").url, "https://a.example/t?scope=aa&scope=bb");
+  EXPECT_NE(TokenRequest(two, {"", "", "r", ""}, "app").body.find("&scope=aa%20bb&"),
+            std::string::npos);
+}
+
 TEST_F(ClientTest, SaysWhatIsWrong) {
   const auto code = [this](int status) {
-    script_.replies = {http::Reply{status, {}, ""}};
+    script_.replies.assign(2, http::Reply{status, {}, ""});
     return Ask("h.example/app").status().code();
   };
   EXPECT_EQ(code(403), Code::kPermissionDenied);

@@ -64,7 +64,7 @@ TEST_F(HttpsTest, FindsWhatATagMeans) {
   server.Push("team/app:v1", "two");
   EXPECT_EQ(Ask(server, "team/app:v1", {}, *first)->digest, DigestOf("two"));
   EXPECT_EQ(Ask(server, "team/app:v2").status().code(), Code::kNotFound);
-  EXPECT_EQ(server.requests().size(), 4U) << "each time only the headers";
+  EXPECT_EQ(server.requests().size(), 5U) << "only the headers, except for the reason of a refusal";
 }
 
 TEST_F(HttpsTest, ReportsThePlatformsOfAnIndexOrOfASingleImage) {
@@ -131,6 +131,20 @@ TEST_F(HttpsTest, TrustsOnlyKnownAuthorities) {
   EXPECT_TRUE(answer.ok()) << answer.status();
   std::remove(file.c_str());
   EXPECT_EQ(ReadAuthorities(runtime_->files(), file, Logger()), "");
+}
+
+TEST_F(HttpsTest, ARegistryWithoutTlsMayRedirectToOneWithTlsAndTokens) {
+  RegistryServer real({.tls = true, .tokens = true});
+  real.Push("app:v1", "one");
+  authorities_ = real.certificate_pem();
+  RegistryServer front;
+  front.Intercept([&real](const RegistryServer::Request& request) {
+    return "HTTP/1.1 307 X\r\nConnection: close\r\nContent-Length: 0\r\nLocation: https://" +
+           real.host() + request.path + "\r\n\r\n";
+  });
+  const auto described = Describe(front, "app:v1");
+  ASSERT_TRUE(described.ok()) << described.status();
+  EXPECT_EQ(described->size, 3U);
 }
 
 TEST_F(HttpsTest, ManifestsHaveALimit) {

@@ -225,11 +225,12 @@ std::string RegistryServer::AnswerByDigest(const Request& request,
 }
 
 std::string RegistryServer::AnswerManifest(const Request& request) {
-  const std::string last = request.path.substr(request.path.rfind('/') + 1);
+  const std::string path = request.path.substr(0, request.path.find('?'));
+  const std::string last = path.substr(path.rfind('/') + 1);
   if (IsDigest(last)) return AnswerByDigest(request, last);
   const bool whole = request.method != "HEAD";
   if (!whole && !options_.answers_head) return Http(405, "", "", whole);
-  std::string name = request.path.substr(std::string("/v2/").size());
+  std::string name = path.substr(std::string("/v2/").size());
   constexpr std::string_view kMiddle = "/manifests/";
   if (const auto at = name.find(kMiddle); at != std::string::npos) {
     name.replace(at, kMiddle.size(), ":");

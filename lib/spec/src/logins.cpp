@@ -2,6 +2,7 @@
 
 #include "base/encoding.h"
 #include "base/json.h"
+#include "base/strings.h"
 #include "registry/login.h"
 #include "registry/reference.h"
 
@@ -15,19 +16,6 @@ std::string_view RegistryOfKey(std::string_view key) {
   }
   key = key.substr(0, key.find('/'));
   return key == "index.docker.io" ? registry::kDockerHub : key;
-}
-
-// Engines read the alphabet for URLs.
-std::string EncodeLogin(const registry::Login& login, const std::string& address) {
-  nlohmann::json body = {{"serveraddress", address}};
-  const auto add = [&body](const char* key, const std::string& value) {
-    if (!value.empty()) body[key] = value;
-  };
-  add("username", login.username);
-  add("password", login.password);
-  add("identitytoken", login.identity_token);
-  add("registrytoken", login.registry_token);
-  return base::EncodeBase64Url(base::WriteJson(body));
 }
 
 std::string TextOfMember(const nlohmann::json& object, const std::string& key) {
@@ -95,6 +83,27 @@ Result<std::string> LoginFromHelper(std::string_view answer, const std::string& 
     login.password = TextOfMember(fields, "Secret");
   }
   return login.empty() ? std::string() : EncodeLogin(login, address);
+}
+
+std::optional<std::string> ComplaintOfHelper(std::string_view out, std::string_view err) {
+  // The protocol has errors on standard output, and this text for a missing login.
+  out = base::Trim(out);
+  if (out == "credentials not found in native keychain") return std::nullopt;
+  // What looks like an answer may hold the password.
+  return std::string(!out.empty() && out.find('{') == out.npos ? out : base::Trim(err));
+}
+
+// Engines read the alphabet for URLs.
+std::string EncodeLogin(const registry::Login& login, const std::string& address) {
+  nlohmann::json body = {{"serveraddress", address}};
+  const auto add = [&body](const char* key, const std::string& value) {
+    if (!value.empty()) body[key] = value;
+  };
+  add("username", login.username);
+  add("password", login.password);
+  add("identitytoken", login.identity_token);
+  add("registrytoken", login.registry_token);
+  return base::EncodeBase64Url(base::WriteJson(body));
 }
 
 }  // namespace swarm::services

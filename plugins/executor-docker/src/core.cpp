@@ -48,7 +48,8 @@ void Core::Start(engine::Client& client) {
   volumes_ = std::make_unique<EngineVolumes>(parts_.runtime, loop_, pump_, *link_,
                                              parts_.options.engine.address.local(),
                                              parts_.machine.state_dir);
-  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options);
+  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, loop_,
+                                     parts_.machine.registries);
   if (parts_.machine.archives != nullptr) {
     loader_ =
         std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, loop_, parts_.runtime);

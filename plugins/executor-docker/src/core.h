@@ -59,6 +59,7 @@ struct EngineMachine {
   images::Archives* archives = nullptr;
   privileges::SocketPaths docker_socket = {};
   std::string state_dir = {};  // empty: the executor has none
+  const registry::NodeSettings* registries = nullptr;
 };
 
 // Threading: [loop] unless tagged.

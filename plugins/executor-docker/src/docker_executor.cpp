@@ -7,6 +7,7 @@
 #include "docker_controller.h"
 #include "networking.h"
 #include "privileges/docker_socket.h"
+#include "registry/node_settings.h"
 #include "spec_check.h"
 
 namespace swarm::executor_docker {
@@ -49,6 +50,7 @@ Result<std::unique_ptr<DockerExecutor>> DockerExecutor::Create(InstanceContext& 
     machine.state_dir = given->state_dir;
   }
   machine.archives = context.Find<images::Archives>();
+  machine.registries = context.Find<registry::NodeSettings>();
   const std::string& configured = context.settings().GetString("gate");
   const auto gate =
       companion::FindProgram(context.runtime().files(), "swarm-gate", configured, "gate");

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <utility>
 
+#include "awaited.h"
 #include "json_read.h"
 #include "puller.h"
 #include "registry/reference.h"
@@ -19,26 +20,6 @@ namespace {
 
 // An engine may answer only when it has read and unpacked the whole archive.
 constexpr Duration kLoadTimeout = std::chrono::hours(1);
-
-// Where a flow waits for the result of a callback.
-template <class T>
-struct Awaited {
-  explicit Awaited(Loop& loop) : gate(loop) {}
-  void Set(T result) {
-    value.emplace(std::move(result));
-    gate.Open();
-  }
-
-  std::optional<T> value;
-  Gate gate;
-};
-
-// Returns a callback for any thread, which does nothing once the flow has ended.
-template <class T>
-auto SetterOf(const std::weak_ptr<Loop>& loop, const std::shared_ptr<Awaited<T>>& awaited) {
-  return Bind(loop, std::weak_ptr(awaited),
-              [raw = awaited.get()](T result) { raw->Set(std::move(result)); });
-}
 
 images::ImageRequest ImageRequestOf(const Handle& handle) {
   const pb::ContainerSpec& spec = handle.task->spec().container();

@@ -1,15 +1,16 @@
 #include "payload.h"
 
-#include <array>
+#include <archive.h>
+#include <archive_entry.h>
+
 #include <cstdlib>
-#include <cstring>
+#include <memory>
 #include <utility>
 
 namespace swarm::executor_docker {
 namespace {
 
 constexpr std::uint32_t kPermissionBits = 07777;
-constexpr std::size_t kBlock = 512;
 
 PayloadFile FileOf(const pb::FileTarget& target, std::string_view folder) {
   PayloadFile out;
@@ -21,79 +22,15 @@ PayloadFile FileOf(const pb::FileTarget& target, std::string_view folder) {
   return out;
 }
 
-void WriteOctal(char* field, std::size_t width, std::uint64_t value) {
-  field[width - 1] = '\0';
-  for (std::size_t i = width - 1; i-- > 0; value /= 8) {
-    field[i] = static_cast<char>('0' + value % 8);
-  }
-}
-
-// A ustar header of a plain file.
-struct Header {
-  char name[100];
-  char mode[8];
-  char uid[8];
-  char gid[8];
-  char size[12];
-  char time[12];
-  char checksum[8];
-  char type;
-  char link[100];
-  char magic[6];
-  char version[2];
-  char user[32];
-  char group[32];
-  char major[8];
-  char minor[8];
-  char prefix[155];
-  char padding[12];
-};
-static_assert(sizeof(Header) == kBlock);
-
-// Splits at a slash when it does not fit into the name alone.
-bool SetName(const std::string& path, Header* header) {
-  if (path.size() <= sizeof header->name) {
-    std::memcpy(header->name, path.data(), path.size());
-    return true;
-  }
-  for (auto slash = path.find('/'); slash != path.npos; slash = path.find('/', slash + 1)) {
-    const std::size_t rest = path.size() - slash - 1;
-    if (slash > sizeof header->prefix || rest > sizeof header->name || rest == 0) continue;
-    std::memcpy(header->prefix, path.data(), slash);
-    std::memcpy(header->name, path.data() + slash + 1, rest);
-    return true;
-  }
-  return false;
-}
-
-Status AppendFile(const PayloadFile& file, std::string* out) {
-  Header header{};
-  if (!SetName(file.target.substr(1), &header)) {
-    return {Code::kInvalidArgument, "the path is too long: " + file.target};
-  }
-  WriteOctal(header.mode, sizeof header.mode, file.mode);
-  // Owners beyond seven octal digits do not fit this format.
-  constexpr std::uint32_t kLargestOwner = 07777777;
-  if (file.uid > kLargestOwner || file.gid > kLargestOwner) {
-    return {Code::kInvalidArgument, file.target + ": the owner's number is too large"};
-  }
-  WriteOctal(header.uid, sizeof header.uid, file.uid);
-  WriteOctal(header.gid, sizeof header.gid, file.gid);
-  WriteOctal(header.size, sizeof header.size, file.data.size());
-  WriteOctal(header.time, sizeof header.time, 0);
-  header.type = '0';
-  std::memcpy(header.magic, "ustar", 6);
-  std::memcpy(header.version, "00", 2);
-  std::memset(header.checksum, ' ', sizeof header.checksum);
-  std::array<unsigned char, kBlock> bytes;
-  std::memcpy(bytes.data(), &header, kBlock);
-  std::uint64_t sum = 0;
-  for (const unsigned char byte : bytes) sum += byte;
-  WriteOctal(header.checksum, sizeof header.checksum - 1, sum);
-  out->append(reinterpret_cast<const char*>(&header), kBlock);
-  out->append(file.data);
-  out->append((kBlock - file.data.size() % kBlock) % kBlock, '\0');
-  return {};
+bool AppendFile(const PayloadFile& file, archive* tar) {
+  const std::shared_ptr<archive_entry> entry(archive_entry_new(), archive_entry_free);
+  archive_entry_set_pathname(entry.get(), file.target.substr(1).c_str());
+  archive_entry_set_mode(entry.get(), AE_IFREG | file.mode);
+  archive_entry_set_uid(entry.get(), file.uid);
+  archive_entry_set_gid(entry.get(), file.gid);
+  archive_entry_set_size(entry.get(), static_cast<la_int64_t>(file.data.size()));
+  return archive_write_header(tar, entry.get()) == ARCHIVE_OK &&
+         archive_write_data(tar, file.data.data(), file.data.size()) >= 0;
 }
 
 Status NoStore(const char* kind, const std::string& id) {
@@ -131,9 +68,20 @@ Result<std::vector<PayloadFile>> PayloadsOf(const pb::Task& task,
 
 Result<std::string> TarOf(const std::vector<PayloadFile>& files) {
   std::string out;
-  for (const PayloadFile& file : files) SWARM_RETURN_IF_ERROR(AppendFile(file, &out));
-  out.append(2 * kBlock, '\0');
-  return out;
+  const std::shared_ptr<archive> tar(archive_write_new(), archive_write_free);
+  // This format takes long names and large owners, and converts no character set.
+  archive_write_set_format_gnutar(tar.get());
+  archive_write_set_bytes_per_block(tar.get(), 0);
+  const auto append = [](archive*, void* to, const void* bytes, std::size_t size) {
+    static_cast<std::string*>(to)->append(static_cast<const char*>(bytes), size);
+    return static_cast<la_ssize_t>(size);
+  };
+  bool written = archive_write_open(tar.get(), &out, nullptr, append, nullptr) == ARCHIVE_OK;
+  for (const PayloadFile& file : files) written = written && AppendFile(file, tar.get());
+  if (written && archive_write_close(tar.get()) == ARCHIVE_OK) return out;
+  const char* why = archive_error_string(tar.get());
+  return Status(Code::kInternal, std::string("cannot pack the secrets and configs: ") +
+                                     (why != nullptr ? why : "no memory"));
 }
 
 }  // namespace swarm::executor_docker

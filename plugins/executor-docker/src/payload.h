@@ -27,7 +27,7 @@ struct PayloadFile {
 // file are left out.
 Result<std::vector<PayloadFile>> PayloadsOf(const pb::Task& task, const Dependencies* dependencies);
 
-// As a tar archive to be unpacked at "/". InvalidArgument when a path is too long for one.
+// As a tar archive to be unpacked at "/".
 Result<std::string> TarOf(const std::vector<PayloadFile>& files);
 
 // The name of a task's pipe in its folder.

@@ -1,8 +1,11 @@
 #include "puller.h"
 
+#include "awaited.h"
 #include "base/json.h"
 #include "json_read.h"
+#include "registry/node_settings.h"
 #include "registry/reference.h"
+#include "service/logins.h"
 
 namespace swarm::executor_docker {
 
@@ -93,6 +96,28 @@ struct Puller::Pulling {
 };
 
 Flow<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
+  const Status first = co_await PullWith(handle, image, std::move(auth));
+  // Engines report a refused login with all kinds of codes.
+  if (first.ok() || first.code() == Code::kUnavailable || first.code() == Code::kDeadlineExceeded ||
+      registries_ == nullptr || !registries_->options().find_login) {
+    co_return first;
+  }
+  const std::string host = services::RegistryOf(image);
+  const auto found = std::make_shared<Awaited<Result<registry::Login>>>(link_.loop());
+  registries_->options().find_login(host, SetterOf(loop_, found));
+  co_await found->gate.Next();
+  const Result<registry::Login>& login = *found->value;
+  if (!login.ok()) {
+    co_return Status(first.code(),
+                     first.message() + "; this node has no login: " + login.status().message());
+  }
+  if (login->empty()) co_return first;
+  std::string own = services::EncodeLogin(*login, services::LoginAddressOf(host));
+  const Status second = co_await PullWith(handle, std::move(image), std::move(own));
+  co_return second.WithContext(first.message() + "; with this node's login");
+}
+
+Flow<Status> Puller::PullWith(Handle& handle, std::string image, std::string auth) {
   const std::shared_ptr<Pulling> pulling = Join(image, auth);
   while (!pulling->ended) {
     co_await pulling->news.Next();

@@ -13,6 +13,10 @@
 #include "options.h"
 #include "swarm/log.h"
 
+namespace swarm::registry {
+class NodeSettings;
+}
+
 namespace swarm::executor_docker {
 
 // The error in a line of the answer to a pull or a load. Empty if it has none.
@@ -23,16 +27,23 @@ Status OutcomeOfStream(const engine::Reply& reply, const std::string& error);
 // Threading: [loop].
 class Puller {
  public:
-  Puller(Link& link, Logger log, const DockerOptions& options)
-      : link_(link), log_(std::move(log)), options_(options) {}
+  // `registries` may be null.
+  Puller(Link& link, Logger log, const DockerOptions& options, std::weak_ptr<Loop> loop,
+         const registry::NodeSettings* registries)
+      : link_(link),
+        log_(std::move(log)),
+        options_(options),
+        loop_(std::move(loop)),
+        registries_(registries) {}
 
   // `image` is a valid reference. `auth` is the registry's, as the service's author gave it. The
   // pull ends when nobody waits for it any more. Unavailable if the engine is away: pull again
-  // later. Progress goes to `handle`.
+  // later. Progress goes to `handle`. A pull that fails is repeated with the node's own login.
   Flow<Status> Pull(Handle& handle, std::string image, std::string auth);
 
  private:
   struct Pulling;
+  Flow<Status> PullWith(Handle& handle, std::string image, std::string auth);
   std::shared_ptr<Pulling> Join(const std::string& image, const std::string& auth);
   void Begin(const std::shared_ptr<Pulling>& pulling, const std::string& auth);
   void Watch(const std::shared_ptr<Pulling>& pulling);
@@ -40,6 +51,8 @@ class Puller {
   Link& link_;
   const Logger log_;
   const DockerOptions& options_;
+  const std::weak_ptr<Loop> loop_;
+  const registry::NodeSettings* const registries_;
   std::map<std::pair<std::string, std::string>, std::weak_ptr<Pulling>> pulls_;
 };
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "controller_fixture.h"
+#include "registry/node_settings.h"
 #include "swarm/progress.h"
 
 namespace swarm::executor_docker {
@@ -28,11 +29,19 @@ class FakeArchives final : public images::Archives {
   Status failure;
 };
 
+struct FakeRegistries final : registry::NodeSettings {
+  const registry::ClientOptions& options() const noexcept override { return client; }
+  const std::string& authorities() const noexcept override { return pem; }
+  registry::ClientOptions client;
+  std::string pem;
+};
+
 class ClusterImagesTest : public ControllerFixture {
  protected:
   ClusterImagesTest() {
     archives_.files = &rig.sim().AddMachine("images").runtime().files();
     rig.archives = &archives_;
+    rig.registries = &registries_;
     rig.Restart();
   }
 
@@ -46,6 +55,7 @@ class ClusterImagesTest : public ControllerFixture {
   }
 
   FakeArchives archives_;
+  FakeRegistries registries_;
 };
 
 TEST_F(ClusterImagesTest, ALoadedImageIsHandedOverOnceAndNeverPulled) {
@@ -88,6 +98,16 @@ TEST_F(ClusterImagesTest, BothReasonsAreToldIfTheClusterFailsToo) {
   EXPECT_FALSE(result.temporary);
   EXPECT_THAT(result.status.message(), HasSubstr("manifest unknown"));
   EXPECT_THAT(result.status.message(), HasSubstr("no node has it"));
+}
+
+TEST_F(ClusterImagesTest, AFailedPullIsRepeatedWithTheNodesLogin) {
+  registries_.client.find_login = [](const std::string& host,
+                                     Function<void(Result<registry::Login>)> done) {
+    done(registry::Login{"node", host, "", ""});
+  };
+  EXPECT_THAT(Prepare("t1", "r.test/app").message(), HasSubstr("with this node's login"));
+  ASSERT_EQ(engine().auths.size(), 2U);
+  EXPECT_EQ(registry::ParseServiceLogin(engine().auths[1])->password, "r.test");
 }
 
 TEST_F(ClusterImagesTest, APullReportsItsProgress) {

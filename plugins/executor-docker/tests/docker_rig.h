@@ -61,7 +61,8 @@ class DockerRig final : public conformance::VirtualRig {
   FakeEngine& engine() { return engine_; }
   DockerExecutor& docker() { return *executor_; }
 
-  images::Archives* archives = nullptr;  // from the next Restart on
+  images::Archives* archives = nullptr;                // from the next Restart on
+  const registry::NodeSettings* registries = nullptr;  // likewise
 
  private:
   static void Words(pb::ContainerSpec& container, const std::vector<std::string>& words) {
@@ -73,6 +74,7 @@ class DockerRig final : public conformance::VirtualRig {
     if (!options_.payload_dir.empty()) machine.payloads = MakePayloadStore(options_.payload_dir);
     machine.networks = networks_;
     machine.archives = archives;
+    machine.registries = registries;
     machine.gate = "/usr/bin/swarm-gate";
     machine.proc = engine_.files + "/proc";
     executor_ = std::make_unique<DockerExecutor>(

@@ -280,7 +280,7 @@ TEST(PayloadTest, WhatIsMissingIsNamed) {
 TEST(PayloadTest, TheArchiveIsOneThatTarReads) {
   const Given given;
   auto files = *PayloadsOf(WithPayloads(), &given);
-  files[1].target = "/" + std::string(120, 'd') + "/" + std::string(90, 'f');
+  files[1].target = "/" + std::string(200, 'd') + "/caf\xc3\xa9" + std::string(200, 'f');
   const auto archive = TarOf(files);
   ASSERT_TRUE(archive.ok()) << archive.status();
   const std::string folder = testing::TempDir() + "/archive-" + std::to_string(::getpid());
@@ -298,8 +298,6 @@ TEST(PayloadTest, TheArchiveIsOneThatTarReads) {
   }
   EXPECT_EQ(::access((folder + files[1].target).c_str(), R_OK), 0);
   EXPECT_EQ(std::system(("rm -rf '" + folder + "'").c_str()), 0);
-  files[0].target = "/" + std::string(300, 'x');
-  EXPECT_THAT(TarOf(files).status().message(), HasSubstr("too long"));
 }
 
 // --- files in memory ---

@@ -26,6 +26,15 @@ std::string RegistryOf(const Image& image) {
   return reference.ok() ? reference->registry : std::string();
 }
 
+registry::ClientOptions ClientOptionsOf(const Options& options, ComponentContext& context) {
+  registry::ClientOptions out =
+      registry::WithNodeSettings(options.client, options.node,
+                                 [&context](auto done) { return context.Bind(std::move(done)); });
+  // A mirror's old tag would take services back whenever the registry is away.
+  out.fallback_mirrors.clear();
+  return out;
+}
+
 }  // namespace
 
 ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
@@ -35,7 +44,7 @@ ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Option
       author_(std::move(author)),
       client_(http::Bound(std::move(transport),
                           [&context](auto done) { return context.Bind(std::move(done)); }),
-              clock, options_.client) {}
+              clock, ClientOptionsOf(options_, context)) {}
 
 void ImageUpdates::Begin(const ViewPtr& view) {
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {

@@ -5,6 +5,7 @@
 
 #include "registry/client.h"
 #include "registry/login.h"
+#include "registry/node_settings.h"
 #include "swarm/runtime.h"
 #include "swarm/settings.h"
 #include "swarm/status.h"
@@ -18,6 +19,7 @@ struct Options {
   std::map<std::string, registry::Login> logins;  // by registry
   registry::ClientOptions client;
   std::string tls_ca;
+  const registry::NodeSettings* node = nullptr;
 };
 
 // InvalidArgument names the key that is wrong.

@@ -6,10 +6,10 @@
 #include "node_session.h"
 #include "operator_service.h"
 #include "options.h"
+#include "registry/node_settings.h"
 #include "swarm/gateway.h"
 
 namespace swarm::image_sharing {
-namespace {
 
 Result<NodeImages*> FindNodeImages(InstanceContext& context) {
   for (void* provider : context.FindAll(images::Images::kRole)) {
@@ -18,8 +18,6 @@ Result<NodeImages*> FindNodeImages(InstanceContext& context) {
   }
   return Status(Code::kFailedPrecondition, "the plugin's unit for images/1 is missing");
 }
-
-}  // namespace
 
 struct NodeImages::Parts {
   // What uses the store, and so goes before it.
@@ -56,6 +54,7 @@ struct NodeImages::Parts {
 
 Result<std::unique_ptr<NodeImages>> NodeImages::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(auto options, ReadOptions(context.settings(), context.node().state_dir));
+  options.registries = context.Find<registry::NodeSettings>();
   return std::make_unique<NodeImages>(context, std::move(options));
 }
 
@@ -105,6 +104,9 @@ std::shared_ptr<void> NodeImages::Acquire(
 void NodeImages::Release(std::string_view task_id) noexcept { parts_->store->Release(task_id); }
 
 images::Archives& NodeImages::archives() { return parts_->users->exporter; }
+images::Store& NodeImages::store() { return *parts_->store; }
+OperatorService& NodeImages::operators() { return parts_->users->operators; }
+const NodeContext& NodeImages::node_context() const { return parts_->context; }
 
 void NodeImages::Attach(Attachment attachment, Function<void()> done) {
   if (!parts_) return done();

@@ -1,9 +1,9 @@
 #include "options.h"
 
 #include <filesystem>
-#include <sstream>
 #include <system_error>
 
+#include "base/strings.h"
 #include "protocol.h"
 
 namespace swarm::image_sharing {
@@ -17,6 +17,32 @@ Status CheckHost(const char* key, const std::string& host) {
 
 }  // namespace
 
+Result<registry::ClientOptions> ReadRegistryOptions(const Settings& settings) {
+  registry::ClientOptions out;
+  for (const auto& [host, list] : settings.GetStringMap("mirrors")) {
+    SWARM_RETURN_IF_ERROR(CheckHost("mirrors", host));
+    for (const std::string& mirror : base::SplitNonEmpty(list, ", \t\n")) {
+      if (mirror.find_first_of("?#") != std::string::npos ||
+          base::Join(base::SplitNonEmpty(mirror, "/"), "/") != mirror) {
+        return Status(
+            Code::kInvalidArgument,
+            "mirrors: those of " + host +
+                " must be written as host[:port][/path], without a scheme or a last slash");
+      }
+      out.mirrors[host].push_back(mirror);
+    }
+  }
+  out.plain_http = settings.GetStringList("plain_http");
+  for (const std::string& host : out.plain_http) {
+    SWARM_RETURN_IF_ERROR(CheckHost("plain_http", host));
+  }
+  out.client_certificates = settings.GetStringMap("client_certificates");
+  for (const auto& [host, path] : out.client_certificates) {
+    SWARM_RETURN_IF_ERROR(CheckHost("client_certificates", host));
+  }
+  return out;
+}
+
 Result<images::StoreOptions> ReadOptions(const Settings& settings, const std::string& state_dir) {
   images::StoreOptions out;
   std::error_code error;
@@ -25,19 +51,9 @@ Result<images::StoreOptions> ReadOptions(const Settings& settings, const std::st
   const std::string& pull = settings.GetString("pull");
   if (pull == "missing") out.pull = images::PullPolicy::kMissing;
   if (pull == "never") out.pull = images::PullPolicy::kNever;
-  for (const auto& [registry, list] : settings.GetStringMap("mirrors")) {
-    SWARM_RETURN_IF_ERROR(CheckHost("mirrors", registry));
-    std::istringstream rest(list);
-    for (std::string host; std::getline(rest >> std::ws, host, ',');) {
-      SWARM_RETURN_IF_ERROR(CheckHost("mirrors", host));
-      out.mirrors[registry].push_back(host);
-    }
-  }
-  out.plain_http = settings.GetStringList("plain_http");
-  for (const std::string& host : out.plain_http) {
-    SWARM_RETURN_IF_ERROR(CheckHost("plain_http", host));
-  }
-  out.authorities = settings.GetStringList("authorities");
+  // The other settings for registries reach the store through NodeRegistries.
+  SWARM_ASSIGN_OR_RETURN(const auto registries, ReadRegistryOptions(settings));
+  out.mirrors = registries.mirrors;
   out.platform = settings.GetString("platform");
   out.parallel_downloads = static_cast<std::size_t>(settings.GetInteger("parallel_downloads"));
   out.timeout = settings.GetDuration("timeout");

@@ -26,12 +26,9 @@ Result<std::string> AskHelper(Invocation& run, const std::string& helper,
   const ProgramOutput answer = CaptureProgram(
       run, {.command = {helper, "get"}, .input = address, .timeout = kHelperTimeout});
   if (answer.status.ok()) return services::LoginFromHelper(answer.out, address);
-  // The protocol has errors on standard output, and this text for a missing login.
-  const std::string out = Trim(answer.out);
-  if (out == "credentials not found in native keychain") return std::string();
-  // What looks like an answer may hold the password.
-  const bool quotable = !out.empty() && out.find('{') == std::string::npos;
-  const std::string said = Shortened(OneLine(quotable ? out : Trim(answer.err)), 300);
+  const auto complaint = services::ComplaintOfHelper(answer.out, answer.err);
+  if (!complaint) return std::string();
+  const std::string said = Shortened(OneLine(*complaint), 300);
   return Status(answer.status.code(), answer.status.message() + (said.empty() ? "" : ": " + said));
 }
 

@@ -19,7 +19,7 @@ struct Reply {
   int status = 0;
   std::map<std::string, std::string> headers;  // names in lower case
   std::string body;
-  // The URL that answered, if the request was redirected.
+  // The URL to which the server redirects, if the request does not follow redirects.
   std::string redirected_to = {};
   // What the header Retry-After asks for, or zero.
   Duration retry_after = {};
@@ -47,6 +47,12 @@ struct Request {
   std::shared_ptr<Receiver> receiver = {};
   // Whether the proxies of the environment are passed by.
   bool direct = false;
+  bool follow_redirects = true;
+  // A PEM file with a client certificate and its key. Redirects that are followed get it too.
+  std::string certificate = {};
+  // With a receiver: the body's first byte may take ten times the timeout. A cache sends nothing
+  // until it has fetched all.
+  bool slow_start = false;
 };
 
 // Threading: [any].

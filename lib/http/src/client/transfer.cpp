@@ -155,8 +155,8 @@ Status Transfer::Begin(const TransferOptions& options) {
 void Transfer::SetConnection(const TransferOptions& options) {
   const bool tls = base::EqualsIgnoreCase(options.url.substr(0, 6), "https:");
   connect_to_ = SetConnectionOptions(easy_, options);
-  curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, tls ? "https" : "http");
-  curl_easy_setopt(easy_, CURLOPT_REDIR_PROTOCOLS_STR, tls ? "https" : "http,https");
+  // This limits redirects too.
+  curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, tls ? "https" : "http,https");
   curl_easy_setopt(easy_, CURLOPT_FOLLOWLOCATION, static_cast<long>(options.follow_redirects));
   curl_easy_setopt(easy_, CURLOPT_MAXREDIRS, kMostRedirects);
   curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, static_cast<long>(options.path_as_is));
@@ -267,14 +267,12 @@ void Transfer::OnEnd(int code) {
   curl_multi_remove_handle(driver_.multi_, easy_);
   added_ = false;
   long system_error = 0;
-  long redirects = 0;
   const char* url = nullptr;
   curl_off_t seconds = 0;
   curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &system_error);
-  curl_easy_getinfo(easy_, CURLINFO_REDIRECT_COUNT, &redirects);
-  curl_easy_getinfo(easy_, CURLINFO_EFFECTIVE_URL, &url);
+  curl_easy_getinfo(easy_, CURLINFO_REDIRECT_URL, &url);
   curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &seconds);
-  if (redirects > 0 && url != nullptr) reply_.redirected_to = url;
+  if (url != nullptr) reply_.redirected_to = url;
   reply_.retry_after = std::chrono::seconds(std::clamp<curl_off_t>(seconds, 0, 86'400));
   if (header_bytes_ > kLargestHeaders) {
     return observer_.OnTransferEnd({TransferResult::kNotHttp, 0, "its answer is too long"});

@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kLargestBody = 4 << 20;
 constexpr long kDownloadBuffer = 256 << 10;
 constexpr Duration kAskReceiverEvery = std::chrono::seconds(1);
+constexpr int kSlowStart = 10;
 // So many servers can use up their limit before a request to another one has to wait.
 constexpr std::size_t kMostBusyServers = 32;
 
@@ -68,12 +69,15 @@ class DriverTransport final : public Transport {
       out.url = request_.url;
       out.headers = request_.headers;
       out.body = request_.body;
-      out.expect_continue = out.follow_redirects = true;
+      out.expect_continue = true;
+      out.follow_redirects = request_.follow_redirects;
+      out.tls.certificate = out.tls.key = request_.certificate;
       out.socket = request_.socket;
       out.use_proxies = !request_.direct;
       out.tls.authorities = options.authorities;
       out.tls.more_authorities = options.more_authorities;
-      (request_.receiver ? out.stall_timeout : out.timeout) = options.timeout;
+      (request_.receiver ? out.stall_timeout : out.timeout) =
+          options.timeout * (request_.slow_start ? kSlowStart : 1);
       if (request_.receiver) out.buffer_bytes = kDownloadBuffer;
       const Status begun = transfer_.Begin(out);
       if (!begun.ok()) {
@@ -88,12 +92,17 @@ class DriverTransport final : public Transport {
    private:
     void AskReceiverLater() {
       timer_ = owner_.driver_->After(kAskReceiverEvery, [this] {
+        // libcurl's limit is the one for the first byte.
+        if (silent_for_ && (*silent_for_ += kAskReceiverEvery) > owner_.options_.timeout) {
+          return End(Status(Code::kDeadlineExceeded, "its answer has stalled"));
+        }
         request_.receiver->Wanted() ? AskReceiverLater() : Fail("it is no longer wanted");
       });
     }
 
     Verdict OnBody(std::string_view bytes) noexcept override {
       Reply& reply = transfer_.reply();
+      if (request_.slow_start) silent_for_ = Duration::zero();
       if (request_.receiver && reply.status / 100 == 2) {
         const bool taken = request_.receiver->Wanted() && request_.receiver->Take(reply, bytes);
         return taken ? Verdict::kTaken : Verdict::kAbort;
@@ -126,6 +135,7 @@ class DriverTransport final : public Transport {
     Function<void(Result<Reply>)> done_;
     Transfer transfer_;
     std::optional<Driver::TimerId> timer_;
+    std::optional<Duration> silent_for_;  // once a slow start is over
     bool too_long_ = false;
   };
 

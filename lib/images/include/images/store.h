@@ -16,6 +16,10 @@
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
+namespace swarm::registry {
+class NodeSettings;
+}
+
 namespace swarm::images {
 
 // When the store asks a registry what a tag means. It never does for a name that was loaded from an
@@ -92,6 +96,8 @@ struct StoreOptions {
   std::vector<std::string> plain_http;
   // PEM files with authorities that are trusted in addition to the machine's.
   std::vector<std::string> authorities;
+  // Adds to the last two, and gives logins. May be null. Must outlive the store.
+  const registry::NodeSettings* registries = nullptr;
   // "linux/arm64" or "linux/arm/v7". Empty: this machine's.
   std::string platform;
   std::size_t parallel_downloads = 4;
@@ -133,6 +139,10 @@ class Store : public Images {
   virtual std::shared_ptr<void> AcquirePacked(
       ImageRequest request, Function<void(std::string)> progress,
       Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // As AcquirePacked, but a tag means only what its registry says now, whatever the pull policy is.
+  virtual std::shared_ptr<void> AcquireFromRegistry(
+      ImageRequest request, Function<void(std::string)> progress,
+      Function<void(Result<UnpackedImage>)> done) noexcept = 0;
   // The ids of the tasks that hold a lease. Release those that are gone.
   virtual std::vector<std::string> Leases() const noexcept = 0;
 
@@ -161,6 +171,9 @@ class Store : public Images {
   virtual void Export(std::string task_id, std::string tag, std::string path,
                       Function<void(Status)> done) noexcept = 0;
 
+  // Gives an image of List a further name, which counts as loaded on this node.
+  virtual void Tag(ImageInfo image, std::string name,
+                   Function<void(Result<ImageInfo>)> done) noexcept = 0;
   // `image` is a name, a digest, an id or the beginning of an id. An image goes with its last name.
   // NotFound; FailedPrecondition if a task uses it, unless `force`: then only its names go now.
   virtual void Remove(std::string image, bool force,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -23,8 +24,15 @@ struct ClientOptions {
   // "host:port" of registries that are spoken to without TLS. Those on loopback need no entry: as
   // an engine does, the client tries TLS first and then does without.
   std::vector<std::string> plain_http;
-  // By registry: hosts that are asked before it, without a login.
+  // By registry: "host" or "host/path" of mirrors, which are asked before it.
   std::map<std::string, std::vector<std::string>> mirrors;
+  // For registries without such an entry. A mirror's tags may be old, so these are asked for a tag
+  // only if the registry fails.
+  std::map<std::string, std::vector<std::string>> fallback_mirrors = {};
+  // By host: a PEM file with a certificate and its key.
+  std::map<std::string, std::string> client_certificates = {};
+  // Gives the node's own login for a registry or a mirror, or an empty one. May be null.
+  std::function<void(const std::string& host, Function<void(Result<Login>)> done)> find_login = {};
 };
 
 // Where a manifest or a blob goes. Threading: [any].
@@ -44,6 +52,7 @@ struct Download {
   bool manifest = false;  // or an index; else a blob
   bool from_mirrors = true;
   std::shared_ptr<Sink> sink;
+  bool slow_start = false;  // see http::Request
 };
 
 // What a tag means. Give it back with the next question, so that the registry may answer that
@@ -106,7 +115,14 @@ class Client {
   void FetchDocument(Reference image, Login login, Download download, OnResponse done);
   QuestionPtr NewQuestion(Reference image, Login login, bool with_mirrors) const;
   void AskNext(const QuestionPtr& question);
+  void AskWithNodeLogin(const QuestionPtr& question);
+  void AskWith(const QuestionPtr& question, Login login);
   void Ask(const QuestionPtr& question);
+  void Succeed(const QuestionPtr& question, Pinned answer);
+  // Sends the request, and follows redirects. `home` is the host that may see its credentials.
+  void Follow(const QuestionPtr& question, const http::Request& request, const std::string& home,
+              int redirects, OnResponse done);
+  std::string KeptToken(const std::string& key) const;
   void OnReply(const QuestionPtr& question, Result<http::Reply> reply);
   void Authenticate(const QuestionPtr& question, const http::Reply& refusal);
   void AskToken(const QuestionPtr& question, const Challenge& challenge);

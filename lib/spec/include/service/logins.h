@@ -2,10 +2,15 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "swarm/status.h"
+
+namespace swarm::registry {
+struct Login;
+}
 
 namespace swarm::services {
 
@@ -24,5 +29,9 @@ std::string LoginAddressOf(const std::string& registry);
 // The login in a helper's answer to `get`, encoded as a service stores it; "" if it is empty.
 // Errors tell nothing of the answer.
 Result<std::string> LoginFromHelper(std::string_view answer, const std::string& address);
+// What may be quoted of the output of a helper that has failed. Nothing if it only has no login.
+std::optional<std::string> ComplaintOfHelper(std::string_view out, std::string_view err);
+// The login as a service stores it. `address` is that of LoginAddressOf.
+std::string EncodeLogin(const registry::Login& login, const std::string& address);
 
 }  // namespace swarm::services

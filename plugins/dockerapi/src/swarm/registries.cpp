@@ -7,10 +7,13 @@
 #include "api.h"
 #include "base/encoding.h"
 #include "base/json.h"
+#include "constraint/defaults.h"
 #include "http/bound.h"
+#include "images/stored_image.h"
 #include "json_message.h"
 #include "registry/transport.h"
 #include "swarm/bind.h"
+#include "swarm/cluster.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -18,22 +21,41 @@ namespace {
 constexpr Duration kRegistryTimeout = std::chrono::seconds(5);
 constexpr std::size_t kConnectionsPerRegistry = 32;
 
+auto ToLoop(const std::weak_ptr<Loop>& loop) {
+  return [loop](auto done) { return Bind(loop, loop, std::move(done)); };
+}
+
 std::unique_ptr<http::Transport> RegistryTransport(Runtime& runtime,
                                                    const std::weak_ptr<Loop>& loop,
                                                    const Logger& logger,
-                                                   const std::string& authorities,
+                                                   const RegistryOptions& options,
                                                    std::unique_ptr<http::Transport> transport) {
   if (!transport) {
     transport = registry::MakeTransport(
-        runtime, kRegistryTimeout, registry::ReadAuthorities(runtime.files(), authorities, logger),
+        runtime, kRegistryTimeout,
+        registry::ReadAuthorities(runtime.files(), options.authorities, logger) +
+            registry::AuthoritiesOf(options.node),
         kConnectionsPerRegistry);
   }
-  return http::Bound(std::move(transport),
-                     [loop](auto done) { return Bind(loop, loop, std::move(done)); });
+  return http::Bound(std::move(transport), ToLoop(loop));
+}
+
+// A client that gets no digest keeps the tag, so its service runs the loaded image and not the
+// registry's of the same name. Every manager has a copy of each loaded image.
+Async<Status> CheckIsNotLoaded(Api& api, const std::string& name) {
+  if (api.images == nullptr || !api.manager.active() || !IsTagName(name)) co_return Status::Ok();
+  const auto image = FindStoredImage(api, name);
+  if (!image.ok() || !image->by_name || !image->rows.front().loaded) co_return Status::Ok();
+  SWARM_CO_ASSIGN_OR_RETURN(const pb::Cluster cluster, co_await GetCluster(api.manager));
+  if (!constraint::KeepsLoadedTags(constraint::DefaultsOf(&cluster))) co_return Status::Ok();
+  co_return Status(
+      Code::kNotFound,
+      "image " + name + " was loaded into the cluster, so no registry is asked for it");
 }
 
 // Docker's client asks this before it creates a service, and limits its placement to the platforms.
 AsyncResponse InspectDistribution(Api& api, const Call& call) {
+  SWARM_CO_RETURN_IF_ERROR(co_await CheckIsNotLoaded(api, call.object));
   const std::string auth(call.request.Header("x-registry-auth"));
   SWARM_CO_ASSIGN_OR_RETURN(const auto image, co_await api.registries.Describe(call.object, auth));
   Json out;
@@ -70,8 +92,9 @@ Routes RegistryRoutes() {
 
 Registries::Registries(Runtime& runtime, const std::shared_ptr<Loop>& loop, const Logger& logger,
                        const RegistryOptions& options, std::unique_ptr<http::Transport> transport)
-    : client_(RegistryTransport(runtime, loop, logger, options.authorities, std::move(transport)),
-              runtime.clock(), {options.plain_http, {}}) {}
+    : client_(RegistryTransport(runtime, loop, logger, options, std::move(transport)),
+              runtime.clock(),
+              registry::WithNodeSettings({options.plain_http, {}}, options.node, ToLoop(loop))) {}
 
 Async<Result<registry::Description>> Registries::Describe(std::string image, std::string auth) {
   SWARM_CO_ASSIGN_OR_RETURN(auto reference, registry::ParseReference(image));

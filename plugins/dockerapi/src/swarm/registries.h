@@ -7,6 +7,7 @@
 
 #include "async.h"
 #include "registry/client.h"
+#include "registry/node_settings.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -16,6 +17,7 @@ namespace swarm::dockerapi {
 struct RegistryOptions {
   std::vector<std::string> plain_http;
   std::string authorities;  // a PEM file whose authorities are trusted besides the machine's
+  const registry::NodeSettings* node = nullptr;
 };
 
 // `auth` is always the header X-Registry-Auth. Errors are those of registry::Client. Threading:
