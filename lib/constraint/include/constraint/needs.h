@@ -48,6 +48,7 @@ class ExecutorNeed {
  private:
   std::string name_;
   bool needs_swarmd_ = false;
+  bool no_network_ = false;
   bool has_command_ = false;
   bool needs_images_ = false;
 };
