@@ -9,7 +9,7 @@ target_link_libraries(swarm_supervisor_plan PUBLIC swarm_basics PRIVATE swarm_wa
 # The supervisor's side. There is one such process for each task, so it links only basics.
 add_library(swarm_supervisor_program STATIC program/health.cpp program/mount_calls.cpp
   program/network_gate.cpp program/output.cpp program/supervise.cpp program/supervisor.cpp
-  program/access_server.cpp)
+  program/access_server.cpp program/log_shipping.cpp)
 target_link_libraries(swarm_supervisor_program PUBLIC swarm_supervisor_plan PRIVATE swarm_warnings)
 
 # The executor's side.
@@ -19,9 +19,12 @@ swarm_add_library(swarm_supervisor
           src/process_core.cpp src/task_folder.cpp src/task_network.cpp src/watcher.cpp src/setup.cpp
           src/setup_identity.cpp src/setup_mounts.cpp src/access_client.cpp src/machine.cpp
           src/task_access.cpp src/usage.cpp src/volume_folders.cpp src/watchdog.cpp
-  LINK swarm_supervisor_plan swarm_base swarm_conditions swarm_spec swarm_privileges swarm_task_io swarm_disk_volumes)
+  LINK swarm_supervisor_plan swarm_base swarm_conditions swarm_spec swarm_privileges swarm_task_io swarm_disk_volumes
+       swarm_attachment swarm_cluster_defaults)
+# swarmctl needs only this, to check signals and capabilities as a node does.
+swarm_compile_alone(swarm_supervisor src/setup_identity.cpp)
 
-# A program of its own, so that neither swarmd nor the supervisors map libarchive.
+# A program of its own, so that neither swarmd nor the supervisors parse an archive.
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-copy copy/pack.cpp copy/swarm_copy.cpp copy/unpack.cpp)
 target_include_directories(swarm-copy PRIVATE ${PROJECT_SOURCE_DIR}/core/include)

@@ -56,6 +56,18 @@ TEST(ConvergenceTest, OutdatedAndStoppingTasksAreLeft) {
   EXPECT_FALSE(Once(seen).reached);
 }
 
+TEST(ConvergenceTest, ATaskThatMayCompleteIsDone) {
+  Observation seen = Seen(
+      kTwo, {kFirstRuns, R"(id: "2" slot: 2 desired_state: SHUTDOWN status { state: COMPLETE })"});
+  EXPECT_NE(Once(seen).stuck, "");
+  (*seen.service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.may-complete"] =
+      "true";
+  EXPECT_EQ(ProgressText(Once(seen)), "2/2 running or completed");
+  EXPECT_TRUE(Once(seen).reached);
+  seen.up_to_date.erase("2");
+  EXPECT_FALSE(Once(seen).reached);
+}
+
 TEST(ConvergenceTest, AnUpdateDecidesItself) {
   const auto with = [](const std::string& update) {
     return Seen(std::string(kTwo) + " update_status { " + update + " }", {kFirstRuns, kSecondRuns});

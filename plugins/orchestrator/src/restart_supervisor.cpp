@@ -5,6 +5,7 @@
 
 #include "base/task_times.h"
 #include "constraint/availability.h"
+#include "constraint/completion.h"
 #include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
 #include "job_rules.h"
@@ -151,6 +152,11 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
 }
 
 bool RestartSupervisor::ShouldRestart(const Task& task) {
+  if (task.status.state == pb::COMPLETE) {
+    // The task has the labels that its service had when it was made.
+    const ServicePtr service = context_.Read()->Get<pb::Service>(task.service_id);
+    if (service && constraint::MayComplete(service->spec().annotations())) return false;
+  }
   const pb::RestartPolicy policy = PolicyOf(*task.spec);
   switch (policy.condition()) {
     case pb::RestartPolicy::ANY:

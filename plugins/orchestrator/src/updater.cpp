@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/completion.h"
 #include "constraint/node_shutdown.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
@@ -528,6 +529,8 @@ void Updater::WorkerFree() {
 }
 
 void Updater::TaskEnded(const Task& task) {
+  if (task.status.state == pb::COMPLETE && constraint::MayComplete(service_->spec().annotations()))
+    return;
   if (config_.failure_action() == pb::UpdateConfig::CONTINUE || failed_.contains(task.id)) return;
   const auto since = running_since_.find(task.id);
   if (since != running_since_.end() && tools_.context.SteadyNow() - since->second > monitor_)

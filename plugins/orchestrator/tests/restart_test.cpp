@@ -272,5 +272,30 @@ TEST_F(RestartTest, TheLastOrderToWaitIsTheOneThatCounts) {
   EXPECT_EQ(world_.GetTask("next")->desired_state, pb::RUNNING);
 }
 
+TEST(MayCompleteTest, ATaskThatEndsWithZeroRunsOnceForEachVersion) {
+  World world;
+  world.AddNode("n1");
+  StartOrchestrator(world);
+  world.AddService("setup", 1, [](pb::Service& service) {
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.may-complete"] =
+        "true";
+  });
+  const auto wanted_after = [&world](pb::TaskState state) {
+    world.SetState(world.Wanted("setup").at(0)->id, state);
+    world.sim().RunFor(30s);
+    return world.Wanted("setup").size();
+  };
+  EXPECT_EQ(wanted_after(pb::FAILED), 1U);
+  EXPECT_EQ(wanted_after(pb::COMPLETE), 0U);
+  world.UpdateService("setup", [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_container()->set_image("new");
+    spec.mutable_update()->set_failure_action(pb::UpdateConfig::ROLLBACK);
+  });
+  EXPECT_EQ(wanted_after(pb::COMPLETE), 0U) << "a rollback would make another task";
+  world.UpdateService("setup",
+                      [](pb::ServiceSpec& spec) { spec.mutable_annotations()->clear_labels(); });
+  EXPECT_EQ(world.Wanted("setup").size(), 1U);
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

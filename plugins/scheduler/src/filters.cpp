@@ -7,6 +7,7 @@
 #include "base/status_text.h"
 #include "constraint/availability.h"
 #include "constraint/nodes.h"
+#include "constraint/platforms.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -82,24 +83,6 @@ std::size_t FirstMissing(const std::vector<PluginNeed>& needs, const pb::Node& n
   return static_cast<std::size_t>(missing - needs.begin());
 }
 
-std::string_view Canonical(std::string_view architecture) {
-  if (architecture == "x86_64") return "amd64";
-  if (architecture == "aarch64") return "arm64";
-  return architecture;
-}
-
-bool HasPlatform(const pb::Placement& placement, const pb::Node& node) {
-  if (!node.description().has_platform()) return false;
-  const pb::Platform& its = node.description().platform();
-  for (const pb::Platform& listed : placement.platforms()) {
-    const bool arch = listed.architecture().empty() ||
-                      Canonical(listed.architecture()) == Canonical(its.architecture());
-    const bool os = listed.os().empty() || listed.os() == its.os();
-    if (arch && os) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surroundings)
@@ -161,7 +144,7 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kDisk:
       return state.restriction().refusal.empty();
     case Filter::kPlatform:
-      return HasPlatform(task_->spec->placement(), node);
+      return constraint::HasPlatform(task_->spec->placement(), node);
     case Filter::kHostPort:
       return std::none_of(ports_.begin(), ports_.end(),
                           [&state](const HostPort& port) { return state.Uses(port); });

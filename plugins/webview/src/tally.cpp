@@ -3,6 +3,8 @@
 #include <compare>
 #include <tuple>
 
+#include "constraint/completion.h"
+
 namespace swarm::webview {
 namespace {
 
@@ -56,6 +58,7 @@ bool HasFailed(const Task& task) {
   if (task.status.state != pb::COMPLETE) {
     return task.status.state == pb::FAILED || task.status.state == pb::REJECTED;
   }
+  if (task.service_annotations && constraint::MayComplete(*task.service_annotations)) return false;
   const bool of_job = task.extras && task.extras->has_job_iteration;
   return !of_job &&
          (!task.spec->has_restart() || task.spec->restart().condition() == pb::RestartPolicy::ANY);

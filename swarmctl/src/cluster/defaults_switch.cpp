@@ -107,6 +107,8 @@ Result<std::string> PlanDefaults(Invocation& run, const pb::Cluster& cluster,
       "listed.\n"
       "  Tasks that run now still lose theirs at their end.\n"
       "- `swarmctl stack deploy` sends a project's small files along, and makes missing folders.\n"
+      "  It follows Compose in restart, driver: bridge, container_name and links. The last two\n"
+      "  replace tasks at the next deployment. It refuses services that no node can run.\n"
       "A manager whose YAML file lists all of plugins.components needs {use: local-volumes} "
       "there.\n";
   return text;

@@ -86,8 +86,7 @@ std::span<const Row> Table() {
       Row("services.configs.uid", kText),
       Row("services.configs.gid", kText),
       Row("services.configs.mode", kMode),
-      Row("services.container_name", kText)
-          .WithoutEffect("tasks are named after their service; use a network alias"),
+      Row("services.container_name", kText),
       Row("services.cpu_count", kInteger).WithoutEffect(kNotEnforced),
       Row("services.cpu_percent", kNumber).WithoutEffect(kNotEnforced),
       Row("services.cpu_period", kInteger).WithoutEffect(kNotEnforced),
@@ -156,7 +155,7 @@ std::span<const Row> Table() {
       Row("services.isolation", kText),
       Row("services.label_file", kTexts).Path().OrOne(),
       Row("services.labels", kPairs),
-      Row("services.links", kTexts).WithoutEffect(kFoundByName),
+      Row("services.links", kTexts),
       Row("services.logging", kMap).Merges(kLogging),
       Row("services.logging.driver", kText),
       Row("services.logging.options", kOptions),

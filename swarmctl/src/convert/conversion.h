@@ -39,6 +39,13 @@ struct ServiceDraft {
   }
 };
 
+using Drafts = std::map<std::string, ServiceDraft>;
+
+// Engines refuse aliases on their predefined networks.
+inline bool TakesAliases(const std::string& network) {
+  return network != "host" && network != "bridge" && network != "none";
+}
+
 // objects.cpp: the top-level keys besides `services`.
 // Adds all volumes, secrets and configs to the stack, the last two still without content.
 void DeclareObjects(Conversion& all);
@@ -47,6 +54,8 @@ Status ReadContents(Conversion& all);
 // Returns the value of the variable that a secret or config names under `environment`.
 Result<std::string> VariableOf(const Conversion& all, const Fields& definition);
 StackNetwork ToNetwork(const std::string& stack, const std::string& key, const Fields& definition);
+// Reports the networks in use whose names have lost their dots. Fails if two have become one.
+Status CheckNetworkNames(Conversion& all);
 
 // Each sets its fields of the service.
 Status ConvertContainer(Conversion& all, ServiceDraft& service);
@@ -55,6 +64,9 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service);
 Status ConvertMounts(Conversion& all, ServiceDraft& service);
 Status ConvertPrivileges(Conversion& all, ServiceDraft& service);
 Status ConvertBuild(Conversion& all, ServiceDraft& service);
+
+// aliases.cpp: call it when all services have their networks and their `depends_on`.
+Status ConvertAliases(Conversion& all, Drafts& drafts);
 
 // deployment.cpp: for a service that another one waits to complete.
 void MakeJob(Conversion& all, ServiceDraft& service);

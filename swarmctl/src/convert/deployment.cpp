@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "cli/flags.h"
+#include "constraint/completion.h"
 #include "convert/conversion.h"
 #include "output/words.h"
 #include "services/service_flags.h"
@@ -179,7 +180,7 @@ Status ConvertResources(ServiceDraft& service) {
 
 }  // namespace
 
-Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
+Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   const Fields deploy = service.fields["deploy"];
   pb::ServiceSpec& spec = service.out.spec;
   SWARM_RETURN_IF_ERROR(ConvertMode(service));
@@ -194,6 +195,12 @@ Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
   } else if (const Fields restart = service.fields["restart"]; !restart.text().empty()) {
     SWARM_RETURN_IF_ERROR(ConvertRestart(restart, service.task().mutable_restart()));
   }
+  // A service with `deploy` is written for a swarm, where a task that ends is missing.
+  const bool always =
+      spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
+  if (all.stack.follows_compose && !deploy && !always) {
+    service.SetLabel(constraint::kMayCompleteLabel, "true");
+  }
   auto mode = pb::EndpointSpec::VIP;
   SWARM_RETURN_IF_ERROR(ReadWord(deploy["endpoint_mode"], pb::EndpointSpec::ResolutionMode_Parse,
                                  "vip, dnsrr", &mode));
@@ -206,6 +213,7 @@ void MakeJob(Conversion& all, ServiceDraft& service) {
   pb::ServiceSpec& spec = service.out.spec;
   if (spec.has_replicated_job() || spec.has_global_job()) return;
   service.out.implicit_job = true;
+  spec.mutable_annotations()->mutable_labels()->erase(constraint::kMayCompleteLabel);
   if (spec.has_global()) {
     spec.mutable_global_job();
   } else {

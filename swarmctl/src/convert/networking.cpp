@@ -4,6 +4,7 @@
 #include "convert/conversion.h"
 #include "convert/ports.h"
 #include "privileges/labels.h"
+#include "privileges/network_mode.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -13,8 +14,7 @@ void Attach(const StackNetwork& network, const Fields& options, ServiceDraft& se
   pb::NetworkAttachmentConfig* use = service.task().add_networks();
   use->set_target(name);
   options["aliases"].AppendTo(use->mutable_aliases());
-  // Engines refuse aliases on their predefined networks.
-  if (name != "host" && name != "bridge" && name != "none") use->add_aliases(service.key);
+  if (TakesAliases(name)) use->add_aliases(service.key);
   options["driver_opts"].InsertInto(use->mutable_driver_attachment_opts());
 }
 
@@ -40,14 +40,8 @@ Status ConvertNetworkMode(Conversion& all, const Fields& mode, ServiceDraft& ser
     return mode.Error(path + " cannot be combined with networks; remove one of them");
   }
   if (mode.text() == "none") {
-    return mode.Error(
-        path +
-        ": a service cannot be without a network; give it one of its own with internal: true");
-  }
-  if (mode.text().starts_with("service:") || mode.text().starts_with("container:")) {
-    return mode.Error(path +
-                      ": tasks cannot share their network interfaces; run both programs in one "
-                      "service, or put both services on one network");
+    (*service.container().mutable_labels())[std::string(privileges::kNetworkModeLabel)] = "none";
+    return Status::Ok();
   }
   // No key of a file has a colon.
   StackNetwork& network = all.stack.networks["network_mode:" + mode.text()];
@@ -73,6 +67,10 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
             " has no effect with network_mode: host, where the program listens on the node itself");
     return Status::Ok();
   }
+  if (service.fields["network_mode"].text() == "none") {
+    all.Warn(given, service.Path("ports") + " has no effect with network_mode: none");
+    return Status::Ok();
+  }
   SWARM_ASSIGN_OR_RETURN(auto ports, ToPorts(given, all.ports));
   all.ports += ports.size();
   bool dropped = false;
@@ -94,7 +92,16 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
 
 Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
   SWARM_RETURN_IF_ERROR(ConvertPorts(all, service));
-  if (const Fields mode = service.fields["network_mode"]; !mode.text().empty()) {
+  const Fields mode = service.fields["network_mode"];
+  if (mode.text().starts_with("service:") || mode.text().starts_with("container:")) {
+    const std::string why =
+        ": tasks cannot share their network interfaces; run both programs in one service, or put "
+        "both services on one network";
+    // Such a service often must reach the world only through the other one's VPN.
+    if (all.stack.follows_compose) return mode.Error(service.Path("network_mode") + why);
+    all.Warn(mode,
+             service.Path("network_mode") + " has no effect, and is refused with version 3" + why);
+  } else if (!mode.text().empty()) {
     return ConvertNetworkMode(all, mode, service);
   }
   const auto networks = service.fields["networks"].entries();

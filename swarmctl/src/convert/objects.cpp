@@ -1,4 +1,7 @@
 // Networks, volumes, secrets and configs.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -120,12 +123,32 @@ Result<std::string> VariableOf(const Conversion& all, const Fields& definition) 
   return *std::move(value);
 }
 
+Status CheckNetworkNames(Conversion& all) {
+  std::map<std::string, std::string> written_as;
+  for (const auto& [key, definition] : all.networks) {
+    const auto network = all.stack.networks.find(key);
+    if (network == all.stack.networks.end()) continue;
+    const std::string& name = network->second.spec.annotations().name();
+    const std::string written = ObjectName(all.stack.name, key, definition);
+    const std::string& first = written_as.try_emplace(name, written).first->second;
+    const std::string text = absl::StrCat(" named ", name, ", because a swarm allows no dot there");
+    if (first != written) {
+      return definition.Error(absl::StrCat("the networks ", first, " and ", written,
+                                           " would both be", text, "; rename one"));
+    }
+    if (written != name) all.Warn(definition, absl::StrCat("network ", written, " is", text));
+  }
+  return Status::Ok();
+}
+
 StackNetwork ToNetwork(const std::string& stack, const std::string& key, const Fields& definition) {
   StackNetwork out;
   out.place = definition.place();
   out.external = definition["external"].flag();
   pb::NetworkSpec& spec = out.spec;
-  spec.mutable_annotations()->set_name(ObjectName(stack, key, definition));
+  std::string name = ObjectName(stack, key, definition);
+  std::ranges::replace(name, '.', '-');
+  spec.mutable_annotations()->set_name(name);
   definition["labels"].InsertInto(spec.mutable_annotations()->mutable_labels());
   (*spec.mutable_annotations()->mutable_labels())[kNamespace] = stack;
   const std::string& driver = definition["driver"].text();

@@ -9,13 +9,21 @@
 namespace swarm::ctl::convert {
 namespace {
 
-using Drafts = std::map<std::string, ServiceDraft>;
+void NoteKeyPlaces(ServiceDraft& service) {
+  for (const config::Entry& entry : service.fields.entries()) {
+    service.out.key_places[entry.key] = entry.place.ToString();
+  }
+  for (const config::Entry& entry : service.fields["deploy"].entries()) {
+    service.out.key_places["deploy." + entry.key] = entry.place.ToString();
+  }
+}
 
 Status ConvertService(Conversion& all, ServiceDraft& service) {
   pb::Annotations* annotations = service.out.spec.mutable_annotations();
   annotations->set_name(all.stack.name + "_" + service.key);
   service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
   service.SetLabel(kNamespace, all.stack.name);
+  NoteKeyPlaces(service);
   for (const auto part : {ConvertBuild, ConvertContainer, ConvertDeployment, ConvertNetworking,
                           ConvertMounts, ConvertPrivileges}) {
     SWARM_RETURN_IF_ERROR(part(all, service));
@@ -98,7 +106,8 @@ std::string AloneOnDefault(const Stack& stack) {
 
 }  // namespace
 
-Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources) {
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,
+                      bool follows_compose) {
   if (IsBlank(project.name)) {
     return Status(Code::kInvalidArgument, "the stack has no name: add one to the command");
   }
@@ -108,6 +117,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   Stack& stack = all.stack;
   stack.name = project.name;
   stack.folder = project.folder;
+  stack.follows_compose = follows_compose;
   stack.warnings = project.warnings;
   DeclareObjects(all);
   Drafts drafts;
@@ -118,9 +128,11 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
     drafts.emplace(entry.key, std::move(service));
   }
   SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));
+  SWARM_RETURN_IF_ERROR(ConvertAliases(all, drafts));
   for (const config::Entry& entry : entries) {
     SWARM_RETURN_IF_ERROR(AddInOrder(entry.key, drafts, &stack));
   }
+  SWARM_RETURN_IF_ERROR(CheckNetworkNames(all));
   SWARM_RETURN_IF_ERROR(ReadContents(all));
   if (!all.networks.contains("default")) stack.alone_on_default = AloneOnDefault(stack);
   for (const auto& [key, definition] : all.networks) {

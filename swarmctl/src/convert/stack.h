@@ -96,6 +96,7 @@ struct Bind {
 
 struct StackService {
   std::string place;
+  std::map<std::string, std::string> key_places;  // by keys such as "logging" or "deploy.placement"
   // Networks are named, and secrets and configs are known by their keys in the file.
   pb::ServiceSpec spec;
   // By the keys of the services, which are all in the stack. With kCompleted, that is a job.
@@ -108,7 +109,8 @@ struct StackService {
 
 struct Stack {
   std::string name;
-  std::string folder;  // the project's
+  std::string folder;            // the project's
+  bool follows_compose = false;  // constraint::FollowsCompose
   // By key, like the others. Only those that services use, as with Docker's client.
   std::map<std::string, StackNetwork> networks;
   // The names of the networks that are declared and that no service uses.
@@ -125,6 +127,7 @@ struct Stack {
 };
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
-Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,
+                      bool follows_compose = false);
 
 }  // namespace swarm::ctl::convert

@@ -61,6 +61,7 @@ Status InspectService(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(run.client, filters));
     TaskCounts counts;
     for (const pb::Task& task : tasks) CountTask(service, task, true, &counts);
+    counts.completed += CompletedSlots(service, tasks);
     run.out += ServiceSummary(WithNetworkNames(run, service), counts, run.now);
     if (!tasks.empty()) run.out += "\n" + TaskTable(run, std::move(tasks), run.flags.Bool("all"));
     PrintVolumeFaults(run, {service});

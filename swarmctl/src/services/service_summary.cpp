@@ -1,8 +1,10 @@
 #include "services/service_summary.h"
 
 #include <map>
+#include <utility>
 #include <vector>
 
+#include "constraint/completion.h"
 #include "gotext/gotext.h"
 #include "output/table.h"
 #include "output/words.h"
@@ -155,12 +157,34 @@ void CountTask(const pb::Service& service, const pb::Task& task, bool up, TaskCo
   if (state == pb::COMPLETE || task.desired_state() <= pb::COMPLETE) ++counts->to_complete;
 }
 
+std::uint64_t CompletedSlots(const pb::Service& service, const std::vector<pb::Task>& tasks) {
+  if (!service.spec().has_replicated() || !constraint::MayComplete(service.spec().annotations()))
+    return 0;
+  const auto created = [](const pb::Task& task) {
+    return std::pair(task.meta().created_at().seconds(), task.meta().created_at().nanos());
+  };
+  std::map<std::uint64_t, const pb::Task*> newest;
+  for (const pb::Task& task : tasks) {
+    const pb::Task*& known = newest[task.slot()];
+    if (known == nullptr || created(*known) < created(task)) known = &task;
+  }
+  std::uint64_t count = 0;
+  for (const auto& [slot, task] : newest) {
+    if (task->status().state() == pb::COMPLETE && task->desired_state() <= pb::SHUTDOWN) ++count;
+  }
+  return count;
+}
+
 std::string CountsText(const pb::Service& service, const TaskCounts& counts) {
   const pb::ServiceSpec& spec = service.spec();
   if (spec.has_global())
     return std::to_string(counts.running) + "/" + std::to_string(counts.wanted);
   if (spec.has_replicated()) {
-    return std::to_string(counts.running) + "/" + std::to_string(spec.replicated().replicas());
+    const std::string of_all = "/" + std::to_string(spec.replicated().replicas());
+    std::string running = std::to_string(counts.running) + of_all;
+    if (counts.completed == 0 || !constraint::MayComplete(spec.annotations())) return running;
+    return (counts.running > 0 ? running + ", " : "") + std::to_string(counts.completed) + of_all +
+           " completed";
   }
   if (!spec.has_replicated_job() && !spec.has_global_job()) return "";
   const std::uint64_t wanted =

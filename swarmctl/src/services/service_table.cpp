@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "constraint/completion.h"
 #include "services/service_summary.h"
 #include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
@@ -30,6 +31,26 @@ std::string PortsOf(const pb::Service& service) {
   return Join(out, ", ");
 }
 
+// Managers count completed tasks only for jobs.
+Status CountCompletedSlots(Client& client, const pb::ListServicesResponse& found,
+                           std::map<std::string, TaskCounts>* counts) {
+  pb::ListTasksRequest::Filters lacking;
+  for (const pb::Service& service : found.services()) {
+    if ((*counts)[service.id()].running < service.spec().replicated().replicas() &&
+        constraint::MayComplete(service.spec().annotations())) {
+      lacking.add_service_ids(service.id());
+    }
+  }
+  if (lacking.service_ids().empty()) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, lacking));
+  std::map<std::string, std::vector<pb::Task>> by_service;
+  for (pb::Task& task : tasks) by_service[task.service_id()].emplace_back().Swap(&task);
+  for (const pb::Service& service : found.services()) {
+    (*counts)[service.id()].completed += CompletedSlots(service, by_service[service.id()]);
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) {
@@ -37,6 +58,7 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
   std::map<std::string, TaskCounts> counts;
   if (form == Form::kText || form == Form::kTemplate) {
     SWARM_ASSIGN_OR_RETURN(counts, CountTasks(run.client, found.services()));
+    SWARM_RETURN_IF_ERROR(CountCompletedSlots(run.client, found, &counts));
   }
   const bool any_ports = std::ranges::any_of(
       found.services(), [](const pb::Service& s) { return !s.endpoint().ports().empty(); });

@@ -34,14 +34,19 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan) {
   if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
     SWARM_RETURN_IF_ERROR(ValidateServices(run.client, plan));
   }
+  // The manager's refusals come first, because no other node would help with them.
+  const bool obstructed = plan->errors.empty() && !run.flags.Bool("no-validate");
+  if (obstructed) plan->errors = plan->obstacles;
   const std::size_t count = plan->errors.size();
   if (count == 0) return Status::Ok();
   for (std::size_t i = 0; i < std::min(count, kMostErrors); ++i) {
     run.Complain({Code::kInvalidArgument, Escaped(plan->errors[i])});
   }
   return {Code::kInvalidArgument,
-          absl::StrCat("stack ", Escaped(stack), " was not changed",
-                       count > kMostErrors ? absl::StrCat("; there are ", count, " errors") : "")};
+          absl::StrCat(
+              "stack ", Escaped(stack), " was not changed",
+              count > kMostErrors ? absl::StrCat("; there are ", count, " errors") : "",
+              obstructed ? "; to deploy it for nodes that come later, add --no-validate" : "")};
 }
 
 }  // namespace
@@ -51,7 +56,7 @@ std::vector<FlagSpec> DeployFlags() {
       {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"},
       {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
       {"no-validate", 0, FlagKind::kBool, "",
-       "Do not have the manager check all services before the first one is written"},
+       "Do not check first that the manager accepts each service and a node can run it"},
       {"detach", 'd', FlagKind::kBool, "", "As for Docker's client: --detach=false is --wait",
        "Waiting"}};
   for (FlagSpec& flag : StackImageFlags()) out.push_back(std::move(flag));
@@ -76,6 +81,9 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   Plan plan = MakePlan(stack, state, prune, run.now);
   plan.errors.insert(plan.errors.begin(), mounts.errors.begin(), mounts.errors.end());
   for (const std::string& warning : plan.warnings) run.Warn(warning);
+  if (run.flags.Bool("no-validate")) {
+    for (const std::string& obstacle : plan.obstacles) run.Warn(obstacle);
+  }
   SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
   if (run.flags.Bool("dry-run")) {

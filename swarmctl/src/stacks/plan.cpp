@@ -13,12 +13,16 @@
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
+#include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
 #include "stacks/shared_volumes.h"
 #include "wait/convergence.h"
 
 namespace swarm::ctl {
 namespace {
+
+// PlacementWarnings begins with the same words.
+constexpr const char* kRunsNowhere = "no node can run it yet; ";
 
 std::string ModeName(const pb::ServiceSpec& spec) {
   if (spec.has_replicated_job()) return "replicated-job";
@@ -88,15 +92,43 @@ class Planner {
       const auto found = stored.find(ToLower(name));
       if (found != stored.end()) {
         network_ids_[name] = found->second->id();
-        if (!network.external) CompareNetwork(where, *found->second, network.spec);
+        if (!network.external)
+          CompareNetwork(where, *found->second, ForCluster(where, network.spec));
       } else if (network.external) {
         Refuse(where, "network " + name + " is external and does not exist; create it first");
       }
     }
     for (const auto& [key, network] : stack_.networks) {
       if (network.external || network_ids_.contains(network.spec.annotations().name())) continue;
-      AddNetwork(absl::StrCat(network.place, ": networks.", key), network.spec);
+      const std::string where = absl::StrCat(network.place, ": networks.", key);
+      AddNetwork(where, ForCluster(where, network.spec));
     }
+  }
+
+  // Under Compose a bridge connects all its services. Across nodes, that takes an overlay.
+  pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec) {
+    if (spec.driver_config().name() != "bridge") return spec;
+    const auto lacks_overlay = [](const pb::Node& node) {
+      return node.has_description() && !constraint::HasPlugin(node, "Network", "overlay");
+    };
+    if (!stack_.follows_compose ||
+        (!facts_.nodes.empty() && std::ranges::all_of(facts_.nodes, lacks_overlay))) {
+      Warn(where,
+           "the driver bridge connects only the containers of one Docker Engine, and none of the "
+           "executor oci; use overlay");
+      return spec;
+    }
+    spec.mutable_driver_config()->set_name("overlay");
+    auto& options = *spec.mutable_driver_config()->mutable_options();
+    std::set<std::string> dropped;
+    for (const auto& option : options) {
+      if (option.first.starts_with("com.docker.network.bridge.")) dropped.insert(option.first);
+    }
+    for (const std::string& name : dropped) {
+      options.erase(name);
+      Warn(where, name + " has no effect, because the network is an overlay in a cluster");
+    }
+    return spec;
   }
 
   void AddNetwork(const std::string& where, const pb::NetworkSpec& spec) {
@@ -183,7 +215,7 @@ class Planner {
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(&step);
       ChooseAction(&step);
-      WarnOfService(step);
+      WarnOfService(step, ReportObstacle(service, step));
     }
     for (const auto& [name, service] : stored) {
       if (StackOf(*service) == stack_.name) plan_.orphans.push_back(service);
@@ -246,10 +278,25 @@ class Planner {
     Warn(step->where, change + ", so the service is removed and created again");
   }
 
-  void WarnOfService(const ServiceStep& step) {
+  // Returns whether there is one.
+  bool ReportObstacle(const convert::StackService& service, const ServiceStep& step) {
+    const auto obstacle = FindObstacle(step.spec, facts_);
+    if (!obstacle) return false;
+    const auto place = service.key_places.find(obstacle->key);
+    const bool has_no_tasks = step.spec.has_replicated() && step.spec.replicated().replicas() == 0;
+    // A service that is stored already must not hold up changes of the others.
+    const bool refused = stack_.follows_compose && obstacle->certain && !has_no_tasks &&
+                         step.action != Action::kNone;
+    std::vector<std::string>& list = refused ? plan_.obstacles : plan_.warnings;
+    list.push_back(absl::StrCat(place == service.key_places.end() ? service.place : place->second,
+                                ": service ", step.name(), ": ", kRunsNowhere, obstacle->text));
+    return true;
+  }
+
+  void WarnOfService(const ServiceStep& step, bool has_obstacle) {
     const pb::ServiceSpec* before = step.stored == nullptr ? nullptr : &step.stored->spec();
     for (const std::string& text : services::PlacementWarnings(step.spec, before, facts_)) {
-      Warn("service " + step.name(), text);
+      if (!has_obstacle || !text.starts_with(kRunsNowhere)) Warn("service " + step.name(), text);
     }
     if (const std::string text = services::WarningAbout(step.spec); !text.empty()) {
       Warn(step.where, text);

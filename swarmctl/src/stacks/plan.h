@@ -80,6 +80,8 @@ struct Plan {
   bool prune = false;  // whether they are removed
   std::vector<std::string> warnings;
   std::vector<std::string> errors;  // a plan that has some must not be applied
+  // Why no node would run a service. These are errors unless the user says that a node will come.
+  std::vector<std::string> obstacles;
 };
 
 // The result points into `state`. `now` dates new versions of secrets and configs.

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "cli/command.h"
 #include "compose/project.h"
+#include "constraint/defaults.h"
 #include "convert/stack.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -66,9 +67,18 @@ compose::Sources SourcesOf(Invocation& run) {
 // The readers' errors have one line, so a line end in them is from a file.
 Status InOneLine(const Status& error) { return {error.code(), Escaped(error.message())}; }
 
+Result<bool> ClusterFollowsCompose(Client& client) {
+  const auto found =
+      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+  if (IsUnanswered(found.status())) return found.status();
+  return found.ok() && !found->clusters().empty() &&
+         constraint::FollowsCompose(constraint::DefaultsOf(&found->clusters(0)));
+}
+
 // Reads the files and prints their warnings. `fallback` is the name if not even the folder gives
-// one.
-Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, compose::Project* project) {
+// one. `for_cluster` asks the cluster what the keys mean there.
+Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, bool for_cluster,
+                                 compose::Project* project) {
   const compose::Sources sources = SourcesOf(run);
   auto read = compose::ReadProject(sources);
   if (read.status().code() == Code::kNotFound) {
@@ -77,8 +87,11 @@ Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, compose:
   if (!read.ok()) return InOneLine(read.status());
   *project = std::move(*read);
   if (project->name.empty()) project->name = fallback;
-  auto stack = convert::ToStack(*project, sources);
+  const Result<bool> follows =
+      for_cluster ? ClusterFollowsCompose(run.client) : Result<bool>(false);
+  auto stack = convert::ToStack(*project, sources, follows.ok() && *follows);
   if (!stack.ok()) return InOneLine(stack.status());
+  SWARM_RETURN_IF_ERROR(follows.status());
   for (const std::string& warning : stack->warnings) run.Warn(warning);
   return stack;
 }
@@ -87,7 +100,7 @@ Status Config(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("config"));
   compose::Project project;
   // The name does not matter for whether it can be deployed.
-  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", &project).status());
+  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", false, &project).status());
   run.out += compose::ToYaml(project.root);
   return Status::Ok();
 }
@@ -95,7 +108,7 @@ Status Config(Invocation& run) {
 Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
   compose::Project project;
-  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", &project));
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", true, &project));
   if (project.name_from_folder) {
     run.err += Escaped("The stack is named " + stack.name + ", after its folder") + "\n";
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/completion.h"
 #include "output/words.h"
 #include "tasks/task_reason.h"
 
@@ -71,6 +72,17 @@ bool HoldsSlot(const Observation& seen, const pb::Task& task) {
   return task.desired_state() <= pb::RUNNING && !seen.down_nodes.contains(task.node_id());
 }
 
+// Whether the slot of a service that is no job has done its work. The newest task comes first.
+bool HasCompleted(const Observation& seen, const std::vector<const pb::Task*>& tasks) {
+  const pb::Task& newest = *tasks.front();
+  const auto lives = [&seen](const pb::Task* task) {
+    return !Ended(*task) && HoldsSlot(seen, *task);
+  };
+  return newest.status().state() == pb::COMPLETE && newest.desired_state() <= pb::SHUTDOWN &&
+         constraint::MayComplete(seen.service.spec().annotations()) &&
+         seen.up_to_date.contains(newest.id()) && std::ranges::none_of(tasks, lives);
+}
+
 }  // namespace
 
 Progress Judge::Assess(const Observation& seen) {
@@ -100,10 +112,15 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
   const bool job = IsJob(spec);
   std::uint64_t active = 0;
   std::uint64_t given_up = 0;
+  std::uint64_t completed = 0;
   std::string dead;
   Troubles troubles;
   Troubles activities;
   for (const auto& [name, tasks] : slots) {
+    if (!job && HasCompleted(seen, tasks)) {
+      ++completed;
+      continue;
+    }
     CountSlot(seen, tasks, job, out);
     const bool alive = std::any_of(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
       return job ? RunsToCompletion(seen, *t) : HoldsSlot(seen, *t);
@@ -126,6 +143,9 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
       troubles.Add(name, ReasonOf(*tasks[1]));
     }
   }
+  if (completed > 0) out->word = active == 0 ? "completed" : "running or completed";
+  active += completed;
+  out->done += completed;
   out->troubles = troubles.Texts();
   out->activities = activities.Texts();
   // Of a job on each node, those that were given up are still missing.

@@ -72,8 +72,6 @@ TEST_F(ConvertTest, ANetworkModeIsAppliedOrRefused) {
   ASSERT_EQ(stack.networks.size(), 1U);
   EXPECT_TRUE(stack.networks.begin()->second.external);
   EXPECT_EQ(Spec("network_mode: bridge").task().networks(0).target(), "bridge");
-  EXPECT_THAT(ErrorOf(Web("network_mode: none")), HasSubstr("internal: true"));
-  EXPECT_THAT(ErrorOf(Web("network_mode: 'service:vpn'")), HasSubstr("cannot share"));
   EXPECT_THAT(ErrorOf(Web("network_mode: host, networks: [default]")),
               HasSubstr("cannot be combined"));
 }

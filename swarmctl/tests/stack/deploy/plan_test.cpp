@@ -33,7 +33,7 @@ class PlanTest : public testing::Test {
       return Status(Code::kNotFound, "no such file");
     };
     const auto project = compose::ReadProject(sources);
-    const auto stack = project.ok() ? convert::ToStack(*project, sources)
+    const auto stack = project.ok() ? convert::ToStack(*project, sources, follows_compose_)
                                     : Result<convert::Stack>(project.status());
     EXPECT_TRUE(stack.ok()) << stack.status();
     return stack.ok() ? MakePlan(*stack, state_, prune, WallTime()) : Plan();
@@ -79,8 +79,83 @@ class PlanTest : public testing::Test {
     return Web("configs: [c]") + "configs: {c: {content: " + content + "}}";
   }
 
+  pb::Node& AddOciNode() {
+    pb::Node& node = state_.facts.nodes.emplace_back();
+    pb::EngineDescription& engine = *node.mutable_description()->mutable_engine();
+    engine.set_engine_version("oci");
+    (*engine.mutable_labels())["swarm.executors"] = "oci";
+    for (const auto& [type, name] : {std::pair("Network", "overlay"), std::pair("Log", "local")}) {
+      pb::PluginDescription* plugin = engine.add_plugins();
+      plugin->set_type(type);
+      plugin->set_name(name);
+    }
+    return node;
+  }
+
+  bool follows_compose_ = false;
   ClusterState state_;
 };
+
+TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
+  const std::string file = Web("") + "networks: {default: {driver: bridge}}";
+  follows_compose_ = true;
+  EXPECT_EQ(PlanFor(file).networks.at(0).spec.driver_config().name(), "overlay");
+  follows_compose_ = false;
+  EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("use overlay")));
+  Store(file);
+  follows_compose_ = true;
+  EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("stays as it is")));
+  EXPECT_FALSE(PlanFor(file).services.at(0).replaces_tasks);
+}
+
+TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
+  AddOciNode();
+  const std::pair<const char*, const char*> cases[] = {
+      {"logging: {driver: gelf}", "log driver gelf"},
+      {"volumes: ['v:/v']\nvolumes: {v: {driver: ebs}}", "volume driver ebs"},
+      {"volumes: ['v:/v']\nvolumes: {v: {driver_opts: {size: 1g}}}", "driver_opts of volume s_v"},
+      {"networks: [n]\nnetworks: {n: {driver: macvlan}}", "network driver macvlan"},
+      {"platform: linux/s390x", "linux/s390x"},
+      {"deploy: {placement: {constraints: [node.labels.a==b]}}", "node.labels.a==b"},
+      {"deploy: {resources: {reservations: {memory: 1g}}}", "1024 MiB"},
+      {"deploy: {labels: {swarm.executor: docker}}", "executor docker"},
+      {"gpus: all", "GPUs"},
+      {"privileged: true", "\"privileged\" to `allow`"},
+      {"devices: [/dev/fuse]", "device:/dev/fuse"},
+      {"security_opt: ['label:type:x']", "SELinux"},
+      {"working_dir: app", "absolute"},
+      {"stop_signal: SIGNONE", "not a signal"},
+      {"cap_add: [FLY]", "CAP_FLY"},
+      {"sysctls: {vm.max_map_count: 1}", "vm.max_map_count"}};
+  for (const auto& [keys, reason] : cases) {
+    const std::string file = std::string("services:\n web:\n  image: i\n  ") + keys;
+    const auto named = ElementsAre(AllOf(HasSubstr("/c.yaml:4:"), HasSubstr(reason)));
+    follows_compose_ = false;
+    EXPECT_THAT(PlanFor(file).warnings, named);
+    EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
+    follows_compose_ = true;
+    EXPECT_THAT(PlanFor(file).obstacles, named);
+  }
+}
+
+TEST_F(PlanTest, WhatMayStillRunIsNotRefused) {
+  follows_compose_ = true;
+  AddOciNode();
+  const std::string placed = "placement: {constraints: [node.hostname==far]}}";
+  const std::string file = Web("deploy: {" + placed);
+  EXPECT_THAT(PlanFor(Web("deploy: {mode: global, " + placed)).obstacles, IsEmpty());
+  EXPECT_THAT(PlanFor(Web("deploy: {replicas: 0, " + placed)).obstacles, IsEmpty());
+  pb::Node& far = AddOciNode();
+  far.mutable_description()->set_hostname("far");
+  far.mutable_spec()->set_availability(pb::NodeSpec::DRAIN);
+  EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
+  far.clear_description();
+  EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
+  state_.facts.nodes.pop_back();
+  EXPECT_THAT(PlanFor(file).obstacles, Not(IsEmpty()));
+  Store(file);
+  EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
+}
 
 TEST_F(PlanTest, ANewStackIsCreatedOnce) {
   const std::string file = Web("") + "configs: {unused: {content: x}}";

@@ -161,11 +161,11 @@ TEST_F(ReaderTest, EveryKeyRefusesAWrongShape) {
 }
 
 TEST_F(ReaderTest, AKeyWithoutEffectIsReportedOnce) {
-  Web({"links: [a], x-own: 1, ports: [{target: 1-3, app_protocol: h}], expose: [80]"});
+  Web({"pid: 'host', x-own: 1, ports: [{target: 1-3, app_protocol: h}], expose: [80]"});
   EXPECT_THAT(
       project_.warnings,
-      ElementsAre(HasSubstr("/p/1.yaml:2:1: services.web.links has no effect in a swarm: services"),
-                  "/p/1.yaml:2:45: services.web.ports.app_protocol has no effect in a swarm"));
+      ElementsAre(HasSubstr("/p/1.yaml:2:1: services.web.pid has no effect in a swarm: each task"),
+                  "/p/1.yaml:2:46: services.web.ports.app_protocol has no effect in a swarm"));
 }
 
 // The manual names all keys that do not apply, and those of a service that do.

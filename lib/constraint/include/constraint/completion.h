@@ -1,0 +1,17 @@
+// Services that are no jobs, and whose tasks are done all the same when they end with 0.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include "swarmkit/v1/types.pb.h"
+
+namespace swarm::constraint {
+
+// Unlike a restart policy, a label can be added and removed without replacing the running tasks.
+inline constexpr const char* kMayCompleteLabel = "swarm.may-complete";
+
+inline bool MayComplete(const ::docker::swarmkit::v1::Annotations& service) {
+  const auto label = service.labels().find(kMayCompleteLabel);
+  return label != service.labels().end() && label->second == "true";
+}
+
+}  // namespace swarm::constraint

@@ -1,0 +1,106 @@
+// The keys `container_name` and `links`, which become aliases of services.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "convert/conversion.h"
+#include "output/words.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+// The keys of the services that have a name, by network and name in lower case.
+using NameOwners = std::map<std::pair<std::string, std::string>, std::set<std::string>>;
+
+void AddAlias(const std::string& name, pb::NetworkAttachmentConfig* use) {
+  if (std::ranges::count(use->aliases(), name) == 0) use->add_aliases(name);
+}
+
+void AddContainerName(Conversion& all, ServiceDraft& service) {
+  const Fields name = service.fields["container_name"];
+  if (name.text().empty()) return;
+  bool added = false;
+  for (auto& use : *service.task().mutable_networks()) {
+    if (!TakesAliases(use.target())) continue;
+    AddAlias(name.text(), &use);
+    added = true;
+  }
+  if (added) return;
+  all.Warn(name, service.Path("container_name") +
+                     " has no effect, because the service is on no network that has names");
+}
+
+// `link` is "SERVICE" or "SERVICE:NAME".
+Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Drafts& drafts,
+               NameOwners& owners) {
+  const std::size_t colon = link.text().find(':');
+  const std::string key = link.text().substr(0, colon);
+  const std::string name = link.text().substr(colon + 1);
+  const std::string path = service.Path("links");
+  if (key.empty() || name.empty() || name.find(':') != std::string::npos) {
+    return link.Error(absl::StrCat(path, ": write SERVICE or SERVICE:NAME, not ", link.text()));
+  }
+  const auto linked = drafts.find(key);
+  if (linked == drafts.end()) {
+    return link.Error(absl::StrCat(path, ": service ", key,
+                                   " is not in the stack; define it, or turn its profile on"));
+  }
+  if (key != service.key) service.out.needs.try_emplace(key, Need{link.place()});
+  bool added = false;
+  for (auto& use : *linked->second.task().mutable_networks()) {
+    if (!owners[{use.target(), ToLower(service.key)}].contains(service.key)) continue;
+    // Under Compose only the linking container knows the name. Here the whole network does.
+    std::set<std::string>& named = owners[{use.target(), ToLower(name)}];
+    if (!named.empty() && !named.contains(key)) {
+      return link.Error(absl::StrCat(path, ": ", name, " already names the service ",
+                                     *named.begin(), " on network ", use.target(),
+                                     "; choose another name, or separate networks"));
+    }
+    if (named.insert(key).second) use.add_aliases(name);
+    added = true;
+  }
+  if (!added) {
+    all.Warn(link, absl::StrCat(path, ": ", name, " is not found, because the two services share ",
+                                "no network that has names; add one under networks"));
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status ConvertAliases(Conversion& all, Drafts& drafts) {
+  // A new alias would replace the tasks that an earlier release has deployed.
+  if (!all.stack.follows_compose) {
+    for (const auto& [key, service] : drafts) {
+      for (const config::Entry& entry : service.fields.entries()) {
+        if (entry.key != "container_name" && entry.key != "links") continue;
+        all.stack.warnings.push_back(
+            absl::StrCat(entry.place.ToString(), ": ", service.Path(entry.key),
+                         " has no effect in a swarm with defaults before version 3; there, use a "
+                         "network alias"));
+      }
+    }
+    return Status::Ok();
+  }
+  NameOwners owners;
+  for (auto& [key, service] : drafts) {
+    AddContainerName(all, service);
+    for (const auto& use : service.task().networks()) {
+      for (const std::string& name : use.aliases()) {
+        owners[{use.target(), ToLower(name)}].insert(key);
+      }
+    }
+  }
+  for (auto& [key, service] : drafts) {
+    for (const config::Node& link : service.fields["links"].items()) {
+      SWARM_RETURN_IF_ERROR(AddLink(all, Fields(link), service, drafts, owners));
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl::convert

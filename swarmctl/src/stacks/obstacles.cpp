@@ -1,0 +1,243 @@
+#include "stacks/obstacles.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <utility>
+
+#include "constraint/availability.h"
+#include "constraint/constraint.h"
+#include "constraint/needs.h"
+#include "constraint/nodes.h"
+#include "constraint/platforms.h"
+#include "output/words.h"
+#include "privileges/labels.h"
+#include "supervisor/setup.h"
+
+namespace swarm::ctl {
+namespace {
+
+using Finding = std::optional<Obstacle>;
+
+// A service on one node.
+struct Trial {
+  const pb::ServiceSpec& spec;
+  const services::ClusterFacts& cluster;
+  const pb::Node& node;
+  const constraint::ExecutorNeed& executor;
+
+  const pb::ContainerSpec& container() const { return spec.task().container(); }
+  const pb::EngineDescription& engine() const { return node.description().engine(); }
+  bool UsesOci() const {
+    return (executor.name().empty() ? engine().engine_version() : executor.name()) == "oci";
+  }
+  bool IsGlobal() const { return spec.has_global() || spec.has_global_job(); }
+  std::string DriverOf(const pb::NetworkAttachmentConfig& use) const {
+    const auto found = cluster.network_drivers.find(use.target());
+    return found == cluster.network_drivers.end() ? "" : found->second;
+  }
+};
+
+Obstacle Lacking(const char* key, const std::string& what, bool certain = true) {
+  return {key, "missing: " + what, certain};
+}
+
+Obstacle BeyondOci(const char* key, const std::string& what) {
+  return {key, "the executor oci does not support " + what +
+                   " (remove that, or use a node with the executor docker)"};
+}
+
+Finding TryConstraints(const Trial& trial) {
+  const auto& texts = trial.spec.task().placement().constraints();
+  const auto constraints = constraint::Parse(texts);
+  if (!constraints.ok() || constraint::Match(*constraints, trial.node)) return {};
+  return Lacking("deploy.placement",
+                 "a node with " + Join(texts, " and ") +
+                     " (change the constraints, or set a label with `swarmctl node update NODE "
+                     "--label-add KEY=VALUE`)",
+                 !trial.IsGlobal());
+}
+
+Finding TryPlatform(const Trial& trial) {
+  const pb::Placement& placement = trial.spec.task().placement();
+  if (placement.platforms().empty() || constraint::HasPlatform(placement, trial.node)) return {};
+  const pb::Platform& first = placement.platforms(0);
+  const pb::Platform& own = trial.node.description().platform();
+  return Lacking("platform",
+                 absl::StrCat("a node with the platform ", first.os(), "/", first.architecture(),
+                              " (use an image for ", own.os(), "/", own.architecture(), ")"),
+                 !trial.IsGlobal());
+}
+
+Finding TryExecutor(const Trial& trial) {
+  const std::string advice = trial.executor.Advice(trial.executor.LackOn(trial.node));
+  if (advice.empty()) return {};
+  return Lacking(trial.executor.name().empty() ? "image" : "deploy.labels", advice);
+}
+
+Finding TryReservations(const Trial& trial) {
+  const pb::Resources& wanted = trial.spec.task().resources().reservations();
+  const pb::Resources& all = trial.node.description().resources();
+  const auto lacking = [](const std::string& what) {
+    return Lacking("deploy.resources", "a node with " + what + " (reserve less)");
+  };
+  if (wanted.nano_cpus() > all.nano_cpus()) {
+    return lacking(absl::StrCat(static_cast<double>(wanted.nano_cpus()) / 1e9, " CPUs"));
+  }
+  if (wanted.memory_bytes() > all.memory_bytes()) {
+    return lacking(absl::StrCat(wanted.memory_bytes() >> 20, " MiB of memory"));
+  }
+  for (const pb::GenericResource& resource : wanted.generic()) {
+    const auto& need = resource.discrete_resource_spec();
+    std::int64_t left = need.value();
+    for (const pb::GenericResource& own : all.generic()) {
+      if (left <= 0) break;
+      if (own.named_resource_spec().kind() == need.kind()) --left;
+      if (own.discrete_resource_spec().kind() == need.kind()) {
+        left -= std::max<std::int64_t>(own.discrete_resource_spec().value(), 0);
+      }
+    }
+    if (left > 0) return lacking(absl::StrCat(need.value(), " of the resource ", need.kind()));
+  }
+  return {};
+}
+
+Finding TryDrivers(const Trial& trial) {
+  if (!trial.node.description().has_engine()) return {};
+  Finding out;
+  const auto need = [&](const char* key, const char* type, const std::string& name) {
+    if (out || name.empty() || constraint::HasPlugin(trial.node, type, name)) return;
+    out = Lacking(key, constraint::PluginAdvice(type, name));
+  };
+  if (constraint::UsesIngress(trial.spec.endpoint())) need("ports", "Network", "overlay");
+  for (const auto& use : trial.spec.task().networks()) {
+    need("networks", "Network", trial.DriverOf(use));
+  }
+  for (const pb::Mount& mount : trial.container().mounts()) {
+    const std::string& driver = mount.volume_options().driver_config().name();
+    if (mount.type() == pb::Mount::VOLUME && driver != "local") need("volumes", "Volume", driver);
+  }
+  // Old engines do not list their log drivers.
+  const std::string& log = trial.spec.task().log_driver().name();
+  const auto is_log = [](const auto& plugin) { return plugin.type() == "Log"; };
+  if (log != "none" && std::ranges::any_of(trial.engine().plugins(), is_log)) {
+    need("logging", "Log", log);
+  }
+  return out;
+}
+
+Finding TryOciPrivileges(const Trial& trial) {
+  const auto asked = privileges::ReadLabels(trial.spec);
+  if (!trial.UsesOci() || !asked.ok()) return {};
+  if (asked->gpus) return BeyondOci("gpus", "NVIDIA's GPUs");
+  const auto& selinux = trial.container().privileges().selinux_context();
+  if (!absl::StrCat(selinux.user(), selinux.role(), selinux.type(), selinux.level()).empty()) {
+    return BeyondOci("security_opt", "SELinux labels");
+  }
+  // A node describes only its default executor.
+  if (trial.engine().engine_version() != "oci") return {};
+  const auto lacking = [](const char* key, const std::string& permission) {
+    return Lacking(key, "a node that allows it (add \"" + permission +
+                            "\" to `allow` of the executor in the node's YAML file)");
+  };
+  const auto& labels = trial.engine().labels();
+  if (labels.contains("swarm.allow.privileged")) return {};
+  if (asked->privileged) return lacking("privileged", "privileged");
+  if (asked->devices.empty() || labels.contains("swarm.allow.device")) return {};
+  return lacking("devices", "device:" + asked->devices.front().on_host);
+}
+
+Finding TryOciMounts(const Trial& trial) {
+  if (!trial.UsesOci()) return {};
+  for (const pb::Mount& mount : trial.container().mounts()) {
+    if (mount.type() == pb::Mount::NPIPE) return BeyondOci("volumes", "named pipes");
+    const auto& options = mount.volume_options().driver_config().options();
+    if (mount.type() != pb::Mount::VOLUME || options.empty()) continue;
+    if (!options.contains("device") ||
+        options.size() != 1 + options.count("type") + options.count("o")) {
+      return Obstacle{"volumes", "the driver_opts of volume " + mount.source() +
+                                     " must be type, device and optionally o"};
+    }
+  }
+  return {};
+}
+
+Finding TryOciProcess(const Trial& trial) {
+  if (!trial.UsesOci()) return {};
+  const pb::ContainerSpec& container = trial.container();
+  if (container.isolation() == pb::ContainerSpec::ISOLATION_HYPERV) {
+    return BeyondOci("isolation", "hyperv");
+  }
+  // A template is expanded on the node.
+  const std::string& dir = container.dir();
+  if (!dir.empty() && !dir.starts_with('/') && !dir.starts_with("{{")) {
+    return Obstacle{"working_dir", "the working directory must be an absolute path"};
+  }
+  if (!container.stop_signal().empty()) {
+    const auto parsed = supervisor::ParseSignal(container.stop_signal());
+    if (!parsed.ok()) return Obstacle{"stop_signal", parsed.status().message()};
+  }
+  for (const auto& [key, names] : {std::pair("cap_add", &container.capability_add()),
+                                   std::pair("cap_drop", &container.capability_drop())}) {
+    const auto parsed = supervisor::ParseCapabilities({names->begin(), names->end()});
+    if (!parsed.ok()) return Obstacle{key, parsed.status().message()};
+  }
+  return {};
+}
+
+Finding TryOciNamespaces(const Trial& trial) {
+  if (!trial.UsesOci()) return {};
+  const auto is_on = [&trial](const char* driver) {
+    return std::ranges::any_of(trial.spec.task().networks(),
+                               [&](const auto& use) { return trial.DriverOf(use) == driver; });
+  };
+  const bool host = is_on("host");
+  if (host && (is_on("overlay") || constraint::UsesIngress(trial.spec.endpoint()))) {
+    return Obstacle{"networks",
+                    "the network host excludes other networks and ports in mode ingress"};
+  }
+  for (const auto& entry : trial.container().sysctls()) {
+    const auto begins = [&entry](const char* prefix) { return entry.first.starts_with(prefix); };
+    constexpr std::array kOfContainer = {"fs.mqueue.", "kernel.domainname", "kernel.msg",
+                                         "kernel.sem", "kernel.shm"};
+    if (begins("net.") ? !host : std::ranges::any_of(kOfContainer, begins)) continue;
+    return Obstacle{"sysctls",
+                    entry.first + " would change the whole machine (set it on the nodes)"};
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
+                                     const services::ClusterFacts& cluster) {
+  constexpr std::array kSteps = {TryConstraints,  TryPlatform,   TryExecutor,
+                                 TryReservations, TryDrivers,    TryOciPrivileges,
+                                 TryOciMounts,    TryOciProcess, TryOciNamespaces};
+  const constraint::ExecutorNeed executor(spec.task(), &spec.annotations(),
+                                          cluster.requires_images);
+  Finding nearest;
+  std::size_t furthest = 0;
+  bool all_known = true;
+  for (const pb::Node& node : cluster.nodes) {
+    const Trial trial{spec, cluster, node, executor};
+    // An executor that has never answered has listed nothing.
+    if (!node.has_description() || constraint::HasOutage(node.description())) {
+      all_known = false;
+      continue;
+    }
+    Finding found;
+    std::size_t step = 0;
+    while (!found && step < kSteps.size()) found = kSteps.at(step++)(trial);
+    if (!found) return {};
+    if (step <= furthest) continue;
+    furthest = step;
+    nearest = std::move(found);
+  }
+  if (nearest && !all_known) nearest->certain = false;
+  return nearest;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,71 @@
+// Keys that mean something else to Compose than to Docker Swarm.
+#include "constraint/completion.h"
+#include "convert_test.h"
+
+namespace swarm::ctl::convert {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+TEST_F(ConvertTest, ContainerNamesAndLinksAreAliasesFromVersion3On) {
+  const std::string file =
+      Web("links: [db, 'db:sql']",
+          "  db: {image: x, container_name: shop-db, networks: [default, z]}\nnetworks: {z: {}}");
+  EXPECT_THAT(Convert(file).services.at(1).second.spec.task().networks(0).aliases(),
+              ElementsAre("db"));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("container_name has no effect"),
+                                     HasSubstr("links has no effect")));
+  follows_compose_ = true;
+  const pb::TaskSpec first = Convert(file).services.at(0).second.spec.task();
+  EXPECT_THAT(first.networks(0).aliases(), ElementsAre("db", "shop-db", "sql"));
+  EXPECT_THAT(first.networks(1).aliases(), ElementsAre("db", "shop-db"));
+  EXPECT_THAT(warnings_, IsEmpty());
+}
+
+TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
+  follows_compose_ = true;
+  EXPECT_THAT(ErrorOf(Web("links: [db]")), HasSubstr("db is not in the stack"));
+  EXPECT_THAT(ErrorOf(Web("links: ['web:']")), HasSubstr("write SERVICE or"));
+  EXPECT_THAT(ErrorOf(Web("links: ['a:B']", "  a: {image: x}\n  b: {image: x}")),
+              HasSubstr("B already names the service b"));
+  Convert(Web("links: [a]", "  a: {image: x, network_mode: host}"));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("share no network")));
+}
+
+TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
+  const pb::ServiceSpec earlier = Spec("");
+  EXPECT_FALSE(constraint::MayComplete(earlier.annotations()));
+  follows_compose_ = true;
+  EXPECT_EQ(Spec("").task().DebugString(), earlier.task().DebugString()) << "no task is replaced";
+  for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
+    EXPECT_TRUE(constraint::MayComplete(Spec(keys).annotations())) << keys;
+  }
+  for (const char* keys : {"restart: unless-stopped", "deploy: {replicas: 1}"}) {
+    EXPECT_FALSE(constraint::MayComplete(Spec(keys).annotations())) << keys;
+  }
+}
+
+TEST_F(ConvertTest, NetworkModesThatNameNoNetwork) {
+  const pb::ServiceSpec none = Spec("network_mode: none, ports: [80]");
+  EXPECT_EQ(none.task().container().labels().at("swarm.network-mode"), "none");
+  EXPECT_EQ(none.task().networks_size() + none.endpoint().ports_size(), 0);
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("ports has no effect")));
+  for (const char* keys : {"network_mode: 'service:vpn'", "network_mode: 'container:vpn'"}) {
+    follows_compose_ = false;
+    EXPECT_EQ(Spec(keys).task().networks(0).target(), "s_default");
+    EXPECT_THAT(warnings_, ElementsAre(HasSubstr("cannot share")));
+    follows_compose_ = true;
+    EXPECT_THAT(ErrorOf(Web(keys)), HasSubstr("cannot share"));
+  }
+}
+
+TEST_F(ConvertTest, ADotInANetworksNameBecomesAHyphen) {
+  EXPECT_EQ(Spec("networks: [a.b]", "networks: {a.b: }").task().networks(0).target(), "s_a-b");
+  EXPECT_THAT(ErrorOf(Web("networks: [a.b, a-b]", "networks: {a.b: {}, a-b: {}}")),
+              HasSubstr("would both be named s_a-b"));
+}
+
+}  // namespace
+}  // namespace swarm::ctl::convert
