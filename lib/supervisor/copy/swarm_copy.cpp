@@ -5,6 +5,8 @@
 //   swarm-copy read PATH [FD]     prints a tar archive
 //   swarm-copy write FOLDER [FD]  unpacks the tar archive on standard input
 //
+// `--owner=UID:GID` before `write` replaces the owners that the archive names.
+//
 // FD is the mount namespace of a container, which the program enters first. The kernel then
 // resolves every path within the container, whatever its links say and whenever they change.
 // Without FD, the program has been started with the mounts and rights of the task.
@@ -22,6 +24,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -73,6 +76,12 @@ void Describe(const std::string& path) {
 }
 
 [[noreturn]] void Run(int argc, char** argv) {
+  std::optional<Owner> owner;
+  if (Owner named; argc > 1 && std::sscanf(argv[1], "--owner=%u:%u", &named.uid, &named.gid) == 2) {
+    owner = named;
+    --argc;
+    ++argv;
+  }
   const std::string operation = argc == 3 || argc == 4 ? argv[1] : "";
   if (operation != "stat" && operation != "read" && operation != "write") {
     Fail(Code::kInvalidArgument,
@@ -86,7 +95,7 @@ void Describe(const std::string& path) {
   const std::string path = std::string(argv[2][0] == '/' ? "" : "/") + argv[2];
   if (operation == "stat") Describe(path);
   if (operation == "read") Pack(path, own_files.get());
-  if (operation == "write") Unpack(path, container);
+  if (operation == "write") Unpack(path, container, owner);
   // Exit handlers must not run in a container: LeakSanitizer's fails without its /proc.
   _exit(0);
 }

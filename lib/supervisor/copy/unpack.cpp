@@ -71,6 +71,13 @@ void UnpackEntry(archive* input, archive_entry* entry, archive* disk, const std:
   RefuseOtherKind(entry, path);
   archive_entry_copy_pathname(entry, name.c_str());
   if (const char* original = archive_entry_hardlink(entry)) {
+    // In this format, libarchive would skip the next entries as the link's content.
+    if (archive_entry_size(entry) > 0 &&
+        archive_format(input) == ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE) {
+      Fail(Code::kInvalidArgument,
+           "the archive's hard link " + name +
+               " has a size; unpack the archive with GNU tar and pack it again");
+    }
     archive_entry_copy_hardlink(entry, BelowFolder(original).c_str());
     // With content, libarchive would open the existing file, which may have become a device.
     archive_entry_set_size(entry, 0);
@@ -90,7 +97,7 @@ void UnpackEntry(archive* input, archive_entry* entry, archive* disk, const std:
 
 }  // namespace
 
-void Unpack(const std::string& folder, bool set_owners) {
+void Unpack(const std::string& folder, bool set_owners, std::optional<Owner> owner) {
   if (chdir(folder.c_str()) != 0) Fail(errno, "write into", folder);
   archive* input = OpenInput();
   // It is given no lookup of users by name, which would load libraries.
@@ -103,6 +110,10 @@ void Unpack(const std::string& folder, bool set_owners) {
     if (result == ARCHIVE_EOF) break;
     // libarchive warns of names that are not ASCII, and leaves their bytes as they are.
     if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead(input);
+    if (owner) {
+      archive_entry_set_uid(entry, owner->uid);
+      archive_entry_set_gid(entry, owner->gid);
+    }
     UnpackEntry(input, entry, disk, folder);
   }
   CheckWritten(archive_write_close(disk), disk, folder);

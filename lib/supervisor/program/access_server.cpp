@@ -82,6 +82,9 @@ std::string StartAccess(int connection, AccessRequest request, const Plan& plan,
   Workload::Created created;
   std::string why;
   if (request.copy) {
+    if (request.user == kCopyToTaskUser && !workload.FileOwner().empty()) {
+      request.command.insert(request.command.begin(), "--owner=" + workload.FileOwner());
+    }
     why = ForkAndExecute(
         [&] { return ExecuteCopy(copy_program, request.command, streams, workload); },
         &created.pid);

@@ -145,19 +145,30 @@ void Supervisor::Reserve(const char* name) {
 }
 
 void Supervisor::Run() {
+  if (!plan_.log_shipping.empty()) shipping_.emplace(plan_.log_shipping, log_);
   while (!ended_) {
+    if (shipping_) shipping_->Advance();
     WaitForEvents();
     Reap();
     OnClock();
   }
   access_.Reset();
   if (probe_) KillProbe();
+  // swarm-logs ends with the stragglers. A container has none that could still write.
+  if (shipping_) {
+    ReadLastOutput();
+    shipping_->Finish();
+  }
   EndStragglers();
+  ReadLastOutput();
+  TellExit();
+}
+
+void Supervisor::ReadLastOutput() {
   for (Pipe* pipe : {&output_, &errors_}) {
     ReadPipe(*pipe);
     log_.End(pipe->stream);
   }
-  TellExit();
 }
 
 int Supervisor::Timeout() const {
@@ -175,8 +186,11 @@ void Supervisor::WaitForEvents() {
                           {output_.end.get(), POLLIN, 0},
                           {errors_.end.get(), POLLIN, 0},
                           {probe_ ? probe_->output.get() : -1, POLLIN, 0},
-                          {access_.get(), POLLIN, 0}};
-  if (poll(descriptors, 5, Timeout()) <= 0) return;
+                          {access_.get(), POLLIN, 0},
+                          {shipping_ ? shipping_->socket() : -1, POLLIN, 0}};
+  int timeout = Timeout();
+  if (shipping_ && shipping_->socket() < 0 && (timeout < 0 || timeout > 1000)) timeout = 1000;
+  if (poll(descriptors, 6, timeout) <= 0) return;
   if (descriptors[0].revents != 0) {
     signalfd_siginfo info{};
     while (read(children_.get(), &info, sizeof info) > 0) {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <sstream>
 #include <utility>
@@ -20,9 +21,11 @@ namespace {
 
 using task_io::Waits;
 
-// A pipe holds 1 MiB at most. What comes beyond that after a command's end is from processes that
-// it has left behind.
-constexpr std::size_t kMostBytesAfterExit = std::size_t{2} << 20;
+// A command's children, such as a `tee`, may still write after its exit. A Docker Engine waits as
+// long.
+constexpr std::chrono::seconds kOutputGrace{2};
+// A pipe holds 1 MiB at most. What comes beyond that after this time is from processes that stay.
+constexpr std::size_t kMostLateBytes = std::size_t{2} << 20;
 constexpr std::size_t kLongestCopyError = 8192;
 
 class ProcessChannel final : public task_io::Channel {
@@ -49,17 +52,24 @@ class ProcessChannel final : public task_io::Channel {
 
   std::optional<Result<StreamChunk>> Receive(Waits& waits) override {
     // The exit is looked for first: then all that the command wrote can be read at once.
-    if (!ended_) ReceiveExit();
+    if (!deadline_) ReceiveExit(waits.now);
+    const bool late = deadline_ && waits.now >= *deadline_;
     // They take turns, so that a flood on one does not starve the other.
     errors_first_ = !errors_first_;
     for (const bool errors : {errors_first_, !errors_first_}) {
-      if (after_exit_ > kMostBytesAfterExit) break;
-      if (auto chunk = ReadOutput(errors)) return *std::move(chunk);
+      if (late_bytes_ > kMostLateBytes) break;
+      if (auto chunk = ReadOutput(errors)) {
+        if (late) late_bytes_ += chunk->data.size();
+        return *std::move(chunk);
+      }
     }
-    if (ended_) return Outcome();
-    for (const int from : {connection_.get(), ends_[kOutput].get(), ends_[kErrors].get()}) {
-      waits.For(from, POLLIN);
+    if (late || (deadline_ && !ends_[kOutput] && !ends_[kErrors])) return Outcome();
+    if (deadline_) {
+      waits.For(std::chrono::ceil<std::chrono::milliseconds>(*deadline_ - waits.now));
+    } else {
+      waits.For(connection_.get(), POLLIN);
     }
+    for (const std::size_t from : {kOutput, kErrors}) waits.For(ends_[from].get(), POLLIN);
     return std::nullopt;
   }
 
@@ -89,9 +99,9 @@ class ProcessChannel final : public task_io::Channel {
   static constexpr std::size_t kOutput = 1;
   static constexpr std::size_t kErrors = 2;
 
-  void ReceiveExit() {
+  void ReceiveExit(SteadyTime now) {
     const auto message = ReceiveMessage(connection_.get(), nullptr);
-    ended_ = message || errno != EAGAIN;
+    if (message || errno != EAGAIN) deadline_ = now + kOutputGrace;
     if (message && message->starts_with(kAccessExit)) {
       exit_code_ = std::atoi(message->c_str() + kAccessExit.size());
     }
@@ -107,7 +117,6 @@ class ProcessChannel final : public task_io::Channel {
       return std::nullopt;
     }
     const std::string_view data(buffer, static_cast<std::size_t>(size));
-    if (ended_) after_exit_ += data.size();
     if (!errors || !copy_) return Data(data, errors);
     copy_error_ += data.substr(0, kLongestCopyError - copy_error_.size());
     return std::nullopt;
@@ -130,9 +139,9 @@ class ProcessChannel final : public task_io::Channel {
   const bool terminal_;
   std::vector<base::Fd> ends_;
   bool errors_first_ = true;
-  bool ended_ = false;
+  std::optional<SteadyTime> deadline_;  // for output, once the command has ended
   std::optional<int> exit_code_;
-  std::size_t after_exit_ = 0;  // bytes
+  std::size_t late_bytes_ = 0;
   std::string copy_error_;
 };
 

@@ -9,7 +9,7 @@
 namespace swarm::supervisor {
 namespace {
 
-constexpr std::string_view kMagic = "swarm-task plan 4\n";
+constexpr std::string_view kMagic = "swarm-task plan 5\n";
 constexpr std::string_view kAccessMagic = "swarm-task access 1\n";
 
 // Both archives visit the same fields, so that what one writes the other reads.
@@ -126,7 +126,7 @@ template <class Archive, IsA<PlanMount> T>
 void Fields(Archive& a, T& m) {
   All(a, m.kind, m.source, m.target, m.read_only, m.recursive, m.read_only_recursive,
       m.create_source, m.propagation, m.propagation_recursive, m.executable, m.options, m.subpath,
-      m.copy_image, m.type, m.device);
+      m.copy_image, m.type, m.device, m.default_mode);
 }
 template <class Archive, IsA<PlanFile> T>
 void Fields(Archive& a, T& f) {
@@ -140,9 +140,13 @@ template <class Archive, IsA<PlanHealth> T>
 void Fields(Archive& a, T& h) {
   All(a, h.command, h.interval, h.timeout, h.retries, h.start_period, h.start_interval);
 }
+template <class Archive, IsA<RuntimeMount> T>
+void Fields(Archive& a, T& m) {
+  All(a, m.target, m.type, m.source, m.options);
+}
 template <class Archive, IsA<PlanContainer> T>
 void Fields(Archive& a, T& c) {
-  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.probe, c.exec,
+  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.mounts, c.init,
       c.terminal);
 }
 template <class Archive, IsA<Plan> T>
@@ -150,7 +154,7 @@ void Fields(Archive& a, T& p) {
   All(a, p.command, p.environment, p.directory, p.user, p.groups, p.restrict_capabilities,
       p.capabilities, p.no_new_privileges, p.limits, p.oom_score_adjustment, p.hostname,
       p.own_network, p.read_only, p.open_stdin, p.mounts, p.files, p.control_groups, p.oom_events,
-      p.keep_output, p.output_size, p.output_files, p.notes, p.health, p.container);
+      p.keep_output, p.output_size, p.output_files, p.notes, p.log_shipping, p.health, p.container);
 }
 template <class Archive, IsA<AccessRequest> T>
 void Fields(Archive& a, T& r) {

@@ -63,7 +63,7 @@ void ProcessController::Take(TaskSetup setup) {
       Beginning{EncodePlan(setup.plan), std::move(setup.sources), std::move(setup.named_volumes),
                 std::move(setup.folders)});
   if (!setup.networked || (network_ && network_->connected())) return;
-  network_ = std::make_unique<TaskNetwork>(*core_->rules().networks, std::move(setup.networked));
+  network_ = std::make_unique<TaskNetwork>(core_->rules().networks, std::move(setup.networked));
 }
 
 std::shared_ptr<void> ProcessController::Logs(bool follow, std::int64_t tail, std::int64_t since,
@@ -332,7 +332,7 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   if (view.exit.code == 0) return result;
   std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
   if (view.exit.out_of_memory) {
-    text += ": out of memory";
+    text += ": " + task_io::OutOfMemoryReason(view.exit.code == 128 + SIGKILL && !killed_by_user_);
     const std::int64_t limit = manners_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }

@@ -148,13 +148,16 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   plan.open_stdin = container.open_stdin();
   plan.output_size = rules.output_size;
   plan.output_files = rules.output_files;
-  SWARM_RETURN_IF_ERROR(
-      SetUpOutput(task.has_log_driver() ? task.log_driver() : task.spec().log_driver(), &plan));
+  // Containers have more log drivers, so their executor sets up the output.
+  if (!rules.containers) {
+    SWARM_RETURN_IF_ERROR(
+        SetUpOutput(task.has_log_driver() ? task.log_driver() : task.spec().log_driver(), &plan));
+  }
   SWARM_RETURN_IF_ERROR(SetUpIdentity(container, rules, &plan));
   SWARM_RETURN_IF_ERROR(SetUpLimits(task, rules, &plan));
   SWARM_RETURN_IF_ERROR(SetUpMounts(task, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
-  SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan.health));
+  SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));
   out->manners.health = !plan.health.command.empty();
   out->manners.memory_limit = task.spec().resources().limits().memory_bytes();

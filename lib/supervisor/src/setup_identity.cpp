@@ -13,6 +13,7 @@
 #include "supervisor/proc_stat.h"
 #include "supervisor/setup.h"
 #include "swarm/times.h"
+#include "task_io/signals.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -21,13 +22,6 @@ struct Named {
   std::string_view name;
   int number;
 };
-
-constexpr Named kSignals[] = {
-    {"HUP", SIGHUP},   {"INT", SIGINT},     {"QUIT", SIGQUIT}, {"KILL", SIGKILL},
-    {"USR1", SIGUSR1}, {"USR2", SIGUSR2},   {"TERM", SIGTERM}, {"CONT", SIGCONT},
-    {"STOP", SIGSTOP}, {"WINCH", SIGWINCH}, {"ALRM", SIGALRM}, {"PIPE", SIGPIPE},
-    {"ABRT", SIGABRT}, {"TSTP", SIGTSTP},   {"PWR", SIGPWR},   {"TTIN", SIGTTIN},
-    {"TTOU", SIGTTOU}, {"URG", SIGURG},     {"IO", SIGIO},     {"VTALRM", SIGVTALRM}};
 
 constexpr Named kUlimits[] = {
     {"as", RLIMIT_AS},           {"core", RLIMIT_CORE},         {"cpu", RLIMIT_CPU},
@@ -146,22 +140,7 @@ Permissions OwnPermissions() {
 }
 
 Result<int> ParseSignal(std::string_view text) {
-  std::string name = base::ToUpper(text);
-  if (name.starts_with("SIG")) name.erase(0, 3);
-  for (const Named& known : kSignals) {
-    if (known.name == name) return known.number;
-  }
-  // Images with systemd stop at RTMIN+3.
-  for (int offset = 0; name.starts_with("RTM") && offset <= SIGRTMAX - SIGRTMIN; ++offset) {
-    const std::string digits = std::to_string(offset);
-    if (name == (offset == 0 ? "RTMIN" : "RTMIN+" + digits)) return SIGRTMIN + offset;
-    if (name == (offset == 0 ? "RTMAX" : "RTMAX-" + digits)) return SIGRTMAX - offset;
-  }
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size() && number > 0 && number < NSIG) {
-    return number;
-  }
+  if (const auto number = task_io::SignalNumber(text)) return *number;
   return Status(Code::kInvalidArgument,
                 "stop_signal \"" + std::string(text) + "\" is not a signal such as SIGTERM or 15");
 }
@@ -226,19 +205,20 @@ Status SetUpLimits(const pb::Task& task, const NodeRules& rules, Plan* plan) {
   return Status::Ok();
 }
 
-Status SetUpHealth(const pb::HealthConfig& config, PlanHealth* out) {
+Status SetUpHealth(const pb::HealthConfig& config, Plan* plan) {
   if (config.test_size() == 0 || config.test(0) == "NONE") return Status::Ok();
   const std::string& kind = config.test(0);
+  if (kind != "CMD" && kind != "CMD-SHELL") {
+    plan->notes.push_back("not applied: the health check, whose test begins with \"" + kind +
+                          "\" and not with CMD or CMD-SHELL");
+    return Status::Ok();
+  }
   if (config.test_size() < 2) {
     return {Code::kInvalidArgument, "the health check " + kind + " names no command"};
   }
-  if (kind == "CMD-SHELL") {
-    out->command = {"/bin/sh", "-c", config.test(1)};
-  } else if (kind == "CMD") {
-    out->command.assign(config.test().begin() + 1, config.test().end());
-  } else {
-    return {Code::kInvalidArgument, "Unknown healthcheck type '" + kind + "' (expected 'CMD')"};
-  }
+  PlanHealth* const out = &plan->health;
+  if (kind == "CMD-SHELL") out->command = {"/bin/sh", "-c"};
+  out->command.insert(out->command.end(), config.test().begin() + 1, config.test().end());
   const auto take = [](const google::protobuf::Duration& given, std::int64_t usual,
                        const char* name, std::int64_t* value) -> Status {
     const std::int64_t nanos = ToDuration(given).count();

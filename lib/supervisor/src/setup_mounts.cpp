@@ -3,6 +3,7 @@
 #include <linux/capability.h>
 
 #include <charconv>
+#include <filesystem>
 
 #include "mount_options/tmpfs.h"
 #include "privileges/docker_socket.h"
@@ -20,7 +21,15 @@ bool StaysInside(const std::string& path) {
   return !IsAbsolute(path) && ("/" + path + "/").find("/../") == std::string::npos;
 }
 
-void SetUpBind(const pb::Mount& mount, PlanMount* out) {
+bool ContainsStateFolder(const std::string& source, const NodeRules& rules) {
+  std::string prefix = volumes::CleanPath(source);
+  if (prefix != "/") prefix += '/';
+  std::error_code ignored;
+  const std::string real = std::filesystem::canonical(rules.state_dir, ignored);
+  return (rules.state_dir + "/").starts_with(prefix) || (real + "/").starts_with(prefix);
+}
+
+void SetUpBind(const pb::Mount& mount, const NodeRules& rules, PlanMount* out) {
   using Options = pb::Mount::BindOptions;
   const Options& options = mount.bind_options();
   out->recursive = !options.nonrecursive();
@@ -41,6 +50,11 @@ void SetUpBind(const pb::Mount& mount, PlanMount* out) {
   out->propagation_recursive = options.propagation() == Options::RSHARED ||
                                options.propagation() == Options::RSLAVE ||
                                options.propagation() == Options::RPRIVATE;
+  // A private copy would keep cluster volumes mounted that the node has released. A Docker Engine
+  // has this default too.
+  if (options.propagation() == Options::RPRIVATE && ContainsStateFolder(mount.source(), rules)) {
+    out->propagation = PlanMount::Propagation::kSlave;
+  }
 }
 
 Status SetUpVolume(const pb::Mount& mount, const pb::Task& task, int number, const NodeRules& rules,
@@ -73,6 +87,7 @@ Status SetUpTmpfs(const pb::Mount& mount, PlanMount* out) {
   const unsigned bits = options.mode() == 0 ? 01777U : options.mode() & 07777U;
   const auto end = std::to_chars(mode, mode + sizeof mode, bits, 8).ptr;
   out->options = "mode=" + std::string(mode, end);
+  out->default_mode = options.mode() == 0;
   if (options.size_bytes() > 0) out->options += ",size=" + std::to_string(options.size_bytes());
   for (const std::string& option : mount_options::ParseTmpfsOptions(options.options())) {
     if (option == "exec" || option == "noexec") {
@@ -106,7 +121,7 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
       SWARM_ASSIGN_OR_RETURN(const std::string socket,
                              privileges::SocketOfTask(task, rules.docker_socket));
       out->source = privileges::BindSource(mount.source(), socket);
-      SetUpBind(mount, out);
+      SetUpBind(mount, rules, out);
       return Status::Ok();
     }
     case pb::Mount::VOLUME:
@@ -165,12 +180,13 @@ Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out) {
       return Unsupported("the volume option \"" + key + "\" (only type, device and o)");
     }
   }
+  const bool binds =
+      volumes::HasMountFlag(volume, "bind") || volumes::HasMountFlag(volume, "rbind");
+  // mount(2) then ignores the type.
+  if (binds) out->type = "none";
   if (volume.options_size() > 0 && (out->type.empty() || out->device.empty())) {
     return Unsupported("volumes with driver options that lack \"type\" or \"device\"");
   }
-  // Each task would get one of its own.
-  if (out->type == "tmpfs")
-    return Unsupported("a volume of type tmpfs (only a mount of that type)");
   return Status::Ok();
 }
 

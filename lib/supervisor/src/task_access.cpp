@@ -1,6 +1,7 @@
 // The controller's side of swarm/task_access.h.
 #include <fcntl.h>
 
+#include <csignal>
 #include <utility>
 
 #include "supervisor/access_client.h"
@@ -60,6 +61,34 @@ void ProcessController::ReadFiles(std::string path, StreamOpened opened) noexcep
 void ProcessController::WriteFiles(std::string folder, StreamOpened opened) noexcept {
   if (const Status valid = task_io::CheckPath(folder); !valid.ok()) return opened(valid);
   OpenStream(CopyRequest("write", std::move(folder)), std::move(opened));
+}
+
+void ProcessController::WriteUserFiles(std::string folder, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckPath(folder); !valid.ok()) return opened(valid);
+  AccessRequest request = CopyRequest("write", std::move(folder));
+  request.user = kCopyToTaskUser;
+  OpenStream(std::move(request), std::move(opened));
+}
+
+void ProcessController::Signal(int number, Function<void(Status)> done) noexcept {
+  if (number < 1 || number >= NSIG) {
+    return done({Code::kInvalidArgument, "invalid signal: " + std::to_string(number)});
+  }
+  Post([this, number, done = std::move(done)]() mutable {
+    const ProcessView view = folder_.Inspect();
+    if (view.state != ProcessState::kRunning) return done(task_io::NotRunning());
+    if (number == SIGKILL) killed_by_user_ = true;
+    SignalProcess(view.record, number);
+    done(Status::Ok());
+  });
+}
+
+void ProcessController::ListProcesses(Function<void(Result<std::vector<int>>)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable {
+    const ProcessView view = folder_.Inspect();
+    if (view.state != ProcessState::kRunning) return done(task_io::NotRunning());
+    done(ProcessesOfTask(view.record.supervisor, core_->rules().containers));
+  });
 }
 
 void ProcessController::ConnectPort(std::uint16_t port, StreamOpened opened) noexcept {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <memory>
 #include <optional>
 
@@ -126,6 +127,27 @@ TaskUsage ReadUsage(const std::vector<PlanGroup>& groups, std::int32_t superviso
   out.processes = processes.value_or(out.processes);
   out.memory_limit_bytes = limit;
   AddDiskUsage(groups, &out);
+  return out;
+}
+
+std::vector<int> ProcessesOfTask(std::int32_t supervisor, bool container) {
+  // A helper has the supervisor's program. Beside a container there is also its runtime, so there
+  // the namespace tells them apart.
+  const auto mark = [container](const std::string& pid) {
+    std::error_code ignored;
+    return std::filesystem::read_symlink("/proc/" + pid + (container ? "/ns/pid" : "/exe"),
+                                         ignored);
+  };
+  std::vector<std::string> all = {std::to_string(supervisor)};
+  const std::filesystem::path of_helpers = mark(all[0]);
+  std::vector<int> out;
+  for (std::size_t i = 0; i < all.size() && out.size() < kMostCountedProcesses; ++i) {
+    const std::string pid = all[i];
+    if (i > 0 && (of_helpers.empty() || mark(pid) != of_helpers)) {
+      out.push_back(static_cast<int>(LeadingNumber(pid).value_or(0)));
+    }
+    AddChildren(pid, &all);
+  }
   return out;
 }
 

@@ -203,7 +203,7 @@ Status VolumeFolders::RemoveFolder(const std::string& name) {
   Sweep(parent_);
   cache_.erase(name);
   (void)files.Remove(RecordPathOf(name));
-  (void)files.Remove(PathOf("." + name + ".lock"));
+  for (const char* ending : {".lock", ".holders"}) (void)files.Remove(PathOf("." + name + ending));
   return RemoveFillMarker(name);
 }
 

@@ -40,7 +40,7 @@ ChannelPtr ConnectToContainer(RunningContainer container, std::uint16_t port);
 ChannelPtr DescribePath(const RunningContainer& container, const std::string& path);
 Result<PathInfo> ParsePathDescription(const std::string& text);
 ChannelPtr ReadArchive(RunningContainer container, std::string path);
-ChannelPtr WriteArchive(RunningContainer container, std::string folder);
+ChannelPtr WriteArchive(RunningContainer container, std::string folder, bool to_user);
 
 // access.cpp
 void AskUsage(const RunningContainer& container, std::int64_t memory_limit,

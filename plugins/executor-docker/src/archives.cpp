@@ -85,8 +85,11 @@ class ArchiveSource final : public engine::BodySource {
 class ArchiveChannel final : public task_io::Channel {
  public:
   // With `upload`, `path` is the folder to write into.
-  ArchiveChannel(RunningContainer container, std::string path, bool upload)
-      : container_(std::move(container)), path_(std::move(path)), upload_(upload) {
+  ArchiveChannel(RunningContainer container, std::string path, bool upload, bool to_user = false)
+      : container_(std::move(container)),
+        path_(std::move(path)),
+        upload_(upload),
+        to_user_(to_user) {
     // An engine that refuses an upload may close the connection before its answer has been read.
     if (upload_) check_ = DescribePath(container_, path_);
   }
@@ -104,6 +107,7 @@ class ArchiveChannel final : public task_io::Channel {
     engine::Request request = ArchiveRequest(upload_ ? "PUT" : "GET", container_, path_);
     if (upload_) {
       request.query.emplace_back("noOverwriteDirNonDir", "1");
+      if (to_user_) request.query.emplace_back("copyUIDGID", "1");
       request.content_type = "application/x-tar";
       request.source = std::make_unique<ArchiveSource>(transfer_);
     }
@@ -163,6 +167,7 @@ class ArchiveChannel final : public task_io::Channel {
   const RunningContainer container_;
   const std::string path_;
   const bool upload_;
+  const bool to_user_;
   ChannelPtr check_;
   const std::shared_ptr<ArchiveTransfer> transfer_ = std::make_shared<ArchiveTransfer>();
 };
@@ -202,8 +207,8 @@ ChannelPtr ReadArchive(RunningContainer container, std::string path) {
   return std::make_unique<ArchiveChannel>(std::move(container), std::move(path), false);
 }
 
-ChannelPtr WriteArchive(RunningContainer container, std::string folder) {
-  return std::make_unique<ArchiveChannel>(std::move(container), std::move(folder), true);
+ChannelPtr WriteArchive(RunningContainer container, std::string folder, bool to_user) {
+  return std::make_unique<ArchiveChannel>(std::move(container), std::move(folder), true, to_user);
 }
 
 }  // namespace swarm::executor_docker

@@ -124,9 +124,20 @@ void DockerController::ReadFiles(std::string path, StreamOpened opened) noexcept
 
 void DockerController::WriteFiles(std::string folder, StreamOpened opened) noexcept {
   if (const Status valid = task_io::CheckPath(folder); !valid.ok()) return opened(valid);
-  OpenStream([folder = std::move(folder)](
-                 RunningContainer container) { return WriteArchive(std::move(container), folder); },
-             std::move(opened));
+  OpenStream(
+      [folder = std::move(folder)](RunningContainer container) {
+        return WriteArchive(std::move(container), folder, false);
+      },
+      std::move(opened));
+}
+
+void DockerController::WriteUserFiles(std::string folder, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckPath(folder); !valid.ok()) return opened(valid);
+  OpenStream(
+      [folder = std::move(folder)](RunningContainer container) {
+        return WriteArchive(std::move(container), folder, true);
+      },
+      std::move(opened));
 }
 
 void DockerController::ConnectPort(std::uint16_t port, StreamOpened opened) noexcept {

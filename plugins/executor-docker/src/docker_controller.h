@@ -7,6 +7,7 @@
 #include "swarm/controller_base.h"
 #include "swarm/progress.h"
 #include "task_io/restartable.h"
+#include "task_io/user_files.h"
 
 namespace swarm::executor_docker {
 
@@ -17,6 +18,7 @@ class DockerController final : public ControllerBase,
                                public TaskFiles,
                                public TaskPorts,
                                public task_io::Restartable,
+                               public task_io::UserFiles,
                                public UsageSource {
  public:
   DockerController(std::shared_ptr<Core> core, HandlePtr handle);
@@ -32,6 +34,7 @@ class DockerController final : public ControllerBase,
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
   void ReadFiles(std::string path, StreamOpened opened) noexcept override;
   void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
+  void WriteUserFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
   void ForgetRun(Function<void(Status)> done) noexcept override;

@@ -1,4 +1,5 @@
 // A container's run: its start, its health, its end.
+#include <csignal>
 #include <utility>
 
 #include "core.h"
@@ -31,7 +32,8 @@ StepResult Outcome(const ContainerView& view, const std::string& unhealthy) {
   }
   if (view.exit_code == 0) return result;
   std::string why = view.error;
-  if (why.empty() && view.out_of_memory) why = "out of memory";
+  if (why.empty() && view.out_of_memory)
+    why = task_io::OutOfMemoryReason(view.exit_code == 128 + SIGKILL);
   result.status = {Code::kUnknown, "task: non-zero exit (" + std::to_string(view.exit_code) + ")" +
                                        (why.empty() ? "" : ": " + why)};
   return result;

@@ -100,6 +100,8 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
   }
   if (std::string why = MountLayers(plan.container.layers, folder); !why.empty()) return why;
   ReplaceLinksAtMountPoints();
+  // Programs look for it to learn that they run in a container. mknod follows no link.
+  (void)mknod("rootfs/.dockerenv", S_IFREG | 0755, 0);
   for (Place& place : places) {
     const PlanMount::Kind kind = place.mount->kind;
     if (kind == PlanMount::Kind::kTmpfs) continue;

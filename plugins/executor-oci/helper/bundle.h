@@ -4,6 +4,7 @@
 //   FOLDER/bundle/rootfs     the image's layers below FOLDER/layer, which the container writes to
 //   FOLDER/bundle/mounts/N   the source of the plan's mount N
 //   FOLDER/bundle/files/N    the plan's secret or config N
+//   FOLDER/bundle/shared/    volumes of type tmpfs, where other supervisors find them
 //   FOLDER/bundle/null       a null device for the runtime's standard input
 #pragma once
 

@@ -8,15 +8,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "bundle.h"
+#include "runtime_config.h"
 #include "supervisor/groups.h"
 #include "supervisor/workload.h"
 #include "users.h"
@@ -31,28 +32,12 @@ constexpr const char* kStartFailed = "starting container failed: ";
 // In the bundle.
 constexpr const char* kProbePidFile = "probe.pid";
 
-// `object` is a JSON object with at least one member.
-std::string WithMember(const std::string& object, const std::string& key,
-                       const std::string& value) {
-  return "{\"" + key + "\":" + value + "," + object.substr(1);
-}
-
-std::string JsonText(const std::string& text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    char escaped[8] = {c};
-    if (c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' ') {
-      std::snprintf(escaped, sizeof escaped, "\\u%04x", static_cast<unsigned char>(c));
-    }
-    out += escaped;
-  }
-  return out + "\"";
-}
-
-std::string JsonList(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& text : texts) out.append(out.empty() ? "" : ",").append(JsonText(text));
-  return "[" + out + "]";
+// Some releases of crun do not say which program they cannot open.
+std::string WithProgram(std::string error, const std::string& program) {
+  constexpr std::string_view kNameless = "open executable:";
+  const std::size_t at = error.find(kNameless);
+  if (at != std::string::npos) error.insert(at + kNameless.size() - 1, " \"" + program + "\"");
+  return error;
 }
 
 pid_t ReadPid(const char* path) {
@@ -83,12 +68,14 @@ base::Fd ReceiveConsole(const base::Fd& listener) {
 class ContainerWorkload final : public supervisor::Workload {
  public:
   ContainerWorkload(const supervisor::Plan& plan, const std::string& folder)
-      : plan_(plan), container_(plan.container), folder_(folder) {}
+      : plan_(plan), container_(plan.container), folder_(folder), config_(plan) {}
 
   std::string Create(const Request& request, Created* created) override {
     if (std::string why = MountBundle(plan_, folder_); !why.empty()) return why;
-    if (std::string why = WriteConfiguration(); !why.empty()) return why;
-    if (std::string why = supervisor::HandOver(request.streams, uid_); !why.empty()) return why;
+    if (std::string why = FindImageUser(plan_.user, plan_.groups, &user_); !why.empty()) return why;
+    if (std::string why = config_.Write(user_); !why.empty()) return why;
+    if (std::string why = supervisor::HandOver(request.streams, user_.uid); !why.empty())
+      return why;
     if (!supervisor::MakeFolders(supervisor::FolderOf(container_.runtime_root), 0755) ||
         !supervisor::MakeFolders(container_.runtime_root, 0700)) {
       return WithErrno("cannot make " + container_.runtime_root);
@@ -99,7 +86,7 @@ class ContainerWorkload final : public supervisor::Workload {
     created_ = true;
     const std::string why = CreateProcess({"create", "--bundle", folder_ + "/bundle"}, "container",
                                           container_.terminal, request, created);
-    if (!why.empty()) return kStartFailed + why;
+    if (!why.empty()) return kStartFailed + WithProgram(why, plan_.command.front());
     const std::string mounts = "/proc/" + std::to_string(created->pid) + "/ns/mnt";
     mounts_.Reset(open(mounts.c_str(), O_RDONLY | O_CLOEXEC));
     return {};
@@ -113,31 +100,21 @@ class ContainerWorkload final : public supervisor::Workload {
   // The runtime gives the command the container's namespaces, control groups and seccomp filter.
   std::string StartCommand(const supervisor::AccessRequest& command, const Request& request,
                            Created* created) override {
-    std::string user = user_;
-    unsigned uid = uid_;
+    ImageUser user = user_;
     if (!command.user.empty()) {
-      std::string why = FindImageUser(command.user, plan_.groups, &user, &uid);
+      std::string why = FindImageUser(command.user, plan_.groups, &user);
       if (!why.empty()) return why;
     }
-    if (std::string why = supervisor::HandOver(request.streams, uid); !why.empty()) return why;
-    std::string process = WithMember(container_.exec, "user", user);
-    process = WithMember(process, "args", JsonList(command.command));
-    process = WithMember(process, "env", JsonList(command.environment));
-    process = WithMember(process, "cwd", JsonText(command.directory));
-    if (command.terminal) {
-      process = WithMember(WithMember(process, "terminal", "true"), "consoleSize",
-                           R"({"height":)" + std::to_string(command.rows) + R"(,"width":)" +
-                               std::to_string(command.columns) + "}");
-    }
+    if (std::string why = supervisor::HandOver(request.streams, user.uid); !why.empty()) return why;
     const std::string name = "exec-" + std::to_string(getpid());
     std::vector<std::string> words = {"exec", "--detach", "--process", name + ".json"};
     if (command.terminal) words.emplace_back("--tty");
     std::string why =
-        supervisor::WriteAtomically(name + ".json", process, false)
+        supervisor::WriteAtomically(name + ".json", config_.Process(command, user), false)
             ? CreateProcess(std::move(words), name, command.terminal, request, created)
             : WithErrno("cannot write the command's configuration");
     for (const char* suffix : {".json", ".pid", ".console"}) unlink((name + suffix).c_str());
-    return why;
+    return WithProgram(std::move(why), command.command.front());
   }
 
   std::string EnterForCopy(const Streams& streams, int* mounts) override {
@@ -147,8 +124,15 @@ class ContainerWorkload final : public supervisor::Workload {
     return why.empty() ? supervisor::EnterGroups(plan_.control_groups) : why;
   }
 
+  std::string FileOwner() const override {
+    return plan_.user.empty() ? "" : std::to_string(user_.uid) + ":" + std::to_string(user_.gid);
+  }
+
   [[noreturn]] void RunProbe(int output) override {
     unlink(kProbePidFile);
+    // Each time, because an entrypoint may add its user to /etc/passwd. The runtime reports a
+    // missing file.
+    (void)supervisor::WriteAtomically("probe.json", config_.Probe(user_), false);
     Execute({"exec", "--process", "probe.json", "--pid-file", kProbePidFile}, {-1, output, output});
   }
 
@@ -185,18 +169,6 @@ class ContainerWorkload final : public supervisor::Workload {
     if (!terminal) return {};
     created->terminal = ReceiveConsole(listener);
     return created->terminal ? "" : container_.runtime + " has not sent the container's terminal";
-  }
-
-  std::string WriteConfiguration() {
-    if (std::string why = FindImageUser(plan_.user, plan_.groups, &user_, &uid_); !why.empty())
-      return why;
-    const std::string config =
-        WithMember(container_.config, "process", WithMember(container_.process, "user", user_));
-    const bool written = supervisor::WriteAtomically("config.json", config, false) &&
-                         (container_.probe.empty() ||
-                          supervisor::WriteAtomically(
-                              "probe.json", WithMember(container_.probe, "user", user_), false));
-    return written ? "" : WithErrno("cannot write the container's configuration");
   }
 
   // In a forked process: becomes the runtime, with a command about this container.
@@ -247,8 +219,8 @@ class ContainerWorkload final : public supervisor::Workload {
   const supervisor::PlanContainer& container_;
   const std::string& folder_;
   bool created_ = false;  // the runtime may have state
-  std::string user_;      // as JSON
-  unsigned uid_ = 0;
+  RuntimeConfig config_;
+  ImageUser user_;
   base::Fd mounts_;  // the container's mount namespace
 };
 

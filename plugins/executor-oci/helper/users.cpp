@@ -20,8 +20,7 @@ constexpr off_t kLargestDatabase = 10 << 20;
 // Calls `visit` with each entry of the file. An image may have anything at that path, even a
 // device.
 template <class Entry, class Visit>
-void ForEachEntry(const char* path, Entry* (*next)(FILE*), Visit visit) {
-  const base::Fd place = OpenInImage(path);
+void ForEachEntry(const base::Fd& place, Entry* (*next)(FILE*), Visit visit) {
   struct stat info{};
   if (!place || fstat(place.get(), &info) != 0) return;
   if (!S_ISREG(info.st_mode) || info.st_size > kLargestDatabase) return;
@@ -41,7 +40,7 @@ std::optional<unsigned> ParseId(const std::string& text) {
 // A number counts as it is, so that an image cannot make "1000" the name of root.
 std::optional<unsigned> FindImageGroup(const std::string& name) {
   std::optional<unsigned> out = ParseId(name);
-  ForEachEntry("/etc/group", &fgetgrent, [&](const group& entry) {
+  ForEachEntry(OpenInImage("/etc/group"), &fgetgrent, [&](const group& entry) {
     if (!out && name == entry.gr_name) out = entry.gr_gid;
   });
   return out;
@@ -50,14 +49,14 @@ std::optional<unsigned> FindImageGroup(const std::string& name) {
 }  // namespace
 
 std::string FindImageUser(const std::string& user, const std::vector<std::string>& groups,
-                          std::string* json, unsigned* uid) {
+                          ImageUser* out) {
   const std::size_t colon = std::min(user.find(':'), user.size());
   const std::string wanted = colon == 0 ? "0" : user.substr(0, colon);
   const std::string wanted_group = user.substr(std::min(colon + 1, user.size()));
   std::optional<unsigned> id = ParseId(wanted);
   std::optional<std::string> name;
   unsigned gid = 0;
-  ForEachEntry("/etc/passwd", &fgetpwent, [&](const passwd& entry) {
+  ForEachEntry(OpenInImage("/etc/passwd"), &fgetpwent, [&](const passwd& entry) {
     if (name || (id ? entry.pw_uid != *id : wanted != entry.pw_name)) return;
     name = entry.pw_name;
     id = entry.pw_uid;
@@ -73,7 +72,7 @@ std::string FindImageUser(const std::string& user, const std::vector<std::string
     if (!found) return unknown(wanted_group);
     gid = *found;
   } else if (name) {
-    ForEachEntry("/etc/group", &fgetgrent, [&](const group& entry) {
+    ForEachEntry(OpenInImage("/etc/group"), &fgetgrent, [&](const group& entry) {
       for (char** member = entry.gr_mem; *member != nullptr; ++member) {
         if (*name == *member) all.insert(entry.gr_gid);
       }
@@ -85,12 +84,16 @@ std::string FindImageUser(const std::string& user, const std::vector<std::string
     if (!found) return unknown(more);
     all.insert(*found);
   }
-  std::string list;
-  for (const unsigned one : all) list += (list.empty() ? "" : ",") + std::to_string(one);
-  *uid = *id;
-  *json = R"({"uid":)" + std::to_string(*id) + R"(,"gid":)" + std::to_string(gid) +
-          R"(,"additionalGids":[)" + list + "]}";
+  *out = {*id, gid, all};
   return {};
+}
+
+std::string HomeOf(unsigned uid, const ContainerPaths& paths) {
+  std::optional<std::string> home;
+  ForEachEntry(paths.Open("/etc/passwd"), &fgetpwent, [&](const passwd& entry) {
+    if (!home && entry.pw_uid == uid && entry.pw_dir != nullptr) home = entry.pw_dir;
+  });
+  return home.value_or("/");
 }
 
 }  // namespace swarm::executor_oci

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <netdb.h>
+#include <sched.h>
 #include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include <string_view>
 
 #include "bundle.h"
+#include "container_paths.h"
 #include "supervisor/workload.h"
 
 namespace swarm::executor_oci {
@@ -175,26 +177,69 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   return {};
 }
 
-// The runtime trusts what it finds in /proc and /dev. An image must not replace that by declaring a
-// volume there, or at a link that leads there.
-bool CoversKernelFiles(const PlanMount& volume) {
-  std::string path = volume.target;
-  if (const base::Fd target = OpenInImage(volume.target)) {
-    std::error_code error;
-    const std::string root = std::filesystem::canonical("rootfs", error);
-    path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(target.get()), error);
-    path.erase(0, root.size());
+// Mounts at `path` what the supervisor `holder` has at that path of its own bundle. The kernel
+// clones a mount only for a process in its namespace.
+std::string MountFromHolder(pid_t holder, const std::string& path) {
+  const std::string process = "/proc/" + std::to_string(holder);
+  const auto open_file = [](const std::string& name) {
+    return base::Fd(open(name.c_str(), O_RDONLY | O_CLOEXEC));
+  };
+  const base::Fd own_mounts = open_file("/proc/self/ns/mnt");
+  const base::Fd own_bundle = open_file(".");
+  const base::Fd mounts = open_file(process + "/ns/mnt");
+  const base::Fd bundle = open_file(process + "/cwd");
+  const std::string failure = "cannot share the volume's tmpfs with " + process;
+  if (!mounts || !bundle || setns(mounts.get(), CLONE_NEWNS) != 0) return WithErrno(failure);
+  const PlanMount writable;
+  supervisor::Place place{path, &writable, base::Fd(), true};
+  if (fchdir(bundle.get()) == 0) place.tree = CloneTree(path, false);
+  // Nothing may go on in another task's bundle.
+  if (setns(own_mounts.get(), CLONE_NEWNS) != 0 || fchdir(own_bundle.get()) != 0) _exit(1);
+  if (!place.tree || !supervisor::MakeFolders(path, 0755)) return WithErrno(failure);
+  return supervisor::Attach(place);
+}
+
+// The containers of a node share a volume of type tmpfs, and it ends with the last of them. Each of
+// their supervisors holds a read lock, by which the kernel names it to the next one.
+std::string MountSharedTmpfs(const PlanMount& volume, const std::string& path) {
+  // The task may mount it twice.
+  if (access(path.c_str(), F_OK) == 0) return {};
+  base::Fd lock;
+  if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
+  const std::string name = FileBeside(volume, ".holders");
+  base::Fd holders(open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  std::string why;
+  // A holder may end meanwhile.
+  for (pid_t tried = -1;;) {
+    struct flock held{};
+    held.l_type = F_WRLCK;
+    if (!holders || fcntl(holders.get(), F_GETLK, &held) != 0)
+      return WithErrno("cannot read " + name);
+    if (held.l_pid == tried && !why.empty()) return why;
+    tried = held.l_pid;
+    why = held.l_type == F_UNLCK ? MountDevice(volume, path) : MountFromHolder(tried, path);
+    if (why.empty()) break;
   }
-  return path.empty() || path == "/dev" || (path + "/").starts_with("/proc/");
+  struct flock own{};
+  own.l_type = F_RDLCK;
+  return fcntl(holders.Release(), F_SETLK, &own) == 0 ? "" : WithErrno("cannot lock " + name);
 }
 
 }  // namespace
 
+bool CoversKernelFiles(const std::string& target) {
+  return target == "/" || target == "/dev" || (target + "/").starts_with("/proc/");
+}
+
 std::string PrepareVolume(const std::string& task_folder, supervisor::Place* place) {
   const PlanMount& volume = *place->mount;
-  if (CoversKernelFiles(volume)) return "a volume cannot be at /, /dev or in /proc";
+  const auto target = ContainerPaths().Resolve(volume.target);
+  if (target && CoversKernelFiles(*target)) return kMisplacedVolume;
   std::string path = volume.source;
-  if (!volume.device.empty()) {
+  if (volume.type == "tmpfs") {
+    path = "shared" + volume.source;
+    if (std::string why = MountSharedTmpfs(volume, path); !why.empty()) return why;
+  } else if (!volume.device.empty()) {
     path = place->target + ".device";
     if (std::string why = MountDevice(volume, path); !why.empty()) return why;
   }

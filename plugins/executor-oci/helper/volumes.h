@@ -7,6 +7,11 @@
 
 namespace swarm::executor_oci {
 
+// The runtime trusts what it finds in /proc and /dev. An image must not replace that by declaring a
+// volume there, or at a link that leads there. `target` is resolved.
+bool CoversKernelFiles(const std::string& target);
+inline constexpr const char* kMisplacedVolume = "a volume cannot be at /, /dev or in /proc";
+
 // In the bundle, once the image is mounted: mounts the volume's device, fills it from the image if
 // it is empty, and sets the place's tree to the volume or its subpath. Returns what went wrong, or
 // nothing.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "container_setup.h"
+#include "log_driver.h"
 #include "runtime_spec.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
@@ -118,6 +119,7 @@ Status ContainerController::Plan() {
                                         task.spec().container().image() +
                                         " has none, so the service must name one"};
   }
+  SWARM_RETURN_IF_ERROR(SetUpLogDriver(task, *image_, &setup.plan));
   // The runtime's flags for a mount depend on the options that its volume remembers.
   for (const auto& volume : std::exchange(setup.named_volumes, {})) {
     SWARM_RETURN_IF_ERROR(core().volume_folders().Mount(volume, &setup.plan));

@@ -1,10 +1,12 @@
 // What this node has for containers, beyond supervisor::NodeRules.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "apparmor.h"
 #include "images/images.h"
 #include "privileges/allowance.h"
 #include "swarm/status.h"
@@ -26,6 +28,8 @@ struct ContainerHost {
   std::string seccomp_profile;               // the file's text
   privileges::Allowance allowance;
   images::Images* images = nullptr;
+  std::atomic<int> defaults{1};  // the cluster's, once a manager has told them
+  mutable AppArmor apparmor;
   // A cache of what the profile means for each set of capabilities. [loop]
   mutable std::map<std::vector<std::string>, SeccompFilter> default_filters;
 };

@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "privileges/labels.h"
+#include "privileges/network_mode.h"
 #include "seccomp_profile.h"
 #include "supervisor/network_files.h"
+#include "supervisor/task_network.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::executor_oci {
@@ -75,6 +77,7 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
   });
   const bool host = UsesHostNetwork(task);
   out->plan.hostname = supervisor::HostnameOf(task);
+  if (privileges::HasNoNetwork(task.spec())) return Status::Ok();
   if (other != task.networks().end()) {
     const std::string network = "network \"" + NetworkName(*other) + "\"";
     if (host) return Unsupported(network + " together with \"host\"");
@@ -94,6 +97,9 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
     return supervisor::SetUpHostPorts(task, &out->manners);
   }
   if (rules.networks != nullptr) {
+    if (const Status all = supervisor::CheckAllCarried(*rules.networks, task); !all.ok()) {
+      out->plan.notes.push_back(all.message());
+    }
     out->plan.own_network = true;
     out->networked = std::make_shared<const pb::Task>(task);
     return Status::Ok();

@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "base/strings.h"
+#include "constraint/defaults.h"
 #include "container_setup.h"
 #include "devices.h"
 #include "seccomp_compiler.h"
@@ -19,6 +20,7 @@ namespace {
 using nlohmann::json;
 using supervisor::Plan;
 using supervisor::PlanMount;
+using supervisor::RuntimeMount;
 using Words = std::vector<std::string>;
 
 // Where a Docker Engine puts it, and so where scripts look for it.
@@ -26,23 +28,18 @@ constexpr const char* kInitPath = "/sbin/docker-init";
 
 constexpr std::size_t kMostFilters = 64;
 
-json MountEntry(const std::string& target, const char* type, const std::string& source,
-                const Words& options) {
-  return {{"destination", target}, {"type", type}, {"source", source}, {"options", options}};
-}
-
-std::vector<json> KernelMounts(bool privileged) {
+std::vector<RuntimeMount> KernelMounts(bool privileged) {
   const char* access = privileged ? "rw" : "ro";
-  return {
-      MountEntry("/proc", "proc", "proc", {"nosuid", "noexec", "nodev"}),
-      MountEntry("/dev", "tmpfs", "tmpfs", {"nosuid", "strictatime", "mode=755", "size=65536k"}),
-      MountEntry("/dev/pts", "devpts", "devpts",
-                 {"nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"}),
-      MountEntry("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}),
-      MountEntry("/dev/shm", "tmpfs", "shm",
-                 {"nosuid", "noexec", "nodev", "mode=1777", "size=65536k"}),
-      MountEntry("/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", access}),
-      MountEntry("/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", access})};
+  return {{"/proc", "proc", "proc", {"nosuid", "noexec", "nodev"}},
+          {"/dev", "tmpfs", "tmpfs", {"nosuid", "strictatime", "mode=755", "size=65536k"}},
+          {"/dev/pts",
+           "devpts",
+           "devpts",
+           {"nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"}},
+          {"/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}},
+          {"/dev/shm", "tmpfs", "shm", {"nosuid", "noexec", "nodev", "mode=1777", "size=65536k"}},
+          {"/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", access}},
+          {"/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", access}}};
 }
 
 // crun gives a bind mount only the flags that it is told, so those of its source are repeated.
@@ -62,44 +59,46 @@ void AddRestrictions(const PlanMount& mount, Words* options) {
   }
 }
 
-json TaskMount(const PlanMount& mount, const std::string& staged) {
+RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int defaults) {
   Words options;
   if (mount.read_only) options.emplace_back("ro");
   if (mount.kind == PlanMount::Kind::kTmpfs) {
     options.insert(options.end(), {"nosuid", "nodev", mount.executable ? "exec" : "noexec"});
-    for (std::string& option : base::SplitNonEmpty(mount.options, ","))
-      options.push_back(std::move(option));
-    return MountEntry(mount.target, "tmpfs", "tmpfs", options);
+    Words own = base::SplitNonEmpty(mount.options, ",");
+    // The supervisor then finds the mode in the image.
+    if (mount.default_mode && constraint::InheritsTmpfsMode(defaults)) own.erase(own.begin());
+    options.insert(options.end(), own.begin(), own.end());
+    return {mount.target, "tmpfs", "tmpfs", options};
   }
   constexpr const char* kPropagations[] = {"private", "slave", "shared"};
   AddRestrictions(mount, &options);
   options.emplace_back("rbind");
   options.push_back(std::string(mount.propagation_recursive ? "r" : "") +
                     kPropagations[static_cast<std::size_t>(mount.propagation)]);
-  return MountEntry(mount.target, "bind", staged, options);
+  return {mount.target, "bind", staged, options};
 }
 
 // `init`: path of the program, or empty.
-json Mounts(const Plan& plan, const std::string& bundle, bool privileged, const std::string& init) {
-  std::vector<json> own;
+std::vector<RuntimeMount> Mounts(const Plan& plan, const std::string& bundle, bool privileged,
+                                 const std::string& init, int defaults) {
+  std::vector<RuntimeMount> own;
   own.reserve(plan.mounts.size() + plan.files.size() + 1);
   for (std::size_t i = 0; i < plan.mounts.size(); ++i) {
-    own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i)));
+    own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i), defaults));
   }
   const Words read_only = {"bind", "ro", "rprivate"};
   for (std::size_t i = 0; i < plan.files.size(); ++i) {
-    own.push_back(MountEntry(plan.files[i].target, "bind", bundle + "/files/" + std::to_string(i),
-                             read_only));
+    own.push_back(
+        {plan.files[i].target, "bind", bundle + "/files/" + std::to_string(i), read_only});
   }
-  if (!init.empty()) own.push_back(MountEntry(kInitPath, "bind", init, read_only));
-  const auto target = [](const json& mount) { return mount["destination"].get<std::string>(); };
+  if (!init.empty()) own.push_back({kInitPath, "bind", init, read_only});
   // A mount must come after those that it lies in.
   std::ranges::stable_sort(
-      own, {}, [&](const json& mount) { return std::ranges::count(target(mount), '/'); });
-  std::vector<json> out = KernelMounts(privileged);
-  std::erase_if(out, [&](const json& usual) {
-    return std::ranges::any_of(own, [&](const json& mount) {
-      return (target(usual) + "/").starts_with(target(mount) + "/");
+      own, {}, [](const RuntimeMount& mount) { return std::ranges::count(mount.target, '/'); });
+  std::vector<RuntimeMount> out = KernelMounts(privileged);
+  std::erase_if(out, [&](const RuntimeMount& usual) {
+    return std::ranges::any_of(own, [&](const RuntimeMount& mount) {
+      return (usual.target + "/").starts_with(mount.target + "/");
     });
   });
   out.insert(out.end(), own.begin(), own.end());
@@ -108,9 +107,6 @@ json Mounts(const Plan& plan, const std::string& bundle, bool privileged, const 
 
 json Process(const Plan& plan, const Words& capabilities) {
   json out = {
-      {"args", plan.command},
-      {"env", plan.environment},
-      {"cwd", plan.directory},
       {"noNewPrivileges", plan.no_new_privileges},
       {"oomScoreAdj", plan.oom_score_adjustment},
       {"capabilities",
@@ -216,21 +212,14 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   out.terminal = spec.tty();
 
   json process = Process(plan, capabilities);
-  if (!plan.health.command.empty()) {
-    json probe = process;
-    probe["args"] = plan.health.command;
-    out.probe = base::WriteJson(probe);
-  }
-  json exec = process;
-  for (const char* key : {"args", "env", "cwd"}) exec.erase(key);
-  out.exec = base::WriteJson(exec);
+  if (const std::string profile = host.apparmor.ProfileFor(spec, privileged); !profile.empty())
+    process["apparmorProfile"] = profile;
   std::string init;
   if (spec.init().value()) {
     if (!host.init.ok()) return host.init.status();
     init = *host.init;
-    process["args"].insert(process["args"].begin(), {kInitPath, "--"});
+    out.init = {kInitPath, "--"};
   }
-  process["terminal"] = spec.tty();
   out.process = base::WriteJson(process);
 
   json section = LinuxSection(task, plan, privileged);
@@ -243,12 +232,12 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   json annotations = json::object();
   if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
+  out.mounts = Mounts(plan, bundle, privileged, init, host.defaults);
   // The root is relative to the bundle, because runc refuses a path with a symbolic link in it.
   out.config = base::WriteJson({{"ociVersion", "1.0.2"},
                                 {"annotations", std::move(annotations)},
                                 {"hostname", plan.hostname},
                                 {"root", {{"path", "rootfs"}, {"readonly", plan.read_only}}},
-                                {"mounts", Mounts(plan, bundle, privileged, init)},
                                 {"linux", std::move(section)}});
   return out;
 }

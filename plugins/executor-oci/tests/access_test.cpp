@@ -68,6 +68,12 @@ TEST_P(OciAccessTest, ACommandIsConfinedLikeTheTask) {
               testing::HasSubstr("unable to find user absent"));
 }
 
+TEST_P(OciAccessTest, ACommandEndsThoughItsChildKeepsTheOutputOpen) {
+  const auto ended = Started().Shell("sleep 3600 & echo started; exit 4");
+  EXPECT_EQ(ended.output, "started\n");
+  EXPECT_EQ(ended.exit_code, 4);
+}
+
 TEST_P(OciAccessTest, ACopySeesTheMountsAndKeepsToTheirFlags) {
   WriteText(rig_.folder() + "/source/file", "bound");
   AddMount(pb::Mount::BIND, rig_.folder() + "/source", "/bound").set_readonly(true);

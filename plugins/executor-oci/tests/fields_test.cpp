@@ -3,6 +3,7 @@
 
 #include "conformance/access_client.h"
 #include "oci_rig.h"
+#include "task_io/processes.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -114,6 +115,23 @@ TEST_P(FieldsTest, RunningOutOfMemoryIsSaid) {
   task_.mutable_spec()->mutable_resources()->mutable_limits()->set_memory_bytes(32 << 20);
   EXPECT_EQ(FailureOf("exec busybox dd if=/dev/zero of=/dev/null bs=200M count=1"),
             "task: non-zero exit (137): out of memory, its limit is 32 MiB");
+  Forget();
+  EXPECT_THAT(FailureOf("busybox dd if=/dev/zero of=/dev/null bs=200M count=1; exit 3"),
+              HasSubstr("(3): one of its processes was killed earlier: out of memory"));
+}
+
+TEST_P(FieldsTest, AUsersKillIsNotBlamedOnMemory) {
+  task_.mutable_spec()->mutable_resources()->mutable_limits()->set_memory_bytes(32 << 20);
+  MakeShell("busybox dd if=/dev/zero of=/dev/null bs=200M count=1; echo on; exec sleep 3600");
+  ASSERT_TRUE(StartUp().status.ok());
+  ASSERT_TRUE(conformance::AskUntil([&] { return Output() == "on\n"; }));
+  auto& processes = dynamic_cast<task_io::TaskProcesses&>(*controller_);
+  processes.ListProcesses([first = View().record.process](const Result<std::vector<int>>& all) {
+    EXPECT_THAT(*all, testing::ElementsAre(first));
+  });
+  processes.Signal(65, [](const Status& sent) { EXPECT_EQ(sent.code(), Code::kInvalidArgument); });
+  processes.Signal(9, [](const Status& sent) { EXPECT_TRUE(sent.ok()); });
+  EXPECT_THAT(Run(&Controller::Wait).status.message(), HasSubstr("(137): one of its processes"));
 }
 
 TEST_P(FieldsTest, TerminalAndInit) {

@@ -84,6 +84,13 @@ TEST_P(MountsTest, TheImagesVolumesAreWritableOnAReadOnlyRoot) {
             "refused\nimage\nmore\n33 1777\n");
 }
 
+TEST_P(MountsTest, WithEarlierDefaultsAnyUserCanWriteToATmpfs) {
+  // runc 1.1.5 gives it the folder's mode, whatever it is told.
+  if (std::string(GetParam()) == "crun") AddData();
+  AddMount(pb::Mount::TMPFS, "", "/data");
+  EXPECT_EQ(OutputOf("stat -c %a /data"), "1777\n");
+}
+
 TEST_P(MountsTest, AVolumeCanBeAFolderOfTheMachine) {
   AddData();
   std::filesystem::create_directory(rig_.folder() + "/disk");
@@ -166,15 +173,54 @@ TEST_P(MountsTest, ALinkOfTheImageDoesNotCopyTheMachinesFiles) {
   EXPECT_EQ(OutputOf("ls /data/"), "");
 }
 
+TEST_P(MountsTest, TheTargetsOfLinksAreCreatedInTheContainerOnly) {
+  const std::string outside = rig_.folder() + "/outside";
+  const std::string layer = rig_.AddLayer();
+  std::filesystem::create_directory(outside);
+  std::filesystem::create_directories(rig_.folder() + "/volumes/data");
+  std::filesystem::create_symlink(outside + "/a", layer + "/data");
+  std::filesystem::create_symlink("../../../../../../../.." + outside + "/b", layer + "/work");
+  std::filesystem::create_symlink(outside + "/c", rig_.folder() + "/volumes/data/inner");
+  std::filesystem::create_symlink(outside + "/d", layer + "/.dockerenv");
+  std::filesystem::create_symlink("loop", layer + "/loop");
+  std::filesystem::create_symlink("..", layer + "/up");
+  container().set_dir("/work");
+  AddMount(pb::Mount::VOLUME, "data", "/data");
+  pb::Mount& inner = AddMount(pb::Mount::TMPFS, "", "/data/inner");
+  EXPECT_EQ(OutputOf("ls " + outside), "a\nb\nc\n");
+  EXPECT_TRUE(std::filesystem::is_empty(outside));
+  Forget();
+  inner.set_target("/loop");
+  EXPECT_THAT(FailureOf("true"), HasSubstr("mount at /loop: too many levels of symbolic links"));
+  Forget();
+  inner.set_target("/up");
+  EXPECT_EQ(FailureOf("true"), "mount at /up: it leads to /, which cannot be replaced");
+}
+
+TEST_P(MountsTest, AVolumeInMemoryEndsWithItsLastContainer) {
+  AddData();
+  auto& options = *AddMount(pb::Mount::VOLUME, "data", "/data")
+                       .mutable_volume_options()
+                       ->mutable_driver_config()
+                       ->mutable_options();
+  options["type"] = "tmpfs";
+  options["device"] = "tmpfs";
+  AddMount(pb::Mount::VOLUME, "data", "/again");
+  EXPECT_EQ(OutputOf("echo more >> /data/file; cat /again/file"), "image\nmore\n");
+  Forget();
+  EXPECT_EQ(OutputOf("cat /data/file"), "image\n");
+}
+
 TEST_P(MountsTest, AnImageCannotRedirectWhatTheRuntimeMounts) {
   const std::string layer = rig_.AddLayer();
   std::filesystem::create_directory(layer + "/etc");
   std::filesystem::create_symlink("../run/resolve/resolv.conf", layer + "/etc/resolv.conf");
   std::filesystem::create_symlink("/etc", layer + "/proc");
   std::filesystem::create_symlink("/proc", layer + "/data");
+  std::filesystem::create_symlink("/proc/sys", layer + "/dangling");
   EXPECT_EQ(OutputOf("stat -c %F /proc; test -L /etc/resolv.conf || readlink /etc/mtab"),
             "directory\n/proc/mounts\n");
-  for (const std::string volume : {"/data", "/proc/sys", "/dev"}) {
+  for (const std::string volume : {"/data", "/dangling", "/proc/sys", "/dev"}) {
     Forget();
     config().volumes = {volume};
     EXPECT_EQ(FailureOf("true"),

@@ -75,8 +75,6 @@ TEST_F(ContainerSetupTest, RefusesWithTheReason) {
   expect("cannot connect a container to network \"shop\"; add `network: {use: overlay}`");
   task_.mutable_endpoint()->add_ports()->set_publish_mode(pb::PortConfig::HOST);
   expect("cannot publish a container's ports");
-  task_.mutable_log_driver()->set_name("syslog");
-  expect("executor-oci cannot give a container log driver \"syslog\"");
   container().mutable_privileges()->mutable_selinux_context()->set_type("t");
   expect("an SELinux context");
   (*container().mutable_labels())["swarm.gpus"] = "all";

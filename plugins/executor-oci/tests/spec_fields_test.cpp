@@ -34,7 +34,7 @@ TEST(SpecFieldsTest, EachIsAppliedRefusedReportedOrLeftOut) {
       {{"task.container.image", "the controller asks the plugin images for it"},
        {"task.container.labels", "only the labels swarm.* have an effect"},
        {"task.container.isolation", "`process` is the default, and `hyperv` is refused"},
-       {"task.container.privileges.apparmor", "no profile is applied that could be disabled"},
+       {"task.container.privileges.apparmor", "it has an effect only with AppArmor"},
        {"task.container.privileges.selinux_context.disable", "no label is applied"},
        {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"}}));
 }

@@ -222,7 +222,8 @@ TEST_F(SetupTest, HealthChecksHaveTheEnginesDefaultsAndBounds) {
   EXPECT_EQ(Refusal(), "Interval in Healthcheck cannot be less than 1ms");
   health.clear_interval();
   health.set_test(0, "SHELL");
-  EXPECT_EQ(Refusal(), "Unknown healthcheck type 'SHELL' (expected 'CMD')");
+  EXPECT_TRUE(PlanOf().health.command.empty());
+  EXPECT_TRUE(PlanOf().notes.at(0).starts_with("not applied: the health check"));
 }
 
 TEST_F(SetupTest, TheHostsNetworkIsWhatProcessesHave) {

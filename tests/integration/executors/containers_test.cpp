@@ -1,4 +1,4 @@
-// Containers of the executor oci on a real node, and the same services on a Docker Engine.
+// Containers of the executor oci on a real node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -20,35 +20,7 @@ namespace {
 using images::test::TarEntry;
 using testing::HasSubstr;
 
-// Prints what a process can find out about its surroundings, but for what differs between any two
-// containers and what the executor's README names.
-constexpr const char* kLook = R"sh(#!/bin/sh
-look() {
-  echo "arguments: $*"; echo "pid: $$"; id; pwd; umask; hostname; cat /etc/hostname
-  env | sort
-  grep -E '^(Cap|Seccomp:|NoNewPrivs|Groups)' /proc/self/status
-  cat /proc/self/oom_score_adj; ulimit -n; ulimit -Hn
-  for fd in 0 2; do readlink /proc/$$/fd/$fd | tr -d '0-9'; done
-  ls /dev | grep -vx core | xargs
-  grep -v ' /sys/fs/cgroup' /proc/mounts | sort -u -k2,2 |
-    awk '{ split($4, o, ","); print $2, ($2 ~ "^/proc/" && $3 != "proc" ? "masked" : o[1]) }' |
-    grep -vE '^/(proc/interrupts|sys/devices/virtual/powercap|.swarm/gate|.swarm/pipe) '
-  grep -E ' /(scratch|dev/shm) ' /proc/mounts | cut -d' ' -f2-
-  stat -c '%n %u:%g %a' / /data /data/* /anonymous /scratch /run/secrets/* /settings 2> /dev/null
-  cat /data/file /run/secrets/* /settings 2> /dev/null
-  grep -E 'localhost|db' /etc/hosts | tr '\t' ' '; grep -E '^search' /etc/resolv.conf
-  cd /proc/sys/net; cat core/somaxconn ipv4/ip_unprivileged_port_start ipv4/ping_group_range
-  cd /sys/fs/cgroup
-  cat memory.max pids.max cpu.max memory/memory.limit_in_bytes pids/pids.max cpu/cpu.cfs_quota_us 2> /dev/null
-  for call in 'unshare -U true' 'mount -t tmpfs none /tmp' 'touch /file' 'chown 1 /tmp' 'ping -c1 127.0.0.1'; do
-    $call > /dev/null 2>&1 && echo "may: $call"
-  done
-  echo "default routes: $(ip route | grep -c ^default)"
-  echo END
-}
-look "$@" > /dev/shm/seen; cat /dev/shm/seen
-trap 'exit 0' USR1; sleep 999 & wait
-)sh";
+constexpr const char* kEntrypoint = "#!/bin/sh\ntrap 'exit 0' USR1; echo END; sleep 999 & wait\n";
 
 std::string ImageArchive() {
   const std::vector<TarEntry> base = {
@@ -61,7 +33,7 @@ std::string ImageArchive() {
       {"etc/group", "root:x:0:\nweb:x:44:\nlogs:x:55:web\n"},
       {"tmp", "", TarEntry::kFolder, 01777}};
   const std::vector<TarEntry> application = {
-      {"look", kLook},
+      {"look", kEntrypoint},
       {"data", "", TarEntry::kFolder, 0750, 33, 44},
       {"data/file", "of the image\n", TarEntry::kFile, 0640, 33, 44}};
   return images::test::DockerArchive({images::test::BuildImage(
@@ -76,12 +48,11 @@ class ContainersTest : public testing::Test {
   void SetUp() override {
     if (geteuid() != 0) GTEST_SKIP() << "containers need root";
   }
-  // `more`: further executors.
-  void Start(const std::string& more = "") {
+  void Start() {
     ASSERT_TRUE(node_.StartWithConfig(
         "plugins:\n  network: {use: overlay}\n" + other_plugins_ +
         "  executor: [{use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: \"" +
-        node_.folder() / "run" + "\"}" + more + "]\n"))
+        node_.folder() / "run" + "\"}]\n"))
         << node_.log();
   }
   void Do(const Words& arguments) {
@@ -91,10 +62,6 @@ class ContainersTest : public testing::Test {
   void LoadImage() {
     WriteText(node_.folder() / "image.tar", ImageArchive());
     Do({"image", "load", node_.folder() / "image.tar"});
-  }
-  void Deploy(const std::string& stack, const std::string& compose) {
-    WriteText(node_.folder() / "compose.yaml", compose);
-    Do({"stack", "deploy", "-c", node_.folder() / "compose.yaml", stack, "--wait"});
   }
   std::string OutputOf(const std::string& service) {
     std::string out;
@@ -120,60 +87,6 @@ class ContainersTest : public testing::Test {
   DockerEngine engine_;  // outlives the node, which ends its tasks
   TestNode node_;
 };
-
-TEST_F(ContainersTest, AProcessSeesTheSameUnderOciAndDocker) {
-  if (const auto why = DockerEngine::Unavailable()) GTEST_SKIP() << *why;
-  ASSERT_TRUE(engine_.Start()) << engine_.log();
-  ASSERT_NO_FATAL_FAILURE(Start(", {use: docker, pull: missing, engine: \"" + engine_.address() +
-                                "\", payload_dir: \"" + node_.folder() / "payloads" + "\"}"));
-  ASSERT_NO_FATAL_FAILURE(LoadImage());
-  const std::string services = R"(
-x-common: &common
-  image: look:1
-  hostname: box
-  ulimits: {nofile: {soft: 500, hard: 600}}
-  labels: {swarm.executor: $EXECUTOR}
-services:
-  plain: *common
-  fields:
-    <<: *common
-    command: [own, "two words"]
-    environment: {A: service, B: "$$x"}
-    user: web
-    group_add: ["777"]
-    working_dir: /data
-    read_only: true
-    cap_add: [NET_ADMIN]
-    cap_drop: [MKNOD]
-    oom_score_adj: 300
-    sysctls: {net.core.somaxconn: 77}
-    extra_hosts: ["db:10.1.1.1"]
-    dns_search: [example.test]
-    volumes: ["data:/data", {type: tmpfs, target: /scratch, tmpfs: {size: 1048576}}]
-    secrets: [{source: key, uid: "33", mode: 0400}]
-    configs: [settings]
-    healthcheck: {test: [CMD, sh, -c, "test -s /dev/shm/seen"], interval: 200ms, start_period: 60s, start_interval: 200ms}
-    deploy: {resources: {limits: {memory: 64M, cpus: "0.5", pids: 60}}}
-  terminal:
-    <<: *common
-    tty: true
-    stdin_open: true
-volumes: {data: {}}
-secrets: {key: {content: "password\n"}}
-configs: {settings: {content: "a=b\n"}}
-)";
-  for (const std::string executor : {"oci", "docker"}) {
-    std::string compose = services;
-    compose.replace(compose.find("$EXECUTOR"), 9, executor);
-    ASSERT_NO_FATAL_FAILURE(Deploy(executor, compose));
-  }
-  for (const std::string service : {"plain", "fields", "terminal"}) {
-    EXPECT_EQ(OutputOf("oci_" + service), OutputOf("docker_" + service)) << service;
-  }
-  EXPECT_THAT(OutputOf("oci_fields"), HasSubstr("arguments: own two words\npid: 1\nuid=33(web)"));
-  RemoveServices({"oci_plain", "oci_fields", "oci_terminal", "docker_plain", "docker_fields",
-                  "docker_terminal"});
-}
 
 TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNode) {
   ASSERT_NO_FATAL_FAILURE(Start());

@@ -31,6 +31,18 @@ constexpr bool KeepsData(int defaults) { return defaults >= 3; }
 // Whether the keys of a Compose file mean what they mean to Compose, where Docker Swarm differs.
 constexpr bool FollowsCompose(int defaults) { return defaults >= 3; }
 
+// Whether a container's tmpfs has the mode of the folder that it covers, and not 1777.
+constexpr bool InheritsTmpfsMode(int defaults) { return defaults >= 3; }
+
+// Whether Docker's client is kept from giving a loaded tag the digest of a registry's image.
+constexpr bool KeepsLoadedTags(int defaults) { return defaults >= 3; }
+
+// Whether `docker ps` at a manager's own sockets leaves out the tasks of other nodes.
+constexpr bool ListsOnlyOwnContainers(int defaults) { return defaults >= 3; }
+
+// Whether the AppArmor profile also applies to containers with bind mounts or added capabilities.
+constexpr bool ConfinesEveryContainer(int defaults) { return defaults >= 3; }
+
 // Whether only services that name an executor may run without their image. A switch from 1 to 3
 // does not bring this rule, so that processes go on. `cluster` may be null.
 bool RequiresImages(const pb::Cluster* cluster);

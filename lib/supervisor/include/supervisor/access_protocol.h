@@ -28,6 +28,8 @@ inline constexpr std::string_view kAccessStarted = "started";
 inline constexpr std::string_view kAccessError = "error ";
 inline constexpr std::string_view kAccessExit = "exit ";
 inline constexpr std::size_t kLongestAccessMessage = std::size_t{128} * 1024;
+// As the `user` of a copy: the task's user owns the files. Supervisors of release 0.2.0 ignore it.
+inline constexpr std::string_view kCopyToTaskUser = "task";
 
 struct AccessRequest {
   bool copy = false;  // `command` has the arguments of swarm-copy

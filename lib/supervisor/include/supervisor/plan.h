@@ -34,10 +34,11 @@ struct PlanMount {
   bool create_source = false;
   Propagation propagation = Propagation::kPrivate;
   bool propagation_recursive = true;
-  bool executable = false;  // tmpfs
-  std::string options;      // tmpfs: "size=...,mode=..."; a volume's option `o`
-  std::string subpath;      // of a volume
-  bool copy_image = false;  // an empty volume gets what the image has at the target
+  bool executable = false;    // tmpfs
+  bool default_mode = false;  // tmpfs: the first option is not the service's
+  std::string options;        // tmpfs: "mode=...,size=..."; a volume's option `o`
+  std::string subpath;        // of a volume
+  bool copy_image = false;    // an empty volume gets what the image has at the target
   // A volume's options `type` and `device`. If they are set, that is mounted in place of the
   // source.
   std::string type;
@@ -70,17 +71,25 @@ struct PlanHealth {
   std::int64_t start_interval = 0;
 };
 
-// What an OCI runtime needs beyond the plan's other fields. The texts are JSON objects of the
-// runtime specification. They lack the user, whom only the mounted image can name.
+// An entry of "mounts" in the runtime specification.
+struct RuntimeMount {
+  std::string target;
+  std::string type;
+  std::string source;
+  std::vector<std::string> options;
+};
+
+// What an OCI runtime needs beyond the plan's other fields. `config` and `process` are JSON objects
+// of the runtime specification. They lack what depends on the image's files.
 struct PlanContainer {
   std::string id;
   std::string runtime;  // path of the program
   std::string runtime_root;
-  std::vector<std::string> layers;  // the base layer first
-  std::string config;               // without "process"
-  std::string process;
-  std::string probe;  // the process of a health check
-  std::string exec;   // the process of a command, without "args", "env", "cwd" and "terminal"
+  std::vector<std::string> layers;   // the base layer first
+  std::string config;                // without "process" and "mounts"
+  std::string process;               // without "user", "args", "env", "cwd" and "terminal"
+  std::vector<RuntimeMount> mounts;  // in the order of mounting
+  std::vector<std::string> init;     // words before the task's command
   bool terminal = false;
 };
 
@@ -107,6 +116,8 @@ struct Plan {
   std::int64_t output_size = 0;    // of one file
   std::int64_t output_files = 0;   // how many
   std::vector<std::string> notes;  // for the task's output
+  // The settings of swarm-logs (log_shipping.h). Empty: the output stays on the node.
+  std::vector<std::string> log_shipping;
   PlanHealth health;
   PlanContainer container;  // empty for a process of the machine
 

@@ -11,7 +11,9 @@
 #include "supervisor/task_network.h"
 #include "swarm/controller_base.h"
 #include "swarm/task_access.h"
+#include "task_io/processes.h"
 #include "task_io/restartable.h"
+#include "task_io/user_files.h"
 
 namespace swarm::supervisor {
 
@@ -22,6 +24,8 @@ class ProcessController : public ControllerBase,
                           public TaskFiles,
                           public TaskPorts,
                           public task_io::Restartable,
+                          public task_io::TaskProcesses,
+                          public task_io::UserFiles,
                           public UsageSource {
  public:
   ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id, TaskSetup setup,
@@ -35,8 +39,11 @@ class ProcessController : public ControllerBase,
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
   void ReadFiles(std::string path, StreamOpened opened) noexcept override;
   void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
+  void WriteUserFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
+  void Signal(int number, Function<void(Status)> done) noexcept override;
+  void ListProcesses(Function<void(Result<std::vector<int>>)> done) noexcept override;
   void ForgetRun(Function<void(Status)> done) noexcept override;
 
  protected:
@@ -116,6 +123,7 @@ class ProcessController : public ControllerBase,
   TaskManners manners_;
   std::unique_ptr<Beginning> beginning_;
   std::unique_ptr<TaskNetwork> network_;  // null: the task has the machine's
+  bool killed_by_user_ = false;
   // Of the operation under way.
   Then then_ = Then::kHealthy;
   Status unconnected_;  // why its networks have refused the task

@@ -3,6 +3,7 @@
 // running task costs a descriptor and no thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -63,6 +64,9 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::string FolderOf(const std::string& task_id) const {
     return rules_.state_dir + "/tasks/" + task_id;
   }
+  // [any] Whether a task that would lack one of its networks fails. If not, its output says so.
+  bool requires_all_networks() const { return requires_all_networks_; }
+  void set_requires_all_networks(bool required) { requires_all_networks_ = required; }
   // [any] The task has a controller, so it is no orphan until Unclaim.
   void Claim(const std::string& task_id);
   void Unclaim(const std::string& task_id);
@@ -105,6 +109,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::vector<std::string> task_parents_{rules_.state_dir + "/tasks"};
   std::unique_ptr<Timer> sweep_;
   std::unique_ptr<Timer> deserted_groups_;
+  std::atomic<bool> requires_all_networks_ = false;
   std::mutex mutex_;
   std::multiset<std::string> claimed_;  // guarded by mutex_
   std::set<std::string> released_;      // guarded by mutex_; since the last sweep

@@ -92,7 +92,7 @@ Status NotPermitted(std::string_view what);
 Status SetUpHostPorts(const pb::Task& task, TaskManners* out);
 Status SetUpIdentity(const pb::ContainerSpec& container, const NodeRules& rules, Plan* plan);
 Status SetUpLimits(const pb::Task& task, const NodeRules& rules, Plan* plan);
-Status SetUpHealth(const pb::HealthConfig& config, PlanHealth* out);
+Status SetUpHealth(const pb::HealthConfig& config, Plan* plan);
 Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setup);
 Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out);
 Status SetUpFiles(const pb::ContainerSpec& container, const NodeRules& rules, TaskSetup* out);

@@ -11,6 +11,7 @@
 
 #include "supervisor/access_server.h"
 #include "supervisor/health.h"
+#include "supervisor/log_shipping.h"
 #include "supervisor/output.h"
 #include "supervisor/plan.h"
 #include "supervisor/system.h"
@@ -51,6 +52,7 @@ class Supervisor {
   void WaitForEvents();
   int Timeout() const;
   void ReadPipe(Pipe& pipe);
+  void ReadLastOutput();
   void AcceptAccess();
   void Reap();
   void OnClock();
@@ -66,6 +68,7 @@ class Supervisor {
   const std::string folder_;
   const std::unique_ptr<Workload> workload_;
   OutputLog log_;
+  std::optional<LogShipping> shipping_;
   Pipe output_{base::Fd(), {"stdout", ""}};
   Pipe errors_{base::Fd(), {"stderr", ""}};
   base::Fd input_;     // kept open for a command that reads it, or has a terminal

@@ -15,6 +15,9 @@ namespace swarm::supervisor {
 // is the sum over the descendants of `supervisor`.
 TaskUsage ReadUsage(const std::vector<PlanGroup>& groups, std::int32_t supervisor);
 
+// [blocking] The descendants of `supervisor` without its own helpers; 10,000 at most.
+std::vector<int> ProcessesOfTask(std::int32_t supervisor, bool container);
+
 // Sets the network's figures from the text of /proc/PID/net/dev, without the loopback interface.
 void AddNetworkUsage(std::string_view devices, TaskUsage* usage);
 

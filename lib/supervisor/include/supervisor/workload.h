@@ -51,6 +51,8 @@ class Workload {
   // In a forked process that is about to execute swarm-copy: connects the streams and confines the
   // process. Sets `mounts` to a mount namespace if the program has to enter one itself.
   virtual std::string EnterForCopy(const Streams& streams, int* mounts) = 0;
+  // "UID:GID" if the task names a user, and swarm-copy does not run as that user.
+  virtual std::string FileOwner() const { return {}; }
   // Called when no process of the task is left, also after a failure.
   virtual void Destroy() {}
 };

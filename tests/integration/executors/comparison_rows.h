@@ -1,0 +1,31 @@
+// The table of services that must behave alike on a Docker Engine and under the executor oci.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "image_builder.h"
+
+namespace swarm::test {
+
+// In `keys` and `outside`, $STATE is the folder in which the engine or the executor keeps its
+// files.
+struct ComparisonRow {
+  std::string name;    // of the service
+  std::string keys;    // of Compose, as the inside of a YAML flow mapping
+  std::string script;  // runs in the container, which then stays
+  // A regular expression for the output of both scripts, or for the task's error. If it is empty,
+  // the output must equal that on the engine.
+  std::string expected;
+  // Runs on the machine after `script`. It has `docker`, and the container's ID in $C.
+  std::string outside{};
+};
+
+std::vector<ComparisonRow> ComparisonRows();
+// Those of them that depend on control groups.
+std::vector<ComparisonRow> ControlGroupRows();
+// What the rows use beside busybox: the image's files, and the Compose file's other sections.
+std::vector<images::test::TarEntry> ComparisonFiles();
+std::string ComparisonSections();
+
+}  // namespace swarm::test
