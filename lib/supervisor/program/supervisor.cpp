@@ -182,12 +182,10 @@ int Supervisor::Timeout() const {
 }
 
 void Supervisor::WaitForEvents() {
-  pollfd descriptors[] = {{children_.get(), POLLIN, 0},
-                          {output_.end.get(), POLLIN, 0},
-                          {errors_.end.get(), POLLIN, 0},
-                          {probe_ ? probe_->output.get() : -1, POLLIN, 0},
-                          {access_.get(), POLLIN, 0},
-                          {shipping_ ? shipping_->socket() : -1, POLLIN, 0}};
+  pollfd descriptors[] = {
+      {children_.get(), POLLIN, 0},   {output_.end.get(), POLLIN, 0},
+      {errors_.end.get(), POLLIN, 0}, {probe_ ? probe_->output.get() : -1, POLLIN, 0},
+      {access_.get(), POLLIN, 0},     {shipping_ ? shipping_->socket() : -1, POLLIN, 0}};
   int timeout = Timeout();
   if (shipping_ && shipping_->socket() < 0 && (timeout < 0 || timeout > 1000)) timeout = 1000;
   if (poll(descriptors, 6, timeout) <= 0) return;
