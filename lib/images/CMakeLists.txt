@@ -6,7 +6,7 @@ target_include_directories(swarm_images_role INTERFACE include)
 swarm_add_library(swarm_image_store
   SOURCES src/blobs.cpp src/catalog.cpp src/collector.cpp src/disk.cpp src/export.cpp src/helper.cpp
           src/import.cpp src/layers.cpp src/pull.cpp src/remote.cpp src/store.cpp src/workers.cpp
-          src/formats.cpp
+          src/formats.cpp src/programs.cpp
   LINK swarm_base swarm_registry)
 
 # A program of its own, so that a node's process parses no archive.

@@ -105,6 +105,28 @@ TEST_F(TransportTest, OnlyAReceiverTakesALargeBody) {
             Code::kUnavailable);
 }
 
+TEST_F(TransportTest, ASlowStartOutlastsTheTimeout) {
+  struct Discarder final : Receiver {
+    bool Take(const Reply&, std::string_view) override { return true; }
+    bool Wanted() override { return true; }
+  };
+  client_ = MakeTransport(
+      *runtime_, {.authorities = "", .timeout = std::chrono::seconds(1), .most_at_once = 2});
+  const Request usual{"GET", one_ + "/silent", {}, "", "", std::make_shared<Discarder>()};
+  Request patient = usual;
+  patient.slow_start = true;
+  const SteadyTime start = runtime_->clock().SteadyNow();
+  auto reply = Send(patient);
+  WaitForHeld(1);
+  EXPECT_EQ(Send(usual).get().status().code(), Code::kDeadlineExceeded);
+  {
+    const std::lock_guard lock(mutex_);
+    held_[0]->Reply({200, ""});
+  }
+  // An overloaded machine may use up the longer limit too.
+  EXPECT_TRUE(reply.get().ok() || runtime_->clock().SteadyNow() - start > std::chrono::seconds(9));
+}
+
 TEST_F(TransportTest, ARequestEndsAfterItsTimeout) {
   client_ = MakeTransport(*runtime_, {.authorities = "", .timeout = std::chrono::milliseconds(50)});
   EXPECT_EQ(Send({"GET", one_ + "/silent", {}, ""}).get().status().code(), Code::kDeadlineExceeded);

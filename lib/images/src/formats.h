@@ -31,9 +31,9 @@ Platform MachinePlatform();
 Result<Platform> ParsePlatform(std::string_view text);
 // Lower is better; none if the machine cannot run it. What an image leaves out fits.
 std::optional<int> RankOn(const Platform& machine, const Platform& image);
-// Builders often write a wrong architecture, and the kernel may emulate another one.
+// For an image without a rank: its architecture may be a wrong label, or emulated by the kernel.
 inline bool MayRunOn(const Platform& machine, const Platform& image) {
-  return image.os.empty() || image.os == machine.os;
+  return (image.os.empty() || image.os == machine.os) && image.architecture != machine.architecture;
 }
 
 struct Descriptor {

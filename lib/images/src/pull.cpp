@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "images/errors.h"
+#include "programs.h"
 
 namespace swarm::images {
 namespace {
@@ -112,14 +113,13 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   std::vector<std::string> indexes;
   SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, indexes));
   const Platform& platform = image->configuration.platform;
-  if (request_.unpack && !RankOn(parts_.platform, platform)) {
-    const std::string mismatch =
-        " is for " + platform.ToString() + ", and this node is " + parts_.platform.ToString();
-    if (!MayRunOn(parts_.platform, platform))
-      return Status(Code::kFailedPrecondition, "it" + mismatch);
-    parts_.options.log(ShortName(request_.full_name) + " says that it" + mismatch +
-                       ". If that is true, its tasks fail with \"exec format error\"");
-  }
+  const bool foreign = request_.unpack && !RankOn(parts_.platform, platform);
+  const auto refusal = [&] {
+    return Status(
+        Code::kFailedPrecondition,
+        "it is for " + platform.ToString() + ", and this node is " + parts_.platform.ToString());
+  };
+  if (foreign && !MayRunOn(parts_.platform, platform)) return refusal();
   Pin(image->Digests());
   Pin(image->chain_ids);
   SWARM_RETURN_IF_ERROR(FetchAndUnpackLayers(*image, target.sources));
@@ -128,6 +128,11 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   target.name.manifest = image->manifest;
   if (!recorded)
     SWARM_RETURN_IF_ERROR(parts_.catalog.Add(image, indexes, request_.full_name, target.name));
+  // The image stays, so that the next task does not download it again.
+  if (foreign) {
+    const auto layers = parts_.layers.PathsOf(image->chain_ids);
+    if (layers && HasOnlyForeignPrograms(*layers)) return refusal();
+  }
   return image;
 }
 

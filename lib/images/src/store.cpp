@@ -270,7 +270,7 @@ class DiskStore final : public Store {
   bool IsReady(const Image& image, bool unpack) const {
     if (unpack)
       return parts_.layers.PathsOf(image.chain_ids) &&
-             MayRunOn(parts_.platform, image.configuration.platform);
+             RankOn(parts_.platform, image.configuration.platform);
     return std::all_of(image.layers.begin(), image.layers.end(),
                        [this](const Descriptor& layer) { return parts_.blobs.Has(layer.digest); });
   }

@@ -2,6 +2,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdlib>
+#include <fstream>
 
 #include "base/encoding.h"
 #include "http/transport.h"
@@ -265,6 +266,25 @@ TEST_F(PullTest, ShowsTheLoginToNoOtherServer) {
   EXPECT_FALSE(leaked);
   node_.store.reset();
   server_.Intercept(nullptr);
+}
+
+TEST_F(PullTest, TheProgramsDecideWhetherAnImageIsForAnotherArchitecture) {
+  SKIP_UNLESS_ROOT();
+  std::string own(20, '\0');
+  std::ifstream("/proc/self/exe").read(own.data(), 20);
+  const std::string lower = Tar({{"bin/sh", own.substr(0, 18) + "??", TarEntry::kFile, 0755},
+                                 {"link", "/bin/sh", TarEntry::kSymbolicLink}});
+  const BuiltImage foreign = BuildImage({.layers = {lower}, .architecture = "s390x"});
+  Push(server_, "team/app:v1", foreign);
+  for (const char* task : {"a", "b"}) {
+    EXPECT_THAT(node_.Unpack(task, name_),
+                FailsWith(Code::kFailedPrecondition, "it is for linux/s390x"));
+  }
+  EXPECT_EQ(Count(server_, foreign.layers[0]), 1);
+  Push(server_, "team/app:v1",
+       BuildImage({.layers = {lower, Tar({{"app", own, TarEntry::kFile, 0755}})},
+                   .architecture = "s390x"}));
+  EXPECT_THAT(node_.Unpack("c", name_), Succeeds());
 }
 
 TEST_F(PullTest, AsksMirrorsFirstAndPassesOneThatLies) {

@@ -128,6 +128,13 @@ class Unpacker {
     }
     archive_entry_copy_pathname(entry, name.c_str());
     if (const char* original = archive_entry_hardlink(entry)) {
+      // In this format, libarchive would skip the next entries as the link's content.
+      if (archive_entry_size(entry) > 0 &&
+          archive_format(input_) == ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE) {
+        Exit(Code::kInvalidArgument,
+             "the archive's hard link " + name +
+                 " has a size; unpack the archive with GNU tar and pack it again");
+      }
       archive_entry_copy_hardlink(entry, NameInVolume(original).c_str());
       // With content, libarchive would open the existing file, which may be a pipe.
       archive_entry_set_size(entry, 0);

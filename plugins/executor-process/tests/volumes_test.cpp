@@ -98,6 +98,12 @@ TEST_F(VolumeStoreTest, ACopyEqualsItsOriginal) {
   EXPECT_LT(store().Measure("b")->size().disk_bytes(), 1U << 20);
 }
 
+TEST_F(VolumeStoreTest, AHardLinkWithASizeDropsNoEntryInSilence) {
+  Sh("mkdir new; head -c 1024 /dev/zero > new/a; ln new/a new/b; cp new/a new/c");
+  const std::string archive = Sh("tar --format=posix --pax-option=size:=1024 -C new -c a b c");
+  EXPECT_THAT(store().Import("db", archive).message(), HasSubstr("hard link b has a size"));
+}
+
 TEST_F(VolumeStoreTest, AnArchiveThatIsCutAnywhereChangesNothing) {
   Sh("mkdir volumes/db new; echo old > volumes/db/old; echo new | tee new/a new/b");
   const std::string archive = Sh("tar -b1 --format=posix -C new -c .");
