@@ -27,7 +27,7 @@ OutputLog::OutputLog(std::string folder, std::uint64_t file_size, int file_count
     number_ = std::max<std::uint64_t>(number_, std::strtoull(entry->d_name, nullptr, 10));
   }
   closedir(names);
-  file_.Reset(open((folder_ + "/" + std::to_string(number_)).c_str(), O_WRONLY | O_CLOEXEC));
+  file_.Reset(open(PathOf(number_).c_str(), O_WRONLY | O_CLOEXEC));
   if (file_) size_ = static_cast<std::uint64_t>(lseek(file_.get(), 0, SEEK_END));
 }
 
@@ -89,14 +89,18 @@ void OutputLog::Record(const char* stream, std::string_view line, bool whole) {
   batch_payload_ += line.size() + (whole ? 1 : 0);
 }
 
+std::uint64_t OutputLog::oldest() const {
+  return number_ + 1 - std::min(number_, static_cast<std::uint64_t>(files_));
+}
+
 bool OutputLog::OpenNext() {
   // The oldest goes first: on a full disk that is what makes room.
   const std::uint64_t next = number_ + 1;
   if (next > static_cast<std::uint64_t>(files_)) {
-    unlink((folder_ + "/" + std::to_string(next - static_cast<std::uint64_t>(files_))).c_str());
+    if (before_deletion_) before_deletion_(oldest());
+    unlink(PathOf(oldest()).c_str());
   }
-  base::Fd file(open((folder_ + "/" + std::to_string(next)).c_str(),
-                     O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  base::Fd file(open(PathOf(next).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!file) return false;
   file_ = std::move(file);
   number_ = next;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "constraint/defaults.h"
 #include "supervisor/machine.h"
 #include "supervisor/process_controller.h"
 
@@ -95,6 +96,7 @@ void ExecutorBase::Describe(Function<void(Result<pb::NodeDescription>)> done) no
 }
 
 void ExecutorBase::Configure(const pb::Node& node) noexcept {
+  core_->set_requires_all_networks(constraint::FollowsCompose(constraint::DefaultsOf(node)));
   logger_.Debug("node configured", {{"node.id", node.id()}});
 }
 

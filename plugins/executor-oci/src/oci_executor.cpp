@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "constraint/availability.h"
+#include "constraint/defaults.h"
 #include "container_controller.h"
 #include "container_setup.h"
 #include "privileges/docker_socket.h"
@@ -92,6 +93,12 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
   done();
 }
 
+void OciExecutor::Configure(const pb::Node& node) noexcept {
+  ExecutorBase::Configure(node);
+  host_->defaults = constraint::DefaultsOf(node);
+  host_->apparmor.ConfineEveryContainer(constraint::ConfinesEveryContainer(host_->defaults));
+}
+
 Status OciExecutor::Preflight() {
   const supervisor::NodeRules& rules = core()->rules();
   const auto refuse = [](std::string why) {
@@ -118,14 +125,22 @@ Status OciExecutor::Preflight() {
     return refuse("the seccomp profile cannot be read (" + profile.status().message() +
                   "); install the package golang-github-containers-common and restart swarmd");
   }
+  if (options_.seccomp_profile == kDistributionsSeccompProfile)
+    profile = DockersSeccompProfile(*profile);
+  if (!profile.ok()) return profile.status().WithContext(options_.seccomp_profile);
   host_->seccomp_profile = *std::move(profile);
+  const auto parser = FindInstalled("apparmor_parser", "");
+  host_->apparmor.Start(parser.ok() ? *parser : "", core()->logger());
   return DefaultSeccomp(host_->seccomp_profile, {}).status().WithContext(options_.seccomp_profile);
 }
 
 void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
-  auto* bridge = description->mutable_engine()->add_plugins();
-  bridge->set_type("Network");
-  bridge->set_name("bridge");
+  for (const auto& [type, name] :
+       {std::pair{"Log", "journald"}, {"Log", "syslog"}, {"Network", "bridge"}}) {
+    auto* plugin = description->mutable_engine()->add_plugins();
+    plugin->set_type(type);
+    plugin->set_name(name);
+  }
   host_->allowance.Describe(description);
   if (host_->usable.ok()) return;
   (*description->mutable_engine()->mutable_labels())[std::string(constraint::kUnavailableLabel)] =

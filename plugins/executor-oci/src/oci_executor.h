@@ -5,6 +5,7 @@
 #include <string>
 
 #include "container_host.h"
+#include "seccomp_profile.h"
 #include "supervisor/executor_base.h"
 
 namespace swarm::executor_oci {
@@ -15,7 +16,7 @@ struct OciOptions {
   std::string runtime = "crun";
   std::string runtime_dir = "/run/swarmd";
   std::string init = "catatonit";
-  std::string seccomp_profile = "/usr/share/containers/seccomp.json";
+  std::string seccomp_profile = kDistributionsSeccompProfile;
   privileges::Allowance allowance;
 };
 
@@ -27,6 +28,7 @@ class OciExecutor final : public supervisor::ExecutorBase {
 
   void Start(Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override;
+  void Configure(const pb::Node& node) noexcept override;
 
   // Not OK: why no container can start on this node. Valid once started.
   const Status& usable() const { return host_->usable; }

@@ -37,6 +37,7 @@ bool AddArchitecture(scmp_filter_ctx context, const std::string& name) {
 bool AddRule(scmp_filter_ctx context, const json& rule, std::uint32_t default_action) {
   const std::map<std::string, scmp_compare> operators = {
       {"SCMP_CMP_EQ", SCMP_CMP_EQ},
+      {"SCMP_CMP_LT", SCMP_CMP_LT},
       {"SCMP_CMP_NE", SCMP_CMP_NE},
       {"SCMP_CMP_MASKED_EQ", SCMP_CMP_MASKED_EQ}};
   const auto action = ActionOf(rule, "action", "errnoRet");

@@ -1,15 +1,13 @@
 #include "seccomp_profile.h"
 
-#include <sched.h>
-#include <sys/socket.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <utility>
 
 #include "base/json.h"
+#include "seccomp_rules.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -99,80 +97,17 @@ json Translate(const json& profile, const Names& capabilities) {
   return out;
 }
 
-json Rule(const Names& names, int error, json argument = nullptr) {
-  json out = {{"names", names}, {"action", error == 0 ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"}};
-  if (error != 0) out["errnoRet"] = error;
-  if (!argument.is_null()) out["args"] = json::array({std::move(argument)});
-  return out;
-}
-
-// Sets new rules for the calls, if the profile allows them in some way.
-void Restrict(const Names& calls, const std::vector<json>& replacements, json* rules) {
-  bool allowed = false;
-  for (const json& rule : *rules) {
-    for (const json& name : rule["names"]) {
-      allowed = allowed ||
-                (rule["action"] == "SCMP_ACT_ALLOW" && Contains(calls, name.get<std::string>()));
-    }
-  }
-  if (!allowed) return;
-  json kept = json::array();
-  for (json& rule : *rules) {
-    std::erase_if(rule["names"].get_ref<json::array_t&>(), [&](const json& name) {
-      return Contains(calls, name.get_ref<const std::string&>());
-    });
-    if (!rule["names"].empty()) kept.push_back(std::move(rule));
-  }
-  for (const json& rule : replacements) kept.push_back(rule);
-  *rules = std::move(kept);
-}
-
-void DenyWhatDockerDenies(const Names& capabilities, json* rules) {
-  const std::pair<const char*, Names> guarded[] = {
-      {"",
-       {"add_key", "keyctl", "pivot_root", "request_key", "io_uring_enter", "io_uring_register",
-        "io_uring_setup"}},
-      {"CAP_SYS_ADMIN",
-       {"fsconfig", "fsmount", "fsopen", "fspick", "mount", "mount_setattr", "move_mount",
-        "open_tree", "setns", "umount", "umount2", "unshare"}},
-      {"CAP_SYS_BOOT", {"reboot"}},
-      {"CAP_SYS_NICE", {"get_mempolicy", "mbind", "set_mempolicy"}},
-      {"CAP_SYS_PTRACE", {"pidfd_getfd"}},
-      {"CAP_SYSLOG", {"syslog"}}};
-  Names denied;
-  for (const auto& [capability, calls] : guarded) {
-    if (!Contains(capabilities, capability))
-      denied.insert(denied.end(), calls.begin(), calls.end());
-  }
-  Restrict(denied, {Rule(denied, EPERM)}, rules);
-  const auto family = [](const char* op) {
-    return json{{"index", 0}, {"value", AF_VSOCK}, {"op", op}};
-  };
-  Restrict(
-      {"socket"},
-      {Rule({"socket"}, 0, family("SCMP_CMP_NE")), Rule({"socket"}, EPERM, family("SCMP_CMP_EQ"))},
-      rules);
-  if (Contains(capabilities, "CAP_SYS_ADMIN")) return;
-  constexpr int kNamespaces = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER |
-                              CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWCGROUP;
-  const json none = {
-      {"index", 0}, {"value", kNamespaces}, {"valueTwo", 0}, {"op", "SCMP_CMP_MASKED_EQ"}};
-  // A filter cannot read the flags of clone3. With ENOSYS the C library falls back to clone.
-  Restrict({"clone", "clone3"}, {Rule({"clone"}, 0, none), Rule({"clone3"}, ENOSYS)}, rules);
-}
-
-Result<std::string> Convert(std::string_view text, const Names& capabilities, bool restrict) {
+template <class Change>
+Result<std::string> Convert(std::string_view text, Change change) {
   const auto invalid = [](const std::string& why) {
     return Status(Code::kInvalidArgument, "the seccomp profile is invalid: " + why);
   };
   if (text.size() > kLargestSeccompProfile) return invalid("it is larger than 1 MiB");
   std::string why;
-  const json profile = base::ParseJson(text, &why);
+  json profile = base::ParseJson(text, &why);
   if (profile.is_discarded()) return invalid(why);
   try {
-    json out = Translate(profile, capabilities);
-    if (restrict) DenyWhatDockerDenies(capabilities, &out["syscalls"]);
-    return base::WriteJson(out);
+    return base::WriteJson(change(profile));
   } catch (const json::exception& error) {
     return invalid(std::string(error.what()).substr(0, 300));
   }
@@ -181,11 +116,22 @@ Result<std::string> Convert(std::string_view text, const Names& capabilities, bo
 }  // namespace
 
 Result<std::string> CustomSeccomp(std::string_view profile, const Names& capabilities) {
-  return Convert(profile, capabilities, false);
+  return Convert(profile, [&](const json& read) { return Translate(read, capabilities); });
 }
 
 Result<std::string> DefaultSeccomp(std::string_view profile, const Names& capabilities) {
-  return Convert(profile, capabilities, true);
+  return Convert(profile, [&](const json& read) {
+    json out = Translate(read, capabilities);
+    DenyWhatDockerDenies(capabilities, &out["syscalls"]);
+    return out;
+  });
+}
+
+Result<std::string> DockersSeccompProfile(std::string_view distributions) {
+  return Convert(distributions, [](json& read) {
+    ReplaceWithDockersRules(&read.at("syscalls"));
+    return read;
+  });
 }
 
 }  // namespace swarm::executor_oci

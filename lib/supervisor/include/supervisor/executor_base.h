@@ -35,7 +35,7 @@ class ExecutorBase : public Provides<Executor>, public volumes::DiskVolumeStore 
   void Stop(Function<void()> done) noexcept override;
 
   void Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept final;
-  void Configure(const pb::Node& node) noexcept final;
+  void Configure(const pb::Node& node) noexcept override;
   Result<std::unique_ptr<Controller>> NewController(
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept final;
   void SetNetworkKeys(const std::vector<pb::EncryptionKey>& keys) noexcept final;

@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "supervisor/system.h"
 
@@ -31,6 +33,15 @@ class OutputLog {
   // A line of the supervisor's own, on stderr.
   void Note(std::string_view text);
 
+  // The numbers of the files that are kept. The newest is 0 until there is one.
+  std::uint64_t oldest() const;
+  std::uint64_t newest() const { return number_; }
+  std::string PathOf(std::uint64_t number) const { return folder_ + "/" + std::to_string(number); }
+  // `handler` gets the number of each file that is about to be deleted. It must not add output.
+  void BeforeDeletion(std::function<void(std::uint64_t)> handler) {
+    before_deletion_ = std::move(handler);
+  }
+
   // Longest piece of a line in one record.
   static constexpr std::size_t kLongest = 16 << 10;
 
@@ -44,6 +55,7 @@ class OutputLog {
   const std::uint64_t limit_;
   const int files_;
   std::int64_t (*const clock_)();
+  std::function<void(std::uint64_t)> before_deletion_;
   std::int64_t last_time_ = 0;
   std::uint64_t number_ = 0;  // of the current file; 0: none yet
   base::Fd file_;

@@ -1,0 +1,96 @@
+#include "apparmor.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/child_process.h"
+#include "base/strings.h"
+#include "supervisor/system.h"
+
+namespace swarm::executor_oci {
+namespace {
+
+constexpr const char* kProfileName = "swarmd-default";
+
+// A container has its own process namespace, so its signals reach nobody else. A runtime that has a
+// profile itself may stack it with this one, which gives labels with "//&". The socket families are
+// denied here too, because seccomp cannot read them in the socketcall of 32-bit programs.
+constexpr const char* kProfileRules = R"( flags=(attach_disconnected,mediate_deleted) {
+  capability,
+  file,
+  network,
+  signal,
+  umount,
+  ptrace (readby,tracedby),
+  ptrace (read,trace) peer=@{profile_name},
+  ptrace (read,trace) peer=@{profile_name}//&*,
+  ptrace (read,trace) peer=*//&@{profile_name},
+  deny mount,
+  deny network alg,
+  deny network vsock,
+  deny /proc/[^0-9]** w,
+  deny /proc/{kcore,sysrq-trigger} rwklx,
+  deny /sys/{[^f]*,fs/[^c]*}/** wklx,
+  deny /sys/{devices/virtual/powercap,firmware,kernel/security}/** rwklx,
+}
+)";
+
+bool KernelHasProfile() {
+  const std::string all = "\n" + supervisor::ReadWhole("/sys/kernel/security/apparmor/profiles");
+  return all.find(std::string("\n") + kProfileName + " (") != std::string::npos;
+}
+
+// Returns what went wrong, or nothing.
+std::string RunParser(const std::string& parser) {
+  if (parser.empty()) return "apparmor_parser is missing; install the package apparmor";
+  // Without an ABI the rules for networks have no effect, and later ones would deny Unix sockets.
+  const std::string abi = access("/etc/apparmor.d/abi/3.0", R_OK) == 0 ? "abi <abi/3.0>,\n" : "";
+  const base::Fd input = base::MemoryFile(abi + "profile " + kProfileName + kProfileRules);
+  const base::Fd output = base::MemoryFile();
+  const pid_t child = base::Spawn({.command = {parser, "--replace", "--skip-cache"},
+                                   .descriptors = {input.get(), output.get(), output.get()}});
+  if (child < 0) return supervisor::WithErrno("cannot run " + parser);
+  const auto status = base::WaitForChild(child, std::chrono::minutes(1));
+  if (!status) return parser + " has not ended within a minute";
+  if (*status == 0 && KernelHasProfile()) return {};
+  return parser + " has failed: " + std::string(base::Trim(base::ReadMemoryFile(output, 500)));
+}
+
+// Whether the profile may deny something that the service has asked for, such as writing to /sys.
+bool ReachesTheMachine(const pb::ContainerSpec& spec) {
+  return spec.capability_add_size() > 0 ||
+         std::ranges::any_of(spec.mounts(),
+                             [](const pb::Mount& one) { return one.type() == pb::Mount::BIND; });
+}
+
+}  // namespace
+
+void AppArmor::Start(std::string parser, Logger logger) {
+  parser_ = std::move(parser);
+  logger_ = std::move(logger);
+  if (supervisor::ReadWhole("/sys/module/apparmor/parameters/enabled").starts_with('Y')) Load();
+}
+
+void AppArmor::Load() {
+  const std::string why = RunParser(parser_);
+  loaded_ = KernelHasProfile();
+  if (why.empty()) return;
+  logger_.Warn(loaded_ ? "Containers keep the AppArmor profile that was loaded earlier"
+                       : "Containers run without an AppArmor profile; remove the cause and restart "
+                         "swarmd",
+               {{"reason", why}});
+}
+
+std::string AppArmor::ProfileFor(const pb::ContainerSpec& spec, bool privileged) {
+  if (privileged || spec.privileges().apparmor().mode() == pb::Privileges::AppArmorOpts::DISABLED ||
+      (!every_container_ && ReachesTheMachine(spec))) {
+    return {};
+  }
+  // aa-remove-unknown unloads every profile that has no file.
+  if (loaded_ && !KernelHasProfile()) Load();
+  return loaded_ ? kProfileName : "";
+}
+
+}  // namespace swarm::executor_oci

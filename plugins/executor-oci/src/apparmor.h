@@ -1,0 +1,33 @@
+// The AppArmor profile of containers. Without one, the machine's profiles would attach to a
+// container's programs by their paths.
+#pragma once
+
+#include <atomic>
+#include <string>
+
+#include "swarm/executor.h"
+#include "swarm/log.h"
+#include "swarm/status.h"
+
+namespace swarm::executor_oci {
+
+class AppArmor {
+ public:
+  // [blocking] Loads the profile if the machine has AppArmor, and warns if that fails. `parser`:
+  // the path of apparmor_parser, or empty.
+  void Start(std::string parser, Logger logger);
+  // [any] See constraint::ConfinesEveryContainer.
+  void ConfineEveryContainer(bool every) { every_container_ = every; }
+  // [loop] The name of a loaded profile, or empty.
+  std::string ProfileFor(const pb::ContainerSpec& spec, bool privileged);
+
+ private:
+  void Load();
+
+  std::string parser_;
+  Logger logger_;
+  bool loaded_ = false;
+  std::atomic<bool> every_container_ = true;
+};
+
+}  // namespace swarm::executor_oci
