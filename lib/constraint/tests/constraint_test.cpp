@@ -1,4 +1,5 @@
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "constraint/spread.h"
 
 #include <gtest/gtest.h>
@@ -241,6 +242,20 @@ TEST(SpreadPathTest, HasTheValueOfEachLabelWhateverTheCaseOfItsKind) {
   (*node.mutable_spec()->mutable_annotations()->mutable_labels())["zone"] = "z1";
   (*node.mutable_description()->mutable_engine()->mutable_labels())["rack"] = "r1";
   EXPECT_EQ(SpreadPathOf(placement, node), (std::vector<std::string>{"z1", "r1", ""}));
+}
+
+TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsANodeThatKnowsIt) {
+  pb::TaskSpec spec;
+  (*spec.mutable_container()->mutable_labels())["swarm.network-mode"] = "none";
+  const ExecutorNeed need(spec, nullptr, false);
+  pb::Node node = ANode();
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "a Docker Engine";
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  labels["swarm.executors"] = "oci";
+  labels[std::string(kAgentVersionLabel)] = "0.2.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
+  labels[std::string(kAgentVersionLabel)] = "0.3.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
 }  // namespace

@@ -76,13 +76,18 @@ Payload Hub::NextMessage(Assignee& assignee) {
 }
 
 void Hub::SpreadNames() {
+  // Each node gets whole lists, so the more nodes are told, the longer the next round waits.
+  constexpr Duration kPausePerNode = std::chrono::milliseconds(4);
   const auto fired = std::move(names_timer_);
+  next_names_ = parts_.runtime.clock().SteadyNow();
   const std::set<std::string> changed = names_.TakeChanged();
   for (const auto& [id, record] : nodes_) {
     for (const auto& assignee : record->assignees) {
       if (assignee->tasks_only || !assignee->set.NeedsNamesOf(changed)) continue;
       assignee->set.UpdateNames(names_);
-      if (assignee->HasNews()) assignments_.Add(assignee, services::kLargeService);
+      if (!assignee->HasNews()) continue;
+      assignments_.Add(assignee, services::kLargeService);
+      next_names_ += kPausePerNode;
     }
   }
   assignments_.Serve();

@@ -218,7 +218,8 @@ void Hub::OnCommit(const Commit& commit) {
   }
   assignments_.Serve();
   if (names_.has_changes() && !names_timer_) {
-    names_timer_ = parts_.loop.After(kNamesInterval, [this] { SpreadNames(); });
+    const Duration pause = next_names_ - parts_.runtime.clock().SteadyNow();
+    names_timer_ = parts_.loop.After(std::max(kNamesInterval, pause), [this] { SpreadNames(); });
   }
 }
 

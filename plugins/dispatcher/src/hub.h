@@ -151,6 +151,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   task_wire::TaskWriter task_writer_;
   NameDirectory names_;
   std::unique_ptr<Timer> names_timer_;
+  SteadyTime next_names_;  // SpreadNames waits until then
   std::unique_ptr<Subscription> subscription_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> nodes_;
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know

@@ -14,9 +14,7 @@ const auto& NetworksIn(const pb::ServiceSpec& spec) {
 
 void AppendEntries(const std::map<std::string, std::string>& entries, pb::Config& list) {
   std::string& data = *list.mutable_spec()->mutable_data();
-  for (const auto& [id, entry] : entries) {
-    if (data.size() + entry.size() <= kLongestNameList) data += entry;
-  }
+  for (const auto& [id, entry] : entries) data += entry;
 }
 
 }  // namespace
@@ -60,8 +58,9 @@ void NameDirectory::Put(const NameScope& scope, const std::string& service_id,
   Network& network = networks_[scope.first];
   Stack& stack = network.stacks[scope.second];
   network.list = stack.list = nullptr;
-  network.bytes -= std::exchange(stack.entries[service_id], entry).size();
-  network.bytes += entry.size();
+  const std::size_t replaced = std::exchange(stack.entries[service_id], entry).size();
+  network.bytes = network.bytes - replaced + entry.size();
+  stack.bytes = stack.bytes - replaced + entry.size();
   if (entry.empty()) stack.entries.erase(service_id);
   if (stack.entries.empty()) network.stacks.erase(scope.second);
   if (network.stacks.empty()) networks_.erase(scope.first);
@@ -76,7 +75,10 @@ NameDirectory::List NameDirectory::Find(const NameScope& scope) {
   Network& network = found->second;
   const bool whole = network.bytes <= kLongestNameList;
   const auto own = network.stacks.find(scope.second);
-  if (!whole && own == network.stacks.end()) return nullptr;
+  // A part of a list would change with each new service, and lose names that have worked.
+  if (!whole && (own == network.stacks.end() || own->second.bytes > kLongestNameList)) {
+    return nullptr;
+  }
   List& cached = whole ? network.list : own->second.list;
   if (cached) return cached;
   auto list = std::make_shared<pb::Config>();

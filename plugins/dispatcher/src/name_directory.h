@@ -33,7 +33,7 @@ class NameDirectory {
   void Remove(const std::string& service_id) { Replace(service_id, {}); }
 
   // For a task in this scope: all services of the network, or those of its stack if that would be
-  // too long. Null if there are none.
+  // too long. Null if there are none, or if those are too many as well.
   List Find(const NameScope& scope);
   // Rises with each change.
   std::uint64_t version() const { return version_; }
@@ -46,6 +46,7 @@ class NameDirectory {
   struct Stack {
     std::map<std::string, std::string> entries;  // by service ID
     List list;                                   // null: not encoded yet
+    std::size_t bytes = 0;
   };
   struct Network {
     std::map<std::string, Stack> stacks;

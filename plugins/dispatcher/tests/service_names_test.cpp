@@ -82,6 +82,16 @@ TEST_F(ServiceNamesTest, OnACrowdedNetworkANodeHearsOnlyOfItsStacks) {
   EXPECT_EQ(ToldSoon(), Once({"-config:service-names/back/shop", "+config:service-names/back/"}));
 }
 
+TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
+  UseDefaults3();
+  PutService("shop_large", "back", 5000);
+  AssignTask();
+  PutService("shop_db", "back");
+  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+  rig.Write([](Transaction& tx) { return tx.Delete(Table::kService, "shop_large"); });
+  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+}
+
 TEST_F(ServiceNamesTest, TheyBeginWithTheDefaults3) {
   PutService("shop_db", "back");
   AssignTask();

@@ -39,9 +39,12 @@ bool NamesHost(std::string_view command, std::string_view name) {
 }
 
 std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting) {
+  const bool has_check = !plan.health_command.empty() && plan.health_command != "none";
   std::vector<OwnName> out;
   for (const PlannedNetwork& planned : plan.networks) {
     const Endpoint& self = planned.endpoint;
+    // It is ready at once, so chance would decide whether its first lookup gets the virtual IP.
+    if (!has_check && !self.virtual_ip.empty()) continue;
     std::vector<std::string> addresses = {self.address};
     if (!self.address6.empty()) addresses.push_back(self.address6);
     const auto add = [&](const std::string& plain) {

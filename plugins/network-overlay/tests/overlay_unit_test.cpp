@@ -244,6 +244,18 @@ TEST_F(OverlayUnitTest, ARunningTaskKeepsItsNetworksIfItsFileCannotBeWritten) {
   EXPECT_THAT(ConnectTask(NewTask()).status().message(), HasSubstr("task-t2.new"));
 }
 
+TEST_F(OverlayUnitTest, ANewTaskIsReachedAtTheVirtualIpOfARemovedService) {
+  ASSERT_EQ(Start(), Status::Ok());
+  pb::Config list;
+  list.set_id(attachment::NameListId("back"));
+  list.mutable_spec()->set_data(attachment::EncodeNamedService({"old", "10.1.1.3/24", {}}));
+  unit_->SetServiceNames({list}, true);
+  ASSERT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
+  unit_->SetServiceNames({}, true);
+  ASSERT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
+  EXPECT_EQ(ReachedFrom(tasks_[0].space, tasks_[1].space, "10.1.1.3"), "10.1.1.2");
+}
+
 TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTask(8080)).ok());

@@ -222,6 +222,13 @@ TEST(TaskPlanTest, AHostIsToldFromAProgramOrUserOfTheSameName) {
   }
 }
 
+TEST(TaskPlanTest, ATaskWithoutAHealthCheckGetsTheVirtualIpFromItsStart) {
+  ConnectRequest request = Request();
+  EXPECT_TRUE(OwnNamesOf(*PlanTask(request, ""), true).empty());
+  request.task.mutable_spec()->mutable_container()->mutable_healthcheck()->add_test("NONE");
+  EXPECT_TRUE(OwnNamesOf(*PlanTask(request, ""), true).empty());
+}
+
 TEST(TaskPlanTest, AReadyTaskKeepsOnlyTheOwnNamesThatItsHealthCheckCalls) {
   ConnectRequest request = Request();
   request.task.mutable_spec()->mutable_container()->mutable_healthcheck()->add_test("curl W:80");
