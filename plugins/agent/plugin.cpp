@@ -5,6 +5,7 @@
 #include "agent_unit.h"
 #include "node_conditions.h"
 #include "options.h"
+#include "own_tasks_unit.h"
 #include "swarm/fingerprint.h"
 
 namespace {
@@ -12,6 +13,7 @@ namespace {
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"agent/1", swarm::Scope::kInstance, "", "", swarm::agent::AgentUnit::Create},
     swarm::UnitOf<swarm::agent::NodeConditions>(swarm::Scope::kNode),
+    swarm::UnitOf<swarm::agent::OwnTasksUnit>(swarm::Scope::kNode),
 };
 
 }  // namespace

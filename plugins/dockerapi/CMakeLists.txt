@@ -2,7 +2,9 @@ set(rights src/rights/client.cpp src/rights/pool_policy.cpp src/rights/records.c
   src/rights/remote_tls.cpp src/rights/route_rules.cpp)
 set(tasks src/tasks/archive.cpp src/tasks/container_events.cpp src/tasks/container_list.cpp
   src/tasks/container_routes.cpp src/tasks/container_view.cpp src/tasks/exec.cpp src/tasks/stats.cpp
-  src/tasks/task_container.cpp)
+  src/tasks/own_containers.cpp src/tasks/processes.cpp src/tasks/task_container.cpp src/tasks/task_streams.cpp)
+set(images src/images/image_names.cpp src/images/image_routes.cpp src/images/image_transfers.cpp
+  src/images/image_views.cpp src/images/stored_image.cpp)
 swarm_add_plugin(dockerapi
   SOURCES src/api.cpp src/api_server.cpp src/async.cpp src/event_lines.cpp src/filters.cpp
           src/json_message.cpp src/json_writer.cpp src/manager.cpp src/request.cpp src/responses.cpp
@@ -13,10 +15,12 @@ swarm_add_plugin(dockerapi
           src/swarm/system.cpp src/swarm/task_parts.cpp src/swarm/tasks.cpp src/swarm/volumes.cpp
           src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
           src/swarm/volume_copies.cpp src/swarm/volume_prune.cpp
-          ${rights} ${tasks}
+          ${images} ${rights} ${tasks}
   LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
-       swarm_spec swarm_volume_roles PkgConfig::absl_strings)
+       swarm_cluster_defaults swarm_images_role
+       swarm_spec swarm_volume_roles PkgConfig::absl_strings
+       swarm_constraint swarm_own_tasks swarm_task_io swarm_task_link)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 # What every request passes, and the routes for services and tasks.
 swarm_optimise_sources(dockerapi_lib src/api*.cpp src/async.cpp src/filters.cpp src/json_*.cpp src/manager.cpp

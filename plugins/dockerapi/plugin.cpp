@@ -34,11 +34,12 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::dockerapi::ManagerUnit>(
-        swarm::Scope::kManager, swarm::dockerapi::ApiServer::kRole, "controlapi,engine-pool"),
+        swarm::Scope::kManager, "dockerapi-server/1,store/1", "controlapi,engine-pool"),
     swarm::UnitOf<swarm::dockerapi::NodeTasksUnit>(swarm::Scope::kNode),
     swarm::UnitOf<swarm::dockerapi::LocalSocket>(swarm::Scope::kNode),
-    swarm::UnitOf<swarm::dockerapi::ListenerUnit>(
-        swarm::Scope::kNode, "task-observer/1,docker-socket/1", "access,admission-policy,audit"),
+    swarm::UnitOf<swarm::dockerapi::ListenerUnit>(swarm::Scope::kNode,
+                                                  "task-observer/1,docker-socket/1",
+                                                  "access,admission-policy,agent,audit,images"),
 };
 
 }  // namespace

@@ -43,7 +43,8 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
       Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
       observer, dial, own_machine_,
-      own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr});
+      own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr,
+      own_machine_ ? dynamic_cast<OwnTasksUnit*>(context.Find<own_tasks::OwnTasks>()) : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

@@ -84,13 +84,22 @@ void Core::Start(Function<void(Status)> done) {
                       if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
                     },
                     [this](const std::string& id) { reporter_->Forget(id); },
-                    [this](const std::string& id) { logs_->OnTask(id); },
-                    [this](const std::string& id) { logs_->OnTaskGoing(id); },
+                    [this](const std::string& id) {
+                      logs_->OnTask(id);
+                      if (local_) local_->OnTask(id);
+                    },
+                    [this](const std::string& id) {
+                      logs_->OnTaskGoing(id);
+                      if (local_) local_->OnTaskGoing(id);
+                    },
                     parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}),
                     parts_.observer,
-                    ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id")});
-  logs_ = std::make_shared<LogSubscriptions>(LogSubscriptions::Parts{
-      parts_.loop, parts_.weak_loop, parts_.log, parts_.options, p.node_id, *worker_});
+                    ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id"),
+                    parts_.own_tasks});
+  const LogSubscriptions::Parts log_parts{parts_.loop,    parts_.weak_loop, parts_.log,
+                                          parts_.options, p.node_id,        *worker_};
+  logs_ = std::make_shared<LogSubscriptions>(log_parts);
+  local_ = std::make_shared<LocalCalls>(log_parts, *worker_);
   streams_ = std::make_shared<StreamListener>(StreamListener::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
       std::move(parts_.dial), [this](const std::string& id) { return worker_->FindController(id); },
@@ -121,6 +130,7 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   started_ = true;
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
+  if (parts_.own_tasks) parts_.own_tasks->Attach(parts_.weak_loop, local_);
   if (parts_.observer)
     parts_.observer->OnAgentStarted(parts_.parameters.managers, *parts_.parameters.networks);
   ScheduleDescribe();
@@ -132,6 +142,7 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
 void Core::ConfigureAll(const pb::Node& node) {
   for (auto& [name, executor] : parts_.parameters.executors) executor->Configure(node);
   if (parts_.parameters.networks) parts_.parameters.networks->Configure(node);
+  if (parts_.own_tasks) parts_.own_tasks->SetNode(node);
 }
 
 // `then` runs when the default executor has answered, or has not for too long.
@@ -272,6 +283,7 @@ void Core::Stop(Function<void()> done) {
   volume_reports_->End();
   logs_->End();
   streams_->Close();
+  local_.reset();
   volume_calls_->Close();
   usage_->End();
   if (session_) session_->Close();
@@ -280,6 +292,7 @@ void Core::Stop(Function<void()> done) {
   worker_->Close([weak = weak_from_this(), done = std::move(done)]() mutable {
     auto self = weak.lock();
     if (!self) return done();
+    if (self->parts_.own_tasks) self->parts_.own_tasks->Detach();
     self->volumes_->Close();
     self->writer_->Close(std::move(done));
   });

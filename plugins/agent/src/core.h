@@ -10,6 +10,7 @@
 
 #include "csi_plugins.h"
 #include "executor_health.h"
+#include "local_calls.h"
 #include "log_subscriptions.h"
 #include "node_monitor.h"
 #include "options.h"
@@ -43,6 +44,7 @@ class Core : public std::enable_shared_from_this<Core> {
     Function<Result<std::shared_ptr<Channel>>(const Peer&)> dial = nullptr;
     bool own_machine = false;                        // false for a guest, whose tasks run elsewhere
     std::shared_ptr<NodeMonitor> monitor = nullptr;  // null for a guest
+    OwnTasksUnit* own_tasks = nullptr;               // null for a guest
   };
   explicit Core(Parts parts);
 
@@ -99,6 +101,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<LogSubscriptions> logs_;
   std::shared_ptr<StreamListener> streams_;
   std::shared_ptr<UsageReporter> usage_;
+  std::shared_ptr<LocalCalls> local_;  // null once stopped
 
   std::shared_ptr<const pb::NodeDescription> description_;  // never null
   std::shared_ptr<const pb::NodeDescription> offered_;      // when the session was opened

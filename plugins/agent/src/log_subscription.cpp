@@ -24,14 +24,19 @@ LogSubscription::LogSubscription(Parts parts, const pb::SubscriptionMessage& mes
 
 LogSubscription::~LogSubscription() { Close(); }
 
+bool LogSubscription::MaySelect(const std::string& id) const {
+  return whole_node_ || !services_.empty() || tasks_.contains(id);
+}
+
 bool LogSubscription::Selects(const LogTask& task) const {
   return whole_node_ || tasks_.contains(task.id) || services_.contains(task.service_id);
 }
 
-void LogSubscription::Begin(Channel& channel) {
-  stream_ = channel.Open("/docker.swarmkit.v1.LogBroker/PublishLogs", {});
+void LogSubscription::Begin(std::shared_ptr<ClientStream> stream) {
+  stream_ = std::move(stream);
   AwaitReply();
   for (const std::string& id : parts_.tasks.TaskIds()) {
+    if (!MaySelect(id)) continue;
     const auto task = parts_.tasks.FindTask(id);
     if (task && Selects(*task)) Add(*task, task->state < pb::STARTING);
   }
@@ -55,7 +60,7 @@ LogReader* LogSubscription::Find(const std::string& id) const {
 void LogSubscription::OnTask(const std::string& id) {
   if (!stream_ || closing_) return;
   if (LogReader* reader = Find(id)) return reader->Look();
-  if (!request_.follow) return;
+  if (!request_.follow || !MaySelect(id)) return;
   const auto task = parts_.tasks.FindTask(id);
   if (task && task->source && Selects(*task)) Add(*task, true);
 }

@@ -28,7 +28,8 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   LogSubscription(Parts parts, const pb::SubscriptionMessage& message);
   ~LogSubscription();
 
-  void Begin(Channel& channel);
+  // `stream` is a call of PublishLogs, or takes the same messages.
+  void Begin(std::shared_ptr<ClientStream> stream);
   // A task is new or has changed.
   void OnTask(const std::string& id);
   // A task's controller is about to be closed.
@@ -37,6 +38,8 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   void Close();
 
  private:
+  // Spares parsing the task: a collector of logs has one subscription for each container.
+  bool MaySelect(const std::string& id) const;
   bool Selects(const LogTask& task) const;
   void Add(const LogTask& task, bool early);
   LogReader* Find(const std::string& id) const;

@@ -36,7 +36,7 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
                              parts_.tasks, parts_.node_id,
                              [this, id](const Status& status) { OnPublishingEnd(id, status); }},
       message);
-  slot->Begin(*channel_);
+  slot->Begin(channel_->Open("/docker.swarmkit.v1.LogBroker/PublishLogs", {}));
 }
 
 void LogSubscriptions::OnListeningEnd(const Status& status) {

@@ -6,6 +6,7 @@
 #include "base/status_text.h"
 #include "swarm/bind.h"
 #include "swarm/times.h"
+#include "task_io/user_files.h"
 
 namespace swarm::agent {
 namespace {
@@ -49,7 +50,11 @@ void StreamServer::Attach(const std::string& order_id) {
   task_link::Frame frame;
   frame.set_order_id(order_id);
   stream->Send(Payload::Of(std::move(frame)), [](bool) {});
-  link_ = std::make_shared<task_link::Link>(parts_.loop, parts_.weak_loop, std::move(stream));
+  Serve(std::make_shared<task_link::Link>(parts_.loop, parts_.weak_loop, std::move(stream)));
+}
+
+void StreamServer::Serve(std::shared_ptr<task_link::FrameStream> link) {
+  link_ = std::move(link);
   link_->Start(Bind(weak_from_this(), [this](const Status&) { parts_.ended(); }));
   link_->Read(Bind(weak_from_this(), [this](const task_link::Frame& first) {
     if (const Status refused = Open(first.request()); !refused.ok()) Finish(refused);
@@ -81,7 +86,10 @@ Status StreamServer::Open(const task_link::Request& first) {
     return Status::Ok();
   }
   SWARM_ASSIGN_OR_RETURN(auto* files, Offered<TaskFiles>(controller, id, "copy its files"));
-  if (first.has_copy_in()) {
+  auto* const for_user = dynamic_cast<task_io::UserFiles*>(controller);
+  if (first.copy_in().to_task_user() && for_user != nullptr) {
+    for_user->WriteUserFiles(first.copy_in().path(), std::move(opened));
+  } else if (first.has_copy_in()) {
     files->WriteFiles(first.copy_in().path(), std::move(opened));
   } else if (first.has_copy_out()) {
     files->ReadFiles(first.copy_out().path(), std::move(opened));

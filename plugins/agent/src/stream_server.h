@@ -29,6 +29,8 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   explicit StreamServer(Parts parts) : parts_(std::move(parts)) {}
 
   void Attach(const std::string& order_id);
+  // Serves a client of this node instead, which needs no channel.
+  void Serve(std::shared_ptr<task_link::FrameStream> link);
 
  private:
   Status Open(const task_link::Request& first);
@@ -46,7 +48,7 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   void Finish(const Status& outcome);
 
   Parts parts_;
-  std::shared_ptr<task_link::Link> link_;
+  std::shared_ptr<task_link::FrameStream> link_;
   std::unique_ptr<TaskStream> stream_;
   std::optional<std::uint32_t> checksum_;  // of a volume's archive so far
   bool is_connection_ = false;

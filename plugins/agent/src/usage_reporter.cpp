@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "node_monitor.h"
+#include "own_tasks/counters.h"
 #include "swarm/bind.h"
 #include "swarmd/v1/usage.pb.h"
 #include "usage_machine.h"
@@ -12,16 +13,6 @@ namespace swarm::agent {
 namespace {
 
 constexpr Duration kShortestUsageInterval = std::chrono::milliseconds(100);
-
-void SetCounters(const TaskUsage& sample, ::swarmd::v1::UsageCounters* out) {
-  out->set_cpu_nanoseconds(sample.cpu_nanos);
-  out->set_processes(sample.processes);
-  if (sample.network_received_bytes)
-    out->set_network_received_bytes(*sample.network_received_bytes);
-  if (sample.network_sent_bytes) out->set_network_sent_bytes(*sample.network_sent_bytes);
-  if (sample.disk_read_bytes) out->set_disk_read_bytes(*sample.disk_read_bytes);
-  if (sample.disk_written_bytes) out->set_disk_written_bytes(*sample.disk_written_bytes);
-}
 
 }  // namespace
 
@@ -157,7 +148,7 @@ void UsageReporter::Send() {
     out->set_id(id);
     if (task.meter.cpus) out->mutable_usage()->set_cpus(*task.meter.cpus);
     out->mutable_usage()->set_memory_bytes(task.sample->memory_bytes);
-    SetCounters(*task.sample, out->mutable_counters());
+    own_tasks::SetCounters(*task.sample, out->mutable_counters());
   }
   stream_->Send(Payload::Of(std::move(report)),
                 Bind(parts_.weak_loop, weak_from_this(), [this, stream = streams_](bool) {

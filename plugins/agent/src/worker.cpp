@@ -8,6 +8,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "attachment/service_names.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "template/expand.h"
@@ -142,6 +143,7 @@ void Worker::Apply(const pb::AssignmentsMessage& message) {
   if (refusing_) return;
   bool complete = message.type() == pb::AssignmentsMessage::COMPLETE;
   parts_.dependencies->Apply(message, complete);
+  attachment::ForwardServiceNames(message, parts_.networks);
   // Before the tasks, which must not take a volume that is on its way out.
   parts_.volumes->Apply(message, complete);
   const bool compare = complete && std::exchange(compare_statuses_, false);
@@ -227,6 +229,7 @@ void Worker::Assign(const pb::Task& task) {
   if (same && entry.runner) return;
   entry.data = std::move(data);
   if (!same) Store(task.id(), entry);
+  Show(task.id(), entry);
   if (task.desired_state() >= pb::SHUTDOWN) slots_.SetUnwanted(task.id());
   if (entry.runner) return UpdateRunner(entry, task);
   Resolve(task.id(), &entry, task);
@@ -430,11 +433,35 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
   if (IsTerminal(status.state()) && !entry.volumes.empty()) parts_.volumes->Release(id);
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, entry.status.SerializeAsString()});
+  Show(id, entry);
   parts_.report(id, entry.status);
   parts_.touched(id);
   if (!IsTerminal(status.state())) return;
   Release(id);
   PlanRestart(id);
+}
+
+void Worker::Show(const std::string& id, const Entry& entry) {
+  constexpr Duration kLaunchPoll = std::chrono::milliseconds(100);
+  if (!parts_.own_tasks || entry.status.state() < pb::STARTING) return;
+  pb::TaskStatus status = entry.status;
+  // A task starts until it is healthy, and its controller does not say when its process begins.
+  const bool starting = status.state() == pb::STARTING;
+  Controller* const controller = starting && entry.runner ? entry.runner->controller() : nullptr;
+  if (controller != nullptr) {
+    ApplyObservation({}, controller->ContainerStatus(), controller->PortStatus(), &status);
+  }
+  if (starting && status.container().pid() == 0) launching_.insert(id);
+  parts_.own_tasks->Set(id, entry.data, std::move(status));
+  if (launching_.empty() || launch_timer_) return;
+  launch_timer_ = parts_.loop.After(kLaunchPoll, [this] {
+    const auto fired = std::move(launch_timer_);
+    for (const std::string& task_id : std::exchange(launching_, {})) {
+      const auto found = tasks_.find(task_id);
+      if (found == tasks_.end() || !found->second.runner) continue;
+      if (found->second.status.state() == pb::STARTING) Show(task_id, found->second);
+    }
+  });
 }
 
 void Worker::SetProgress(const std::string& id, const pb::TaskStatus& status) {
@@ -498,6 +525,7 @@ void Worker::Remove(const std::string& id) {
   CountTasks();
   slots_.SetUnwanted(id);
   parts_.forget(id);
+  if (parts_.own_tasks) parts_.own_tasks->Remove(id);
   if (parts_.observer) parts_.observer->OnTaskEnded(id);
   if (!entry.mapped().runner) {
     parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "own_tasks_unit.h"
 #include "restart_rules.h"
 #include "slot_order.h"
 #include "stray_tasks.h"
@@ -57,6 +59,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::shared_ptr<Gauge> task_count;
     attachment::TaskObserver* observer = nullptr;
     std::string boot_id;  // empty: not known
+    OwnTasksUnit* own_tasks = nullptr;
   };
   explicit Worker(Parts parts);
 
@@ -168,6 +171,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
+  // Tells the other plugins of this node.
+  void Show(const std::string& id, const Entry& entry);
   // Unlike a status, progress is not stored: it is worth nothing after a restart.
   void SetProgress(const std::string& id, const pb::TaskStatus& status);
   void Remove(const std::string& id);
@@ -189,6 +194,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::vector<Function<void()>> when_ended_;
   std::optional<SteadyTime> shutdown_began_;
   std::map<std::string, Duration> stopping_;  // grace periods, by task id
+  std::set<std::string> launching_;           // the tasks that start, and have no process yet
+  std::unique_ptr<Timer> launch_timer_;
   bool alone_ = false;
   std::unique_ptr<Timer> alone_timer_;  // null during a session
 };

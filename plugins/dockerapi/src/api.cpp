@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engines/engine_api.h"
+#include "engines/no_engine.h"
 #include "rights/client.h"
 #include "rights/pool_policy.h"
 #include "rights/records.h"
@@ -19,7 +20,7 @@ namespace {
 std::vector<const Route*> JoinRoutes() {
   std::vector<Routes> tables = SwarmRoutes();
   tables.insert(tables.begin(), {ContainerListRoutes(), AttachRoutes(), EngineRoutes(),
-                                 MembershipRoutes(), RegistryRoutes()});
+                                 ImageRoutes(), MembershipRoutes(), RegistryRoutes()});
   std::vector<const Route*> all;
   for (const Routes routes : tables) {
     for (const Route& route : routes) all.push_back(&route);
@@ -28,7 +29,7 @@ std::vector<const Route*> JoinRoutes() {
 }
 
 const Route* FindTaskRoute(const Api& api, const Request& request, std::string* object) {
-  if (!api.manager.active()) return nullptr;
+  if (!ShowsTasks(api)) return nullptr;
   for (const Route& route : TaskContainerRoutes()) {
     if (RouteFits(route, request, object)) return &route;
   }
@@ -37,7 +38,7 @@ const Route* FindTaskRoute(const Api& api, const Request& request, std::string* 
 
 Status NoRoute(const Api& api, const Request& request) {
   if (!IsForEngines(request) || api.engines.any()) return {Code::kNotFound, "page not found"};
-  return {Code::kNotFound, std::string(kNoEngine)};
+  return NoEngineFor(request);
 }
 
 AsyncResponse RunHandler(Api& api, const Route& route, const Call& call) {
@@ -164,10 +165,10 @@ AsyncResponse PassToRouteAfter(Api& api, const Call& call, const Route& after) {
 Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   Api api = ApiFor(shared, head);
   std::string object;
-  if (FindRoute(api, head, &object) != nullptr) co_return ToHandler(false);
+  if (const Route* route = FindRoute(api, head, &object)) co_return ToHandler(route->streams_body);
   const Route* of_task = FindTaskRoute(api, head, &object);
   // A refusal needs no body either, which may be a whole image.
-  const bool stream_body = of_task != nullptr ? of_task->streams_body : !IsAdmin(api.caller);
+  const bool stream_body = of_task == nullptr || of_task->streams_body;
   const bool of_exec = head.path.starts_with("/exec/");
   if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);

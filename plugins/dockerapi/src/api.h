@@ -15,9 +15,13 @@
 #include "request.h"
 #include "responses.h"
 #include "swarm/membership.h"
+#include "tasks/own_containers.h"
 
 namespace swarm::audit {
 class Recorder;
+}
+namespace swarm::images {
+class LocalImages;
 }
 namespace swarm::privileges {
 class Policy;
@@ -52,6 +56,11 @@ struct Api {
   access::Caller caller = {access::Caller::Kind::kSocket, "", "@", "", access::Role::kAdmin};
   // The request changes something, or is refused, without a call that the rpc table records.
   bool needs_record = false;
+  OwnContainers own = {};
+  // Returns a loop for work that may block.
+  std::function<Loop&()> aside = {};
+  // Null without the plugin images. It checks no rights: see ServesStoredImages.
+  images::LocalImages* images = nullptr;
 };
 
 // One request on its route. It outlives the route's coroutine.
@@ -87,11 +96,12 @@ using Routes = std::span<const Route>;
 Routes ContainerListRoutes();  // tasks/
 Routes AttachRoutes();         // attach/
 Routes EngineRoutes();         // engines/
+Routes ImageRoutes();          // images/
 Routes MembershipRoutes();     // swarm/: init, join, leave and unlock
 Routes RegistryRoutes();       // swarm/: /distribution and /auth
 // The other routes of swarm/.
 std::vector<Routes> SwarmRoutes();
-// tasks/: these answer on a manager for the containers and exec instances that no engine has.
+// tasks/: these answer for the containers and exec instances that no engine has.
 Routes TaskContainerRoutes();
 std::vector<const Route*> AllRoutes();
 
@@ -113,11 +123,6 @@ void Serve(const Api& shared, std::shared_ptr<Exchange> exchange);
 
 // The message of the response to an exception begins so.
 inline constexpr std::string_view kInternalError = "internal error: ";
-
-// Says that the node has no engine, and how it gets one.
-inline constexpr std::string_view kNoEngine =
-    "this node has no engine for containers and images. Set engine of the plugin dockerapi, and "
-    "restart it, or add engines to a manager with `swarmctl engine add`";
 
 // Says why this node cannot do what only managers can, and what to do.
 Status NotManager(const Api& api);

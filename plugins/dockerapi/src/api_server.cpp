@@ -50,7 +50,14 @@ Result<std::unique_ptr<ApiServer>> ApiServer::Create(Options options) {
   out->without_engines_ = api_of(*out->no_engines_, *out->no_attachments_);
   out->attachments_ = attachments_of(*out->engines_, options.tasks, options.state_dir);
   out->api_ = api_of(*out->engines_, *out->attachments_);
+  out->api_->images = out->without_engines_->images = options.images;
   out->api_->without_engines = out->without_engines_.get();
+  out->api_->own = {options.own, false};
+  if (options.admits_viewers) out->without_engines_->own = {options.own, true};
+  out->api_->aside = [&runtime, &loop = out->aside_]() -> Loop& {
+    if (!loop) loop = runtime.NewLoop("docker-aside", LoopKind::kBlocking);
+    return *loop;
+  };
   out->api_->stop_accepting = [server = &out->http_] { server->StopAccepting(); };
   return out;
 }
@@ -110,10 +117,11 @@ void ApiServer::Start() {
   RunOnLoop([this] { attachments_->Start(); });
 }
 
-void ApiServer::AttachManager(std::shared_ptr<Channel> channel, NodeInfo self, EnginePool* pool) {
+void ApiServer::AttachManager(std::shared_ptr<Channel> channel, NodeInfo self, EnginePool* pool,
+                              const Store* store) {
   RunOnLoop([&] {
     engines_->SetPool(pool, self.node_id);
-    manager_.Attach(std::move(channel), std::move(self));
+    manager_.Attach(std::move(channel), std::move(self), store);
   });
 }
 
@@ -129,6 +137,7 @@ void ApiServer::Stop() {
   RunOnLoop([this] { scope_.Close(); });
   stopped_ = true;
   scope_.loop()->Stop();
+  if (aside_) aside_->Stop();
   execs_.reset();
   attachments_.reset();
   registries_.reset();

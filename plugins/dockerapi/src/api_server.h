@@ -30,6 +30,9 @@ class ApiServer {
     std::unique_ptr<http::Transport> registry_transport = {};  // null, except in tests
     const privileges::Policy* policy = nullptr;
     audit::Recorder* recorder = nullptr;
+    own_tasks::OwnTasks* own = nullptr;
+    bool admits_viewers = false;  // the node has the plugin access
+    images::LocalImages* images = nullptr;
   };
 
   // InvalidArgument if a setting is wrong.
@@ -41,7 +44,8 @@ class ApiServer {
   http::Server& http_server() { return http_; }
   Api& api() { return *api_; }
   // The node has become a manager. `pool` may be null.
-  void AttachManager(std::shared_ptr<Channel> channel, NodeInfo self, EnginePool* pool);
+  void AttachManager(std::shared_ptr<Channel> channel, NodeInfo self, EnginePool* pool,
+                     const Store* store = nullptr);
   // Afterwards, the channel and the pool are not used any more.
   void DetachManager();
   // Ends all requests and closes all connections.
@@ -58,6 +62,7 @@ class ApiServer {
 
   const std::shared_ptr<Channel> node_;
   AsyncScope scope_;
+  std::shared_ptr<Loop> aside_;  // null until it is needed
   Manager manager_;
   std::unique_ptr<Engines> engines_;
   std::unique_ptr<Registries> registries_;

@@ -17,8 +17,14 @@ std::string FullMethodName(std::string_view method) {
 
 }  // namespace
 
-void Manager::Attach(std::shared_ptr<Channel> channel, NodeInfo self) {
-  *state_ = {std::move(channel), std::move(self)};
+Manager Manager::OfNode(Channel& node) {
+  Manager out;
+  out.Attach(std::shared_ptr<Channel>(&node, [](Channel*) {}), {});
+  return out;
+}
+
+void Manager::Attach(std::shared_ptr<Channel> channel, NodeInfo self, const Store* store) {
+  *state_ = {std::move(channel), std::move(self), store};
 }
 
 Manager Manager::As(const access::Caller& caller) const {

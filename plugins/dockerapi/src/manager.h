@@ -12,6 +12,10 @@
 #include "swarm/settings.h"
 #include "swarmkit/v1/control.pb.h"
 
+namespace swarm {
+class Store;
+}
+
 namespace swarm::dockerapi {
 
 namespace pb = ::docker::swarmkit::v1;
@@ -21,10 +25,16 @@ namespace pb = ::docker::swarmkit::v1;
 // Copies stand for the same manager. Threading: [loop].
 class Manager {
  public:
+  // Returns one that calls the node itself with all rights, whatever its role is.
+  static Manager OfNode(Channel& node);
+
   // The node has become a manager, or is none any more. The latter ends the calls under way.
-  void Attach(std::shared_ptr<Channel> channel, NodeInfo self);
+  void Attach(std::shared_ptr<Channel> channel, NodeInfo self, const Store* store = nullptr);
   void Detach() { state_->channel.reset(); }
   bool active() const { return state_->channel != nullptr; }
+  // Returns this manager's own copy of the state, which needs no leader and checks no rights, or
+  // null.
+  const Store* store() const { return active() ? state_->store : nullptr; }
   // Describes this node as it was when it last became a manager.
   const NodeInfo& self() const { return state_->self; }
 
@@ -63,6 +73,7 @@ class Manager {
   struct State {
     std::shared_ptr<Channel> channel;
     NodeInfo self;
+    const Store* store = nullptr;
   };
 
   std::shared_ptr<State> state_ = std::make_shared<State>();

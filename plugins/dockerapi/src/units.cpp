@@ -8,9 +8,11 @@
 #include "audit/recorder.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
+#include "images/local_images.h"
 #include "privileges/policy.h"
 #include "rights/client.h"
 #include "rights/remote_tls.h"
+#include "swarm/store.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -33,9 +35,13 @@ Result<std::unique_ptr<ListenerUnit>> ListenerUnit::Create(InstanceContext& cont
       .tasks = NodeTasks::Of(context),
       .state_dir = context.node().state_dir,
       .engine = settings.GetString("engine"),
-      .registries = {settings.GetStringList("plain_http"), settings.GetString("registry_ca")},
+      .registries = {settings.GetStringList("plain_http"), settings.GetString("registry_ca"),
+                     context.Find<registry::NodeSettings>()},
       .policy = context.Find<privileges::Policy>(),
-      .recorder = context.Find<audit::Recorder>()};
+      .recorder = context.Find<audit::Recorder>(),
+      .own = context.Find<own_tasks::OwnTasks>(),
+      .admits_viewers = context.Find<access::Authenticator>() != nullptr};
+  options.images = context.Find<images::LocalImages>();
   SWARM_ASSIGN_OR_RETURN(auto server, ApiServer::Create(std::move(options)));
   return std::make_unique<ListenerUnit>(context, *static_cast<LocalSocket*>(socket),
                                         std::move(server));
@@ -84,7 +90,8 @@ Result<std::unique_ptr<ManagerUnit>> ManagerUnit::Create(InstanceContext& contex
 void ManagerUnit::Start(Function<void(Status)> done) noexcept {
   const auto pools = context_.FindAll(EnginePool::kRole);
   server_.AttachManager(FindGateway(context_)->OpenChannel(), context_.node(),
-                        pools.empty() ? nullptr : static_cast<EnginePool*>(pools.back()));
+                        pools.empty() ? nullptr : static_cast<EnginePool*>(pools.back()),
+                        context_.Find<Store>());
   done(Status::Ok());
 }
 

@@ -64,8 +64,8 @@ void Broker::OnClient(ServerStreamPtr stream, Request::StartCase kind) {
 
 Status Broker::StartClient(const ServerStreamPtr& stream, const Payload& first,
                            Request::StartCase kind) {
-  SWARM_ASSIGN_OR_RETURN(const auto request, ParseRequest(first));
-  SWARM_RETURN_IF_ERROR(CheckFirstRequest(*request, kind));
+  SWARM_ASSIGN_OR_RETURN(const auto request, task_link::ParseRequest(first));
+  SWARM_RETURN_IF_ERROR(task_link::CheckFirstRequest(*request, kind));
   SWARM_ASSIGN_OR_RETURN(Target target, FindTarget(*parts_.store.Read(), *request));
   if (clients_.size() >= parts_.max_streams) {
     return {Code::kResourceExhausted,

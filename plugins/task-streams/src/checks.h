@@ -1,23 +1,15 @@
-// What a client may ask, and of which tasks. Threading: [any]; pure functions.
+// Which tasks and nodes a client may ask. Threading: [any]; pure functions.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "swarm/status.h"
 #include "swarm/store.h"
-#include "task_link/link.h"
+#include "task_link/checks.h"
 
 namespace swarm::task_streams {
 
 using task_link::Request;
-
-// Refuses one that is too large.
-Result<std::shared_ptr<const Request>> ParseRequest(const Payload& payload);
-// `kind`: the start that belongs to the method that was called.
-Status CheckFirstRequest(const Request& request, Request::StartCase kind);
-Status CheckLaterRequest(const Request& request, bool takes_input);
-bool TakesInput(const Request& first);
 
 struct Target {
   std::string node_id;

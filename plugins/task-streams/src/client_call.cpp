@@ -50,7 +50,7 @@ ClientCall::ClientCall(Parts parts, Function<std::vector<OtherManager>()> other_
 void ClientCall::Start(const Request& first, Target target, Duration timeout) {
   first_ = first;
   target_ = std::move(target);
-  takes_input_ = TakesInput(first);
+  takes_input_ = task_link::TakesInput(first);
   order_id_ =
       parts_.orders.Place(target_.node_id, Bind(weak_from_this(), [this](ServerStreamPtr node) {
                             OnAttached(std::make_shared<AttachedStream>(std::move(node)), "");
@@ -128,9 +128,10 @@ void ClientCall::OnRequest(const std::optional<Payload>& payload) {
     last.set_end_of_input(true);
     return SendToNode(last);
   }
-  const auto request = ParseRequest(*payload);
+  const auto request = task_link::ParseRequest(*payload);
   if (!request.ok()) return End(request.status());
-  if (const Status bad = CheckLaterRequest(**request, takes_input_); !bad.ok()) return End(bad);
+  if (const Status bad = task_link::CheckLaterRequest(**request, takes_input_); !bad.ok())
+    return End(bad);
   if ((*request)->end_of_input()) takes_input_ = false;
   SendToNode(**request);
 }

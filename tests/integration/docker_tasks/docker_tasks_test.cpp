@@ -1,4 +1,4 @@
-// Docker's clients at a manager, against the tasks of other nodes.
+// Docker's clients against the task of a worker, at its manager and at the worker itself.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,7 +28,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     cluster_.defaults() = ContainerNode(executor, Host::kLoopback);
     if (executor == "process") cluster_.defaults().executor = "{use: process, default: true}";
     ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
-    manager_ = &cluster_["n1"];
+    asked_ = manager_ = &cluster_["n1"];
     if (executor == "oci") LoadToolImage(*manager_);
     manager_->GoodDocker({"service", "create", "--detach", "--no-resolve-image", "--name", "web",
                           "--label", "swarm.executor=" + executor, "--constraint",
@@ -45,7 +45,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   // The script has the container's short ID in $ID, and a folder in $HERE.
   Finished Script(const std::string& script) {
-    auto environment = manager_->DockerEnvironment();
+    auto environment = asked_->DockerEnvironment();
     environment["ID"] = id_;
     environment["HERE"] = manager_->folder().path();
     return Execute({"sh", "-ec", script}, environment);
@@ -53,17 +53,14 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   void ExpectDescription() {
     const std::string name = "web.1." + task_;
-    EXPECT_THAT(manager_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
+    EXPECT_THAT(asked_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
                 StartsWith(name + " Up "));
     EXPECT_EQ(
-        manager_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
+        asked_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
         "running [sh]\n");
-    EXPECT_THAT(
-        manager_->GoodDocker({"inspect", "-f", "{{.Status.ContainerStatus.ContainerID}}", task_}),
-        StartsWith(id_));
     Finished logs;
     EXPECT_TRUE(Eventually(
-        [&] { return (logs = manager_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
+        [&] { return (logs = asked_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
         << logs.err;
     EXPECT_EQ(logs.out, "started\n");
   }
@@ -95,12 +92,16 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   TestCluster cluster_;
   TestNode* manager_ = nullptr;
+  TestNode* asked_ = nullptr;
   std::string task_;
   std::string id_;
 };
 
 TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
   ExpectDescription();
+  EXPECT_THAT(
+      manager_->GoodDocker({"inspect", "-f", "{{.Status.ContainerStatus.ContainerID}}", task_}),
+      StartsWith(id_));
   ExpectCommands();
   ExpectFiles();
   Good(Script("/usr/bin/python3 " + SourceDirectory() +
@@ -134,6 +135,33 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
   EXPECT_THAT(manager_->GoodDocker({"ps", "-q"}), Not(HasSubstr(id_)));
   EXPECT_THAT(manager_->GoodDocker({"ps", "-aq", "--filter", "status=exited"}), HasSubstr(id_));
   EXPECT_THAT(manager_->Docker({"exec", id_, "true"}).err, HasSubstr("is not running"));
+}
+
+TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
+  asked_ = &cluster_["n2"];
+  ASSERT_TRUE(manager_->Stop());
+  EXPECT_EQ(Good(Script("docker ps -q")), id_ + "\n");
+  ExpectDescription();
+  // There the client talks to the engine, and unread input resets that connection.
+  if (std::string(GetParam()) != "docker") ExpectCommands();
+  ExpectFiles();
+  EXPECT_EQ(Good(Script("docker info -f {{.ContainersRunning}}")), "1\n");
+  EXPECT_THAT(Good(Script("docker stats --no-stream $ID")), HasSubstr("iB / "));
+  EXPECT_THAT(Good(Script("docker top $ID aux")), HasSubstr("sleep 600"));
+  EXPECT_NE(Script("docker kill -s NONE $ID").code, 0);
+  Good(Script("docker kill -s WINCH $ID; docker kill $ID"));
+  EXPECT_TRUE(Eventually(
+      [this] {
+        return Script("docker events --since 1 --until 0s | grep -q \"die $ID.*exitCode=137\"")
+                   .code == 0;
+      },
+      60s));
+  for (const std::string method : {"exec", "kill"}) {
+    const std::string search =
+        "grep -rqi 'method[^,]*" + method + "' " + asked_->state() + "/audit";
+    EXPECT_TRUE(Eventually([&] { return Script(search).code == 0; }, 60s)) << method;
+  }
+  ASSERT_TRUE(manager_->Start());
 }
 
 INSTANTIATE_TEST_SUITE_P(Executors, DockerTasksTest, testing::Values("oci", "process", "docker"),

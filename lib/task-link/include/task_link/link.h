@@ -32,19 +32,27 @@ inline constexpr std::size_t kFrameOverhead = 256;
 inline constexpr std::chrono::seconds kKeepalivePeriod{5};
 inline constexpr std::chrono::seconds kSilenceLimit{30};
 
-// Destroying a link cancels its stream. A callback may destroy it.
-class Link : public std::enable_shared_from_this<Link> {
+class FrameStream {
  public:
-  Link(Loop& loop, std::weak_ptr<Loop> weak_loop, std::shared_ptr<ClientStream> stream);
-  ~Link();
-
+  virtual ~FrameStream() = default;
   // `closed` runs once, when the stream has ended or is given up. No callback follows it.
-  void Start(Function<void(const Status&)> closed);
+  virtual void Start(Function<void(const Status&)> closed) = 0;
   // `ready` runs, later, when the next frame may be sent. Only an outcome need not wait for that.
-  void Send(Frame frame, Function<void()> ready);
+  virtual void Send(Frame frame, Function<void()> ready) = 0;
   // Gives the next request, response or outcome, perhaps at once. Asking for it says that the one
   // before has left this end's memory.
-  void Read(Function<void(const Frame&)> done);
+  virtual void Read(Function<void(const Frame&)> done) = 0;
+};
+
+// Destroying a link cancels its stream. A callback may destroy it.
+class Link final : public FrameStream, public std::enable_shared_from_this<Link> {
+ public:
+  Link(Loop& loop, std::weak_ptr<Loop> weak_loop, std::shared_ptr<ClientStream> stream);
+  ~Link() override;
+
+  void Start(Function<void(const Status&)> closed) override;
+  void Send(Frame frame, Function<void()> ready) override;
+  void Read(Function<void(const Frame&)> done) override;
 
  private:
   struct Received {

@@ -13,6 +13,8 @@ Api ApiFor(const Api& shared, const Request& request) {
   if (client == nullptr) return shared;
   Api api = IsAdmin(client->caller) ? shared : *shared.without_engines;
   api.caller = client->caller;
+  // Only the rpc table knows the stacks of a grant.
+  if (!IsAdmin(api.caller) && api.caller.kind != access::Caller::Kind::kTask) api.own = {};
   api.manager = api.manager.As(api.caller);
   return api;
 }

@@ -13,6 +13,7 @@
 #include "engines/engines.h"
 #include "http/stream.h"
 #include "json_message.h"
+#include "swarm/store.h"
 #include "swarmd/v1/audit.pb.h"
 
 namespace swarm::dockerapi {
@@ -133,6 +134,31 @@ void RecordRequest(audit::Recorder* recorder, const access::Caller& caller, cons
   if (record.outcome() == "refused") record.set_message(TextIn(body, "message"));
   if (request.path.ends_with("/create")) record.set_id(TextIn(body, "Id"));
   recorder->Record(std::move(record));
+}
+
+void RecordTaskCall(const Api& api, const pb::Task& task, const std::string& method,
+                    const std::string& message, const Status& outcome) {
+  if (api.recorder == nullptr) return;
+  // A task keeps the labels that its service had, which may have moved to another stack since.
+  const Store* store = api.manager.store();
+  const auto service =
+      store != nullptr ? store->Read()->Get<pb::Service>(task.service_id()) : nullptr;
+  const pb::Annotations& about =
+      service ? service->spec().annotations() : task.service_annotations();
+  AuditRecord record;
+  record.set_user(api.caller.Text());
+  record.set_from(api.caller.address);
+  record.set_via("docker");
+  record.set_method(method);
+  record.set_kind("task");
+  record.set_id(task.id());
+  record.set_name(about.name() + "." +
+                  (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id()));
+  const auto stack = about.labels().find(access::kStackLabel);
+  if (stack != about.labels().end()) record.set_stack(stack->second);
+  record.set_outcome(outcome.ok() ? "ok" : "failed");
+  record.set_message(outcome.ok() ? message : outcome.message());
+  api.recorder->Record(std::move(record));
 }
 
 void RecordRoute(audit::Recorder* recorder, const access::Caller& caller, const Request& head,

@@ -14,6 +14,10 @@ bool BypassesRpcTable(const Request& request);
 void RecordRequest(audit::Recorder* recorder, const access::Caller& caller, const Request& request,
                    const Response& response);
 
+// Records a call into one of this node's own tasks, as the rpc table does for other nodes. [loop]
+void RecordTaskCall(const Api& api, const pb::Task& task, const std::string& method,
+                    const std::string& message, const Status& outcome);
+
 // Records the refusal of `*route`, or changes it so that the status of the engines is recorded.
 void RecordRoute(audit::Recorder* recorder, const access::Caller& caller, const Request& head,
                  http::Route* route);

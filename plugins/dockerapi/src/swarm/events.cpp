@@ -1,4 +1,4 @@
-// The route /events: the changes of the cluster and of engines, one JSON object a line.
+// The route /events: the changes of the cluster, containers and engines, one JSON object a line.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -41,12 +41,6 @@ bool FitsChange(const Filters& filters, const changes::Change& change) {
          !filters.Has("plugin") && !filters.Has("daemon");
 }
 
-struct EventQuery {
-  Filters filters;
-  std::optional<WallTime> since;
-  std::optional<WallTime> until;
-};
-
 Result<EventQuery> ReadEventQuery(const Request& request) {
   EventQuery query;
   SWARM_ASSIGN_OR_RETURN(query.filters, Filters::Read(request.Query("filters"), {}));
@@ -77,7 +71,7 @@ class EventFormatter {
       const auto object = changes::Describe(event);
       if ((in_past_ && when < *query_.since) || (query_.until && when > *query_.until)) continue;
       if (object && FitsChange(query_.filters, *object)) out += EventLine(*object, when);
-      out += ContainerEventLine(api_, query_.filters, event, when);
+      out += ContainerEventLines(api_, query_.filters, event, when);
     }
     return out;
   }
@@ -175,16 +169,21 @@ Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) 
 Async<Status> WriteAllEvents(Api& api, const Call& call, EventQuery& query) {
   const Future<Status> engines_done;
   const auto writing = WriteEngineEvents(api.engines, call.exchange, engines_done.Callback());
+  Async<Status> own = WriteOwnEvents(api, *call.exchange, query);
+  own.Start(api.scope);
   // If the node becomes a manager, the client gets the cluster's events from then on.
   const bool has_since = query.since.has_value();
   while (!api.manager.active()) {
     const WallTime now = api.clock.Now();
-    if (query.until && *query.until <= now) co_return co_await engines_done;
+    if (query.until && *query.until <= now) break;
     if (!has_since) query.since = now;
     SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kRoleInterval));
   }
-  SWARM_CO_RETURN_IF_ERROR(co_await WriteClusterEvents(api, *call.exchange, query));
+  if (api.manager.active()) {
+    SWARM_CO_RETURN_IF_ERROR(co_await WriteClusterEvents(api, *call.exchange, query));
+  }
   if (!query.until) co_return Status::Ok();
+  SWARM_CO_RETURN_IF_ERROR(co_await own);
   co_return co_await engines_done;
 }
 

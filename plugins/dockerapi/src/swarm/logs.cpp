@@ -11,6 +11,7 @@
 #include "swarm/streams.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "tasks/task_container.h"
 #include "text/json.h"
 
 namespace swarm::dockerapi {
@@ -85,11 +86,12 @@ Status ReadLogOptions(const Request& request, pb::LogSubscriptionOptions* out) {
   return Status::Ok();
 }
 
+template <class Lines>
 Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format,
                         LogProgress& progress) {
   for (;;) {
     progress.waiting = true;
-    const auto reply = co_await ReadReply<pb::SubscribeLogsMessage>(source);
+    const auto reply = co_await ReadReply<Lines>(source);
     progress.waiting = false;
     ++progress.messages;
     if (reply.ok() ? !*reply : progress.over) co_return Status::Ok();
@@ -106,17 +108,35 @@ Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format
   }
 }
 
+Async<bool> TaskHasEnded(Api& api, const std::string& id, bool own) {
+  if (own) {
+    const std::optional<TaskContainer> container = FindOwnTask(api, id);
+    co_return !container || container->task->status().state() > pb::RUNNING;
+  }
+  const auto task = co_await Find<Tasks>(api.manager, id);
+  co_return task.ok() ? (*task)->status().state() > pb::RUNNING
+                      : task.status().code() == Code::kNotFound;
+}
+
+Result<std::shared_ptr<ClientStream>> OpenLogs(Api& api, const pb::SubscribeLogsRequest& subscribe,
+                                               bool own) {
+  if (!own) return api.manager.Open("Logs/SubscribeLogs", Payload::Of(subscribe));
+  pb::SubscriptionMessage what;
+  *what.mutable_selector() = subscribe.selector();
+  *what.mutable_options() = subscribe.options();
+  return api.own.tasks->OpenLogs(what);
+}
+
 // The broker follows a task for ever, but the log of a container ends when that has stopped.
-Async<Status> EndLogsWithTask(Api& api, std::string task_id, std::optional<WallTime> until,
-                              ClientStream& source, LogProgress& progress) {
+Async<Status> EndLogsWithTask(Api& api, std::string task_id, bool own,
+                              std::optional<WallTime> until, ClientStream& source,
+                              LogProgress& progress) {
   for (bool ended = false;;) {
     const std::uint64_t before = progress.messages;
     SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kLogEndInterval));
     if (!progress.waiting || progress.messages != before) continue;
     if (ended) break;
-    const auto task = co_await Find<Tasks>(api.manager, task_id);
-    ended = task.ok() ? (*task)->status().state() > pb::RUNNING
-                      : task.status().code() == Code::kNotFound;
+    ended = co_await TaskHasEnded(api, task_id, own);
     ended |= until && *until < api.clock.Now();
   }
   progress.over = true;
@@ -134,16 +154,18 @@ AsyncResponse StreamLogs(Api& api, const Call& call, pb::SubscribeLogsRequest& s
     SWARM_CO_ASSIGN_OR_RETURN(format.until, QueryTime(request, "until"));
     if (container->status().state() > pb::RUNNING) subscribe.mutable_options()->set_follow(false);
   }
-  SWARM_CO_ASSIGN_OR_RETURN(const auto source,
-                            api.manager.Open("Logs/SubscribeLogs", Payload::Of(subscribe)));
+  const bool own = container != nullptr && FindOwnTask(api, container->id());
+  SWARM_CO_ASSIGN_OR_RETURN(const auto source, OpenLogs(api, subscribe, own));
   LogProgress progress;
   std::optional<Async<Status>> ending;
   if (container != nullptr && subscribe.options().follow()) {
-    ending.emplace(EndLogsWithTask(api, container->id(), format.until, *source, progress))
+    ending.emplace(EndLogsWithTask(api, container->id(), own, format.until, *source, progress))
         .Start(api.scope);
   }
   const std::string type = OutputType(terminal);
-  Async<Status> writer = WriteLogs(*source, *call.exchange, format, progress);
+  const auto write_logs =
+      own ? &WriteLogs<pb::PublishLogsMessage> : &WriteLogs<pb::SubscribeLogsMessage>;
+  Async<Status> writer = write_logs(*source, *call.exchange, format, progress);
   co_return co_await StreamResponse(api, call, type, std::move(writer));
 }
 

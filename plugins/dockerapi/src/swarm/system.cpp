@@ -4,9 +4,11 @@
 
 #include "base/json.h"
 #include "engines/engine_api.h"
+#include "images/stored_image.h"
 #include "swarm/cluster.h"
 #include "swarm/routes.h"
 #include "swarm/times.h"
+#include "tasks/task_container.h"
 #include "text/json.h"
 
 namespace swarm::dockerapi {
@@ -145,13 +147,28 @@ Async<Status> WriteSwarm(Api& api, ObjectWriter* out) {
   co_return Status::Ok();
 }
 
+void CountOwnContainers(const Api& api, Json& info) {
+  const ShownTasks shown(api);
+  for (const TaskContainer& one : api.own.Containers()) {
+    if (!shown.Contains(*one.task)) continue;
+    const bool runs = one.state() == TaskContainer::State::kRunning;
+    for (const char* key : {"Containers", runs ? "ContainersRunning" : "ContainersStopped"}) {
+      info[key] = static_cast<std::uint64_t>(NumberIn(info, key)) + 1;
+    }
+  }
+}
+
 Json NodeInfoJson(const Api& api, const Json& of_engines) {
   Json info = MachineInfo(api.clock.Now());
   if (of_engines.is_object()) info.update(of_engines);
+  if (ServesStoredImages(api)) info["Images"] = StoredImages(api).size();
   info.erase("Swarm");
   info["ServerVersion"] = kServerVersion;
   const std::string node_id = api.membership.Look().node_id;
   if (!node_id.empty()) info["ID"] = node_id;
+  CountOwnContainers(api, info);
+  if (const auto node = api.own.node(); node && !api.engines.any())
+    info["Name"] = Nodes::NameOf(*node);
   if (api.manager.active()) info["Name"] = api.manager.self().hostname;
   return info;
 }

@@ -99,6 +99,7 @@ AsyncResponse GetArchive(Api& api, const Call& call) {
 AsyncResponse PutArchive(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(TaskStreamRequest first, co_await RequestForFiles(api, call));
   first.mutable_copy_in()->set_path(std::string(call.request.Query("path")));
+  first.mutable_copy_in()->set_to_task_user(QueryFlag(call.request, "copyUIDGID"));
   SWARM_CO_ASSIGN_OR_RETURN(const auto target, OpenTaskStream(api, "CopyIn", first));
   Async<Status> upload = UploadArchive(*call.exchange, *target);
   upload.Start(api.scope);

@@ -2,34 +2,45 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <utility>
 
+#include "event_lines.h"
 #include "json_message.h"
+#include "swarm/streams.h"
 #include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
+namespace {
 
-std::string ContainerEventLine(Api& api, const Filters& filters,
-                               const pb::WatchMessage::Event& event, WallTime when) {
-  if (!filters.Of("type").contains("container") || !event.object().has_task()) return "";
-  const pb::Task& task = event.object().task();
-  const bool removed = event.action() == pb::WATCH_ACTION_REMOVE;
-  const bool ran = (removed ? task : event.old_object().task()).status().state() == pb::RUNNING;
-  const bool runs = !removed && task.status().state() == pb::RUNNING;
-  if (ran == runs || !ShownTasks(api).Contains(task)) return "";
+bool AsksForContainers(const Filters& filters) {
+  if (filters.Has("type")) return filters.Fits("type", "container");
+  constexpr const char* kOthers[] = {"node",   "service", "task",   "network", "secret",
+                                     "config", "volume",  "plugin", "daemon"};
+  return std::ranges::none_of(kOthers, [&filters](const char* key) { return filters.Has(key); });
+}
 
-  const TaskContainer container{std::make_shared<const pb::Task>(task), nullptr};
-  const char* action = runs ? "start" : "die";
+// Returns nothing if the client is not to see the event.
+std::string ContainerEventLine(const Api& api, const Filters& filters, own_tasks::Event event) {
+  if (!ShownTasks(api).Contains(event.task)) return "";
+  const TaskContainer container{std::make_shared<const pb::Task>(std::move(event.task)), nullptr};
+  const std::string_view action = event.action;
+  const WallTime when = event.time;
   const std::string& image = container.spec().image();
   auto attributes = container.Labels();
   attributes["name"] = container.Name();
   attributes["image"] = image;
-  if (!runs) attributes["exitCode"] = std::to_string(task.status().container().exit_code());
+  if (action == "die")
+    attributes["exitCode"] = std::to_string(container.task->status().container().exit_code());
+  if (action == "kill") attributes["signal"] = std::to_string(event.signal);
   const auto names_it = [&container](const std::string& text) {
     return container.id().starts_with(text) || container.Name().starts_with(text);
   };
   const bool fits =
-      filters.Fits("event", action) && filters.Fits("scope", "local") &&
-      filters.FitsLabels(attributes) && filters.Fits("image", image.substr(0, image.find('@'))) &&
+      (filters.Fits("event", action) ||
+       filters.Fits("event", action.substr(0, action.find(':')))) &&
+      filters.Fits("scope", "local") && filters.FitsLabels(attributes) &&
+      filters.Fits("image", image.substr(0, image.find('@'))) &&
       (!filters.Has("container") || std::ranges::any_of(filters.Of("container"), names_it));
   if (!fits) return "";
 
@@ -52,6 +63,69 @@ std::string ContainerEventLine(Api& api, const Filters& filters,
     out.Key("timeNano") += std::to_string(when.time_since_epoch() / std::chrono::nanoseconds(1));
   }
   return line + "\n";
+}
+
+std::string OwnEventLines(const Api& api, const EventQuery& query, own_tasks::Events& read,
+                          bool in_past) {
+  std::string lines;
+  if (ShowsAllNodes(api)) return lines;
+  // The oldest events are gone in any case, which matters only if they were asked for.
+  const bool missed =
+      !in_past || (query.since && !read.events.empty() && *query.since < read.events.front().time);
+  if (const auto node = api.own.node(); node && read.lost && missed) {
+    lines = LossLine(node->id(), node->description().hostname(),
+                     "the node no longer has these events of its containers", api.clock.Now());
+  }
+  for (own_tasks::Event& event : read.events) {
+    if ((in_past && event.time < query.since) || (query.until && event.time > query.until))
+      continue;
+    lines += ContainerEventLine(api, query.filters, std::move(event));
+  }
+  return lines;
+}
+
+}  // namespace
+
+std::string ContainerEventLines(Api& api, const Filters& filters,
+                                const pb::WatchMessage::Event& event, WallTime when) {
+  if (!event.object().has_task() || !AsksForContainers(filters)) return "";
+  const pb::Task& task = event.object().task();
+  const bool removed = event.action() == pb::WATCH_ACTION_REMOVE;
+  const pb::TaskState before = (removed ? task : event.old_object().task()).status().state();
+  const pb::TaskState state = task.status().state();
+  const bool runs = !removed && state == pb::RUNNING;
+  // Managers never see a task run that ends at once, or before it is healthy.
+  const bool brief = event.has_old_object() && before < pb::RUNNING &&
+                     (state == pb::COMPLETE || state == pb::FAILED);
+  if ((!brief && runs == (before == pb::RUNNING)) || !ShowsAllNodes(api)) return "";
+  std::string lines;
+  if (runs || brief) lines = ContainerEventLine(api, filters, {"start", when, task});
+  if (!runs) lines += ContainerEventLine(api, filters, {"die", when, task});
+  return lines;
+}
+
+Async<Status> WriteOwnEvents(Api& api, Exchange& client, EventQuery query) {
+  if (!AsksAgent(api) || !AsksForContainers(query.filters)) co_return Status::Ok();
+  const WallTime until = query.until.value_or(WallTime::max());
+  bool in_past = query.since || until <= api.clock.Now();
+  for (std::uint64_t next = in_past ? 0 : UINT64_MAX;;) {
+    const Future<bool> news;
+    const auto wake = [done = news.Callback()] { done(true); };
+    const std::shared_ptr<void> watch = api.own.tasks->Watch(wake);
+    const WallTime now = api.clock.Now();
+    own_tasks::Events read = api.own.tasks->ReadEvents(next);
+    next = read.next;
+    if (read.events.empty()) {
+      if (until <= now) co_return Status::Ok();
+      in_past = query.since > now;
+      const auto timer =
+          api.scope.loop()->After(std::min<Duration>(until - now, std::chrono::hours(1)), wake);
+      (void)co_await news;
+    } else if (std::string lines = OwnEventLines(api, query, read, in_past); !lines.empty()) {
+      const bool written = co_await WritePiece(client, std::move(lines));
+      if (!written) co_return Status::Ok();
+    }
+  }
 }
 
 }  // namespace swarm::dockerapi

@@ -2,6 +2,7 @@
 // `docker` keep their lists of containers up to date.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "api.h"
@@ -10,9 +11,18 @@
 
 namespace swarm::dockerapi {
 
-// Returns the line of `start` or `die` if the event is that of a shown task, and otherwise nothing.
-// Only a client with the filter type=container gets them, because others have the task's own event.
-std::string ContainerEventLine(Api& api, const Filters& filters,
-                               const pb::WatchMessage::Event& event, WallTime when);
+struct EventQuery {
+  Filters filters;
+  std::optional<WallTime> since;
+  std::optional<WallTime> until;
+};
+
+// Each event comes from one of these two, as ShowsAllNodes decides at that moment.
+
+// Returns the lines of `start` and `die` that a change of the store stands for.
+std::string ContainerEventLines(Api& api, const Filters& filters,
+                                const pb::WatchMessage::Event& event, WallTime when);
+// Writes the events of this node's agent to a begun response, until the query's end.
+Async<Status> WriteOwnEvents(Api& api, Exchange& client, EventQuery query);
 
 }  // namespace swarm::dockerapi

@@ -1,4 +1,4 @@
-// GET /containers/json on a manager: the containers of its engines, and those of all other tasks.
+// GET /containers/json: the containers of the node's engines, and those of tasks.
 #include <absl/strings/numbers.h>
 #include <re2/re2.h>
 
@@ -127,8 +127,12 @@ class ContainerListing {
     }
     const Status listed = co_await tasks;
     // The containers of engines are listed without a leader too.
-    if (!listed.ok() && (!api_.engines.any() || row_bytes_ > kMostRowBytes)) co_return listed;
-    if (!listed.ok()) rows_.clear();
+    if (!listed.ok() && row_bytes_ > kMostRowBytes) co_return listed;
+    if (!listed.ok() && !api_.engines.any()) co_return WithAdvice(listed);
+    if (!listed.ok()) {
+      rows_.clear();
+      if (AsksAgent(api_)) (void)AddOwnTasks();
+    }
     if (rows_.empty() && !bounded_by_task_) co_return of_engines;
     co_return Merge(base::ParseJson(of_engines.body));
   }
@@ -174,8 +178,28 @@ class ContainerListing {
 
   bool AsksEngines() const {
     if (!api_.engines.only_own()) return api_.engines.any();
-    const NodeInfo& self = api_.manager.self();
-    return filters_.Fits("node", self.hostname) || filters_.Fits("node", self.node_id);
+    return !filters_.Has("node") || CountNamesOfThisNode() > 0;
+  }
+
+  std::size_t CountNamesOfThisNode() const {
+    const auto& names = filters_.Of("node");
+    if (const auto node = api_.own.node())
+      return names.count(Nodes::NameOf(*node)) + names.count(node->id());
+    return names.count(api_.manager.self().hostname) + names.count(api_.manager.self().node_id);
+  }
+
+  bool AsksLeader() const {
+    if (!filters_.Has("node")) return ShowsAllNodes(api_);
+    return !AsksAgent(api_) || !api_.own.node() ||
+           CountNamesOfThisNode() < filters_.Of("node").size();
+  }
+
+  // A part of the cluster in place of the error would make a proxy drop its other routes.
+  Status WithAdvice(const Status& failure) const {
+    const auto node = api_.own.node();
+    if (!node || !AsksAgent(api_)) return failure;
+    return {failure.code(), failure.message() + "\n`docker ps --filter node=" +
+                                Nodes::NameOf(*node) + "` lists the containers of this node"};
   }
 
   // Reads the filters `before` and `since`, which name a container of a task or of an engine.
@@ -209,6 +233,8 @@ class ContainerListing {
 
   Async<Status> AddTasks() {
     if (!filters_.FitsFlag("is-task", true)) co_return Status::Ok();
+    if (!AsksLeader()) co_return AddOwnTasks();
+    if (!api_.manager.active()) co_return NotManager(api_);
     Manager manager = ManagerForContainers(api_);
     SWARM_CO_ASSIGN_OR_RETURN(const auto listed_nodes, co_await ListAll<Nodes>(manager));
     for (const pb::Node& node : listed_nodes->nodes()) {
@@ -219,19 +245,33 @@ class ContainerListing {
     for (;;) {
       SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> part, co_await parts.Next());
       if (!part) co_return Status::Ok();
-      SWARM_CO_RETURN_IF_ERROR(AddRows(*part, filter));
+      SWARM_CO_RETURN_IF_ERROR(AddPart(*part, filter));
     }
   }
 
-  Status AddRows(const Payload& part, const ContainerFilter& filter) {
+  Status AddOwnTasks() {
+    SWARM_RETURN_IF_ERROR(CheckAgentRuns(api_));
+    std::vector<TaskContainer> containers = api_.own.Containers();
+    for (TaskContainer& one : containers) one = WithStoredMeta(api_, one);
+    return AddRows(containers, ContainerFilter(filters_));
+  }
+
+  Status AddPart(const Payload& part, const ContainerFilter& filter) {
     SWARM_ASSIGN_OR_RETURN(const auto tasks, part.As<pb::ListTasksResponse>());
+    std::vector<TaskContainer> containers;
+    for (const pb::Task& task : tasks->tasks()) {
+      containers.push_back({ObjectPtr<Tasks>(tasks, &task), nodes_[task.node_id()]});
+    }
+    return AddRows(containers, filter);
+  }
+
+  Status AddRows(const std::vector<TaskContainer>& containers, const ContainerFilter& filter) {
     const bool all = QueryFlag(call_.request, "all") || limit_ > 0 || filters_.Has("status");
     const ShownTasks shown(api_);
     const WallTime now = api_.clock.Now();
-    for (const pb::Task& task : tasks->tasks()) {
-      const std::int64_t created = task.meta().created_at().seconds();
-      if (!shown.Contains(task) || !FitsAge(created)) continue;
-      const TaskContainer one{ObjectPtr<Tasks>(tasks, &task), nodes_[task.node_id()]};
+    for (const TaskContainer& one : containers) {
+      const std::int64_t created = one.task->meta().created_at().seconds();
+      if (!shown.Contains(*one.task) || !FitsAge(created)) continue;
       if ((!all && one.state() != TaskContainer::State::kRunning) || !filter.Fits(one)) continue;
       Row& row = rows_[one.id()];
       row = {created, ""};
@@ -284,13 +324,11 @@ AsyncResponse ListAllContainers(Api& api, const Call& call) {
   co_return co_await listing.Run();
 }
 
-bool IsManager(const Api& api) { return api.manager.active(); }
-
 }  // namespace
 
 Routes ContainerListRoutes() {
   static constexpr Route kRoutes[] = {
-      {"GET", "/containers/json", ListAllContainers, Needs::kManager, IsManager}};
+      {"GET", "/containers/json", ListAllContainers, Needs::kAnyNode, ShowsTasks}};
   return kRoutes;
 }
 

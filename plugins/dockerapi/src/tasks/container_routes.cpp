@@ -1,10 +1,12 @@
 // The routes for one container of a task, on whatever node it is.
 #include <string>
 
+#include "rights/client.h"
 #include "swarm/logs.h"
 #include "tasks/archive.h"
 #include "tasks/container_view.h"
 #include "tasks/exec.h"
+#include "tasks/processes.h"
 #include "tasks/stats.h"
 
 namespace swarm::dockerapi {
@@ -35,15 +37,35 @@ AsyncResponse RefuseChange(Api& api, const Call& call) {
   co_return ErrorResponse(
       409, DescribeTask(container) + ", and changes only with its service: use " +
                "`docker service update --force " + service + "`, `docker service scale " + service +
-               "=0` or `docker service rm " + service + "`");
+               "=0` or `docker service rm " + service +
+               (api.manager.active() ? "`" : "` at a manager"));
 }
 
 AsyncResponse RefuseEngineFeature(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
                             co_await FindTaskContainer(api, call.object));
-  co_return Status(Code::kUnimplemented, DescribeTask(container) +
-                                             ", for which a manager answers only `docker inspect`, "
-                                             "`logs`, `exec`, `cp`, `port` and `stats`");
+  co_return Status(Code::kUnimplemented,
+                   DescribeTask(container) +
+                       ", which has only `docker inspect`, `logs`, `exec`, `cp`, `port` and "
+                       "`stats`, and at the socket of that node `top` and `kill`");
+}
+
+AsyncResponse KillContainer(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  if (container.own && IsAdmin(api.caller))
+    co_return co_await SignalContainer(api, call, container);
+  co_return ErrorResponse(409, DescribeTask(container) +
+                                   ", and takes signals only at the socket of that node. To "
+                                   "replace it, use `docker service update --force " +
+                                   container.task->service_annotations().name() + "`");
+}
+
+AsyncResponse GetContainerTop(Api& api, const Call& call) {
+  SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
+                            co_await FindTaskContainer(api, call.object));
+  if (!container.own || !IsAdmin(api.caller)) co_return co_await RefuseEngineFeature(api, call);
+  co_return co_await ListContainerProcesses(api, call, container);
 }
 
 }  // namespace
@@ -65,7 +87,7 @@ Routes TaskContainerRoutes() {
                                       {"POST", "/containers/{}/start", RefuseChange},
                                       {"POST", "/containers/{}/stop", RefuseChange},
                                       {"POST", "/containers/{}/restart", RefuseChange},
-                                      {"POST", "/containers/{}/kill", RefuseChange},
+                                      {"POST", "/containers/{}/kill", KillContainer},
                                       {"POST", "/containers/{}/pause", RefuseChange},
                                       {"POST", "/containers/{}/unpause", RefuseChange},
                                       {"POST", "/containers/{}/rename", RefuseChange},
@@ -74,7 +96,7 @@ Routes TaskContainerRoutes() {
                                       {"GET", "/containers/{}/attach/ws", RefuseEngineFeature},
                                       {"POST", "/containers/{}/resize", RefuseEngineFeature},
                                       {"POST", "/containers/{}/wait", RefuseEngineFeature},
-                                      {"GET", "/containers/{}/top", RefuseEngineFeature},
+                                      {"GET", "/containers/{}/top", GetContainerTop},
                                       {"GET", "/containers/{}/changes", RefuseEngineFeature},
                                       {"GET", "/containers/{}/export", RefuseEngineFeature}};
   return kRoutes;

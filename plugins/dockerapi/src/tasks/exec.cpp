@@ -122,7 +122,7 @@ Async<Status> DropOutput(ExecPtr exec, std::shared_ptr<ClientStream> stream, con
   co_return Status::Ok();
 }
 
-// The command lives as long as its call, so this manager keeps that open.
+// The command lives as long as its call, so this node keeps that open.
 AsyncResponse RunDetached(Api& api, const ExecPtr& exec) {
   exec->first.mutable_exec()->set_standard_input(false);
   SWARM_CO_ASSIGN_OR_RETURN(const auto stream, OpenTaskStream(api, "Exec", exec->first));
@@ -234,9 +234,8 @@ Result<std::string> Execs::Add(const access::Caller& owner, std::shared_ptr<Exec
   }
   if (count >= kMostExecsOfCaller) {
     if (oldest == all_.end()) {
-      return Status(Code::kResourceExhausted,
-                    "this caller runs " + std::to_string(count) +
-                        " commands through this manager; end some of them");
+      return Status(Code::kResourceExhausted, "this caller runs " + std::to_string(count) +
+                                                  " commands through this node; end some of them");
     }
     all_.erase(oldest);
   }
@@ -259,8 +258,8 @@ AsyncResponse CreateExec(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
                             co_await FindTaskContainer(api, call.object));
   SWARM_CO_RETURN_IF_ERROR(container.CheckNodeIsUp());
-  if (container.state() != TaskContainer::State::kRunning) {
-    co_return ErrorResponse(409, "container " + container.id() + " is not running");
+  if (const Status runs = container.CheckIsRunning(); !runs.ok()) {
+    co_return ErrorResponse(409, runs.message());
   }
   SWARM_CO_ASSIGN_OR_RETURN(const ExecPtr exec, ReadExec(body, container));
   SWARM_CO_ASSIGN_OR_RETURN(const std::string id,

@@ -12,7 +12,7 @@ namespace swarm::dockerapi {
 
 struct ExecInstance;
 
-// The exec instances that were created at this manager. Threading: [loop].
+// The exec instances that were created at this node. Threading: [loop].
 class Execs {
  public:
   explicit Execs(Runtime& runtime) : random_(runtime.NewRandom()) {}

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "json_message.h"
+#include "own_tasks/counters.h"
 #include "swarm/streams.h"
 #include "swarm/times.h"
 #include "swarmd/v1/usage.pb.h"
@@ -91,8 +92,42 @@ std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
   return json;
 }
 
+UsageRow RowOfSample(const swarm::TaskUsage& sample, WallTime now, const UsageRow& before) {
+  UsageRow row;
+  SetTimestamp(now, row.mutable_measured_at());
+  own_tasks::SetCounters(sample, row.mutable_counters());
+  row.set_memory_limit_bytes(sample.memory_limit_bytes);
+  row.mutable_usage()->set_memory_bytes(sample.memory_bytes);
+  const Duration passed = now - ToWallTime(before.measured_at());
+  const std::uint64_t earlier = before.counters().cpu_nanoseconds();
+  if (before.has_counters() && passed > Duration() && sample.cpu_nanos > earlier) {
+    row.mutable_usage()->set_cpus(static_cast<double>(sample.cpu_nanos - earlier) /
+                                  static_cast<double>(passed.count()));
+  }
+  return row;
+}
+
+// The figures are empty if the task does not run.
+Async<Result<UsageRow>> NextUsage(Api& api, const TaskContainer& container,
+                                  const UsageRow& before) {
+  if (container.own) {
+    const Future<Result<swarm::TaskUsage>> measured;
+    api.own.tasks->Measure(container.task->id(), measured.Callback());
+    const Result<swarm::TaskUsage> sample = co_await measured;
+    if (sample.status().code() == Code::kFailedPrecondition) co_return UsageRow();
+    if (!sample.ok()) co_return sample.status();
+    co_return RowOfSample(*sample, api.clock.Now(), before);
+  }
+  SWARM_CO_ASSIGN_OR_RETURN(const auto usage, co_await AskUsage(api, *container.task));
+  if (usage->tasks().empty()) co_return UsageRow();
+  // A new leader has no figures at first.
+  co_return usage->tasks(0).has_counters() ? usage->tasks(0) : before;
+}
+
 // Returns the first figures of a task that may just have started, or empty ones if it does not run.
 Async<Result<UsageRow>> FirstUsage(Api& api, const TaskContainer& container) {
+  const UsageRow none;
+  if (container.own) co_return co_await NextUsage(api, container, none);
   for (Duration waited{};; waited += kStatsInterval) {
     SWARM_CO_ASSIGN_OR_RETURN(const auto usage, co_await AskUsage(api, *container.task));
     if (usage->tasks().empty()) co_return UsageRow();
@@ -111,10 +146,8 @@ Async<Status> WriteStats(Api& api, Exchange& client, const TaskContainer& contai
     const bool written = co_await WritePiece(client, StatsLine(container, row) + "\n");
     if (!written || !row.has_counters()) co_return Status::Ok();
     SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kStatsInterval));
-    SWARM_CO_ASSIGN_OR_RETURN(const auto usage, co_await AskUsage(api, *container.task));
-    if (usage->tasks().empty()) co_return Status::Ok();
-    // A new leader has no figures at first.
-    if (usage->tasks(0).has_counters()) row = usage->tasks(0);
+    SWARM_CO_ASSIGN_OR_RETURN(row, co_await NextUsage(api, container, row));
+    if (!row.has_counters()) co_return Status::Ok();
   }
 }
 
@@ -124,8 +157,13 @@ AsyncResponse GetContainerStats(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const TaskContainer container,
                             co_await FindTaskContainer(api, call.object));
   SWARM_CO_RETURN_IF_ERROR(container.CheckNodeIsUp());
-  SWARM_CO_ASSIGN_OR_RETURN(const UsageRow first, co_await FirstUsage(api, container));
+  SWARM_CO_ASSIGN_OR_RETURN(UsageRow first, co_await FirstUsage(api, container));
   const bool once = call.request.query.contains("stream") && !QueryFlag(call.request, "stream");
+  // A rate takes two samples.
+  if (once && container.own && first.has_counters() && !QueryFlag(call.request, "one-shot")) {
+    SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kStatsInterval));
+    SWARM_CO_ASSIGN_OR_RETURN(first, co_await NextUsage(api, container, first));
+  }
   if (once) co_return JsonResponse(StatsLine(container, first));
   const std::string type = "application/json";
   Async<Status> writer = WriteStats(api, *call.exchange, container, first);

@@ -1,4 +1,4 @@
-// `docker stats` of tasks, from the figures that nodes report to the leader.
+// `docker stats` of tasks, from this node's agent or from what other nodes report to the leader.
 #pragma once
 
 #include "api.h"

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "constraint/defaults.h"
 #include "engines/engines.h"
-#include "rights/client.h"
 #include "swarm/objects.h"
 #include "swarmd/v1/task_lists.pb.h"
 
@@ -70,11 +70,20 @@ Async<Status> AddTasksCalled(Api& api, const std::string& name, std::vector<Task
   co_return Status::Ok();
 }
 
+std::vector<TaskContainer> OwnTasksCalled(const Api& api, const std::string& name) {
+  if (!AsksAgent(api)) return {};
+  const bool is_id = name.find('.') == std::string::npos;
+  std::vector<TaskContainer> found =
+      api.own.Containers(is_id ? std::string_view(name) : TaskIdIn(name));
+  std::erase_if(found, [&name, shown = ShownTasks(api)](const TaskContainer& one) {
+    return !shown.Contains(*one.task) || (!one.id().starts_with(name) && one.Name() != name);
+  });
+  return found;
+}
+
 Status NoSuchContainer(const Api& api, const std::string& name) {
   std::string text = "No such container: " + name;
-  if (IsAdmin(api.caller) && !api.engines.any()) {
-    text.append(". No task has it, and ").append(kNoEngine);
-  }
+  if (!api.manager.active()) text += ". Only a manager finds the tasks of other nodes";
   return {Code::kNotFound, text};
 }
 
@@ -129,7 +138,13 @@ Status TaskContainer::CheckNodeIsUp() const {
                                   task->service_annotations().name() + "` shows the other tasks"};
 }
 
-ShownTasks::ShownTasks(Api& api) {
+Status TaskContainer::CheckIsRunning() const {
+  if (state() == State::kRunning) return Status::Ok();
+  return {Code::kFailedPrecondition, "container " + id() + " is not running"};
+}
+
+ShownTasks::ShownTasks(const Api& api) {
+  if (const auto self = api.own.node(); self && api.engines.own()) engine_nodes_.insert(self->id());
   for (const EnginePtr& engine : api.engines.Ready()) engine_nodes_.insert(engine->node_id());
 }
 
@@ -137,6 +152,50 @@ bool ShownTasks::Contains(const pb::Task& task) const {
   const std::string& id = task.status().container().container_id();
   if (id.empty() || !task.spec().has_container()) return false;
   return id.size() != kEngineIdLength || !engine_nodes_.contains(task.node_id());
+}
+
+bool AsksAgent(const Api& api) {
+  return api.own.tasks != nullptr && api.caller.kind != access::Caller::Kind::kGrant;
+}
+
+bool ShowsTasks(const Api& api) {
+  return api.manager.active() || (AsksAgent(api) && (api.own.node() || !api.engines.any()));
+}
+
+bool ShowsAllNodes(const Api& api) {
+  if (!api.manager.active()) return false;
+  const Store* store = api.manager.store();
+  return !AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate ||
+         store == nullptr ||
+         !constraint::ListsOnlyOwnContainers(constraint::DefaultsOf(*store->Read()));
+}
+
+Status CheckAgentRuns(const Api& api) {
+  if (api.own.node()) return Status::Ok();
+  const Standing standing = api.membership.Look().standing;
+  if (standing == Standing::kOutside) return Status::Ok();
+  if (standing == Standing::kLocked || standing == Standing::kEntering) return NotManager(api);
+  return {Code::kUnavailable,
+          "this node's agent is not running, so its containers are not known. At a manager, "
+          "`docker ps --filter node=NAME` lists those of any node"};
+}
+
+std::optional<TaskContainer> FindOwnTask(const Api& api, const std::string& task_id) {
+  if (!AsksAgent(api)) return std::nullopt;
+  for (const TaskContainer& one : api.own.Containers(task_id)) {
+    if (one.task->id() == task_id) return one;
+  }
+  return std::nullopt;
+}
+
+TaskContainer WithStoredMeta(const Api& api, TaskContainer own) {
+  const Store* store = api.manager.store();
+  const TaskPtr stored = store != nullptr ? store->Read()->GetTask(own.task->id()) : nullptr;
+  if (!stored) return own;
+  pb::Task task = *own.task;
+  *task.mutable_meta() = TaskToProto(*stored).meta();
+  own.task = std::make_shared<const pb::Task>(std::move(task));
+  return own;
 }
 
 Manager ManagerForContainers(const Api& api) {
@@ -151,13 +210,18 @@ Async<Result<TaskContainer>> FindTaskContainer(Api& api, const std::string& text
   // Inspected containers have a slash before their names.
   const std::string name = text.starts_with('/') ? text.substr(1) : text;
   if (!MayNameTaskContainer(name)) co_return NoSuchContainer(api, text);
-  std::vector<TaskContainer> found;
-  SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, &found));
+  std::vector<TaskContainer> found = OwnTasksCalled(api, name);
+  if (found.empty() && api.manager.active()) {
+    SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, &found));
+  } else if (found.empty()) {
+    SWARM_CO_RETURN_IF_ERROR(CheckAgentRuns(api));
+  }
   if (found.empty()) co_return NoSuchContainer(api, text);
   if (found.size() > 1) {
     co_return Status(Code::kInvalidArgument, "multiple IDs found with provided prefix: " + name);
   }
   TaskContainer container = std::move(found.front());
+  if (container.own) co_return WithStoredMeta(api, std::move(container));
   const auto node = co_await Find<Nodes>(api.manager, container.task->node_id());
   if (node.ok()) container.node = *node;
   co_return container;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@ struct TaskContainer {
 
   std::shared_ptr<const pb::Task> task;
   std::shared_ptr<const pb::Node> node;  // null if it has been removed, or was not looked up
+  bool own = false;                      // this node's agent answers for it
 
   // The executors oci and process use the ID of the task.
   const std::string& id() const { return task->status().container().container_id(); }
@@ -33,21 +35,35 @@ struct TaskContainer {
   std::string_view Health() const;
   // Returns the node's host name, or else its ID.
   const std::string& NodeName() const;
-  bool NodeIsDown() const { return node && node->status().state() == pb::NodeStatus::DOWN; }
+  bool NodeIsDown() const { return !own && node && node->status().state() == pb::NodeStatus::DOWN; }
   // Unavailable if its node is down.
   Status CheckNodeIsUp() const;
+  Status CheckIsRunning() const;
 };
 
 // Tells the tasks that are shown as containers from those that have none, or whose container an
 // engine of the Api shows itself.
 class ShownTasks {
  public:
-  explicit ShownTasks(Api& api);
+  explicit ShownTasks(const Api& api);
   bool Contains(const pb::Task& task) const;
 
  private:
   std::set<std::string> engine_nodes_;
 };
+
+// Whether the node has tasks to show as containers, or must say why it cannot.
+bool ShowsTasks(const Api& api);
+// Whether lists and events have the tasks of all nodes, and not only those of this one.
+bool ShowsAllNodes(const Api& api);
+// Whether this node's agent answers the caller. A grant always goes through the rpc table.
+bool AsksAgent(const Api& api);
+// Unavailable if tasks may run here of which the agent cannot tell now.
+Status CheckAgentRuns(const Api& api);
+// Returns nothing unless this node has the task, and its agent answers the caller.
+std::optional<TaskContainer> FindOwnTask(const Api& api, const std::string& task_id);
+// On a manager, adds the version and the times of the stored task, which the agent does not keep.
+TaskContainer WithStoredMeta(const Api& api, TaskContainer own);
 
 // Returns the Api's manager. Beside engines it gives up soon, because their containers need no
 // leader.

@@ -1,4 +1,4 @@
-// The calls by which a manager reaches into a task on any node.
+// The calls by which a node reaches into its own tasks, and a manager into those of any node.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 #include "api.h"
 #include "swarm/streams.h"
 #include "swarmd/v1/task_streams.pb.h"
+#include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
 
@@ -16,10 +17,8 @@ using swarmd::v1::TaskStreamResponse;
 using TaskStreamReply = Result<std::shared_ptr<const TaskStreamResponse>>;
 
 // `method` is one of the service TaskStreams, such as "Exec".
-inline Result<std::shared_ptr<ClientStream>> OpenTaskStream(Api& api, const std::string& method,
-                                                            TaskStreamRequest first) {
-  return api.manager.OpenDuplex("/swarmd.v1.TaskStreams/" + method, Payload::Of(std::move(first)));
-}
+Result<std::shared_ptr<ClientStream>> OpenTaskStream(Api& api, const std::string& method,
+                                                     TaskStreamRequest first);
 
 // Returns the next response. The call must not end before one with `end_of_output`.
 inline Async<TaskStreamReply> ReadTaskStream(ClientStream& stream) {

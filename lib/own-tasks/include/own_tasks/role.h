@@ -1,0 +1,67 @@
+// The tasks of this node as its agent knows them, with or without a manager. plugins/agent provides
+// the role in the scope kNode. It checks no rights and records nothing: its user does both.
+// Threading: [any]. No function blocks, and callbacks run on any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "swarm/executor.h"
+#include "swarm/rpc.h"
+#include "swarm/task_access.h"
+
+namespace docker::swarmkit::v1 {
+class SubscriptionMessage;
+}
+
+namespace swarm::own_tasks {
+
+struct Event {
+  // As Docker names it: "create", "start", "health_status: healthy", "kill", "die" or "destroy".
+  std::string_view action;
+  WallTime time;
+  pb::Task task;
+  int signal = 0;  // of "kill"
+};
+
+struct Events {
+  std::vector<Event> events;
+  std::uint64_t next = 0;  // the number of the event after these
+  bool lost = false;       // the first ones that were asked for are no longer kept
+};
+
+class OwnTasks {
+ public:
+  static constexpr const char* kRole = "swarmd.own-tasks/1";
+
+  virtual ~OwnTasks() = default;
+
+  // Returns null while the agent does not run. The node's tasks are not known then.
+  virtual std::shared_ptr<const pb::Node> Node() noexcept = 0;
+  // Returns the tasks that have or had a container, if its ID or theirs begins so. The timestamp of
+  // one that runs is that of its start.
+  virtual std::vector<pb::Task> List(std::string_view id_prefix) noexcept = 0;
+
+  // Events are numbered from 0. Returns some of those from `first` on.
+  virtual Events ReadEvents(std::uint64_t first) noexcept = 0;
+  // Calls `changed` after each event, until the result is destroyed.
+  virtual std::shared_ptr<void> Watch(Function<void()> changed) noexcept = 0;
+
+  // Opens a call like those of swarmd.v1.TaskStreams. Check its requests with task_link/checks.h.
+  virtual std::shared_ptr<ClientStream> OpenStream() noexcept = 0;
+  // The responses are of the type PublishLogsMessage.
+  virtual std::shared_ptr<ClientStream> OpenLogs(const pb::SubscriptionMessage& what) noexcept = 0;
+
+  // FailedPrecondition if the task does not run, and Unimplemented if its executor cannot do it.
+  virtual void Measure(const std::string& task_id,
+                       Function<void(Result<TaskUsage>)> done) noexcept = 0;
+  virtual void Signal(const std::string& task_id, int number,
+                      Function<void(Status)> done) noexcept = 0;
+  virtual void ListProcesses(const std::string& task_id,
+                             Function<void(Result<std::vector<int>>)> done) noexcept = 0;
+};
+
+}  // namespace swarm::own_tasks

@@ -1,0 +1,40 @@
+// Serves the streams and logs that other plugins of this node ask for, as it does for a manager.
+// Threading: [loop].
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "local_stream.h"
+#include "log_subscriptions.h"
+
+namespace swarm::agent {
+
+class StreamServer;
+class Worker;
+
+class LocalCalls {
+ public:
+  LocalCalls(LogSubscriptions::Parts parts, const Worker& worker)
+      : parts_(std::move(parts)), worker_(worker) {}
+
+  void ServeStream(const std::shared_ptr<LocalStream>& client);
+  void ServeLogs(const std::shared_ptr<LocalStream>& client, const pb::SubscriptionMessage& what);
+  Result<Controller*> FindController(const std::string& task_id) const;
+
+  // See LogSubscription.
+  void OnTask(const std::string& id);
+  void OnTaskGoing(const std::string& id);
+
+ private:
+  const LogSubscriptions::Parts parts_;
+  const Worker& worker_;
+  std::uint64_t next_key_ = 0;
+  std::map<std::uint64_t, std::shared_ptr<StreamServer>> streams_;
+  std::map<std::uint64_t, std::shared_ptr<LogSubscription>> logs_;
+};
+
+}  // namespace swarm::agent

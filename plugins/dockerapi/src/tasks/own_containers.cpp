@@ -1,0 +1,26 @@
+#include "tasks/own_containers.h"
+
+#include <utility>
+
+#include "access/redaction.h"
+#include "access/task_error.h"
+#include "tasks/task_container.h"
+
+namespace swarm::dockerapi {
+
+std::vector<TaskContainer> OwnContainers::Containers(std::string_view id_prefix) const {
+  std::vector<TaskContainer> out;
+  const std::shared_ptr<const pb::Node> self = node();
+  if (!self) return out;
+  for (pb::Task& task : tasks->List(id_prefix)) {
+    if (for_viewer) {
+      task.mutable_status()->set_err(access::ErrorWithoutValues(task.status().err(), task.spec()));
+      access::HideValues(task.mutable_spec());
+      task.clear_log_driver();
+    }
+    out.push_back({std::make_shared<const pb::Task>(std::move(task)), self, true});
+  }
+  return out;
+}
+
+}  // namespace swarm::dockerapi

@@ -1,0 +1,26 @@
+// The containers of this node's own tasks, for which its agent answers without a manager.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "own_tasks/role.h"
+
+namespace swarm::dockerapi {
+
+struct TaskContainer;
+
+struct OwnContainers {
+  own_tasks::OwnTasks* tasks = nullptr;  // null without the plugin agent
+  bool for_viewer = false;
+
+  // Returns null while the agent does not run.
+  std::shared_ptr<const pb::Node> node() const {
+    return tasks != nullptr ? tasks->Node() : nullptr;
+  }
+  // Includes those that have ended. The prefix is that of a task's or a container's ID.
+  std::vector<TaskContainer> Containers(std::string_view id_prefix = "") const;
+};
+
+}  // namespace swarm::dockerapi
