@@ -29,6 +29,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
     std::string manifest;
     // The registry has just timed out, so it is asked only if the cluster has no such image.
     bool registry_is_silent = false;
+    // Neither other nodes nor an earlier pull stand in for the registry.
+    bool registry_only = false;
   };
 
   Pull(Parts& parts, Request request) : parts_(parts), request_(std::move(request)) {}

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "base/strings.h"
+#include "request.h"
 
 namespace swarm::dockerapi {
 
@@ -66,6 +67,22 @@ const std::set<std::string>& Filters::Of(std::string_view key) const {
 bool Filters::Fits(std::string_view key, std::string_view value) const {
   const auto& texts = Of(key);
   return texts.empty() || texts.contains(std::string(value));
+}
+
+Status Filters::CheckFlag(const std::string& key) const {
+  if (!Has(key) || FitsFlag(key, true) != FitsFlag(key, false)) return Status::Ok();
+  return {Code::kInvalidArgument, "invalid filter '" + key + "': give either true or false"};
+}
+
+Result<WallTime> Filters::Until(WallTime now) const {
+  const std::set<std::string>& texts = Of("until");
+  if (texts.empty()) return WallTime::max();
+  if (texts.size() > 1)
+    return Status(Code::kInvalidArgument, "more than one until filter specified");
+  if (const auto time = ParseFilterTime(*texts.begin(), now)) return *time;
+  return Status(Code::kInvalidArgument,
+                "invalid filter 'until=" + *texts.begin() +
+                    "': give a duration such as 24h, or a time such as 2030-01-31T12:00:00Z");
 }
 
 }  // namespace swarm::dockerapi

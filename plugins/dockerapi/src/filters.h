@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "swarm/runtime.h"
 #include "swarm/status.h"
 
 namespace swarm::dockerapi {
@@ -28,6 +29,10 @@ class Filters {
   bool FitsFlag(std::string_view key, bool value) const {
     return Fits(key, value ? "true" : "false") || Fits(key, value ? "1" : "0");
   }
+  // InvalidArgument unless such a key is left out, true or false.
+  Status CheckFlag(const std::string& key) const;
+  // Returns the time of the key `until`, or without it the latest of all.
+  Result<WallTime> Until(WallTime now) const;
   // Whether all of the key's texts fit. "a=" asks for an empty value, which the control API would
   // take for any value.
   template <class Map>

@@ -199,16 +199,42 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
     for (const std::string kind : {"containers", "images", "build", "volumes"}) {
       EXPECT_THAT(Expect(200, "POST /" + kind + "/prune").body, HasSubstr(R"("SpaceReclaimed":0)"));
     }
-    EXPECT_THAT(Expect(404, "POST /containers/web/start").body, HasSubstr("has no engine"));
+    EXPECT_THAT(Expect(404, "POST /containers/web/start").body, HasSubstr("No such container"));
   }
   EXPECT_EQ(Get("/networks"), json::array());
-  EXPECT_THAT(Expect(200, "GET /volumes").body, HasSubstr("A manager answers"));
   EXPECT_THAT(Expect(404, "GET /volumes/db").body, HasSubstr("A manager answers"));
   Expect(404, "GET /networks/web");
-  Expect(503, "POST /networks/create", R"({"Name":"n"})");
+  Expect(501, "POST /networks/create", R"({"Name":"n"})");
+  Expect(503, "POST /networks/create", R"({"Name":"n","Driver":"overlay"})");
   rig_.SetStanding(Standing::kEntering);
   Expect(503, "GET /networks");
   Expect(503, "GET /volumes");
+}
+
+TEST_F(SwarmRoutesTest, WhatNeedsAnEngineNamesACommandAndCreatesNothing) {
+  for (const std::string path : {"/containers/create", "/build", "/commit", "/images/a/push",
+                                 "/networks/create", "/volumes/create"}) {
+    const Response response = Expect(501, "POST " + path, R"({"Name":"shop_default","Labels":
+        {"com.docker.compose.project":"shop","com.docker.compose.version":""}})");
+    EXPECT_THAT(response.body, AllOf(HasSubstr("has no engine"), HasSubstr("`swarmctl ")));
+    EXPECT_THAT(Calls("Create"), IsEmpty());
+  }
+  Expect(404, "GET /plugins/a/json");
+}
+
+TEST_F(SwarmRoutesTest, AWorkerShowsItsOwnVolumesAndRemovesNone) {
+  Answer<swarmd::v1::NodeVolumeResponse>("ListOwnVolumes",
+                                         R"(volumes { name: "db" path: "/db" in_use: true }
+      volumes { name: "old" labels { key: "a" } } volumes { name: "/srv" kind: FOLDER })");
+  Fail("ListLocalVolumes", Code::kUnavailable, "no leader");
+  EXPECT_EQ(VolumeNames("/system/df"), "db old");
+  rig_.SetStanding(Standing::kWorker);
+  EXPECT_EQ(VolumeNames("/volumes"), "db old");
+  EXPECT_EQ(VolumeNames(R"(/volumes?filters={"dangling":["1"]})"), "old");
+  EXPECT_EQ(Get("/volumes/db")["Mountpoint"], "/db");
+  for (const char* line : {"DELETE /volumes/old?force=1", "POST /v1.41/volumes/prune"}) {
+    EXPECT_THAT(Expect(503, line).body, HasSubstr("swarmctl volume rm old --node me"));
+  }
 }
 
 TEST_F(SwarmRoutesTest, TheSwarmShowsItsTokensAndItsKey) {

@@ -18,11 +18,11 @@ constexpr base::Backoff kCopyRetries(kAnswerLifetime, kLongestCopyRetry);
 constexpr base::Backoff kPullRetries(std::chrono::seconds(10), std::chrono::hours(3));
 constexpr int kMostPullAttempts = 12;
 
+}  // namespace
+
 std::string CopyLease(const std::string& name, const std::string& digest) {
   return std::string(kCopyPrefix) + KeyOf(name + " " + digest);
 }
-
-}  // namespace
 
 bool IsCopyLease(std::string_view lease) { return lease.starts_with(kCopyPrefix); }
 

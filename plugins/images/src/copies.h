@@ -13,6 +13,8 @@
 
 namespace swarm::image_sharing {
 
+// The lease on the copy of a loaded image.
+std::string CopyLease(const std::string& name, const std::string& digest);
 // Whether a lease is one of this file's, and so no task's.
 bool IsCopyLease(std::string_view lease);
 

@@ -14,6 +14,8 @@
 namespace swarm::image_sharing {
 
 struct Attachment;
+struct NodeContext;
+class OperatorService;
 
 // Threading: [any] for the role, else [main].
 class NodeImages final : public Provides<images::Images> {
@@ -34,6 +36,9 @@ class NodeImages final : public Provides<images::Images> {
   void Attach(Attachment attachment, Function<void()> done);
   // [any] Between Start and Stop.
   images::Archives& archives();
+  images::Store& store();
+  OperatorService& operators();
+  const NodeContext& node_context() const;
 
  private:
   struct Parts;
@@ -43,6 +48,8 @@ class NodeImages final : public Provides<images::Images> {
   images::StoreOptions options_;
   std::unique_ptr<Parts> parts_;  // between Start and Stop
 };
+
+Result<NodeImages*> FindNodeImages(InstanceContext& context);
 
 class NodeArchives final : public Provides<images::Archives> {
  public:

@@ -13,6 +13,13 @@ namespace {
 
 constexpr Duration kOperatorTimeout = std::chrono::seconds(40);
 
+// A cluster that the node enters later would not learn of a name that was given before.
+Status InNoCluster() {
+  return {Code::kFailedPrecondition,
+          "this node is in no cluster at the moment: run `swarmctl init`, "
+          "`swarmctl join` or `swarmctl unlock` first"};
+}
+
 // Returns the callback of the store's Remove and Prune.
 auto ReplyRemoved(std::string warning, UnaryReply reply) {
   return [warning = std::move(warning),
@@ -98,12 +105,26 @@ Status OperatorService::Register(Handlers& handlers) {
                       MakeUnaryHandler<api::PruneImagesRequest>(context_.OnLoop(prune)));
 }
 
+void OperatorService::Tag(images::ImageInfo image, std::string name, Function<void(Status)> done) {
+  if (!uplink_.attached()) return done(InNoCluster());
+  Function<void(Result<images::ImageInfo>)> publish =
+      [this, done = std::move(done)](const Result<images::ImageInfo>& tagged) mutable {
+        if (!tagged.ok()) return done(tagged.status());
+        api::PublishImagesRequest request;
+        *request.add_images() = ToImage(*tagged);
+        AskLeader<api::LoadImagesResponse>(
+            kPublishMethod, std::move(request), kOperatorTimeout + kCopyTimeout,
+            [done = std::move(done)](const Result<Payload>& answer) mutable {
+              done(answer.status().WithContext(
+                  "this node has the name, but the cluster was not told; tag the image again"));
+            },
+            [](const std::string&, UnaryReply answer) { answer(Payload()); });
+      };
+  store_.Tag(std::move(image), std::move(name), context_.OnLoop(std::move(publish)));
+}
+
 void OperatorService::Load(ServerStreamPtr stream) {
-  if (!uplink_.attached()) {
-    return stream->Finish({Code::kFailedPrecondition,
-                           "this node is in no cluster at the moment: run `swarmctl init`, "
-                           "`swarmctl join` or `swarmctl unlock` first"});
-  }
+  if (!uplink_.attached()) return stream->Finish(InNoCluster());
   context_.disk->Post([this, stream = std::move(stream)] {
     const UploadPtr upload(new Upload{context_.runtime.files(), store_.TemporaryPath(), stream});
     auto file = upload->files.Open(upload->path, {OpenMode::kCreate});

@@ -20,6 +20,8 @@ class OperatorService {
 
   // [any]
   Status Register(Handlers& handlers);
+  // As LocalImages::Tag.
+  void Tag(images::ImageInfo image, std::string name, Function<void(Status)> done);
 
  private:
   struct Upload;

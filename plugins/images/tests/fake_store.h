@@ -39,6 +39,12 @@ class FakeStore final : public images::Store {
     info.ok() ? done(images::UnpackedImage{info->id, {}, {}}) : done(info.status());
     return nullptr;
   }
+  std::shared_ptr<void> AcquireFromRegistry(images::ImageRequest, Function<void(std::string)>,
+                                            Done) noexcept override {
+    return nullptr;
+  }
+  void Tag(images::ImageInfo, std::string,
+           Function<void(Result<images::ImageInfo>)>) noexcept override {}
   void Release(std::string_view task) noexcept override { leases.erase(std::string(task)); }
   std::vector<std::string> Leases() const noexcept override {
     return {leases.begin(), leases.end()};

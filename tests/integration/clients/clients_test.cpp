@@ -1,5 +1,5 @@
-// Each client runs the same calls against a stock Docker Engine and against a node with an engine
-// behind it, both outside of any swarm at first. What the client reports must be equal.
+// Each client runs the same calls against a stock Docker Engine and against a node,
+// both outside of any swarm at first. What the client reports must be equal.
 #include <gmock/gmock.h>
 
 #include "support/docker_engine.h"
@@ -15,17 +15,21 @@ class ClientsTest : public testing::Test {
   void SetUp() override {
     if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
     stock_ = &cluster_.AddEngine();
-    node_ = &cluster_.AddNodeWith({.host = Host::kOwn, .engine = true, .version2 = true});
     ASSERT_TRUE(stock_->Start());
-    ASSERT_TRUE(node_->Launch());
   }
 
   // The script gets the socket and the address to advertise. Its last line is "done".
-  void ExpectSameReports(const std::string& script) {
+  void ExpectSameReports(const std::string& script, bool engine = true) {
+    const char* oci =
+        R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"})";
+    node_ = &cluster_.AddNodeWith(
+        {.host = Host::kOwn, .engine = engine, .version2 = true, .executor = engine ? "" : oci});
+    ASSERT_TRUE(node_->Launch());
     const std::string path = SourceDirectory() + "/tests/integration/clients/" + script;
     const TemporaryFolder reports;
-    const auto command = [&path](const Member& member, const std::string& ip) {
-      return Words{"/usr/bin/python3", "-u", path, "unix://" + member.docker_socket(), ip};
+    const auto command = [&](const Member& member, const std::string& ip) {
+      return Words{"/usr/bin/python3", "-u", path, "unix://" + member.docker_socket(), ip} +
+             (engine ? Words{} : Words{"no-engine"});
     };
     Process theirs(command(*stock_, stock_->engine().ip()), reports / "theirs");
     Process ours(command(*node_, node_->ip()), reports / "ours");
@@ -41,6 +45,10 @@ class ClientsTest : public testing::Test {
 };
 
 TEST_F(ClientsTest, PythonsLibrary) { ExpectSameReports("python_library.py"); }
+
+TEST_F(ClientsTest, PythonsLibraryWithoutAnEngine) {
+  ExpectSameReports("python_library.py", false);
+}
 
 TEST_F(ClientsTest, AnsiblesModules) { ExpectSameReports("ansible_modules.py"); }
 

@@ -1,16 +1,20 @@
-"""Makes the swarm calls of Python's docker library, and prints what each one returns or raises.
-usage: python_library.py SOCKET ADVERTISE_ADDRESS"""
+"""Makes the swarm and image calls of Python's docker library, and prints what each one returns or raises.
+usage: python_library.py SOCKET ADVERTISE_ADDRESS [no-engine]"""
+import hashlib
+import io
 import json
 import re
 import sys
+import tarfile
 import time
+from pathlib import Path
 
 import docker
 from docker import types
 
 api = docker.APIClient(base_url=sys.argv[1], version="1.41", timeout=120)
 address = sys.argv[2]
-IMAGE = "busybox:latest"
+IMAGE = "team/tool:2"
 
 
 def show(name, call):
@@ -54,6 +58,8 @@ def outside_of_a_swarm():
     for call in (api.inspect_swarm, api.nodes, api.services, api.tasks, api.secrets, api.configs):
         show(call.__name__, call)
     show("leave", api.leave_swarm)
+    if "no-engine" in sys.argv:
+        return
     show("create_network", lambda: bool(api.create_network("local", labels={"a": "b"})["Id"]))
     show("inspect_network", lambda: pick(api.inspect_network("local"), "Driver", "Scope", "Labels"))
     show("networks", lambda: names(api.networks(filters={"label": "a=b"})))
@@ -112,6 +118,53 @@ def networks():
     show("networks", lambda: names(api.networks(filters={"driver": "overlay"})))
 
 
+def tar(files):
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w") as archive:
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(data), 0o755
+            archive.addfile(entry, io.BytesIO(data))
+    return out.getvalue()
+
+
+def saved_image(name, year):
+    layer = tar({"sleep": Path("/bin/busybox").read_bytes()})
+    created = f"{year}-01-02T03:04:05Z"
+    config = {"architecture": api.version()["Arch"], "os": "linux", "created": created,
+              "config": {"Env": ["PATH=/"], "Labels": {"year": str(year)}},
+              "history": [{"created": created, "created_by": "COPY"},
+                          {"created": created, "created_by": "ENV", "empty_layer": True}],
+              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
+    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]
+    return tar({"layer.tar": layer, "config.json": json.dumps(config).encode(),
+                "manifest.json": json.dumps(manifest).encode()})
+
+
+def images():
+    store = docker.DockerClient(base_url=sys.argv[1], version="1.41", timeout=120).images
+
+    def tags(found):
+        return [(image.short_id, sorted(image.tags)) for image in found]
+    for name, year in (("tool:1", 2020), ("old:1", 2010), ("old:1", 2011)):
+        show("load", lambda: tags(store.load(saved_image(name, year))))
+    for source, target in (("tool:1", IMAGE), ("tool:1", "spare:1"), ("nothing", "a:1")):
+        show("tag", lambda: api.tag(source, *target.split(":")))
+    tool = store.get("docker.io/library/tool:1")
+    show("get", lambda: pick(store.get(tool.short_id).attrs, "Created", "Os", "RootFS", "RepoDigests"))
+    show("config", lambda: pick(tool.attrs["Config"], "Env", "Cmd", "Labels", "User"))
+    show("history", lambda: [pick(step, "Id", "Created", "CreatedBy") for step in tool.history()])
+    for filters in ({}, {"label": "year=2020"}, {"dangling": True}, {"reference": "team/*"},
+                    {"before": "tool:1"}, {"since": "old:1"}, {"colour": "x"}):
+        show(f"list {filters}", lambda: tags(store.list(filters={"label": "year", **filters})))
+    show("df", lambda: sorted(each["Created"] for each in api.df()["Images"] if each["Labels"]))
+    show("prune", lambda: len(store.prune({"label": "year"})["ImagesDeleted"]))
+    saved = b"".join(store.get("old:1").save(named=True))
+    for name in (tool.id, "spare:1", "old:1", "old:1"):
+        show("remove", lambda: api.remove_image(name))
+    show("load again", lambda: tags(store.load(saved)))
+
+
 def services():
     container = types.ContainerSpec(
         IMAGE, ["sleep", "600"], env={"A": "1"}, user="7", hostname="h", stop_grace_period=1, init=True,
@@ -153,7 +206,7 @@ def leaving():
     show("info", lambda: api.info()["Swarm"]["LocalNodeState"])
 
 
-for part in (outside_of_a_swarm, swarm, nodes, payloads, networks, services, leaving):
+for part in (outside_of_a_swarm, swarm, nodes, payloads, networks, images, services, leaving):
     print("#", part.__name__)
     part()
 print("done")

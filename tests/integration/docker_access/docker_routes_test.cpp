@@ -164,7 +164,8 @@ class DockerRoutesTest : public GrantRig {
         }
         EXPECT_THAT(answer.body, Not(HasSubstr("SWMTKN")));
         if (!allowed) {
-          EXPECT_EQ(answer.status, 403) << answer.body;
+          // `docker inspect` goes on to other kinds of objects only after 404.
+          EXPECT_EQ(answer.status, route->pattern == "/images/{}/json" ? 404 : 403) << answer.body;
           EXPECT_THAT(answer.body, HasSubstr("needs the role"));
         } else if (collection == "volumes" && names_object) {
           EXPECT_EQ(answer.status, 404) << "there is no storage plugin";

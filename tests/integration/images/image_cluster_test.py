@@ -17,6 +17,8 @@ import time
 import unittest
 from pathlib import Path
 
+import docker
+
 BIN = Path(os.environ["SWARM_BUILD_DIR"]) / "bin"
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
 OCI = "application/vnd.oci.image."
@@ -126,6 +128,9 @@ class Node:
     def json(self, *arguments):
         return json.loads(self.ctl(*arguments, "--format", "json"))
 
+    def docker(self):
+        return docker.APIClient(f"unix://{self.state}-docker.sock", version="1.41", timeout=120)
+
     def holders(self):
         rows = self.ctl("image", "ls", "--format", "{{.Name}} {{.Nodes}}").splitlines()
         return dict(row.split(" ", 1) for row in rows)
@@ -162,6 +167,14 @@ class ImageClusterTest(unittest.TestCase):
             for node in self.nodes:
                 node.stop()
 
+    def serve(self, image):
+        registry = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Registry)
+        registry.paths, registry.refusal = image.served("team/app"), 404
+        threading.Thread(target=registry.serve_forever, daemon=True).start()
+        self.addCleanup(registry.server_close)
+        self.addCleanup(registry.shutdown)
+        return registry, f"127.0.0.1:{registry.server_port}/team/app:latest"
+
     def expect_output(self, manager, service, image, node, version):
         manager.ctl("service", "create", "--name", service, "--image", image,
                     "--constraint", f"node.hostname=={node.name}")
@@ -194,12 +207,7 @@ class ImageClusterTest(unittest.TestCase):
         until(lambda: "app:1" not in second.holders(), "the removal from the manager that was away")
 
     def test_pulled_images_run_without_their_registry_and_their_node(self):
-        registry = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Registry)
-        registry.paths, registry.refusal = Image("pulled-version").served("team/app"), 404
-        threading.Thread(target=registry.serve_forever, daemon=True).start()
-        self.addCleanup(registry.server_close)
-        self.addCleanup(registry.shutdown)
-        name = f"127.0.0.1:{registry.server_port}/team/app:latest"
+        registry, name = self.serve(Image("pulled-version"))
         puller, other = self.add("w1"), self.add("w2")
         self.expect_output(self.first, "one", name, puller, "pulled-version")
         until(lambda: self.first.holders() == {name: "m1,w1"}, "the manager's copy")
@@ -211,6 +219,51 @@ class ImageClusterTest(unittest.TestCase):
         self.first.start()
         self.first.await_ready()
         self.expect_output(self.first, "two", name, other, "pulled-version")
+
+    def test_dockers_client_pulls_tags_and_removes(self):
+        worker, old, new = self.add("w1"), Image("first-version"), Image("second-version")
+        registry, name = self.serve(old)
+        manager, own = self.enterContext(self.first.docker()), self.enterContext(worker.docker())
+
+        def refused(text, call, *arguments, **options):
+            self.assertRaisesRegex(docker.errors.APIError, text, call, *arguments, **options)
+        self.assertIn("Downloaded newer", manager.pull(name))
+        self.assertIn("up to date", manager.pull(name))
+        self.assertIn("not for linux/s390x", manager.pull(name, platform="linux/s390x"))
+        self.assertEqual(own.images(), [])
+        manager.tag(name, "app", "1")
+        self.expect_output(self.first, "one", "app:1", worker, "first-version")
+        refused("cannot be forced", own.remove_image, old.id, force=True)
+        refused("used by service one", manager.remove_image, old.id, force=True)
+
+        registry.paths = new.served("team/app")
+        manager.pull(name)
+        self.assertEqual(manager.inspect_image(name)["Id"], new.id)
+        self.assertEqual(manager.df()["LayersSize"], sum(map(len, {*old.layers, *new.layers})))
+        self.assertEqual(manager.prune_images({"dangling": False})["ImagesDeleted"],
+                         [{"Untagged": name}, {"Deleted": new.id}])
+        manager.tag("app:1", name)
+        refused("docker rmi --force", manager.pull, name)
+        self.assertIn("Descriptor", manager.inspect_distribution(name))
+        self.first.ctl("cluster", "update", "default", "--defaults", "3")
+        refused("was loaded", manager.inspect_distribution, name)
+        manager.remove_image(name, force=True)
+        self.assertIn("Downloaded newer", manager.pull(name))
+
+        self.first.stop()
+        try:
+            self.assertIn("Downloaded newer", own.pull(name))
+            registry.paths = {}
+            refused("404", own.pull, name)
+            own.tag(name, "mine", "1")
+            saved = b"".join(own.get_image("mine:1"))
+            self.assertIn({"Deleted": new.id}, own.remove_image(new.id, force=True))
+            refused("archive", lambda: list(own.load_image(saved[:100_000])))
+            self.assertIn({"stream": "Loaded image: mine:1\n"}, list(own.load_image(saved)))
+            self.assertEqual(own.images(filters={"reference": "mine"}, quiet=True), [new.id])
+        finally:
+            self.first.start()
+            self.first.await_ready()
 
     def test_commands_on_one_node(self):
         worker, image = self.add("w1"), Image("unused")

@@ -266,7 +266,7 @@ AsyncResponse InspectWithMembers(Api& api, const Call& call) {
     co_return response;
   const std::string name = TextIn(network, "Name");
   const std::string id = TextIn(network, "Id");
-  Json containers = co_await ContainersOnNetwork(api, name, id);
+  const Json containers = co_await ContainersOnNetwork(api, name, id);
   const Future<std::vector<std::string>> listed;
   bool asked = false;
   api.attachments.tasks().WithNetworks([&](TaskNetworks& networks) {
@@ -277,7 +277,8 @@ AsyncResponse InspectWithMembers(Api& api, const Call& call) {
   std::vector<std::string> peers;
   if (asked) peers = co_await listed;
   if (containers.is_null() && peers.empty()) co_return response;
-  network["Containers"] = containers.is_null() ? Json::object() : std::move(containers);
+  if (!network["Containers"].is_object()) network["Containers"] = Json::object();
+  if (containers.is_object()) network["Containers"].update(containers);
   for (const std::string& peer : peers) network["Peers"].push_back({{"Name", peer}, {"IP", peer}});
   response.body = base::WriteJson(network);
   co_return response;

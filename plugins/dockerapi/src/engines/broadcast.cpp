@@ -35,13 +35,13 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     for (const RouteTarget::Engine& engine : target.engines) {
       Receiver& to = receivers_.emplace_back();
       to.name = engine.name;
-      to.stream = DialEngine(request_.io, engine.endpoint,
-                             [this, self = shared_from_this(), &to](const Result<int>& newest) {
-                               if (!newest.ok()) {
-                                 End(to, newest.status().message(), 0);
+      to.stream = DialEngine(request_.io, engine.endpoint, request_.head,
+                             [this, self = shared_from_this(), &to](const Result<int>& version) {
+                               if (!version.ok()) {
+                                 End(to, version.status().message(), 0);
                                  return OnUploaded();
                                }
-                               Upload(to, FormatForEngine(request_.head, *newest) + request_.rest);
+                               Upload(to, FormatForEngine(request_.head, *version) + request_.rest);
                                ReadProgress(to);
                              });
     }

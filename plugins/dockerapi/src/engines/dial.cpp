@@ -1,8 +1,11 @@
 #include "engines/dial.h"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <utility>
+
+#include "request.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -20,7 +23,8 @@ int NumberAfter(std::string_view prefix, std::string_view text) {
 
 class EngineDial : public std::enable_shared_from_this<EngineDial> {
  public:
-  explicit EngineDial(Function<void(const Result<int>&)> done) : done_(std::move(done)) {}
+  EngineDial(int version, Function<void(const Result<int>&)> done)
+      : version_(version), done_(std::move(done)) {}
 
   std::shared_ptr<http::Stream> Begin(http::IoThread& io, const EngineEndpoint& engine) {
     const engine::Address& address = engine.address;
@@ -29,14 +33,15 @@ class EngineDial : public std::enable_shared_from_this<EngineDial> {
     if (const auto& tls = engine.tls) target.tls = {tls->ca, tls->cert, tls->key, tls->server_name};
     timeout_ = io.After(kDialTimeout, [this] { Fail("no answer in time"); });
     stream_ = io.Dial(target, [self = shared_from_this()](const Status& status) {
-      status.ok() ? self->Ping() : self->Fail(status.message());
+      status.ok() ? self->Ping("") : self->Fail(status.message());
     });
     return stream_;
   }
 
  private:
-  void Ping() {
-    stream_->Write("HEAD /_ping HTTP/1.1\r\nHost: docker\r\n\r\n",
+  void Ping(const std::string& prefix) {
+    answer_ = http::Parser::Make(http::Parser::Kind::kResponseToHead, kLargestEngineHead);
+    stream_->Write("HEAD " + prefix + "/_ping HTTP/1.1\r\nHost: docker\r\n\r\n",
                    [self = shared_from_this()](const Status& status) {
                      status.ok() ? self->ReadAnswer() : self->Fail(status.message());
                    });
@@ -50,8 +55,19 @@ class EngineDial : public std::enable_shared_from_this<EngineDial> {
       const http::Parser::State state = answer_->Read(&input_);
       if (state == http::Parser::State::kInHead) return ReadAnswer();
       if (state != http::Parser::State::kDone) return Fail("its answer is not HTTP");
-      End(NumberAfter("1.", answer_->head.Find("Api-Version")));
+      OnAnswer();
     });
+  }
+
+  // Clients know the versions of this node. An engine may lack the newest of them, which its first
+  // answer shows, or have dropped the oldest, which only a refusal shows.
+  void OnAnswer() {
+    if (newest_ > 0)
+      return End(answer_->head.status == 400 ? std::min(newest_, kApiVersion) : version_);
+    newest_ = NumberAfter("1.", answer_->head.Find("Api-Version"));
+    if (newest_ <= 0 || version_ <= 0) return End(0);
+    if (version_ >= std::min(newest_, kApiVersion)) return End(std::min(version_, newest_));
+    Ping("/v1." + std::to_string(version_));
   }
 
   void Fail(const std::string& why) {
@@ -59,25 +75,28 @@ class EngineDial : public std::enable_shared_from_this<EngineDial> {
     End(Status(Code::kUnavailable, "the engine at " + name_ + " does not answer: " + why));
   }
 
-  void End(const Result<int>& newest) {
+  void End(const Result<int>& version) {
     timeout_.reset();
-    if (auto done = std::exchange(done_, nullptr)) done(newest);
+    if (auto done = std::exchange(done_, nullptr)) done(version);
   }
 
+  const int version_;  // the client's
+  int newest_ = 0;     // the engine's
   Function<void(const Result<int>&)> done_;
   std::string name_;
   std::unique_ptr<Timer> timeout_;
   std::shared_ptr<http::Stream> stream_;
   std::string input_;
-  const std::unique_ptr<http::Parser> answer_ =
-      http::Parser::Make(http::Parser::Kind::kResponseToHead, kLargestEngineHead);
+  std::unique_ptr<http::Parser> answer_;
 };
 
 }  // namespace
 
 std::shared_ptr<http::Stream> DialEngine(http::IoThread& io, const EngineEndpoint& engine,
+                                         const http::MessageHead& request,
                                          Function<void(const Result<int>&)> done) {
-  return std::make_shared<EngineDial>(std::move(done))->Begin(io, engine);
+  return std::make_shared<EngineDial>(NumberAfter("/v1.", request.target), std::move(done))
+      ->Begin(io, engine);
 }
 
 void ReplaceTarget(const std::string& target, http::MessageHead* head) {
@@ -85,10 +104,9 @@ void ReplaceTarget(const std::string& target, http::MessageHead* head) {
   head->target = (version > 0 ? "/v1." + std::to_string(version) : "") + target;
 }
 
-std::string FormatForEngine(http::MessageHead head, int newest) {
-  // Clients know the version of this node, which the engine may not have.
-  if (newest > 0 && NumberAfter("/v1.", head.target) > newest) {
-    head.target.replace(0, head.target.find('/', 1), "/v1." + std::to_string(newest));
+std::string FormatForEngine(http::MessageHead head, int version) {
+  if (version > 0) {
+    head.target.replace(0, head.target.find('/', 1), "/v1." + std::to_string(version));
   }
   // Otherwise the client's next request would go to this engine too.
   head.Erase("Connection");

@@ -7,6 +7,7 @@
 #include "engines/engine_api.h"
 #include "engines/finder.h"
 #include "engines/images.h"
+#include "engines/merge_replies.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -62,8 +63,12 @@ AsyncResponse PrunePool(Api& api, const Call& call) {
   co_return JsonResponse(base::WriteJson(whole));
 }
 
-// Plugins belong to one engine.
-AsyncResponse ListPoolPlugins(Api&, const Call&) { co_return JsonResponse("[]"); }
+AsyncResponse ListPoolPlugins(Api& api, const Call& call) {
+  const EngineReplies replies = co_await FanOut(api.engines, call.request);
+  Json all = Json::array();
+  SWARM_CO_RETURN_IF_ERROR(MergeReplies(api.engines, replies, &all));
+  co_return JsonResponse(base::WriteJson(all));
+}
 
 }  // namespace
 

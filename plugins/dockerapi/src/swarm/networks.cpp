@@ -7,12 +7,15 @@
 #include "attach/attachments.h"
 #include "base/json.h"
 #include "engines/engine_api.h"
+#include "engines/no_engine.h"
 #include "swarm/routes.h"
 #include "swarm/times.h"
+#include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
 namespace {
 
+constexpr Duration kLeaderPatience = std::chrono::seconds(5);
 constexpr int kRemoveAttempts = 100;
 constexpr Duration kRemoveInterval = std::chrono::milliseconds(100);
 
@@ -42,7 +45,7 @@ void WriteIpam(const pb::Network& network, ObjectWriter* out) {
   }
 }
 
-void WriteNetwork(const pb::Network& network, std::string& json) {
+void WriteNetwork(const pb::Network& network, std::string& json, const Json& containers = Json()) {
   static constexpr Field kCreated[] = {{"Created", "created_at", Presence::kAlways}};
   const pb::NetworkSpec& spec = network.spec();
   ObjectWriter out(json);
@@ -59,7 +62,7 @@ void WriteNetwork(const pb::Network& network, std::string& json) {
   out.Bool("Ingress", spec.ingress());
   ObjectWriter(out.Key("ConfigFrom")).Text("Network", spec.network());
   out.Bool("ConfigOnly", false);
-  out.Key("Containers") += "null";
+  out.Key("Containers") += base::WriteJson(containers);
   out.Texts("Options", network.driver_state().options());
   out.Texts("Labels", spec.annotations().labels());
 }
@@ -69,12 +72,52 @@ bool IsPredefined(const pb::Network& network) {
   return network.spec().annotations().labels().contains("com.docker.swarm.predefined");
 }
 
-// Returns the cluster's networks. A node that is no manager knows those of its own tasks.
-Async<Result<std::shared_ptr<const pb::ListNetworksResponse>>> ListSwarmNetworks(Api& api) {
-  if (api.manager.active()) co_return co_await ListAll<Networks>(api.manager);
+// Returns the networks of this node's tasks and attached containers.
+std::vector<pb::Network> OwnNetworks(Api& api) {
+  std::vector<pb::Network> out;
+  std::set<std::string> ids;
+  const auto add = [&](const pb::Network& network) {
+    if (ids.insert(network.id()).second) out.push_back(network);
+  };
+  for (const pb::Network& network : api.attachments.NodeNetworks()) add(network);
+  for (const TaskContainer& container : api.own.Containers()) {
+    if (container.state() != TaskContainer::State::kRunning) continue;
+    for (const auto& attachment : container.task->networks()) add(attachment.network());
+  }
+  return out;
+}
+
+// Returns the cluster's networks. A node that is no manager knows only its own. Those also stand in
+// while there is no leader, for the agents that watch a node. A deployment asks with filters, and
+// must not take a network for missing.
+Async<Result<std::shared_ptr<const pb::ListNetworksResponse>>> ListSwarmNetworks(Api& api,
+                                                                                 bool filtered) {
+  if (api.manager.active()) {
+    const bool own_will_do = !filtered && !ShowsAllNodes(api);
+    Manager manager = own_will_do ? api.manager.WithTimeout(kLeaderPatience) : api.manager;
+    auto all = co_await ListAll<Networks>(manager);
+    if (all.ok() || !own_will_do) co_return all;
+  }
   pb::ListNetworksResponse known;
-  for (const pb::Network& network : api.attachments.NodeNetworks()) *known.add_networks() = network;
+  for (pb::Network& network : OwnNetworks(api)) *known.add_networks() = std::move(network);
   co_return std::make_shared<const pb::ListNetworksResponse>(std::move(known));
+}
+
+// Returns the field Containers of an inspected network: as with Docker, those on this node.
+Json TasksOnNetwork(const Api& api, const std::string& id) {
+  Json out;
+  for (const TaskContainer& container : api.own.Containers()) {
+    if (container.state() != TaskContainer::State::kRunning) continue;
+    for (const auto& attachment : container.task->networks()) {
+      if (attachment.network().id() != id) continue;
+      Json& entry = out[container.id()] = {
+          {"Name", container.Name()}, {"IPv4Address", ""}, {"IPv6Address", ""}};
+      for (const std::string& address : attachment.addresses()) {
+        entry[address.find(':') == address.npos ? "IPv4Address" : "IPv6Address"] = address;
+      }
+    }
+  }
+  return out;
 }
 
 Async<Result<ObjectPtr<Networks>>> FindSwarmNetwork(Api& api, const Call& call) {
@@ -83,7 +126,7 @@ Async<Result<ObjectPtr<Networks>>> FindSwarmNetwork(Api& api, const Call& call) 
   if (scope.empty() || scope == "swarm") {
     if (api.manager.active()) co_return co_await Find<Networks>(api.manager, name);
     ObjectPtr<Networks> found;
-    for (const pb::Network& network : api.attachments.NodeNetworks()) {
+    for (const pb::Network& network : OwnNetworks(api)) {
       if (Networks::NameOf(network) == name || (!found && network.id().starts_with(name))) {
         found = std::make_shared<const pb::Network>(network);
       }
@@ -123,7 +166,7 @@ bool FitsNetwork(const Filters& filters, const pb::Network& network,
 // Adds the IDs of the networks that services and attached containers use.
 Async<Status> AddUsedNetworks(Api& api, std::set<std::string>* used) {
   if (!api.manager.active()) {
-    for (const pb::Network& network : api.attachments.NodeNetworks()) used->insert(network.id());
+    for (const pb::Network& network : OwnNetworks(api)) used->insert(network.id());
     co_return Status::Ok();
   }
   SWARM_CO_ASSIGN_OR_RETURN(const auto all, co_await ListAll<Services>(api.manager));
@@ -149,7 +192,8 @@ bool StandsForSwarmNetwork(const Json& local) {
 AsyncResponse ListNetworks(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Filters filters, NetworkFilters(call.request));
   SWARM_CO_RETURN_IF_ERROR(CheckRoleIsKnown(api));
-  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await ListSwarmNetworks(api));
+  const bool filtered = filters.Has("label") || filters.Has("name") || filters.Has("id");
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await ListSwarmNetworks(api, filtered));
   std::set<std::string> used;
   if (filters.Has("dangling")) {
     SWARM_CO_RETURN_IF_ERROR(co_await AddUsedNetworks(api, &used));
@@ -179,7 +223,7 @@ AsyncResponse InspectNetwork(Api& api, const Call& call) {
   auto other = co_await AnswerUnlessInCluster(api, call, network.status(), exact);
   if (other) co_return *std::move(other);
   std::string json;
-  WriteNetwork(**network, json);
+  WriteNetwork(**network, json, TasksOnNetwork(api, (*network)->id()));
   co_return JsonResponse(std::move(json));
 }
 
@@ -203,6 +247,12 @@ AsyncResponse CreateNetwork(Api& api, const Call& call) {
   const std::string driver = TextIn(body, "Driver");
   const bool of_swarm = TextIn(body, "Scope") == "swarm" || driver == "overlay" || driver == "cni";
   if (!of_swarm && api.engines.any()) co_return co_await ForwardToEngine(api, call.request);
+  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotOfCompose(body));
+  if (!of_swarm && !api.manager.active() && CheckRoleIsKnown(api).ok()) {
+    co_return NeedsEngine(
+        "a local network",
+        "For services, run `docker network create --driver overlay " + name + "` on a manager");
+  }
   if (!api.manager.active()) co_return NotManager(api);
   if (!of_swarm && driver == "bridge") {
     co_return Status(Code::kInvalidArgument,
@@ -256,18 +306,6 @@ Result<Filters> PruneFilters(const Request& request) {
   return Filters::Read(request.Query("filters"), {"label", "label!", "until"});
 }
 
-// Returns the time up to which pruned networks have been created.
-Result<WallTime> PruneLimit(const Filters& filters, WallTime now) {
-  const std::set<std::string>& texts = filters.Of("until");
-  if (texts.empty()) return WallTime::max();
-  if (texts.size() > 1)
-    return Status(Code::kInvalidArgument, "more than one until filter specified");
-  if (const auto time = ParseFilterTime(*texts.begin(), now)) return *time;
-  return Status(Code::kInvalidArgument,
-                "invalid filter 'until=" + *texts.begin() +
-                    "': give a duration such as 24h, or a time such as 2030-01-31T12:00:00Z");
-}
-
 bool MayBePruned(const pb::Network& network, const Filters& filters, WallTime limit) {
   const auto& labels = network.spec().annotations().labels();
   const bool spared = filters.Has("label!") && filters.FitsLabels(labels, "label!");
@@ -277,7 +315,7 @@ bool MayBePruned(const pb::Network& network, const Filters& filters, WallTime li
 
 AsyncResponse PruneNetworks(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Filters filters, PruneFilters(call.request));
-  SWARM_CO_ASSIGN_OR_RETURN(const WallTime limit, PruneLimit(filters, api.clock.Now()));
+  SWARM_CO_ASSIGN_OR_RETURN(const WallTime limit, filters.Until(api.clock.Now()));
   Json pruned = base::ParseJson(R"({"NetworksDeleted":[]})");
   SWARM_CO_RETURN_IF_ERROR(co_await MergeFromEngines(api.engines, call.request, &pruned));
   if (api.manager.active()) {

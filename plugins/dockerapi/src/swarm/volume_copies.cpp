@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "engines/finder.h"
 #include "pki/text_keys.h"
+#include "rights/client.h"
 #include "swarm/streams.h"
 #include "text/json.h"
 #include "volumes/ties.h"
@@ -54,7 +55,8 @@ bool CopyFits(const Api& api, const LocalVolume& copy, const Filters& filters) {
   };
   const bool unused = !IsNeeded(copy);
   // Scripts remove all dangling volumes, and mean those of one machine.
-  if (filters.Has("dangling") && unused && copy.node_id() != api.manager.self().node_id)
+  if (filters.Has("dangling") && unused && api.manager.active() &&
+      copy.node_id() != api.manager.self().node_id)
     return false;
   return (!filters.Has("name") || std::ranges::any_of(filters.Of("name"), in_name)) &&
          filters.Fits("driver", VolumeDriverOf(copy.volume())) &&
@@ -114,10 +116,32 @@ bool KeepsDataOnNode(const pb::ServiceSpec& spec) {
 
 }  // namespace
 
+Async<Result<VolumeCopies>> ListOwnCopies(Api& api) {
+  VolumeCopies out;
+  if (api.engines.any() || !IsAdmin(api.caller)) co_return out;
+  const Membership::Now self = api.membership.Look();
+  if (self.standing == Standing::kOutside || self.standing == Standing::kLocked) {
+    out.warnings.emplace_back(
+        "this node lists its volumes only while it is in a cluster, and unlocked");
+    co_return out;
+  }
+  Manager node = Manager::OfNode(api.node);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await node.Call<swarmd::v1::NodeVolumeResponse>(
+                                                   "/swarmd.v1.OwnVolumes/ListOwnVolumes",
+                                                   swarmd::v1::ListOwnVolumesRequest()));
+  for (const NodeVolume& volume : listed->volumes()) {
+    if (volume.kind() == NodeVolume::FOLDER) continue;
+    LocalVolume& copy = out.copies.emplace_back();
+    *copy.mutable_volume() = volume;
+    copy.set_node_id(self.node_id);
+  }
+  co_return out;
+}
+
 Async<Result<VolumeCopies>> ListCopies(Api& api, const std::string& name,
                                        const std::string& node_id, bool refresh) {
+  if (!api.manager.active()) co_return co_await ListOwnCopies(api);
   VolumeCopies out;
-  if (!api.manager.active()) co_return out;
   swarmd::v1::ListLocalVolumesRequest list;
   list.set_name(name);
   list.set_node_id(node_id);
@@ -187,6 +211,14 @@ Future<Status> RemoveCopy(Api& api, const LocalVolume& copy) {
       .Run("/swarmd.v1.LocalVolumes/RemoveLocalVolume", std::move(remove));
 }
 
+Status OnlyManagersRemove(const LocalVolume& copy) {
+  const std::string& name = copy.volume().name();
+  return {Code::kUnavailable,
+          "This node is not a swarm manager, so it does not know whether a service needs volume " +
+              name + ". To delete its data, run `swarmctl volume rm " + name + " --node " +
+              copy.node_id() + "` on a manager"};
+}
+
 bool IsInEngines(Api& api, const LocalVolume& copy) {
   return EngineOfCopy(api.engines.Ready(), copy) != nullptr;
 }
@@ -216,7 +248,9 @@ Json CopyToJson(const LocalVolume& copy, const std::string& name) {
   out["UsageData"]["RefCount"] = std::max(copy.tasks_size(), IsNeeded(copy) ? 1 : 0);
   out["UsageData"]["Size"] =
       volume.has_size() ? static_cast<std::int64_t>(volume.size().disk_bytes()) : -1;
-  AddCopyStatus(copy, &out);
+  // Only the leader knows the state and the users, and it names the host.
+  if (!copy.hostname().empty() || copy.node_state() != LocalVolume::READY)
+    AddCopyStatus(copy, &out);
   return out;
 }
 

@@ -21,15 +21,20 @@ struct VolumeCopies {
 };
 
 // An empty `name` or `node_id` stands for all. The result has no folders of bind mounts. It is
-// empty if this node is no manager, or if the leader keeps no such list.
+// empty if the leader keeps no such list. A node that is no manager returns ListOwnCopies.
 Async<Result<VolumeCopies>> ListCopies(Api& api, const std::string& name,
                                        const std::string& node_id, bool refresh);
+// Asks this node's agent, which knows no services. It is empty with an engine, and for callers that
+// are no admins.
+Async<Result<VolumeCopies>> ListOwnCopies(Api& api);
 // Finds "NAME" or "NODE/NAME". With engines, a name without a node means only their volumes.
 // Returns NotFound, or InvalidArgument if it could be several.
 Async<Result<LocalVolume>> FindCopy(Api& api, const std::string& text);
 // Answers POST /volumes/create for a caller without engines.
 AsyncResponse CreateCopy(Api& api, const Json& body);
 Future<Status> RemoveCopy(Api& api, const LocalVolume& copy);
+// Says why a worker does not remove its copy, and how to do it.
+Status OnlyManagersRemove(const LocalVolume& copy);
 
 // Whether the copy is in one of the engines behind this API, which answer for it themselves.
 bool IsInEngines(Api& api, const LocalVolume& copy);

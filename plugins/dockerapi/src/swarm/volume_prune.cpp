@@ -47,11 +47,8 @@ Result<VolumePrune> ReadVolumePrune(const Request& request) {
   VolumePrune prune;
   SWARM_ASSIGN_OR_RETURN(prune.filters,
                          Filters::Read(request.Query("filters"), {"all", "label", "label!"}));
-  const bool given = prune.filters.Has("all");
-  const bool all = given && prune.filters.FitsFlag("all", true);
-  if (given && all == prune.filters.FitsFlag("all", false)) {
-    return Status(Code::kInvalidArgument, "invalid filter 'all': give either true or false");
-  }
+  SWARM_RETURN_IF_ERROR(prune.filters.CheckFlag("all"));
+  const bool all = !prune.filters.FitsFlag("all", false);
   prune.all = all || ApiVersion(request) < kPruneKeepsNamedVolumes;
   return prune;
 }
@@ -91,7 +88,7 @@ Async<Status> PruneEnginesByName(Api& api, const std::vector<LocalVolume>& copie
 
 AsyncResponse PruneVolumes(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(VolumePrune prune, ReadVolumePrune(call.request));
-  const std::string self = api.manager.self().node_id;
+  const std::string self = api.membership.Look().node_id;
   VolumeCopies listed;
   // An engine's anonymous volumes belong to no service, so pruning them needs no leader.
   if (prune.all || !api.engines.any()) {
@@ -116,6 +113,7 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
     const bool empty = copy.volume().has_size() && copy.volume().size().entries() == 0;
     if (copy.volume().labels().empty() && !empty) continue;
     if (!prune.Takes(CopyToJson(copy, ""))) continue;
+    if (!api.manager.active()) co_return OnlyManagersRemove(copy);
     const Status removed = co_await RemoveCopy(api, copy);
     if (removed.ok()) {
       prune.Count(copy.volume().name(), copy);

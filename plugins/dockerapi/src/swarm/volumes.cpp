@@ -3,10 +3,14 @@
 
 #include "base/json.h"
 #include "engines/engine_api.h"
+#include "engines/no_engine.h"
+#include "images/image_routes.h"
+#include "rights/client.h"
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
 #include "swarm/volume_copies.h"
 #include "swarm/volume_prune.h"
+#include "tasks/container_view.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -100,7 +104,7 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
     SWARM_CO_ASSIGN_OR_RETURN(listed, co_await List<Volumes>(api.manager, std::move(list)));
   }
   Json local = co_await ListLocalVolumes(api.engines, call.request);
-  if (IsWorkerWithoutEngine(api)) local["Warnings"].push_back(kAskAManager);
+  if (IsWorkerWithoutEngine(api) && !IsAdmin(api.caller)) local["Warnings"].push_back(kAskAManager);
   const auto known = co_await ListCopies(api, "", "", false);
   if (known.ok()) {
     MergeCopies(api, known->copies, filters, &local["Volumes"]);
@@ -116,6 +120,7 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
 
 // Only its node is asked for the present size, and only once the name is known to be a volume's.
 AsyncResponse InspectCopy(Api& api, const Call& call, const LocalVolume& copy) {
+  if (!api.manager.active()) co_return JsonResponse(base::WriteJson(CopyToJson(copy, call.object)));
   const auto fresh = co_await ListCopies(api, copy.volume().name(), copy.node_id(), true);
   const LocalVolume& shown = fresh.ok() && fresh->copies.size() == 1 ? fresh->copies.front() : copy;
   co_return JsonResponse(base::WriteJson(CopyToJson(shown, call.object)));
@@ -143,6 +148,7 @@ AsyncResponse CreateVolume(Api& api, const Call& call) {
   if (of_cluster == nullptr && api.engines.any()) {
     co_return co_await ForwardToEngine(api, call.request);
   }
+  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotOfCompose(body));
   if (!api.manager.active()) co_return NotManager(api);
   if (of_cluster == nullptr) co_return co_await CreateCopy(api, body);
   pb::CreateVolumeRequest create;
@@ -175,6 +181,7 @@ bool IsNewAndEmpty(const LocalVolume& copy) {
 }
 
 AsyncResponse RemoveCopyOfNode(Api& api, const LocalVolume& copy) {
+  if (!api.manager.active()) co_return OnlyManagersRemove(copy);
   const std::string& name = copy.volume().name();
   const std::string subject = "volume " + name + " on node " + copy.hostname();
   const std::string hint =
@@ -218,21 +225,32 @@ AsyncResponse RemoveVolume(Api& api, const Call& call) {
   co_return EmptyResponse(204);
 }
 
-bool AsksForVolumeUsage(const Request& request) {
+bool AsksForUsage(const Request& request, std::string_view kind) {
   const auto [begin, end] = request.query.equal_range("type");
   return begin == end ||
-         std::any_of(begin, end, [](const auto& type) { return type.second == "volume"; });
+         std::any_of(begin, end, [kind](const auto& type) { return type.second == kind; });
 }
 
 AsyncResponse SumDiskUsage(Api& api, const Call& call) {
   Json whole = base::ParseJson(
       R"({"LayersSize":0,"Images":[],"Containers":[],"Volumes":[],"BuildCache":[]})");
   SWARM_CO_RETURN_IF_ERROR(co_await MergeFromEngines(api.engines, call.request, &whole));
-  if (AsksForVolumeUsage(call.request)) {
-    const auto known = co_await ListCopies(api, "", "", true);
-    // Engines answer without a leader too.
-    if (!known.ok() && !api.engines.any()) co_return known.status();
-    if (known.ok()) MergeCopies(api, known->copies, Filters(), &whole["Volumes"]);
+  if (ServesStoredImages(api) && AsksForUsage(call.request, "image")) {
+    SWARM_CO_RETURN_IF_ERROR(co_await AddImageUsage(api, &whole));
+  }
+  if (!api.engines.any() && AsksForUsage(call.request, "container")) {
+    for (const TaskContainer& container : api.own.Containers()) {
+      std::string json;
+      AppendListedContainer(container, api.clock.Now(), json);
+      whole["Containers"].push_back(base::ParseJson(json));
+    }
+  }
+  if (AsksForUsage(call.request, "volume")) {
+    auto known = co_await ListCopies(api, "", "", true);
+    // The node answers for itself without a leader too.
+    if (!known.ok() && api.manager.active()) known = co_await ListOwnCopies(api);
+    if (!known.ok()) co_return known.status();
+    MergeCopies(api, known->copies, Filters(), &whole["Volumes"]);
   }
   co_return JsonResponse(base::WriteJson(whole));
 }

@@ -300,7 +300,9 @@ TEST_F(PoolTest, PrunesAndDiskUsageAreSummed) {
 }
 
 TEST_F(PoolTest, PluginsBelongToOneEngine) {
-  EXPECT_EQ(AskJson("GET /plugins"), json::array());
+  Say(db7_, "GET /plugins", R"([{"Id":"a"}])");
+  Say(db8_, "GET /plugins", R"([{"Id":"b"}])");
+  EXPECT_EQ(AskJson("GET /plugins").size(), 2U);
   EXPECT_EQ(rig_.Ask("GET /plugins/a/json").status, 404);
   EXPECT_THAT(rig_.Ask("POST /plugins/pull").body, HasSubstr("ask it at its own address"));
 }

@@ -30,10 +30,10 @@ class HandOverTest : public testing::Test {
     target_.engines.push_back({name, {engine::ParseAddress(fake.address()).value(), {}}});
     return fake;
   }
-  http::Reply Load(std::string body = "") {
+  http::Reply Load(std::string body = "", const std::string& version = "1.50") {
     std::promise<Result<http::Reply>> reply;
     client_->Send({"POST",
-                   "http://" + address_ + "/v1.50/images",
+                   "http://" + address_ + "/v" + version + "/images",
                    {{"Expect", ""}},
                    std::move(body),
                    "",
@@ -73,6 +73,20 @@ TEST_F(HandOverTest, OneEngineGetsABodyOfAnySizeInItsOwnVersion) {
       Fake::Kind::kTcp);
   EXPECT_EQ(Load(std::string(5'000'000, 'x')).body, "{\"status\":\"5000000\"}\n");
   EXPECT_EQ(fake.Asked().back(), "POST /v1.41/load?q=1");
+}
+
+TEST_F(HandOverTest, OnlyAVersionThatTheEngineHasDroppedIsRaised) {
+  Fake& fake = AddEngine("a", [](Connection& connection, const Asked&) {
+    connection.Answer(200, "", "Connection: close\r\n");
+  });
+  fake.On("HEAD /_ping", [](Connection& connection, const Asked& request) {
+    connection.Answer(request.target.starts_with("/v1.24/") ? 400 : 200, "",
+                      "Api-Version: 1.52\r\n");
+  });
+  Load("", "1.24");
+  EXPECT_EQ(fake.Asked().back(), "POST /v1.50/load?q=1");
+  Load("", "1.44");
+  EXPECT_EQ(fake.Asked().back(), "POST /v1.44/load?q=1");
 }
 
 TEST_F(HandOverTest, AnEngineThatIsAwayIsNamed) {

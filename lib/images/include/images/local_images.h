@@ -1,0 +1,43 @@
+// The images on this node, for the commands of Docker's client. The plugin `images` provides this
+// role. It checks no rights.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "images/archives.h"
+#include "images/store.h"
+
+namespace swarm::images {
+
+// Threading: [any]. No call blocks; callbacks may run on any thread. Destroy a returned object to
+// cancel, and before the provider stops.
+class LocalImages {
+ public:
+  static constexpr const char* kRole = "local-images/1";
+
+  virtual ~LocalImages() = default;
+  // As those of Store, but `tasks` leaves out the leases by which a manager keeps its copies.
+  virtual std::vector<ImageInfo> List() const noexcept = 0;
+  virtual void Remove(std::string image, bool force,
+                      Function<void(Result<Removed>)> done) noexcept = 0;
+  // Returns the text of a manifest or a configuration.
+  virtual void ReadDocument(std::string digest,
+                            Function<void(Result<std::string>)> done) noexcept = 0;
+  // As Store::AcquireFromRegistry. The lease ends with the returned object.
+  virtual std::shared_ptr<void> Pull(std::string image, std::string registry_auth,
+                                     Function<void(std::string)> progress,
+                                     Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // As Store::Tag. A manager makes the name one of the cluster, as it does after a load.
+  virtual void Tag(ImageInfo image, std::string name, Function<void(Status)> done) noexcept = 0;
+  // The archive names the image `tag`, if that is not empty.
+  virtual std::shared_ptr<void> Save(const ImageInfo& image, std::string tag,
+                                     Function<void(Result<Archive>)> done) noexcept = 0;
+  // Returns the next bytes of such an archive, or none at its end.
+  virtual void ReadArchive(Archive archive, std::uint64_t offset,
+                           Function<void(Result<std::string>)> done) noexcept = 0;
+};
+
+}  // namespace swarm::images

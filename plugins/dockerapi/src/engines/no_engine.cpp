@@ -1,0 +1,68 @@
+#include "engines/no_engine.h"
+
+#include <string>
+
+namespace swarm::dockerapi {
+namespace {
+
+struct EngineCommand {
+  std::string_view path_begin;
+  std::string_view path_end;
+  std::string_view what;
+  std::string_view instead;
+};
+
+constexpr std::string_view kInsteadOfBuild =
+    "`swarmctl stack deploy STACK` builds the images of a Compose file with buildah or podman, and "
+    "`docker load` takes one that was built elsewhere";
+
+constexpr EngineCommand kEngineCommands[] = {
+    {"/containers/create", "", "a container without a service",
+     "Use `swarmctl service create --name NAME --image IMAGE`, or `swarmctl stack deploy STACK` "
+     "for a Compose file"},
+    {"/build", "", "`docker build`", kInsteadOfBuild},
+    {"/session", "", "`docker build`", kInsteadOfBuild},
+    {"/grpc", "", "`docker build`", kInsteadOfBuild},
+    {"/commit", "", "`docker commit`", kInsteadOfBuild},
+    {"/images/", "/push", "`docker push`",
+     "The cluster needs no registry: all nodes can run what a manager gets by `docker load`, "
+     "`docker tag` or `swarmctl image load`"},
+    {"/images/search", "/search", "`docker search`", "Use the registry's web site"},
+    {"/images/", "", "without the plugin images, a command for images",
+     "Add that plugin to plugins.components, or set `version: 3`"},
+    {"/networks/", "", "changing the networks of a container",
+     "Use `docker service update` with --network-add or --network-rm"},
+    {"/plugins", "", "`docker plugin`", "`swarmd plugins` lists the plugins of this node"}};
+
+}  // namespace
+
+Status NeedsEngine(std::string_view what, std::string_view instead) {
+  return {Code::kUnimplemented,
+          std::string(what) + " needs a Docker Engine, and this node has no engine. " +
+              std::string(instead) + ". To use an engine here, set engine of the plugin dockerapi"};
+}
+
+Status NoEngineFor(const Request& request) {
+  const std::string& path = request.path;
+  for (const EngineCommand& command : kEngineCommands) {
+    if (!path.starts_with(command.path_begin) || !path.ends_with(command.path_end)) continue;
+    const Status why = NeedsEngine(command.what, command.instead);
+    // `docker inspect` tries each kind of object, and goes on only after NotFound. `docker run`
+    // would take that for a missing image.
+    return {path.ends_with("/json") ? Code::kNotFound : why.code(), why.message()};
+  }
+  return {Code::kNotFound, NeedsEngine(request.method + " " + path,
+                                       "Use the commands of `docker service` on a manager")
+                               .message()};
+}
+
+Status CheckNotOfCompose(const Json& body) {
+  const Json* labels = FindField(body, "Labels");
+  if (labels == nullptr || !labels->contains("com.docker.compose.version")) return Status::Ok();
+  const std::string project = TextIn(*labels, "com.docker.compose.project");
+  if (project.empty()) return Status::Ok();
+  return NeedsEngine("`docker compose`", "On a manager, run `swarmctl stack deploy " + project +
+                                             "` in the project's folder");
+}
+
+}  // namespace swarm::dockerapi
