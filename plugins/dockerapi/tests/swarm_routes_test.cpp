@@ -199,7 +199,9 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
     for (const std::string kind : {"containers", "images", "build", "volumes"}) {
       EXPECT_THAT(Expect(200, "POST /" + kind + "/prune").body, HasSubstr(R"("SpaceReclaimed":0)"));
     }
-    EXPECT_THAT(Expect(404, "POST /containers/web/start").body, HasSubstr("No such container"));
+    // The worker of this rig has no agent.
+    EXPECT_THAT(Expect(404, "POST /containers/web/start").body,
+                HasSubstr(standing == Standing::kManager ? "No such container" : "has no engine"));
   }
   EXPECT_EQ(Get("/networks"), json::array());
   EXPECT_THAT(Expect(404, "GET /volumes/db").body, HasSubstr("A manager answers"));
