@@ -9,7 +9,7 @@ from pathlib import Path
 SETUP = Path(__file__).resolve().parents[2] / "tools/setup"
 FAKES = {
     "id": 'echo "${USER_ID:-0}"',
-    "firewalls": "",
+    "unpacked": "",
     "dpkg-query": "echo 'config-files cmake'; sed 's/^/installed /' installed",
     "apt-cache": r"""
         echo policy >> calls

@@ -4,6 +4,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cinttypes>
 #include <cstdio>
 
@@ -12,6 +13,9 @@
 
 namespace swarm::executor_oci {
 namespace {
+
+// rsyslog reads what follows the first 8,096 bytes as a new message, with a head of its own.
+constexpr std::size_t kLongestTcpMessage = 8000;
 
 int SeverityOf(const OutputRecord& record) { return record.standard_error ? LOG_ERR : LOG_INFO; }
 
@@ -88,19 +92,29 @@ std::string SyslogMessage(const OutputRecord& record) {
   static const std::string process = std::to_string(getpid());
   static const int facility = std::atoi(Setting("facility").c_str());
   static const bool tls = Setting("protocol") == "tcp+tls";
+  static const bool tcp = tls || Setting("protocol") == "tcp";
   if (record.text.empty()) return {};
   const bool rfc5424 = format.starts_with("rfc5424");
-  std::string out = "<" + std::to_string(facility * 8 + SeverityOf(record)) + ">";
+  std::string head = "<" + std::to_string(facility * 8 + SeverityOf(record)) + ">";
   if (rfc5424) {
-    out.append("1 ").append(record.time.substr(0, format == "rfc5424micro" ? 26 : 19));
-    out += "Z " + host + " " + tag + " " + process + " " + tag + " - ";
+    head.append("1 ").append(record.time.substr(0, format == "rfc5424micro" ? 26 : 19));
+    head += "Z " + host + " " + tag + " " + process + " " + tag + " - ";
   } else {
-    out += LocalStamp(record.time) + " " + (format.empty() ? "" : host + " ");
-    out += tag + "[" + process + "]: ";
+    head += LocalStamp(record.time) + " " + (format.empty() ? "" : host + " ");
+    head += tag + "[" + process + "]: ";
   }
-  out.append(record.text).push_back('\n');
-  // RFC 5425 puts the length first.
-  return rfc5424 && tls ? std::to_string(out.size()) + " " + out : out;
+  // Some servers end a message at these bytes too.
+  std::string text(record.text);
+  std::ranges::replace_if(text, [](char c) { return c == '\0' || c == '\r'; }, ' ');
+  const std::size_t room = tcp ? kLongestTcpMessage - head.size() - 1 : text.size();
+  std::string out;
+  for (std::size_t start = 0; start < text.size(); start += room) {
+    const std::string_view piece = std::string_view(text).substr(start, room);
+    // RFC 5425 puts the length first.
+    if (rfc5424 && tls) out.append(std::to_string(head.size() + piece.size() + 1)).push_back(' ');
+    out.append(head).append(piece).push_back('\n');
+  }
+  return out;
 }
 
 }  // namespace swarm::executor_oci

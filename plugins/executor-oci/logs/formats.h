@@ -30,7 +30,7 @@ class JournalFormat {
   LongLine long_lines_[2];  // of each stream
 };
 
-// Empty for an empty line, which is not sent.
+// Empty for an empty line, which is not sent. Over TCP, a long line gives several messages.
 std::string SyslogMessage(const OutputRecord& record);
 
 }  // namespace swarm::executor_oci

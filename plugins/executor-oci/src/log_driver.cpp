@@ -53,10 +53,15 @@ std::string JournalFieldName(const std::string& name) {
   return out.erase(0, out.find_first_not_of('_'));
 }
 
-// A service must not pass its output off as that of another container.
+// A service must not pass its output off as that of another container or a unit. journalctl
+// believes the fields OBJECT_* and COREDUMP_* of a sender that is root.
 bool IsFreeFieldName(const std::string& name) {
+  for (const char* prefix :
+       {"CONTAINER_ID", "CONTAINER_LOG_", "CONTAINER_PARTIAL_", "COREDUMP", "OBJECT_", "SYSLOG_"}) {
+    if (name.starts_with(prefix)) return name == "SYSLOG_IDENTIFIER";
+  }
   return !name.empty() && name.size() <= kLongestFieldName && name[0] > '9' && name != "MESSAGE" &&
-         name != "PRIORITY" && name != "CONTAINER_NAME" && !name.starts_with("CONTAINER_ID");
+         name != "MESSAGE_ID" && name != "PRIORITY" && name != "CONTAINER_NAME";
 }
 
 class LogDriverSetup {

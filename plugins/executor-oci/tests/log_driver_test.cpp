@@ -30,7 +30,7 @@ std::string Remarks(const std::string& driver, const LogOptions& options) {
   pb::Task task;
   UseDriver(driver, options, &task);
   supervisor::Plan plan;
-  plan.environment = {"CONTAINER_NAME=other", "LARGE=" + std::string(70'000, 'x')};
+  plan.environment = {"CONTAINER_NAME=other", "OBJECT_PID=1", "LARGE=" + std::string(70'000, 'x')};
   const Status status = SetUpLogDriver(task, {}, &plan);
   EXPECT_TRUE(status.ok() || status.code() == Code::kInvalidArgument || driver == "gelf") << status;
   return status.ok() ? base::Join(plan.notes, "\n") : status.message();
@@ -46,7 +46,8 @@ TEST(LogOptionsTest, WrongOnesAreRefusedAndIdleOnesAreNoted) {
   EXPECT_THAT(Remarks("syslog", {{"tag", R"({{"a\nb"}})"}}), HasSubstr("must give one line"));
   EXPECT_THAT(Remarks("journald", {{"env-regex", "("}}), HasSubstr("is invalid"));
   EXPECT_THAT(Remarks("journald", {{"env", "LARGE"}}), HasSubstr("select fewer"));
-  EXPECT_THAT(Remarks("journald", {{"env", "CONTAINER_NAME"}}), HasSubstr("reserved"));
+  for (const char* name : {"CONTAINER_NAME", "OBJECT_PID"})
+    EXPECT_THAT(Remarks("journald", {{"env", name}}), HasSubstr("reserved"));
   for (const char* key : {"labels", "syslog-tls-cert", "mode", "max-buffer-size"})
     EXPECT_THAT(Remarks("syslog", {{key, "x"}}), HasSubstr("not applied")) << key;
   // Deployers may give journald any option, so none may choose the socket.
@@ -91,7 +92,8 @@ class LogDriverTest : protected OwnNamespaces, public OciFixture {
         template(name="all" type="string" string="%pri-text% %programname% %rawmsg%\n")
         if $inputname != "rsyslogd" then action(type="omfile" file="/run/received" template="all")
         )");
-    Serve("exec /usr/sbin/rsyslogd -n -i NONE -f /run/rsyslog.conf");
+    Serve("root=$('" + test::SourceDirectory() + R"(/tools/unpacked' rsyslog --where)
+        exec "$root/usr/sbin/rsyslogd" -M "$root"/usr/lib/*/rsyslog -n -i NONE -f /run/rsyslog.conf)");
   }
   static std::string Received() { return test::ReadText("/run/received"); }
   testing::AssertionResult Arrives(const std::string& pattern) {
@@ -168,6 +170,15 @@ TEST_F(LogDriverTest, SyslogGetsEachFormat) {
   }
   EXPECT_EQ(OutputOf("printf 'last words'"), "last words");
   EXPECT_TRUE(Arrives("last words"));
+}
+
+TEST_F(LogDriverTest, OutputCannotBeginASyslogMessage) {
+  ServeSyslog();
+  UseDriver("syslog", {{"syslog-address", "tcp://127.0.0.1"}}, &task_);
+  Print(R"(printf '%12000s\na\0b\rc\n' long)");
+  ASSERT_TRUE(Arrives(": a b c\n"));
+  EXPECT_THAT(Received(), HasSubstr(" long\n"));
+  EXPECT_THAT(base::SplitNonEmpty(Received(), "\n"), testing::Each(HasSubstr(" task[")));
 }
 
 TEST_F(LogDriverTest, BothSidesOfTlsAreVerified) {
