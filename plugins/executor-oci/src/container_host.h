@@ -28,7 +28,7 @@ struct ContainerHost {
   std::string seccomp_profile;               // the file's text
   privileges::Allowance allowance;
   images::Images* images = nullptr;
-  std::atomic<int> defaults{1};  // the cluster's, once a manager has told them
+  std::atomic<int> defaults{1};  // the cluster's, as a manager last told them
   mutable AppArmor apparmor;
   // A cache of what the profile means for each set of capabilities. [loop]
   mutable std::map<std::vector<std::string>, SeccompFilter> default_filters;

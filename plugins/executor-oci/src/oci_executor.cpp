@@ -5,6 +5,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <utility>
 
 #include "constraint/availability.h"
@@ -32,6 +33,18 @@ Result<std::string> FindInstalled(const std::string& name, const std::string& ke
 supervisor::ProcessOptions ForContainers(supervisor::ProcessOptions options) {
   options.rules.containers = true;
   return options;
+}
+
+// After a reboot, containers may start before a manager has told the cluster's defaults.
+std::string DefaultsPath(const supervisor::ProcessCore& core) {
+  return core.rules().state_dir + "/defaults";
+}
+
+void SaveDefaults(supervisor::ProcessCore& core, int defaults) {
+  const Status saved =
+      WriteFileAtomically(core.files(), DefaultsPath(core), std::to_string(defaults), 0600);
+  if (saved.ok()) return;
+  core.logger().Warn("The cluster's defaults cannot be saved", {{"reason", saved.message()}});
 }
 
 }  // namespace
@@ -73,6 +86,8 @@ OciExecutor::~OciExecutor() { core()->Stop(); }
 
 void OciExecutor::Start(Function<void(Status)> done) noexcept {
   ExecutorBase::Start([this, done = std::move(done)](Status started) mutable {
+    if (const auto saved = ReadFile(core()->files(), DefaultsPath(*core())); saved.ok())
+      host_->defaults = std::atoi(saved->c_str());
     if (started.ok()) host_->usable = Preflight();
     if (!host_->usable.ok()) {
       core()->logger().Warn("This node cannot run containers",
@@ -95,7 +110,14 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
 
 void OciExecutor::Configure(const pb::Node& node) noexcept {
   ExecutorBase::Configure(node);
-  host_->defaults = constraint::DefaultsOf(node);
+  const int defaults = constraint::DefaultsOf(node);
+  // Until it reaches a manager, the agent gives a node without a spec or defaults.
+  const bool known = node.has_spec() || defaults > 1;
+  if (known && host_->defaults.exchange(defaults) != defaults) {
+    core()->loop()->Post([weak = std::weak_ptr(core()), defaults] {
+      if (const auto alive = weak.lock()) SaveDefaults(*alive, defaults);
+    });
+  }
   host_->apparmor.ConfineEveryContainer(constraint::ConfinesEveryContainer(host_->defaults));
 }
 

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "constraint/defaults.h"
 #include "oci_rig.h"
 #include "volume_client.h"
 
@@ -171,6 +172,21 @@ TEST_P(MountsTest, ALinkOfTheImageDoesNotCopyTheMachinesFiles) {
   std::filesystem::create_symlink(rig_.folder() + "/private", layer + "/data");
   AddMount(pb::Mount::VOLUME, "data", "/data");
   EXPECT_EQ(OutputOf("ls /data/"), "");
+}
+
+TEST_P(MountsTest, TheDefaultsAreRememberedUntilAManagerAnswers) {
+  const std::string covered = rig_.AddLayer() + "/data";
+  std::filesystem::create_directory(covered);
+  std::filesystem::permissions(covered, std::filesystem::perms::owner_all);
+  AddMount(pb::Mount::TMPFS, "", "/data");
+  pb::Node node;
+  constraint::SetDefaults(3, &node);
+  rig_.executor().Configure(node);
+  EXPECT_EQ(OutputOf("stat -c %a /data"), "700\n");
+  Forget();
+  rig_.Restart();
+  rig_.executor().Configure(pb::Node());
+  EXPECT_EQ(OutputOf("stat -c %a /data"), "700\n");
 }
 
 TEST_P(MountsTest, TheTargetsOfLinksAreCreatedInTheContainerOnly) {

@@ -28,6 +28,14 @@ constexpr const char* kLook = R"sh(
   echo "default routes: $(ip route | grep -c ^default)"
 )sh";
 
+// Calls that the seccomp filter decides by their arguments or by a capability.
+constexpr const char* kFilteredCalls = R"sh(
+  grep ^Seccomp: /proc/self/status
+  for call in linux32 'unshare -U' 'unshare -u'; do
+    busybox $call /bin/busybox true 2> /dev/null && echo "may: $call"
+  done
+)sh";
+
 constexpr const char* kManyKeys = R"(
     command: [own, "two words"], environment: {A: service, B: "$$x"}, user: web, group_add: ["777"],
     working_dir: /data, read_only: true, cap_add: [NET_ADMIN], cap_drop: [MKNOD], oom_score_adj: 300,
@@ -114,7 +122,7 @@ std::vector<ComparisonRow> ComparisonRows() {
       {"volume-reader", "volumes: ['memory:/memory:ro']",
        "until [ -s /memory/file ]; do sleep 0.2; done; cat /memory/file", "shared\n"},
       {"health-words",
-       "healthcheck: {test: [CMD-SHELL, 'echo $$0 $$1 >> /tmp/words', one, two], interval: 1s}",
+       "healthcheck: {test: [CMD-SHELL, 'echo $$0 $$1 >> /tmp/words', one, two], interval: 5s}",
        "until [ -s /tmp/words ]; do sleep 0.2; done; head -1 /tmp/words", "one two\n"},
       {"dot", "entrypoint: [.hidden]", "ls /.dockerenv", "/.dockerenv\n"},
       {"not-executable", "entrypoint: [/data/file], network_mode: host", "",
@@ -128,6 +136,10 @@ std::vector<ComparisonRow> ComparisonRows() {
        "docker top $C | grep -m1 -c /rows/signal; docker kill -s HUP $C > /dev/null; "
        "docker exec $C timeout 20 sh -c 'until ls /tmp/hup 2> /dev/null; do sleep 0.1; done'"},
       {"no-network", "network_mode: none", "ip -o link | grep ,UP | cut -d' ' -f2", "lo:\n"},
+      {"host-gateway", "extra_hosts: ['machine:host-gateway']",
+       R"(awk '$2 == "machine" { print $1; exit }' /etc/hosts)", "[0-9.]+\n"},
+      {"seccomp", "network_mode: host", kFilteredCalls, ""},
+      {"seccomp-admin", "network_mode: host, cap_add: [SYS_ADMIN]", kFilteredCalls, ""},
   };
   for (const ComparisonRow& row : ControlGroupRows()) rows.push_back(row);
   return rows;

@@ -102,7 +102,8 @@ class ComparedNode {
       out = node_->Ctl({"service", "logs", "--raw", service}).out;
       return out.ends_with("END\n") || out.ends_with("END\r\n");
     };
-    if (!Eventually(done, 120s)) {
+    // The first row waits while all containers start at once.
+    if (!Eventually(done, 240s)) {
       ADD_FAILURE() << row.name << " does not finish: " << status;
       return out;
     }
