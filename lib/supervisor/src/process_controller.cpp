@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "constraint/completion.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
 
@@ -329,10 +330,15 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   StepResult result;
   result.exit_code = view.exit.code;
   result.container = ContainerStatus();
-  if (view.exit.code == 0) return result;
+  if (view.exit.code == 0) {
+    if (manners_.may_complete && user_signal_ != 0)
+      result.status = {Code::kUnknown, constraint::kStoppedFromOutside};
+    return result;
+  }
   std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
   if (view.exit.out_of_memory) {
-    text += ": " + task_io::OutOfMemoryReason(view.exit.code == 128 + SIGKILL && !killed_by_user_);
+    text += ": " +
+            task_io::OutOfMemoryReason(view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
     const std::int64_t limit = manners_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }

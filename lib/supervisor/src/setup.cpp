@@ -1,12 +1,11 @@
 #include "supervisor/setup.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
 #include "base/strings.h"
-#include "base/units.h"
+#include "constraint/completion.h"
 #include "swarm/times.h"
 
 namespace swarm::supervisor {
@@ -84,45 +83,6 @@ std::vector<std::string> VariablesOf(const pb::Task& task) {
   return out;
 }
 
-Status Unsupported(std::string_view what) { return {Code::kUnimplemented, std::string(what)}; }
-
-Status NotPermitted(std::string_view what) {
-  return {Code::kFailedPrecondition,
-          "swarmd may not give a process " + std::string(what) +
-              " on this node; run swarmd as root there, or keep the service from the node"};
-}
-
-Status SetUpOutput(const pb::Driver& driver, Plan* plan) {
-  const std::string& name = driver.name();
-  if (name == "none") {
-    plan->keep_output = false;
-    return Status::Ok();
-  }
-  if (!name.empty() && name != "json-file" && name != "local") {
-    return Unsupported("log driver \"" + name + "\" (only json-file, local and none)");
-  }
-  for (const auto& [key, value] : driver.options()) {
-    if (key == "max-size") {
-      const std::int64_t size = base::ParseSize(value, base::SizeSyntax::kDocker).value_or(0);
-      if (size == 0) {
-        return {Code::kInvalidArgument,
-                "log option max-size=" + value + " is not a size such as 10m"};
-      }
-      plan->output_size = std::max<std::int64_t>(size, 1024);
-    } else if (key == "max-file") {
-      const auto [end, error] =
-          std::from_chars(value.data(), value.data() + value.size(), plan->output_files);
-      if (error != std::errc() || end != value.data() + value.size() || plan->output_files < 1) {
-        return {Code::kInvalidArgument,
-                "log option max-file=" + value + " is not a number above 0"};
-      }
-    } else {
-      plan->notes.push_back("not applied: the log option " + key);
-    }
-  }
-  return Status::Ok();
-}
-
 Status SetUpHostPorts(const pb::Task& task, TaskManners* out) {
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
@@ -159,6 +119,7 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));
+  out->manners.may_complete = constraint::MayComplete(task.service_annotations());
   out->manners.health = !plan.health.command.empty();
   out->manners.memory_limit = task.spec().resources().limits().memory_bytes();
   return Status::Ok();

@@ -164,32 +164,6 @@ Status AddFile(const pb::FileTarget& file, std::string_view folder, TaskSetup::S
 
 }  // namespace
 
-// The options of Docker's driver `local`, which are those of mount(8).
-Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out) {
-  if (!volume.driver().empty() && volume.driver() != "local") {
-    return Unsupported("volumes of driver \"" + volume.driver() + "\"");
-  }
-  for (const auto& [key, value] : volume.options()) {
-    if (key == "type") {
-      out->type = value;
-    } else if (key == "device") {
-      out->device = value;
-    } else if (key == "o") {
-      out->options = value;
-    } else {
-      return Unsupported("the volume option \"" + key + "\" (only type, device and o)");
-    }
-  }
-  const bool binds =
-      volumes::HasMountFlag(volume, "bind") || volumes::HasMountFlag(volume, "rbind");
-  // mount(2) then ignores the type.
-  if (binds) out->type = "none";
-  if (volume.options_size() > 0 && (out->type.empty() || out->device.empty())) {
-    return Unsupported("volumes with driver options that lack \"type\" or \"device\"");
-  }
-  return Status::Ok();
-}
-
 Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setup) {
   Plan* const plan = &setup->plan;
   setup->folders = volumes::BindFoldersOf(task);

@@ -77,7 +77,7 @@ void ProcessController::Signal(int number, Function<void(Status)> done) noexcept
   Post([this, number, done = std::move(done)]() mutable {
     const ProcessView view = folder_.Inspect();
     if (view.state != ProcessState::kRunning) return done(task_io::NotRunning());
-    if (number == SIGKILL) killed_by_user_ = true;
+    user_signal_ = number;
     SignalProcess(view.record, number);
     done(Status::Ok());
   });

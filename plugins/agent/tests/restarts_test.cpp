@@ -65,6 +65,16 @@ TEST_F(LocalRestartTest, AManagerThatReturnsDuringTheDelayDecides) {
   EXPECT_EQ(rig.manager.Newest("web").state(), pb::FAILED);
 }
 
+TEST_F(LocalRestartTest, ATaskThatIsDoneIsNotRepeated) {
+  policy.set_condition(pb::RestartPolicy::ANY);
+  (*web.mutable_service_annotations()->mutable_labels())["swarm.may-complete"] = "true";
+  LoseManager({web});
+  ASSERT_TRUE(RunsAfterCrash());
+  rig.executor.tasks["web"].End(StepResult::Ok());
+  rig.sim.RunFor(30s);
+  EXPECT_FALSE(Runs());
+}
+
 TEST_F(LocalRestartTest, AFullDiskDoesNotHideTheEndFromTheManager) {
   LoseManager({web});
   rig.machine.disk().SetCapacity(1);

@@ -56,7 +56,7 @@ void Core::Start(engine::Client& client) {
   }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
-      [this](const std::string& task_id, bool started) { OnChanged(task_id, started); },
+      [this](const std::string& task_id, const std::string& action) { OnChanged(task_id, action); },
       [this] { OnConnected(); }, [this] { compare_.Run<bool>(CompareAll(), [](bool) {}); }});
   loop_->Post([this] { events_->Begin(); });
 }
@@ -202,16 +202,18 @@ Flow<engine::Reply> Core::Make(engine::Request request) {
 
 // --- what the engine tells ---
 
-void Core::OnChanged(const std::string& task_id, bool started) {
+void Core::OnChanged(const std::string& task_id, const std::string& action) {
   const auto [first, last] = handles_.equal_range(task_id);
   for (auto entry = first; entry != last; ++entry) {
+    if (action == "kill") entry->second->signalled = true;
     entry->second->changed.Raise();
-    if (started && entry->second->ended) CompareSoon();
+    if (action == "start" && entry->second->ended) CompareSoon();
   }
 }
 
 void Core::OnConnected() {
   for (auto& [id, handle] : handles_) {
+    handle->lost_engine = handle->seen == RunState::kRunning;
     handle->changed.Raise();
     if (handle->ended) CompareSoon();
   }

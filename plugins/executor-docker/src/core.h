@@ -188,7 +188,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // One comparison serves all reasons that come together.
   void CompareSoon();
   void OnConnected();
-  void OnChanged(const std::string& task_id, bool started);
+  void OnChanged(const std::string& task_id, const std::string& action);
   Flow<Result<pb::NodeDescription>> AskDescription();
   // reservations.cpp
   Flow<Reserved> AskOthers();

@@ -26,7 +26,7 @@ engine::Request Subscription() {
       engine::Filters({{"type", {"container"}},
                        {"label", {std::string(kLabelTask)}},
                        // Podman's word for "destroy" is "remove".
-                       {"event", {"die", "destroy", "remove", "start", "health_status"}}}));
+                       {"event", {"kill", "die", "destroy", "remove", "start", "health_status"}}}));
   request.timeout = kHeadTimeout;
   return request;
 }
@@ -66,7 +66,7 @@ void EventStream::OnStarted() {
 void EventStream::OnObject(const nlohmann::json& event) {
   const std::string task =
       Text(At(At(At(event, "Actor"), "Attributes"), std::string(kLabelTaskId).c_str()));
-  if (!task.empty()) parts_.changed(task, Text(At(event, "Action")) == "start");
+  if (!task.empty()) parts_.changed(task, Text(At(event, "Action")));
 }
 
 void EventStream::OnEnded(const Status& status) {

@@ -24,7 +24,7 @@ class EventStream {
     const DockerOptions& options;
     Random& random;
     // Something happened to a task's container. Only a hint: what is the case, the engine says.
-    Function<void(const std::string& task_id, bool started)> changed;
+    Function<void(const std::string& task_id, const std::string& action)> changed;
     // The stream is there (again): anything may have happened.
     Function<void()> connected;
     // Time for the regular look.

@@ -50,6 +50,10 @@ struct Handle {
   std::string unhealthy;
   // The agent has been told that the engine is away.
   bool told = false;
+  // The engine has sent the container a signal, as for `docker stop`.
+  bool signalled = false;
+  // The engine has been away since the container was last seen running.
+  bool lost_engine = false;
   // The task is over, so its container must not run.
   bool ended = false;
   // The creation of its networks has not succeeded, but the engine may still be at it.

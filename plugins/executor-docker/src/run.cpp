@@ -2,6 +2,7 @@
 #include <csignal>
 #include <utility>
 
+#include "constraint/completion.h"
 #include "core.h"
 #include "task_io/messages.h"
 
@@ -147,7 +148,15 @@ Flow<StepResult> Core::Wait(Handle& handle) {
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!look.view) co_return Fail(kDestroyed);
-    if (Ended(*look.view)) co_return Outcome(*look.view, handle.unhealthy);
+    if (Ended(*look.view)) {
+      StepResult result = Outcome(*look.view, handle.unhealthy);
+      if (result.status.ok() && (handle.signalled || handle.lost_engine) &&
+          constraint::MayComplete(handle.task->service_annotations())) {
+        result.status = {Code::kUnknown, constraint::kStoppedFromOutside};
+      }
+      co_return result;
+    }
+    handle.lost_engine = false;
     if (look.view->state == RunState::kCreated) {
       const std::string& why = look.view->error;
       co_return Fail("the container was never started" + (why.empty() ? "" : ": " + why));

@@ -256,6 +256,21 @@ TEST_F(ConnectTest, ATaskEndsWithItsEngine) {
   EXPECT_EQ(Await(wait).exit_code, 255);
 }
 
+TEST_F(ConnectTest, AServerThatItsEngineStopsIsNotDone) {
+  for (const bool stopped : {false, true}) {
+    pb::Task spec = Connected(stopped ? "t1" : "t2");
+    (*spec.mutable_service_annotations()->mutable_labels())["swarm.may-complete"] = "true";
+    Controller& task = Control(spec);
+    Launch(task);
+    const Pending wait = Begin(task, &Controller::Wait);
+    Settle();
+    if (stopped) engine().GoDown();
+    engine().Exit(*engine().OfTask(spec.id()), 0);
+    if (stopped) engine().ComeBack();
+    EXPECT_EQ(Await(wait).status.ok(), !stopped);
+  }
+}
+
 // --- processes that end before their engine knows it ---
 
 TEST_F(ConnectTest, AMissingProgramIsNamedIfItsProcessIsGoneAtTheFirstLook) {

@@ -50,26 +50,6 @@ void MergeHealthCheck(const pb::HealthConfig& image, pb::HealthConfig* own) {
   inherit(image.start_interval(), own->mutable_start_interval());
 }
 
-// Any other sysctl would change the machine.
-Status CheckSysctls(const pb::Task& task) {
-  constexpr std::string_view kOwn[] = {
-      "kernel.domainname", "kernel.msgmax", "kernel.msgmnb", "kernel.msgmni",         "kernel.sem",
-      "kernel.shmall",     "kernel.shmmax", "kernel.shmmni", "kernel.shm_rmid_forced"};
-  for (const auto& [name, value] : task.spec().container().sysctls()) {
-    const bool network = name.starts_with("net.");
-    if (network && UsesHostNetwork(task)) {
-      return {Code::kInvalidArgument,
-              "sysctl " + name + " is not allowed on the network host; set it on the machine"};
-    }
-    const bool own = network || name.starts_with("fs.mqueue.") ||
-                     std::ranges::find(kOwn, name) != std::end(kOwn);
-    if (own && name.find('/') == std::string::npos) continue;
-    return {Code::kInvalidArgument,
-            "sysctl " + name + " is not in a separate kernel namespace; set it on the machine"};
-  }
-  return Status::Ok();
-}
-
 Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& rules,
                              supervisor::TaskSetup* out) {
   const auto other = std::ranges::find_if(task.networks(), [](const auto& attachment) {
@@ -129,7 +109,7 @@ void AddNameFiles(const pb::Task& task, const supervisor::NodeRules& rules,
 
 Status SetUpAll(const pb::Task& task, const supervisor::NodeRules& rules,
                 supervisor::TaskSetup* out) {
-  SWARM_RETURN_IF_ERROR(CheckSysctls(task));
+  SWARM_RETURN_IF_ERROR(supervisor::CheckSysctls(task.spec().container(), UsesHostNetwork(task)));
   SWARM_RETURN_IF_ERROR(SetUpContainerNetwork(task, rules, out));
   SWARM_RETURN_IF_ERROR(supervisor::SetUpTask(task, rules, out));
   AddNameFiles(task, rules, &out->plan);

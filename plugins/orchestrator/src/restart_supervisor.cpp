@@ -152,8 +152,9 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
 }
 
 bool RestartSupervisor::ShouldRestart(const Task& task) {
-  if (task.status.state == pb::COMPLETE) {
-    // The task has the labels that its service had when it was made.
+  // A node tells being done from being stopped only if the task was made with the label.
+  if (task.status.state == pb::COMPLETE && task.service_annotations &&
+      constraint::MayComplete(*task.service_annotations)) {
     const ServicePtr service = context_.Read()->Get<pb::Service>(task.service_id);
     if (service && constraint::MayComplete(service->spec().annotations())) return false;
   }

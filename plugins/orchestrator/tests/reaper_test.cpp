@@ -67,6 +67,18 @@ TEST_F(ReaperTest, ASlotKeepsAsMuchHistoryAsTheClusterSays) {
   EXPECT_TRUE(Exists(ids[2]));
 }
 
+TEST_F(ReaperTest, ATaskThatIsDoneStaysEvenWithoutHistory) {
+  Start(0);
+  world_.AddService("web", 1, [](pb::Service& s) {
+    (*s.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.may-complete"] = "true";
+  });
+  const std::string id = world_.Wanted("web").at(0)->id;
+  world_.SetState(id, pb::COMPLETE);
+  world_.sim().RunFor(30s);
+  EXPECT_TRUE(Exists(id));
+  EXPECT_TRUE(world_.Wanted("web").empty());
+}
+
 TEST_F(ReaperTest, LimitedRestartsKeepTheirOwnHistory) {
   Start(0);
   world_.AddService("web", 1, [](pb::Service& s) {

@@ -286,6 +286,7 @@ TEST(MayCompleteTest, ATaskThatEndsWithZeroRunsOnceForEachVersion) {
     return world.Wanted("setup").size();
   };
   EXPECT_EQ(wanted_after(pb::FAILED), 1U);
+  EXPECT_EQ(wanted_after(pb::SHUTDOWN), 1U) << "as with its machine";
   EXPECT_EQ(wanted_after(pb::COMPLETE), 0U);
   world.UpdateService("setup", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->set_image("new");

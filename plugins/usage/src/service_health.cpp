@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/completion.h"
+
 namespace swarm::usage {
 namespace {
 
@@ -13,6 +15,7 @@ bool MayComplete(const pb::TaskSpec& spec) {
 // A command that ends well but was meant to run for ever is restarted like one that has failed.
 bool HasFailed(const Task& task) {
   if (task.status.state == pb::FAILED || task.status.state == pb::REJECTED) return true;
+  if (task.service_annotations && constraint::MayComplete(*task.service_annotations)) return false;
   const bool of_job = task.extras && task.extras->has_job_iteration;
   return task.status.state == pb::COMPLETE && !of_job && !MayComplete(*task.spec);
 }
@@ -53,7 +56,7 @@ std::uint64_t ServiceHealth::MissingTasks(const pb::Service& service) const {
   const auto found = tasks_.find(service.id());
   const Tasks& tasks = found == tasks_.end() ? kNone : found->second;
   // A task that has completed and is not to be restarted has done what was wanted.
-  const bool may_complete = MayComplete(spec.task());
+  const bool may_complete = MayComplete(spec.task()) || constraint::MayComplete(spec.annotations());
   if (spec.has_global()) {
     return static_cast<std::uint64_t>(tasks.waiting +
                                       (may_complete ? 0 : tasks.wanted_but_completed));

@@ -263,6 +263,16 @@ TEST_F(UsageTest, ALoopIsThreeEndsOfOneSlotWhateverTheExitCode) {
   loop->Stop();
 }
 
+TEST_F(UsageTest, AServiceThatIsDoneLacksNothing) {
+  world_.AddService("setup", 1, [](pb::Service& s) {
+    (*s.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.may-complete"] = "true";
+  });
+  world_.AddTask("done", "setup", [](Task& task) { task.status.state = pb::COMPLETE; });
+  ServiceHealth health(*world_.view());
+  health.Refresh(*world_.view(), world_.sim().Now());
+  EXPECT_FALSE(health.missing().contains("setup"));
+}
+
 TEST_F(UsageTest, NodesReportLessOftenWhenThereAreTooManyTasks) {
   world_.Start(swarm_plugin_usage, {{"interval", "1s"}, {"tasks_per_second", "1"}});
   Report("a", {{"w1", 1}});

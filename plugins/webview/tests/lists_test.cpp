@@ -208,6 +208,15 @@ TEST_F(ListsTest, ALoopOfFailuresShowsAlsoWhileAllTasksRun) {
             "failing: fails again and again: its command ends, with the exit code 0");
 }
 
+TEST_F(ListsTest, AServiceThatIsDoneHasNotFailed) {
+  Edit("API", [](pb::ServiceSpec& spec) {
+    spec.mutable_replicated()->set_replicas(1);
+    (*spec.mutable_annotations()->mutable_labels())["swarm.may-complete"] = "true";
+  });
+  AddTask("API", 1, pb::COMPLETE);
+  EXPECT_EQ(HealthOf("API"), "complete");
+}
+
 TEST_F(ListsTest, AJobCountsWhatIsDone) {
   Edit("API", [](auto& spec) { spec.mutable_replicated_job()->set_total_completions(2); });
   AddTask("API", 1, pb::COMPLETE);

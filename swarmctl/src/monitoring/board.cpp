@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdio>
 
+#include "constraint/completion.h"
 #include "monitoring/usage.h"
 #include "nodes/node_summary.h"
 #include "output/display.h"
@@ -258,13 +259,17 @@ std::vector<Board::Row> Board::ServiceRows() {
   const auto reasons = ReasonsOf(tasks);
   Counts all = counts();
   std::map<std::string, std::string> problems;
+  std::map<std::string, std::vector<pb::Task>> may_complete;
   for (const pb::Task* task : tasks) {
+    if (constraint::MayComplete(task->service_annotations()))
+      may_complete[task->service_id()].push_back(*task);
     const auto reason = reasons.find(task->id());
     const bool wanted = task->desired_state() <= pb::COMPLETE && reason != reasons.end();
     if (wanted) problems.try_emplace(task->service_id(), reason->second);
   }
   std::vector<Row> out;
   for (const auto& [id, service] : services_) {
+    all.services[id].completed += CompletedSlots(service, may_complete[id]);
     const pb::UpdateStatus& update = service.update_status();
     const std::string state = pb::UpdateStatus::UpdateState_Name(update.state());
     out.push_back(

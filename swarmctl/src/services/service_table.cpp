@@ -90,7 +90,7 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
   std::vector<pb::Service> lacking;
   for (const pb::Service& service : found.services()) {
     const TaskCounts& count = counts[service.id()];
-    const bool lacks = count.running < service.spec().replicated().replicas() &&
+    const bool lacks = count.running + count.completed < service.spec().replicated().replicas() &&
                        MountsLocalVolume(service.spec().task());
     if (lacks && lacking.size() < kMaxExplained) lacking.push_back(service);
   }

@@ -3,8 +3,10 @@
 #include <map>
 #include <utility>
 
+#include "constraint/completion.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
+#include "services/service_summary.h"
 #include "swarm/store_errors.h"
 #include "wait/observer.h"
 
@@ -32,13 +34,17 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
   return Status::Ok();
 }
 
-Status FindFailedJobs(Client& client, const std::string& stack, ClusterState* state) {
-  std::vector<std::string> jobs;
+Status FindEndedServices(Client& client, const std::string& stack, ClusterState* state) {
+  std::vector<std::string> ids;
   for (const pb::Service& service : state->services.services()) {
-    if (IsJob(service.spec()) && StackOf(service) == stack) jobs.push_back(service.id());
+    const bool ends =
+        IsJob(service.spec()) || constraint::MayComplete(service.spec().annotations());
+    if (ends && StackOf(service) == stack) ids.push_back(service.id());
   }
-  SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, jobs));
+  SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, ids));
   for (const auto& [id, seen] : all) {
+    if (CompletedSlots(seen.service, seen.tasks) > 0) state->completed.insert(id);
+    if (!IsJob(seen.service.spec())) continue;
     if (!Judge(Aim::kSpec, 0, false).Assess(seen).stuck.empty()) state->failed_jobs.insert(id);
   }
   return Status::Ok();
@@ -61,7 +67,7 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
     SWARM_ASSIGN_OR_RETURN(out.configs, Configs::List(client));
   }
   SWARM_RETURN_IF_ERROR(CompareSecrets(client, stack, &out));
-  SWARM_RETURN_IF_ERROR(FindFailedJobs(client, stack.name, &out));
+  SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, &out));
   out.facts = ReadClusterFacts(client, false);
   return out;
 }

@@ -27,6 +27,8 @@ struct ClusterState {
   std::set<std::string> same_secrets;
   // The IDs of the stack's jobs that have failed and that their restart policy does not run again.
   std::set<std::string> failed_jobs;
+  // The IDs of its other services that have a slot which is done.
+  std::set<std::string> completed;
   services::ClusterFacts facts;
 };
 

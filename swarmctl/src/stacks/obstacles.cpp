@@ -153,13 +153,12 @@ Finding TryOciMounts(const Trial& trial) {
   if (!trial.UsesOci()) return {};
   for (const pb::Mount& mount : trial.container().mounts()) {
     if (mount.type() == pb::Mount::NPIPE) return BeyondOci("volumes", "named pipes");
-    const auto& options = mount.volume_options().driver_config().options();
-    if (mount.type() != pb::Mount::VOLUME || options.empty()) continue;
-    if (!options.contains("device") ||
-        options.size() != 1 + options.count("type") + options.count("o")) {
-      return Obstacle{"volumes", "the driver_opts of volume " + mount.source() +
-                                     " must be type, device and optionally o"};
-    }
+    if (mount.type() != pb::Mount::VOLUME) continue;
+    supervisor::PlanMount unused;
+    const Status valid = supervisor::SetUpVolumeDriver(volumes::VolumeOf(mount), &unused);
+    if (!valid.ok())
+      return BeyondOci("volumes",
+                       "the driver_opts of volume " + mount.source() + ": " + valid.message());
   }
   return {};
 }
@@ -198,24 +197,27 @@ Finding TryOciNamespaces(const Trial& trial) {
     return Obstacle{"networks",
                     "the network host excludes other networks and ports in mode ingress"};
   }
-  for (const auto& entry : trial.container().sysctls()) {
-    const auto begins = [&entry](const char* prefix) { return entry.first.starts_with(prefix); };
-    constexpr std::array kOfContainer = {"fs.mqueue.", "kernel.domainname", "kernel.msg",
-                                         "kernel.sem", "kernel.shm"};
-    if (begins("net.") ? !host : std::ranges::any_of(kOfContainer, begins)) continue;
-    return Obstacle{"sysctls",
-                    entry.first + " would change the whole machine (set it on the nodes)"};
-  }
-  return {};
+  const Status valid = supervisor::CheckSysctls(trial.container(), host);
+  if (valid.ok()) return {};
+  return Obstacle{"sysctls", valid.message()};
+}
+
+Finding TryOciOutput(const Trial& trial) {
+  if (!trial.UsesOci()) return {};
+  supervisor::Plan unused;
+  const Status valid = supervisor::SetUpOutput(trial.spec.task().log_driver(), &unused);
+  // The options of journald and syslog are known only to the executor.
+  if (valid.code() != Code::kInvalidArgument) return {};
+  return Obstacle{"logging", valid.message()};
 }
 
 }  // namespace
 
 std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
                                      const services::ClusterFacts& cluster) {
-  constexpr std::array kSteps = {TryConstraints,  TryPlatform,   TryExecutor,
-                                 TryReservations, TryDrivers,    TryOciPrivileges,
-                                 TryOciMounts,    TryOciProcess, TryOciNamespaces};
+  constexpr std::array kSteps = {TryConstraints,   TryPlatform,      TryExecutor,  TryReservations,
+                                 TryDrivers,       TryOciPrivileges, TryOciMounts, TryOciProcess,
+                                 TryOciNamespaces, TryOciOutput};
   const constraint::ExecutorNeed executor(spec.task(), &spec.annotations(),
                                           cluster.requires_images);
   Finding nearest;

@@ -262,6 +262,12 @@ class Planner {
     const bool scheduled = stored.annotations().labels().contains("swarm.schedule");
     const bool failed = state_.failed_jobs.contains(step->stored->id());
     step->action = failed && !scheduled ? Action::kRerun : Action::kNone;
+    if (state_.completed.contains(step->stored->id())) {
+      Warn("service " + step->name(),
+           "it has ended with 0 and is not started again. To run it once more, use `swarmctl "
+           "service update --force " +
+               step->name() + "`; to keep it running, add `restart: always`");
+    }
   }
 
   void ChangeMode(ServiceStep* step) {

@@ -8,6 +8,8 @@ namespace swarm::constraint {
 
 // Unlike a restart policy, a label can be added and removed without replacing the running tasks.
 inline constexpr const char* kMayCompleteLabel = "swarm.may-complete";
+// Most servers end with 0 when they are stopped. Such a task is not done, and fails with this.
+inline constexpr const char* kStoppedFromOutside = "task: stopped by a signal or with its engine";
 
 inline bool MayComplete(const ::docker::swarmkit::v1::Annotations& service) {
   const auto label = service.labels().find(kMayCompleteLabel);

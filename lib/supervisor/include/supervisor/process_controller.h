@@ -123,7 +123,7 @@ class ProcessController : public ControllerBase,
   TaskManners manners_;
   std::unique_ptr<Beginning> beginning_;
   std::unique_ptr<TaskNetwork> network_;  // null: the task has the machine's
-  bool killed_by_user_ = false;
+  int user_signal_ = 0;                   // the last one that `docker kill` has sent
   // Of the operation under way.
   Then then_ = Then::kHealthy;
   Status unconnected_;  // why its networks have refused the task

@@ -51,6 +51,7 @@ struct TaskManners {
   int stop_signal = 15;
   Duration grace = std::chrono::seconds(10);
   bool health = false;
+  bool may_complete = false;  // constraint::MayComplete
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;
 };
@@ -96,6 +97,7 @@ Status SetUpHealth(const pb::HealthConfig& config, Plan* plan);
 Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setup);
 Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out);
 Status SetUpFiles(const pb::ContainerSpec& container, const NodeRules& rules, TaskSetup* out);
+Status CheckSysctls(const pb::ContainerSpec& container, bool host_network);
 Status SetUpOutput(const pb::Driver& driver, Plan* plan);
 
 }  // namespace swarm::supervisor

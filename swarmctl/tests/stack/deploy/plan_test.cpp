@@ -115,6 +115,7 @@ TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
       {"volumes: ['v:/v']\nvolumes: {v: {driver: ebs}}", "volume driver ebs"},
       {"volumes: ['v:/v']\nvolumes: {v: {driver_opts: {size: 1g}}}", "driver_opts of volume s_v"},
       {"networks: [n]\nnetworks: {n: {driver: macvlan}}", "network driver macvlan"},
+      {"logging: {options: {max-size: big}}", "max-size=big"},
       {"platform: linux/s390x", "linux/s390x"},
       {"deploy: {placement: {constraints: [node.labels.a==b]}}", "node.labels.a==b"},
       {"deploy: {resources: {reservations: {memory: 1g}}}", "1024 MiB"},
@@ -155,6 +156,12 @@ TEST_F(PlanTest, WhatMayStillRunIsNotRefused) {
   EXPECT_THAT(PlanFor(file).obstacles, Not(IsEmpty()));
   Store(file);
   EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
+}
+
+TEST_F(PlanTest, AServiceThatStaysDoneIsNamed) {
+  Store(Web(""));
+  state_.completed = {"s_web"};
+  EXPECT_THAT(PlanFor(Web("")).warnings, ElementsAre(HasSubstr("update --force s_web")));
 }
 
 TEST_F(PlanTest, ANewStackIsCreatedOnce) {
