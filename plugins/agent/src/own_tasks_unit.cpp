@@ -136,7 +136,11 @@ std::shared_ptr<const pb::Node> OwnTasksUnit::Node() noexcept {
 std::vector<pb::Task> OwnTasksUnit::List(std::string_view id_prefix) noexcept {
   std::vector<Row> found;
   std::unique_lock lock(mutex_);
-  for (const auto& [id, row] : rows_) {
+  // Each followed log asks for its task every second, so a whole ID must not need a search.
+  auto range = rows_.equal_range(std::string(id_prefix));
+  if (range.first == range.second) range = {rows_.begin(), rows_.end()};
+  for (auto entry = range.first; entry != range.second; ++entry) {
+    const auto& [id, row] = *entry;
     if (!attached_ || row.container_id.empty()) continue;
     if (id.starts_with(id_prefix) || row.container_id.starts_with(id_prefix)) found.push_back(row);
   }

@@ -442,7 +442,6 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
 }
 
 void Worker::Show(const std::string& id, const Entry& entry) {
-  constexpr Duration kLaunchPoll = std::chrono::milliseconds(100);
   if (!parts_.own_tasks || entry.status.state() < pb::STARTING) return;
   pb::TaskStatus status = entry.status;
   // A task starts until it is healthy, and its controller does not say when its process begins.
@@ -453,14 +452,21 @@ void Worker::Show(const std::string& id, const Entry& entry) {
   }
   if (starting && status.container().pid() == 0) launching_.insert(id);
   parts_.own_tasks->Set(id, entry.data, std::move(status));
+  PollLaunches();
+}
+
+void Worker::PollLaunches() {
   if (launching_.empty() || launch_timer_) return;
-  launch_timer_ = parts_.loop.After(kLaunchPoll, [this] {
-    const auto fired = std::move(launch_timer_);
+  // Thousands of tasks may wait for long, so at most 1,000 are asked in a second.
+  const std::chrono::milliseconds pause(std::max<std::size_t>(100, launching_.size()));
+  launch_timer_ = parts_.loop.After(pause, [this] {
     for (const std::string& task_id : std::exchange(launching_, {})) {
       const auto found = tasks_.find(task_id);
       if (found == tasks_.end() || !found->second.runner) continue;
       if (found->second.status.state() == pb::STARTING) Show(task_id, found->second);
     }
+    const auto fired = std::move(launch_timer_);
+    PollLaunches();
   });
 }
 

@@ -173,6 +173,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
   // Tells the other plugins of this node.
   void Show(const std::string& id, const Entry& entry);
+  void PollLaunches();
   // Unlike a status, progress is not stored: it is worth nothing after a restart.
   void SetProgress(const std::string& id, const pb::TaskStatus& status);
   void Remove(const std::string& id);

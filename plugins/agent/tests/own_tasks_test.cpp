@@ -61,7 +61,8 @@ TEST_F(OwnTasksTest, EachRunStartsAndDiesOnce) {
 TEST_F(OwnTasksTest, RestoredTasksDoNotStartAgain) {
   Set(pb::RUNNING, 7);
   unit_.Attach({}, {});
-  EXPECT_EQ(unit_.List("c").size(), 1U);
+  for (const char* prefix : {"", "c", "t"}) EXPECT_EQ(unit_.List(prefix).size(), 1U) << prefix;
+  EXPECT_TRUE(unit_.List("tt").empty());
   Set(pb::COMPLETE, 0);
   EXPECT_THAT(NewActions(), ElementsAre("die"));
 }

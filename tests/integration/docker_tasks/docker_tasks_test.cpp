@@ -73,7 +73,10 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     EXPECT_EQ(ran.err, "bad\n");
     EXPECT_EQ(Good(Script("head -c 20000000 /dev/zero | docker exec -i $ID busybox wc -c")),
               "20000000\n");
-    EXPECT_EQ(Good(Script("yes | docker exec -i $ID busybox head -1")), "y\n");
+    // At its own node an engine answers, which resets a connection with input that it has not read.
+    const bool by_engine = asked_ != manager_ && std::string(GetParam()) == "docker";
+    const std::string input = by_engine ? "echo y" : "yes";
+    EXPECT_EQ(Good(Script(input + " | docker exec -i $ID busybox head -1")), "y\n");
     EXPECT_GE(Script("docker exec $ID no-such-program").code, 126);
   }
 
@@ -142,8 +145,7 @@ TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
   ASSERT_TRUE(manager_->Stop());
   EXPECT_EQ(Good(Script("docker ps -q")), id_ + "\n");
   ExpectDescription();
-  // There the client talks to the engine, and unread input resets that connection.
-  if (std::string(GetParam()) != "docker") ExpectCommands();
+  ExpectCommands();
   ExpectFiles();
   EXPECT_EQ(Good(Script("docker info -f {{.ContainersRunning}}")), "1\n");
   EXPECT_THAT(Good(Script("docker stats --no-stream $ID")), HasSubstr("iB / "));

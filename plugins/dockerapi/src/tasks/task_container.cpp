@@ -164,9 +164,12 @@ bool ShowsTasks(const Api& api) {
 
 bool ShowsAllNodes(const Api& api) {
   if (!api.manager.active()) return false;
+  if (!AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate) return true;
+  // After a promotion only the agent may know the defaults yet, and after a restart only the store.
+  const auto node = api.own.node();
+  if (node && constraint::ListsOnlyOwnContainers(constraint::DefaultsOf(*node))) return false;
   const Store* store = api.manager.store();
-  return !AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate ||
-         store == nullptr ||
+  return store == nullptr ||
          !constraint::ListsOnlyOwnContainers(constraint::DefaultsOf(*store->Read()));
 }
 
