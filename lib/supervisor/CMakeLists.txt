@@ -19,10 +19,11 @@ swarm_add_library(swarm_supervisor
           src/process_core.cpp src/task_folder.cpp src/task_network.cpp src/watcher.cpp src/setup.cpp
           src/setup_identity.cpp src/setup_mounts.cpp src/access_client.cpp src/machine.cpp
           src/task_access.cpp src/usage.cpp src/volume_folders.cpp src/watchdog.cpp src/setup_options.cpp
+          src/log_driver.cpp
   LINK swarm_supervisor_plan swarm_base swarm_conditions swarm_spec swarm_privileges swarm_task_io swarm_disk_volumes
-       swarm_attachment swarm_cluster_defaults)
+       swarm_attachment swarm_cluster_defaults swarm_template re2::re2)
 # swarmctl needs only these, to check a service as a node does.
-swarm_compile_alone(swarm_supervisor src/setup_identity.cpp src/setup_options.cpp)
+swarm_compile_alone(swarm_supervisor src/log_driver.cpp src/machine.cpp src/setup_identity.cpp src/setup_options.cpp)
 
 # A program of its own, so that neither swarmd nor the supervisors parse an archive.
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)

@@ -1,5 +1,5 @@
 // swarm-logs gets its settings as its environment, which other users cannot read. The executor has
-// checked them (src/log_driver.cpp).
+// checked them (supervisor/log_driver.h).
 #pragma once
 
 #include <cstdlib>

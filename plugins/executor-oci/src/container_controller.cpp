@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "container_setup.h"
-#include "log_driver.h"
 #include "runtime_spec.h"
+#include "supervisor/log_driver.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
 
@@ -119,7 +119,8 @@ Status ContainerController::Plan() {
                                         task.spec().container().image() +
                                         " has none, so the service must name one"};
   }
-  SWARM_RETURN_IF_ERROR(SetUpLogDriver(task, *image_, &setup.plan));
+  SWARM_RETURN_IF_ERROR(
+      supervisor::SetUpLogDriver(task, {image_->id, image_->config.labels}, &setup.plan));
   // The runtime's flags for a mount depend on the options that its volume remembers.
   for (const auto& volume : std::exchange(setup.named_volumes, {})) {
     SWARM_RETURN_IF_ERROR(core().volume_folders().Mount(volume, &setup.plan));

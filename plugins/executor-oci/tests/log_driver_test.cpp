@@ -1,5 +1,5 @@
 // The log drivers with a real journald and a real rsyslog, in namespaces of the test's own.
-#include "log_driver.h"
+#include "supervisor/log_driver.h"
 
 #include <gmock/gmock.h>
 #include <sched.h>
@@ -31,7 +31,7 @@ std::string Remarks(const std::string& driver, const LogOptions& options) {
   UseDriver(driver, options, &task);
   supervisor::Plan plan;
   plan.environment = {"CONTAINER_NAME=other", "OBJECT_PID=1", "LARGE=" + std::string(70'000, 'x')};
-  const Status status = SetUpLogDriver(task, {}, &plan);
+  const Status status = supervisor::SetUpLogDriver(task, {}, &plan);
   EXPECT_TRUE(status.ok() || status.code() == Code::kInvalidArgument || driver == "gelf") << status;
   return status.ok() ? base::Join(plan.notes, "\n") : status.message();
 }

@@ -14,6 +14,7 @@
 #include "constraint/platforms.h"
 #include "output/words.h"
 #include "privileges/labels.h"
+#include "supervisor/log_driver.h"
 #include "supervisor/setup.h"
 
 namespace swarm::ctl {
@@ -205,8 +206,11 @@ Finding TryOciNamespaces(const Trial& trial) {
 Finding TryOciOutput(const Trial& trial) {
   if (!trial.UsesOci()) return {};
   supervisor::Plan unused;
-  const Status valid = supervisor::SetUpOutput(trial.spec.task().log_driver(), &unused);
-  // The options of journald and syslog are known only to the executor.
+  pb::Task task;
+  *task.mutable_log_driver() = trial.spec.task().log_driver();
+  // A tag is a template of the task and its image, which only the node knows.
+  task.mutable_log_driver()->mutable_options()->erase("tag");
+  const Status valid = supervisor::SetUpLogDriver(task, {}, &unused);
   if (valid.code() != Code::kInvalidArgument) return {};
   return Obstacle{"logging", valid.message()};
 }

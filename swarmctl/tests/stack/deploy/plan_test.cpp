@@ -84,7 +84,8 @@ class PlanTest : public testing::Test {
     pb::EngineDescription& engine = *node.mutable_description()->mutable_engine();
     engine.set_engine_version("oci");
     (*engine.mutable_labels())["swarm.executors"] = "oci";
-    for (const auto& [type, name] : {std::pair("Network", "overlay"), std::pair("Log", "local")}) {
+    for (const auto& [type, name] :
+         {std::pair("Network", "overlay"), std::pair("Log", "local"), std::pair("Log", "syslog")}) {
       pb::PluginDescription* plugin = engine.add_plugins();
       plugin->set_type(type);
       plugin->set_name(name);
@@ -116,6 +117,7 @@ TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
       {"volumes: ['v:/v']\nvolumes: {v: {driver_opts: {size: 1g}}}", "driver_opts of volume s_v"},
       {"networks: [n]\nnetworks: {n: {driver: macvlan}}", "network driver macvlan"},
       {"logging: {options: {max-size: big}}", "max-size=big"},
+      {"logging: {driver: syslog, options: {syslog-address: logs}}", "syslog-address=logs"},
       {"platform: linux/s390x", "linux/s390x"},
       {"deploy: {placement: {constraints: [node.labels.a==b]}}", "node.labels.a==b"},
       {"deploy: {resources: {reservations: {memory: 1g}}}", "1024 MiB"},

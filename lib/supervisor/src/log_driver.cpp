@@ -1,4 +1,4 @@
-#include "log_driver.h"
+#include "supervisor/log_driver.h"
 
 #include <re2/re2.h>
 #include <sys/un.h>
@@ -15,7 +15,7 @@
 #include "swarm/task.h"
 #include "template/render.h"
 
-namespace swarm::executor_oci {
+namespace swarm::supervisor {
 namespace {
 
 using TextMap = std::map<std::string, std::string>;
@@ -66,7 +66,7 @@ bool IsFreeFieldName(const std::string& name) {
 
 class LogDriverSetup {
  public:
-  LogDriverSetup(const pb::Task& task, const images::UnpackedImage& image, supervisor::Plan& plan)
+  LogDriverSetup(const pb::Task& task, const LoggedImage& image, Plan& plan)
       : task_(task), image_(image), plan_(plan), name_(TaskName(TaskFromProto(task))) {}
 
   Status Run(const pb::Driver& driver) {
@@ -87,7 +87,7 @@ class LogDriverSetup {
       const bool cache = key == "cache-max-size" || key == "cache-max-file";
       (*files.mutable_options())[cache ? key.substr(key.find('-') + 1) : key] = value;
     }
-    return supervisor::SetUpOutput(files, &plan_);
+    return SetUpOutput(files, &plan_);
   }
 
  private:
@@ -97,7 +97,7 @@ class LogDriverSetup {
   }
 
   TextMap Labels() const {
-    TextMap out = image_.config.labels;
+    TextMap out = image_.labels;
     for (const auto& [key, value] : task_.spec().container().labels()) out[key] = value;
     out["com.docker.swarm.node.id"] = task_.node_id();
     out["com.docker.swarm.service.id"] = task_.service_id();
@@ -118,7 +118,7 @@ class LogDriverSetup {
                                  {"ImageFullID", image_.id},
                                  {"ImageName", image},
                                  {"DaemonName", "docker"},
-                                 {"Hostname", supervisor::MachineName()},
+                                 {"Hostname", MachineName()},
                                  {"Command", base::Join(plan_.command, " ")},
                                  {"ContainerID", task_.id()},
                                  {"ContainerName", "/" + name_},
@@ -235,8 +235,8 @@ class LogDriverSetup {
   }
 
   const pb::Task& task_;
-  const images::UnpackedImage& image_;
-  supervisor::Plan& plan_;
+  const LoggedImage& image_;
+  Plan& plan_;
   const std::string name_;
   TextMap options_;  // those not yet taken
   TextMap settings_;
@@ -244,12 +244,11 @@ class LogDriverSetup {
 
 }  // namespace
 
-Status SetUpLogDriver(const pb::Task& task, const images::UnpackedImage& image,
-                      supervisor::Plan* plan) {
+Status SetUpLogDriver(const pb::Task& task, const LoggedImage& image, Plan* plan) {
   const pb::Driver& driver = task.has_log_driver() ? task.log_driver() : task.spec().log_driver();
   if (driver.name() == "journald" || driver.name() == "syslog")
     return LogDriverSetup(task, image, *plan).Run(driver);
-  const Status status = supervisor::SetUpOutput(driver, plan);
+  const Status status = SetUpOutput(driver, plan);
   if (status.code() != Code::kUnimplemented) return status;
   return {Code::kUnimplemented, "executor-oci cannot give a container log driver \"" +
                                     driver.name() +
@@ -257,4 +256,4 @@ Status SetUpLogDriver(const pb::Task& task, const images::UnpackedImage& image,
                                     "the service or run it with the executor docker"};
 }
 
-}  // namespace swarm::executor_oci
+}  // namespace swarm::supervisor
