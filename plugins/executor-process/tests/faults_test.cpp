@@ -1,4 +1,5 @@
 // What can go wrong around a process: its supervisor, swarmd, the disk and the machine.
+#include <absl/base/config.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -186,6 +187,9 @@ TEST_F(FaultsTest, AHungSupervisorIsEndedAfterItsTaskHasStoppedInOrder) {
 }
 
 TEST_F(FaultsTest, AHungStartFails) {
+#ifdef ABSL_HAVE_THREAD_SANITIZER
+  GTEST_SKIP() << "a thread of ThreadSanitizer keeps waking up in the hung helper";
+#endif
   rig_.options().helper_timeout = std::chrono::milliseconds(300);
   rig_.Restart();
   Make([&](pb::ContainerSpec& c) { rig_.RunForever(c); });
