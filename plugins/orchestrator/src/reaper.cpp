@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/task_times.h"
 #include "constraint/completion.h"
 #include "job_rules.h"
 #include "service/limits.h"
@@ -25,6 +26,26 @@ bool Removable(const Task& task) {
 // History may go; what lives, or is about to, may not.
 bool Historic(const Task& task) {
   return IsTerminal(task.status.state) || (task.status.state < pb::ASSIGNED && !IsWanted(task));
+}
+
+// Returns the task that began the slot's newest series of failures, or null. Its output has the
+// cause, while its successors often fail only on what it has left behind.
+TaskPtr FirstFailureOfSeries(Slot oldest_first) {
+  // A task that has lived this long has ended the series before it.
+  constexpr Duration kRecovered = std::chrono::minutes(10);
+  std::erase_if(oldest_first, [](const TaskPtr& one) { return !IsTerminal(one->status.state); });
+  TaskPtr first;
+  auto task = std::find_if(oldest_first.rbegin(), oldest_first.rend(),
+                           [](const TaskPtr& one) { return HasFailed(*one); });
+  while (task != oldest_first.rend()) {
+    const Task& later = **task;
+    const WallTime created = base::BoundedTime(later.created_at);
+    if (base::BoundedTime(TaskTimestamp(later)) >= created + kRecovered) break;
+    if (++task == oldest_first.rend() || !HasFailed(**task)) break;
+    if ((*task)->spec_version != later.spec_version) break;
+    first = *task;
+  }
+  return first;
 }
 
 }  // namespace
@@ -148,6 +169,12 @@ void Reaper::Trim(const View& view, const DirtySlot& dirty) {
   const bool wanted =
       std::any_of(tasks.begin(), tasks.end(), [](const TaskPtr& task) { return IsWanted(*task); });
   const TaskPtr kept = wanted || limit == 0 ? nullptr : LastOf(*service, tasks, view);
+  // The next task and the newest failure come first. With a limit on attempts, a new leader counts
+  // the restarts by the newest tasks.
+  const bool has_room = limit > 2 && service->spec().task().restart().max_attempts() == 0;
+  const TaskPtr cause = has_room ? FirstFailureOfSeries(tasks) : nullptr;
+  // It goes last.
+  std::ranges::stable_partition(tasks, [&cause](const TaskPtr& task) { return task != cause; });
   for (const TaskPtr& task : tasks) {
     if (excess <= 0) break;
     if (Historic(*task) && task != kept) {

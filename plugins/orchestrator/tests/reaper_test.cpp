@@ -67,6 +67,29 @@ TEST_F(ReaperTest, ASlotKeepsAsMuchHistoryAsTheClusterSays) {
   EXPECT_TRUE(Exists(ids[2]));
 }
 
+TEST_F(ReaperTest, TheFirstFailureOfASeriesStaysUntilTheNextSeries) {
+  Start(4);
+  world_.AddService("web", 1, [](pb::Service& s) {
+    PolicyOf(s).set_condition(pb::RestartPolicy::ANY);
+    PolicyOf(s).mutable_delay()->set_seconds(0);
+  });
+  const auto fail_after = [this](Duration life) {
+    std::string id = world_.Wanted("web").at(0)->id;
+    world_.sim().RunFor(life);
+    world_.SetState(id, pb::FAILED);
+    world_.sim().RunFor(1s);
+    return id;
+  };
+  const std::string first = fail_after(1s);
+  for (int i = 0; i < 8; ++i) EXPECT_TRUE(Exists(fail_after(1s)));
+  EXPECT_TRUE(Exists(first));
+  const std::string second = fail_after(11min);
+  for (int i = 0; i < 8; ++i) fail_after(1s);
+  EXPECT_FALSE(Exists(first));
+  EXPECT_TRUE(Exists(second));
+  EXPECT_EQ(world_.Tasks("web").size(), 4u);
+}
+
 TEST_F(ReaperTest, ATaskThatIsDoneStaysEvenWithoutHistory) {
   Start(0);
   world_.AddService("web", 1, [](pb::Service& s) {
