@@ -44,6 +44,7 @@ See /usr/share/doc/swarmd/docs/operating.md.")
 set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_EXTRA ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME swarmctl)
+set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_DEBIAN_CLIENT_DESCRIPTION "This is the command line, for managers that run swarmd or a Docker Engine.
 It has the libraries that it shares with the daemon.")
 file(CONFIGURE OUTPUT shlibs CONTENT "libswarm_api 0 swarmctl ${same}\nlibswarm_core 0 swarmctl ${same}\n")

@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 SECTIONS = {"swarmctl": 1, "swarmd": 8}
-COMMANDS = ("Available Commands", "Subcommands")
+COMMANDS = (" Commands", "Subcommands")
 TITLES = {"For example": "EXAMPLES", "Usage": "SYNOPSIS"}
 
 
@@ -42,8 +42,8 @@ def entries(title, lines):
     """What is explained, and how: "-a, --all   everything". A long name has its line to itself."""
     found = []
     # A command is one word. A flag may have several.
-    name = r"[\w-]+" if title in COMMANDS else r"\S.*? TEXT(?= \S)|\S.*?"
-    text = r"\S.*" if title in COMMANDS else r"(?<=  )\S.*|(?<=TEXT )\S.*"
+    name = r"[\w-]+" if title.endswith(COMMANDS) else r"\S.*? TEXT(?= \S)|\S.*?"
+    text = r"\S.*" if title.endswith(COMMANDS) else r"(?<=  )\S.*|(?<=TEXT )\S.*"
     for line in lines:
         row = re.match(r" {2,6}(%s)(?: +(%s))?$" % (name, text), line)
         if row:
@@ -93,7 +93,7 @@ def main():
 
     def write(words):
         parts = sections(output(program, [*words, "--help"]))
-        commands = [command for title, lines in parts if title in COMMANDS
+        commands = [command for title, lines in parts if title.endswith(COMMANDS)
                     for command, _ in entries(title, lines) if command != "help"]
         full = "-".join([name, *words])
         related = [("-".join([name, *words[:-1]]), section)] if words else \

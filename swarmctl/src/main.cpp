@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "cli/programs.h"
+#include "contexts/contexts.h"
 #include "output/terminal_screen.h"
 #include "rpc/network.h"
 #include "run.h"
@@ -29,6 +31,17 @@ constexpr std::size_t kMaxFileBytes = 64 << 20;
 std::string DefaultSocket() {
   const char* socket = std::getenv("SWARM_SOCKET");
   return socket && *socket ? socket : kUsualSocket;
+}
+
+void FindContexts(swarm::ctl::Environment* environment) {
+  using swarm::ctl::EnvironmentVariable;
+  std::string folder = EnvironmentVariable("XDG_CONFIG_HOME");
+  const std::string home = EnvironmentVariable("HOME");
+  if (folder.empty() && !home.empty()) folder = home + "/.config";
+  if (!folder.empty()) environment->contexts_file = folder + "/swarmctl/contexts.json";
+  environment->default_context = EnvironmentVariable("SWARM_SOCKET").empty()
+                                     ? EnvironmentVariable("SWARM_CONTEXT")
+                                     : swarm::ctl::kDefaultContext;
 }
 
 swarm::Result<std::string> Read(const std::string& path) {
@@ -105,6 +118,7 @@ int main(int argc, char** argv) {
   environment.default_socket = DefaultSocket();
   if (const char* folder = std::getenv("SWARM_CREDENTIALS"))
     environment.default_credentials = folder;
+  FindContexts(&environment);
   environment.now = [] { return swarm::WallTime(std::chrono::system_clock::now()); };
   environment.steady = [] {
     return swarm::SteadyTime(std::chrono::steady_clock::now().time_since_epoch());

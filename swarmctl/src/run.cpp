@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "access/access_commands.h"
@@ -11,6 +12,7 @@
 #include "cli/completion.h"
 #include "cli/errors.h"
 #include "cluster/membership_commands.h"
+#include "contexts/contexts.h"
 #include "monitoring/usage.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
@@ -26,9 +28,10 @@ constexpr Duration kMaxTimeout = std::chrono::years(100);
 std::vector<FlagSpec> GlobalFlags(const Environment& environment) {
   std::vector<FlagSpec> out = {
       {"socket", 's', FlagKind::kString, environment.default_socket,
-       "Control socket of the manager, or tcp://HOST:PORT"},
+       "Control socket of the manager, ssh://USER@HOST or tcp://HOST:PORT"},
       {"credentials", 0, FlagKind::kString, environment.default_credentials,
-       "Folder of a grant, for tcp://"},
+       "Folder of a grant, for tcp:// or ssh://"},
+      {"context", 0, FlagKind::kString, "", "Use these saved managers; see `swarmctl context`"},
       {"no-resolve", 'n', FlagKind::kBool, "", "Show IDs instead of names"},
       {"timeout", 0, FlagKind::kDuration, "", "Give up after this long, e.g. 30s (0s = never)"}};
   out[0].completes = Completes::kFiles;
@@ -97,7 +100,15 @@ class Session {
 
   Outcome Complete() const {
     const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
-    const Environment environment = WithCredentials(environment_, environment_.default_credentials);
+    Environment selected = environment_;
+    const auto context = SelectContext(environment_, "");
+    if (context.ok() && !context->managers.empty()) {
+      selected.default_socket = Join(context->managers, ",");
+      if (!context->credentials.empty()) selected.default_credentials = context->credentials;
+    }
+    const Environment environment =
+        WithCredentials(selected, selected.default_credentials,
+                        {.timeout = std::chrono::seconds(2), .interactive = false});
     return {0, CompleteWords(root_, global_, words, environment), ""};
   }
 
@@ -116,10 +127,32 @@ class Session {
     return out;
   }
 
+  // Gives --socket and --credentials the values of the selected context.
+  Status ApplyContext(Flags* flags) const {
+    // These are about one machine, which must not be whichever manager answers first.
+    static const std::set<std::string> kLocal = {"completion", "context", "init",   "join",
+                                                 "leave",      "plugin",  "unlock", "version"};
+    const bool local = kLocal.contains(path_[1]->name);
+    if (local || flags->Given("socket")) {
+      if (!flags->Given("context")) return Status::Ok();
+      return Bad(local ? path_[1]->name + " takes no --context\nname a machine with -s"
+                       : "give either --context or --socket");
+    }
+    SWARM_ASSIGN_OR_RETURN(const SavedContext context,
+                           SelectContext(environment_, flags->String("context")));
+    if (context.managers.empty()) return Status::Ok();
+    std::vector<std::string> words = {"--socket=" + Join(context.managers, ",")};
+    if (!context.credentials.empty() && !flags->Given("credentials"))
+      words.push_back("--credentials=" + context.credentials);
+    return flags->Parse(words);
+  }
+
   Outcome Execute(Flags flags) {
+    if (const Status bad = ApplyContext(&flags); !bad.ok()) return Fail(bad.message(), false);
     const std::string socket = flags.String("socket");
     const std::string timeout = flags.String("timeout");
-    const Environment environment = WithCredentials(environment_, flags.String("credentials"));
+    const Environment environment = WithCredentials(environment_, flags.String("credentials"),
+                                                    {.timeout = Options(flags).timeout});
     Client client([&] { return environment.connect(socket); }, Options(flags));
     Invocation run(client, environment, std::move(flags), arguments_);
     Status status = path_.back()->run(run);
@@ -157,27 +190,48 @@ Command RootCommand(const std::string& program) {
                "",
                "Control a swarm cluster",
                {},
-               {AccessCommands(),     AuditCommand(),
-                ClusterCommands(),    CompletionCommands(),
-                ConfigCommands(),     CopyCommand(),
-                EngineCommands(),     EventsCommand(),
-                ExecCommand(),        help,
-                ImageCommands(),      InfoCommand(),
-                InitCommand(),        JoinClusterCommand(),
-                LeaveCommand(),       NetworkCommands(),
-                NodeCommands(),       PluginCommands(),
-                PortForwardCommand(), SecretCommands(),
-                ServiceCommands(),    StackCommands(),
-                StatsCommand(),       TaskCommands(),
-                TopCommand(),         UnlockCommand(),
-                VersionCommand(),     VolumeCommands(),
+               {AccessCommands(),
+                AuditCommand(),
+                ClusterCommands(),
+                CompletionCommands(),
+                ConfigCommands(),
+                ContextCommands(),
+                CopyCommand(),
+                EngineCommands(),
+                EventsCommand(),
+                ExecCommand(),
+                help,
+                ImageCommands(),
+                InfoCommand(),
+                InitCommand(),
+                JoinClusterCommand(),
+                LeaveCommand(),
+                NetworkCommands(),
+                NodeCommands(),
+                PluginCommands(),
+                PortForwardCommand(),
+                SecretCommands(),
+                ServiceCommands(),
+                StackCommands(),
+                StatsCommand(),
+                TaskCommands(),
+                TopCommand(),
+                UnlockCommand(),
+                VersionCommand(),
+                VolumeCommands(),
                 WebCommand()},
                nullptr};
   root.about =
       "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
       "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
-      "From another machine, use -s tcp://HOST:4242 with --credentials or SWARM_CREDENTIALS.\n"
+      "From another machine, use -s ssh://USER@HOST, or -s tcp://HOST:4242 with --credentials.\n"
       "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
+  root.sections = {
+      {"Application Commands",
+       {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
+      {"Troubleshooting Commands", {"top", "stats", "events", "web", "exec", "cp", "port-forward"}},
+      {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
+      {"Machine Commands", {"init", "join", "leave", "unlock", "plugin"}}};
   return root;
 }
 

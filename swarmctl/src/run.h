@@ -46,6 +46,10 @@ struct Environment {
       connect_remote{};
   // Reads the line with which the user answers a question. Null: there is no terminal to ask on.
   std::function<std::string()> read_answer{};
+  // The file with the user's contexts. Empty: there are none.
+  std::string contexts_file{};
+  // The context that the variables choose. Empty: the file decides.
+  std::string default_context{};
 };
 
 struct Outcome {

@@ -12,7 +12,8 @@ TEST_F(RunTest, PrintsHelpForGroups) {
        {std::vector<std::string>{"node"}, {"help", "node"}, {"node", "-h"}}) {
     const Outcome outcome = Run(line);
     EXPECT_EQ(outcome.exit_code, 0);
-    EXPECT_TRUE(outcome.out.starts_with("Node management\n\nUsage:\n")) << outcome.out;
+    EXPECT_TRUE(outcome.out.starts_with("List, drain, promote and remove nodes\n\nUsage:\n"))
+        << outcome.out;
   }
 }
 

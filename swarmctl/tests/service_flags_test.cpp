@@ -207,6 +207,7 @@ TEST_F(ServiceFlagsTest, TheTableNamesEveryFlagOfCreate) {
   const std::string help = Run({"service", "create", "--help"}).out;
   std::set<std::string> tried = {"name",         "image",      "help",   "format",  "wait",
                                  "max-failures", "no-resolve", "socket", "timeout", "credentials"};
+  tried.insert("context");
   tried.insert("with-registry-auth");  // It reads a file, so OutputTest has it.
   for (const FlagCase& c : CreateCases()) {
     for (const std::string& word : c.flags) {

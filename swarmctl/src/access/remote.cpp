@@ -2,11 +2,14 @@
 
 #include <absl/strings/match.h>
 
+#include <map>
 #include <string_view>
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/strings.h"
 #include "cli/errors.h"
+#include "manager/failover.h"
 #include "pki/certificate.h"
 
 namespace swarm::ctl {
@@ -39,34 +42,89 @@ Result<Credentials> ReadCredentials(const Environment& environment, const std::s
   return credentials;
 }
 
+class RemoteConnector {
+ public:
+  RemoteConnector(const Environment& environment, std::string folder, const SshOptions& ssh)
+      : environment_(environment), folder_(std::move(folder)), ssh_(ssh) {}
+
+  Result<std::shared_ptr<Channel>> Connect(const std::string& address) {
+    const bool with_grant = !folder_.empty() && environment_.connect_remote;
+    SWARM_RETURN_IF_ERROR(CheckRemoteAddress(address, with_grant));
+    if (!with_grant) {
+      SWARM_ASSIGN_OR_RETURN(const std::string path, TunnelTo(address));
+      return environment_.connect(path);
+    }
+    SWARM_ASSIGN_OR_RETURN(Credentials credentials, ReadCredentials(environment_, folder_));
+    if (address.starts_with(kTcp))
+      return environment_.connect_remote(AddressOf(address), std::move(credentials));
+    SWARM_ASSIGN_OR_RETURN(const std::string path, TunnelTo(address));
+    return environment_.connect_remote("unix://" + path, std::move(credentials));
+  }
+
+ private:
+  // A command that connects several times logs in once.
+  Result<std::string> TunnelTo(const std::string& address) {
+    std::unique_ptr<SshTunnel>& tunnel = tunnels_[address];
+    if (!tunnel || tunnel->HasEnded()) {
+      SWARM_ASSIGN_OR_RETURN(const SshAddress parts, ParseSshAddress(address, !folder_.empty()));
+      SWARM_ASSIGN_OR_RETURN(tunnel, SshTunnel::Open(parts, ssh_, environment_));
+    }
+    return tunnel->path();
+  }
+
+  const Environment& environment_;
+  const std::string folder_;
+  const SshOptions ssh_;
+  std::map<std::string, std::unique_ptr<SshTunnel>> tunnels_;
+};
+
 }  // namespace
 
-Environment WithCredentials(const Environment& environment, const std::string& folder) {
+bool IsRemoteAddress(const std::string& socket) {
+  return socket.starts_with(kTcp) || socket.starts_with(kSshScheme);
+}
+
+Status CheckRemoteAddress(const std::string& address, bool with_grant) {
+  if (address.starts_with(kSshScheme)) return ParseSshAddress(address, with_grant).status();
+  if (!address.starts_with(kTcp))
+    return Bad(address + " is no address of a manager\nwrite ssh://USER@HOST or tcp://HOST:4242");
+  if (with_grant) return Status::Ok();
+  return Bad(address +
+             " needs the folder of a grant\nname it with --credentials or in "
+             "SWARM_CREDENTIALS; `swarmctl access grant` on a manager makes one");
+}
+
+Environment WithCredentials(const Environment& environment, const std::string& folder,
+                            const SshOptions& ssh) {
+  const auto connector = std::make_shared<RemoteConnector>(environment, folder, ssh);
   Environment out = environment;
-  out.connect = [&environment,
-                 folder](const std::string& socket) -> Result<std::shared_ptr<Channel>> {
-    if (!socket.starts_with(kTcp)) {
+  out.connect = [&environment, folder,
+                 connector](const std::string& socket) -> Result<std::shared_ptr<Channel>> {
+    if (!IsRemoteAddress(socket)) {
       if (folder.empty()) return environment.connect(socket);
       // Whoever names a grant does not expect the rights of the socket.
       return Bad("credentials are for a manager's address, but " + socket +
                  " is a local socket\nadd -s tcp://HOST:4242, or leave out --credentials and "
                  "SWARM_CREDENTIALS");
     }
-    if (folder.empty() || !environment.connect_remote) {
-      return Bad(socket +
-                 " needs the folder of a grant\nname it with --credentials or in "
-                 "SWARM_CREDENTIALS; `swarmctl access grant` on a manager makes one");
-    }
-    SWARM_ASSIGN_OR_RETURN(Credentials credentials, ReadCredentials(environment, folder));
-    return environment.connect_remote(AddressOf(socket), std::move(credentials));
+    if (socket.find(',') == std::string::npos) return connector->Connect(socket);
+    return ConnectToAny(base::SplitNonEmpty(socket, ", "), [connector](const std::string& address) {
+      return connector->Connect(address);
+    });
   };
   return out;
 }
 
 std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket) {
-  if (!socket.starts_with(kTcp)) return std::nullopt;
+  if (!IsRemoteAddress(socket)) return std::nullopt;
   const std::string& text = status.message();
   const auto has = [&text](const std::string& part) { return absl::StrContains(text, part); };
+  if (has("unix://" + std::string(kTunnelPathPrefix))) {
+    return text + "\nssh has logged in, but no manager answers behind " + socket +
+           ": check that swarmd runs there, and that sshd allows forwarding. The user needs a "
+           "valid grant, or must be root or in the group swarmd";
+  }
+  if (!socket.starts_with(kTcp)) return std::nullopt;
   if (status.code() == Code::kPermissionDenied && has("remote certificate not part of OUs")) {
     return text + "\nthe manager at " + socket +
            " knows no grants: it is a Docker Engine or an older swarmd; name another manager";

@@ -1,9 +1,10 @@
-// Reaching a manager on another machine with the folder of a grant.
+// Reaching a manager on another machine, with the folder of a grant or through ssh.
 #pragma once
 
 #include <optional>
 #include <string>
 
+#include "manager/ssh_tunnel.h"
 #include "run.h"
 #include "swarm/status.h"
 
@@ -15,9 +16,15 @@ inline constexpr char kCertificateFile[] = "cert.pem";
 inline constexpr char kKeyFile[] = "key.pem";
 inline constexpr char kTokenFile[] = "token";
 
-// Returns an environment whose `connect` also takes "tcp://HOST:PORT". `folder` may be empty.
-// `environment` outlives the result.
-Environment WithCredentials(const Environment& environment, const std::string& folder);
+// Whether the text begins with tcp:// or ssh://.
+bool IsRemoteAddress(const std::string& socket);
+// Checks one such address, without connecting.
+Status CheckRemoteAddress(const std::string& address, bool with_grant);
+
+// Returns an environment whose `connect` also takes such addresses, and several with commas between
+// them. `folder` may be empty. `environment` outlives the result, and the result its channels.
+Environment WithCredentials(const Environment& environment, const std::string& folder,
+                            const SshOptions& ssh);
 
 // The text of an error that is about the connection to such an address; nothing for any other.
 std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket);

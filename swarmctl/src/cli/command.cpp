@@ -1,6 +1,7 @@
 #include "cli/command.h"
 
 #include <algorithm>
+#include <set>
 
 #include "gotext/gotext.h"
 #include "output/words.h"
@@ -40,12 +41,19 @@ std::string ChildrenText(const Command& command) {
   constexpr std::size_t kLeastWidth = 11;
   std::size_t width = kLeastWidth;
   for (const Command& child : command.children) width = std::max(width, child.name.size());
-  std::string out = "\nAvailable Commands:\n";
-  for (const Command& child : command.children) {
+  std::string out;
+  std::set<const Command*> listed;
+  const auto list = [&](const Command& child) {
     std::string name = child.name;
     name.resize(width + 1, ' ');
-    out += "  " + name + child.summary + "\n";
+    if (listed.insert(&child).second) out += "  " + name + child.summary + "\n";
+  };
+  for (const auto& [heading, names] : command.sections) {
+    out += "\n" + heading + ":\n";
+    for (const std::string& name : names) list(*Child(command, name));
   }
+  out += command.sections.empty() ? "\nAvailable Commands:\n" : "\nOther Commands:\n";
+  for (const Command& child : command.children) list(child);
   return out;
 }
 

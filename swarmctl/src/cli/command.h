@@ -72,6 +72,8 @@ struct Command {
   // No flags follow behind this many words and one more: the rest is the command of a container.
   std::size_t words_before_command = kAnyNumber;
   std::optional<Completes> completes_second = {};  // if it differs from the first argument
+  // Headings of the help, each with names of children. The other children follow.
+  std::vector<std::pair<std::string, std::vector<std::string>>> sections = {};
 };
 
 // The whole tree. `program`: the name of its root.

@@ -303,7 +303,7 @@ Command ClusterCommands() {
   return {"cluster",
           {},
           "",
-          "Cluster management",
+          "Change the cluster's settings and keys, and back it up",
           {},
           {BackupCommand(),
            {"inspect",

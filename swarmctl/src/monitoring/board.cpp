@@ -70,6 +70,16 @@ void Put(const pb::WatchMessage::Event& event, const Object& object,
   if (object.meta().version().index() >= there.meta().version().index()) there = object;
 }
 
+// Only a list says which manager leads. An event has the node as it is stored.
+pb::Node WithManagerStatus(pb::Node node, const std::map<std::string, pb::Node>& known) {
+  const auto before = known.find(node.id());
+  if (before != known.end() && before->second.has_manager_status() && !node.has_manager_status() &&
+      node.role() == pb::MANAGER) {
+    *node.mutable_manager_status() = before->second.manager_status();
+  }
+  return node;
+}
+
 }  // namespace
 
 void Board::Apply(const Feed::News& news) {
@@ -81,7 +91,7 @@ void Board::Apply(const Feed::News& news) {
   }
   for (const Feed::Change& change : news.changes) {
     const pb::Object& object = change.event.object();
-    if (object.has_node()) Put(change.event, object.node(), &nodes_);
+    if (object.has_node()) Put(change.event, WithManagerStatus(object.node(), nodes_), &nodes_);
     if (object.has_service()) Put(change.event, object.service(), &services_);
     if (object.has_task()) Put(change.event, object.task(), &tasks_);
   }

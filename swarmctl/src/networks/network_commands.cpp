@@ -219,7 +219,7 @@ Command NetworkCommands() {
   return {"network",
           {},
           "",
-          "Network management",
+          "Create, list and check networks",
           {},
           {NetworkCheckCommand(),
            {"create", {}, "[name]", "Create a network", CreateNetworkFlags(), {}, CreateNetwork},

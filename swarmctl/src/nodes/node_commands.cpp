@@ -18,6 +18,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "tasks/task_table.h"
+#include "wait/drain.h"
 
 namespace swarm::ctl {
 namespace {
@@ -190,7 +191,9 @@ Status DrainNodes(Invocation& run) {
     return run.Misused(
         "--move-volumes takes one node\nto keep the data off the other nodes, pause them first");
   }
-  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+  const bool waits = run.flags.Bool("wait");
+  std::vector<std::string> drained;
+  const Status written = run.ForEach("missing node ID", [&](const std::string& text) -> Status {
     pb::Node node;
     if (moves) {
       SWARM_ASSIGN_OR_RETURN(node, FindNode(run.client, text));
@@ -201,12 +204,18 @@ Status DrainNodes(Invocation& run) {
       pb::NodeSpec spec = node.spec();
       spec.set_availability(pb::NodeSpec::DRAIN);
       if (node.spec().availability() != pb::NodeSpec::DRAIN) return Write(run, node, spec);
-      if (moves) return Status::Ok();
+      if (moves || waits) return Status::Ok();
       return {Code::kFailedPrecondition, "Node " + text + " was already drained"};
     });
-    if (status.ok()) WarnOfDrainedData(run, node);
+    if (!status.ok()) return status;
+    WarnOfDrainedData(run, node);
+    drained.push_back(node.id());
     return status;
   });
+  if (!written.ok() || !waits) return written;
+  // All are drained by now, so no task moves from one of them to the next.
+  for (const std::string& id : drained) SWARM_RETURN_IF_ERROR(AwaitDrain(run, id));
+  return Status::Ok();
 }
 
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
@@ -311,7 +320,7 @@ Command NodeCommands() {
       "node",
       {},
       "",
-      "Node management",
+      "List, drain, promote and remove nodes",
       {},
       {Change(
            "activate", "Activate a node, so that it can get new tasks",
@@ -323,7 +332,8 @@ Command NodeCommands() {
         "<node ID...>",
         "Drain a node: stop its tasks and run them elsewhere",
         {{"move-volumes", 0, FlagKind::kBool, "",
-          "First move the local volumes of services to other nodes"}},
+          "First move the local volumes of services to other nodes"},
+         {"wait", 0, FlagKind::kBool, "", "Wait until its tasks have ended; see also --timeout"}},
         {},
         DrainNodes,
         kNames,

@@ -178,12 +178,26 @@ pb::UpdateServiceRequest UpdateOf(const pb::Service& service) {
   return request;
 }
 
+bool LastUpdateWasRestart(const pb::Service& service) {
+  pb::ServiceSpec before = service.previous_spec();
+  const std::uint64_t restarts = service.spec().task().force_update();
+  if (!service.has_previous_spec() || before.task().force_update() == restarts) return false;
+  before.mutable_task()->set_force_update(restarts);
+  return google::protobuf::util::MessageDifferencer::Equals(before, service.spec());
+}
+
 Status RollBack(Invocation& run, const std::string& text) {
   SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
   pb::UpdateServiceRequest request = UpdateOf(service);
   request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  if (LastUpdateWasRestart(service)) {
+    run.Warn(
+        "the last update only restarted the service, so the same version goes on; "
+        "`swarmctl service history " +
+        service.spec().annotations().name() + "` shows earlier changes");
+  }
   return Written(run, response.service(), Aim::kRollback, &service);
 }
 
@@ -318,7 +332,7 @@ Command ServiceCommands() {
   return {"service",
           {"svc"},
           "",
-          "Service management",
+          "Create, update and scale single services",
           {},
           {{"create",
             {},

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "access/remote.h"
 #include "base/fd.h"
 #include "stacks/cluster_state.h"
 #include "swarmd/v1/membership.pb.h"
@@ -56,7 +57,7 @@ bool ProcessSees(const std::string& process, std::filesystem::path path) {
 
 Result<LocalNode> FindLocalNode(Invocation& run) {
   const std::string address = run.flags.String("socket");
-  if (address.starts_with("tcp://")) return LocalNode();
+  if (IsRemoteAddress(address)) return LocalNode();
   const auto member = run.client.CallService<swarmd::v1::MembershipResponse>(
       "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
   if (IsUnanswered(member.status())) return member.status();

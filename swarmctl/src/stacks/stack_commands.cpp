@@ -1,4 +1,4 @@
-// swarmctl stack: config, deploy, ls, ps, remove, services.
+// swarmctl stack: config, deploy, logs, ls, ps, remove, services.
 #include <algorithm>
 #include <cstdlib>
 #include <map>
@@ -16,6 +16,7 @@
 #include "stacks/deploy.h"
 #include "stacks/remove.h"
 #include "storage/volume_notices.h"
+#include "tasks/logs.h"
 #include "tasks/task_table.h"
 
 namespace swarm::ctl {
@@ -176,6 +177,13 @@ Status ListTasksOfStack(Invocation& run) {
   return Status::Ok();
 }
 
+Status ShowLogsOfStack(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOfStack(run, "logs"));
+  pb::LogSelector selector;
+  for (const pb::Service& service : found.services()) selector.add_service_ids(service.id());
+  return ShowLogs(run, selector);
+}
+
 Status RemoveStacks(Invocation& run) {
   return run.ForEach("stack name missing",
                      [&run](const std::string& name) { return RemoveStack(run, name); });
@@ -207,6 +215,15 @@ Command StackCommands() {
         Deploy,
         Completes::kNothing,
         kDeployAbout},
+       {"logs",
+        {"log"},
+        "<stack>",
+        "Show the output of all services of a stack",
+        LogFlags(),
+        {},
+        ShowLogsOfStack,
+        Completes::kNothing,
+        kLogsAbout},
        {"ls", {"list"}, "", "List stacks", ListFlags(""), {}, ListStacks},
        {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
        {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, RemoveStacks},

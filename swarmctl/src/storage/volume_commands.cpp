@@ -395,7 +395,7 @@ Command VolumeCommands() {
       "volume",
       {},
       "",
-      "Volume management",
+      "List, export, move and remove volumes",
       {},
       {{"create",
         {},

@@ -128,7 +128,7 @@ Command TaskCommands() {
   return {"task",
           {},
           "",
-          "Task management",
+          "List tasks and show their output",
           {},
           {{"inspect",
             {},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -87,6 +88,25 @@ bool InOnePlace(const pb::Task& a, const pb::Task& b) {
          (a.slot() != 0 || a.node_id() == b.node_id());
 }
 
+// Returns the tasks with which slots of a job's newest run have failed for good. Without them, a
+// list would show only the runs that have completed.
+std::set<const pb::Task*> FailuresOfNewestRuns(const std::vector<pb::Task*>& sorted) {
+  std::map<std::string_view, std::uint64_t> newest;
+  for (const pb::Task* task : sorted) {
+    if (!task->has_job_iteration()) continue;
+    std::uint64_t& run = newest[task->service_id()];
+    run = std::max(run, task->job_iteration().index());
+  }
+  std::set<const pb::Task*> out;
+  for (std::size_t i = 0; i < sorted.size(); ++i) {
+    const pb::Task& task = *sorted[i];
+    if (!task.has_job_iteration() || !HasFailed(task)) continue;
+    const bool replaced = i > 0 && InOnePlace(task, *sorted[i - 1]);
+    if (!replaced && task.job_iteration().index() == newest[task.service_id()]) out.insert(&task);
+  }
+  return out;
+}
+
 std::string PlaceName(const std::string& service, const pb::Task& task) {
   return service + "." + std::to_string(task.slot());
 }
@@ -152,13 +172,14 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
   std::vector<pb::Task*> tasks(list.pointer_begin(), list.pointer_end());
   SortTasks(tasks);
   const auto reasons = ReasonsOf(tasks);
+  const auto failures = FailuresOfNewestRuns(tasks);
   // Who asks for a state wants to see it.
   const bool all = run.flags.Bool("all") || !request.filters().desired_states().empty();
   const auto hidden = std::stable_partition(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
     if (!states.empty()) {
       return std::find(states.begin(), states.end(), t->status().state()) != states.end();
     }
-    return all || t->desired_state() <= pb::COMPLETE;
+    return all || t->desired_state() <= pb::COMPLETE || failures.contains(t);
   });
   const auto shown = static_cast<int>(hidden - tasks.begin());
   std::copy(tasks.begin(), tasks.end(), list.pointer_begin());
@@ -213,11 +234,12 @@ std::string TaskTable(Invocation& run, std::vector<pb::Task> tasks, bool all) {
   for (pb::Task& task : tasks) sorted.push_back(&task);
   SortTasks(sorted);
   const auto reasons = ReasonsOf(sorted);
+  const auto failures = FailuresOfNewestRuns(sorted);
   Table table = InnerTable();
   table.Header(
       {"Task ID", "Service", "Slot", "Image", "Desired State", "Last State", "Node", "Error"});
   for (const pb::Task* task : sorted) {
-    if (!all && task->desired_state() > pb::COMPLETE) continue;
+    if (!all && task->desired_state() > pb::COMPLETE && !failures.contains(task)) continue;
     const auto reason = reasons.find(task->id());
     table.Row({task->id(), task->service_annotations().name(), std::to_string(task->slot()),
                task->spec().container().image(), pb::TaskState_Name(task->desired_state()),

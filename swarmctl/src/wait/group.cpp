@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tasks/task_reason.h"
+#include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/wait.h"
 
@@ -25,8 +26,7 @@ Status JobFailure(const Observation& seen, const std::string& why) {
   const std::string& name = seen.service.spec().annotations().name();
   const int code = last == nullptr ? 0 : last->status().container().exit_code();
   if (code == 0) return {Code::kAborted, absl::StrCat("job ", name, " failed: ", why)};
-  return {Code::kAborted, absl::StrCat("job ", name, " failed with exit code ", code, ": ", why,
-                                       "\nsee its output with: swarmctl service logs ", name)};
+  return {Code::kAborted, absl::StrCat("job ", name, " failed with exit code ", code, ": ", why)};
 }
 
 }  // namespace
@@ -104,9 +104,10 @@ bool ServiceGroup::Advance(const Observation* seen, Member* member, std::vector<
     if (const std::string note = member->log.Note(progress.troubles[0]); !note.empty()) Print(note);
   }
   if (!progress.failed.empty()) {
-    events->push_back({member->tag, stage,
-                       IsJob(seen->service.spec()) ? JobFailure(*seen, progress.failed)
-                                                   : NotConverged(member->name, progress.failed)});
+    const Status failure = IsJob(seen->service.spec())
+                               ? JobFailure(*seen, progress.failed)
+                               : NotConverged(member->name, progress.failed);
+    events->push_back({member->tag, stage, WithFailureCause(failure, run_.client, *seen)});
     return true;
   }
   if (stage > member->reported) {

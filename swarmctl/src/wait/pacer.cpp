@@ -25,14 +25,14 @@ Status Pacer::Tolerate(const Status& error) {
 Status Pacer::Pause(Duration duration) {
   if (run_.environment.pause(duration)) return CheckTimeout();
   return {Code::kCancelled,
-          "no longer waiting for service " + service_ + ", which goes on by itself: " + progress_};
+          "no longer waiting for " + subject_ + ", which goes on by itself: " + progress_};
 }
 
 Status Pacer::CheckTimeout() const {
   const auto left = run_.client.TimeLeft();
   if (!left || *left > Duration::zero()) return Status::Ok();
-  return {Code::kDeadlineExceeded, "service " + service_ + " is not there yet" +
-                                       (progress_.empty() ? "" : ": " + progress_)};
+  return {Code::kDeadlineExceeded,
+          subject_ + " is not there yet" + (progress_.empty() ? "" : ": " + progress_)};
 }
 
 }  // namespace swarm::ctl

@@ -17,11 +17,11 @@ inline constexpr const char* kNoManagerNote = "waiting for a manager to answer";
 // Threading: one thread, on which it blocks.
 class Pacer {
  public:
-  explicit Pacer(Invocation& run) : run_(run) {}
+  explicit Pacer(Invocation& run, const char* kind = "service") : run_(run), kind_(kind) {}
 
-  // Errors name this service, and say how far it is.
-  void Describe(std::string service, std::string progress) {
-    service_ = std::move(service);
+  // Errors name this object, and say how far it is.
+  void Describe(const std::string& name, std::string progress) {
+    subject_ = kind_ + (" " + name);
     progress_ = std::move(progress);
   }
   // From this call on, an interrupt ends only the wait.
@@ -38,7 +38,8 @@ class Pacer {
   Status CheckTimeout() const;
 
   Invocation& run_;
-  std::string service_;
+  const char* const kind_;
+  std::string subject_;
   std::string progress_;
   std::optional<SteadyTime> silent_since_;
 };

@@ -5,6 +5,7 @@
 
 #include "gotext/gotext.h"
 #include "output/display.h"
+#include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/pacer.h"
 #include "wait/tracker.h"
@@ -94,7 +95,8 @@ class ServiceWait {
       // An earlier call has shown that it is complete.
       shown = shown && progress.reached;
       if (!shown) vigil.Show(progress);
-      if (!progress.failed.empty()) return NotConverged(vigil.name(), progress.failed);
+      if (!progress.failed.empty())
+        return WithFailureCause(NotConverged(vigil.name(), progress.failed), run_.client, seen);
       if (tracker_.stage() == Stage::kSettled) {
         if (!progress.note.empty()) vigil.Say(progress.note);
         vigil.Say("converged");

@@ -6,3 +6,8 @@ swarm_add_test(swarmctl_docker_test LABEL interop WAITS TIMEOUT 900 SOURCES swar
 swarm_add_test(swarmctl_volumes_test LABEL integration WAITS TIMEOUT 600
   SOURCES swarmctl_volumes_test.cpp LINK swarm_test_cluster swarm_test_images)
 swarm_with_other_builds(swarmctl_volumes_test asan tsan)
+if(SWARM_TESTS)
+  add_test(NAME laptop_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/laptop_test.py)
+  set_tests_properties(laptop_test PROPERTIES LABELS "integration;waits" TIMEOUT 600
+    SKIP_RETURN_CODE 77 ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR}")
+endif()

@@ -1,0 +1,114 @@
+// swarmctl context: create, ls, remove, use.
+#include <filesystem>
+#include <utility>
+
+#include "access/remote.h"
+#include "base/json.h"
+#include "cli/errors.h"
+#include "contexts/contexts.h"
+#include "output/listing.h"
+
+namespace swarm::ctl {
+namespace {
+
+Status CreateContext(Invocation& run) {
+  if (run.arguments.size() < 2) return run.Misused("name the context and at least one manager");
+  const std::string& name = run.arguments[0];
+  if (name.find('/') != std::string::npos) return run.Misused("the context's name must come first");
+  SavedContext context{{run.arguments.begin() + 1, run.arguments.end()},
+                       run.flags.String("credentials")};
+  std::error_code error;
+  if (!context.credentials.empty()) {
+    const std::filesystem::path folder = std::filesystem::canonical(context.credentials, error);
+    if (error) return Bad("cannot use the grant " + context.credentials + ": " + error.message());
+    context.credentials = folder.string();
+  }
+  for (const std::string& address : context.managers) {
+    SWARM_RETURN_IF_ERROR(CheckRemoteAddress(address, !context.credentials.empty()));
+  }
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  if (contexts.CheckHas(name).ok()) return Bad("context " + name + " exists\nchoose another name");
+  contexts.by_name[name] = std::move(context);
+  SWARM_RETURN_IF_ERROR(WriteContexts(run.environment, contexts));
+  run.out += Escaped(name) + "\n";
+  return Status::Ok();
+}
+
+Status UseContext(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  SWARM_ASSIGN_OR_RETURN(contexts.current, run.OneArgument("context name missing",
+                                                           "use command takes exactly 1 argument"));
+  SWARM_RETURN_IF_ERROR(contexts.CheckHas(contexts.current));
+  const std::string& overriding = run.environment.default_context;
+  if (!overriding.empty() && overriding != contexts.current)
+    run.Warn("this has no effect until you unset SWARM_SOCKET and SWARM_CONTEXT");
+  return WriteContexts(run.environment, contexts);
+}
+
+Status RemoveContexts(Invocation& run) {
+  return run.ForEach("context name missing", [&run](const std::string& name) -> Status {
+    SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+    SWARM_RETURN_IF_ERROR(contexts.CheckHas(name));
+    if (contexts.by_name.erase(name) == 0) return Bad("the context default cannot be removed");
+    if (contexts.current == name) {
+      contexts.current = kDefaultContext;
+      run.Warn("commands now go to this machine's own socket");
+    }
+    return WriteContexts(run.environment, contexts);
+  });
+}
+
+Status ListContexts(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  if (!run.environment.default_context.empty()) contexts.current = run.environment.default_context;
+  contexts.by_name[kDefaultContext] = {{run.environment.default_socket}, ""};
+  if (form == Form::kIds) {
+    for (const auto& [name, context] : contexts.by_name) run.out += Escaped(name) + "\n";
+  } else if (form == Form::kJson) {
+    auto list = nlohmann::json::array();
+    for (const auto& [name, context] : contexts.by_name) {
+      list.push_back({{"name", name},
+                      {"current", name == contexts.current},
+                      {"managers", context.managers},
+                      {"credentials", context.credentials}});
+    }
+    run.out += base::WriteJson(list, 2) + "\n";
+  } else {
+    ShowRows(run, form, contexts.by_name, ListTable(),
+             {"Name", "Current", "Managers", "Credentials"}, [&contexts](const auto& entry) {
+               const auto& [name, context] = entry;
+               return std::vector<std::string>{name, name == contexts.current ? "*" : "",
+                                               Join(context.managers, ","), context.credentials};
+             });
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Command ContextCommands() {
+  return {"context",
+          {},
+          "",
+          "Save the managers of clusters, and choose where commands go",
+          {},
+          {{"create",
+            {},
+            "<name> <manager...>",
+            "Save managers under a name; they are tried in turn",
+            {},
+            {},
+            CreateContext,
+            Completes::kNothing,
+            "For example:\n"
+            "  swarmctl context create shop ssh://root@m1 ssh://root@m2\n"
+            "  swarmctl context create ci tcp://m1:4242 tcp://m2:4242 --credentials ci"},
+           {"ls", {"list"}, "", "List contexts", ListFlags(""), {}, ListContexts},
+           {"remove", {"rm"}, "<name...>", "Remove contexts", {}, {}, RemoveContexts},
+           {"use", {}, "<name>", "Send later commands to a context", {}, {}, UseContext}},
+          nullptr};
+}
+
+}  // namespace swarm::ctl

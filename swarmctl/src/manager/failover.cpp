@@ -1,0 +1,112 @@
+#include "manager/failover.h"
+
+#include <algorithm>
+#include <atomic>
+#include <mutex>
+#include <utility>
+
+#include "manager/client.h"
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+// A worker, and a manager that is cut off from the others, accept a connection too.
+Status ProbeManager(Channel& channel) {
+  CallOptions options;
+  options.timeout = std::chrono::seconds(5);
+  const auto box = std::make_shared<Mailbox<Status>>();
+  channel.Call("/docker.swarmkit.v1.Control/ListClusters", std::move(options),
+               Payload::Of(pb::ListClustersRequest()),
+               [box](const Result<Payload>& reply) { box->Put(reply.status()); });
+  return box->Take();
+}
+
+using FailureFlag = std::shared_ptr<std::atomic<bool>>;
+
+template <class Reply>
+Function<void(Reply)> NotingFailure(FailureFlag failed, Function<void(Reply)> done) {
+  return [failed = std::move(failed), done = std::move(done)](Reply reply) mutable {
+    if (reply.status().code() == Code::kUnavailable) *failed = true;
+    done(std::move(reply));
+  };
+}
+
+class FailoverStream final : public ClientStream {
+ public:
+  FailoverStream(std::shared_ptr<ClientStream> stream, FailureFlag failed)
+      : stream_(std::move(stream)), failed_(std::move(failed)) {}
+
+  void Send(Payload payload, Function<void(bool)> done) noexcept override {
+    stream_->Send(std::move(payload), std::move(done));
+  }
+  void CloseSend() noexcept override { stream_->CloseSend(); }
+  void Cancel() noexcept override { stream_->Cancel(); }
+  void Read(Function<void(Answers::Message)> done) noexcept override {
+    stream_->Read(NotingFailure(failed_, std::move(done)));
+  }
+
+ private:
+  const std::shared_ptr<ClientStream> stream_;
+  const FailureFlag failed_;
+};
+
+class FailoverChannel final : public Channel {
+ public:
+  FailoverChannel(std::vector<std::string> addresses, ConnectTo connect)
+      : addresses_(std::move(addresses)), connect_(std::move(connect)) {}
+
+  Status Search() {
+    std::string errors;
+    for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
+      // The one that is chosen comes last in the next search.
+      std::ranges::rotate(addresses_, addresses_.begin() + 1);
+      const std::string& address = addresses_.back();
+      auto channel = connect_(address);
+      const Status status = channel.ok() ? ProbeManager(**channel) : channel.status();
+      if (status.ok()) {
+        current_ = std::move(*channel);
+        *failed_ = false;
+        return status;
+      }
+      errors.append("\n  ").append(address).append(": ").append(OneLine(status.message()));
+    }
+    return {Code::kUnavailable, "no manager answers:" + errors};
+  }
+
+  std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,
+                                    Function<void(Result<Payload>)> done) noexcept override {
+    return Current()->Call(method, std::move(options), std::move(request),
+                           NotingFailure(failed_, std::move(done)));
+  }
+
+  std::shared_ptr<ClientStream> Open(std::string_view method,
+                                     CallOptions options) noexcept override {
+    return std::make_shared<FailoverStream>(Current()->Open(method, std::move(options)), failed_);
+  }
+
+ private:
+  // If no manager answers, the call gets the error of the former one.
+  std::shared_ptr<Channel> Current() {
+    const std::lock_guard lock(mutex_);
+    if (*failed_) (void)Search();
+    return current_;
+  }
+
+  std::mutex mutex_;
+  std::vector<std::string> addresses_;
+  const ConnectTo connect_;
+  std::shared_ptr<Channel> current_;
+  const FailureFlag failed_ = std::make_shared<std::atomic<bool>>(false);
+};
+
+}  // namespace
+
+Result<std::shared_ptr<Channel>> ConnectToAny(std::vector<std::string> addresses,
+                                              ConnectTo connect) {
+  auto channel = std::make_shared<FailoverChannel>(std::move(addresses), std::move(connect));
+  SWARM_RETURN_IF_ERROR(channel->Search());
+  return std::shared_ptr<Channel>(std::move(channel));
+}
+
+}  // namespace swarm::ctl

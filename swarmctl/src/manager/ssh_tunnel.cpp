@@ -1,0 +1,152 @@
+#include "manager/ssh_tunnel.h"
+
+#include <absl/strings/ascii.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+#include "base/child_process.h"
+#include "base/host_port.h"
+#include "cli/errors.h"
+#include "output/output.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr std::string_view kLoginMark = "swarmctl-is-logged-in";
+constexpr std::size_t kMaxSshLine = 4096;
+
+// ssh takes a leading hyphen for an option, and may pass names to a shell in a ProxyCommand.
+bool IsPlainSshWord(std::string_view word, std::string_view punctuation) {
+  return !word.empty() && word[0] != '-' && std::ranges::all_of(word, [punctuation](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           punctuation.find(c) != std::string_view::npos;
+  });
+}
+
+Status CannotRunSsh() {
+  if (errno == ENOENT) return Bad("ssh is not installed\ninstall the package openssh-client");
+  return Bad(std::string("cannot run ssh: ") + std::strerror(errno));
+}
+
+}  // namespace
+
+Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant) {
+  const std::string rest = text.starts_with(kSshScheme) ? text.substr(kSshScheme.size()) : "";
+  const std::string authority = rest.substr(0, rest.find('/'));
+  const std::string user = authority.substr(0, authority.rfind('@') + 1);
+  const auto server = base::HostPort::Split(authority.substr(user.size()));
+  std::string target = rest.substr(authority.size());
+  if (target.size() <= 1) target = with_grant ? "/127.0.0.1:4242" : "/var/run/swarmd.sock";
+  if (with_grant) target.erase(0, 1);
+  const bool valid_target = with_grant
+                                ? IsPlainSshWord(target, "._-:[]") && base::HostPort::Parse(target)
+                                : IsPlainSshWord(target, "._-/");
+  if (!valid_target || !IsPlainSshWord(server.host, "._-:") ||
+      (!user.empty() && !IsPlainSshWord(user, "._-@")) ||
+      (!server.port.empty() && server.port_number().value_or(0) == 0)) {
+    return Bad(text + " is no address for ssh\nwrite ssh://[USER@]HOST[:PORT]" +
+               (with_grant ? "[/ADDRESS:PORT]" : "[/SOCKET]"));
+  }
+  return SshAddress{user + server.host, server.port, std::move(target)};
+}
+
+Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
+                                                   const SshOptions& options,
+                                                   const Environment& environment) {
+  if (!environment.runs_programs) return Bad("ssh cannot be run here");
+  // TMPDIR may be too long for the path of a socket.
+  std::string folder = "/tmp/swarmctl-ssh-XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr)
+    return Bad(std::string("cannot make a folder for ssh in /tmp: ") + std::strerror(errno));
+  const std::string socket = folder + "/socket";
+  std::unique_ptr<SshTunnel> tunnel(new SshTunnel);
+  Status status = tunnel->Start(address, options, socket);
+  if (status.ok()) status = tunnel->AwaitLogin(options, environment);
+  tunnel->socket_.Reset(open(socket.c_str(), O_PATH | O_CLOEXEC));
+  unlink(socket.c_str());
+  rmdir(folder.c_str());
+  if (status.ok() && !tunnel->socket_) status = {Code::kUnavailable, "ssh has forwarded no socket"};
+  if (status.ok()) return tunnel;
+  if (tunnel->child_ < 0) return status;
+  const std::string port = address.port.empty() ? "" : "-p " + address.port + " ";
+  return Status(status.code(), status.message() + "\ncheck that `ssh " + port +
+                                   address.destination + " true` works");
+}
+
+SshTunnel::~SshTunnel() {
+  if (child_ < 0) return;
+  kill(child_, SIGTERM);
+  (void)base::WaitForChild(child_, std::chrono::seconds(1));
+}
+
+std::string SshTunnel::path() const {
+  return std::string(kTunnelPathPrefix) + std::to_string(socket_.get());
+}
+
+bool SshTunnel::HasEnded() const {
+  pollfd closed{output_.get(), 0, 0};
+  return poll(&closed, 1, 0) > 0;
+}
+
+Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
+                        const std::string& socket) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
+  const base::Fd child_input(ends[0]);
+  input_.Reset(ends[1]);
+  // ssh makes its descriptors non-blocking, so it must not share those of swarmctl.
+  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
+  output_.Reset(ends[0]);
+  const base::Fd child_output(ends[1]);
+  // A shared connection would keep the forwarding after this command.
+  std::vector<std::string> command = {"ssh",
+                                      "-T",
+                                      "-oControlPath=none",
+                                      "-oRemoteCommand=none",
+                                      "-oConnectTimeout=10",
+                                      "-oServerAliveInterval=5",
+                                      "-L" + socket + ":" + address.target};
+  if (!options.interactive) command.emplace_back("-oBatchMode=yes");
+  if (!address.port.empty()) command.push_back("-p" + address.port);
+  command.insert(command.end(),
+                 {"--", address.destination, "echo " + std::string(kLoginMark) + "; exec cat"});
+  std::vector<std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
+  child_ = base::Spawn({.command = std::move(command),
+                        .environment = std::move(variables),
+                        .descriptors = {child_input.get(), child_output.get(), child_output.get()},
+                        .search_path = true});
+  return child_ < 0 ? CannotRunSsh() : Status::Ok();
+}
+
+Status SshTunnel::AwaitLogin(const SshOptions& options, const Environment& environment) const {
+  constexpr int kPollMilliseconds = 100;
+  const SteadyTime began = environment.steady();
+  std::string line;
+  while (!options.timeout || environment.steady() - began < *options.timeout) {
+    pollfd readable{output_.get(), POLLIN, 0};
+    if (poll(&readable, 1, kPollMilliseconds) <= 0) continue;
+    char c = 0;
+    if (read(output_.get(), &c, 1) <= 0) return {Code::kUnavailable, "ssh could not log in"};
+    if (c != '\n') {
+      if (c != '\r' && line.size() < kMaxSshLine) line += c;
+      continue;
+    }
+    // With LogLevel DEBUG, ssh also prints the whole command.
+    if (line.ends_with(kLoginMark)) return Status::Ok();
+    if (options.interactive && environment.show) environment.show("", Escaped(line) + "\n");
+    line.clear();
+  }
+  return {Code::kDeadlineExceeded, "ssh did not log in in time"};
+}
+
+}  // namespace swarm::ctl

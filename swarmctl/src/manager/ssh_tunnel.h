@@ -1,0 +1,59 @@
+// A way to a manager on another machine through this machine's ssh.
+#pragma once
+
+#include <sys/types.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/fd.h"
+#include "run.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+inline constexpr std::string_view kSshScheme = "ssh://";
+// The local path of each tunnel begins with this.
+inline constexpr std::string_view kTunnelPathPrefix = "/proc/self/fd/";
+
+struct SshAddress {
+  std::string destination;  // "[USER@]HOST"
+  std::string port;         // empty: ssh's configuration decides
+  std::string target;       // on that machine: the path of a socket, or "HOST:PORT"
+};
+
+// Reads "ssh://[USER@]HOST[:PORT][/TARGET]". A grant goes to the manager's port, and everybody else
+// to its control socket.
+Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant);
+
+struct SshOptions {
+  std::optional<Duration> timeout = {};  // until the tunnel is open
+  bool interactive = true;               // ssh may ask questions, and its messages are shown
+};
+
+// Threading: [blocking].
+class SshTunnel {
+ public:
+  static Result<std::unique_ptr<SshTunnel>> Open(const SshAddress& address,
+                                                 const SshOptions& options,
+                                                 const Environment& environment);
+  ~SshTunnel();
+
+  // A local socket that leads to the target.
+  std::string path() const;
+  bool HasEnded() const;
+
+ private:
+  SshTunnel() = default;
+  Status Start(const SshAddress& address, const SshOptions& options, const std::string& socket);
+  Status AwaitLogin(const SshOptions& options, const Environment& environment) const;
+
+  pid_t child_ = -1;
+  base::Fd input_;  // ssh ends when this is closed, so also if swarmctl is killed
+  base::Fd output_;
+  base::Fd socket_;  // has no name any more, so nothing is left to remove
+};
+
+}  // namespace swarm::ctl

@@ -1,0 +1,78 @@
+#include "wait/failure_cause.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/strings.h"
+#include "swarmkit/v1/logbroker.pb.h"
+#include "tasks/task_reason.h"
+#include "tasks/task_table.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr int kCauseLines = 10;
+constexpr std::size_t kCauseLineBytes = 500;
+constexpr std::size_t kCauseBytes = 1 << 20;
+constexpr Duration kCauseTimeout = std::chrono::seconds(5);
+
+// To end with 0 is a failure of a server, but not of a job.
+const pb::Task* LastToEnd(const Observation& seen) {
+  const pb::Task* last = nullptr;
+  for (const pb::Task& task : seen.tasks) {
+    const bool quit = task.status().state() == pb::COMPLETE && !IsJob(seen.service.spec());
+    if ((quit || HasFailed(task)) && (last == nullptr || ReportedAt(task) >= ReportedAt(*last)))
+      last = &task;
+  }
+  return last;
+}
+
+// The failure matters more than an error in reading this.
+std::string LastOutputOf(Client& client, const pb::Task& task) {
+  pb::SubscribeLogsRequest request;
+  request.mutable_selector()->add_task_ids(task.id());
+  request.mutable_options()->set_tail(-kCauseLines - 1);
+  auto answers = client.Open("Logs/SubscribeLogs", Payload::Of(std::move(request)));
+  std::string out;
+  while (answers.ok() && out.size() < kCauseBytes && answers->Wait(kCauseTimeout)) {
+    const Answers::Message next = answers->Next();
+    if (!next.ok() || !*next) break;
+    const auto batch = (*next)->As<pb::SubscribeLogsMessage>();
+    if (!batch.ok()) break;
+    for (const pb::LogMessage& message : (*batch)->messages()) out += message.data();
+  }
+  return out;
+}
+
+// The bar keeps a program's lines from passing for those of swarmctl.
+std::string QuotedOutput(const std::string& output) {
+  const auto lines = base::SplitNonEmpty(output, "\r\n");
+  std::string out;
+  for (auto line = lines.end() - std::min<std::ptrdiff_t>(kCauseLines, std::ssize(lines));
+       line != lines.end(); ++line) {
+    out.append("\n  | ").append(*line, 0, kCauseLineBytes);
+    if (line->size() > kCauseLineBytes) out += "...";
+  }
+  return out;
+}
+
+}  // namespace
+
+Status WithFailureCause(const Status& failure, Client& client, const Observation& seen) {
+  const std::string& name = seen.service.spec().annotations().name();
+  std::string text = failure.message();
+  // A rejected task has never run.
+  if (const pb::Task* task = LastToEnd(seen); task && task->status().state() != pb::REJECTED) {
+    const std::string lines = QuotedOutput(LastOutputOf(client, *task));
+    if (!lines.empty()) text += "\nthe last lines of task " + task->id() + ":" + lines;
+    text += "\nsee its output with: swarmctl service logs " + name;
+  }
+  if (seen.service.update_status().state() == pb::UpdateStatus::PAUSED &&
+      seen.service.has_previous_spec()) {
+    text += "\nundo the last update with: swarmctl service rollback " + name;
+  }
+  return {failure.code(), std::move(text)};
+}
+
+}  // namespace swarm::ctl
