@@ -33,9 +33,8 @@ void Selection::Load(const Reader& reader) {
   for (const std::string& id : service_ids_) {
     (void)reader.FindTasks(By::Service(id), [this, &reader](const TaskPtr& task) {
       if (!follow_ && task->status.state < pb::RUNNING) return true;
-      // What ended on a node that was removed is gone for good, and no news.
-      const bool gone = IsTerminal(task->status.state) && !task->node_id.empty() &&
-                        !reader.Get<pb::Node>(task->node_id);
+      // A task that ended on a removed node, or before it had a node, has no output to miss.
+      const bool gone = IsTerminal(task->status.state) && !reader.Get<pb::Node>(task->node_id);
       if (!gone) AddTask(task->id, task->node_id);
       return true;
     });

@@ -246,6 +246,8 @@ TEST(LogBrokerTest, NamesTasksThatHaveNoNode) {
   ExpectEnd(rig.Subscribe(OfTask("t1", false))->end, Code::kUnknown,
             std::string(kIncomplete) + "task t1 has not been scheduled");
   ExpectEnd(rig.Subscribe(OfTask("unknown", false))->end, Code::kOk, "");
+  rig.PutTask("rolled-back", "web", "", pb::SHUTDOWN);
+  ExpectEnd(rig.Subscribe(OfService("web", false))->end, Code::kOk, "");
 }
 
 TEST(LogBrokerTest, AwaitsANodeNamedByItsIdWithoutFollow) {
