@@ -101,14 +101,19 @@ class Session {
   Outcome Complete() const {
     const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
     Environment selected = environment_;
-    const auto context = SelectContext(environment_, "");
+    std::string name;
+    for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+      if (words[i] == "--context") name = words[i + 1];
+      if (words[i].starts_with("--context=")) name = words[i].substr(words[i].find('=') + 1);
+    }
+    const auto context = SelectContext(environment_, name);
     if (context.ok() && !context->managers.empty()) {
       selected.default_socket = Join(context->managers, ",");
-      if (!context->credentials.empty()) selected.default_credentials = context->credentials;
+      if (selected.default_credentials.empty()) selected.default_credentials = context->credentials;
     }
-    const Environment environment =
-        WithCredentials(selected, selected.default_credentials,
-                        {.timeout = std::chrono::seconds(2), .interactive = false});
+    const Environment environment = WithCredentials(
+        selected, selected.default_credentials,
+        {.deadline = environment_.steady() + std::chrono::seconds(2), .interactive = false});
     return {0, CompleteWords(root_, global_, words, environment), ""};
   }
 
@@ -129,20 +134,28 @@ class Session {
 
   // Gives --socket and --credentials the values of the selected context.
   Status ApplyContext(Flags* flags) const {
-    // These are about one machine, which must not be whichever manager answers first.
-    static const std::set<std::string> kLocal = {"completion", "context", "init",   "join",
-                                                 "leave",      "plugin",  "unlock", "version"};
-    const bool local = kLocal.contains(path_[1]->name);
-    if (local || flags->Given("socket")) {
-      if (!flags->Given("context")) return Status::Ok();
-      return Bad(local ? path_[1]->name + " takes no --context\nname a machine with -s"
-                       : "give either --context or --socket");
+    static const std::set<std::string> kOffline = {"completion", "context", "version"};
+    static const std::set<std::string> kOfMachine = {"init", "join", "leave", "plugin", "unlock"};
+    const std::string& command = path_[1]->name;
+    if (kOffline.contains(command)) return Status::Ok();
+    if (flags->Given("socket") && flags->Given("context"))
+      return Bad("give either --context or --socket");
+    SWARM_ASSIGN_OR_RETURN(
+        const SavedContext context,
+        SelectContext(environment_,
+                      flags->Given("socket") ? kDefaultContext : flags->String("context")));
+    // Neither this machine nor whichever manager answers first may be taken for the one that is
+    // meant.
+    const std::string socket = flags->String("socket");
+    const bool several = IsRemoteAddress(socket) && socket.find(',') != std::string::npos;
+    if (kOfMachine.contains(command) && (several || !context.managers.empty())) {
+      return Bad(command +
+                 " concerns one machine, but a cluster's managers are selected\nname the machine "
+                 "with -s, or add --context default for this one");
     }
-    SWARM_ASSIGN_OR_RETURN(const SavedContext context,
-                           SelectContext(environment_, flags->String("context")));
     if (context.managers.empty()) return Status::Ok();
     std::vector<std::string> words = {"--socket=" + Join(context.managers, ",")};
-    if (!context.credentials.empty() && !flags->Given("credentials"))
+    if (flags->String("credentials").empty())
       words.push_back("--credentials=" + context.credentials);
     return flags->Parse(words);
   }
@@ -151,8 +164,9 @@ class Session {
     if (const Status bad = ApplyContext(&flags); !bad.ok()) return Fail(bad.message(), false);
     const std::string socket = flags.String("socket");
     const std::string timeout = flags.String("timeout");
-    const Environment environment = WithCredentials(environment_, flags.String("credentials"),
-                                                    {.timeout = Options(flags).timeout});
+    SshOptions ssh;
+    if (const auto limit = Options(flags).timeout) ssh.deadline = environment_.steady() + *limit;
+    const Environment environment = WithCredentials(environment_, flags.String("credentials"), ssh);
     Client client([&] { return environment.connect(socket); }, Options(flags));
     Invocation run(client, environment, std::move(flags), arguments_);
     Status status = path_.back()->run(run);

@@ -18,7 +18,13 @@ class ReleaseDayTest : public CommandTest {
  protected:
   std::string CauseOf(const Observation& seen) {
     Client client([this] { return std::shared_ptr<Channel>(manager_); }, {});
-    return WithFailureCause({Code::kAborted, "failed"}, client, seen).message();
+    Environment environment;
+    environment.now = [] { return WallTime(); };
+    Flags flags({{"context", 0, FlagKind::kString, "", ""}});
+    std::vector<std::string> words = {"--context=test"};
+    EXPECT_TRUE(flags.Parse(words).ok());
+    Invocation run(client, environment, flags, {});
+    return WithFailureCause({Code::kAborted, "failed"}, run, seen).message();
   }
 };
 
@@ -30,7 +36,7 @@ TEST_F(ReleaseDayTest, AFailureQuotesTheLastLinesAndNamesTheNextCommands) {
                 Make<pb::Task>(R"(id: "old" status { state: FAILED timestamp { seconds: 1 } })")};
   const std::string hints =
       "\nsee its output with: swarmctl service logs web"
-      "\nundo the last update with: swarmctl service rollback web";
+      "\nundo the last update with: swarmctl service rollback web --context test";
   manager_->stream_end = {Code::kUnavailable, "the node is down"};
   EXPECT_EQ(CauseOf(seen), "failed" + hints);
 
@@ -55,7 +61,10 @@ TEST_F(ReleaseDayTest, AJobShowsOnlyTheLastFailureOfItsNewestRun) {
     task.mutable_meta()->mutable_created_at()->set_seconds(list.tasks_size());
   }
   Answer("ListTasks", list);
-  EXPECT_EQ(Run({"service", "ps", "s", "-q"}).out, "last\n");
+  EXPECT_THAT(Run({"service", "ps", "s"}).out,
+              testing::AllOf(testing::HasSubstr("\nlast "),
+                             testing::Not(testing::ContainsRegex("earlier|repeated"))));
+  EXPECT_EQ(Run({"service", "ps", "s", "-q"}).out, "") << "scripts count these";
 }
 
 TEST_F(ReleaseDayTest, ADrainWaitsForTheTasksOfServicesWhileTheNodeIsUp) {
@@ -106,15 +115,19 @@ TEST_F(ReleaseDayTest, TheHelpHasEachCommandOnce) {
 }
 
 TEST_F(ReleaseDayTest, AFailedChangeIsNotRepeatedAndTheNextCallFindsAnotherManager) {
-  Answer("ListClusters", pb::ListClustersResponse());
+  Answer("ListClusters", Make<pb::ListClustersResponse>(R"(clusters { id: "theirs" })"));
+  const auto stranger = std::make_shared<FakeManager>();
+  stranger->answers = manager_->answers;
+  Answer("ListClusters", Make<pb::ListClustersResponse>(R"(clusters { id: "ours" })"));
   const auto other = std::make_shared<FakeManager>();
   other->answers = manager_->answers;
   Refuse("RemoveService", {Code::kUnavailable, "gone"});
   const auto connect = [&](const std::string& address) -> Result<std::shared_ptr<Channel>> {
     if (address == "dead") return Status(Code::kUnavailable, "refused");
+    if (address == "stranger") return std::shared_ptr<Channel>(stranger);
     return std::shared_ptr<Channel>(address == "first" ? manager_ : other);
   };
-  Client client([&] { return ConnectToAny({"dead", "first", "other"}, connect); }, {});
+  Client client([&] { return ConnectToAny({"dead", "first", "stranger", "other"}, connect); }, {});
   for (int at_other = 0; at_other < 2; ++at_other) {
     EXPECT_FALSE(
         client.Call<pb::RemoveServiceResponse>("RemoveService", pb::RemoveServiceRequest()).ok());

@@ -12,14 +12,19 @@ namespace swarm::ctl {
 namespace {
 
 // A worker, and a manager that is cut off from the others, accept a connection too.
-Status ProbeManager(Channel& channel) {
+Status ProbeManager(Channel& channel, std::string* cluster_id) {
   CallOptions options;
   options.timeout = std::chrono::seconds(5);
-  const auto box = std::make_shared<Mailbox<Status>>();
+  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
   channel.Call("/docker.swarmkit.v1.Control/ListClusters", std::move(options),
                Payload::Of(pb::ListClustersRequest()),
-               [box](const Result<Payload>& reply) { box->Put(reply.status()); });
-  return box->Take();
+               [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+  SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
+  SWARM_ASSIGN_OR_RETURN(const auto list, reply.As<pb::ListClustersResponse>());
+  const std::string id = list->clusters().empty() ? "" : list->clusters(0).id();
+  if (cluster_id->empty()) *cluster_id = id;
+  if (id == *cluster_id) return Status::Ok();
+  return {Code::kFailedPrecondition, "it belongs to another cluster"};
 }
 
 using FailureFlag = std::shared_ptr<std::atomic<bool>>;
@@ -63,7 +68,7 @@ class FailoverChannel final : public Channel {
       std::ranges::rotate(addresses_, addresses_.begin() + 1);
       const std::string& address = addresses_.back();
       auto channel = connect_(address);
-      const Status status = channel.ok() ? ProbeManager(**channel) : channel.status();
+      const Status status = channel.ok() ? ProbeManager(**channel, &cluster_id_) : channel.status();
       if (status.ok()) {
         current_ = std::move(*channel);
         *failed_ = false;
@@ -96,6 +101,7 @@ class FailoverChannel final : public Channel {
   std::mutex mutex_;
   std::vector<std::string> addresses_;
   const ConnectTo connect_;
+  std::string cluster_id_;  // of the first manager that has answered
   std::shared_ptr<Channel> current_;
   const FailureFlag failed_ = std::make_shared<std::atomic<bool>>(false);
 };

@@ -107,11 +107,14 @@ Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
   if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
   output_.Reset(ends[0]);
   const base::Fd child_output(ends[1]);
-  // A shared connection would keep the forwarding after this command.
+  // A shared connection would keep the forwarding after this command. Nobody reads the output after
+  // the login, so there must be little.
   std::vector<std::string> command = {"ssh",
                                       "-T",
                                       "-oControlPath=none",
                                       "-oRemoteCommand=none",
+                                      "-oClearAllForwardings=no",
+                                      "-oLogLevel=INFO",
                                       "-oConnectTimeout=10",
                                       "-oServerAliveInterval=5",
                                       "-L" + socket + ":" + address.target};
@@ -130,9 +133,8 @@ Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
 
 Status SshTunnel::AwaitLogin(const SshOptions& options, const Environment& environment) const {
   constexpr int kPollMilliseconds = 100;
-  const SteadyTime began = environment.steady();
   std::string line;
-  while (!options.timeout || environment.steady() - began < *options.timeout) {
+  while (!options.deadline || environment.steady() < *options.deadline) {
     pollfd readable{output_.get(), POLLIN, 0};
     if (poll(&readable, 1, kPollMilliseconds) <= 0) continue;
     char c = 0;
@@ -141,7 +143,6 @@ Status SshTunnel::AwaitLogin(const SshOptions& options, const Environment& envir
       if (c != '\r' && line.size() < kMaxSshLine) line += c;
       continue;
     }
-    // With LogLevel DEBUG, ssh also prints the whole command.
     if (line.ends_with(kLoginMark)) return Status::Ok();
     if (options.interactive && environment.show) environment.show("", Escaped(line) + "\n");
     line.clear();

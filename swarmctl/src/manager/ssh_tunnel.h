@@ -29,8 +29,8 @@ struct SshAddress {
 Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant);
 
 struct SshOptions {
-  std::optional<Duration> timeout = {};  // until the tunnel is open
-  bool interactive = true;               // ssh may ask questions, and its messages are shown
+  std::optional<SteadyTime> deadline = {};  // for the login
+  bool interactive = true;                  // ssh may ask questions, and its messages are shown
 };
 
 // Threading: [blocking].

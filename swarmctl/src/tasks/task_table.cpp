@@ -179,7 +179,8 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
     if (!states.empty()) {
       return std::find(states.begin(), states.end(), t->status().state()) != states.end();
     }
-    return all || t->desired_state() <= pb::COMPLETE || failures.contains(t);
+    return all || t->desired_state() <= pb::COMPLETE ||
+           (form == Form::kText && failures.contains(t));
   });
   const auto shown = static_cast<int>(hidden - tasks.begin());
   std::copy(tasks.begin(), tasks.end(), list.pointer_begin());

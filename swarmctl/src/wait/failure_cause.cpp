@@ -18,9 +18,13 @@ constexpr std::size_t kCauseBytes = 1 << 20;
 constexpr Duration kCauseTimeout = std::chrono::seconds(5);
 
 // To end with 0 is a failure of a server, but not of a job.
-const pb::Task* LastToEnd(const Observation& seen) {
+const pb::Task* TaskToQuote(const Observation& seen) {
   const pb::Task* last = nullptr;
   for (const pb::Task& task : seen.tasks) {
+    if (task.job_iteration().index() != seen.service.job_status().job_iteration().index()) continue;
+    // The task that has paused the update may be followed by others.
+    if (HasFailed(task) && seen.service.update_status().message().ends_with(task.id()))
+      return &task;
     const bool quit = task.status().state() == pb::COMPLETE && !IsJob(seen.service.spec());
     if ((quit || HasFailed(task)) && (last == nullptr || ReportedAt(task) >= ReportedAt(*last)))
       last = &task;
@@ -57,20 +61,31 @@ std::string QuotedOutput(const std::string& output) {
   return out;
 }
 
+// A hint that changes something must not lead to another cluster.
+std::string ConnectionFlags(const Flags& flags) {
+  std::string out;
+  for (const char* flag : {flags.Given("context") ? "context" : "socket", "credentials"}) {
+    if (flags.Given(flag) && !flags.String(flag).empty())
+      out.append(" --").append(flag).append(" ").append(flags.String(flag));
+  }
+  return out;
+}
+
 }  // namespace
 
-Status WithFailureCause(const Status& failure, Client& client, const Observation& seen) {
+Status WithFailureCause(const Status& failure, Invocation& run, const Observation& seen) {
   const std::string& name = seen.service.spec().annotations().name();
   std::string text = failure.message();
   // A rejected task has never run.
-  if (const pb::Task* task = LastToEnd(seen); task && task->status().state() != pb::REJECTED) {
-    const std::string lines = QuotedOutput(LastOutputOf(client, *task));
+  if (const pb::Task* task = TaskToQuote(seen); task && task->status().state() != pb::REJECTED) {
+    const std::string lines = QuotedOutput(LastOutputOf(run.client, *task));
     if (!lines.empty()) text += "\nthe last lines of task " + task->id() + ":" + lines;
     text += "\nsee its output with: swarmctl service logs " + name;
   }
   if (seen.service.update_status().state() == pb::UpdateStatus::PAUSED &&
       seen.service.has_previous_spec()) {
-    text += "\nundo the last update with: swarmctl service rollback " + name;
+    text += "\nundo the last update with: swarmctl service rollback " + name +
+            ConnectionFlags(run.flags);
   }
   return {failure.code(), std::move(text)};
 }

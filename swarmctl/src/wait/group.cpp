@@ -107,7 +107,7 @@ bool ServiceGroup::Advance(const Observation* seen, Member* member, std::vector<
     const Status failure = IsJob(seen->service.spec())
                                ? JobFailure(*seen, progress.failed)
                                : NotConverged(member->name, progress.failed);
-    events->push_back({member->tag, stage, WithFailureCause(failure, run_.client, *seen)});
+    events->push_back({member->tag, stage, WithFailureCause(failure, run_, *seen)});
     return true;
   }
   if (stage > member->reported) {

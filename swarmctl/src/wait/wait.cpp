@@ -96,7 +96,7 @@ class ServiceWait {
       shown = shown && progress.reached;
       if (!shown) vigil.Show(progress);
       if (!progress.failed.empty())
-        return WithFailureCause(NotConverged(vigil.name(), progress.failed), run_.client, seen);
+        return WithFailureCause(NotConverged(vigil.name(), progress.failed), run_, seen);
       if (tracker_.stage() == Stage::kSettled) {
         if (!progress.note.empty()) vigil.Say(progress.note);
         vigil.Say("converged");

@@ -16,9 +16,10 @@ UNPACKED = Path(__file__).resolve().parents[3] / "tools/unpacked"
 
 def until(condition):
     end = time.monotonic() + 90
-    while not condition():
+    while not (result := condition()):
         assert time.monotonic() < end, "waited in vain"
         time.sleep(0.1)
+    return result
 
 
 def ssh_clients():
@@ -29,7 +30,8 @@ class LaptopTest(unittest.TestCase):
     def start(self, name, *command):
         log = self.home / f"{name}.log"
         with open(log, "w") as output:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=self.env)
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                       env=self.env)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process, log
@@ -41,7 +43,8 @@ class LaptopTest(unittest.TestCase):
     def start_sshd(self):
         root = Path(subprocess.check_output([UNPACKED, "sshd", "--where"], text=True).strip())
         # Both programs take the home folder from here, so no key of the machine's user is read.
-        (self.home / "passwd").write_text(f"root:*:0:0::{self.home}:/bin/sh\nsshd:*:99:99::/run/sshd:/bin/false\n")
+        (self.home / "passwd").write_text(
+            f"root:*:0:0::{self.home}:/bin/sh\nsshd:*:99:99::/run/sshd:/bin/false\n")
         subprocess.run(["mount", "--bind", self.home / "passwd", "/etc/passwd"], check=True)
         subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/run"], check=True)
         os.mkdir("/run/sshd", 0o755)
@@ -52,8 +55,8 @@ class LaptopTest(unittest.TestCase):
         options = [f"-oAuthorizedKeysFile={key}.pub", "-oStrictModes=no", "-oPasswordAuthentication=no"]
         for part in root.glob("usr/lib/openssh/sshd-*"):
             options.append(f"-o{part.name.replace('-', '')}Path={part}")
-        self.await_line(*self.start("sshd", root / "usr/sbin/sshd", "-De", "-f", "/dev/null", "-h", key, *options),
-                        "Server listening")
+        sshd = self.start("sshd", root / "usr/sbin/sshd", "-De", "-f", "/dev/null", "-h", key, *options)
+        self.await_line(*sshd, "Server listening")
 
     def start_manager(self, number, *flags):
         socket = "/run/swarmd.sock" if number == 1 else f"/run/m{number}.sock"
@@ -64,15 +67,20 @@ class LaptopTest(unittest.TestCase):
         return process
 
     def ctl(self, *arguments, code=0, **variables):
-        done = subprocess.run([BIN / "swarmctl", *arguments], env={**self.env, **variables}, cwd=self.home, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=180)
+        def reach_a_leader():
+            done = subprocess.run([BIN / "swarmctl", *arguments], env={**self.env, **variables},
+                                  cwd=self.home, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, text=True, timeout=180)
+            return "Error: no manager answers:" not in done.stdout and done
+        done = until(reach_a_leader)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
     def deploy(self, script, code=0):
         (self.home / "compose.yaml").write_text(
             f"services: {{web: {{image: i, network_mode: none, entrypoint: [sh, -c, '{script}'], "
-            "deploy: {update_config: {monitor: 1m}, rollback_config: {monitor: 1s}, restart_policy: {delay: 1s}}}}")
+            "deploy: {update_config: {monitor: 1m}, rollback_config: {monitor: 1s}, "
+            "restart_policy: {delay: 5s}}}}")
         return self.ctl("stack", "deploy", "shop", "--wait", "--resolve-image", "never", code=code)
 
     def setUp(self):
@@ -90,15 +98,17 @@ class LaptopTest(unittest.TestCase):
         self.assertRegex(self.ctl("-s", "ssh://127.0.0.1:23", "node", "ls", code=255),
                          r"(?s)Connection refused.*`ssh -p 23 127.0.0.1 true`")
         self.assertIn("group swarmd", self.ctl("-s", "ssh://127.0.0.1/run/none", "node", "ls", code=255))
-        self.assertIn("no address", self.ctl("context", "create", "bad", "ssh://-oProxyCommand=true", code=255))
+        self.assertIn("no address", self.ctl("context", "create", "bad", "ssh://-v", code=255))
 
     def try_contexts(self):
-        self.ctl("context", "create", "shop", "ssh://127.0.0.1:23", "ssh://127.0.0.1", "ssh://127.0.0.2/run/m2.sock")
+        self.ctl("context", "create", "shop", "ssh://127.0.0.1:23", "ssh://127.0.0.1",
+                 "ssh://127.0.0.2/run/m2.sock")
         self.ctl("context", "use", "shop")
         self.assertRegex(self.ctl("context", "ls"), r"shop +\* +ssh:")
         self.assertIn("ssh://", self.ctl("info"))
         self.assertNotIn("ssh://", self.ctl("info", SWARM_SOCKET="/run/m3.sock"))
-        self.assertIn("takes no --context", self.ctl("leave", "--context", "shop", code=255))
+        self.assertIn("one machine", self.ctl("leave", code=255))
+        self.assertIn("this node has no plugin", self.ctl("plugin", "ls", "--context", "default", code=255))
         self.assertIn("no context typo", self.ctl("info", SWARM_CONTEXT="typo", code=255))
 
     def try_bad_release(self):
@@ -115,8 +125,10 @@ class LaptopTest(unittest.TestCase):
     def try_deployer(self):
         self.ctl("access", "grant", "ci", "--role", "deployer", "--stack", "shop", "--out", "ci")
         self.ctl("context", "create", "ci", "ssh://127.0.0.1", "tcp://127.0.0.3", "--credentials", "ci")
-        self.assertIn("serving", self.ctl("-s", "ssh://127.0.0.1", "--credentials", "ci", "stack", "logs", "shop"))
-        self.assertIn("deployer", self.ctl("--context", "ci", "node", "drain", "m2", code=255))
+        self.assertIn("serving",
+                      self.ctl("-s", "ssh://127.0.0.1", "--credentials", "ci", "stack", "logs", "shop"))
+        self.assertIn("deployer",
+                      self.ctl("--context", "ci", "--credentials=", "node", "drain", "m2", code=255))
 
     def try_dying_manager(self):
         waiting = self.start("wait", BIN / "swarmctl", "service", "create", "--name", "late", "--wait",

@@ -93,7 +93,8 @@ class DriverTransport final : public Transport {
     void AskReceiverLater() {
       timer_ = owner_.driver_->After(kAskReceiverEvery, [this] {
         // libcurl's limit is the one for the first byte.
-        if (silent_for_ && (*silent_for_ += kAskReceiverEvery) > owner_.options_.timeout) {
+        if (silent_for_) *silent_for_ += kAskReceiverEvery;
+        if (silent_for_ && *silent_for_ > owner_.options_.timeout) {
           return End(Status(Code::kDeadlineExceeded, "its answer has stalled"));
         }
         request_.receiver->Wanted() ? AskReceiverLater() : Fail("it is no longer wanted");
