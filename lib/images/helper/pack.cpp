@@ -26,13 +26,18 @@ void WriteHeader(archive* tar, const std::string& name, std::size_t size) {
   CheckWritten(tar, archive_write_header(tar, entry.get()));
 }
 
+std::size_t DecompressedSize(int file) {
+  std::size_t size = 0;
+  Input input(file);
+  for (auto bytes = input.Next(); !bytes.empty(); bytes = input.Next()) size += bytes.size();
+  return size;
+}
+
 void PackFile(archive* tar, const std::string& name, const std::string& path) {
   const base::Fd file(Check(open(path.c_str(), O_RDONLY | O_CLOEXEC), "open", path));
   if (HasZstd(file.get())) {
     // Engine 20.10 cannot read zstd. The header needs the size, so the file is read twice.
-    std::size_t size = 0;
-    for (Input input(file.get()); const std::size_t more = input.Next().size();) size += more;
-    WriteHeader(tar, name, size);
+    WriteHeader(tar, name, DecompressedSize(file.get()));
     lseek(file.get(), 0, SEEK_SET);
     Input input(file.get());
     for (std::string_view bytes = input.Next(); !bytes.empty(); bytes = input.Next()) {

@@ -21,7 +21,7 @@ struct LocalStream::Shared {
     Function<void()> on_abandoned;
 
     void CollectDue(Callbacks& due) {
-      const auto add = [&due](auto& callback, auto... arguments) {
+      const auto add = [&due](auto& callback, const auto&... arguments) {
         if (callback) due.emplace_back(std::bind_front(std::exchange(callback, {}), arguments...));
       };
       for (; !messages.empty() && (reader || abandoned); messages.pop_front()) {
