@@ -246,10 +246,14 @@ TEST_F(PullTest, LogsInOverTlsWithAPrivateAuthority) {
 TEST_F(PullTest, ShowsTheLoginToNoOtherServer) {
   std::atomic<bool> leaked = false;
   server_.Intercept([&](const Request& request) {
+    // The server may be shown the anonymous token that it has issued itself, and nothing else.
+    if (request.head.find("Authorization: Bearer own") != std::string::npos) return std::string();
     if (request.head.find("Authorization") != std::string::npos) leaked = true;
+    if (count_ > 0 && request.path.starts_with("/token"))
+      return Answer(200, "", R"({"token":"own"})");
     const std::string challenge =
         "WWW-Authenticate: Bearer realm=\"http://" + server_.host() + "/token\"\r\n";
-    return count_ == 0 ? Answer(401, challenge) : "";
+    return Answer(401, challenge);
   });
   RegistryServer closed({.login = "me:secret"});
   Push(closed, "app:v1", image_);
