@@ -211,6 +211,8 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
   rig_.SetStanding(Standing::kEntering);
   Expect(503, "GET /networks");
   Expect(503, "GET /volumes");
+  rig_.SetStanding(Standing::kOutside);
+  EXPECT_THAT(Expect(503, "GET /volumes").body, HasSubstr("swarmctl init"));
 }
 
 TEST_F(SwarmRoutesTest, WhatNeedsAnEngineNamesACommandAndCreatesNothing) {

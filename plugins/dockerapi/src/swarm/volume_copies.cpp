@@ -122,7 +122,8 @@ Async<Result<VolumeCopies>> ListOwnCopies(Api& api) {
   const Membership::Now self = api.membership.Look();
   if (self.standing == Standing::kOutside || self.standing == Standing::kLocked) {
     out.warnings.emplace_back(
-        "this node lists its volumes only while it is in a cluster, and unlocked");
+        "this node lists its volumes only while it is in a cluster, and unlocked: run `swarmctl "
+        "init`, `swarmctl join` or `swarmctl unlock` first");
     co_return out;
   }
   Manager node = Manager::OfNode(api.node);

@@ -106,6 +106,9 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
   Json local = co_await ListLocalVolumes(api.engines, call.request);
   if (IsWorkerWithoutEngine(api) && !IsAdmin(api.caller)) local["Warnings"].push_back(kAskAManager);
   const auto known = co_await ListCopies(api, "", "", false);
+  // Docker's client prints no warnings, so a node that cannot look would seem to have no volumes.
+  if (known.ok() && !api.manager.active() && !known->warnings.empty())
+    co_return Status(Code::kUnavailable, known->warnings.front());
   if (known.ok()) {
     MergeCopies(api, known->copies, filters, &local["Volumes"]);
     for (const std::string& warning : known->warnings) local["Warnings"].push_back(warning);
