@@ -94,7 +94,7 @@ Table MakeTable() {
           &table);
   AddRows("swarmd.v1",
           {
-              {"CreateGrantRequest", "stacks csr"},
+              {"CreateGrantRequest", "stacks csr allow disallow limits"},
               {"CreateLocalVolumeRequest", "labels", "options"},
               {"ImportLocalVolumeRequest", "", "data"},
               {"NodeVolume", "executor driver labels path warning", "options"},
@@ -103,6 +103,7 @@ Table MakeTable() {
               {"TaskStreamRequest", "", "data"},
               {"TaskStreamRequest.Exec", "command user working_dir", "env"},
               {"TaskStreamRequest.Path", "path"},
+              {"UpdateGrantRequest", "allow disallow limits"},
           },
           &table);
   return table;

@@ -53,6 +53,7 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.TaskLists/ListTasksInParts", kViewer, nullptr, Visible<swarmd::v1::TaskListPart>},
     {"swarmd.v1.TaskLists/ListTasksOfContainer", kViewer, nullptr, Visible<pb::ListTasksResponse>},
     {"swarmd.v1.Labels/ListLabels", kViewer},
+    {"swarmd.v1.Grants/GetGrant", kViewer},  // its handler gives a caller only its own
     {"swarmd.v1.Usage/GetUsage", kViewer, nullptr, Visible<swarmd::v1::GetUsageResponse>},
     {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
      Visible<swarmd::v1::ListRecordsResponse>},
@@ -127,6 +128,7 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.Grants/CreateGrant", kAdmin},
     {"swarmd.v1.Grants/ListGrants", kAdmin},
     {"swarmd.v1.Grants/RevokeGrant", kAdmin},
+    {"swarmd.v1.Grants/UpdateGrant", kAdmin},
     {"swarmd.v1.Images/PruneImages", kAdmin},
     {"swarmd.v1.Notifications/AddReceiver", kAdmin},
     {"swarmd.v1.Notifications/ListReceivers", kAdmin},

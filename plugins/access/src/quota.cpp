@@ -1,0 +1,329 @@
+#include "quota.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+#include "base/ip_address.h"
+#include "base/strings.h"
+#include "base/units.h"
+#include "constraint/constraint.h"
+#include "constraint/defaults.h"
+#include "grant_table.h"
+#include "ownership.h"
+
+namespace swarm::access {
+namespace quota {
+
+// Amounts are doubles, so that no replica count can make a product overflow.
+constexpr double kLargest = 1e18;
+constexpr double kNano = 1e9;
+
+enum class Unit : unsigned char { kCount, kCpus, kBytes };
+
+struct Resource {
+  const char* name;
+  Unit unit;
+  bool takes_share;  // a limit may be a percentage of what there is
+  const char* initial;
+  const char* noun;
+  const char* cure;
+};
+
+constexpr std::array<Resource, 6> kResources = {{
+    {"tasks", Unit::kCount, false, "1000", "tasks", "lower the replicas or swarm.autoscale.max"},
+    {"cpus", Unit::kCpus, true, "75%", "reserved processors", "lower the reservations or replicas"},
+    {"memory", Unit::kBytes, true, "75%", "of reserved memory",
+     "lower the reservations or replicas"},
+    {"addresses", Unit::kCount, true, "75%", "addresses",
+     "lower the replicas or swarm.autoscale.max"},
+    {kImages, Unit::kBytes, false, "50GiB", "of loaded images",
+     "remove images with `swarmctl image rm`"},
+    {kStreams, Unit::kCount, false, "160", "open streams at this manager",
+     "end some commands, copies or forwarded connections"},
+}};
+
+const Resource* Named(std::string_view name) {
+  const auto* found =
+      std::ranges::find_if(kResources, [name](const Resource& one) { return one.name == name; });
+  return found == kResources.end() ? nullptr : found;
+}
+
+// `whole` is what a percentage refers to. Returns nothing if the text is no limit.
+std::optional<double> Parse(const Resource& resource, std::string_view text, double whole) {
+  const bool share = resource.takes_share && text.ends_with('%');
+  if (share) text.remove_suffix(1);
+  if (!share && resource.unit == Unit::kBytes) {
+    const auto bytes = base::ParseSize(text, base::SizeSyntax::kDocker);
+    return bytes ? std::optional(static_cast<double>(*bytes)) : std::nullopt;
+  }
+  double number = -1;
+  const char* const end = std::to_address(text.end());
+  const auto read = std::from_chars(std::to_address(text.begin()), end, number);
+  if (read.ptr != end || !std::isfinite(number) || number < 0) return std::nullopt;
+  if (share) return number <= 100 ? std::optional(std::floor(whole * number / 100)) : std::nullopt;
+  if (resource.unit == Unit::kCpus) return std::round(number * kNano);
+  return number == std::floor(number) ? std::optional(number) : std::nullopt;
+}
+
+// As a limit is written. It is rounded up, so that a limit of this text admits the amount.
+std::string Text(const Resource& resource, double amount) {
+  constexpr std::array<const char*, 5> kUnits = {"B", "KiB", "MiB", "GiB", "TiB"};
+  std::size_t unit = 0;
+  if (resource.unit == Unit::kCpus) amount /= kNano;
+  for (; resource.unit == Unit::kBytes && amount >= 1024 && unit + 1 < kUnits.size(); ++unit) {
+    amount /= 1024;
+  }
+  std::array<char, 40> digits{};
+  (void)std::snprintf(digits.data(), digits.size(), "%.15g", std::ceil(amount * 100 - 1e-9) / 100);
+  return std::string(amount == 0 ? "0" : digits.data()) +
+         (resource.unit == Unit::kBytes ? kUnits.at(unit) : "");
+}
+
+// The resource, and for addresses the name of their network.
+using Key = std::pair<std::string, std::string>;
+using Amounts = std::map<Key, double>;
+
+// Adds up what the services of one grant may take.
+class Account {
+ public:
+  Account(const api::Grant& grant, const Reader& objects) : grant_(grant), objects_(objects) {
+    holder_.stacks.assign(grant.stacks().begin(), grant.stacks().end());
+    if (auto nodes = objects.Find<pb::Node>(By::All()); nodes.ok()) nodes_ = *std::move(nodes);
+    for (const auto& node : nodes_) {
+      const pb::Resources& has = node->description().resources();
+      whole_[{"cpus", ""}] += static_cast<double>(has.nano_cpus());
+      whole_[{"memory", ""}] += static_cast<double>(has.memory_bytes());
+    }
+  }
+
+  std::vector<std::shared_ptr<const pb::Service>> Services() const {
+    auto all = objects_.Find<pb::Service>(By::All());
+    if (!all.ok()) return {};
+    std::erase_if(*all, [this](const auto& one) { return !Owns(one->spec().annotations()); });
+    return *std::move(all);
+  }
+
+  void Add(const pb::ServiceSpec& spec, Amounts* sum) {
+    const double tasks = TasksOf(spec);
+    const pb::Resources& reserved = spec.task().resources().reservations();
+    (*sum)[{"tasks", ""}] += tasks;
+    (*sum)[{"cpus", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.nano_cpus()));
+    (*sum)[{"memory", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.memory_bytes()));
+    const double own = spec.endpoint().mode() == pb::EndpointSpec::VIP ? 1 : 0;
+    const double addresses =
+        own + tasks + std::max(Overlap(spec.update(), tasks), Overlap(spec.rollback(), tasks));
+    for (const std::string& network : SharedNetworksOf(spec)) {
+      (*sum)[{"addresses", network}] += addresses;
+    }
+  }
+
+  // Nothing for a share of what is not known yet.
+  std::optional<double> Limit(const Key& key) {
+    const auto text = grant_.limits().find(key.first);
+    if (text == grant_.limits().end()) return std::nullopt;
+    if (text->second.ends_with('%') && whole_[key] <= 0) return std::nullopt;
+    // A limit that was written by hand and cannot be read admits nothing.
+    return Parse(*Named(key.first), text->second, whole_[key]).value_or(0);
+  }
+
+ private:
+  bool Owns(const pb::Annotations& object) const { return holder_.Sees(StackOf(object)); }
+
+  // The most that the service has without another call of its author.
+  double TasksOf(const pb::ServiceSpec& spec) const {
+    if (spec.has_global() || spec.has_global_job()) {
+      const auto constraints = constraint::Parse(spec.task().placement().constraints());
+      return static_cast<double>(std::ranges::count_if(nodes_, [&](const auto& node) {
+        return !constraints.ok() || constraint::Match(*constraints, *node);
+      }));
+    }
+    if (spec.has_replicated_job()) {
+      const auto total = spec.replicated_job().total_completions();
+      const auto at_once = spec.replicated_job().max_concurrent();
+      return static_cast<double>(at_once == 0 ? total : std::min(at_once, total));
+    }
+    const auto& labels = spec.annotations().labels();
+    const auto most = labels.find("swarm.autoscale.max");
+    return std::max(static_cast<double>(spec.replicated().replicas()),
+                    most == labels.end()
+                        ? 0.0
+                        : static_cast<double>(std::strtoull(most->second.c_str(), nullptr, 10)));
+  }
+
+  // The new tasks that have addresses beside the old ones.
+  static double Overlap(const pb::UpdateConfig& update, double tasks) {
+    if (update.order() != pb::UpdateConfig::START_FIRST) return 0;
+    const auto step = static_cast<double>(update.parallelism());
+    return step == 0 ? tasks : std::min(step, tasks);
+  }
+
+  std::set<std::string> SharedNetworksOf(const pb::ServiceSpec& spec) {
+    std::set<std::string> names;
+    for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
+      const auto network = objects_.Get<pb::Network>(attachment->target());
+      if (network && !IsHostNetwork(*network) && !Owns(network->spec().annotations())) {
+        names.insert(Measure(*network));
+      }
+    }
+    const auto in_mesh = [](const auto& port) {
+      return port.publish_mode() == pb::PortConfig::INGRESS;
+    };
+    if (std::ranges::any_of(spec.endpoint().ports(), in_mesh) && !Ingress().empty()) {
+      names.insert(Ingress());
+    }
+    return names;
+  }
+
+  const std::string& Ingress() {
+    if (ingress_) return *ingress_;
+    std::string name;
+    if (const auto networks = objects_.Find<pb::Network>(By::All()); networks.ok()) {
+      for (const auto& network : *networks) {
+        if (network->spec().ingress()) name = Measure(*network);
+      }
+    }
+    return ingress_.emplace(std::move(name));
+  }
+
+  // Notes the number of the network's IPv4 addresses, and returns its name.
+  const std::string& Measure(const pb::Network& network) {
+    double size = 0;
+    for (const pb::IPAMConfig& config : network.ipam().configs()) {
+      const auto subnet =
+          base::IpPrefix::Parse(config.range().empty() ? config.subnet() : config.range());
+      if (subnet && subnet->address.bits() == 32) size += std::ldexp(1, 32 - subnet->bits);
+    }
+    const std::string& name = network.spec().annotations().name();
+    whole_[{"addresses", name}] = size;
+    return name;
+  }
+
+  const api::Grant& grant_;
+  const Reader& objects_;
+  Caller holder_;
+  std::vector<std::shared_ptr<const pb::Node>> nodes_;
+  Amounts whole_;
+  std::optional<std::string> ingress_;
+};
+
+}  // namespace quota
+
+Status CheckQuota(const Caller& caller, const Reader& objects,
+                  const std::vector<const pb::ServiceSpec*>& planned,
+                  const std::vector<std::string>& removed) {
+  if (caller.kind != Caller::Kind::kGrant) return Status::Ok();
+  const auto grant = FindGrant(objects, caller.name);
+  if (!grant || grant->limits().empty()) return Status::Ok();
+  quota::Account account(*grant, objects);
+  std::set<std::string> going;  // in lower case, as the store compares names
+  for (const std::string& name : removed) going.insert(base::ToLower(name));
+  quota::Amounts added;
+  for (const pb::ServiceSpec* spec : planned) {
+    going.insert(base::ToLower(spec->annotations().name()));
+    account.Add(*spec, &added);
+  }
+  quota::Amounts kept;
+  quota::Amounts freed;
+  for (const auto& service : account.Services()) {
+    const bool goes = going.contains(base::ToLower(service->spec().annotations().name()));
+    account.Add(service->spec(), goes ? &freed : &kept);
+  }
+  for (const auto& [key, amount] : added) {
+    const auto limit = account.Limit(key);
+    if (!limit || amount <= freed[key] || kept[key] + amount <= *limit) continue;
+    const Status over = OverLimit(caller.name, key.first, kept[key] + amount, *limit, key.second);
+    if (planned.size() != 1) return over;
+    return over.WithContext("service " + planned.front()->annotations().name());
+  }
+  return Status::Ok();
+}
+
+Limits DefaultLimits(const Reader& objects) {
+  const bool all = constraint::DefaultsOf(objects) >= 3;
+  Limits limits;
+  for (const quota::Resource& resource : quota::kResources) {
+    // Without this one, a mistyped replica count stops all other teams.
+    if (all || std::string_view(resource.name) == "addresses") {
+      limits[resource.name] = resource.initial;
+    }
+  }
+  return limits;
+}
+
+Status ChangeLimits(const Limits& changes, Limits* limits) {
+  constexpr std::size_t kMaxTextSize = 24;
+  for (const auto& [name, text] : changes) {
+    const quota::Resource* resource = quota::Named(name);
+    if (resource != nullptr && text == "none") {
+      limits->erase(name);
+    } else if (resource != nullptr && text.size() <= kMaxTextSize &&
+               quota::Parse(*resource, text, 0)) {
+      (*limits)[name] = text;
+    } else {
+      return {Code::kInvalidArgument,
+              "\"" + (name + "=" + text).substr(0, 100) +
+                  "\" is no limit\nhint: write tasks=200, cpus=2.5, memory=8GiB, addresses=50, "
+                  "images=10GiB or streams=20. Each can be none, and cpus, memory and addresses "
+                  "can be a share such as 50%"};
+    }
+  }
+  return Status::Ok();
+}
+
+std::optional<double> LimitOf(const api::Grant& grant, const std::string& resource) {
+  const auto text = grant.limits().find(resource);
+  if (text == grant.limits().end()) return std::nullopt;
+  return quota::Parse(*quota::Named(resource), text->second, 0).value_or(0);
+}
+
+Status OverLimit(const std::string& grant, const std::string& resource, double wanted, double limit,
+                 const std::string& network) {
+  const quota::Resource& kind = *quota::Named(resource);
+  const std::string amount = quota::Text(kind, wanted);
+  // The size of an archive is not known before its end.
+  const bool at_least = resource == kImages;
+  // Clients take ResourceExhausted for a message that is too large, or try again.
+  return {Code::kFailedPrecondition,
+          "the grant " + grant + " would have " + (at_least ? "at least " : "") + amount + " " +
+              kind.noun + (network.empty() ? "" : " on the network " + network) +
+              ", and its limit is " + quota::Text(kind, limit) + "\nhint: " + kind.cure +
+              ", or ask an administrator to run `swarmctl access update " + grant + " --limit " +
+              resource + "=" + (at_least ? "SIZE" : amount) + "`"};
+}
+
+void DescribeQuotas(const api::Grant& grant, const Reader& objects,
+                    const std::map<std::string, double>& measured, api::GetGrantResponse* out) {
+  quota::Account account(grant, objects);
+  quota::Amounts used;
+  for (const auto& service : account.Services()) account.Add(service->spec(), &used);
+  for (const auto& [resource, amount] : measured) used[{resource, ""}] = amount;
+  for (const quota::Resource& resource : quota::kResources) {
+    const auto is_it = [&](const auto& entry) { return entry.first.first == resource.name; };
+    if (std::ranges::none_of(used, is_it)) used[{resource.name, ""}] = 0;
+    const auto written = grant.limits().find(resource.name);
+    for (const auto& [key, amount] : used) {
+      if (key.first != resource.name) continue;
+      api::GetGrantResponse::Quota& row = *out->add_quotas();
+      row.set_resource(key.first);
+      row.set_network(key.second);
+      row.set_used(static_cast<std::uint64_t>(std::min(amount, quota::kLargest)));
+      row.set_used_text(quota::Text(resource, amount));
+      row.set_limit_text(written == grant.limits().end() ? "none" : written->second);
+      const auto limit = account.Limit(key);
+      if (!limit) continue;
+      row.set_limited(true);
+      row.set_limit(static_cast<std::uint64_t>(std::min(*limit, quota::kLargest)));
+      const bool share = row.limit_text().ends_with('%');
+      row.set_limit_text(quota::Text(resource, *limit) +
+                         (share ? " (" + written->second + ")" : ""));
+    }
+  }
+}
+
+}  // namespace swarm::access
