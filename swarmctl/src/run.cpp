@@ -110,9 +110,11 @@ class Session {
       if (!flags.Parse(alone).ok() && words.end() - word > 2) (void)flags.Parse(with_value);
     }
     const auto check = ApplyContext(environment_, &flags);
+    const SteadyTime deadline = environment_.steady() + std::chrono::seconds(2);
     Environment environment = WithCredentials(
         environment_, flags.String("credentials"),
-        {.deadline = environment_.steady() + std::chrono::seconds(2), .interactive = false},
+        {.timed_out = [this, deadline] { return environment_.steady() >= deadline; },
+         .interactive = false},
         check.ok() ? *check : nullptr);
     environment.default_socket = flags.String("socket");
     if (!check.ok()) {
@@ -162,11 +164,13 @@ class Session {
     if (!check.ok()) return Fail(check.status().message(), false);
     const std::string socket = flags.String("socket");
     const std::string timeout = flags.String("timeout");
-    SshOptions ssh;
-    if (const auto limit = Options(flags).timeout) ssh.deadline = environment_.steady() + *limit;
+    // The client knows the time that is left, since a rollback gets the timeout anew.
+    const Client* timed = nullptr;
+    const SshOptions ssh{.timed_out = [&timed] { return timed->TimeLeft() == Duration(0); }};
     const Environment environment =
         WithCredentials(environment_, flags.String("credentials"), ssh, *check);
     Client client([&] { return environment.connect(socket); }, Options(flags));
+    timed = &client;
     Invocation run(client, environment, std::move(flags), arguments_);
     Status status = path_.back()->run(run);
     for (const Status& complaint : run.complaints) {

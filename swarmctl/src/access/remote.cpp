@@ -49,8 +49,7 @@ class RemoteConnector {
   Result<std::shared_ptr<Channel>> Connect(const std::string& address) {
     const bool with_grant = !folder_.empty() && environment_.connect_remote;
     SWARM_RETURN_IF_ERROR(CheckRemoteAddress(address, with_grant));
-    if (ssh_.deadline && environment_.steady() >= *ssh_.deadline)
-      return Status(Code::kDeadlineExceeded, "no time was left to connect");
+    if (ssh_.timed_out()) return Status(Code::kDeadlineExceeded, "no time was left to connect");
     if (!with_grant) {
       SWARM_ASSIGN_OR_RETURN(const std::string path, TunnelTo(address));
       return environment_.connect(path);

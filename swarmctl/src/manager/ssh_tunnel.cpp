@@ -134,7 +134,7 @@ Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
 Status SshTunnel::AwaitLogin(const SshOptions& options, const Environment& environment) const {
   constexpr int kPollMilliseconds = 100;
   std::string line;
-  while (!options.deadline || environment.steady() < *options.deadline) {
+  while (!options.timed_out()) {
     pollfd readable{output_.get(), POLLIN, 0};
     if (poll(&readable, 1, kPollMilliseconds) <= 0) continue;
     char c = 0;

@@ -3,8 +3,8 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,8 +29,8 @@ struct SshAddress {
 Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant);
 
 struct SshOptions {
-  std::optional<SteadyTime> deadline = {};  // for the login
-  bool interactive = true;                  // ssh may ask questions, and its messages are shown
+  std::function<bool()> timed_out = [] { return false; };  // ends the wait for the login
+  bool interactive = true;  // ssh may ask questions, and its messages are shown
 };
 
 // Threading: [blocking].

@@ -1,7 +1,10 @@
 #include "run/one_off_job.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <array>
+#include <map>
 #include <random>
 #include <string_view>
 #include <tuple>
@@ -10,6 +13,7 @@
 #include "base/encoding.h"
 #include "constraint/one_off.h"
 #include "manager/resolve.h"
+#include "stacks/cluster_state.h"
 #include "template/expand.h"
 #include "volumes/ties.h"
 
@@ -70,28 +74,37 @@ std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Ser
 }
 
 // Bind mounts and network shares have no copies, but may exist only where the service runs.
-std::optional<pb::Node> NodeOfMounts(Client& client, const pb::Service& service) {
+Result<std::optional<pb::Node>> NodeOfMounts(Client& client, const pb::Service& service) {
   const auto& mounts = service.spec().task().container().mounts();
   const auto is_of_node = [](const pb::Mount& mount) {
     return mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::VOLUME;
   };
-  if (std::ranges::none_of(mounts, is_of_node)) return std::nullopt;
+  if (std::ranges::none_of(mounts, is_of_node)) return std::optional<pb::Node>();
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service.id());
-  auto tasks = ListTasks(client, filters);
-  if (!tasks.ok()) return std::nullopt;
-  std::ranges::sort(*tasks, {}, [](const pb::Task& task) {
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  std::ranges::sort(tasks, {}, [](const pb::Task& task) {
     return std::pair(task.status().state() != pb::RUNNING, -task.meta().created_at().seconds());
   });
-  for (const pb::Task& task : *tasks) {
+  std::string unusable;
+  for (const pb::Task& task : tasks) {
     if (task.node_id().empty()) continue;
     auto node = FindNode(client, task.node_id());
-    if (node.ok() && node->status().state() == pb::NodeStatus::READY &&
+    if (IsUnanswered(node.status())) return node.status();
+    if (!node.ok()) continue;
+    if (node->status().state() == pb::NodeStatus::READY &&
         node->spec().availability() == pb::NodeSpec::ACTIVE) {
-      return *std::move(node);
+      return std::optional(*std::move(node));
     }
+    if (unusable.empty()) unusable = node->description().hostname();
   }
-  return std::nullopt;
+  // Another node's folder of the same name has other data.
+  if (unusable.empty() || std::ranges::count(mounts, pb::Mount::BIND, &pb::Mount::type) == 0) {
+    return std::optional<pb::Node>();
+  }
+  return Status(Code::kFailedPrecondition, "service " + service.spec().annotations().name() +
+                                               " mounts folders of node " + unusable +
+                                               ", which takes no tasks\nsee `swarmctl node ls`");
 }
 
 // Placeholders stand for the service and its replica. Those that only the node can fill stay.
@@ -109,7 +122,19 @@ Status ExpandAsReplica(const pb::Service& service, const Replica& replica,
     context.node = {task.node_id(), "{{.Node.Hostname}}", "{{.Node.Platform.Architecture}}",
                     "{{.Node.Platform.OS}}"};
   }
-  return templates::ExpandContainer(context, container);
+  SWARM_RETURN_IF_ERROR(templates::ExpandContainer(context, container));
+  // The node expands the values again, and other braces are text by now.
+  std::map<std::string, std::string> escapes = {{"{", kEscapedBrace}};
+  for (const std::string& kept : {context.task.id, context.node.id, context.node.hostname,
+                                  context.node.architecture, context.node.os}) {
+    if (kept.starts_with("{{")) escapes[kept] = kept;
+  }
+  for (std::string& variable : *container->mutable_env()) {
+    const std::size_t value = variable.find('=');
+    if (variable.find("{{", value) == std::string::npos) continue;
+    variable = variable.substr(0, value) + absl::StrReplaceAll(variable.substr(value), escapes);
+  }
+  return Status::Ok();
 }
 
 Status OutOfReach(const LocalVolume& copy, const std::string& why) {
@@ -144,7 +169,7 @@ Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
     SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, &replica));
   }
   if (replica.copies.empty()) {
-    replica.node = NodeOfMounts(client, service);
+    SWARM_ASSIGN_OR_RETURN(replica.node, NodeOfMounts(client, service));
     return replica;
   }
   const LocalVolume& best = *std::ranges::min_element(replica.copies, {}, [&](const auto& copy) {

@@ -11,6 +11,9 @@
 
 namespace swarm::ctl {
 
+// What a template has in place of a brace that is only text.
+constexpr const char* kEscapedBrace = R"({{"{"}})";
+
 // The replica of the service whose data the job sees.
 struct Replica {
   std::uint64_t slot = 1;

@@ -39,7 +39,7 @@ void ApplyOverrides(const Invocation& run, const StreamRequest::Exec& exec,
     std::string& added = *env.Add() = name;
     for (const char c : variable.substr(name.size())) {
       added +=
-          c == '{' && variable.find("{{") != std::string::npos ? R"({{"{"}})" : std::string(1, c);
+          c == '{' && variable.find("{{") != std::string::npos ? kEscapedBrace : std::string(1, c);
     }
   }
   if (!exec.user().empty()) container->set_user(exec.user());

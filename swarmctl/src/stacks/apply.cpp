@@ -30,8 +30,13 @@ Status Located(const Status& status, const std::string& where) {
 
 class Deployment {
  public:
-  Deployment(Invocation& run, const Plan& plan, bool wait)
-      : run_(run), plan_(plan), wait_(wait), group_(run), nodes_(plan.services.size()) {
+  Deployment(Invocation& run, const Plan& plan, bool wait, bool atomic)
+      : run_(run),
+        plan_(plan),
+        wait_(wait),
+        atomic_(atomic),
+        group_(run),
+        nodes_(plan.services.size()) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       for (const ServiceStep::Need& need : plan.services[i].needs) {
         Node& needed = nodes_[need.step];
@@ -47,8 +52,14 @@ class Deployment {
     PrintVolumeNotices(run_, services_, wait_);
     if (!status.ok()) failures_.push_back(std::move(status));
     if (failures_.empty()) {
-      SWARM_RETURN_IF_ERROR(RemoveObsolete<Secrets>(plan_.secrets));
-      return RemoveObsolete<Configs>(plan_.configs);
+      // The release runs, so what is left over must not make it fail.
+      Status removed = RemoveObsolete<Secrets>(plan_.secrets);
+      if (removed.ok()) removed = RemoveObsolete<Configs>(plan_.configs);
+      if (!removed.ok()) {
+        run_.Warn("unused secrets and configs stay until the next deployment: " +
+                  OneLine(removed.message()));
+      }
+      return Status::Ok();
     }
     WarnOfRest();
     for (std::size_t i = 0; i + 1 < failures_.size(); ++i) run_.Complain(failures_[i]);
@@ -82,11 +93,15 @@ class Deployment {
       SWARM_RETURN_IF_ERROR(ready_.empty() ? AwaitEvents()
                                            : Deploy(ready_.extract(ready_.begin()).value()));
     }
-    if (!failures_.empty()) return Status::Ok();
-    if (plan_.prune) {
-      for (const pb::Service* orphan : plan_.orphans) SWARM_RETURN_IF_ERROR(Prune(orphan));
-    }
+    // Volumes without a name end with their service, so no rollback would bring them back.
+    if (!atomic_) SWARM_RETURN_IF_ERROR(PruneAll());
     while (wait_ && failures_.empty() && !group_.empty()) SWARM_RETURN_IF_ERROR(AwaitEvents());
+    return PruneAll();
+  }
+
+  Status PruneAll() {
+    if (!plan_.prune || !failures_.empty()) return Status::Ok();
+    for (const pb::Service* orphan : plan_.orphans) SWARM_RETURN_IF_ERROR(Prune(orphan));
     return Status::Ok();
   }
 
@@ -285,6 +300,7 @@ class Deployment {
   Invocation& run_;
   const Plan& plan_;
   const bool wait_;
+  const bool atomic_;
   ServiceGroup group_;
   std::vector<Node> nodes_;  // one for each of the plan's services
   std::set<std::size_t> ready_;
@@ -297,8 +313,8 @@ class Deployment {
 
 }  // namespace
 
-Status ApplyPlan(Invocation& run, const Plan& plan, bool wait) {
-  return Deployment(run, plan, wait).Run();
+Status ApplyPlan(Invocation& run, const Plan& plan, bool wait, bool atomic) {
+  return Deployment(run, plan, wait, atomic).Run();
 }
 
 }  // namespace swarm::ctl

@@ -42,7 +42,7 @@ Status ApplyRelease(Invocation& run, const std::string& stack, const Plan& plan,
     return {Code::kFailedPrecondition,
             "stack " + Escaped(stack) + " was not changed, because --atomic needs its releases"};
   }
-  Status status = ApplyPlan(run, plan, wait);
+  Status status = ApplyPlan(run, plan, wait, atomic);
   if (atomic && !status.ok() && status.code() != Code::kCancelled) {
     return UndoDeployment(run, stack, begun, status);
   }

@@ -30,7 +30,7 @@ services:
   %(name)s:
     image: box:1
     command: [sh, -c, 'echo own > /slot/row; echo kept > /data/row; trap exit TERM; sleep 900 & wait']
-    environment: {WHO: '{{.Service.Name}}.{{.Task.Slot}}', A: old}
+    environment: {WHO: '{{.Service.Name}}.{{.Task.Slot}}', A: old, T: '{{"{{"}}.Text}}'}
     secrets: [key]
     volumes: [%(name)s:/data]
     ports: ['808%(node)d:80']
@@ -161,12 +161,12 @@ class OneOffTest(unittest.TestCase):
                 self.ctl("node", "update", f"n{number}", "--label-add", f"{name}=1")
 
     def try_settings(self, service):
-        script = ("cat /run/secrets/key /data/row; ls /slot; echo $WHO $A $PWD; "
+        script = ("cat /run/secrets/key /data/row; ls /slot; echo $WHO $A $T $PWD; "
                   f"nslookup -type=a {service} > /dev/null || echo no name; ")
         done = self.attempt("run", "-e", "A={{{b}}", "-e", "RUN=1", "-w", "/data", service, "--", "sh", "-c",
                             script + "sleep 3; echo err >&2; exit 7")
         self.assertEqual((done.returncode, done.stdout.decode(), done.stderr[-5:]),
-                         (7, f"secret\nkept\n{service}.1 {{{{{{b}}}} /data\n", b"\nerr\n"))
+                         (7, f"secret\nkept\n{service}.1 {{{{{{b}}}} {{{{.Text}}}} /data\n", b"\nerr\n"))
         self.assertIn(b"does not see the service's data in /slot", done.stderr)
         self.assertEqual(self.ctl("run", "-u", "33", service, "id", "-u"), "33\n")
         self.assertEqual(self.ctl("run", "--entrypoint", "", service, "/busybox", "echo", "a"), "a\n")
@@ -235,7 +235,11 @@ class OneOffTest(unittest.TestCase):
     def try_services_that_do_not_run(self):
         self.ctl("service", "scale", "shop_oci=0", "--wait")
         self.assertEqual(self.ctl("run", "shop_oci", "cat", "/data/row"), "kept\n")
+        self.ctl("service", "create", "--name", "bound", "--constraint", "node.hostname==n4", "--wait",
+                 "--mount", f"type=bind,source={self.home},target=/home", "box:1", "sleep", "900")
         self.ctl("node", "drain", "n4")
+        self.assertIn("mounts folders of node n4", self.ctl("run", "bound", "true", code=255))
+        self.ctl("service", "rm", "bound")
         self.assertIn("is on node n4, which takes no tasks", self.ctl("run", "shop_oci", "true", code=255))
         self.ctl("node", "activate", "n4")
         self.ctl("service", "create", "--name", "crash", "box:1", "false")

@@ -192,6 +192,22 @@ TEST_F(StackCommandTest, ALeaderWithoutReleasesRefusesOnlyWhatNeedsThem) {
   EXPECT_THAT(written_, ElementsAre("s_a"));
 }
 
+TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
+  Deploy("services: {old: {image: i}}");
+  Answer("BeginRelease", Make<swarmd::v1::BeginReleaseResponse>("number: 2 created: true"));
+  Answer("ListReleases", swarmd::v1::ListReleasesResponse());
+  Answer("EndRelease", swarmd::v1::EndReleaseResponse());
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  const std::string file = "services: {job: {image: i, deploy: {mode: replicated-job}}}";
+  states_["s_job"] = pb::FAILED;
+  EXPECT_EQ(Deploy(file, {"--atomic", "--prune", "--timeout=1m"}).exit_code, kFailure);
+  EXPECT_THAT(written_, ElementsAre("s_job"));
+  EXPECT_EQ(manager_->calls["RemoveService"], 0);
+  states_["s_job"] = pb::COMPLETE;
+  EXPECT_EQ(Deploy(file, {"--atomic", "--prune", "--timeout=1m"}).exit_code, 0);
+  EXPECT_EQ(manager_->calls["RemoveService"], 1);
+}
+
 TEST_F(StackCommandTest, ARollbackOutlastsTheLeaderAndSparesDataAndMigrations) {
   Deploy("services: {a: {image: i}, b: {image: i}, seed: {image: i}}");
   auto kept = Make<swarmd::v1::ListReleasesResponse>(
