@@ -9,6 +9,7 @@ namespace {
 constexpr swarm::UnitDescriptor kUnits[] = {
     {swarm::access::Authenticator::kRole, swarm::Scope::kNode, "", "",
      &swarm::access::CreateForNode},
+    {"admission/1", swarm::Scope::kNode, "", "", &swarm::access::CreateAdmission},
     // After audit, so that no grant is served without a record.
     {"component/1", swarm::Scope::kManager, "store/1,access/1", "audit,controlapi",
      &swarm::access::CreateForManager},

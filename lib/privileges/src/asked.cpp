@@ -180,8 +180,8 @@ Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* ob
   return ListOf(spec, labelled, objects);
 }
 
-Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
-                                        const Reader* objects) {
+Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
+                                   const Reader* objects) {
   if (!stored) return AskedBy(spec, objects);
   const auto labelled = ReadLabels(spec);
   const auto had = ReadLabels(*stored);

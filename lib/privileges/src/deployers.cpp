@@ -47,16 +47,14 @@ std::string_view DangerOf(const Asked& asked) {
 
 Status CheckDeployer(const Policy* policy, const std::string& grant, const pb::ServiceSpec& spec,
                      const pb::ServiceSpec* stored, const Reader& objects) {
-  SWARM_ASSIGN_OR_RETURN(std::vector<Asked> asked, NewlyAskedBy(spec, stored, &objects));
+  SWARM_ASSIGN_OR_RETURN(std::vector<Asked> asked, AddedBy(spec, stored, &objects));
   std::erase_if(asked, [&](const Asked& one) {
     return IsDefaultCapability(one) ||
            (policy != nullptr && policy->PermitsGrant(grant, &spec.annotations(), one));
   });
   if (asked.empty()) return {};
   return Refusal(spec.annotations().name(), asked,
-                 grant + " is a deployer, and " + std::string(DangerOf(asked.front())) +
-                     ". An admin can permit it with the plugin admission-policy",
-                 grant);
+                 grant + " is a deployer, and " + std::string(DangerOf(asked.front())), grant);
 }
 
 }  // namespace swarm::privileges

@@ -2,42 +2,75 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 
 namespace swarm::privileges {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, Kind>, 14> kKinds = {{
-    {"privileged", Kind::kPrivileged},
-    {"device", Kind::kDevice},
-    {"gpus", Kind::kGpus},
-    {"capability", Kind::kCapability},
-    {"mount", Kind::kMount},
-    {"host-network", Kind::kHostNetwork},
-    {"security-profile", Kind::kSecurityProfile},
-    {"executor", Kind::kExecutor},
-    {"driver", Kind::kDriver},
-    {"viewer-socket", Kind::kViewerSocket},
-    {"network", Kind::kNetwork},
-    {"secret", Kind::kSecret},
-    {"config", Kind::kConfig},
-    {"volume", Kind::kVolume},
-}};
+struct KindRow {
+  std::string_view name;
+  std::string_view example = {};  // of what follows the colon; empty: the kind takes no pattern
+};
 
-// Those that say what exactly.
-constexpr bool HasDetail(Kind kind) {
-  return kind == Kind::kDevice || kind == Kind::kCapability || kind == Kind::kMount ||
-         kind == Kind::kExecutor || kind == Kind::kDriver || IsObject(kind);
+// In the order of Kind.
+constexpr auto kKinds = std::to_array<KindRow>({
+    {"privileged"},
+    {"device", "/dev/ttyUSB*"},
+    {"gpus"},
+    {"capability", "NET_ADMIN"},
+    {"mount", "/srv/*"},
+    {"host-network"},
+    {"security-profile"},
+    {"executor", "process"},
+    {"driver", "syslog"},
+    {"viewer-socket"},
+    {"network", "NAME"},
+    {"secret", "NAME"},
+    {"config", "NAME"},
+    {"volume", "NAME"},
+    {"port", "8000-8099"},
+    {"exec"},
+    {"label", "swarm.NAME"},
+});
+
+bool HasDetail(Kind kind) { return !kKinds.at(static_cast<std::size_t>(kind)).example.empty(); }
+
+// Reads "80" or "8000-8099".
+std::optional<std::pair<unsigned, unsigned>> PortRange(std::string_view text) {
+  const char* const end = std::to_address(text.end());
+  unsigned first = 0;
+  auto read = std::from_chars(std::to_address(text.begin()), end, first);
+  unsigned last = first;
+  if (read.ec == std::errc() && read.ptr != end && *read.ptr == '-') {
+    read = std::from_chars(read.ptr + 1, end, last);
+  }
+  if (read.ec != std::errc() || read.ptr != end || first > last || last > 65535) return {};
+  return std::pair(first, last);
+}
+
+std::string ListOf(const std::vector<Asked>& missing) {
+  std::string list;
+  for (const Asked& one : missing) list += (list.empty() ? "" : ",") + one.ToString();
+  return list;
+}
+
+std::string MayNotHave(std::string_view noun, std::string_view name,
+                       const std::vector<Asked>& missing, std::string_view why) {
+  // A container need not have a name.
+  const std::string subject =
+      name.empty() ? "this " + std::string(noun) : std::string(noun) + " " + std::string(name);
+  return subject + " may not have " + ListOf(missing) + ": " + std::string(why);
 }
 
 }  // namespace
 
-std::string_view KindName(Kind kind) { return kKinds[static_cast<std::size_t>(kind)].first; }
+std::string_view KindName(Kind kind) { return kKinds.at(static_cast<std::size_t>(kind)).name; }
 
 std::optional<Kind> KindOf(std::string_view name) {
-  const auto* found = std::find_if(kKinds.begin(), kKinds.end(),
-                                   [name](const auto& known) { return known.first == name; });
-  return found == kKinds.end() ? std::nullopt : std::optional(found->second);
+  const auto* found = std::ranges::find(kKinds, name, &KindRow::name);
+  if (found == kKinds.end()) return std::nullopt;
+  return static_cast<Kind>(found - kKinds.begin());
 }
 
 std::string Asked::ToString() const {
@@ -46,10 +79,14 @@ std::string Asked::ToString() const {
 }
 
 bool Grant::Permits(const Asked& asked) const {
-  if (!kind) return !IsObject(asked.kind);
+  if (!kind) return !IsForDeployers(asked.kind);
   // Who may have the socket with all rights may have it with fewer.
   if (*kind == Kind::kMount && asked.kind == Kind::kViewerSocket) return Fits(pattern, asked.what);
   if (*kind != asked.kind) return false;
+  if (const auto range = *kind == Kind::kPort ? PortRange(pattern) : std::nullopt) {
+    const auto port = PortRange(asked.what);
+    return port && port->first >= range->first && port->first <= range->second;
+  }
   return pattern == "*" || (!asked.open && Fits(pattern, asked.what));
 }
 
@@ -60,30 +97,47 @@ Result<Grant> ParseGrant(std::string_view text) {
   Grant grant{KindOf(name)};
   const bool has_pattern = colon != std::string_view::npos;
   if (has_pattern) grant.pattern = text.substr(colon + 1);
-  if (!grant.kind || (has_pattern && (!HasDetail(*grant.kind) || grant.pattern.empty()))) {
-    return Status(Code::kInvalidArgument,
-                  "\"" + std::string(text) +
-                      "\" is no permission; there are privileged, device, device:/dev/ttyUSB*, "
-                      "gpus, capability, capability:NET_ADMIN, mount, mount:/srv/*, host-network, "
-                      "security-profile, executor, executor:process, driver, driver:syslog, "
-                      "viewer-socket, network:NAME, secret:NAME, config:NAME, volume:NAME and all");
+  const bool fits = grant.kind == Kind::kPort ? PortRange(grant.pattern).has_value()
+                                              : grant.kind && HasDetail(*grant.kind);
+  if (grant.kind && (!has_pattern || (fits && !grant.pattern.empty()))) return grant;
+  std::string known;
+  for (const KindRow& row : kKinds) {
+    known.append(known.empty() ? "" : ", ").append(row.name);
+    if (!row.example.empty()) known.append(", ").append(row.name).append(":").append(row.example);
   }
-  return grant;
+  return Status(Code::kInvalidArgument,
+                "\"" + std::string(text) + "\" is no permission; there are " + known + " and all");
+}
+
+Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missing,
+                       std::string_view why, std::string_view grant, std::string_view noun) {
+  std::string rule = service.empty() ? "" : "service=" + std::string(service) + " ";
+  if (!grant.empty()) rule += "from=grant:" + std::string(grant) + " ";
+  return {Code::kPermissionDenied, MayNotHave(noun, service, missing, why) +
+                                       "; a rule that permits it: \"" + rule +
+                                       "allow=" + ListOf(missing) + "\""};
 }
 
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant, std::string_view noun) {
-  std::string list;
-  for (const Asked& one : missing) list += (list.empty() ? "" : ",") + one.ToString();
-  // A container need not have a name.
-  const std::string name(service);
-  const std::string subject =
-      name.empty() ? "this " + std::string(noun) : std::string(noun) + " " + name;
-  std::string rule = name.empty() ? "" : "service=" + name + " ";
-  if (!grant.empty()) rule += "from=grant:" + std::string(grant) + " ";
-  return {Code::kPermissionDenied, subject + " may not have " + list + ": " + std::string(why) +
-                                       "; a rule that permits it: \"" + rule + "allow=" + list +
-                                       "\""};
+  if (grant.empty()) return RefusalWithRule(service, missing, why, grant, noun);
+  return {Code::kPermissionDenied,
+          MayNotHave(noun, service, missing, why) + "\nhint: " + HowToPermit(grant, missing)};
+}
+
+std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing) {
+  constexpr std::string_view kPlain =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=@%+";
+  // An administrator pastes this into a shell, and the deployer has chosen the text.
+  std::vector<Asked> harmless = missing;
+  for (Asked& one : harmless) {
+    std::ranges::replace_if(
+        one.what, [kPlain](char c) { return kPlain.find(c) == std::string_view::npos; }, '?');
+  }
+  std::string list = ListOf(harmless);
+  if (list.find('?') != std::string::npos) list = "'" + list + "'";
+  return "ask an administrator to run `swarmctl access update " + std::string(grant) +
+         " --allow=" + list + "`";
 }
 
 }  // namespace swarm::privileges

@@ -78,6 +78,9 @@ void AdmittedStream::Read(Function<void(std::optional<Payload>)> done) noexcept 
         if (self && message && self->check_later != nullptr) {
           if (Status bad = self->check_later(&*message); !bad.ok()) self->Abort(std::move(bad));
         }
+        if (self && message && self->count) {
+          if (Status over = self->count(*message); !over.ok()) self->Abort(std::move(over));
+        }
         if (!self || self->admitted_->aborted()) message.reset();
         done(std::move(message));
       });

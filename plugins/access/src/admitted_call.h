@@ -58,6 +58,7 @@ class AdmittedStream final : public ServerStream,
 
   std::optional<Payload> first;  // was read for the check, and is read again
   Status (*check_later)(Payload* message) = nullptr;
+  std::function<Status(const Payload&)> count;  // gets the further messages too
   std::function<Result<std::optional<Payload>>(const Payload&)> filter;
   std::unique_ptr<Registration> until_revoked;
 

@@ -10,8 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "grant_table.h"
 #include "mount_options/tmpfs.h"
 #include "service/labels.h"
 
@@ -59,21 +61,32 @@ struct Survey {
   void Refuse(const std::string& key, std::string value, const std::string& cure) {
     refused.try_emplace({key.empty() ? path : path + "[" + key + "]", std::move(value)}, cure);
   }
-  void Need(const privileges::Asked& asked, std::string value) {
+  void Need(const privileges::Asked& asked, std::string value, const std::string& key = "",
+            const std::string& first = "") {
     const auto* service = dynamic_cast<const pb::ServiceSpec*>(&root);
     if (from.Permits(asked, service != nullptr ? &service->annotations() : nullptr)) return;
-    Refuse("", std::move(value),
-           "a rule of the plugin admission-policy that permits it: \"from=grant:" +
-               from.caller.name + " allow=" + asked.ToString() + "\"");
+    Refuse(key, std::move(value), first + privileges::HowToPermit(from.caller.name, {asked}));
   }
 };
 
 constexpr const char* kLeaveOut = "leave it out, or ask an administrator to set it";
 
+// No permission gives the labels that swarmd writes and trusts.
+bool CanBePermitted(const std::string& label) {
+  const bool is_ours = std::ranges::any_of(services::OwnLabels(), [&label](const auto& own) {
+    return services::CoversLabel(own.key, label);
+  });
+  return label.starts_with("swarm.") && (Among(kAdminLabels, label) || !is_ours);
+}
+
 void Labels(const google::protobuf::Map<std::string, std::string>& labels, std::string_view allowed,
             Survey& out) {
   for (const auto& [key, value] : labels) {
-    if (Among("swarm. com.docker.swarm.", key) && !Among(allowed, key)) {
+    if (!Among("swarm. com.docker.swarm.", key) || Among(allowed, key)) continue;
+    if (allowed == kServiceLabels && CanBePermitted(key)) {
+      out.Need({privileges::Kind::kLabel, key}, value, key,
+               "check its spelling, leave it out, or ");
+    } else {
       out.Refuse(key, value, std::string("check its spelling, ") + kLeaveOut);
     }
   }
@@ -214,19 +227,35 @@ void Subnet(const pb::IPAMConfig& config, Survey& out) {
 }
 
 // A task would answer in place of the node. docs/ports.md lists these ports.
-void PublishedPort(const pb::PortConfig& port, Survey& out) {
-  const std::string number = std::to_string(port.published_port() & 0xffffU);
+std::string PortsOfCluster(pb::PortConfig::Protocol protocol, const Reader& objects) {
+  if (protocol == pb::PortConfig::SCTP) return "";
+  if (protocol == pb::PortConfig::UDP) {
+    const auto cluster = ClusterOf(objects);
+    return "7946 4789 " + std::to_string(cluster ? cluster->vxlanudpport() : 0);
+  }
   std::string own = "4242 2377 7946 2376 4246 9323";
-  if (port.protocol() == pb::PortConfig::SCTP) return;
-  if (port.protocol() == pb::PortConfig::UDP) {
-    own = "7946 4789";
-    if (const auto clusters = out.from.view->Find<pb::Cluster>(By::All()); clusters.ok()) {
-      for (const auto& cluster : *clusters) own += " " + std::to_string(cluster->vxlanudpport());
+  if (const auto nodes = objects.Find<pb::Node>(By::All()); nodes.ok()) {
+    for (const auto& node : *nodes) {
+      if (!node->has_manager_status()) continue;
+      own += " " + base::HostPort::Split(node->manager_status().addr()).port;
     }
   }
-  if (!Among(own, number)) return;
-  out.Refuse(number, std::to_string(port.protocol()),
-             "the cluster itself uses this port; publish another one");
+  return own;
+}
+
+void PublishedPort(const pb::PortConfig& port, Survey& out) {
+  const std::string number = std::to_string(port.published_port() & 0xffffU);
+  const std::string protocol = std::to_string(port.protocol());
+  if (number != "0" && Among(PortsOfCluster(port.protocol(), *out.from.view), number)) {
+    out.Refuse(number, protocol, "the cluster itself uses this port; publish another one");
+  }
+  out.Need({privileges::Kind::kPort, number}, protocol, number);
+}
+
+// A port without a number is published too, and has no such field for Walk to find.
+void PublishedPorts(const pb::EndpointSpec& endpoint, Survey& out) {
+  out.path += ".published_port";
+  for (const pb::PortConfig& port : endpoint.ports()) PublishedPort(port, out);
 }
 
 using Bound = void (*)(const Message& owner, Survey& out);
@@ -267,9 +296,9 @@ constexpr Row kRows[] = {
     {"ReplicatedService", "replicas", kChangeable},
     {"ReplicatedJob", "max_concurrent total_completions", kChangeable},
     {"UpdateConfig", "parallelism delay failure_action monitor max_failure_ratio order"},
-    {"EndpointSpec", "mode ports"},
-    {"PortConfig", "name protocol target_port publish_mode"},
-    {"PortConfig", "published_port", kFree, On<pb::PortConfig, PublishedPort>},
+    {"EndpointSpec", "mode"},
+    {"EndpointSpec", "ports", kPermission, On<pb::EndpointSpec, PublishedPorts>},
+    {"PortConfig", "name protocol target_port published_port publish_mode"},
     {"NetworkAttachmentConfig", "target aliases", kPermission},
     {"NetworkAttachmentConfig", "addresses", kAdmin},
     {"NetworkAttachmentConfig", "driver_attachment_opts", kFree,

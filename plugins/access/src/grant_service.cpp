@@ -6,10 +6,14 @@
 #include <utility>
 
 #include "base/encoding.h"
+#include "permissions.h"
 #include "pki/text_keys.h"
+#include "privileges/stored_permissions.h"
+#include "quota.h"
 #include "swarm/bind.h"
 #include "swarm/call_filter.h"
 #include "swarm/rpc_typed.h"
+#include "swarm/store_errors.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -31,6 +35,7 @@ constexpr Duration kCertificateMargin = std::chrono::days(365);
 constexpr Duration kWriteTimeout = std::chrono::seconds(30);
 constexpr Duration kStorePoll = std::chrono::milliseconds(10);
 constexpr int kMaxStorePolls = 500;
+constexpr int kMaxConflicts = 20;
 
 Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
@@ -107,12 +112,14 @@ api::Grant WithoutDigests(api::Grant grant) {
 }  // namespace
 
 GrantService::GrantService(Runtime& runtime, std::shared_ptr<Loop> loop,
-                           std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
+                           std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own,
+                           std::shared_ptr<StreamQuota> streams)
     : clock_(runtime.clock()),
       random_(runtime.NewRandom()),
       loop_(std::move(loop)),
       table_(std::move(table)),
-      own_(std::move(own)) {}
+      own_(std::move(own)),
+      streams_(std::move(streams)) {}
 
 template <class Request>
 Status GrantService::Serve(Router& router, const std::string& method,
@@ -134,6 +141,8 @@ Status GrantService::Serve(Router& router, const std::string& method,
 Status GrantService::Register(Router& router) {
   SWARM_RETURN_IF_ERROR(Serve(router, "CreateGrant", &GrantService::Create));
   SWARM_RETURN_IF_ERROR(Serve(router, "ListGrants", &GrantService::List));
+  SWARM_RETURN_IF_ERROR(Serve(router, "GetGrant", &GrantService::Get));
+  SWARM_RETURN_IF_ERROR(Serve(router, "UpdateGrant", &GrantService::Update));
   return Serve(router, "RevokeGrant", &GrantService::Revoke);
 }
 
@@ -169,6 +178,12 @@ Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& 
   grant.set_name(request.name());
   grant.set_role(request.role());
   *grant.mutable_stacks() = request.stacks();
+  if (grant.role() == api::Grant::DEPLOYER) *grant.mutable_limits() = DefaultLimits(*view);
+  api::UpdateGrantRequest rights;
+  *rights.mutable_allow() = request.allow();
+  *rights.mutable_disallow() = request.disallow();
+  *rights.mutable_limits() = request.limits();
+  SWARM_RETURN_IF_ERROR(ChangeRights(rights, &grant));
   SetTimestamp(now, grant.mutable_created_at());
   SetTimestamp(std::chrono::ceil<std::chrono::seconds>(clock_.Now() + lifetime),
                grant.mutable_expires_at());
@@ -210,7 +225,9 @@ void GrantService::Save(const CallPtr& call, const api::Grant& grant, const Payl
       [this, call, name = grant.name(), answer](const Result<Payload>& made) {
         if (made.status().code() == Code::kAlreadyExists) return call->reply(Exists(name));
         if (!made.ok()) return call->reply(made);
-        AnswerWhenStored(call, name, true, answer);
+        AnswerWhenStored(
+            call, [name](const Reader& objects) { return FindGrant(objects, name).has_value(); },
+            answer);
       });
 }
 
@@ -236,22 +253,105 @@ Status GrantService::List(const CallPtr& call, const api::ListGrantsRequest& /*r
   return Status::Ok();
 }
 
-// The leader is asked for the resource, because this manager may not have heard of it yet.
+Status GrantService::Get(const CallPtr& call, const api::GetGrantRequest& request) {
+  const Caller& caller = call->caller;
+  const std::string own = caller.kind == Caller::Kind::kGrant ? caller.name : "";
+  const std::string& name = request.name().empty() ? own : request.name();
+  if (caller.role != Role::kAdmin && (own.empty() || name != own)) {
+    return {Code::kPermissionDenied, "only an admin may inspect the grants of others"};
+  }
+  if (name.empty())
+    return Invalid("this caller has no grant\nhint: name one of `swarmctl access ls`");
+  SWARM_RETURN_IF_ERROR(CheckGrantName(name));
+  SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
+  const auto grant = FindGrant(*view, name);
+  if (!grant) return Missing(name);
+  api::GetGrantResponse response;
+  api::Grant& shown = *response.mutable_grant() = WithoutDigests(*grant);
+  if (const auto cluster = ClusterOf(*view))
+    shown.set_state(StateOf(*grant, *cluster, clock_.Now()));
+  if (grant->role() != api::Grant::DEPLOYER) {
+    call->reply(Payload::Of(std::move(response)));
+    return Status::Ok();
+  }
+  const std::vector<std::string> permissions = privileges::PermissionsOf(*grant);
+  shown.mutable_permissions()->mutable_allow()->Assign(permissions.begin(), permissions.end());
+  Caller holder{Caller::Kind::kGrant, name, "", grant->serial(), Role::kDeployer};
+  holder.stacks.assign(grant->stacks().begin(), grant->stacks().end());
+  const auto answer = [this, call, view, response](const Result<double>& images) {
+    api::GetGrantResponse whole = response;
+    if (!images.ok()) whole.add_warnings("images are not counted: " + images.status().message());
+    DescribeQuotas(response.grant(), *view,
+                   {{kImages, images.ok() ? *images : 0},
+                    {kStreams, streams_->OpenStreams(response.grant().name())}},
+                   &whole);
+    call->reply(Payload::Of(std::move(whole)));
+  };
+  MeasureImages(*own_, {holder, nullptr, view}, "", Bind(loop_, weak_from_this(), answer));
+  return Status::Ok();
+}
+
+Status GrantService::Update(const CallPtr& call, const api::UpdateGrantRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
+  AskForGrant(call, request.name(), [this, call, request](const pb::Resource& resource) {
+    if (const Status bad = Change(call, request, resource); !bad.ok()) call->reply(bad);
+  });
+  return Status::Ok();
+}
+
+Status GrantService::Change(const CallPtr& call, const api::UpdateGrantRequest& request,
+                            const pb::Resource& resource) {
+  auto grant = GrantIn(resource);
+  if (!grant) return Missing(request.name());
+  SWARM_RETURN_IF_ERROR(ChangeRights(request, &*grant));
+  pb::UpdateResourceRequest update;
+  update.set_resource_id(resource.id());
+  *update.mutable_resource_version() = resource.meta().version();
+  *update.mutable_annotations() = resource.annotations();
+  update.mutable_payload()->PackFrom(*grant);
+  api::UpdateGrantResponse response;
+  *response.mutable_grant() = WithoutDigests(*std::move(grant));
+  const auto stored = [id = resource.id(),
+                       old = resource.meta().version().index()](const Reader& objects) {
+    const auto now = objects.Get<pb::Resource>(id);
+    return now && now->meta().version().index() > old;
+  };
+  Ask(call, "UpdateResource", Payload::Of(std::move(update)),
+      [this, call, request, stored,
+       answer = Payload::Of(std::move(response))](const Result<Payload>& written) {
+        if (written.ok()) return AnswerWhenStored(call, stored, answer);
+        // Another administrator was faster, whose change must stay.
+        const bool again = store_errors::Is(written.status(), store_errors::kSequenceConflict) &&
+                           ++call->conflicts < kMaxConflicts;
+        if (!again || !Update(call, request).ok()) call->reply(written);
+      });
+  return Status::Ok();
+}
+
 Status GrantService::Revoke(const CallPtr& call, const api::RevokeGrantRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
+  AskForGrant(call, request.name(),
+              [this, call, name = request.name()](const pb::Resource& resource) {
+                Remove(call, resource, name);
+              });
+  return Status::Ok();
+}
+
+// The leader is asked, because this manager may not have heard of the grant yet.
+void GrantService::AskForGrant(const CallPtr& call, const std::string& name,
+                               Function<void(const pb::Resource&)> found) {
   pb::ListResourcesRequest list;
-  list.mutable_filters()->add_names(ResourceName(request.name()));
+  list.mutable_filters()->add_names(ResourceName(name));
   Ask(call, "ListResources", Payload::Of(std::move(list)),
-      [this, call, name = request.name()](const Result<Payload>& listed) {
+      [call, name, found = std::move(found)](const Result<Payload>& listed) mutable {
         if (!listed.ok()) return call->reply(listed);
-        const auto found = listed->As<pb::ListResourcesResponse>();
-        if (!found.ok()) return call->reply(found.status());
-        for (const pb::Resource& resource : (*found)->resources()) {
-          if (resource.kind() == kGrantKind) return Remove(call, resource, name);
+        const auto answer = listed->As<pb::ListResourcesResponse>();
+        if (!answer.ok()) return call->reply(answer.status());
+        for (const pb::Resource& resource : (*answer)->resources()) {
+          if (resource.kind() == kGrantKind) return found(resource);
         }
         call->reply(Missing(name));
       });
-  return Status::Ok();
 }
 
 void GrantService::Remove(const CallPtr& call, const pb::Resource& resource,
@@ -262,7 +362,9 @@ void GrantService::Remove(const CallPtr& call, const pb::Resource& resource,
       [this, call, name](const Result<Payload>& removed) {
         if (removed.status().code() == Code::kNotFound) return call->reply(Missing(name));
         if (!removed.ok()) return call->reply(removed);
-        AnswerWhenStored(call, name, false, Payload::Of(api::RevokeGrantResponse()));
+        AnswerWhenStored(
+            call, [name](const Reader& objects) { return !FindGrant(objects, name); },
+            Payload::Of(api::RevokeGrantResponse()));
       });
 }
 
@@ -277,12 +379,13 @@ void GrantService::Ask(const CallPtr& call, const std::string& method, Payload r
 
 // A follower's store has the change a moment after the leader's. The client's next call must not
 // overtake it.
-void GrantService::AnswerWhenStored(const CallPtr& call, const std::string& name, bool present,
+void GrantService::AnswerWhenStored(const CallPtr& call,
+                                    const std::function<bool(const Reader&)>& stored,
                                     const Payload& answer, int attempt) {
   const auto view = table_->Read();
-  if (view.ok() && FindGrant(**view, name).has_value() != present && attempt < kMaxStorePolls) {
-    timers_[call.get()] = loop_->After(kStorePoll, [this, call, name, present, answer, attempt] {
-      AnswerWhenStored(call, name, present, answer, attempt + 1);
+  if (view.ok() && !stored(**view) && attempt < kMaxStorePolls) {
+    timers_[call.get()] = loop_->After(kStorePoll, [this, call, stored, answer, attempt] {
+      AnswerWhenStored(call, stored, answer, attempt + 1);
     });
     return;
   }

@@ -2,11 +2,13 @@
 // a Docker Engine leads.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "grant_table.h"
+#include "stream_quota.h"
 #include "swarm/rpc.h"
 
 namespace swarm::access {
@@ -16,7 +18,7 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
  public:
   // `own` calls this node.
   GrantService(Runtime& runtime, std::shared_ptr<Loop> loop, std::shared_ptr<GrantTable> table,
-               std::shared_ptr<Channel> own);
+               std::shared_ptr<Channel> own, std::shared_ptr<StreamQuota> streams);
 
   Status Register(Router& router);
   // Call it after the loop has stopped.
@@ -26,6 +28,7 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   struct Call {
     Caller caller;
     UnaryReply reply;
+    int conflicts = 0;
   };
   using CallPtr = std::shared_ptr<Call>;
 
@@ -35,14 +38,21 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   // These answer the call, unless they return an error.
   Status Create(const CallPtr& call, const api::CreateGrantRequest& request);
   Status List(const CallPtr& call, const api::ListGrantsRequest& request);
+  Status Get(const CallPtr& call, const api::GetGrantRequest& request);
+  Status Update(const CallPtr& call, const api::UpdateGrantRequest& request);
   Status Revoke(const CallPtr& call, const api::RevokeGrantRequest& request);
 
+  // `found` gets the leader's copy of a grant. If there is none, the call is answered.
+  void AskForGrant(const CallPtr& call, const std::string& name,
+                   Function<void(const pb::Resource&)> found);
+  Status Change(const CallPtr& call, const api::UpdateGrantRequest& request,
+                const pb::Resource& resource);
   void Save(const CallPtr& call, const api::Grant& grant, const Payload& answer);
   void Remove(const CallPtr& call, const pb::Resource& resource, const std::string& name);
   // Calls a method of the control API in the name of the caller. `done` runs on the loop.
   void Ask(const CallPtr& call, const std::string& method, Payload request,
            Function<void(Result<Payload>)> done);
-  void AnswerWhenStored(const CallPtr& call, const std::string& name, bool present,
+  void AnswerWhenStored(const CallPtr& call, const std::function<bool(const Reader&)>& stored,
                         const Payload& answer, int attempt = 0);
   std::string RandomHex(std::size_t bytes);
 
@@ -51,6 +61,7 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
   std::shared_ptr<Channel> own_;
+  const std::shared_ptr<StreamQuota> streams_;
   std::map<const Call*, std::unique_ptr<Timer>> timers_;
   std::vector<std::unique_ptr<Registration>> registrations_;
 };

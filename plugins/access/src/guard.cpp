@@ -4,12 +4,33 @@
 #include <utility>
 
 #include "admitted_call.h"
+#include "quota.h"
 #include "swarm/bind.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmkit/v1/control.pb.h"
 
 namespace swarm::access {
 namespace {
 
 constexpr std::size_t kMaxFetches = 200;
+constexpr std::string_view kCreateService = "/docker.swarmkit.v1.Control/CreateService";
+constexpr std::string_view kUpdateService = "/docker.swarmkit.v1.Control/UpdateService";
+
+bool EntersTask(std::string_view method) { return method.starts_with("/swarmd.v1.TaskStreams/"); }
+
+// The leader does the same with newer objects, unless it is a Docker Engine.
+Status CheckQuotaOf(std::string_view method, Lookups& lookups, const Payload& request) {
+  const Viewpoint& from = lookups.from;
+  if (method == kCreateService) {
+    SWARM_ASSIGN_OR_RETURN(const auto create, request.As<pb::CreateServiceRequest>());
+    return CheckQuota(from.caller, *from.view, {&create->spec()});
+  }
+  if (method != kUpdateService) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto update, request.As<pb::UpdateServiceRequest>());
+  const auto service = lookups.Current<pb::Service>(update->service_id());
+  const bool back = service && update->rollback() == pb::UpdateServiceRequest::PREVIOUS;
+  return CheckQuota(from.caller, *from.view, {back ? &service->previous_spec() : &update->spec()});
+}
 
 Status NotAllowed(const Caller& caller, const std::string& method, const Rule* rule) {
   const std::string who =
@@ -30,13 +51,23 @@ Status NotAllowed(const Caller& caller, const std::string& method, const Rule* r
 struct Guard::Inspection {
   Lookups lookups;
   RequestCheck check;
+  std::string method;
   Payload request;
   Function<void(Result<Payload>)> done;
 };
 
 Guard::Guard(std::shared_ptr<Loop> loop, std::shared_ptr<GrantTable> table,
              std::shared_ptr<Channel> own, const privileges::Policy* policy)
-    : loop_(std::move(loop)), table_(std::move(table)), own_(std::move(own)), policy_(policy) {}
+    : loop_(std::move(loop)),
+      table_(std::move(table)),
+      own_(std::move(own)),
+      policy_(table_, policy, GrantPolicy::Purpose::kDeploying),
+      entry_policy_(table_, policy, GrantPolicy::Purpose::kEntering) {}
+
+void Guard::Stop() {
+  own_.reset();
+  waiting_.clear();
+}
 
 Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
@@ -50,7 +81,7 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
   if (rule == nullptr || !rule->least || caller.role < *rule->least) {
     return NotAllowed(caller, context.method(), rule);
   }
-  Permit permit{std::move(caller), *rule};
+  Permit permit{std::move(caller), *rule, context.method()};
   if (permit.caller.role == Role::kAdmin) permit.rule.filter = nullptr;
   if (permit.caller.stacks.empty()) {
     permit.rule.check = nullptr;
@@ -61,22 +92,76 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
 
 Result<std::optional<Payload>> Guard::Filter(const Permit& permit, const Payload& answer) const {
   SWARM_ASSIGN_OR_RETURN(ViewPtr view, table_->Read());
-  return permit.rule.filter({permit.caller, policy_, std::move(view)}, answer);
+  return permit.rule.filter({permit.caller, &policy_, std::move(view)}, answer);
 }
 
 void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done) {
   const auto view = table_->Read();
   if (!view.ok()) return done(view.status());
-  Continue(std::make_shared<Inspection>(Inspection{Lookups({permit.caller, policy_, *view}),
-                                                   permit.rule.check, std::move(request),
-                                                   std::move(done)}));
+  const bool enters = EntersTask(permit.method);
+  Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view};
+  if (const privileges::Asked exec{privileges::Kind::kExec, ""};
+      enters && !from.Permits(exec, nullptr)) {
+    return done(privileges::Refusal(permit.caller.name, {exec},
+                                    "it cannot use exec, run, cp and port-forward",
+                                    permit.caller.name, "the grant"));
+  }
+  Continue(
+      std::make_shared<Inspection>(Inspection{Lookups(std::move(from)), permit.rule.check,
+                                              permit.method, std::move(request), std::move(done)}));
+}
+
+void Guard::InTurn(const std::string& grant, Function<void(std::shared_ptr<void>)> write) {
+  const bool idle = !waiting_.contains(grant);
+  waiting_[grant].push_back(std::move(write));
+  if (idle) NextTurn(grant);
+}
+
+void Guard::NextTurn(const std::string& grant) {
+  auto& queue = waiting_[grant];
+  if (queue.empty()) {
+    waiting_.erase(grant);
+    return;
+  }
+  auto write = std::move(queue.front());
+  queue.pop_front();
+  auto next = Bind(loop_, weak_from_this(), [this, grant] { NextTurn(grant); });
+  write(std::shared_ptr<void>(nullptr, [next](void* /*nothing*/) mutable { next(); }));
+}
+
+void Guard::Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
+                  const Payload& first, Function<void(Status)> done) {
+  const auto view = table_->Read();
+  if (!view.ok()) return done(view.status());
+  const auto grant = FindGrant(**view, permit.caller.name);
+  if (!grant) return done(Status::Ok());  // the stream is being ended
+  if (EntersTask(permit.method) || permit.method.starts_with("/swarmd.v1.LocalVolumes/")) {
+    auto counter = streams_->Open(*grant);
+    if (counter.ok()) stream->count = *counter;
+    return done(counter.status());
+  }
+  const auto limit = LimitOf(*grant, kImages);
+  if (!limit || permit.method != "/swarmd.v1.Images/LoadImages") return done(Status::Ok());
+  const auto piece = first.As<api::LoadImagesRequest>();
+  if (!piece.ok()) return done(piece.status());
+  MeasureImages(*own_, {permit.caller, &policy_, *view}, (*piece)->name(),
+                Bind(loop_, weak_from_this(),
+                     [stream, first, counter = streams_->Load(grant->name(), *limit),
+                      done = std::move(done)](const Result<double>& stored) mutable {
+                       if (!stored.ok()) return done(stored.status());
+                       stream->count = counter(*stored);
+                       done(stream->count(first));
+                     }));
 }
 
 void Guard::Continue(const std::shared_ptr<Inspection>& inspection) {
   Lookups& lookups = inspection->lookups;
   if (lookups.missing.empty()) {
     Payload request = inspection->request;
-    const Status verdict = inspection->check(lookups, &request);
+    Status verdict = inspection->check(lookups, &request);
+    if (verdict.ok() && lookups.missing.empty()) {
+      verdict = CheckQuotaOf(inspection->method, lookups, request);
+    }
     if (lookups.missing.empty()) {
       return verdict.ok() ? inspection->done(std::move(request)) : inspection->done(verdict);
     }
@@ -109,13 +194,31 @@ void Guard::Unary(CallContextPtr context, Payload request, UnaryReply reply,
                  });
   }
   auto pass = [context = std::make_shared<AdmittedContext>(std::move(context), permit->caller),
-               reply = std::move(reply), next = std::move(next)](Result<Payload> checked) mutable {
+               reply = std::move(reply), next = std::move(next)](
+                  Result<Payload> checked, std::shared_ptr<void> turn) mutable {
     if (!checked.ok()) return reply(checked.status());
-    next->Handle(context, *std::move(checked), std::move(reply));
+    if (context->cancelled()) return reply(Status(Code::kCancelled, "the call was cancelled"));
+    next->Handle(
+        context, *std::move(checked),
+        [reply = std::move(reply), turn = std::move(turn)](Result<Payload> answer) mutable {
+          turn.reset();
+          reply(std::move(answer));
+        });
   };
-  if (permit->rule.check == nullptr) return pass(std::move(request));
-  loop_->Post([this, permit, request = std::move(request), pass = std::move(pass)]() mutable {
-    Inspect(*permit, std::move(request), std::move(pass));
+  if (permit->rule.check == nullptr) return pass(std::move(request), nullptr);
+  auto inspect = [this, permit, request = std::move(request),
+                  pass = std::move(pass)](std::shared_ptr<void> turn) mutable {
+    Inspect(*permit, std::move(request),
+            [pass = std::move(pass), turn = std::move(turn)](Result<Payload> checked) mutable {
+              pass(std::move(checked), std::move(turn));
+            });
+  };
+  loop_->Post([this, permit, inspect = std::move(inspect)]() mutable {
+    if (permit->method != kCreateService && permit->method != kUpdateService) {
+      return inspect(nullptr);
+    }
+    // Calls at the same moment would each find the same room below a limit.
+    InTurn(permit->caller.name, std::move(inspect));
   });
 }
 
@@ -145,9 +248,13 @@ void Guard::Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) 
   stream->Read(
       Bind(loop_, weak_from_this(), [this, permit, guarded, pass](std::optional<Payload> first) {
         if (!first) return guarded->Finish({Code::kInvalidArgument, "no request was sent"});
-        Inspect(*permit, *std::move(first), [guarded, pass](Result<Payload> checked) {
+        Inspect(*permit, *std::move(first), [this, permit, guarded, pass](Result<Payload> checked) {
           if (!checked.ok()) return guarded->Finish(checked.status());
-          pass(*std::move(checked));
+          Count(*permit, guarded, *checked,
+                [guarded, pass, request = *checked](const Status& room) {
+                  if (!room.ok()) return guarded->Finish(room);
+                  pass(request);
+                });
         });
       }));
 }

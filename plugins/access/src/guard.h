@@ -1,13 +1,20 @@
 // Decides about the calls of grants, and of tasks with a viewer's socket.
 #pragma once
 
+#include <deque>
+#include <map>
 #include <memory>
+#include <string>
 
 #include "grant_table.h"
+#include "permissions.h"
 #include "rules.h"
+#include "stream_quota.h"
 #include "swarm/call_filter.h"
 
 namespace swarm::access {
+
+class AdmittedStream;
 
 // Checks and long answers take time, so they run on `loop`. Calls are dropped once it has stopped.
 // Threading: [any].
@@ -23,13 +30,15 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override;
 
   // [main] Call it after the loop has stopped.
-  void Stop() { own_.reset(); }
+  void Stop();
+  const std::shared_ptr<StreamQuota>& streams() const { return streams_; }
 
  private:
   // What holds for a caller and a method.
   struct Permit {
     Caller caller;
     Rule rule;  // without the parts that are not for this caller
+    std::string method;
   };
   struct Inspection;
 
@@ -38,11 +47,21 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   // [loop] `done` gets the request that is to be passed on, on the loop.
   void Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done);
   void Continue(const std::shared_ptr<Inspection>& inspection);
+  // [loop] Runs `write` once the grant's earlier ones have let go of their turn.
+  void InTurn(const std::string& grant, Function<void(std::shared_ptr<void> turn)> write);
+  void NextTurn(const std::string& grant);
+  // [loop] Makes a stream count towards its grant's limits. `done` runs on the loop.
+  void Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
+             const Payload& first, Function<void(Status)> done);
 
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
   std::shared_ptr<Channel> own_;  // [loop]
-  const privileges::Policy* const policy_;
+  const GrantPolicy policy_;
+  const GrantPolicy entry_policy_;
+  const std::shared_ptr<StreamQuota> streams_ = std::make_shared<StreamQuota>();
+  // [loop] A grant has an entry while one of its writes is under way.
+  std::map<std::string, std::deque<Function<void(std::shared_ptr<void>)>>> waiting_;
 };
 
 }  // namespace swarm::access

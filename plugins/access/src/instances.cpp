@@ -4,7 +4,10 @@
 
 #include "grant_service.h"
 #include "guard.h"
+#include "quota.h"
+#include "swarm/admission.h"
 #include "swarm/gateway.h"
+#include "swarm/provides.h"
 
 namespace swarm::access {
 namespace {
@@ -25,6 +28,21 @@ class NodeInstance final : public Instance {
   const std::shared_ptr<GrantTable> table_;
 };
 
+// The leader has the writes that came through other managers, which a guard may not have yet.
+class QuotaAdmission final : public Provides<Admission> {
+ public:
+  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+  Status Check(const ServiceRequest& request) noexcept override {
+    // A call that checks a whole deployment also knows the services that go.
+    if (request.caller == nullptr || request.objects == nullptr ||
+        !request.caller->method().starts_with("/docker.swarmkit.v1.Control/")) {
+      return Status::Ok();
+    }
+    return CheckQuota(CallerOf(*request.caller), *request.objects, {&request.spec});
+  }
+};
+
 class ManagerInstance final : public Instance {
  public:
   ManagerInstance(InstanceContext& context, Store& store, std::shared_ptr<GrantTable> table,
@@ -34,7 +52,8 @@ class ManagerInstance final : public Instance {
         table_(std::move(table)),
         loop_(context.runtime().NewLoop("access", LoopKind::kBlocking)),
         guard_(std::make_shared<Guard>(loop_, table_, own, context.Find<privileges::Policy>())),
-        service_(std::make_shared<GrantService>(context.runtime(), loop_, table_, own)) {}
+        service_(std::make_shared<GrantService>(context.runtime(), loop_, table_, own,
+                                                guard_->streams())) {}
   ~ManagerInstance() override { loop_->Stop(); }
 
   void* role() noexcept override { return nullptr; }
@@ -69,6 +88,10 @@ class ManagerInstance final : public Instance {
 
 Result<std::unique_ptr<Instance>> CreateForNode(InstanceContext& context) {
   return std::unique_ptr<Instance>(std::make_unique<NodeInstance>(context.runtime()));
+}
+
+Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& /*context*/) {
+  return std::unique_ptr<Instance>(std::make_unique<QuotaAdmission>());
 }
 
 Result<std::unique_ptr<Instance>> CreateForManager(InstanceContext& context) {

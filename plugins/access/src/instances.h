@@ -12,5 +12,7 @@ namespace swarm::access {
 Result<std::unique_ptr<Instance>> CreateForNode(InstanceContext& context);
 // Gives it the store, guards the rpc table and serves swarmd.v1.Grants, in the scope kManager.
 Result<std::unique_ptr<Instance>> CreateForManager(InstanceContext& context);
+// Provides admission/1: holds deployers to their limits on the leader.
+Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& context);
 
 }  // namespace swarm::access

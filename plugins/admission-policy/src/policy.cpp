@@ -32,7 +32,7 @@ Result<Policy> Policy::Parse(const std::vector<std::string>& rules,
   }
   for (const std::string& name : restricted) {
     const auto kind = privileges::KindOf(name);
-    if (!kind || privileges::IsBeyondSwarm(*kind) || privileges::IsObject(*kind)) {
+    if (!kind || privileges::IsBeyondSwarm(*kind) || privileges::IsForDeployers(*kind)) {
       const bool always = kind && privileges::IsBeyondSwarm(*kind);
       return Status(Code::kInvalidArgument,
                     "restrict: \"" + name +
@@ -85,7 +85,7 @@ Status Policy::CheckAsked(std::string_view noun, const pb::Annotations& object,
   if (asked.empty()) return Status::Ok();
   std::string why = "no rule of the plugin admission-policy permits it";
   if (for_others) why += " to this caller, only \"" + for_others->text() + "\" to others";
-  return privileges::Refusal(object.name(), asked, why, asker.grant, noun);
+  return privileges::RefusalWithRule(object.name(), asked, why, asker.grant, noun);
 }
 
 }  // namespace swarm::admission_policy

@@ -39,9 +39,13 @@ Result<Rule> Rule::Parse(std::string_view text) {
   if (rule.grants_.empty()) {
     return in_rule(Wrong("it permits nothing; add for example allow=privileged"));
   }
-  const auto is_object = [](const auto& grant) { return grant.kind && IsObject(*grant.kind); };
-  if (rule.from_ != From::kGrant && std::ranges::any_of(rule.grants_, is_object)) {
-    return in_rule(Wrong("only deployers need a permission for an object; add from=grant:NAME"));
+  const auto is_for_deployers = [](const auto& grant) {
+    return grant.kind && IsForDeployers(*grant.kind);
+  };
+  if (rule.from_ != From::kGrant && std::ranges::any_of(rule.grants_, is_for_deployers)) {
+    return in_rule(
+        Wrong("only deployers need a permission for an object, a port, a label or exec; add "
+              "from=grant:NAME"));
   }
   return rule;
 }

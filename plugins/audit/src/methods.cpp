@@ -332,6 +332,15 @@ bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
+bool GrantUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request == nullptr) return true;
+  api::UpdateGrantRequest change = static_cast<const api::UpdateGrantRequest&>(*parsed.request);
+  record->set_name(change.name());
+  change.clear_name();
+  AddChanges(nullptr, change, "", record);
+  return true;
+}
+
 bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
   if (response == nullptr) {
@@ -462,6 +471,7 @@ Rules MakeRules() {
       {"/swarmd.v1.TaskStreams/CopyOut", task_stream},
       {"/swarmd.v1.TaskStreams/Forward", task_stream},
       {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
+      {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
       {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},
       {"/swarmd.v1.Images/LoadImages",
        {"image", ImagesLoaded, nullptr, &Parse<api::LoadImagesResponse>}},

@@ -1,9 +1,11 @@
 #include "broker.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
 
+#include "access/caller.h"
 #include "client_call.h"
 #include "relay_call.h"
 #include "swarm/bind.h"
@@ -12,6 +14,17 @@ namespace swarm::task_streams {
 namespace {
 
 constexpr Duration kFirstMessagePatience = std::chrono::seconds(30);
+
+// An agent serves 256 streams. The rest is for administrators.
+constexpr std::size_t kLimitedStreamsOfNode = 224;
+
+// The number of streams by the name of their holder.
+using Counts = std::map<std::string, std::size_t>;
+
+std::string LargestHolder(const Counts& counts) {
+  const auto most = std::ranges::max_element(counts, {}, &Counts::value_type::second);
+  return most == counts.end() ? "" : "; " + most->first + " holds " + std::to_string(most->second);
+}
 
 Status ManagerStopping() { return {Code::kUnavailable, "the manager is stopping"}; }
 
@@ -43,13 +56,13 @@ void Broker::ReadFirst(ServerStreamPtr stream,
 }
 
 template <class Kind, class... Arguments>
-std::shared_ptr<Kind> Broker::Add(Calls* calls, const ServerStreamPtr& stream,
+std::shared_ptr<Kind> Broker::Add(Calls* calls, const ServerStreamPtr& stream, const Holder& holder,
                                   Arguments... arguments) {
   const std::uint64_t key = next_key_++;
   auto call = std::make_shared<Kind>(Call::Parts{parts_.loop, parts_.weak_loop, *orders_, stream,
-                                                 [calls, key] { calls->erase(key); }},
+                                                 holder, [calls, key] { calls->erase(key); }},
                                      std::move(arguments)...);
-  calls->emplace(key, call);
+  calls->emplace(key, OpenCall{call, holder});
   stream->context()->OnCancel(Bind(parts_.weak_loop, std::weak_ptr(call), [raw = call.get()] {
     raw->End({Code::kCancelled, "the caller has gone"});
   }));
@@ -67,16 +80,48 @@ Status Broker::StartClient(const ServerStreamPtr& stream, const Payload& first,
   SWARM_ASSIGN_OR_RETURN(const auto request, task_link::ParseRequest(first));
   SWARM_RETURN_IF_ERROR(task_link::CheckFirstRequest(*request, kind));
   SWARM_ASSIGN_OR_RETURN(Target target, FindTarget(*parts_.store.Read(), *request));
-  if (clients_.size() >= parts_.max_streams) {
-    return {Code::kResourceExhausted,
-            "this manager has " + std::to_string(clients_.size()) +
-                " streams to tasks open, which is its limit\nend some, use another manager, or "
-                "raise max_streams of the plugin task-streams"};
-  }
-  Add<ClientCall>(&clients_, stream, [this] {
+  const access::Caller caller = access::CallerOf(*stream->context());
+  // Metadata is ASCII, which the name of a grant is and that of a certificate need not be.
+  const Holder holder{
+      caller.kind == access::Caller::Kind::kCertificate ? "a certificate" : caller.Text(),
+      caller.restricted() && caller.role != access::Role::kAdmin, target.node_id};
+  SWARM_RETURN_IF_ERROR(CheckRoomAtManager(holder));
+  SWARM_RETURN_IF_ERROR(CheckRoomAtNode(holder));
+  Add<ClientCall>(&clients_, stream, holder, [this] {
     return OtherManagers();
   })->Start(*request, std::move(target), parts_.node_timeout);
   return Status::Ok();
+}
+
+Status Broker::CheckRoomAtManager(const Holder& holder) const {
+  const std::size_t most = parts_.max_streams;
+  const std::size_t kept = holder.limited && most > 1 ? (most + 7) / 8 : 0;
+  if (clients_.size() < most - kept) return Status::Ok();
+  Counts counts;
+  for (const auto& [key, open] : clients_) ++counts[open.holder.name];
+  return {Code::kResourceExhausted,
+          "this manager has " + std::to_string(clients_.size()) +
+              " streams to tasks open, which is its limit" + (kept > 0 ? " for deployers" : "") +
+              LargestHolder(counts) +
+              "\nend some, use another manager, or raise max_streams of the plugin task-streams"};
+}
+
+// All streams of a node pass the manager at which it listens, so that one counts them.
+Status Broker::CheckRoomAtNode(const Holder& holder) const {
+  if (!holder.limited || !orders_->IsListening(holder.node_id)) return Status::Ok();
+  Counts counts;
+  std::size_t all = 0;
+  for (const Calls* calls : {&clients_, &relays_}) {
+    for (const auto& [key, open] : *calls) {
+      if (open.holder.node_id != holder.node_id) continue;
+      ++counts[open.holder.name];
+      ++all;
+    }
+  }
+  if (all < kLimitedStreamsOfNode) return Status::Ok();
+  return {Code::kResourceExhausted, "the task's node has " + std::to_string(all) +
+                                        " streams open, which is its limit for deployers" +
+                                        LargestHolder(counts) + "\nend some and try again"};
 }
 
 void Broker::OnListen(ServerStreamPtr stream) {
@@ -92,12 +137,17 @@ void Broker::OnAttach(ServerStreamPtr stream) {
   });
 }
 
-// Relays have no limit of their own: each counts at the manager of its client.
+// A relay counts towards max_streams only at the manager of its client.
 void Broker::OnRelay(ServerStreamPtr stream) {
   ReadFirst(std::move(stream), [this](const ServerStreamPtr& open, const Payload& first) -> Status {
     SWARM_ASSIGN_OR_RETURN(const auto frame, first.As<task_link::Frame>());
     if (frame->node_id().empty()) return {Code::kInvalidArgument, "the first frame names no node"};
-    Add<RelayCall>(&relays_, open)->Start(frame->node_id());
+    const Metadata& metadata = open->context()->metadata();
+    const auto name = metadata.find(kHolderKey);
+    const Holder holder{name == metadata.end() ? "another manager" : name->second,
+                        metadata.contains(kLimitedKey), frame->node_id()};
+    SWARM_RETURN_IF_ERROR(CheckRoomAtNode(holder));
+    Add<RelayCall>(&relays_, open, holder)->Start(frame->node_id());
     return Status::Ok();
   });
 }
@@ -127,7 +177,7 @@ void Broker::Stop() {
   for (const auto& [key, opening] : opening_) opening.stream->Finish(ManagerStopping());
   opening_.clear();
   for (Calls* calls : {&clients_, &relays_}) {
-    for (const auto& [key, call] : std::exchange(*calls, {})) call->End(ManagerStopping());
+    for (const auto& [key, open] : std::exchange(*calls, {})) open.call->End(ManagerStopping());
   }
   orders_->EndAll(ManagerStopping());
   channels_.clear();

@@ -45,7 +45,11 @@ class Broker : public std::enable_shared_from_this<Broker> {
     ServerStreamPtr stream;
     std::unique_ptr<Timer> timeout;
   };
-  using Calls = std::map<std::uint64_t, std::shared_ptr<Call>>;
+  struct OpenCall {
+    std::shared_ptr<Call> call;
+    Holder holder;
+  };
+  using Calls = std::map<std::uint64_t, OpenCall>;
 
   // The call ends with the error that `then` returns.
   void ReadFirst(ServerStreamPtr stream,
@@ -53,7 +57,11 @@ class Broker : public std::enable_shared_from_this<Broker> {
   Status StartClient(const ServerStreamPtr& stream, const Payload& first, Request::StartCase kind);
   // Makes a call that stays in `calls` until it ends or its caller goes.
   template <class Kind, class... Arguments>
-  std::shared_ptr<Kind> Add(Calls* calls, const ServerStreamPtr& stream, Arguments... arguments);
+  std::shared_ptr<Kind> Add(Calls* calls, const ServerStreamPtr& stream, const Holder& holder,
+                            Arguments... arguments);
+  // These fail if the holder can have no further stream. The last places are for administrators.
+  Status CheckRoomAtManager(const Holder& holder) const;
+  Status CheckRoomAtNode(const Holder& holder) const;
   std::vector<OtherManager> OtherManagers();
 
   const Parts parts_;

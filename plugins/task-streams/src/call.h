@@ -12,6 +12,15 @@
 
 namespace swarm::task_streams {
 
+// Who has a stream, and to which node. A call of Relay tells the holder in its metadata.
+struct Holder {
+  std::string name;      // "grant:ci"
+  bool limited = false;  // it is no administrator
+  std::string node_id;
+};
+inline constexpr char kHolderKey[] = "swarm-stream-holder";
+inline constexpr char kLimitedKey[] = "swarm-stream-limited";
+
 struct OtherManager {
   std::string node_id;
   std::shared_ptr<Channel> channel;
@@ -25,6 +34,7 @@ class Call {
     std::weak_ptr<Loop> weak_loop;
     Orders& orders;
     ServerStreamPtr caller;
+    Holder holder;
     Function<void()> ended;  // the owner lets go of the call
   };
 

@@ -73,16 +73,21 @@ void ClientCall::AskOtherManagers() {
   for (const OtherManager& manager : asked_) {
     CallOptions options;
     options.wait_for_ready = true;
+    options.metadata.emplace(kHolderKey, parts_.holder.name);
+    if (parts_.holder.limited) options.metadata.emplace(kLimitedKey, "true");
     const std::size_t index = relays_.size();
     relays_.push_back(
         manager.channel->Open("/swarmd.v1.TaskStreamBroker/Relay", std::move(options)));
     Frame frame;
     frame.set_node_id(target_.node_id);
     relays_.back()->Send(Payload::Of(std::move(frame)), [](bool) {});
-    // A manager that fails is down or has no broker, so the node does not listen there.
+    // A manager that fails otherwise is down or has no broker, so the node does not listen there.
     relays_.back()->Read(Bind(parts_.weak_loop, weak_from_this(),
                               [this, index](const Result<std::optional<Payload>>& read) {
-                                if (!read.ok() || !*read || relays_.empty()) return;
+                                if (relays_.empty()) return;
+                                if (read.status().code() == Code::kResourceExhausted)
+                                  return End(read.status());
+                                if (!read.ok() || !*read) return;
                                 OnAttached(std::move(relays_[index]), asked_[index].node_id);
                               }));
   }

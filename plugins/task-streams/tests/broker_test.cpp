@@ -8,8 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "access/caller.h"
 #include "broker_unit.h"
+#include "call.h"
 #include "support/manager_rig.h"
+#include "swarm/call_filter.h"
 #include "swarm/consensus.h"
 #include "task_link/link.h"
 
@@ -343,6 +346,46 @@ TEST_P(BrokerTest, CallsAreLimitedAndTheirPlacesComeBack) {
   rig.sim.RunFor(16s);
   EXPECT_THAT(unanswered->Error(), HasSubstr("node host-n1 does not answer"));
   EXPECT_FALSE(Call(ExecRequest())->in.end);
+}
+
+TEST_P(BrokerTest, TheLastPlaceIsForAnAdministrator) {
+  access::Caller deployer{access::Caller::Kind::kGrant, "ci", "", "1", access::Role::kDeployer};
+  CallOptions options;
+  access::NameCaller(deployer, &options.metadata);
+  options.metadata.erase(std::string(kRestrictedKey));  // the guard has passed it
+  const auto channel = loopback.NewChannel({});
+  std::vector<std::shared_ptr<ClientStream>> streams;
+  for (int i = 0; i < 2; ++i) {
+    streams.push_back(channel->Open("/swarmd.v1.TaskStreams/Exec", options));
+    streams.back()->Send(Payload::Of(ExecRequest()), [](bool) {});
+    rig.sim.RunFor(1ms);
+  }
+  Received<Response> refused(streams.back(), true);
+  Duplex<Response> admin(*channel, "TaskStreams/Exec");
+  admin.Send(ExecRequest());
+  rig.sim.RunFor(1ms);
+  EXPECT_THAT(refused.end.value_or(Status()).message(),
+              HasSubstr("for deployers; grant:ci holds 1"));
+  EXPECT_FALSE(admin.in.end) << admin.Error();
+}
+
+TEST_P(BrokerTest, ANodesLastPlacesAreForAdministrators) {
+  orders = Listen(true);
+  std::vector<std::shared_ptr<ClientStream>> relays;
+  const auto relay = [&](const Metadata& metadata) {
+    CallOptions options;
+    options.metadata = metadata;
+    relays.push_back(others.second->Open("/swarmd.v1.TaskStreamBroker/Relay", options));
+    Frame frame;
+    frame.set_node_id("n1");
+    relays.back()->Send(Payload::Of(std::move(frame)), [](bool) {});
+    rig.sim.RunFor(1ms);
+  };
+  for (int i = 0; i <= 224; ++i) relay({{kHolderKey, "grant:ci"}, {kLimitedKey, "true"}});
+  Received<Frame> refused(relays.back(), true);
+  relay({{kHolderKey, "socket"}});
+  EXPECT_THAT(refused.end.value_or(Status()).message(), HasSubstr("grant:ci holds 224"));
+  EXPECT_EQ(orders->in.messages.size(), 226U) << "the greeting, and all but the refused one";
 }
 
 TEST_P(BrokerTest, ALaterRequestCannotNameAnotherTask) {

@@ -23,6 +23,11 @@ template <class Response, class Request>
 Result<Response> CallGrants(Invocation& run, const std::string& method, const Request& request) {
   auto answer = run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
   if (answer.status().code() != Code::kUnimplemented) return answer;
+  if (method == "GetGrant" || method == "UpdateGrant") {
+    return Status(Code::kFailedPrecondition,
+                  "this node keeps no permissions and limits\nrun the command on a swarmd manager "
+                  "of release 0.3.0 or later that has the plugin access");
+  }
   return Status(Code::kFailedPrecondition,
                 "this node keeps no grants\nrun the command on a swarmd manager whose "
                 "plugins.components has {use: access} or {use: defaults}");
@@ -39,6 +44,25 @@ Result<Duration> ParseLifetime(const std::string& text) {
   return Bad("--expires is " + gotext::Quote(text) + ": write days or hours, such as 90d or 12h");
 }
 
+bool ChangesRights(const Invocation& run) {
+  return run.flags.Given("allow") || run.flags.Given("disallow") || run.flags.Given("limit");
+}
+
+template <class Request>
+Status ReadRights(Invocation& run, Request* request) {
+  for (const std::string& text : run.flags.Strings("allow")) request->add_allow(text);
+  for (const std::string& text : run.flags.Strings("disallow")) request->add_disallow(text);
+  for (const std::string& text : run.flags.Strings("limit")) {
+    const std::size_t equals = text.find('=');
+    if (equals == std::string::npos) {
+      return run.Misused("--limit is " + gotext::Quote(text) +
+                         ": write NAME=VALUE, such as tasks=200");
+    }
+    (*request->mutable_limits())[text.substr(0, equals)] = text.substr(equals + 1);
+  }
+  return Status::Ok();
+}
+
 Result<swarmd::v1::CreateGrantRequest> RequestOfFlags(Invocation& run) {
   swarmd::v1::CreateGrantRequest request;
   SWARM_ASSIGN_OR_RETURN(
@@ -52,6 +76,7 @@ Result<swarmd::v1::CreateGrantRequest> RequestOfFlags(Invocation& run) {
   if (!run.flags.Given("out"))
     return run.Misused("--out must name a new folder for the grant's files");
   for (const std::string& pattern : run.flags.Strings("stack")) request.add_stacks(pattern);
+  SWARM_RETURN_IF_ERROR(ReadRights(run, &request));
   if (run.flags.Given("expires")) {
     SWARM_ASSIGN_OR_RETURN(const Duration lifetime, ParseLifetime(run.flags.String("expires")));
     SetDuration(lifetime, request.mutable_lifetime());
@@ -72,6 +97,12 @@ Status CreateGrant(Invocation& run) {
   SWARM_RETURN_IF_ERROR(folder.Write(kKeyFile, key.Pkcs8Pem()));
   SWARM_ASSIGN_OR_RETURN(const auto made,
                          CallGrants<swarmd::v1::CreateGrantResponse>(run, "CreateGrant", request));
+  if (ChangesRights(run) && !made.grant().has_permissions()) {
+    return Bad(
+        "this manager is too old for permissions and limits, and has made the grant without "
+        "them\nrun `swarmctl access revoke " +
+        request.name() + "`, and upgrade the managers");
+  }
   Status written = folder.Write(kCertificateFile, made.certificate());
   if (written.ok()) written = folder.Write(kRootsFile, made.roots());
   if (written.ok()) written = folder.Write(kTokenFile, made.token() + "\n");
@@ -92,14 +123,65 @@ Status CreateGrant(Invocation& run) {
   return Status::Ok();
 }
 
+Status UpdateGrant(Invocation& run) {
+  swarmd::v1::UpdateGrantRequest request;
+  SWARM_ASSIGN_OR_RETURN(
+      *request.mutable_name(),
+      run.OneArgument("the grant's name is missing", "update takes exactly 1 argument"));
+  if (!ChangesRights(run)) return run.Misused("name a change with --allow, --disallow or --limit");
+  SWARM_RETURN_IF_ERROR(ReadRights(run, &request));
+  SWARM_RETURN_IF_ERROR(
+      CallGrants<swarmd::v1::UpdateGrantResponse>(run, "UpdateGrant", request).status());
+  run.out += request.name() + "\n";
+  return Status::Ok();
+}
+
+std::string StateText(const Grant& grant) {
+  if (grant.state() == Grant::EXPIRED) return "expired";
+  return grant.state() == Grant::ROOT_ROTATED ? "ended by root rotation" : "valid";
+}
+
+void Summarize(Invocation& run, const swarmd::v1::GetGrantResponse& found) {
+  const Grant& grant = found.grant();
+  Table summary = SummaryTable();
+  summary.Line("Name\t: " + grant.name());
+  summary.Line("Role\t: " + RoleText(grant));
+  summary.Line("Stacks\t: " + (grant.stacks().empty() ? "all" : Join(grant.stacks(), ", ")));
+  summary.Line("State\t: " + StateText(grant));
+  summary.Line("Expires\t: " + AbsoluteTime(grant.expires_at()));
+  if (grant.has_permissions()) {
+    const auto& allow = grant.permissions().allow();
+    summary.Line("Permissions\t: " + (allow.empty() ? "none" : Join(allow, ", ")));
+  }
+  for (const std::string& warning : found.warnings()) summary.Line("Warning\t: " + warning);
+  run.out += summary.Text();
+  if (found.quotas().empty()) return;
+  Table table = ListTable();
+  table.Header({"Resource", "Used", "Limit"});
+  for (const auto& quota : found.quotas()) {
+    table.Row({quota.resource() + (quota.network().empty() ? "" : " on " + quota.network()),
+               quota.used_text(), quota.limit_text()});
+  }
+  run.out += "\n" + table.Text();
+}
+
+Status InspectGrant(Invocation& run) {
+  if (run.arguments.size() > 1) return run.Misused("inspect takes at most 1 argument");
+  swarmd::v1::GetGrantRequest request;
+  if (!run.arguments.empty()) request.set_name(run.arguments.front());
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         CallGrants<swarmd::v1::GetGrantResponse>(run, "GetGrant", request));
+  return ShowOne(run, found, [&] {
+    Summarize(run, found);
+    return Status::Ok();
+  });
+}
+
 std::vector<std::string> GrantRow(const Invocation& run, const Grant& grant) {
-  std::string state = "valid";
-  if (grant.state() == Grant::EXPIRED) state = "expired";
-  if (grant.state() == Grant::ROOT_ROTATED) state = "ended by root rotation";
   return {grant.name(),
           RoleText(grant),
           grant.stacks().empty() ? "all" : Join(grant.stacks(), ","),
-          state,
+          StateText(grant),
           RelativeTime(grant.expires_at(), run.now),
           RelativeTime(grant.created_at(), run.now),
           grant.created_by()};
@@ -150,6 +232,16 @@ Status RevokeGrants(Invocation& run) {
   });
 }
 
+std::vector<FlagSpec> WithRightsFlags(std::vector<FlagSpec> flags = {}) {
+  flags.insert(
+      flags.end(),
+      {{"allow", 0, FlagKind::kStrings, "", "Give a deployer a permission, e.g. network:proxy"},
+       {"disallow", 0, FlagKind::kStrings, "", "Take a permission away, e.g. exec or port"},
+       {"limit", 0, FlagKind::kStrings, "",
+        "Set a deployer's limit, e.g. tasks=200 or cpus=none"}});
+  return flags;
+}
+
 std::vector<FlagSpec> GrantFlags() {
   FlagSpec role{"role", 0, FlagKind::kString, "", "viewer, deployer or admin"};
   role.choices = {"viewer", "deployer", "admin"};
@@ -173,12 +265,29 @@ Command AccessCommands() {
             {},
             "<name>",
             "Make a grant, and write its credentials",
-            GrantFlags(),
+            WithRightsFlags(GrantFlags()),
             {},
             CreateGrant,
             Completes::kNothing,
             "A viewer changes nothing, and sees no secret values. A deployer sees and changes its\n"
             "stacks only, and cannot become root on a node. An admin may do everything."},
+           {"update",
+            {},
+            "<name>",
+            "Change a deployer's permissions and limits",
+            WithRightsFlags(),
+            {},
+            UpdateGrant,
+            Completes::kNothing,
+            "The limits are tasks, cpus, memory, addresses, images and streams. Services that run\n"
+            "keep what they have."},
+           {"inspect",
+            {},
+            "[name]",
+            "Show a grant, by default your own, with use and limits",
+            {FormatFlag()},
+            {},
+            InspectGrant},
            {"ls", {}, "", "List grants", ListFlags(""), {}, ListGrants},
            {"revoke",
             {"rm"},

@@ -170,12 +170,42 @@ TEST_F(FollowerTest, EachWayToRootIsRefusedUnlessARuleNamesTheGrant) {
       {"volumes: ['v:/v']\nvolumes: {v: {external: true, name: blog_data}}", "volume:blog_data"}};
   for (const auto& [lines, permission] : ways) {
     const std::string error = Refused(As("ci", Deploy("shop", head + lines)));
-    EXPECT_THAT(error, HasSubstr("from=grant:ci allow="));
+    EXPECT_THAT(error, HasSubstr("swarmctl access update ci --allow="));
     EXPECT_THAT(error, HasSubstr(permission));
   }
   EXPECT_FALSE(HasService(*manager_, "shop_web"));
   Good(As("ci", Deploy("shop", head + "volumes: ['/srv/shop:/data']\n    networks: "
                                       "[proxy]\nnetworks: {proxy: {external: true}}")));
+}
+
+TEST_F(FollowerTest, PermissionsAndLimitsChangeWhileTheClusterRuns) {
+  Grant("root", {"--role", "admin"});
+  const std::string yaml = "services: {web: {image: 'busybox:latest', cap_add: [NET_ADMIN]}}";
+  Refused(As("ci", Deploy("shop", yaml)));
+  const Words update = {"access",  "update", "ci", "--allow=capability:NET_ADMIN",
+                        "--limit", "tasks=3"};
+  EXPECT_THAT(Refused(As("ci", update)), HasSubstr("needs the role admin"));
+  Good(As("root", update));
+  Good(As("ci", Deploy("shop", yaml)));
+  EXPECT_THAT(Refused(As("ci", {"service", "scale", "shop_web=4"})),
+              HasSubstr("would have 4 tasks, and its limit is 3"));
+  manager_->GoodCtl({"service", "scale", "shop_web=6"});
+  Good(As("ci", {"service", "scale", "shop_web=5"}));
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return testing::Value(Good(As("ci", {"access", "inspect"})),
+                              testing::ContainsRegex("tasks +5 +3"));
+      },
+      60s));
+  EXPECT_THAT(Good(As("root", {"access", "inspect", "ci", "--format", "json"})),
+              HasSubstr("capability:NET_ADMIN"));
+  EXPECT_THAT(Refused(As("ci", {"access", "inspect", "root"})), HasSubstr("only an admin"));
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return Good(As("root", {"audit", "--user", "root"})).find("capability:NET_ADMIN") !=
+               std::string::npos;
+      },
+      60s));
 }
 
 TEST_F(FollowerTest, ARevocationEndsOpenStreamsAndTheFolderForGood) {

@@ -2,9 +2,10 @@
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
 //   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
+//   port:8000-8099   exec   label:swarm.myplugin.*
 //
 // In a pattern, `*` stands for any characters and `?` for one. A word without a pattern permits all
-// of its kind, and `all` permits everything but the objects of others.
+// of its kind, and `all` permits everything but what only deployers ask for.
 #pragma once
 
 #include <optional>
@@ -23,6 +24,7 @@ namespace swarm::privileges {
 
 namespace pb = ::docker::swarmkit::v1;
 
+// Each has a row in the table of src/grant.cpp.
 enum class Kind : unsigned char {
   kPrivileged,
   kDevice,
@@ -34,16 +36,19 @@ enum class Kind : unsigned char {
   kExecutor,         // the task may run outside of a container
   kDriver,           // a volume or log driver gets options whose effect on the node is unknown
   kViewerSocket,     // Docker's socket with a viewer's rights
-  // Objects of other stacks, by name. Only deployers ask for these.
+  // Only deployers ask for the rest. The first four are objects of other stacks, by name.
   kNetwork,
   kSecret,
   kConfig,
   kVolume,
+  kPort,   // a published port; 0 for one that the cluster chooses
+  kExec,   // exec, run, cp and port-forward
+  kLabel,  // a label of a service that begins with "swarm."
 };
 
 // Docker Swarm gives the others to everybody.
 constexpr bool IsBeyondSwarm(Kind kind) { return kind <= Kind::kGpus; }
-constexpr bool IsObject(Kind kind) { return kind >= Kind::kNetwork; }
+constexpr bool IsForDeployers(Kind kind) { return kind >= Kind::kNetwork; }
 // "device", as in a grant.
 std::string_view KindName(Kind kind);
 std::optional<Kind> KindOf(std::string_view name);
@@ -82,13 +87,23 @@ Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* ob
 
 // What of it needs a permission anew: all, or if the containers run the same program as those of
 // the `stored` service, only what that does not have yet. `stored` may be null.
+Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
+                                   const Reader* objects);
+// What of that needs a rule in the managers' files: all that no stored grant for the service's
+// stack permits. CheckDeployer holds a deployer to its own grant, and other callers can make
+// grants.
 Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                         const Reader* objects);
 
 // PermissionDenied: says what the service may not have, `why`, and which rule of the plugin
 // admission-policy would permit it. That rule names `grant`, if there is one.
+Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missing,
+                       std::string_view why, std::string_view grant, std::string_view noun);
+// The same, but for the `grant` of a deployer it names the command that permits it.
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant = "", std::string_view noun = "service");
+// "ask an administrator to run `swarmctl access update ...`".
+std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing);
 
 // Whether a permission for the containers of one holds for those of the other: they run the same
 // image and command, with the same surroundings. Limits and labels do not count.

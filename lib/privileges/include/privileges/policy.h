@@ -34,10 +34,10 @@ class Policy {
                             const Asked& asked) const = 0;
 };
 
-// PermissionDenied, with the reason and the rule that would permit it, if the service gives its
-// author root on a node and no rule names the grant. With `stored`, the service may keep what it
-// has while it runs the same program. Pass null for a command in a task, which is a new program.
-// `policy` is null on a manager without admission-policy.
+// PermissionDenied, with the reason and the command that would permit it, if the service gives its
+// author root on a node and `policy` does not permit it. With `stored`, the service may keep what
+// it has while it runs the same program. Pass null for a command in a task, which is a new program.
+// `policy` may be null.
 Status CheckDeployer(const Policy* policy, const std::string& grant, const pb::ServiceSpec& spec,
                      const pb::ServiceSpec* stored, const Reader& objects);
 

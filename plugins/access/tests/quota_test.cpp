@@ -1,0 +1,211 @@
+// The permissions and limits that are stored with a grant.
+#include "quota.h"
+
+#include <gmock/gmock.h>
+
+#include "guard_fixture.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::access {
+namespace {
+
+using testing::HasSubstr;
+
+class QuotaTest : public GuardTest {
+ protected:
+  QuotaTest() {
+    Grant("ci", api::Grant::DEPLOYER, {"shop"});
+    Grant("anna", api::Grant::DEPLOYER, {"shop"});
+    for (const std::string id : {"a", "b"}) {
+      Put(Parsed<pb::Node>(std::string("id: '").append(id).append(
+          "' description { resources { nano_cpus: 2000000000 memory_bytes: 1073741824 } } "
+          "manager_status { addr: '10.0.0.1:5555' }")));
+    }
+    const std::string subnet = " ipam { configs { subnet: '10.0.0.0/24' } }";
+    Put(Parsed<pb::Network>("id: 'in' spec { ingress: true annotations { name: 'ingress' } }" +
+                            subnet));
+    Put(Parsed<pb::Network>("id: 'lan-id' spec { annotations { name: 'lan' } }" + subnet));
+  }
+
+  static pb::ServiceSpec Spec(const std::string& name, const std::string& fields) {
+    auto spec =
+        Parsed<pb::ServiceSpec>("annotations " + Annotated("shop_" + name, "shop") + fields);
+    spec.mutable_task()->mutable_container()->set_image("busybox");
+    return spec;
+  }
+  void Store(const pb::ServiceSpec& spec) {
+    pb::Service service;
+    service.set_id(spec.annotations().name());
+    *service.mutable_spec() = spec;
+    Put(service);
+  }
+  // `change` is the text of an UpdateGrantRequest. Returns the error.
+  std::string Change(const std::string& change, const std::string& name = "ci") {
+    const auto resource = std::make_shared<pb::Resource>(*store_.Read()->Get<pb::Resource>(name));
+    api::Grant grant = GrantIn(*resource).value_or(api::Grant());
+    const Status changed = ChangeRights(Parsed<api::UpdateGrantRequest>(change), &grant);
+    resource->mutable_payload()->PackFrom(grant);
+    if (changed.ok()) Write([&](Transaction& tx) { return tx.Update(resource); });
+    return changed.message();
+  }
+  std::string Limit(const std::string& resource, const std::string& value) {
+    return Change("limits { key: '" + resource + "' value: '" + value + "' }");
+  }
+  template <class Request>
+  std::string Send(const std::string& method, Request request, const std::string& grant = "ci") {
+    const auto& channel = channels_.emplace_back(As(grant));
+    const Outcome outcome = Call(*channel, method, Payload::Of(std::move(request)));
+    return outcome.reached ? "allowed" : outcome.status.message();
+  }
+  std::string Create(const pb::ServiceSpec& spec, const std::string& grant = "ci") {
+    pb::CreateServiceRequest request;
+    *request.mutable_spec() = spec;
+    return Send("/docker.swarmkit.v1.Control/CreateService", request, grant);
+  }
+  std::string Create(const std::string& fields) { return Create(Spec("web", fields)); }
+  void PutTaskOn(const std::string& networks) {
+    Put(Parsed<pb::Task>("id: 'task' service_annotations " + Annotated("shop_web", "shop") +
+                         " spec { container { image: 'busybox' } " + networks + "}"));
+  }
+  std::string Enter(const std::string& grant = "ci") {
+    return Send("/swarmd.v1.TaskStreams/Exec", Parsed<api::TaskStreamRequest>("task_id: 'task'"),
+                grant);
+  }
+
+  std::vector<std::shared_ptr<Channel>> channels_;
+};
+
+TEST_F(QuotaTest, CountsEveryKindOfService) {
+  EXPECT_EQ(Create("replicated { replicas: 5000 }"), "allowed") << "an earlier grant has no limits";
+  ASSERT_EQ(Limit("tasks", "10"), "");
+  Store(Spec("db", "replicated { replicas: 9 }"));
+  EXPECT_EQ(Create("replicated { replicas: 1 }"), "allowed");
+  EXPECT_EQ(Create("replicated { replicas: 2 }"),
+            "service shop_web: the grant ci would have 11 tasks, and its limit is 10\nhint: lower "
+            "the replicas or swarm.autoscale.max, or ask an administrator to run `swarmctl access "
+            "update ci --limit tasks=11`");
+  for (const char* mode : {"global {}", "global_job {}", "replicated_job { total_completions: 2 }",
+                           "replicated_job { total_completions: 50 max_concurrent: 2 }"}) {
+    EXPECT_THAT(Create(mode), HasSubstr("would have 11 tasks")) << mode;
+  }
+  EXPECT_EQ(Create("global {} task { placement { constraints: 'node.id==a' } }"), "allowed");
+  EXPECT_THAT(Create("replicated { replicas: 18446744073709551615 }"), HasSubstr("limit is 10"));
+  auto scaled = Spec("web", "replicated { replicas: 1 }");
+  (*scaled.mutable_annotations()->mutable_labels())["swarm.autoscale.max"] = "20";
+  EXPECT_THAT(Create(scaled), HasSubstr("would have 29 tasks"));
+}
+
+TEST_F(QuotaTest, APlanCountsAsAWholeAndMayAlwaysLowerTheUse) {
+  ASSERT_EQ(Limit("tasks", "10"), "");
+  Store(Spec("db", "replicated { replicas: 30 }"));
+  const auto check = [this](const std::vector<const pb::ServiceSpec*>& planned,
+                            const std::vector<std::string>& removed = {}) {
+    return CheckQuota({Caller::Kind::kGrant, "ci"}, *store_.Read(), planned, removed).ok();
+  };
+  const auto fewer = Spec("db", "replicated { replicas: 25 }");
+  const auto six = Spec("web", "replicated { replicas: 6 }");
+  EXPECT_TRUE(check({&fewer}));
+  EXPECT_FALSE(check({&fewer, &six}));
+  EXPECT_TRUE(check({&six}, {"shop_db"}));
+}
+
+TEST_F(QuotaTest, SharesReferToTheClusterAndToEachSharedNetwork) {
+  for (const char* resource : {"cpus", "memory", "addresses"})
+    ASSERT_EQ(Limit(resource, "75%"), "");
+  ASSERT_EQ(Change("allow: 'network:lan'"), "");
+  const std::string reserve = "global {} task { resources { reservations { ";
+  EXPECT_EQ(Create(reserve + "nano_cpus: 1500000000 } } }"), "allowed");
+  EXPECT_THAT(Create(reserve + "nano_cpus: 2000000000 } } }"),
+              HasSubstr("4 reserved processors, and its limit is 3"));
+  EXPECT_THAT(Create(reserve + "memory_bytes: 1073741824 } } }"),
+              HasSubstr("2GiB of reserved memory, and its limit is 1.5GiB"));
+  const std::string many = "replicated { replicas: 300 } ";
+  EXPECT_EQ(Create(many + "endpoint { ports { publish_mode: HOST } }"), "allowed");
+  EXPECT_THAT(Create(many + "endpoint { ports { published_port: 80 } }"),
+              HasSubstr("301 addresses on the network ingress, and its limit is 192"));
+  EXPECT_THAT(Create("replicated { replicas: 100 } update { order: START_FIRST } "
+                     "task { networks { target: 'lan-id' } }"),
+              HasSubstr("201 addresses on the network lan"));
+}
+
+TEST_F(QuotaTest, RefusesChangesThatCannotBeReadOrHaveNoEffect) {
+  for (const char* value : {"", "-1", "1.5", "50%", "nan", "many", "1e999"}) {
+    EXPECT_THAT(Limit("tasks", value), HasSubstr("is no limit")) << value;
+  }
+  EXPECT_THAT(Limit("cpus", "101%"), HasSubstr("is no limit"));
+  EXPECT_THAT(Limit("disk", "none"), HasSubstr("is no limit"));
+  EXPECT_THAT(Change("allow: 'root'"), HasSubstr("is no permission"));
+  EXPECT_THAT(Change("allow: 'port:9-8'"), HasSubstr("is no permission"));
+  EXPECT_THAT(Change("allow: 'port:80'"), HasSubstr("add --disallow port"));
+  EXPECT_THAT(Change("disallow: 'gpus'"), HasSubstr("it has exec, port"));
+  Grant("viewer", api::Grant::VIEWER);
+  EXPECT_THAT(Change("allow: 'exec'", "viewer"), HasSubstr("is no deployer"));
+}
+
+TEST_F(QuotaTest, AStoredPermissionHoldsOnlyForItsGrant) {
+  const auto spec =
+      Spec("web", "task { container { mounts { type: BIND source: '/srv/a b;c' } } }");
+  EXPECT_THAT(Create(spec), HasSubstr("`swarmctl access update ci --allow='mount:/srv/a?b?c'`"));
+  ASSERT_EQ(Change("allow: 'mount:/srv/a?b?c'"), "");
+  EXPECT_EQ(Create(spec), "allowed");
+  EXPECT_THAT(Create(spec, "anna"), HasSubstr("access update anna"));
+}
+
+TEST_F(QuotaTest, PortsCanBeNarrowedAndThoseOfManagersAreNeverGiven) {
+  const auto publish = [this](const std::string& port) {
+    return Create("endpoint { ports { target_port: 80 published_port: " + port + " } }");
+  };
+  EXPECT_THAT(publish("5555"), HasSubstr("the cluster itself uses this port"));
+  ASSERT_EQ(Change("disallow: 'port' allow: 'port:5000-5999'"), "");
+  EXPECT_EQ(publish("5999"), "allowed");
+  EXPECT_THAT(publish("6000"), HasSubstr("--allow=port:6000"));
+  EXPECT_THAT(publish("0"), HasSubstr("--allow=port:0"));
+  EXPECT_THAT(publish("5555"), HasSubstr("the cluster itself uses this port"));
+}
+
+TEST_F(QuotaTest, NoPermissionGivesTheLabelsThatSwarmdWrites) {
+  const auto with = [this](const std::string& label) {
+    auto spec = Spec("web", "");
+    (*spec.mutable_annotations()->mutable_labels())[label] = "x";
+    return Create(spec);
+  };
+  EXPECT_THAT(with("swarm.autoscale.query"), HasSubstr("--allow=label:swarm.autoscale.query"));
+  ASSERT_EQ(Change("allow: 'label'"), "");
+  EXPECT_EQ(with("swarm.autoscale.query"), "allowed");
+  EXPECT_EQ(with("swarm.of-a-plugin"), "allowed");
+  EXPECT_THAT(with("swarm.slot.service"), HasSubstr("cannot set"));
+}
+
+TEST_F(QuotaTest, ASecondGrantEntersATaskOnANetworkOfItsStack) {
+  PutTaskOn("networks { target: 'lan-id' }");
+  EXPECT_THAT(Enter("anna"), HasSubstr("network:lan"));
+  ASSERT_EQ(Change("allow: 'network:lan' disallow: 'exec'"), "");
+  EXPECT_EQ(Enter("anna"), "allowed");
+  EXPECT_THAT(Enter("ci"), HasSubstr("access update ci --allow=exec"));
+  EXPECT_THAT(Create(Spec("x", "task { networks { target: 'lan-id' } }"), "anna"),
+              HasSubstr("network:lan"));
+}
+
+TEST_F(QuotaTest, AStreamCountsUntilItEnds) {
+  PutTaskOn("");
+  ASSERT_EQ(Limit("streams", "1"), "");
+  ASSERT_EQ(Enter(), "allowed");
+  EXPECT_THAT(Enter(), HasSubstr("2 open streams at this manager, and its limit is 1"));
+  std::exchange(served_, nullptr)->Finish(Status::Ok());
+  sim_.Settle();
+  EXPECT_EQ(Enter(), "allowed");
+}
+
+TEST_F(QuotaTest, ArchivesAtTheSameTimeShareTheRoom) {
+  const auto quota = std::make_shared<StreamQuota>();
+  const auto piece = Payload::Of(Parsed<api::LoadImagesRequest>("data: '1234'"));
+  auto first = quota->Load("ci", 10)(3);
+  const auto second = quota->Load("ci", 10)(3);
+  EXPECT_TRUE(first(piece).ok());
+  first = nullptr;
+  EXPECT_THAT(second(piece).message(), HasSubstr("at least 11B of loaded images"));
+}
+
+}  // namespace
+}  // namespace swarm::access
