@@ -3,5 +3,5 @@ swarm_add_plugin(task-streams
           src/client_call.cpp src/orders.cpp src/relay_call.cpp
   LINK swarm::api swarm_access_roles swarm_base swarm_constraint swarm_task_link swarm_volume_roles)
 
-swarm_add_test(task_streams_test LABEL unit SOURCES tests/broker_test.cpp
+swarm_add_test(task_streams_test LABEL unit SOURCES tests/abandoned_runs_test.cpp tests/broker_test.cpp
   LINK task_streams_lib swarm_test_manager)

@@ -63,8 +63,9 @@ void AbandonedRuns::Look() {
   });
   for (auto& [id, idle] : idle_) {
     const Duration limit = IdleLimitOf(*view, id);
-    idle = limit == Duration::zero() ? limit : idle + kBetweenLooks;
-    if (idle <= limit) continue;
+    if (limit != idle.limit) idle = {.limit = limit};
+    if (limit != Duration::zero()) idle.time += kBetweenLooks;
+    if (idle.time <= limit) continue;
     context_.logger().Info("Removing a run that its client has left", {{"service.id", id}});
     // After a failure, the next look finds it again.
     context_.Update(

@@ -18,12 +18,17 @@ class AbandonedRuns final : public ComponentLogic {
   void OnCommit(const Commit& commit) override;
 
  private:
+  struct Idle {
+    Duration time{};  // for how long the job has done nothing under this limit
+    Duration limit{};
+  };
+
   void Note(const MessagePtr& service);
   void ScheduleLook();
   void Look();
 
   ComponentContext& context_;
-  std::map<std::string, Duration> idle_;  // for how long each job has done nothing, by its id
+  std::map<std::string, Idle> idle_;  // by the job's id
   std::unique_ptr<Timer> timer_;
 };
 
