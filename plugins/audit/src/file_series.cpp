@@ -83,6 +83,12 @@ std::uint64_t SumOf(const BytesByCaller& all) {
   return sum;
 }
 
+// For writes only: Open has the same code if the process lacks file descriptors.
+Status WithDiskFull(Status written) {
+  if (written.code() != Code::kResourceExhausted) return written;
+  return {written.code(), written.message(), Cause::kDiskFull};
+}
+
 }  // namespace
 
 FileSeries::FileSeries(FileSystem& files, std::string folder, std::string name,
@@ -135,7 +141,15 @@ Status FileSeries::MakeRoomBefore(std::uint64_t number) {
   }
   for (std::size_t i = 0; i < plan.size(); ++i) {
     if (plan[i].empty() || plan[i] == contents[i]) continue;
-    SWARM_RETURN_IF_ERROR(RemoveLines(numbers[i], plan[i]));
+    Status removed = RemoveLines(numbers[i], plan[i]);
+    if (removed.cause() == Cause::kDiskFull) {
+      // There is no room for a copy, and the log would take no more records.
+      SWARM_ASSIGN_OR_RETURN(const auto left, FileNumbers(files_, folder_, name_));
+      if (left.empty() || left.back() >= number) return removed;
+      SWARM_RETURN_IF_ERROR(files_.Remove(PathOf(folder_, name_, left.back())));
+      return MakeRoomBefore(number);
+    }
+    SWARM_RETURN_IF_ERROR(removed);
   }
   return Status::Ok();
 }
@@ -152,7 +166,7 @@ Status FileSeries::RemoveLines(std::uint64_t number, BytesByCaller removed) {
     std::uint64_t size = 0;
     const auto flush = [&] {
       const std::uint64_t offset = std::exchange(size, size + kept.size());
-      return to->Write(offset, std::exchange(kept, {}));
+      return WithDiskFull(to->Write(offset, std::exchange(kept, {})));
     };
     SWARM_RETURN_IF_ERROR(VisitForwards(*from, [&](std::string_view line) {
       std::uint64_t& left = removed[ShareOfLine(line)];
@@ -161,7 +175,7 @@ Status FileSeries::RemoveLines(std::uint64_t number, BytesByCaller removed) {
       return kept.size() < 16 * kLongestLine ? Status::Ok() : flush();
     }));
     SWARM_RETURN_IF_ERROR(flush());
-    SWARM_RETURN_IF_ERROR(to->Sync());
+    SWARM_RETURN_IF_ERROR(WithDiskFull(to->Sync()));
     return files_.Rename(temporary, path);
   };
   Status status = replace();

@@ -168,6 +168,19 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
   EXPECT_EQ(records[1].name(), "before");
 }
 
+TEST_F(AuditLogTest, TheOldestFileGoesIfTheDiskHasNoRoomForACopy) {
+  machine_.disk().SetCapacity(kMaxBytes / 4 * 3);
+  for (int round = 0; round < 30; ++round) {
+    for (int i = 0; i < 150; ++i) Add("payroll", kOk, "admin");
+    for (int i = 0; i < 160; ++i) Add("flood", kOk, "shop");
+    Add("round" + std::to_string(round), kOk, "rare");
+    sim_.RunFor(1s);
+  }
+  EXPECT_EQ(Find("round29").size(), 1U);
+  EXPECT_EQ(Find("round20").size(), 1U);
+  EXPECT_TRUE(Find("round0").empty());
+}
+
 TEST_F(AuditLogTest, DamagedOrRemovedFilesSpoilNoLaterRecord) {
   Add("first");
   Restart();
