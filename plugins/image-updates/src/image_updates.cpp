@@ -54,7 +54,11 @@ void ImageUpdates::Begin(const ViewPtr& view) {
     return true;
   });
   if (switched_) {
-    for (const auto& [id, image] : followed_) spared_.insert(id);
+    // The next leader must know of them, also if no registry answers this one.
+    for (const auto& [id, image] : followed_) {
+      spared_.insert(id);
+      Spare(id, image, image.name);
+    }
   }
   Plan();
 }
@@ -210,11 +214,10 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   std::vector<std::string> due;
   for (const std::string& id : watched.services) {
     const auto service = view->Get<pb::Service>(id);
-    const bool spared = spared_.erase(id) > 0;
-    if (!service || !IsDue(*service, image, digest)) continue;
-    if (spared) {
+    if (!service) continue;
+    if (spared_.contains(id) || IsSpared(*service, image)) {
       Spare(id, image, digest);
-    } else {
+    } else if (IsDue(*service, image, digest)) {
       due.push_back(id);
     }
   }
@@ -243,18 +246,18 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
 
 // The label outlasts this leader, and a change of labels replaces no task.
 void ImageUpdates::Spare(const std::string& service_id, const Image& image,
-                         const std::string& digest) {
+                         const std::string& tried) {
   author_.Update(
       context_, {service_id, "SkipImage", "the cluster has switched its defaults"},
-      [service_id, image, digest](Transaction& tx) {
+      [service_id, image, tried](Transaction& tx) {
         const auto stored = tx.Get<pb::Service>(service_id);
         if (!stored || FollowedBy(*stored) != image) return Status::Ok();
         auto service = std::make_shared<pb::Service>(*stored);
-        (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = digest;
+        (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = tried;
         return tx.Update(std::move(service));
       },
       [this, service_id](const Status& status) {
-        if (!status.ok() && followed_.contains(service_id)) spared_.insert(service_id);
+        if (status.ok()) spared_.erase(service_id);
       });
 }
 

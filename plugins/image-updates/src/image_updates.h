@@ -52,7 +52,7 @@ class ImageUpdates final : public ComponentLogic {
   // Sets when the images of a registry are asked for next.
   void Postpone(const std::string& registry, SteadyTime due);
   void RollOut(const Image& image, const Watched& watched);
-  void Spare(const std::string& service_id, const Image& image, const std::string& digest);
+  void Spare(const std::string& service_id, const Image& image, const std::string& tried);
   void OnWritten(const std::string& service_id, const Status& status);
   std::vector<registry::Login> LoginsFor(const Image& image, const std::string& registry) const;
 
@@ -65,7 +65,7 @@ class ImageUpdates final : public ComponentLogic {
   std::map<std::string, Image> followed_;    // by service
   std::set<std::string> silent_;             // registries that did not answer last
   std::map<std::string, Status> unwritten_;  // by service: why its last rollout failed
-  std::set<std::string> spared_;             // services that wait for the next move of their tag
+  std::set<std::string> spared_;             // services whose label does not say so yet
   SteadyTime next_question_{};
   std::unique_ptr<Timer> timer_;
 };

@@ -38,6 +38,12 @@ bool IsDue(const pb::Service& service, const Image& image, std::string_view dige
   return spec.task().container().image() != registry::WithDigest(image.name, digest);
 }
 
+bool IsSpared(const pb::Service& service, const Image& image) {
+  const auto& labels = service.spec().annotations().labels();
+  const auto tried = labels.find(kTriedLabel);
+  return tried != labels.end() && tried->second == image.name;
+}
+
 void Pin(std::string_view digest, pb::Service* service) {
   pb::ServiceSpec next = service->spec();
   next.mutable_annotations()->mutable_labels()->erase(kTriedLabel);

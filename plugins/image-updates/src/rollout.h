@@ -15,7 +15,8 @@ namespace pb = ::docker::swarmkit::v1;
 // On a service: "true".
 inline constexpr const char* kLabel = "swarm.image-updates";
 // On the specification before a rollout: the digest that was rolled out. If the service goes back
-// to that specification, the digest is not tried again.
+// to that specification, the digest is not tried again. After a switch of the defaults it has the
+// image's name, until the registry has said which digest that is.
 inline constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
 // What a registry is asked, for all services that say the same.
@@ -31,6 +32,9 @@ std::optional<Image> FollowedBy(const pb::Service& service);
 // Whether the service is to get the image with this digest now. It is not while an update is under
 // way, nor if it went back from it.
 bool IsDue(const pb::Service& service, const Image& image, std::string_view digest);
+
+// Whether the registry's next answer is to be noted, and not rolled out.
+bool IsSpared(const pb::Service& service, const Image& image);
 
 // Pins the service to the digest, as an update by a client does.
 void Pin(std::string_view digest, pb::Service* service);

@@ -141,6 +141,42 @@ TEST_F(ImageUpdatesTest, AfterASwitchOnlyTheNextMoveIsRolledOut) {
   EXPECT_TRUE(UntilImage("behind", "h.example/app:v1@" + Digest('c')));
 }
 
+TEST_F(ImageUpdatesTest, ASwitchOutlastsALeaderThatNoRegistryHasAnswered) {
+  tags_.digests["app/manifests/v1"] = tags_.digests["app/manifests/v2"] = Digest('b');
+  tags_.down = true;
+  AddService("web", "h.example/app:v1");
+  AddService("changed", "h.example/app:v1");
+  Start({}, true);
+  world_.sim().RunFor(1s);
+  world_.Stop();
+  world_.UpdateService("changed", [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_container()->set_image("h.example/app:v2");
+  });
+  tags_.down = false;
+  Start();
+  world_.sim().RunFor(20min);
+  EXPECT_EQ(ImageOf("web"), "h.example/app:v1");
+  EXPECT_EQ(ImageOf("changed"), "h.example/app:v2@" + Digest('b'));
+  tags_.digests["app/manifests/v1"] = Digest('c');
+  EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('c')));
+}
+
+TEST_F(ImageUpdatesTest, ASwitchSparesAServiceThatIsBeingUpdated) {
+  tags_.digests["app/manifests/v1"] = Digest('b');
+  AddService("web", "h.example/app:v1", [](pb::Service& service) {
+    service.mutable_update_status()->set_state(pb::UpdateStatus::UPDATING);
+  });
+  Start({}, true);
+  world_.sim().RunFor(20min);
+  world_.Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
+    service->clear_update_status();
+    return tx.Update(std::move(service));
+  });
+  world_.sim().RunFor(20min);
+  EXPECT_EQ(ImageOf("web"), "h.example/app:v1");
+}
+
 TEST_F(ImageUpdatesTest, ALoginIsShownOnlyToItsRegistry) {
   tags_.digests["app/manifests/v1"] = Digest('a');
   tags_.login = "Basic " + base::EncodeBase64("me:pw");
