@@ -1,14 +1,12 @@
 #include "worker.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <unordered_set>
 #include <utility>
 
 #include "attachment/service_names.h"
+#include "base/canonical_bytes.h"
 #include "constraint/one_off.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
@@ -29,14 +27,7 @@ std::string Encode(const pb::Task& task) {
   pb::Task plain = task;
   plain.clear_status();
   plain.clear_meta();
-  std::string out;
-  google::protobuf::io::StringOutputStream stream(&out);
-  google::protobuf::io::CodedOutputStream coded(&stream);
-  // Equal tasks have equal bytes: their labels are in order.
-  coded.SetSerializationDeterministic(true);
-  plain.SerializeToCodedStream(&coded);
-  coded.Trim();
-  return out;
+  return base::CanonicalBytes(plain);
 }
 
 // The status without what a manager adds.

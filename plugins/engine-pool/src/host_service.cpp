@@ -76,7 +76,7 @@ HostService::HostService(ComponentContext& context, InstanceContext& host, Acces
       begun_(context.SteadyNow()) {}
 
 HostService::~HostService() {
-  methods_.clear();
+  methods_.Clear();
   files_->Stop();
 }
 
@@ -92,10 +92,7 @@ void HostService::Serve(const char* method,
         if (!may.ok()) return reply(may);
         (this->*handle)(worker, *request, std::move(reply));
       }));
-  auto served =
-      host_.router().Register(std::string("/swarmd.v1.EngineHosts/") + method, std::move(handler));
-  if (served.ok()) return methods_.push_back(*std::move(served));
-  context_.logger().Error("workers cannot host engines", {{"error", served.status().message()}});
+  methods_.Add(method, std::move(handler));
 }
 
 void HostService::Begin(const ViewPtr& view) {

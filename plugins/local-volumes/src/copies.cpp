@@ -1,13 +1,12 @@
 #include "copies.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <openssl/sha.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "access/caller.h"
+#include "base/canonical_bytes.h"
 #include "base/encoding.h"
 #include "base/strings.h"
 #include "swarm/placement.h"
@@ -96,7 +95,7 @@ Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state) {
 Status PutCopy(Transaction& tx, const Copy& copy) {
   const std::string id = IdOf(NameOf(copy), copy.node_id());
   const auto stored = tx.Get<pb::Resource>(id);
-  std::string bytes = BytesOf(copy);
+  std::string bytes = base::CanonicalBytes(copy);
   if (stored && stored->payload().value() == bytes) return Status::Ok();
   auto resource = std::make_shared<pb::Resource>();
   resource->set_id(id);
@@ -116,17 +115,6 @@ Status PutCopy(Transaction& tx, const Copy& copy) {
 Status DeleteCopy(Transaction& tx, const Copy& copy) {
   const std::string id = IdOf(NameOf(copy), copy.node_id());
   return tx.Get<pb::Resource>(id) ? tx.Remove<pb::Resource>(id) : Status::Ok();
-}
-
-std::string BytesOf(const google::protobuf::Message& message) {
-  std::string out;
-  {
-    google::protobuf::io::StringOutputStream stream(&out);
-    google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.SetSerializationDeterministic(true);
-    message.SerializeToCodedStream(&coded);
-  }
-  return out;
 }
 
 std::string DerivedId(const std::string& text) {

@@ -42,8 +42,6 @@ Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state);
 // Writes nothing if the stored copy is equal.
 Status PutCopy(Transaction& tx, const Copy& copy);
 Status DeleteCopy(Transaction& tx, const Copy& copy);
-// Equal messages have equal bytes.
-std::string BytesOf(const google::protobuf::Message& message);
 // An object's id that follows from a text.
 std::string DerivedId(const std::string& text);
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/canonical_bytes.h"
 #include "claims.h"
 #include "constraint/defaults.h"
 #include "users.h"
@@ -13,13 +14,14 @@ namespace {
 
 bool IsUnchanged(const Reader& before, const Reader& now, const Copy& copy) {
   const auto bytes = [&copy](const Reader& store) {
-    return BytesOf(GetCopy(store, NameOf(copy), copy.node_id()).value_or(Copy()));
+    return base::CanonicalBytes(GetCopy(store, NameOf(copy), copy.node_id()).value_or(Copy()));
   };
   return bytes(before) == bytes(now);
 }
 
 bool HasSameOrigin(const Copy& a, const Copy& b) {
-  return BytesOf(a.volume().created_at()) == BytesOf(b.volume().created_at());
+  return base::CanonicalBytes(a.volume().created_at()) ==
+         base::CanonicalBytes(b.volume().created_at());
 }
 
 // A machine that has left and joined again is a new node with the volumes of the old one.
@@ -85,7 +87,8 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
   const bool is_new = !stored;
   const bool claims = volume.kind() == NodeVolume::SLOT &&
                       FollowSlotVolume(*before, volume.in_use(), is_new, &copy);
-  if (!claims && stored && BytesOf(*stored) == BytesOf(copy) && !FormerCopy(*before, copy))
+  if (!claims && stored && base::CanonicalBytes(*stored) == base::CanonicalBytes(copy) &&
+      !FormerCopy(*before, copy))
     return std::nullopt;
   return [before, reported = std::move(copy), claims](Transaction& tx) {
     if (!IsUnchanged(*before, tx, reported)) return Status::Ok();

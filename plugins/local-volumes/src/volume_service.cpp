@@ -16,21 +16,13 @@ namespace swarm::local_volumes {
 VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
                              std::shared_ptr<Channel> own, std::vector<void*> admissions)
     : context_(context),
-      router_(host.router()),
       admissions_(std::move(admissions)),
       background_(host.runtime().NewLoop("volume-lists", LoopKind::kBlocking)),
       calls_(context, std::move(own)),
-      inventory_(context, calls_, *background_, host.settings().GetDuration("interval")) {}
+      inventory_(context, calls_, *background_, host.settings().GetDuration("interval")),
+      methods_(context, host.router(), "swarmd.v1.LocalVolumes") {}
 
 VolumeService::~VolumeService() { background_->Stop(); }
-
-template <class Handler>
-void VolumeService::Register(const std::string& method, std::shared_ptr<Handler> handler) {
-  auto registration = router_.Register("/swarmd.v1.LocalVolumes/" + method, std::move(handler));
-  if (registration.ok()) return registrations_.push_back(*std::move(registration));
-  context_.logger().Error("method not served",
-                          {{"method", method}, {"error", registration.status().ToString()}});
-}
 
 template <class Request>
 void VolumeService::ServeUnary(const std::string& method, void (Operation::*run)(const Request&)) {
@@ -38,7 +30,7 @@ void VolumeService::ServeUnary(const std::string& method, void (Operation::*run)
                                  const std::shared_ptr<const Request>& request, UnaryReply reply) {
     (NewOperation(nullptr, std::move(reply)).*run)(*request);
   };
-  Register(method, MakeUnaryHandler<Request>(context_.Bind(serve)));
+  methods_.Add(method, MakeUnaryHandler<Request>(context_.Bind(serve)));
 }
 
 template <class Request>
@@ -47,7 +39,7 @@ void VolumeService::ServeStream(const std::string& method, void (Operation::*run
                                  const std::shared_ptr<const Request>& request) {
     (NewOperation(std::move(client), nullptr).*run)(*request);
   };
-  Register(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
+  methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
 }
 
 void VolumeService::Begin(const ViewPtr& view) {
@@ -57,8 +49,8 @@ void VolumeService::Begin(const ViewPtr& view) {
     if (const Status refused = Admit(*call, *request); !refused.ok()) return reply(refused);
     NewOperation(nullptr, std::move(reply)).Create(*request);
   };
-  Register("CreateLocalVolume",
-           MakeUnaryHandler<api::CreateLocalVolumeRequest>(context_.Bind(create)));
+  methods_.Add("CreateLocalVolume",
+               MakeUnaryHandler<api::CreateLocalVolumeRequest>(context_.Bind(create)));
   ServeUnary("RemoveLocalVolume", &Operation::Remove);
   ServeUnary("ForgetLocalVolume", &Operation::Forget);
   ServeStream("ExportLocalVolume", &Operation::Export);
@@ -67,13 +59,13 @@ void VolumeService::Begin(const ViewPtr& view) {
   const auto list = [this](ServerStreamPtr client, auto request) {
     List(std::move(client), std::move(request));
   };
-  Register("ListLocalVolumes",
-           MakeServerStreamHandler<api::ListLocalVolumesRequest>(context_.Bind(list)));
+  methods_.Add("ListLocalVolumes",
+               MakeServerStreamHandler<api::ListLocalVolumesRequest>(context_.Bind(list)));
   const auto notices = [this](const CallContextPtr&, auto request, UnaryReply reply) {
     Notices(std::move(request), std::move(reply));
   };
-  Register("ListVolumeNotices",
-           MakeUnaryHandler<api::ListVolumeNoticesRequest>(context_.Bind(notices)));
+  methods_.Add("ListVolumeNotices",
+               MakeUnaryHandler<api::ListVolumeNoticesRequest>(context_.Bind(notices)));
 }
 
 // The last leader's operations have ended with it, and it may have been one without this plugin.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/served_methods.h"
 #include "inventory.h"
 #include "operation.h"
 
@@ -26,8 +27,6 @@ class VolumeService final : public ComponentLogic {
  private:
   void TakeOver(const View& view);
   void UnlockAll(const Copies& locked);
-  template <class Handler>
-  void Register(const std::string& method, std::shared_ptr<Handler> handler);
   template <class Request>
   void ServeUnary(const std::string& method, void (Operation::*run)(const Request&));
   template <class Request>
@@ -38,7 +37,6 @@ class VolumeService final : public ComponentLogic {
   void Notices(std::shared_ptr<const api::ListVolumeNoticesRequest> request, UnaryReply reply);
 
   ComponentContext& context_;
-  Router& router_;
   const std::vector<void*> admissions_;
   const std::unique_ptr<Loop> background_;
   NodeCalls calls_;
@@ -46,7 +44,7 @@ class VolumeService final : public ComponentLogic {
   std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
   std::uint64_t next_id_ = 0;
   std::unique_ptr<Timer> unlock_retry_;
-  std::vector<std::unique_ptr<Registration>> registrations_;
+  base::ServedMethods methods_;
 };
 
 }  // namespace swarm::local_volumes

@@ -6,7 +6,6 @@
 
 #include "access/caller.h"
 #include "message.h"
-#include "swarm/rpc_typed.h"
 #include "swarm/times.h"
 #include "webhook.h"
 
@@ -26,31 +25,17 @@ Notifier::Notifier(ComponentContext& context, InstanceContext& host,
                    std::shared_ptr<task_counts::Monitor> monitor,
                    std::unique_ptr<http::Transport> transport)
     : context_(context),
-      router_(host.router()),
       heading_("swarmd on " + Literal(host.node().hostname) + ":"),
       monitor_(std::move(monitor)),
-      transport_(std::move(transport)) {}
-
-template <class Request>
-void Notifier::Serve(const std::string& method, Handler<Request> handler) {
-  const auto handle = [this, handler](const CallContextPtr& call,
-                                      const std::shared_ptr<const Request>& request,
-                                      UnaryReply reply) {
-    if (const Status bad = (this->*handler)(*call, *request, reply); !bad.ok()) reply(bad);
-  };
-  auto registration = router_.Register("/swarmd.v1.Notifications/" + method,
-                                       MakeUnaryHandler<Request>(context_.Bind(handle)));
-  if (registration.ok()) return registrations_.push_back(*std::move(registration));
-  context_.logger().Error("method not served",
-                          {{"method", method}, {"error", registration.status().ToString()}});
-}
+      transport_(std::move(transport)),
+      methods_(context, host.router(), "swarmd.v1.Notifications") {}
 
 void Notifier::Begin(const ViewPtr& /*view*/) {
   LoadReceivers();
-  Serve("AddReceiver", &Notifier::Add);
-  Serve("ListReceivers", &Notifier::List);
-  Serve("TestReceiver", &Notifier::Test);
-  Serve("RemoveReceiver", &Notifier::Remove);
+  methods_.Add("AddReceiver", this, &Notifier::Add);
+  methods_.Add("ListReceivers", this, &Notifier::List);
+  methods_.Add("TestReceiver", this, &Notifier::Test);
+  methods_.Add("RemoveReceiver", this, &Notifier::Remove);
 }
 
 void Notifier::OnCommit(const Commit& commit) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "alerts.h"
+#include "base/served_methods.h"
 #include "http/transport.h"
 #include "outbox.h"
 #include "stored_receivers.h"
@@ -48,11 +49,7 @@ class Notifier final : public ComponentLogic {
     std::unique_ptr<Subscription> verdicts;
     std::unique_ptr<Timer> timer;
   };
-  template <class Request>
-  using Handler = Status (Notifier::*)(const CallContext&, const Request&, UnaryReply&);
 
-  template <class Request>
-  void Serve(const std::string& method, Handler<Request> handler);
   // These answer through `reply`, unless they return an error.
   Status Add(const CallContext& call, const api::AddReceiverRequest& request, UnaryReply& reply);
   Status List(const CallContext& call, const api::ListReceiversRequest& request, UnaryReply& reply);
@@ -71,13 +68,12 @@ class Notifier final : public ComponentLogic {
   void Save(const std::string& id, Receiver* receiver);
 
   ComponentContext& context_;
-  Router& router_;
   const std::string heading_;
   const std::shared_ptr<task_counts::Monitor> monitor_;
   const std::unique_ptr<http::Transport> transport_;
   std::map<std::string, Receiver> receivers_;  // by the IDs of their resources
   std::shared_ptr<Watching> watching_;
-  std::vector<std::unique_ptr<Registration>> registrations_;
+  base::ServedMethods methods_;
 };
 
 }  // namespace swarm::notify

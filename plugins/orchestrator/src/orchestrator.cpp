@@ -17,13 +17,13 @@ namespace {
 
 constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 
-// Whom a held task replaces.
-struct Predecessor {
+// The tasks of a held task's slot that are no longer wanted.
+struct RetiredTasks {
   TaskPtr stopping;  // a node is still to stop it; or null
   TaskPtr last;      // the one made last; null: there is no history
 };
-Predecessor PredecessorOf(const View& view, const Task& next, Mode mode) {
-  Predecessor out;
+RetiredTasks RetiredTasksOf(const View& view, const Task& next, Mode mode) {
+  RetiredTasks out;
   FindInSlot(view, next.service_id, SlotOf(next, mode), [&](const TaskPtr& task) {
     if (task->id == next.id || IsWanted(*task)) return true;
     if (!out.last || out.last->created_at < task->created_at) out.last = task;
@@ -265,7 +265,7 @@ void Orchestrator::RepairTask(const TaskPtr& task, Mode mode, const View& view) 
 }
 
 void Orchestrator::ResumeDelay(const TaskPtr& task, Mode mode, const View& view) {
-  const Predecessor old = PredecessorOf(view, *task, mode);
+  const RetiredTasks old = RetiredTasksOf(view, *task, mode);
   const Duration delay = RestartSupervisor::DelayAfter(IsJob(mode) && old.last ? *old.last : *task);
   const WallTime due = ToWallTime(TaskTimestamp(*task)) + delay;
   const Duration left = std::min<Duration>(delay, due - context_.Now());

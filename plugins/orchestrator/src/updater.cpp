@@ -1,11 +1,9 @@
 #include "updater.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
 #include <algorithm>
 #include <utility>
 
+#include "base/canonical_bytes.h"
 #include "constraint/completion.h"
 #include "constraint/defaults.h"
 #include "constraint/node_shutdown.h"
@@ -49,22 +47,11 @@ TaskPtr StillStopping(const View& view, const std::string& service_id, const Slo
   return found;
 }
 
-std::string CanonicalBytes(const google::protobuf::Message& message) {
-  std::string bytes;
-  {
-    google::protobuf::io::StringOutputStream stream(&bytes);
-    google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.SetSerializationDeterministic(true);
-    message.SerializeToCodedStream(&coded);
-  }
-  return bytes;
-}
-
 }  // namespace
 
 // A MessageDifferencer that treats NaN as equal compares each entry of a map with all others.
 bool SameContent(const google::protobuf::Message& a, const google::protobuf::Message& b) {
-  return CanonicalBytes(a) == CanonicalBytes(b);
+  return base::CanonicalBytes(a) == base::CanonicalBytes(b);
 }
 
 Updater::Updater(UpdateTools tools, ServicePtr service, ClusterPtr cluster,
