@@ -20,6 +20,8 @@ constexpr Duration kSettleAfterFailure = std::chrono::seconds(10);
 constexpr Duration kClientPatience = std::chrono::minutes(1);
 // Docker's client asks a registry between two writes.
 constexpr Duration kLongestPause = std::chrono::seconds(10);
+// From its start, a deployment that has left its stack without services can be undone for so long.
+constexpr Duration kKeepEmptied = std::chrono::hours(24);
 
 bool EraseName(const std::string& name, google::protobuf::RepeatedPtrField<std::string>* names) {
   const auto found = std::find(names->begin(), names->end(), name);
@@ -65,6 +67,10 @@ Recorder::Recorder(Release newest, std::map<std::string, ServicePtr> services, W
 
 void Recorder::Observe(const std::string& name, const ServicePtr& service, const std::string& user,
                        WallTime now) {
+  // A new leader has not seen the write, and so cannot tell who made it.
+  const auto before = services_.find(name);
+  const bool automatic = user.empty() && service && before != services_.end() &&
+                         before->second != service && IsAutomatic(*before->second, *service);
   if (service) {
     services_[name] = service;
   } else {
@@ -81,6 +87,12 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
     newest_.set_incomplete(true);
     unsaved_ = true;
     return SetState(Release::FAILED, "service " + name + " was rolled back by its failure_action");
+  }
+  if (automatic && known != nullptr && std::ranges::count(newest_.to_write(), name) > 0) {
+    // The client's write is still to come, and replaces this one.
+    known->set_version(service->spec_version().index());
+    unsaved_ = true;
+    return;
   }
   if (TakeAnnounced(name, !service, user)) return Record(name, service, now);
   if (service && known != nullptr && !known->rolled_back() &&
@@ -125,14 +137,9 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
 }
 
 void Recorder::StartRelease(Release::Origin origin, const std::string& user, WallTime now) {
-  // A client that has lost its first answer begins again, and that must leave no empty release.
-  const bool replaces = awaits_writes() && !written_at_ && origin != Release::UPDATE &&
-                        std::ranges::none_of(newest_.services(), [](const auto& entry) {
-                          return entry.second.changed();
-                        });
   Release next;
   next.set_stack(newest_.stack());
-  next.set_number(newest_.number() + (replaces ? 0 : 1));
+  next.set_number(newest_.number() + 1);
   SetTimestamp(now, next.mutable_created_at());
   next.set_origin(origin);
   next.set_user(user);
@@ -143,7 +150,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     recorded.set_completed(before != newest_.services().end() && before->second.completed() &&
                            IsAsRecorded(*service, before->second));
   }
-  if (!replaces && newest_.number() != 0) {
+  if (newest_.number() != 0) {
     GiveUpWrites();
     if (newest_.state() == Release::DEPLOYING) SetState(Release::SUPERSEDED, "");
     if (unsaved_) superseded_.push_back(std::move(newest_));
@@ -154,13 +161,26 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
   health_ = Health::kUnderWay;
 }
 
+// A rollback begins again if an election has cost it the answer. Deployments never share a number:
+// two of them may differ in nothing that they announce, and the failure of one would undo the
+// other.
+bool Recorder::IsRepeated(const api::BeginReleaseRequest& request, const std::string& user) const {
+  return request.target() != 0 && request.target() == newest_.target() && user == newest_.user() &&
+         request.client() == newest_.client() && awaits_writes() && !written_at_ &&
+         std::ranges::none_of(newest_.services(),
+                              [](const auto& entry) { return entry.second.changed(); });
+}
+
 api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& request,
                                           const std::string& user, WallTime now) {
   api::BeginReleaseResponse out;
   out.set_created(!request.to_write().empty() || !request.to_remove().empty() ||
                   newest_.incomplete() || awaits_writes());
   if (out.created()) {
-    StartRelease(request.target() != 0 ? Release::ROLLBACK : Release::DEPLOY, user, now);
+    if (!IsRepeated(request, user)) {
+      StartRelease(request.target() != 0 ? Release::ROLLBACK : Release::DEPLOY, user, now);
+    }
+    unsaved_ = true;
     newest_.set_client(request.client());
     newest_.set_target(request.target());
     *newest_.mutable_to_write() = request.to_write();
@@ -244,6 +264,7 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
     if (lasted < kClientPatience) return true;
     GiveUpWrites();
   }
+  if (services_.empty() && newest_.incomplete()) return !gone(now);
   // What fails after a release has converged is not that release's outcome.
   if (newest_.incomplete() || newest_.state() == Release::CONVERGED || newest_.number() == 0) {
     return false;
@@ -257,6 +278,12 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
     SetState(Release::FAILED, trouble_);
   }
   return false;
+}
+
+bool Recorder::gone(WallTime now) const {
+  if (!services_.empty() || awaits_writes()) return false;
+  return !newest_.incomplete() || newest_.number() == 1 ||
+         now - ToWallTime(newest_.created_at()) >= kKeepEmptied;
 }
 
 std::vector<Release> Recorder::TakeUnsaved() {

@@ -32,14 +32,16 @@ class Recorder {
   // The releases that have changed since the last call, the oldest first.
   std::vector<api::Release> TakeUnsaved();
   const api::Release& newest() const { return newest_; }
-  // Whether the stack has no services and expects none, so that its history ends.
-  bool gone() const { return services_.empty() && !awaits_writes(); }
+  // Whether the stack has no services and expects none, so that its history ends. If a deployment
+  // has removed the last one and failed to create its successor, the history stays for a rollback.
+  bool gone(WallTime now) const;
 
  private:
   enum class Health : unsigned char { kUnderWay, kWell, kFailing };
 
   bool awaits_writes() const { return !newest_.to_write().empty() || !newest_.to_remove().empty(); }
   void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now);
+  bool IsRepeated(const api::BeginReleaseRequest& request, const std::string& user) const;
   void Record(const std::string& name, const ServicePtr& service, WallTime now);
   bool TakeAnnounced(const std::string& name, bool removed, const std::string& user);
   bool Joins(const api::ReleasedService* known, const std::string& user, WallTime now) const;

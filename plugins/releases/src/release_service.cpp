@@ -7,7 +7,6 @@
 #include "access/caller.h"
 #include "records.h"
 #include "service/releases.h"
-#include "swarm/rpc_typed.h"
 #include "versions.h"
 
 namespace swarm::releases {
@@ -52,24 +51,10 @@ api::ListReleaseNeedsResponse NeedsOf(const Reader& reader) {
 ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
                                std::shared_ptr<task_counts::Monitor> monitor, Authors* authors)
     : context_(context),
-      host_(host),
       monitor_(std::move(monitor)),
       authors_(authors),
-      keep_(static_cast<std::size_t>(host.settings().GetInteger("keep"))) {}
-
-template <class Request>
-void ReleaseService::Serve(const std::string& method,
-                           void (ReleaseService::*serve)(const CallContext&, const Request&,
-                                                         UnaryReply)) {
-  const auto handle = [this, serve](
-                          const CallContextPtr& call, const std::shared_ptr<const Request>& request,
-                          UnaryReply reply) { (this->*serve)(*call, *request, std::move(reply)); };
-  auto registration = host_.router().Register("/swarmd.v1.Releases/" + method,
-                                              MakeUnaryHandler<Request>(context_.Bind(handle)));
-  if (registration.ok()) return registrations_.push_back(*std::move(registration));
-  context_.logger().Error("method not served",
-                          {{"method", method}, {"error", registration.status().ToString()}});
-}
+      keep_(static_cast<std::size_t>(host.settings().GetInteger("keep"))),
+      methods_(context, host.router(), "swarmd.v1.Releases") {}
 
 void ReleaseService::Begin(const ViewPtr& view) {
   std::map<std::string, std::map<std::string, ServicePtr>> stacks;
@@ -90,11 +75,11 @@ void ReleaseService::Begin(const ViewPtr& view) {
     if (view->Get<pb::Service>(id)) continue;
     context_.Update([id](Transaction& tx) { return RemoveVersions(tx, id); }, [](const Status&) {});
   }
-  Serve("ListReleases", &ReleaseService::List);
-  Serve("ListReleaseNeeds", &ReleaseService::ListNeeds);
-  Serve("BeginRelease", &ReleaseService::BeginRelease);
-  Serve("EndRelease", &ReleaseService::EndRelease);
-  Serve("GetRollbackTarget", &ReleaseService::GetTarget);
+  methods_.Add("ListReleases", this, &ReleaseService::List);
+  methods_.Add("ListReleaseNeeds", this, &ReleaseService::ListNeeds);
+  methods_.Add("BeginRelease", this, &ReleaseService::BeginRelease);
+  methods_.Add("EndRelease", this, &ReleaseService::EndRelease);
+  methods_.Add("GetRollbackTarget", this, &ReleaseService::GetTarget);
 }
 
 void ReleaseService::OnCommit(const Commit& commit) {
@@ -113,7 +98,7 @@ void ReleaseService::OnCommit(const Commit& commit) {
         !left.empty() && left != stack) {
       RecorderOf(left).Observe(name, nullptr, "", context_.Now());
       LookSoon(left);
-      if (RecorderOf(left).gone()) Collect(left);
+      if (RecorderOf(left).gone(context_.Now())) Collect(left);
     }
     if (stack.empty()) continue;
     const std::string user = written && authors_ != nullptr ? authors_->Take(service->spec()) : "";
@@ -179,7 +164,7 @@ void ReleaseService::Look(const std::string& stack) {
 
 void ReleaseService::Collect(const std::string& stack) {
   Recorder& recorder = RecorderOf(stack);
-  if (recorder.gone()) {
+  if (recorder.gone(context_.Now())) {
     unsaved_[stack].removes = true;
     unsaved_[stack].releases.clear();
     recorders_.erase(stack);

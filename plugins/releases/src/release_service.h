@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "authors.h"
+#include "base/served_methods.h"
 #include "recorder.h"
 #include "swarm/component.h"
 #include "task_counts/monitor.h"
@@ -33,9 +34,6 @@ class ReleaseService final : public ComponentLogic {
     std::vector<Function<void(Status)>> waiting;
   };
 
-  template <class Request>
-  void Serve(const std::string& method,
-             void (ReleaseService::*serve)(const CallContext&, const Request&, UnaryReply));
   void List(const CallContext& call, const api::ListReleasesRequest& request, UnaryReply reply);
   void ListNeeds(const CallContext& call, const api::ListReleaseNeedsRequest& request,
                  UnaryReply reply);
@@ -57,7 +55,6 @@ class ReleaseService final : public ComponentLogic {
   void Save(const std::string& stack);
 
   ComponentContext& context_;
-  InstanceContext& host_;
   const std::shared_ptr<task_counts::Monitor> monitor_;
   Authors* const authors_;
   const std::size_t keep_;
@@ -67,7 +64,7 @@ class ReleaseService final : public ComponentLogic {
   std::set<std::string> due_;
   std::unique_ptr<Timer> timer_;  // runs while `due_` has stacks
   std::unique_ptr<Subscription> watch_;
-  std::vector<std::unique_ptr<Registration>> registrations_;
+  base::ServedMethods methods_;
 };
 
 }  // namespace swarm::releases

@@ -1,34 +1,26 @@
 #include "specs.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
 #include "access/caller.h"
+#include "base/canonical_bytes.h"
 #include "constraint/one_off.h"
 #include "service/defaults.h"
 
 namespace swarm::releases {
 namespace {
 
-// Clients write defaults out or leave them out. Bytes are compared, because a MessageDifferencer
-// takes long for large maps.
+constexpr const char* kTriedLabel = "swarm.image-updates.tried";
+
+// Clients write defaults out or leave them out.
 std::string ComparedBytes(pb::ServiceSpec spec) {
   services::InsertServiceDefaults(&spec);
   spec.mutable_task()->clear_force_update();
   if (spec.task().has_container()) spec.mutable_task()->mutable_container()->clear_pull_options();
   auto& labels = *spec.mutable_annotations()->mutable_labels();
-  labels.erase("swarm.image-updates.tried");
+  labels.erase(kTriedLabel);
   if (spec.has_replicated() && labels.contains("swarm.autoscale.max")) {
     spec.mutable_replicated()->clear_replicas();
   }
-  std::string bytes;
-  {
-    google::protobuf::io::StringOutputStream stream(&bytes);
-    google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.SetSerializationDeterministic(true);
-    spec.SerializeToCodedStream(&coded);
-  }
-  return bytes;
+  return base::CanonicalBytes(spec);
 }
 
 }  // namespace
@@ -50,6 +42,16 @@ pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec) {
 
 bool SameVersion(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   return ComparedBytes(a) == ComparedBytes(b);
+}
+
+bool IsAutomatic(const pb::Service& before, const pb::Service& after) {
+  if (before.id() != after.id()) return false;
+  // An image update leaves the new digest in this label of the previous specification.
+  const auto& labels = after.previous_spec().annotations().labels();
+  const auto tried = labels.find(kTriedLabel);
+  return (tried != labels.end() &&
+          after.spec().task().container().image().ends_with("@" + tried->second)) ||
+         SameVersion(before.spec(), after.spec());
 }
 
 }  // namespace swarm::releases

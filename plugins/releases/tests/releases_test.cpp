@@ -59,10 +59,23 @@ class RecorderTest : public testing::Test {
     verdicts_[name] = {services_[name], state, "exit code 1"};
   }
 
-  api::BeginReleaseResponse Begin(const std::vector<std::string>& names) {
+  api::BeginReleaseResponse Begin(const std::vector<std::string>& names, std::uint64_t target = 0) {
     api::BeginReleaseRequest request;
+    request.set_target(target);
     request.mutable_to_write()->Assign(names.begin(), names.end());
     return recorder_->Begin(request, "ann", now_);
+  }
+
+  void Remove(const std::string& name) {
+    services_.erase(name);
+    recorder_->Observe(name, nullptr, "", now_);
+  }
+
+  void Fail(std::uint64_t number) {
+    api::EndReleaseRequest request;
+    request.set_number(number);
+    request.set_state(Release::FAILED);
+    recorder_->End(request);
   }
 
   // Returns the history after that time.
@@ -156,7 +169,6 @@ TEST_F(RecorderTest, WritesThatNobodyAnnouncesAreGroupedByUserAndTime) {
 
 TEST_F(RecorderTest, RestartsAndEmptyDeploymentsMakeNoRelease) {
   Begin({"a"});
-  EXPECT_EQ(Begin({"a"}).number(), 1U);
   Write("a", "1");
   After(1min);
   Write("a", "1");
@@ -174,7 +186,79 @@ TEST_F(RecorderTest, ANewLeaderRecordsWhatAForeignOneHasLeft) {
   EXPECT_THAT(After(1s), ElementsAre("FOUND SUPERSEDED", "UPDATE DEPLOYING"));
   services_.clear();
   NewLeader();
-  EXPECT_TRUE(recorder_->gone());
+  EXPECT_TRUE(recorder_->gone(now_));
+}
+
+TEST_F(RecorderTest, AHistoryOutlastsAFailureBetweenTheRemovalAndTheCreationOfTheOnlyService) {
+  for (const bool killed : {false, true}) {
+    Write("a", "1");
+    After(3s);
+    const std::uint64_t number = Begin({"a"}).number();
+    Remove("a");
+    if (!killed) Fail(number);
+    EXPECT_EQ(After(1h).back(), killed ? "DEPLOY INTERRUPTED" : "DEPLOY FAILED");
+    NewLeader();
+    EXPECT_FALSE(recorder_->gone(now_));
+    EXPECT_TRUE(recorder_->Assess(verdicts_, now_)) << "somebody must notice the expiry";
+  }
+  After(23h);
+  EXPECT_TRUE(recorder_->gone(now_));
+}
+
+TEST_F(RecorderTest, AHistoryEndsAtOnceIfTheStackIsRemovedOrNeverHadAService) {
+  Fail(Begin({"a"}).number());
+  EXPECT_TRUE(recorder_->gone(now_));
+  Begin({"a", "b"});
+  Write("a", "1");
+  Fail(2);
+  Remove("a");
+  EXPECT_TRUE(recorder_->gone(now_));
+}
+
+TEST_F(RecorderTest, RestartsAndImageUpdatesAreNotTheAnnouncedWrite) {
+  Write("web", "1");
+  After(3s);
+  Begin({"migrate", "web"});
+  Write("migrate", "2", State::kStarting);
+  After(3s);
+  Write("web", "1", State::kRunning, "");
+  pb::Service pinned = Updated(*services_["web"], "1@sha256:b");
+  auto& labels = *pinned.mutable_previous_spec()->mutable_annotations()->mutable_labels();
+  labels["swarm.image-updates.tried"] = "sha256:b";
+  Store("web", pinned, "");
+  Write("web", "1@sha256:b", State::kRunning, "");
+  After(3s);
+  NewLeader();
+  EXPECT_THAT(recorder_->newest().to_write(), ElementsAre("web"));
+  Become("migrate", State::kComplete);
+  Write("web", "2");
+  EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED", "DEPLOY CONVERGED"));
+}
+
+TEST_F(RecorderTest, AnAnnouncedWriteCountsIfItsAuthorIsLost) {
+  Write("a", "1");
+  Write("b", "1");
+  After(3s);
+  Begin({"a", "b"});
+  Write("a", "2", State::kRunning, "");
+  After(1s);
+  services_["b"] = std::make_shared<pb::Service>(Updated(*services_["b"], "1"));
+  Become("b", State::kRunning);
+  NewLeader();
+  EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED", "DEPLOY CONVERGED"));
+}
+
+TEST_F(RecorderTest, OnlyARepeatedRollbackKeepsItsNumber) {
+  const std::uint64_t first = Begin({"a"}).number();
+  EXPECT_EQ(Begin({"a"}).number(), first + 1);
+  Fail(first);
+  Write("a", "1");
+  EXPECT_THAT(After(3s), ElementsAre("DEPLOY INTERRUPTED", "DEPLOY CONVERGED"));
+  EXPECT_EQ(Begin({"a"}, 2).number(), 3U);
+  After(1s);
+  NewLeader();
+  EXPECT_EQ(Begin({"a"}, 2).number(), 3U);
+  EXPECT_EQ(Begin({"a"}, 1).number(), 4U);
 }
 
 TEST(SpecsTest, TheJobOfARunIsNoPartOfItsStack) {
