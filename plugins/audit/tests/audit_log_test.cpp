@@ -171,8 +171,8 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
 TEST_F(AuditLogTest, TheOldestFileGoesIfTheDiskHasNoRoomForACopy) {
   machine_.disk().SetCapacity(kMaxBytes / 4 * 3);
   for (int round = 0; round < 30; ++round) {
-    for (int i = 0; i < 150; ++i) Add("payroll", kOk, "admin");
-    for (int i = 0; i < 160; ++i) Add("flood", kOk, "shop");
+    for (int i = 0; i < 60; ++i) Add("payroll", kOk, "admin");
+    for (int i = 0; i < 250; ++i) Add("flood", kOk, "shop");
     Add("round" + std::to_string(round), kOk, "rare");
     sim_.RunFor(1s);
   }
