@@ -107,6 +107,16 @@ services:
         self.ctl("stack", "rm", "shop")
         self.assertIn("no stack named shop", self.ctl("stack", "history", "shop", code=255))
 
+    def try_refused_replacement(self):
+        web = "services: {web: {image: i, network_mode: none, entrypoint: [sleep, '600'], %s}}"
+        (self.home / "compose.yaml").write_text(web % "environment: {VERSION: hush6}")
+        self.deploy("--wait")
+        (self.home / "compose.yaml").write_text(
+            web % "cap_add: [NET_ADMIN], deploy: {mode: replicated-job}")
+        self.assertRegex(self.deploy("--atomic", "--no-validate", code=255),
+                         "(?s)shop_web removed.*was rolled back to release 1")
+        self.assert_runs(6)
+
     def test_a_day(self):
         self.ctl("node", "drain", "m1", "--wait")
         self.ctl("context", "create", "admin", "ssh://127.0.0.1")
@@ -119,6 +129,7 @@ services:
         self.try_rights()
         self.try_dying_leader()
         self.try_removal()
+        self.try_refused_replacement()
 
 
 if __name__ == "__main__":
