@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 
 BIN = Path(os.environ["SWARM_BUILD_DIR"]) / "bin"
+SERVER = "192.0.2.1"  # where the managers' host is after move_to_another_host
 UNPACKED = Path(__file__).resolve().parents[3] / "tools/unpacked"
 
 
@@ -22,6 +23,7 @@ def until(condition):
 
 class LaptopRig(unittest.TestCase):
     config = "{}"  # the YAML file of each manager
+    on_client = ()  # what starts a program on the host of swarmctl
 
     def start(self, name, *command):
         log = self.home / f"{name}.log"
@@ -47,7 +49,7 @@ class LaptopRig(unittest.TestCase):
         key = self.home / ".ssh/id_ed25519"
         key.parent.mkdir()
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
-        (key.parent / "known_hosts").write_text("127.0.0.* " + key.with_suffix(".pub").read_text())
+        (key.parent / "known_hosts").write_text(f"127.0.0.*,{SERVER} " + key.with_suffix(".pub").read_text())
         options = [f"-oAuthorizedKeysFile={key}.pub", "-oStrictModes=no", "-oPasswordAuthentication=no"]
         for part in root.glob("usr/lib/openssh/sshd-*"):
             options.append(f"-o{part.name.replace('-', '')}Path={part}")
@@ -62,11 +64,23 @@ class LaptopRig(unittest.TestCase):
         self.await_line(process, log, "node is ready")
         return process
 
+    def move_to_another_host(self):
+        """From now on swarmctl has its own network and its own /run, so it reaches only sshd."""
+        host, log = self.start("host", "unshare", "--net", "--mount", "sh", "-c",
+                               "mount -t tmpfs tmpfs /run && echo ready && exec sleep infinity")
+        self.await_line(host, log, "ready")
+        self.on_client = ("nsenter", "--target", str(host.pid), "--net", "--mount", f"--wdns={self.home}")
+        subprocess.run(["ip", "link", "add", "eth0", "type", "veth", "peer", "name", "eth0",
+                        "netns", str(host.pid)], check=True)
+        for on_host, address in (((), SERVER), (self.on_client, "192.0.2.2")):
+            subprocess.run([*on_host, "ip", "-batch", "-"], text=True, check=True,
+                           input=f"addr add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up\n")
+
     def ctl(self, *arguments, code=0, **variables):
         def reach_a_leader():
-            done = subprocess.run([BIN / "swarmctl", *arguments], env={**self.env, **variables},
-                                  cwd=self.home, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, timeout=180)
+            done = subprocess.run([*self.on_client, BIN / "swarmctl", *arguments],
+                                  env={**self.env, **variables}, cwd=self.home, stdin=subprocess.DEVNULL,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180)
             return "Error: no manager answers:" not in done.stdout and done
         done = until(reach_a_leader)
         self.assertEqual(done.returncode, code, done.stdout)

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Deploys, fails and rolls back through a real sshd and as a deployer, and kills the leader meanwhile."""
+"""Deploys, fails and rolls back from another host, through sshd and as a deployer, and kills the leader."""
 import json
 import re
 
-from laptop_rig import BIN, LaptopRig, main, until
+from laptop_rig import BIN, SERVER, LaptopRig, main, until
 
 
 class ReleaseDayTest(LaptopRig):
@@ -90,7 +90,8 @@ services:
         self.deploy("--wait")
         self.ctl("service", "restart", "shop_web", "--wait")
         self.assertRegex(self.ctl("node", "ls"), r"m1 .*REACHABLE \*")
-        rollback = self.start("rollback", BIN / "swarmctl", "stack", "rollback", "shop", "--wait")
+        rollback = self.start("rollback", *self.on_client, BIN / "swarmctl", "stack", "rollback", "shop",
+                              "--wait")
         self.await_line(*rollback, "service shop_web updated")
         self.first.kill()
         self.assertEqual(rollback[0].wait(), 0, rollback[1].read_text())
@@ -119,9 +120,15 @@ services:
 
     def test_a_day(self):
         self.ctl("node", "drain", "m1", "--wait")
-        self.ctl("context", "create", "admin", "ssh://127.0.0.1")
-        self.ctl("access", "grant", "ci", "--role", "deployer", "--stack", "shop", "--out", "ci")
-        self.ctl("context", "create", "ci", "ssh://127.0.0.1", "ssh://127.0.0.2/127.0.0.2:4242",
+        self.move_to_another_host()
+        self.assertIn("is swarmd running?", self.ctl("-s", "/run/swarmd.sock", "node", "ls", code=255))
+        self.ctl("context", "create", "admin", f"ssh://{SERVER}")
+        self.ctl("--context", "admin", "access", "grant", "ci", "--role", "deployer", "--stack", "shop",
+                 "--out", "ci")
+        for address in ("tcp://127.0.0.1:4242", f"tcp://{SERVER}:4242"):
+            error = self.ctl("-s", address, "--credentials", "ci", "service", "ls", code=255)
+            self.assertIn("refused", error)
+        self.ctl("context", "create", "ci", f"ssh://{SERVER}", f"ssh://{SERVER}/127.0.0.2:4242",
                  "--credentials", "ci")
         self.ctl("context", "use", "ci")
         self.try_bad_releases()
