@@ -27,6 +27,16 @@ Slot NotKept(const pb::Service& service, Slot tasks, const View& view) {
   return tasks;
 }
 
+// A paused node that the service's constraints exclude keeps the tasks that were made with these
+// constraints, outdated or not: it is the node that has changed.
+Slot WithOtherConstraints(const pb::Service& service, Slot tasks) {
+  std::erase_if(tasks, [&service](const TaskPtr& task) {
+    return std::ranges::equal(task->spec->placement().constraints(),
+                              service.spec().task().placement().constraints());
+  });
+  return tasks;
+}
+
 void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
   for (const TaskPtr& task : tasks) {
     if (IsWanted(*task)) ops.push_back({Op::Kind::kShutdown, task->id, {}});
@@ -53,11 +63,7 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
     if (found != by_node.end()) by_node.erase(found);
     Slot live = tools_.Updatable(*service, tasks);
     if (!eligibility.Allows(node)) {
-      // What a paused node has stays when the node changes, but not when the service does.
-      if (IsPaused(node)) {
-        std::erase_if(
-            live, [&](const TaskPtr& t) { return services::IsUpToDate(*service, *t, nullptr); });
-      }
+      if (IsPaused(node)) live = WithOtherConstraints(*service, std::move(live));
       ShutDown(live, ops);
     } else if (IsPaused(node)) {
       // What runs there stays; nothing is added, so nobody waits there to take over.
@@ -99,6 +105,8 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
   std::vector<Op> ops;
   if (IsInvalid(node.get())) {
     ShutDown(NotKept(*service, std::move(tasks), *view), ops);
+  } else if (IsPaused(*node) && !eligibility.Allows(*node)) {
+    ShutDown(WithOtherConstraints(*service, std::move(tasks)), ops);
   } else if (!eligibility.CanRun(*node)) {
     ShutDown(NotAssigned(std::move(tasks)), ops);
   } else if (!IsPaused(*node) && eligibility.Allows(*node)) {

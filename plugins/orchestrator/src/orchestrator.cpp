@@ -222,13 +222,13 @@ void Orchestrator::OnNode(const Event& event, const View& view) {
   const bool removed = event.change == Change::kRemove;
   standbys_.OnNode(node, removed, view);
   if (removed || IsInvalid(&node)) return NodeLost(node.id(), removed, view);
-  if (node.spec().availability() == pb::NodeSpec::PAUSE) return;
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
   if (before && node.status().state() == before->status().state() &&
       constraint::SamePlace(node, *before)) {
     return;
   }
   for (const std::string& service_id : global_services_) QueueNode(service_id, node.id());
+  if (node.spec().availability() == pb::NodeSpec::PAUSE) return;
   for (const std::string& service_id : global_jobs_) QueueReconcile(service_id);
 }
 

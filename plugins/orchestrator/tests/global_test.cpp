@@ -131,6 +131,36 @@ TEST_F(GlobalTest, APausedNodeThatChangesKeepsItsTaskUntilTheServiceChanges) {
   EXPECT_EQ(Nodes(), Counts{});
 }
 
+TEST_F(GlobalTest, AnOutdatedTaskOnAPausedNodeEndsOnlyForNewConstraintsWhoeverLeads) {
+  const auto set_disk = [this](const std::string& disk) {
+    world_.EditNode("n1", [&disk](pb::Node& n) {
+      (*n.mutable_spec()->mutable_annotations()->mutable_labels())["disk"] = disk;
+    });
+  };
+  world_.AddNode("n1");
+  StartOrchestrator(world_);
+  for (const char* id : {"agent", "moved"}) {
+    AddGlobal(id, [](pb::Service& s) {
+      s.mutable_spec()->mutable_task()->mutable_placement()->add_constraints(
+          "node.labels.disk != hdd");
+    });
+  }
+  SetAvailability("n1", pb::NodeSpec::PAUSE);
+  world_.UpdateService(
+      "agent", [](pb::ServiceSpec& s) { s.mutable_task()->mutable_container()->set_image("new"); });
+  world_.UpdateService("moved", [](pb::ServiceSpec& s) {
+    s.mutable_task()->mutable_placement()->set_constraints(0, "node.labels.disk != tape");
+  });
+  EXPECT_EQ(Nodes("moved"), (Counts{{"n1", 1}}));
+  set_disk("tape");
+  EXPECT_EQ(Nodes("moved"), Counts{});
+  set_disk("hdd");
+  world_.Stop();
+  StartOrchestrator(world_);
+  world_.sim().RunFor(10s);
+  EXPECT_EQ(Nodes(), (Counts{{"n1", 1}}));
+}
+
 TEST_F(GlobalTest, ConstraintsChooseTheNodes) {
   world_.AddNode("n1");
   world_.AddNode("n2");
