@@ -11,6 +11,8 @@
 #include "components.h"
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
+#include "task_counts/tally.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::test {
 namespace {
@@ -23,7 +25,8 @@ using Order = pb::UpdateConfig::UpdateOrder;
 constexpr Order kStopFirst = pb::UpdateConfig::STOP_FIRST;
 constexpr Order kStartFirst = pb::UpdateConfig::START_FIRST;
 
-// The service "web" on nodes that take one step in 100 ms, and cannot get the image "typo".
+// The service "web" on nodes that take one step in 100 ms, and cannot get the image "typo", and
+// see the image "sick" fail before it is healthy.
 class Site {
  public:
   // The leader changes before the first report if `change` is 1, after it if 2, and so on.
@@ -81,13 +84,22 @@ class Site {
     return out;
   }
   pb::UpdateStatus Update() { return world.Service("web")->update_status(); }
+  std::string Verdict() {
+    const ViewPtr view = world.view();
+    task_counts::Tally tally;
+    tally.Begin(*view);
+    const WallTime now = world.runtime().clock().Now();
+    return task_counts::StateName(
+        task_counts::Judge(world.Service("web"), tally, *view, now).state);
+  }
 
   fakes::World world;
-  std::string first;              // what served before the story began
-  std::set<std::string> offline;  // nodes that can get no image
-  bool overlapped = false;        // two tasks ran at once
-  bool gap = false;               // none served
-  bool unprepared = false;        // none served, and none was ready to
+  std::map<std::string, int> attempts;  // tasks that a node began to prepare, by image
+  std::string first;                    // what served before the story began
+  std::set<std::string> offline;        // nodes that can get no image
+  bool overlapped = false;              // two tasks ran at once
+  bool gap = false;                     // none served
+  bool unprepared = false;              // none served, and none was ready to
 
  private:
   pb::TaskState NextState(const Task& task) const {
@@ -98,11 +110,13 @@ class Site {
     const bool pulls = task.spec->container().image() != "typo" && !offline.contains(task.node_id);
     if (state == pb::PREPARING) return pulls ? pb::READY : pb::REJECTED;
     if (task.desired_state == pb::READY) return state;
-    return state == pb::READY ? pb::STARTING : pb::RUNNING;
+    if (state == pb::READY) return pb::STARTING;
+    return task.spec->container().image() == "sick" ? pb::FAILED : pb::RUNNING;
   }
   void Report(const std::string& id) {
     const TaskPtr task = world.GetTask(id);
     if (!task || NextState(*task) == task->status.state) return;
+    if (task->status.state == pb::ASSIGNED) ++attempts[task->spec->container().image()];
     const bool changes = watching_ && ++reports_ == (change_ + 1) / 2;
     if (changes && change_ % 2 == 1) world.Stop();
     world.SetState(id, NextState(*task));
@@ -219,6 +233,48 @@ TEST(HandoverTest, AWrongTagStopsNothingWhateverTheFailureAction) {
         EXPECT_FALSE(site.unprepared);
         EXPECT_FALSE(site.overlapped);
       });
+    }
+  }
+}
+
+TEST(HandoverTest, AnUpdateThatContinuesTriesABadVersionAsTheRestartPolicySays) {
+  struct Case {
+    pb::RestartPolicy::RestartCondition condition;
+    std::uint64_t max_attempts;
+    int least;
+    int most;
+  };
+  // Within two minutes, with a delay of 20 s.
+  for (const Case& one :
+       {Case{pb::RestartPolicy::ANY, 0, 6, 7}, Case{pb::RestartPolicy::ANY, 2, 3, 3},
+        Case{pb::RestartPolicy::NONE, 0, 1, 1}}) {
+    for (const std::string image : {"typo", "sick"}) {
+      for (const bool global : {false, true}) {
+        SCOPED_TRACE(image + (global ? " global " : " ") + std::to_string(one.most));
+        Site site(3, 0);
+        site.Deploy(kStartFirst, [&](pb::ServiceSpec& spec) {
+          spec.mutable_update()->set_failure_action(pb::UpdateConfig::CONTINUE);
+          auto& restart = *spec.mutable_task()->mutable_restart();
+          restart.set_condition(one.condition);
+          restart.set_max_attempts(one.max_attempts);
+          restart.mutable_delay()->set_seconds(20);
+          if (global) spec.mutable_global();
+        });
+        site.SetImage(image);
+        site.Pass(10s);
+        for (int round = 0; round < 110; ++round) {
+          site.Pass(1s);
+          ASSERT_EQ(site.Verdict(), "failing") << round;
+        }
+        EXPECT_GE(site.attempts[image], one.least);
+        EXPECT_LE(site.attempts[image], one.most);
+        EXPECT_EQ(site.Serving(), site.first);
+        site.SetImage("new");
+        site.Pass();
+        EXPECT_EQ(site.Wanted(), "new@n1");
+        EXPECT_EQ(site.Verdict(), "running");
+        EXPECT_FALSE(site.gap);
+      }
     }
   }
 }

@@ -72,6 +72,8 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   std::vector<std::string> surplus;
   for (const Slot& slot : slots) {
     Slot kept = slot.size() == 1 ? slot : WithoutSurplus(*view, slot, surplus);
+    if (kept.size() == 1 && !up_to_date_(*kept[0], *view) && HasUsedItsAttempts(*view, *kept[0]))
+      continue;
     if (kept.size() == 2) handing_over_.insert(SlotOf(*kept[0]));
     if (kept.size() > 1 || !up_to_date_(*kept[0], *view)) {
       pending_.push_back(std::move(kept));
@@ -110,6 +112,26 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   // Tasks may have been waiting since before this leader.
   LookForWaitingLater();
   return true;
+}
+
+// An update that goes on after failures is begun anew for the slots that it could not replace. That
+// must not give a slot more attempts than the restart policy does.
+bool Updater::HasUsedItsAttempts(const View& view, const Task& old) {
+  const pb::ServiceSpec& spec = service_->spec();
+  const pb::UpdateConfig& config = rolling_back_ ? spec.rollback() : spec.update();
+  if (config.failure_action() != pb::UpdateConfig::CONTINUE || old.status.state != pb::RUNNING ||
+      !service_->update_status().has_started_at()) {
+    return false;
+  }
+  TaskPtr newest;
+  FindInSlot(view, id_, SlotOf(old), [&newest](const TaskPtr& task) {
+    if (!newest || newest->created_at < task->created_at) newest = task;
+    return true;
+  });
+  const auto& started = service_->update_status().started_at();
+  return newest && HasFailed(*newest) && up_to_date_(*newest, view) &&
+         newest->created_at >= TaskTime{started.seconds(), started.nanos(), true} &&
+         !tools_.restarts.ShouldRestart(*newest);
 }
 
 void Updater::Keep(const pb::Service& service) {
