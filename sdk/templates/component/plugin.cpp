@@ -1,9 +1,10 @@
 // A component that removes services some time after they were created, if they have a certain
-// label.
+// label. It spares those with the label `swarm.keep`.
 //
 // It does what most components do: it reads the store once, follows the commits from there, waits,
 // and writes. To make it your own, replace Expiry.
 #include <swarm/component.h>
+#include <swarm/known_labels.h>
 #include <swarm/plugin.h>
 #include <swarm/times.h>
 
@@ -20,6 +21,7 @@ using swarm::Duration;
 using swarm::Status;
 namespace pb = swarm::pb;
 
+constexpr const char* kKeepLabel = "swarm.keep";
 constexpr Duration kPauseAfterFailure = std::chrono::seconds(10);
 constexpr std::int64_t kSecond = 1'000'000'000;
 
@@ -58,13 +60,14 @@ class Expiry final : public swarm::ComponentLogic {
   }
 
  private:
-  static bool HasLabel(const pb::Service& service, const std::string& label) {
-    return service.spec().annotations().labels().contains(label);
+  static bool Expires(const pb::Service& service, const std::string& label) {
+    const auto& labels = service.spec().annotations().labels();
+    return labels.contains(label) && !labels.contains(kKeepLabel);
   }
 
   // The label may have come or gone since the last time.
   void Consider(const pb::Service& service) {
-    if (!HasLabel(service, options_.label)) {
+    if (!Expires(service, options_.label)) {
       timers_.erase(service.id());
       return;
     }
@@ -81,7 +84,7 @@ class Expiry final : public swarm::ComponentLogic {
         // Runs on the store's loop, so it uses nothing of this object.
         [id, label = options_.label](swarm::Transaction& transaction) {
           const auto service = transaction.Get<pb::Service>(id);
-          if (!service || !HasLabel(*service, label)) return Status::Ok();
+          if (!service || !Expires(*service, label)) return Status::Ok();
           return transaction.Remove<pb::Service>(id);
         },
         [this, id](const Status& status) {
@@ -106,8 +109,14 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
                               });
 }
 
+// Users get a warning for each `swarm.` label that no plugin declares.
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext&) {
+  return swarm::DeclareLabels({{kKeepLabel}});
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"component/1", swarm::Scope::kLeader, "store/1", "", &Create},
+    {swarm::KnownLabels::kRole, swarm::Scope::kNode, "", "", &CreateLabels},
 };
 
 }  // namespace

@@ -1,5 +1,7 @@
+#include <fakes/instance_context.h>
 #include <fakes/world.h>
 #include <gtest/gtest.h>
+#include <swarm/known_labels.h>
 
 #include <chrono>
 #include <string>
@@ -40,6 +42,23 @@ TEST_F(ExpiryTest, KeepsAServiceThatLosesTheLabelInTime) {
   AddService("try", "temporary");
   world_.UpdateService("try",
                        [](pb::ServiceSpec& spec) { spec.mutable_annotations()->clear_labels(); });
+  EXPECT_FALSE(IsGoneWithin("try", minutes(120)));
+}
+
+TEST_F(ExpiryTest, SparesAServiceWithTheLabelThatItDeclares) {
+  const swarm::UnitDescriptor& unit = swarm_plugin_component_template.units[1];
+  swarm::fakes::FakeContext context(world_.runtime());
+  const auto instance = unit.create(context).value();
+  ASSERT_STREQ(unit.role, swarm::KnownLabels::kRole);
+  const auto labels = static_cast<swarm::KnownLabels*>(instance->role())->List();
+  ASSERT_EQ(labels.size(), 1u);
+  EXPECT_EQ(labels[0].key, "swarm.keep");
+
+  Start();
+  AddService("try", "temporary");
+  world_.UpdateService("try", [&labels](pb::ServiceSpec& spec) {
+    (*spec.mutable_annotations()->mutable_labels())[labels[0].key] = "";
+  });
   EXPECT_FALSE(IsGoneWithin("try", minutes(120)));
 }
 
