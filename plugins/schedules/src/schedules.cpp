@@ -5,7 +5,6 @@
 
 #include "record.h"
 #include "schedule.h"
-#include "swarm/store_errors.h"
 
 namespace swarm::schedules {
 namespace {
@@ -126,8 +125,7 @@ void Schedules::Visit(const std::string& service_id, bool too_large) {
       },
       [this, outcome, service_id, too_large](const Status& status) {
         // To repeat the run would not help.
-        if (!too_large && store_errors::Is(status, store_errors::kTooLarge))
-          return Visit(service_id, true);
+        if (!too_large && status.cause() == Cause::kTooLarge) return Visit(service_id, true);
         if (!status.ok()) {
           if (std::exchange(complaints_[service_id], status.message()) != status.message()) {
             context_.logger().Warn("schedule not followed yet",
