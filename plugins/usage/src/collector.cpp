@@ -7,6 +7,7 @@
 
 #include "query.h"
 #include "swarm/bind.h"
+#include "swarm/rpc_typed.h"
 
 namespace swarm::usage {
 namespace {
@@ -29,11 +30,13 @@ std::uint32_t Milliseconds(Duration time) {
 }  // namespace
 
 Collector::Collector(const std::shared_ptr<Loop>& loop, const Clock& clock, Store& store,
-                     Metrics& metrics, task_counts::Monitor& monitor, const Options& options)
+                     Metrics& metrics, task_counts::Monitor& monitor, std::shared_ptr<Channel> own,
+                     const Options& options)
     : loop_(loop),
       clock_(clock),
       store_(store),
       monitor_(monitor),
+      own_(std::move(own)),
       options_(options),
       interval_(options.interval),
       published_(metrics.shown() ? std::make_unique<UsageMetrics>(metrics, options.named_metrics)
@@ -130,7 +133,23 @@ void Collector::Tick() {
                      interval_ * kIdleFactor * kMissedReports + kAllowedDelay);
   reports_.ExtendHistories(*view, clock_.Now());
   if (published_) published_->Publish(*view, reports_);
+  AskForNotices();
   if (outdated_.empty()) AdaptInterval();
+}
+
+// The state of a service depends on the notices about its volumes.
+void Collector::AskForNotices() {
+  using Notices = swarmd::v1::ListVolumeNoticesResponse;
+  if (!published_ || !own_ || std::exchange(asking_, true)) return;
+  CallOptions options;
+  options.timeout = std::chrono::seconds(10);
+  CallUnary<Notices>(
+      *own_, "/swarmd.v1.LocalVolumes/ListVolumeNotices", std::move(options),
+      swarmd::v1::ListVolumeNoticesRequest(),
+      Bind(loop_, weak_from_this(), [this](const Result<std::shared_ptr<const Notices>>& answer) {
+        asking_ = false;
+        if (answer.ok()) published_->OnNotices(**answer);
+      }));
 }
 
 void Collector::AdaptInterval() {

@@ -24,8 +24,9 @@ struct Options {
 // Threading: [loop], but the destructor runs elsewhere, after the loop has stopped.
 class Collector : public std::enable_shared_from_this<Collector> {
  public:
+  // `own` leads to this node. It may be null.
   Collector(const std::shared_ptr<Loop>& loop, const Clock& clock, Store& store, Metrics& metrics,
-            task_counts::Monitor& monitor, const Options& options);
+            task_counts::Monitor& monitor, std::shared_ptr<Channel> own, const Options& options);
   ~Collector();
 
   void Begin();
@@ -48,6 +49,7 @@ class Collector : public std::enable_shared_from_this<Collector> {
                 const std::optional<Payload>& message);
   Payload Schedule() const;
   void Tick();
+  void AskForNotices();
   void AdaptInterval();
   void SendSchedules();
 
@@ -55,6 +57,8 @@ class Collector : public std::enable_shared_from_this<Collector> {
   const Clock& clock_;
   Store& store_;
   task_counts::Monitor& monitor_;
+  const std::shared_ptr<Channel> own_;
+  bool asking_ = false;  // for the notices
   const Options options_;
   Duration interval_;  // a multiple of that in the options
   Reports reports_;

@@ -42,17 +42,30 @@ void UsageMetrics::OnCommit(const Commit& commit) {
 void UsageMetrics::OnVerdicts(const task_counts::Changes& changes) {
   const auto forget = [this](const std::string& id) {
     missing_.erase(id);
-    failing_.erase(id);
-    paused_.erase(id);
+    verdicts_.erase(id);
   };
   for (const std::string& id : changes.removed) forget(id);
   for (const task_counts::Verdict& verdict : changes.verdicts) {
     const std::string& id = verdict.service->id();
     forget(id);
     if (verdict.counts.missing > 0) missing_[id] = verdict.counts.missing;
-    if (verdict.state == task_counts::State::kFailing) failing_.insert(id);
-    if (verdict.state == task_counts::State::kPaused) paused_.insert(id);
+    verdicts_[id] = verdict;
   }
+}
+
+void UsageMetrics::OnNotices(const swarmd::v1::ListVolumeNoticesResponse& notices) {
+  notices_.clear();
+  for (const auto& notice : notices.notices()) notices_[notice.service_id()].push_back(notice);
+}
+
+task_counts::State UsageMetrics::StateOf(const std::string& service_id) const {
+  const auto judged = verdicts_.find(service_id);
+  if (judged == verdicts_.end()) return task_counts::State::kStarting;
+  const auto notices = notices_.find(service_id);
+  if (notices == notices_.end()) return judged->second.state;
+  task_counts::Verdict verdict = judged->second;
+  for (const auto& notice : notices->second) task_counts::AddVolumeNotice(notice, &verdict);
+  return verdict.state;
 }
 
 void UsageMetrics::Set(MetricName name, double value) {
@@ -79,10 +92,14 @@ void UsageMetrics::PublishTotals(const Reports& reports) {
   Set({"swarm_services_lacking_tasks", "Services with fewer running tasks than they should have"},
       static_cast<double>(missing_.size()));
   Set({"swarm_tasks_missing", "Tasks that services should have running, but do not"}, missing);
+  std::map<task_counts::State, double> states;
+  for (const auto& [id, verdict] : verdicts_) ++states[StateOf(id)];
   Set({"swarm_services_failing", "Services and jobs in the state failing"},
-      static_cast<double>(failing_.size()));
+      states[task_counts::State::kFailing]);
   Set({"swarm_services_paused", "Services in the state paused"},
-      static_cast<double>(paused_.size()));
+      states[task_counts::State::kPaused]);
+  Set({"swarm_services_degraded", "Services in the state degraded"},
+      states[task_counts::State::kDegraded]);
 
   Figures tasks;
   Figures machines;
@@ -123,7 +140,7 @@ void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
     Set({"swarm_service_missing_tasks", "Tasks that the service lacks", labels},
         missing == missing_.end() ? 0 : static_cast<double>(missing->second));
     Set({"swarm_service_failing", "1 if the service or job is in the state failing", labels},
-        failing_.contains(service->id()) ? 1 : 0);
+        StateOf(service->id()) == task_counts::State::kFailing ? 1 : 0);
     if (total.figures.cpus) {
       Set({"swarm_service_cpus", "Processors that the service keeps busy", labels},
           *total.figures.cpus);

@@ -7,11 +7,12 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
+#include <vector>
 
 #include "reports.h"
 #include "swarm/metrics.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/monitor.h"
 
 namespace swarm::usage {
@@ -24,6 +25,7 @@ class UsageMetrics {
 
   void OnCommit(const Commit& commit);
   void OnVerdicts(const task_counts::Changes& changes);
+  void OnNotices(const swarmd::v1::ListVolumeNoticesResponse& notices);
   void Publish(const View& view, const Reports& reports);
 
  private:
@@ -32,6 +34,7 @@ class UsageMetrics {
   using Gauges = std::map<std::pair<std::string, std::string>, std::shared_ptr<Gauge>>;
 
   void Set(MetricName name, double value);
+  task_counts::State StateOf(const std::string& service_id) const;
   void PublishTotals(const Reports& reports);
   void PublishConditions(const View& view, const Reports& reports);
   void PublishNamed(const View& view, const Reports& reports);
@@ -39,8 +42,8 @@ class UsageMetrics {
   Metrics& metrics_;
   const std::size_t named_;
   std::unordered_map<std::string, std::uint64_t> missing_;  // by service, if it lacks tasks
-  std::unordered_set<std::string> failing_;
-  std::unordered_set<std::string> paused_;
+  std::unordered_map<std::string, task_counts::Verdict> verdicts_;
+  std::unordered_map<std::string, std::vector<swarmd::v1::VolumeNotice>> notices_;
   const std::shared_ptr<Counter> failures_;
   Gauges gauges_;
   Gauges previous_;  // during a round

@@ -5,6 +5,7 @@
 
 #include "collector.h"
 #include "swarm/bind.h"
+#include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
 
 namespace swarm::usage {
@@ -18,6 +19,11 @@ class ReportHandler final : public StreamHandler {
  private:
   const std::function<void(ServerStreamPtr)> open_;
 };
+
+std::shared_ptr<Channel> OwnChannel(InstanceContext& context) {
+  Gateway* const gateway = FindGateway(context);
+  return gateway != nullptr ? gateway->OpenChannel() : nullptr;
+}
 
 Options OptionsFrom(const Settings& settings) {
   return {settings.GetDuration("interval"),
@@ -38,7 +44,7 @@ UsageUnit::UsageUnit(InstanceContext& context, Store& store)
       loop_(context.runtime().NewLoop("usage", LoopKind::kBlocking)),
       monitor_(task_counts::FindMonitor(context, store)),
       collector_(std::make_shared<Collector>(loop_, context.runtime().clock(), store,
-                                             FindMetrics(context), *monitor_,
+                                             FindMetrics(context), *monitor_, OwnChannel(context),
                                              OptionsFrom(context.settings()))),
       weak_collector_(collector_) {}
 

@@ -306,6 +306,14 @@ TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
   reports.Take(*world_.view(), "a", ReportOf({{"w1", 0.5}}), world_.sim().Now(), {});
   EXPECT_EQ(now("swarm_service_cpus web"), 0.5);
 
+  swarmd::v1::ListVolumeNoticesResponse notices;
+  notices.add_notices()->set_service_id("web");
+  notices.mutable_notices(0)->set_kind(swarmd::v1::VolumeNotice::LEFT_BEHIND);
+  published.OnNotices(notices);
+  EXPECT_EQ(now("swarm_services_degraded"), 1);
+  published.OnNotices({});
+  EXPECT_EQ(now("swarm_services_degraded"), 0);
+
   world_.SetState("w2", pb::FAILED);
   EXPECT_EQ(now("swarm_tasks_missing"), 1);
   EXPECT_EQ(now("swarm_services_failing"), 1);

@@ -158,9 +158,25 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
   ASSERT_TRUE(NodeIs(manager, "n2", "READY"));
   const StateCase moved = {"moved", {"--replicas", "4"}, {}, "running", "4/4"};
   EXPECT_EQ(Bring(moved).code, 0);
+  const StateCase left = {
+      "left",
+      {"--mount", "type=volume,source=data,target=/data", "--constraint", "node.hostname==n2"},
+      {},
+      "degraded",
+      "1/1",
+      "the data of task left.1 stayed behind in volume data on node n2: put it in place of the "
+      "task's present data (`swarmctl volume export data FILE --node n2`, then `swarmctl volume "
+      "import data FILE --node n1 --stop --replace`); after that, or to do without it, run "
+      "`swarmctl volume forget data --node n2`"};
+  EXPECT_EQ(Bring(left).code, 0);
   cluster_["n2"].Kill();
   ASSERT_TRUE(NodeIs(manager, "n2", "DOWN"));
   ExpectEverywhere(moved);
+  const Finished warned =
+      manager.Ctl({"service", "update", "left", "--constraint-rm", "node.hostname==n2", "--wait"});
+  EXPECT_EQ(warned.code, 0);
+  EXPECT_THAT(warned.err, HasSubstr(left.reason));
+  ExpectEverywhere(left);
 
   for (const StateCase& one : StateCases()) {
     const Finished waited = Bring(one);
@@ -173,6 +189,7 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
             "4 1\n");
   EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_failing "), "4");
   EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_paused "), "1");
+  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_degraded "), "1");
 }
 
 }  // namespace
