@@ -59,6 +59,7 @@ class RestartSupervisor {
   static Duration DelayAfter(const Task& old_task);
   // How long a stop is waited for, whatever the grace period.
   void SetStopTimeoutForTest(Duration timeout) { stop_timeout_ = timeout; }
+  bool IsDelayed(const std::string& task_id) const { return delayed_.contains(task_id); }
 
  private:
   struct Delayed {

@@ -115,23 +115,30 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
 }
 
 // An update that goes on after failures is begun anew for the slots that it could not replace. That
-// must not give a slot more attempts than the restart policy does.
-bool Updater::HasUsedItsAttempts(const View& view, const Task& old) {
+// must not give a slot more or earlier attempts than the restart policy does.
+TaskPtr Updater::LastFailedAttempt(const View& view, const SlotKey& key) {
   const pb::ServiceSpec& spec = service_->spec();
   const pb::UpdateConfig& config = rolling_back_ ? spec.rollback() : spec.update();
-  if (config.failure_action() != pb::UpdateConfig::CONTINUE || old.status.state != pb::RUNNING ||
+  if (config.failure_action() != pb::UpdateConfig::CONTINUE ||
       !service_->update_status().has_started_at()) {
-    return false;
+    return nullptr;
   }
-  TaskPtr newest;
-  FindInSlot(view, id_, SlotOf(old), [&newest](const TaskPtr& task) {
-    if (!newest || newest->created_at < task->created_at) newest = task;
+  const auto& started = service_->update_status().started_at();
+  const TaskTime start{started.seconds(), started.nanos(), true};
+  TaskPtr last;
+  FindInSlot(view, id_, key, [&](const TaskPtr& task) {
+    if (HasFailed(*task) && task->created_at >= (last ? last->created_at : start) &&
+        up_to_date_(*task, view)) {
+      last = task;
+    }
     return true;
   });
-  const auto& started = service_->update_status().started_at();
-  return newest && HasFailed(*newest) && up_to_date_(*newest, view) &&
-         newest->created_at >= TaskTime{started.seconds(), started.nanos(), true} &&
-         !tools_.restarts.ShouldRestart(*newest);
+  return last;
+}
+
+bool Updater::HasUsedItsAttempts(const View& view, const Task& old) {
+  const TaskPtr last = LastFailedAttempt(view, SlotOf(old));
+  return last && old.status.state == pb::RUNNING && !tools_.restarts.ShouldRestart(*last);
 }
 
 void Updater::Keep(const pb::Service& service) {
@@ -285,7 +292,10 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   active->new_id = existing ? existing->id : tools_.context.NewId();
   if (active->await) taking_over_.insert(active->new_id);
   if (active->await && !serves) additional_.insert(active->new_id);
-  if (!existing || existing->desired_state < pb::RUNNING) active->start_id = active->new_id;
+  const bool restarted =
+      on_its_way && tools_.restarts.IsDelayed(existing->id) && LastFailedAttempt(view, active->key);
+  if (!existing || (existing->desired_state < pb::RUNNING && !restarted))
+    active->start_id = active->new_id;
   return active;
 }
 

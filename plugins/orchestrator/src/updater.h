@@ -79,6 +79,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   };
   using ActivePtr = std::shared_ptr<Active>;
 
+  TaskPtr LastFailedAttempt(const View& view, const SlotKey& key);
   bool HasUsedItsAttempts(const View& view, const Task& old);
   // What is wanted now, if it is there, and then what serves until it runs, if that is needed.
   Slot WithoutSurplus(const View& view, const Slot& slot, std::vector<std::string>& surplus);
