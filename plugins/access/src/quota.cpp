@@ -267,7 +267,7 @@ Status ChangeLimits(const Limits& changes, Limits* limits) {
       (*limits)[name] = text;
     } else {
       return {Code::kInvalidArgument,
-              "\"" + (name + "=" + text).substr(0, 100) +
+              "\"" + name.substr(0, 40).append("=").append(text, 0, 40) +
                   "\" is no limit\nhint: write tasks=200, cpus=2.5, memory=8GiB, addresses=50, "
                   "images=10GiB or streams=20. Each can be none, and cpus, memory and addresses "
                   "can be a share such as 50%"};
