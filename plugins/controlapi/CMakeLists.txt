@@ -7,12 +7,12 @@ swarm_add_plugin(controlapi
     src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_lists.cpp src/task_selection.cpp src/task_summary.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
-    src/request_limits.cpp
-  LINK swarm_access_roles swarm_cron swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_registry swarm_secret_driver swarm_base swarm_template swarm_pki OpenSSL::Crypto)
+    src/request_limits.cpp src/deployments.cpp
+  LINK swarm_access_roles swarm_cron swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_spec swarm_privileges swarm_registry swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki OpenSSL::Crypto)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
           tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp
-          tests/volumes_test.cpp tests/request_limits_test.cpp
+          tests/deployments_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
   LINK controlapi_lib swarm_fakes swarm_test_support)
 swarm_add_test(controlapi_conformance_test LABEL conformance
   SOURCES tests/advice_test.cpp tests/conformance_test.cpp

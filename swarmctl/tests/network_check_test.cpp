@@ -127,6 +127,9 @@ TEST_F(NetworkCheckTest, DoesNotSayThatAllIsWellBeforeAllHaveMeasured) {
   for (pb::Node& node : *nodes.mutable_nodes()) node.clear_attachments();
   EXPECT_THAT(CheckOf(nodes, 0),
               testing::StartsWith("a cannot measure without an ingress network"));
+  // A deployer sees the network, but no attachments.
+  Answer("ListNetworks", Make<pb::ListNetworksResponse>("networks { spec { ingress: true } }"));
+  EXPECT_EQ(CheckOf(nodes, 0), "b has not measured yet; ask again in half a minute\n");
 }
 
 TEST_F(NetworkCheckTest, SaysWhatOlderNodesAndEnginesLeaveUntried) {

@@ -44,7 +44,11 @@ class Lookups {
     return Current<Object>(id);
   }
 
+  // Has the check run again after the calls that wait. It may keep its work in `progress`.
+  void Yield() { missing.emplace(Table::kService, ""); }
+
   const Viewpoint from;
+  std::shared_ptr<void> progress;
   std::set<ObjectKey> missing;
   std::map<ObjectKey, MessagePtr> fetched;  // null: the leader has none
 

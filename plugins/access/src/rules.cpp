@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "planned_writes.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/releases.pb.h"
@@ -70,6 +71,8 @@ constexpr Rule kRules[] = {
      Visible<swarmd::v1::GetRollbackTargetResponse>},
 
     // Changing a stack, and entering its tasks.
+    {"swarmd.v1.Deployments/ValidateDeployment", kDeployer, CheckPlannedWrites},
+    {"swarmd.v1.Deployments/CheckRights", kDeployer, CheckPlannedWrites},
     {"swarmd.v1.Releases/BeginRelease", kDeployer, WithinStacks<swarmd::v1::BeginReleaseRequest>},
     {"swarmd.v1.Releases/EndRelease", kDeployer, WithinStacks<swarmd::v1::EndReleaseRequest>},
     {"docker.swarmkit.v1.Control/CreateService", kDeployer, WithinStacks<pb::CreateServiceRequest>},

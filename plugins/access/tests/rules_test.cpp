@@ -40,7 +40,9 @@ bool IsForViewers(const rpc::Method& method) {
 }
 
 bool IsForDeployers(const rpc::Method& method) {
-  if (IsForViewers(method) || method.service == "swarmd.v1.TaskStreams") return true;
+  if (IsForViewers(method) || method.service == "swarmd.v1.TaskStreams" ||
+      method.service == "swarmd.v1.Deployments")
+    return true;
   if (IsForNodes(method)) return false;
   for (const char* kind : {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages",
                            "LocalVolume", "Release"}) {
@@ -279,6 +281,8 @@ TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
       const Outcome own = Try(*channel, method, "shop");
       EXPECT_EQ(own.reached, allowed);
       EXPECT_EQ(own.status.code(), allowed ? Code::kOk : Code::kPermissionDenied) << own.status;
+      // Its refusals are in the answer: see planned_writes_test.cpp.
+      if (method.service == "swarmd.v1.Deployments") continue;
       const Outcome other = Try(*channel, method, "blog");
       if (!IsForViewers(method) || method.short_name == "SubscribeLogs") {
         EXPECT_FALSE(other.reached);

@@ -22,6 +22,7 @@
 #include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/raft.pb.h"
+#include "validation/writes.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::audit {
@@ -413,6 +414,44 @@ bool LocalVolumeUsed(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
+std::string ErrorText(const Status& status, const Message* request);
+
+void SetPlannedObject(const FinishedCall& call, const validation::Write& write,
+                      api::AuditRecord* record) {
+  const Message* request = validation::RequestIn(write);
+  if (write.has_load_image()) {
+    record->set_kind("image");
+    record->set_name(write.load_image());
+  } else if (request != nullptr) {
+    const std::string& field =
+        write.GetDescriptor()->FindFieldByNumber(write.request_case())->name();
+    record->set_kind(field.substr(field.find('_') + 1));
+    Created({call, request, nullptr}, record);
+  }
+}
+
+// A validation changes nothing. It is recorded only if the caller lacks a right, with the first
+// write that needs one.
+bool Validated(const ParsedCall& parsed, api::AuditRecord* record) {
+  const auto* request = static_cast<const validation::Request*>(parsed.request);
+  const auto* response = static_cast<const validation::Response*>(parsed.response);
+  if (request == nullptr || request->writes().empty()) return IsRefusal(parsed.call.status);
+  if (response == nullptr) {
+    SetPlannedObject(parsed.call, request->writes(0), record);
+    return IsRefusal(parsed.call.status);
+  }
+  for (const validation::Refusal& refusal : response->refusals()) {
+    const Status why = validation::StatusOf(refusal);
+    const auto index = static_cast<int>(refusal.write());
+    if (!IsRefusal(why) || index < 0 || index >= request->writes_size()) continue;
+    SetPlannedObject(parsed.call, request->writes(index), record);
+    record->set_outcome(kRefused);
+    record->set_message(ErrorText(why, &request->writes(index)));
+    return true;
+  }
+  return false;
+}
+
 using Rules = std::unordered_map<std::string_view, MethodRule>;
 
 template <class Request, class Response>
@@ -433,6 +472,8 @@ MethodRule VolumeRule(RecordAt when = RecordAt::kEnd) {
 Rules MakeRules() {
   const MethodRule task_stream{"task", TaskEntered, &Parse<api::TaskStreamRequest>, nullptr,
                                Table::kTask};
+  const MethodRule validated =
+      Rule<validation::Request, validation::Response>("service", Validated);
   return {
       SWARM_CONTROL_RULE(CreateService, "service", ServiceCreated),
       SWARM_CONTROL_RULE(UpdateService, "service", SpecUpdated, Table::kService),
@@ -470,6 +511,8 @@ Rules MakeRules() {
       {"/swarmd.v1.TaskStreams/CopyIn", task_stream},
       {"/swarmd.v1.TaskStreams/CopyOut", task_stream},
       {"/swarmd.v1.TaskStreams/Forward", task_stream},
+      {validation::kValidateDeployment, validated},
+      {validation::kCheckRights, validated},
       {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
       {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
       {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},

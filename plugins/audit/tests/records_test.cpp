@@ -17,6 +17,7 @@
 #include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
+#include "validation/writes.h"
 
 namespace swarm::audit {
 namespace {
@@ -218,6 +219,23 @@ TEST_F(RecordsTest, ChecksAndReadsWithoutTokensAreLeftOut) {
   const auto tokens = read("clusters { root_ca { join_tokens { worker: 'SWMTKN-1' } } }");
   ASSERT_TRUE(tokens);
   EXPECT_THAT(LineOf(*tokens), Not(HasSubstr("SWMTKN")));
+}
+
+TEST_F(RecordsTest, AValidationIsRecordedOnlyIfARightIsMissing) {
+  const auto validate = [this](const std::string& answer) {
+    return Of<validation::Request>(
+        validation::kValidateDeployment,
+        "writes { load_image: 'a' } writes { create_secret { spec { annotations { name: 'pw' } "
+        "data: 'VALUE' } } }",
+        {}, Payload::Of(FromText<validation::Response>(answer)));
+  };
+  EXPECT_FALSE(validate(""));
+  EXPECT_FALSE(validate("refusals { code: 3 }"));
+  const auto refused = validate("refusals { code: 3 } refusals { write: 1 code: 7 message: 'no' }");
+  ASSERT_TRUE(refused);
+  EXPECT_EQ(refused->outcome() + " " + refused->kind() + " " + refused->name(),
+            "refused secret pw");
+  EXPECT_THAT(LineOf(*refused), Not(HasSubstr("VALUE")));
 }
 
 // Whoever adds a method decides here whether it is recorded.

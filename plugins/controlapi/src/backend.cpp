@@ -41,6 +41,11 @@ void Backend::WhenCurrent(Function<void(Status)> done) const {
   });
 }
 
+void Backend::Aside(Function<void()> fn) const {
+  if (askers_ == nullptr) return fn();
+  askers_->Post(std::move(fn));
+}
+
 void Backend::SetNow(google::protobuf::Timestamp* out) const {
   const auto now = Now().time_since_epoch();
   const auto seconds = std::chrono::floor<std::chrono::seconds>(now);

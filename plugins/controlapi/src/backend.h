@@ -47,6 +47,8 @@ class Backend {
   // got before this call, or with an error when another manager leads or may lead. Calls it within
   // this call when this is the only manager, else on a loop of `askers`.
   void WhenCurrent(Function<void(Status)> done) const;
+  // Runs `fn` on a loop of `askers`, or at once if there are none.
+  void Aside(Function<void()> fn) const;
   WallTime Now() const { return clock_.Now(); }
   void SetNow(google::protobuf::Timestamp* out) const;
   std::string NewObjectId();

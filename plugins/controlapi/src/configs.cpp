@@ -58,6 +58,14 @@ struct ConfigKind {
 
 }  // namespace
 
+Status Try(const Trial& trial, const pb::CreateConfigRequest& request) {
+  return PayloadMethods<ConfigKind>::TryCreation(trial, request);
+}
+
+Status Try(const Trial& trial, const pb::UpdateConfigRequest& request) {
+  return PayloadMethods<ConfigKind>::TryUpdate(trial, request);
+}
+
 void RegisterConfigs(Registrar& registrar) { PayloadMethods<ConfigKind>::Register(registrar); }
 
 }  // namespace swarm::controlapi

@@ -45,6 +45,7 @@ void ControlApi::Start(Function<void(Status)> done) noexcept {
   RegisterExtensions(registrar);
   RegisterResources(registrar);
   RegisterVolumes(registrar);
+  RegisterDeployments(registrar);
   RegisterHealth(registrar);
   auto registrations = std::move(registrar).Done();
   if (!registrations.ok()) return done(registrations.status());

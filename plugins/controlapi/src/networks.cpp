@@ -8,6 +8,7 @@
 #include "answer.h"
 #include "filters.h"
 #include "network_addresses.h"
+#include "planned_writes.h"
 #include "registrar.h"
 #include "service/validation.h"
 #include "service_checks.h"
@@ -45,10 +46,12 @@ Result<NetworkPtr> CreateNewNetwork(const pb::NetworkSpec& spec, const std::stri
   return Create(tx, std::move(network));
 }
 
+Status CheckNewNetwork(const pb::CreateNetworkRequest& request) {
+  return request.has_spec() ? services::CheckNetworkSpec(request.spec()) : InvalidRequest();
+}
+
 void CreateNetwork(Call call, std::shared_ptr<const pb::CreateNetworkRequest> request) {
-  if (!request->has_spec()) return call.reply(InvalidRequest());
-  if (const Status bad = services::CheckNetworkSpec(request->spec()); !bad.ok())
-    return call.reply(bad);
+  if (const Status bad = CheckNewNetwork(*request); !bad.ok()) return call.reply(bad);
   std::string id = call.backend->NewObjectId();
   TransactObject<pb::Network>(
       std::move(call),
@@ -154,6 +157,11 @@ void RemoveNetwork(Call call, std::shared_ptr<const pb::RemoveNetworkRequest> re
 }
 
 }  // namespace
+
+Status Try(const Trial& trial, const pb::CreateNetworkRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckNewNetwork(request));
+  return CreateNewNetwork(request.spec(), trial.id, trial.tx).status();
+}
 
 void RegisterNetworks(Registrar& registrar) {
   registrar.Write<pb::CreateNetworkRequest>("CreateNetwork", CreateNetwork);

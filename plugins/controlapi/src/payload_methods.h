@@ -12,6 +12,7 @@
 
 #include "answer.h"
 #include "filters.h"
+#include "planned_writes.h"
 #include "registrar.h"
 #include "service/validation.h"
 #include "swarm/store_errors.h"
@@ -44,15 +45,20 @@ struct PayloadMethods {
                   Word() + " " + request.spec().annotations().name() + " already exists");
   }
 
+  static Status CheckCreation(const Backend& backend, const typename Kind::CreateRequest& request) {
+    if (!request.has_spec()) return InvalidRequest();
+    SWARM_RETURN_IF_ERROR(services::CheckSecretName(request.spec().annotations().name()));
+    return Kind::CheckContent(backend, request.spec());
+  }
+
+  static Status TryCreation(const Trial& trial, const typename Kind::CreateRequest& request) {
+    SWARM_RETURN_IF_ERROR(CheckCreation(trial.backend, request));
+    return CreateNew(request, trial.id, trial.tx).status();
+  }
+
   static void OnCreate(Call call, std::shared_ptr<const typename Kind::CreateRequest> request) {
-    if (!request->has_spec()) return call.reply(InvalidRequest());
-    if (const Status bad = services::CheckSecretName(request->spec().annotations().name());
-        !bad.ok()) {
+    if (const Status bad = CheckCreation(*call.backend, *request); !bad.ok())
       return call.reply(bad);
-    }
-    if (const Status bad = Kind::CheckContent(*call.backend, request->spec()); !bad.ok()) {
-      return call.reply(bad);
-    }
     std::string id = call.backend->NewObjectId();
     TransactObject<Object>(
         std::move(call),
@@ -97,10 +103,16 @@ struct PayloadMethods {
     return Update(tx, std::move(object));
   }
 
+  static bool IsComplete(const typename Kind::UpdateRequest& request) {
+    return !Kind::IdOf(request).empty() && Kind::HasVersion(request) && request.has_spec();
+  }
+
+  static Status TryUpdate(const Trial& trial, const typename Kind::UpdateRequest& request) {
+    return IsComplete(request) ? Change(request, trial.tx).status() : InvalidRequest();
+  }
+
   static void OnUpdate(Call call, std::shared_ptr<const typename Kind::UpdateRequest> request) {
-    if (Kind::IdOf(*request).empty() || !Kind::HasVersion(*request) || !request->has_spec()) {
-      return call.reply(InvalidRequest());
-    }
+    if (!IsComplete(*request)) return call.reply(InvalidRequest());
     TransactObject<Object>(
         std::move(call), [request](Transaction& tx) { return Change(*request, tx); },
         Kind::Updated);

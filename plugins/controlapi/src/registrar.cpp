@@ -1,19 +1,8 @@
 #include "registrar.h"
 
+#include "validation/writes.h"
+
 namespace swarm::controlapi {
-namespace {
-
-// Errors quote what was sent, but gRPC clients accept only 8 KiB of headers, and escape most bytes
-// that are no ASCII in three. The cause is at the start of a text, and the advice at its end.
-Status Shortened(const Status& error) {
-  constexpr std::size_t kKept = 1000;
-  const std::string& text = error.message();
-  if (text.size() <= 2 * kKept) return error;
-  return {error.code(),
-          text::Repaired(text.substr(0, kKept) + " ... " + text.substr(text.size() - kKept))};
-}
-
-}  // namespace
 
 UnaryReply Registrar::Checked(const std::shared_ptr<Backend>& backend,
                               const std::shared_ptr<Gate>& gate, UnaryReply reply) {
@@ -23,7 +12,7 @@ UnaryReply Registrar::Checked(const std::shared_ptr<Backend>& backend,
     if (result.ok() || result.status().code() == Code::kUnavailable) {
       return reply(std::move(result));
     }
-    backend->WhenCurrent([pass, refusal = Shortened(result.status()),
+    backend->WhenCurrent([pass, refusal = validation::Shortened(result.status()),
                           reply = std::move(reply)](Status current) mutable {
       reply(current.ok() ? std::move(refusal) : std::move(current));
     });

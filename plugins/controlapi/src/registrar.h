@@ -95,14 +95,16 @@ class Registrar {
   // What was registered, or the first error.
   Result<std::vector<std::unique_ptr<Registration>>> Done() &&;
 
- private:
-  static Status Stopping() {
-    return {Code::kUnavailable, "the control API of this manager is stopping"};
-  }
+  // The name of the object, if the request has one.
   template <class Request>
   static std::string_view NameIn(const Request& request) {
     if constexpr (requires { request.spec(); }) return request.spec().annotations().name();
     return {};
+  }
+
+ private:
+  static Status Stopping() {
+    return {Code::kUnavailable, "the control API of this manager is stopping"};
   }
   // What was written is agreed on; why something was not may be old knowledge, so that a refusal is
   // only passed on once it is sure that nobody else leads.
@@ -152,6 +154,7 @@ void RegisterConfigs(Registrar& registrar);
 void RegisterExtensions(Registrar& registrar);
 void RegisterResources(Registrar& registrar);
 void RegisterVolumes(Registrar& registrar);
+void RegisterDeployments(Registrar& registrar);
 void RegisterHealth(Registrar& registrar);
 
 }  // namespace swarm::controlapi

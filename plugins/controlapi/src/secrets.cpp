@@ -79,6 +79,14 @@ struct SecretKind {
 
 }  // namespace
 
+Status Try(const Trial& trial, const pb::CreateSecretRequest& request) {
+  return PayloadMethods<SecretKind>::TryCreation(trial, request);
+}
+
+Status Try(const Trial& trial, const pb::UpdateSecretRequest& request) {
+  return PayloadMethods<SecretKind>::TryUpdate(trial, request);
+}
+
 void RegisterSecrets(Registrar& registrar) { PayloadMethods<SecretKind>::Register(registrar); }
 
 }  // namespace swarm::controlapi

@@ -4,6 +4,7 @@
 
 #include "answer.h"
 #include "messages.h"
+#include "planned_writes.h"
 #include "registry/login.h"
 #include "service/version.h"
 #include "service_checks.h"
@@ -17,22 +18,21 @@ using Request = pb::UpdateServiceRequest;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // Checks that need no transaction.
-Status CheckRequest(const Backend& backend, const Request& request) {
+Status CheckRequest(const Request& request, const Reader& view) {
   if (request.service_id().empty() || !request.has_service_version()) return InvalidRequest();
   if (!request.has_spec()) return InvalidRequest();
-  const ViewPtr view = backend.store().Read();
-  const auto stored = view->Get<pb::Service>(request.service_id());
+  const auto stored = view.Get<pb::Service>(request.service_id());
   SWARM_RETURN_IF_ERROR(CheckServiceSpec(request.spec(), stored ? &stored->spec() : nullptr));
-  SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), *view));
+  SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), view));
   if (!stored) return NotFound("service", request.service_id());
   // A rollback does not store the specification that it carries.
   if (request.rollback() != Request::PREVIOUS) {
-    SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), stored.get(), *view));
+    SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), stored.get(), view));
   }
   const bool same_endpoint =
       stored->spec().has_endpoint() && Same(request.spec().endpoint(), stored->spec().endpoint());
   if (!request.spec().has_endpoint() || same_endpoint) return Status::Ok();
-  return CheckPortConflicts(request.spec(), request.service_id(), *view);
+  return CheckPortConflicts(request.spec(), request.service_id(), view);
 }
 
 // SwarmKit's first field for networks, which clients must give up before they change them.
@@ -119,8 +119,14 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
 
 }  // namespace
 
+Status Try(const Trial& trial, const Request& request) {
+  SWARM_RETURN_IF_ERROR(CheckRequest(request, trial.tx));
+  return ChangeService(trial.backend, request, trial.caller, trial.tx).status();
+}
+
 void UpdateService(Call call, std::shared_ptr<const Request> request) {
-  if (const Status bad = CheckRequest(*call.backend, *request); !bad.ok()) return call.reply(bad);
+  const Status bad = CheckRequest(*request, *call.backend->store().Read());
+  if (!bad.ok()) return call.reply(bad);
   const auto backend = call.backend;
   const auto context = call.context;
   TransactObject<pb::Service>(

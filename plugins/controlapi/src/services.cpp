@@ -8,6 +8,7 @@
 #include "answer.h"
 #include "constraint/defaults.h"
 #include "filters.h"
+#include "planned_writes.h"
 #include "registrar.h"
 #include "service/defaults.h"
 #include "service/label_warnings.h"
@@ -23,15 +24,14 @@ namespace {
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 Status CheckNew(const Backend& backend, const pb::CreateServiceRequest& request,
-                const CallContext* caller) {
+                const CallContext* caller, const Reader& view) {
   if (!request.has_spec()) return InvalidRequest();
   SWARM_RETURN_IF_ERROR(CheckServiceSpec(request.spec()));
-  const ViewPtr view = backend.store().Read();
-  SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), nullptr, *view));
-  SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), *view));
-  SWARM_RETURN_IF_ERROR(CheckPortConflicts(request.spec(), "", *view));
-  SWARM_RETURN_IF_ERROR(CheckIngressPresent(request.spec(), *view));
-  return backend.gatekeepers().Check({request.spec(), nullptr, caller, view.get()});
+  SWARM_RETURN_IF_ERROR(CheckTaskLimits(request.spec(), nullptr, view));
+  SWARM_RETURN_IF_ERROR(CheckNotOnIngress(request.spec(), view));
+  SWARM_RETURN_IF_ERROR(CheckPortConflicts(request.spec(), "", view));
+  SWARM_RETURN_IF_ERROR(CheckIngressPresent(request.spec(), view));
+  return backend.gatekeepers().Check({request.spec(), nullptr, caller, &view});
 }
 
 std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::string& id,
@@ -54,7 +54,8 @@ Result<ServicePtr> CreateNew(const pb::ServiceSpec& spec, std::shared_ptr<pb::Se
 }
 
 void CreateService(Call call, std::shared_ptr<const pb::CreateServiceRequest> request) {
-  const Status bad = CheckNew(*call.backend, *request, call.context.get());
+  const Status bad =
+      CheckNew(*call.backend, *request, call.context.get(), *call.backend->store().Read());
   if (!bad.ok()) return call.reply(bad);
   std::string id = call.backend->NewObjectId();
   // Copied here because all writes share the store's loop. A transaction that runs again, which is
@@ -112,17 +113,16 @@ Result<Payload> ListServices(const Backend& backend, const pb::ListServicesReque
       std::move(found), &pb::ListServicesResponse::mutable_services);
 }
 
+Status RemoveStoredService(const std::string& id, Transaction& tx) {
+  const Status status = tx.Remove<pb::Service>(id);
+  return store_errors::Is(status, store_errors::kNotExist) ? NotFound("service", id) : status;
+}
+
 void RemoveService(Call call, std::shared_ptr<const pb::RemoveServiceRequest> request) {
   if (request->service_id().empty()) return call.reply(InvalidRequest());
   Transact(
       std::move(call),
-      [request](Transaction& tx) {
-        const Status status = tx.Remove<pb::Service>(request->service_id());
-        if (store_errors::Is(status, store_errors::kNotExist)) {
-          return NotFound("service", request->service_id());
-        }
-        return status;
-      },
+      [request](Transaction& tx) { return RemoveStoredService(request->service_id(), tx); },
       [] { return Payload::Of(pb::RemoveServiceResponse()); });
 }
 
@@ -141,6 +141,17 @@ Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsR
 }
 
 }  // namespace
+
+Status Try(const Trial& trial, const pb::CreateServiceRequest& request) {
+  SWARM_RETURN_IF_ERROR(CheckNew(trial.backend, request, trial.caller, trial.tx));
+  const pb::ServiceSpec& spec = request.spec();
+  return CreateNew(spec, NewService(trial.backend, trial.id, spec), trial.tx).status();
+}
+
+Status Try(const Trial& trial, const pb::RemoveServiceRequest& request) {
+  if (request.service_id().empty()) return InvalidRequest();
+  return RemoveStoredService(request.service_id(), trial.tx);
+}
 
 void RegisterServices(Registrar& registrar) {
   registrar.Write<pb::CreateServiceRequest>("CreateService", CreateService);

@@ -12,6 +12,7 @@
 #include "service/label_warnings.h"
 #include "swarm/admission.h"
 #include "swarm/known_labels.h"
+#include "validation/writes.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -98,6 +99,16 @@ class AdmissionTest : public ApiTest {
 };
 
 const Status kRefused(Code::kPermissionDenied, "the first says no");
+
+TEST_F(AdmissionTest, AValidationAsksThemToo) {
+  validation::Request request;
+  validation::Write& write = *request.add_writes();
+  write.set_id("new web");
+  *write.mutable_create_service()->mutable_spec() = WithImage("bad");
+  const auto answer = Call<validation::Response>(validation::kValidateDeployment, request).value();
+  ASSERT_EQ(answer.refusals_size(), 1);
+  EXPECT_EQ(validation::StatusOf(answer.refusals(0)), kRefused);
+}
 
 TEST_F(AdmissionTest, ALoginStaysWithItsRegistry) {
   pb::ServiceSpec spec = WithImage("r.test/app:1");

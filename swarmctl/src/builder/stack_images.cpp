@@ -146,7 +146,20 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
-  bool IsToBuild(const std::string& key) const { return IsToBuild(*by_key_.at(key)); }
+  PlannedBuilds Builds() const {
+    const std::string zeros(64, '0');
+    PlannedBuilds out;
+    for (const ServiceImage& service : services_) {
+      if (!IsToBuild(service)) continue;
+      const ServiceImage& origin = service.provider != nullptr ? *service.provider : service;
+      PlannedBuild& build = out[service.key];
+      build.name_in_file = origin.name;
+      build.name = origin.pushed && origin.takes_tag ? origin.name : BuildName(origin.name, zeros);
+      build.image = build.name + "@sha256:" + zeros;
+      build.loaded = &origin == &service && !service.pushed;
+    }
+    return out;
+  }
 
   Status Build() {
     for (ServiceImage& service : services_) SWARM_RETURN_IF_ERROR(Build(service));
@@ -489,7 +502,7 @@ StackImages::StackImages(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 StackImages::StackImages(StackImages&&) noexcept = default;
 StackImages::~StackImages() = default;
 
-bool StackImages::IsToBuild(const std::string& key) const { return impl_->IsToBuild(key); }
+PlannedBuilds StackImages::Builds() const { return impl_->Builds(); }
 
 Status StackImages::Build() { return impl_->Build(); }
 

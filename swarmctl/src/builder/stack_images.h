@@ -2,6 +2,7 @@
 // are stored.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,16 @@ namespace swarm::ctl {
 
 // --build, --no-build, --builder, --resolve-image and --with-registry-auth.
 std::vector<FlagSpec> StackImageFlags();
+
+// What a service would run after a build. Zeros stand for the ID and the digest, which only the
+// build can tell.
+struct PlannedBuild {
+  std::string name_in_file;
+  std::string name;
+  std::string image;    // the name with its digest
+  bool loaded = false;  // this service's build is loaded into the cluster under `name`
+};
+using PlannedBuilds = std::map<std::string, PlannedBuild>;  // by the service's key in the file
 
 class StackImages {
  public:
@@ -26,8 +37,8 @@ class StackImages {
   StackImages(StackImages&&) noexcept;
   ~StackImages();
 
-  // Whether Build may give the service another image. `key` is its key in the file.
-  bool IsToBuild(const std::string& key) const;
+  // The services to which Build may give another image.
+  PlannedBuilds Builds() const;
   // Builds the images, loads or pushes them, and sets them in the specs.
   Status Build();
   // Call it after the deployment. It removes the loaded builds that the stored services had, and

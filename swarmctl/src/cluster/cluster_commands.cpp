@@ -64,6 +64,9 @@ void PrintAuthority(const pb::Cluster& cluster, const std::string& rotation, Tab
     }
   }
   if (!rotation.empty()) table.Line("  Root Rotation: " + rotation);
+  if (cluster.root_ca().join_tokens().worker().empty()) {
+    return table.Line("  Join Tokens: (hidden)");
+  }
   table.Line("  Join Tokens:");
   table.Line("    Worker: " + cluster.root_ca().join_tokens().worker());
   table.Line("    Manager: " + cluster.root_ca().join_tokens().manager());

@@ -83,8 +83,12 @@ Status Show(Invocation& run) {
   if (run.flags.Bool("rotate")) {
     SWARM_ASSIGN_OR_RETURN(cluster, Rotate(run.client, cluster, roles));
   }
-  SWARM_ASSIGN_OR_RETURN(const std::string address, AddressToJoin(run.client));
   const pb::JoinTokens& tokens = cluster.root_ca().join_tokens();
+  if (tokens.worker().empty()) {
+    return {Code::kPermissionDenied,
+            "only the role admin may read the join tokens; ask an administrator for the command"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const std::string address, AddressToJoin(run.client));
   if (roles.worker) Print(run, "worker", tokens.worker(), address);
   if (roles.manager) Print(run, "manager", tokens.manager(), address);
   WarnOfLoopback(run, address);

@@ -297,11 +297,21 @@ bool AddOutsider(const Circle& circle, const pb::Node& node, WallTime now, Netwo
   return true;
 }
 
-NetworkReport ReadReport(const pb::ListNodesResponse& all, WallTime now) {
+// Who is limited to stacks does not see the attachments of nodes.
+bool HasIngress(Client& client, const pb::ListNodesResponse& all) {
+  const auto is_attached = [](const pb::Node& node) { return !node.attachments().empty(); };
+  if (std::ranges::any_of(all.nodes(), is_attached)) return true;
+  const auto list =
+      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
+  return list.ok() && std::ranges::any_of(list->networks(), [](const pb::Network& network) {
+           return network.spec().ingress();
+         });
+}
+
+NetworkReport ReadReport(const pb::ListNodesResponse& all, bool has_ingress, WallTime now) {
   NetworkReport report;
   const Circle circle = LargestCircle(all);
-  report.has_ingress = std::ranges::any_of(
-      all.nodes(), [](const pb::Node& node) { return !node.attachments().empty(); });
+  report.has_ingress = has_ingress;
   report.alone = std::ranges::count_if(all.nodes(), [](const pb::Node& node) {
                    return IsReady(node) && CarriesNetworks(node) && !HasOwnNetworksOnly(node);
                  }) < 2;
@@ -341,7 +351,7 @@ Status Check(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
   SortByName(nodes.mutable_nodes(), [](const pb::Node& n) { return n.description().hostname(); });
-  const NetworkReport report = ReadReport(nodes, run.now);
+  const NetworkReport report = ReadReport(nodes, HasIngress(run.client, nodes), run.now);
   if (!report.faults.empty()) run.exit_code = kFaultsFound;
   if (form == Form::kText) {
     for (const NetworkFault& fault : report.faults) run.out += Escaped(Sentence(fault)) + "\n";

@@ -10,13 +10,34 @@
 #include "service/payload_version.h"
 #include "services/service_summary.h"
 #include "swarm/store_errors.h"
+#include "validation/writes.h"
 #include "wait/observer.h"
 
 namespace swarm::ctl {
 namespace {
 
-// Managers never reveal the content of a secret. But they refuse an update with other content
-// before they look at its version.
+// Managers never reveal the content of a secret, but they refuse an update with other content.
+Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::string& data) {
+  validation::Request request;
+  pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();
+  update.set_secret_id(stored.id());
+  update.mutable_secret_version()->set_index(kImpossibleVersion);
+  *update.mutable_spec() = stored.spec();
+  update.mutable_spec()->set_data(data);
+  const auto validated =
+      client.CallService<validation::Response>(validation::kValidateDeployment, request);
+  Status answer = validated.status();
+  if (answer.code() == Code::kUnimplemented) {
+    // Other leaders compare the content before they look at the version.
+    answer = client.Call<pb::UpdateSecretResponse>("UpdateSecret", update).status();
+  } else if (answer.ok() && !validated->refusals().empty()) {
+    answer = validation::StatusOf(validated->refusals(0));
+  }
+  if (answer.code() == Code::kInvalidArgument) return false;
+  if (answer.ok() || IsVersionConflict(answer)) return true;
+  return answer;
+}
+
 Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState* state) {
   std::map<std::string, const convert::StackFile*> declared;
   for (const auto& [key, file] : stack.secrets) {
@@ -39,13 +60,9 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
     wanted.set_data(declared.at(name)->data);
     for (const auto& write : services::WritesToDeploy(versions, wanted, WallTime())) {
       if (write.existing == nullptr) break;
-      pb::Secret probe = *write.existing;
-      probe.mutable_meta()->mutable_version()->set_index(kImpossibleVersion);
-      probe.mutable_spec()->set_data(wanted.data());
-      Status answer = Secrets::Update(client, probe, probe.spec());
-      if (answer.code() == Code::kInvalidArgument) continue;
-      if (!answer.ok() && !IsVersionConflict(answer)) return answer;
-      state->same_secrets.insert(probe.id());
+      SWARM_ASSIGN_OR_RETURN(const bool same, HasContent(client, *write.existing, wanted.data()));
+      if (!same) continue;
+      state->same_secrets.insert(write.existing->id());
       break;
     }
   }

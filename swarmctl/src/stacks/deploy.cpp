@@ -65,7 +65,7 @@ std::vector<FlagSpec> DeployFlags() {
       {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"},
       {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
       {"no-validate", 0, FlagKind::kBool, "",
-       "Do not check first that the manager accepts each service and a node can run it"},
+       "Do not check first that the managers accept the stack and a node can run each service"},
       {"atomic", 0, FlagKind::kBool, "", "Wait, and roll the stack back if the deployment fails",
        "Waiting"},
       {"detach", 'd', FlagKind::kBool, "", "As for Docker's client: --detach=false is --wait",
@@ -86,10 +86,9 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   if (facts.keeps_data) LabelNearVolumes(&stack);
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
+  const PlannedBuilds builds = images.Builds();
   std::set<std::string> to_build;
-  for (const auto& [key, service] : stack.services) {
-    if (images.IsToBuild(key)) to_build.insert(key);
-  }
+  for (const auto& [key, build] : builds) to_build.insert(key);
   SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
   Plan plan = MakePlan(stack, state, prune, run.now);
   plan.errors.insert(plan.errors.begin(), mounts.errors.begin(), mounts.errors.end());
@@ -99,7 +98,8 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   if (run.flags.Bool("no-validate")) {
     for (const std::string& obstacle : plan.obstacles) run.Warn(obstacle);
   }
-  SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+  SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan, builds));
+  if (!plan.unchecked.empty()) run.Warn(plan.unchecked);
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
   if (run.flags.Bool("dry-run")) {
     SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));

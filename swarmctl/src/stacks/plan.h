@@ -13,6 +13,7 @@
 #include "stacks/cluster_state.h"
 #include "stacks/diff.h"
 #include "swarm/runtime.h"
+#include "validation/writes.h"
 
 namespace swarm::ctl {
 
@@ -26,7 +27,7 @@ enum class Action : unsigned char {
 
 // Services refer to an object that does not exist yet by a placeholder instead of an ID.
 inline std::string PlaceholderId(const std::string& kind, const std::string& name) {
-  return absl::StrCat("new ", kind, " ", name);
+  return absl::StrCat(std::string(validation::kPlannedIdPrefix), kind, " ", name);
 }
 
 // The secrets or the configs of a stack.
@@ -82,6 +83,7 @@ struct Plan {
   std::vector<std::string> errors;  // a plan that has some must not be applied
   // Why no node would run a service. These are errors unless the user says that a node will come.
   std::vector<std::string> obstacles;
+  std::string unchecked;  // what the managers could not check, and why; empty if nothing
 };
 
 // The result points into `state`. `now` dates new versions of secrets and configs.

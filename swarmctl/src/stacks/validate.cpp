@@ -1,91 +1,219 @@
 #include "stacks/validate.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
-#include "manager/payloads.h"
+#include "stacks/probes.h"
+#include "validation/writes.h"
 
 namespace swarm::ctl {
 namespace {
 
-bool IsMissingPayload(const Status& status) {
-  for (const char* subject : {"secret", "secrets", "config", "configs"}) {
-    if (status.message().starts_with(absl::StrCat(subject, " not found: "))) return true;
-  }
-  return false;
-}
-
-Status ProbeCreation(Client& client, pb::ServiceSpec spec) {
-  auto* secrets = Secrets::Uses(&spec);
-  if (secrets->empty()) {
-    secrets->Add()->set_secret_name(spec.annotations().name());
-    secrets->at(0).mutable_file()->set_name(spec.annotations().name());
-  }
-  secrets->at(0).set_secret_id(access::kCheckSecretId);
-  pb::CreateServiceRequest request;
-  *request.mutable_spec() = std::move(spec);
-  const Status answer = client.Call<pb::CreateServiceResponse>("CreateService", request).status();
-  return IsMissingPayload(answer) ? Status::Ok() : answer;
-}
-
-template <class Kind>
-void DropPlaceholders(pb::ServiceSpec* spec) {
-  auto* uses = Kind::Uses(spec);
-  const auto is_new = [](const auto& use) {
-    return Kind::IdOf(use) == PlaceholderId(Kind::kWord, Kind::NameOf(use));
+// Lists the writes that ApplyPlan would make, in its order.
+class WriteList {
+ public:
+  // What a write stands for.
+  struct Origin {
+    std::string where;
+    const ServiceStep* step = nullptr;  // if it creates or updates a service
   };
-  uses->erase(std::remove_if(uses->begin(), uses->end(), is_new), uses->end());
-}
 
-Status ProbeUpdate(Client& client, const std::string& id, pb::ServiceSpec spec) {
-  pb::UpdateServiceRequest request;
-  request.set_service_id(id);
-  request.mutable_service_version()->set_index(kImpossibleVersion);
-  *request.mutable_spec() = std::move(spec);
-  Status answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();
-  // In an update, the admission policy is asked only after the references were found.
-  if (IsMissingPayload(answer)) {
-    DropPlaceholders<Secrets>(request.mutable_spec());
-    DropPlaceholders<Configs>(request.mutable_spec());
-    answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();
+  WriteList(const Plan& plan, const PlannedBuilds& builds) : builds_(builds) {
+    for (const ServiceStep& step : plan.services) {
+      const auto build = builds.find(step.key);
+      if (build == builds.end() || !build->second.loaded) continue;
+      Add(step.where).set_load_image(build->second.name);
+    }
+    for (const NetworkStep& step : plan.networks) {
+      *AddNew(step.where, "network", step.spec).mutable_create_network()->mutable_spec() =
+          step.spec;
+    }
+    for (const auto& write : plan.secrets.writes) AddSecret(write);
+    for (const auto& write : plan.configs.writes) AddConfig(write);
+    has_more_than_services_ = !origins_.empty();
+    AddServices(plan.services);
+    if (!plan.prune) return;
+    for (const pb::Service* orphan : plan.orphans) AddRemoval(orphan);
   }
-  return IsVersionConflict(answer) ? Status::Ok() : answer;
-}
 
-Status ProbeStep(Client& client, const ServiceStep& step) {
-  pb::ServiceSpec spec = step.spec;
-  // The manager does not know that these ports will be free.
-  if (!step.taken_ports.empty()) {
-    for (pb::PortConfig& port : *spec.mutable_endpoint()->mutable_ports()) {
-      if (step.taken_ports.contains(port.published_port())) port.clear_published_port();
+  const validation::Request& request() const { return request_; }
+  const std::vector<Origin>& origins() const { return origins_; }
+  bool has_more_than_services() const { return has_more_than_services_; }
+
+ private:
+  validation::Write& Add(const std::string& where, const ServiceStep* step = nullptr) {
+    origins_.push_back({where, step});
+    return *request_.add_writes();
+  }
+
+  template <class Spec>
+  validation::Write& AddNew(const std::string& where, const std::string& kind, const Spec& spec,
+                            const ServiceStep* step = nullptr) {
+    validation::Write& write = Add(where, step);
+    write.set_id(PlaceholderId(kind, spec.annotations().name()));
+    return write;
+  }
+
+  // The contents may be too large for one request, and the plan has checked their sizes.
+  template <class Spec>
+  static Spec WithoutData(Spec spec, bool is_new) {
+    spec.set_data(is_new && !spec.data().empty() ? "-" : "");
+    return spec;
+  }
+
+  void AddSecret(const PayloadPlan<pb::Secret, pb::SecretSpec>::Write& write) {
+    const pb::SecretSpec spec = WithoutData(write.spec, write.stored == nullptr);
+    if (write.stored == nullptr) {
+      *AddNew(write.where, "secret", spec).mutable_create_secret()->mutable_spec() = spec;
+      return;
+    }
+    pb::UpdateSecretRequest& update = *Add(write.where).mutable_update_secret();
+    update.set_secret_id(write.stored->id());
+    *update.mutable_secret_version() = write.stored->meta().version();
+    *update.mutable_spec() = spec;
+  }
+
+  void AddConfig(const PayloadPlan<pb::Config, pb::ConfigSpec>::Write& write) {
+    const pb::ConfigSpec spec = WithoutData(write.spec, write.stored == nullptr);
+    if (write.stored == nullptr) {
+      *AddNew(write.where, "config", spec).mutable_create_config()->mutable_spec() = spec;
+      return;
+    }
+    pb::UpdateConfigRequest& update = *Add(write.where).mutable_update_config();
+    update.set_config_id(write.stored->id());
+    *update.mutable_config_version() = write.stored->meta().version();
+    *update.mutable_spec() = spec;
+  }
+
+  void AddRemoval(const pb::Service* service) {
+    if (!removed_.insert(service).second) return;
+    Add("the removal of service " + NameOf(*service))
+        .mutable_remove_service()
+        ->set_service_id(service->id());
+  }
+
+  // A service may need one that comes later in the list, for its port. The plan has no cycles.
+  void AddServices(const std::vector<ServiceStep>& steps) {
+    std::vector<bool> added(steps.size());
+    const auto is_met = [&added](const ServiceStep::Need& need) -> bool {
+      return added[need.step];
+    };
+    for (bool more = true; std::exchange(more, false);) {
+      for (std::size_t i = 0; i < steps.size(); ++i) {
+        if (added[i] || !std::ranges::all_of(steps[i].needs, is_met)) continue;
+        AddService(steps[i]);
+        added[i] = true;
+        more = true;
+      }
     }
   }
-  if (step.action == Action::kCreate || step.action == Action::kReplace) {
-    return ProbeCreation(client, std::move(spec));
+
+  void AddService(const ServiceStep& step) {
+    for (const pb::Service* orphan : step.displaces) AddRemoval(orphan);
+    pb::ServiceSpec spec = step.spec;
+    if (const auto build = builds_.find(step.key); build != builds_.end()) {
+      spec.mutable_task()->mutable_container()->set_image(build->second.image);
+    } else if (step.action == Action::kNone) {
+      return;
+    }
+    if (step.action == Action::kReplace) AddRemoval(step.stored);
+    if (step.action == Action::kCreate || step.action == Action::kReplace) {
+      *AddNew(step.where, "service", spec, &step).mutable_create_service()->mutable_spec() = spec;
+      return;
+    }
+    pb::UpdateServiceRequest& update = *Add(step.where, &step).mutable_update_service();
+    update.set_service_id(step.stored->id());
+    *update.mutable_service_version() = step.stored->meta().version();
+    *update.mutable_spec() = std::move(spec);
   }
-  return ProbeUpdate(client, step.stored->id(), std::move(spec));
+
+  const PlannedBuilds& builds_;
+  validation::Request request_;
+  std::vector<Origin> origins_;  // one for each write
+  std::set<const pb::Service*> removed_;
+  bool has_more_than_services_ = false;
+};
+
+using Refusals = std::map<std::size_t, std::string>;  // by the index of the write
+
+Result<Refusals> AskForRefusals(Client& client, const char* method, const WriteList& writes) {
+  SWARM_ASSIGN_OR_RETURN(const auto answer,
+                         client.CallService<validation::Response>(method, writes.request()));
+  Refusals out;
+  for (const validation::Refusal& refusal : answer.refusals()) {
+    if (refusal.write() < writes.origins().size()) out[refusal.write()] = refusal.message();
+  }
+  return out;
 }
 
-}  // namespace
-
-Status ValidateServices(Client& client, Plan* plan) {
-  for (const ServiceStep& step : plan->services) {
-    if (step.action == Action::kNone) continue;
-    Status answer = ProbeStep(client, step);
+Status ProbeServices(Client& client, const WriteList& writes, Refusals* refusals) {
+  for (std::size_t i = 0; i < writes.origins().size(); ++i) {
+    const ServiceStep* step = writes.origins()[i].step;
+    if (step == nullptr || step->action == Action::kNone || refusals->contains(i)) continue;
+    Status answer = ProbeStep(client, *step);
     if (IsUnanswered(answer)) return answer;
-    if (!answer.ok()) plan->errors.push_back(absl::StrCat(step.where, ": ", answer.message()));
+    if (!answer.ok()) (*refusals)[i] = answer.message();
   }
   return Status::Ok();
 }
 
-Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan) {
+Result<Refusals> FindRefusals(Client& client, const WriteList& writes, std::string* unchecked) {
+  constexpr const char* kRest =
+      ", so each service was checked alone; networks, secrets, configs and images may still be "
+      "refused when they are written";
+  Refusals refusals;
+  if (writes.origins().empty()) return refusals;
+  if (const Status bad = validation::CheckRequest(writes.request()); !bad.ok()) {
+    *unchecked = bad.message() + kRest;
+  } else {
+    auto all = AskForRefusals(client, validation::kValidateDeployment, writes);
+    if (all.status().code() != Code::kUnimplemented) return all;
+    auto rights = AskForRefusals(client, validation::kCheckRights, writes);
+    if (rights.ok()) refusals = *rights;
+    if (!rights.ok() && rights.status().code() != Code::kUnimplemented) return rights;
+    if (writes.has_more_than_services()) {
+      *unchecked = absl::StrCat("the leader is a Docker Engine or an earlier release", kRest);
+    }
+  }
+  SWARM_RETURN_IF_ERROR(ProbeServices(client, writes, &refusals));
+  return refusals;
+}
+
+// Adds the refusals to the plan's errors.
+Status Validate(Client& client, const PlannedBuilds& builds, Plan* plan) {
+  const WriteList writes(*plan, builds);
+  SWARM_ASSIGN_OR_RETURN(const Refusals refusals, FindRefusals(client, writes, &plan->unchecked));
+  std::map<std::string, std::string> names;
+  for (const auto& [key, build] : builds) {
+    names[build.image] = names[build.name] = build.name_in_file;
+  }
+  for (const auto& [index, text] : refusals) {
+    plan->errors.push_back(
+        absl::StrCat(writes.origins()[index].where, ": ", absl::StrReplaceAll(text, names)));
+  }
+  return Status::Ok();
+}
+
+// A manager puts its advice on a line of its own.
+std::string EscapedButForHint(const std::string& error) {
+  return absl::StrReplaceAll(Escaped(error), {{"\\nhint: ", "\nhint: "}});
+}
+
+}  // namespace
+
+Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
+                 const PlannedBuilds& builds) {
   constexpr std::size_t kMostErrors = 20;
   // The manager would repeat the errors that are known, or their consequences.
   if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
-    SWARM_RETURN_IF_ERROR(ValidateServices(run.client, plan));
+    SWARM_RETURN_IF_ERROR(Validate(run.client, builds, plan));
   }
   // The manager's refusals come first, because no other node would help with them.
   const bool obstructed = plan->errors.empty() && !run.flags.Bool("no-validate");
@@ -93,7 +221,7 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan) {
   const std::size_t count = plan->errors.size();
   if (count == 0) return Status::Ok();
   for (std::size_t i = 0; i < std::min(count, kMostErrors); ++i) {
-    run.Complain({Code::kInvalidArgument, Escaped(plan->errors[i])});
+    run.Complain({Code::kInvalidArgument, EscapedButForHint(plan->errors[i])});
   }
   return {Code::kInvalidArgument,
           absl::StrCat(

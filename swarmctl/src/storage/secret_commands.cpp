@@ -94,6 +94,11 @@ Status ListObjects(Invocation& run) {
 
 void PrintPayload(const pb::Secret&, Invocation&) {}  // managers do not tell it
 void PrintPayload(const pb::Config& config, Invocation& run) {
+  // No config is empty, but a viewer gets it so.
+  if (config.spec().data().empty()) {
+    run.out += "Payload: (hidden)\n";
+    return;
+  }
   run.out += "Payload:\n\n";
   run.out.AppendRaw(config.spec().data());
   if (!config.spec().data().ends_with('\n')) run.out += "\n";

@@ -192,6 +192,18 @@ class PortForwarder {
   std::list<ForwardedConnection> connections_;
 };
 
+// Only a connection opens a stream of Forward. A look at a path needs the same rights, and changes
+// nothing. Its other errors say nothing about ports.
+Status CheckMayEnter(Client& client, const pb::Task& task) {
+  StreamRequest first;
+  first.set_task_id(task.id());
+  first.mutable_stat_path()->set_path("/");
+  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(client, "StatPath", std::move(first)));
+  const Status answer = call->Next().status();
+  call->Cancel();
+  return answer.code() == Code::kPermissionDenied ? answer : Status::Ok();
+}
+
 Status RunPortForward(Invocation& run) {
   if (run.arguments.size() < 2) return run.Misused("name a task or a service, and a port");
   const std::string host = run.flags.Given("address") ? run.flags.String("address") : "127.0.0.1";
@@ -203,6 +215,7 @@ Status RunPortForward(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run.client, run.arguments[0]));
   const std::string name = run.client.TaskName(task.id());
+  SWARM_RETURN_IF_ERROR(CheckMayEnter(run.client, task).WithContext("cannot forward to " + name));
   for (const PortListener& listener : listeners) {
     run.out += "Forwarding " + listener.address + " to port " + std::to_string(listener.task_port) +
                " of " + name + "\n";

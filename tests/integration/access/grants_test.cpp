@@ -153,6 +153,28 @@ TEST_F(FollowerTest, ADeployerRunsItsStackAndAViewerLooksOn) {
   EXPECT_TRUE(HasService(*manager_, "blog_web"));
 }
 
+TEST_F(FollowerTest, ARefusedDeploymentNamesAllRefusalsAndMakesNothing) {
+  const Words deploy = Deploy("shop", R"(services:
+  web: {image: busybox:latest, networks: [fine, lan]}
+  root: {image: busybox:latest, privileged: true}
+networks: {fine: {}, lan: {name: lan}})");
+  for (const Words& command : {deploy + Words{"--dry-run"}, deploy}) {
+    const std::string error = Refused(As("ci", command));
+    EXPECT_THAT(error, HasSubstr("networks.lan: network lan: a deployer's names begin"));
+    EXPECT_THAT(error, HasSubstr("services.root: "));
+    EXPECT_THAT(error, Not(HasSubstr("services.web: ")));
+  }
+  EXPECT_THAT(manager_->GoodCtl({"network", "ls"}), Not(HasSubstr("shop_fine")));
+}
+
+TEST_F(FollowerTest, WhatAViewerMayNotDoFailsAtOnce) {
+  Grant("anna", {"--role", "viewer"});
+  Good(As("ci", Deploy("shop", kStack) + Words{"--wait"}));
+  EXPECT_THAT(Refused(As("anna", {"port-forward", "shop_web", "0:80"})),
+              HasSubstr("needs the role deployer"));
+  EXPECT_THAT(Refused(As("anna", {"node", "join-token", "-q"})), HasSubstr("the role admin"));
+}
+
 TEST_F(FollowerTest, EachWayToRootIsRefusedUnlessARuleNamesTheGrant) {
   manager_->GoodCtl({"network", "create", "--name", "proxy", "--driver", "overlay"});
   const std::string head = "services:\n  web:\n    image: busybox:latest\n    ";

@@ -84,7 +84,7 @@ void DockerGrantsTest::ExpectNoWayToRoot() {
   ExpectRefusal({"node", "update", "--label-add", "a=b", "n1"}, "needs the role admin");
   ExpectRefusal({"swarm", "unlock-key"}, "needs the role admin");
   ExpectRefusal({"swarm", "leave", "--force"}, "needs the role admin");
-  EXPECT_THAT(DockerAs("ci", {"swarm", "join-token", "manager"}).out, Not(HasSubstr("SWMTKN")));
+  ExpectRefusal({"swarm", "join-token", "-q", "manager"}, "may read the join tokens");
 }
 
 TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {

@@ -16,8 +16,16 @@ namespace {
 
 constexpr std::uint32_t kDefaultVxlanPort = 4789;
 
-AsyncResponse InspectSwarm(Api& api, const Call&) {
+AsyncResponse InspectSwarm(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const pb::Cluster cluster, co_await GetCluster(api.manager));
+  // Docker's command line would print an empty token and succeed. Other clients read the settings.
+  if (cluster.root_ca().join_tokens().worker().empty() &&
+      call.request.Header("user-agent").starts_with("Docker-Client/")) {
+    co_return Status(
+        Code::kPermissionDenied,
+        "only the role admin may read the join tokens; for the cluster's settings "
+        "and its root certificate, use `swarmctl cluster inspect default --format json`");
+  }
   std::string json;
   {
     ObjectWriter object(json);

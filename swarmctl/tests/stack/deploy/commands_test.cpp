@@ -12,6 +12,7 @@
 #include "stacks/cluster_state.h"
 #include "stacks/rollback.h"
 #include "swarmd/v1/local_volumes.pb.h"
+#include "validation/writes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -139,6 +140,30 @@ TEST_F(StackCommandTest, ARefusalOfTheLastServiceStopsTheFirst) {
   EXPECT_THAT(written_, IsEmpty());
   EXPECT_EQ(Deploy(file, {"--no-validate"}).exit_code, kFailure);
   EXPECT_THAT(written_, ElementsAre("s_a"));
+}
+
+constexpr const char* kWithNetwork = R"(services:
+  a: {image: i, networks: [back]}
+  b: {image: i}
+networks: {back: {}}
+)";
+
+TEST_F(StackCommandTest, AllRefusalsOfAValidationComeWithTheirPlaces) {
+  Answer("ValidateDeployment", Make<validation::Response>(R"(
+      refusals { write: 0 code: 7 message: "no network\nhint: ask" }
+      refusals { write: 2 code: 3 message: "no service" })"));
+  const Outcome outcome = Deploy(kWithNetwork);
+  EXPECT_EQ(outcome.exit_code, kFailure);
+  EXPECT_THAT(outcome.err,
+              AllOf(HasSubstr("networks.back: no network\n"), HasSubstr("services.b: no service")));
+  EXPECT_EQ(manager_->calls["CreateNetwork"] + manager_->calls["CreateService"], 0);
+}
+
+TEST_F(StackCommandTest, WithAnotherLeaderTheRightsAreCheckedAndTheRestIsSaid) {
+  EXPECT_THAT(Deploy(kWithNetwork, {"--dry-run"}).err, HasSubstr("each service was checked alone"));
+  Answer("CheckRights", Make<validation::Response>("refusals { code: 7 message: 'no network' }"));
+  EXPECT_THAT(Deploy(kWithNetwork).err, HasSubstr("networks.back: no network"));
+  EXPECT_EQ(manager_->calls["CreateNetwork"], 0);
 }
 
 TEST_F(StackCommandTest, AServiceGoesOutWhenItsOwnNeedsAreMet) {

@@ -1,0 +1,53 @@
+// The store as it would be after some writes.
+#pragma once
+
+#include <array>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "swarm/store.h"
+#include "validation/writes.h"
+
+namespace swarm::validation {
+
+// Only networks, secrets, configs and services can be planned. A search finds the planned objects
+// after the stored ones. Threading: one user at a time.
+class PlannedView final : public View {
+ public:
+  explicit PlannedView(ViewPtr stored) : stored_(std::move(stored)) {}
+
+  // A null `object` is a removal.
+  void Put(Table table, const std::string& id, MessagePtr object);
+  // Puts in the network, secret or config that the write creates, with its name and labels only. So
+  // the refusal of such a write is not repeated for each service that uses the object.
+  void PutStandIn(const Write& write);
+  // Whether the stored state says nothing about this ID any more.
+  bool IsPlanned(Table table, std::string_view id) const;
+
+  MessagePtr GetMessage(Table table, std::string_view id) const noexcept override;
+  TaskPtr GetTask(std::string_view id) const noexcept override { return stored_->GetTask(id); }
+  Status FindMessages(Table table, const By& by,
+                      Function<bool(const MessagePtr&)> visit) const noexcept override;
+  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override {
+    return stored_->FindTasks(by, std::move(visit));
+  }
+  std::size_t Count(Table table) const noexcept override;
+  Index index() const noexcept override { return stored_->index(); }
+
+ private:
+  using Objects = std::map<std::string, MessagePtr, std::less<>>;
+
+  const Objects& Of(Table table) const { return planned_.at(static_cast<std::size_t>(table)); }
+
+  const ViewPtr stored_;
+  std::array<Objects, kTableCount> planned_;
+};
+
+// Of a network, secret, config or service.
+const std::string& IdOf(Table table, const google::protobuf::Message& object);
+const pb::Annotations& AnnotationsOf(Table table, const google::protobuf::Message& object);
+
+}  // namespace swarm::validation

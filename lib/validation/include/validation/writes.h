@@ -1,0 +1,39 @@
+// What clients and managers share of the service swarmd.v1.Deployments.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+
+#include "swarm/status.h"
+#include "swarmd/v1/deployments.pb.h"
+
+namespace swarm::validation {
+
+using Write = ::swarmd::v1::PlannedWrite;
+using Refusal = ::swarmd::v1::WriteRefusal;
+using Request = ::swarmd::v1::ValidationRequest;
+using Response = ::swarmd::v1::ValidationResponse;
+
+inline constexpr char kValidateDeployment[] = "/swarmd.v1.Deployments/ValidateDeployment";
+inline constexpr char kCheckRights[] = "/swarmd.v1.Deployments/CheckRights";
+
+// No stored object has an ID that begins so.
+inline constexpr std::string_view kPlannedIdPrefix = "new ";
+inline constexpr int kMaxWrites = 2000;
+inline constexpr int kMaxRefusals = 200;
+
+// InvalidArgument if the request is beyond a limit, or if a write lacks its request or its ID.
+Status CheckRequest(const Request& request);
+
+// The request of the write's own method. Null for an image, and if there is none.
+const google::protobuf::Message* RequestIn(const Write& write);
+google::protobuf::Message* MutableRequestIn(Write* write);
+
+// Cuts the middle out of a long text. Errors quote what was sent, but gRPC clients accept only
+// 8 KiB of headers.
+Status Shortened(const Status& error);
+
+Refusal RefusalOf(int write, const Status& error);
+Status StatusOf(const Refusal& refusal);
+
+}  // namespace swarm::validation

@@ -1,0 +1,197 @@
+#include "planned_writes.h"
+
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "quota.h"
+#include "rules.h"
+#include "swarmd/v1/images.pb.h"
+#include "validation/planned_view.h"
+#include "validation/writes.h"
+
+namespace swarm::access {
+namespace {
+
+using validation::Write;
+
+std::string MethodOf(const Write& write) {
+  if (write.has_load_image()) return "/swarmd.v1.Images/LoadImages";
+  const std::string& type = validation::RequestIn(write)->GetDescriptor()->name();
+  return "/docker.swarmkit.v1.Control/" + type.substr(0, type.rfind("Request"));
+}
+
+Payload PayloadOf(const Write& write) {
+  if (const auto* request = validation::RequestIn(write)) {
+    return Payload::FromBytes(request->SerializeAsString());
+  }
+  swarmd::v1::LoadImagesRequest load;
+  load.set_name(write.load_image());
+  return Payload::Of(std::move(load));
+}
+
+// Leaves what PlannedView::PutStandIn needs on the leader.
+Write WithoutContent(const Write& write) {
+  Write out;
+  out.set_id(write.id());
+  const auto copy_name = [](const auto& from, auto* to) {
+    to->mutable_spec()->mutable_annotations()->set_name(from.spec().annotations().name());
+  };
+  if (write.has_create_network()) copy_name(write.create_network(), out.mutable_create_network());
+  if (write.has_create_secret()) copy_name(write.create_secret(), out.mutable_create_secret());
+  if (write.has_create_config()) copy_name(write.create_config(), out.mutable_create_config());
+  return out;
+}
+
+// How far the check of one validation has come.
+class PlanInspection {
+ public:
+  PlanInspection(const Viewpoint& from, validation::Request request)
+      : request_(std::move(request)),
+        view_(std::make_shared<validation::PlannedView>(from.view)),
+        lookups_(Seeing(from, view_)) {}
+
+  // Checks one write, unless it needs objects from the leader. It leaves something `missing` in
+  // `outer` until all are done.
+  void Continue(Lookups& outer) {
+    // Only objects that do not exist stay, so only they count against the guard's limit.
+    for (const auto& [key, object] : outer.fetched) lookups_.fetched.emplace(key, object);
+    std::erase_if(outer.fetched, [](const auto& entry) { return entry.second != nullptr; });
+    if (next_ == request_.writes_size()) return;
+    Write& write = *request_.mutable_writes(next_);
+    Payload checked;
+    Status verdict;
+    do {
+      verdict = Judge(&write, &checked);
+    } while (AnswerMissing(&outer.missing));
+    if (!outer.missing.empty()) return;
+    if (verdict.ok()) {
+      Accept(checked, &write);
+    } else {
+      Refuse(verdict, &write);
+    }
+    ++next_;
+    // One thread checks the calls of all grants.
+    outer.Yield();
+  }
+
+  validation::Request Take() { return std::move(request_); }
+
+ private:
+  static Viewpoint Seeing(Viewpoint from, ViewPtr view) {
+    from.view = std::move(view);
+    return from;
+  }
+
+  Status Judge(Write* write, Payload* checked) {
+    if (write->has_update_service()) {
+      pb::UpdateServiceRequest& update = *write->mutable_update_service();
+      if (const auto service = lookups_.Current<pb::Service>(update.service_id())) {
+        *update.mutable_service_version() = service->meta().version();
+      }
+    }
+    *checked = PayloadOf(*write);
+    const Rule* rule = RuleFor(MethodOf(*write));
+    SWARM_CHECK(rule != nullptr && rule->least == Role::kDeployer && rule->check != nullptr,
+                "only the methods of deployers can be planned");
+    SWARM_RETURN_IF_ERROR(rule->check(lookups_, checked));
+    // The view has the earlier writes, so their use counts too.
+    const pb::ServiceSpec* spec = SpecAfter(*write);
+    return spec == nullptr ? Status::Ok() : CheckQuota(lookups_.from.caller, *view_, {spec});
+  }
+
+  // Null unless the write creates a service, or updates one that exists.
+  const pb::ServiceSpec* SpecAfter(const Write& write) {
+    if (write.has_create_service()) return &write.create_service().spec();
+    const pb::UpdateServiceRequest& update = write.update_service();
+    const auto stored = lookups_.Current<pb::Service>(update.service_id());
+    if (!stored) return nullptr;
+    if (update.rollback() != pb::UpdateServiceRequest::PREVIOUS) return &update.spec();
+    return stored->has_previous_spec() ? &stored->previous_spec() : nullptr;
+  }
+
+  // Answers for the planned objects, and passes the others on. True: the check can run again now.
+  bool AnswerMissing(std::set<ObjectKey>* for_leader) {
+    const auto missing = std::exchange(lookups_.missing, {});
+    for (const ObjectKey& key : missing) {
+      if (view_->IsPlanned(key.first, key.second)) {
+        lookups_.fetched[key] = view_->GetMessage(key.first, key.second);
+      } else {
+        for_leader->insert(key);
+      }
+    }
+    return !missing.empty() && for_leader->empty();
+  }
+
+  void Put(Table table, const std::string& id, const MessagePtr& object) {
+    view_->Put(table, id, object);
+    lookups_.fetched[{table, id}] = object;
+  }
+
+  template <class Object, class Creation>
+  void Create(const std::string& id, const Creation& creation) {
+    const auto object = std::make_shared<Object>();
+    object->set_id(id);
+    *object->mutable_spec() = creation.spec();
+    Put(TableOf<Object>::value, id, object);
+  }
+
+  void Update(const Write& write) {
+    const pb::ServiceSpec* spec = SpecAfter(write);
+    if (spec == nullptr) return;
+    const auto stored = lookups_.Current<pb::Service>(write.update_service().service_id());
+    const auto service = std::make_shared<pb::Service>(*stored);
+    *service->mutable_spec() = *spec;
+    *service->mutable_previous_spec() = stored->spec();
+    Put(Table::kService, service->id(), service);
+  }
+
+  // An update of a secret or config changes only labels, and none that later checks depend on.
+  void Accept(const Payload& checked, Write* write) {
+    // A check may have narrowed the request.
+    if (auto* request = validation::MutableRequestIn(write)) {
+      request->ParseFromString(checked.Bytes());
+    }
+    if (write->has_create_network()) Create<pb::Network>(write->id(), write->create_network());
+    if (write->has_create_secret()) Create<pb::Secret>(write->id(), write->create_secret());
+    if (write->has_create_config()) Create<pb::Config>(write->id(), write->create_config());
+    if (write->has_create_service()) Create<pb::Service>(write->id(), write->create_service());
+    if (write->has_update_service()) Update(*write);
+    if (write->has_remove_service()) {
+      Put(Table::kService, write->remove_service().service_id(), nullptr);
+    }
+  }
+
+  void Refuse(const Status& verdict, Write* write) {
+    view_->PutStandIn(*write);
+    *write = WithoutContent(*write);
+    *write->mutable_refusal() = validation::RefusalOf(next_, verdict);
+    if (++refused_ < validation::kMaxRefusals) return;
+    request_.mutable_writes()->DeleteSubrange(next_ + 1, request_.writes_size() - next_ - 1);
+  }
+
+  validation::Request request_;
+  const std::shared_ptr<validation::PlannedView> view_;
+  Lookups lookups_;  // sees `view_`
+  int next_ = 0;
+  int refused_ = 0;
+};
+
+}  // namespace
+
+Status CheckPlannedWrites(Lookups& lookups, Payload* request) {
+  if (!lookups.progress) {
+    SWARM_ASSIGN_OR_RETURN(const auto parsed, request->As<validation::Request>());
+    validation::Request plan = *parsed;
+    for (Write& write : *plan.mutable_writes()) write.clear_refusal();
+    SWARM_RETURN_IF_ERROR(validation::CheckRequest(plan));
+    lookups.progress = std::make_shared<PlanInspection>(lookups.from, std::move(plan));
+  }
+  auto& inspection = *static_cast<PlanInspection*>(lookups.progress.get());
+  inspection.Continue(lookups);
+  if (lookups.missing.empty()) *request = Payload::Of(inspection.Take());
+  return Status::Ok();
+}
+
+}  // namespace swarm::access

@@ -1,0 +1,175 @@
+// Validates a deployment: its writes run in their order, in a transaction that is never stored.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "planned_writes.h"
+#include "registrar.h"
+#include "registry/reference.h"
+#include "swarm/store_errors.h"
+#include "validation/planned_view.h"
+#include "validation/writes.h"
+
+namespace swarm::controlapi {
+namespace {
+
+// Like the store, it keeps names unique. It does not compare versions.
+class PlannedTransaction final : public Transaction {
+ public:
+  explicit PlannedTransaction(ViewPtr stored) : view_(std::move(stored)) {}
+
+  validation::PlannedView& view() { return view_; }
+
+  MessagePtr GetMessage(Table table, std::string_view id) const noexcept override {
+    return view_.GetMessage(table, id);
+  }
+  TaskPtr GetTask(std::string_view id) const noexcept override { return view_.GetTask(id); }
+  Status FindMessages(Table table, const By& by,
+                      Function<bool(const MessagePtr&)> visit) const noexcept override {
+    return view_.FindMessages(table, by, std::move(visit));
+  }
+  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override {
+    return view_.FindTasks(by, std::move(visit));
+  }
+  std::size_t Count(Table table) const noexcept override { return view_.Count(table); }
+
+  Status CreateMessage(Table table,
+                       std::shared_ptr<google::protobuf::Message> object) noexcept override {
+    bool taken = false;
+    const By name = By::Name(validation::AnnotationsOf(table, *object).name());
+    SWARM_RETURN_IF_ERROR(view_.FindMessages(table, name, [&taken](const MessagePtr&) {
+      taken = true;
+      return false;
+    }));
+    if (taken) return store_errors::Make(store_errors::kNameConflict);
+    return UpdateMessage(table, std::move(object));
+  }
+  Status UpdateMessage(Table table,
+                       std::shared_ptr<google::protobuf::Message> object) noexcept override {
+    if (table == Table::kService) ReleasePorts(static_cast<pb::Service*>(object.get()));
+    view_.Put(table, validation::IdOf(table, *object), object);
+    return Status::Ok();
+  }
+  Status Delete(Table table, std::string_view id) noexcept override {
+    if (!view_.GetMessage(table, id)) return store_errors::Make(store_errors::kNotExist);
+    view_.Put(table, std::string(id), nullptr);
+    return Status::Ok();
+  }
+  Status CreateTask(std::shared_ptr<Task> /*task*/) noexcept override { return NoTasks(); }
+  Status UpdateTask(std::shared_ptr<Task> /*task*/) noexcept override { return NoTasks(); }
+
+ private:
+  static Status NoTasks() { return {Code::kInternal, "a deployment writes no tasks"}; }
+
+  // The allocator frees the ports that an update gives up, and a deployment waits for that.
+  static void ReleasePorts(pb::Service* service) {
+    if (!service->has_endpoint()) return;
+    std::set<std::pair<std::uint32_t, int>> chosen;
+    for (const pb::PortConfig& port : service->previous_spec().endpoint().ports()) {
+      chosen.emplace(port.published_port(), port.protocol());
+    }
+    auto& ports = *service->mutable_endpoint()->mutable_ports();
+    const auto was_chosen = [&chosen](const pb::PortConfig& port) {
+      return chosen.contains({port.published_port(), port.protocol()});
+    };
+    ports.erase(std::remove_if(ports.begin(), ports.end(), was_chosen), ports.end());
+  }
+
+  validation::PlannedView view_;
+};
+
+template <class Request>
+Status TryWithinLimits(const Trial& trial, const Request& request) {
+  SWARM_RETURN_IF_ERROR(CheckFieldLimits(request, Registrar::NameIn(request)));
+  return Try(trial, request);
+}
+
+Status TryWrite(const Trial& trial, const validation::Write& write) {
+  using validation::Write;
+  if (write.has_refusal()) return validation::StatusOf(write.refusal());
+  switch (write.request_case()) {
+    case Write::kCreateNetwork:
+      return TryWithinLimits(trial, write.create_network());
+    case Write::kCreateSecret:
+      return TryWithinLimits(trial, write.create_secret());
+    case Write::kUpdateSecret:
+      return TryWithinLimits(trial, write.update_secret());
+    case Write::kCreateConfig:
+      return TryWithinLimits(trial, write.create_config());
+    case Write::kUpdateConfig:
+      return TryWithinLimits(trial, write.update_config());
+    case Write::kCreateService:
+      return TryWithinLimits(trial, write.create_service());
+    case Write::kUpdateService:
+      return TryWithinLimits(trial, write.update_service());
+    case Write::kRemoveService:
+      return TryWithinLimits(trial, write.remove_service());
+    case Write::kLoadImage:
+      return registry::ParseReference(write.load_image()).status();
+    case Write::REQUEST_NOT_SET:
+      break;
+  }
+  return Status::Ok();
+}
+
+// One validation under way.
+struct Validation {
+  const Backend& backend;
+  CallContextPtr call;  // may be null
+  std::shared_ptr<const validation::Request> request;
+  UnaryReply reply;
+  PlannedTransaction tx{backend.store().Read()};
+  validation::Response response = {};
+  int next = 0;
+};
+
+// Checks a few writes in each turn, because other reads wait for the same threads.
+void ValidateSome(std::unique_ptr<Validation> job) {
+  constexpr int kWritesInTurn = 20;
+  if (job->call && job->call->cancelled()) {
+    return job->reply(Status(Code::kCancelled, "the call was cancelled"));
+  }
+  for (int turn = 0; turn < kWritesInTurn; ++turn, ++job->next) {
+    if (job->next == job->request->writes_size() ||
+        job->response.refusals_size() == validation::kMaxRefusals) {
+      return job->reply(Payload::Of(std::move(job->response)));
+    }
+    const validation::Write& write = job->request->writes(job->next);
+    const Status verdict = TryWrite({job->backend, job->call.get(), write.id(), job->tx}, write);
+    if (verdict.ok()) continue;
+    *job->response.add_refusals() = validation::RefusalOf(job->next, verdict);
+    job->tx.view().PutStandIn(write);
+  }
+  const Backend& backend = job->backend;
+  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+}
+
+void ValidateDeployment(const Backend& backend, const CallContextPtr& call,
+                        std::shared_ptr<const validation::Request> request, UnaryReply reply) {
+  if (const Status bad = validation::CheckRequest(*request); !bad.ok()) return reply(bad);
+  std::unique_ptr<Validation> job(
+      new Validation{backend, call, std::move(request), std::move(reply)});
+  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+}
+
+// The plugin `access` has done the work.
+Result<Payload> CheckRights(const Backend& /*backend*/, const validation::Request& request) {
+  SWARM_RETURN_IF_ERROR(validation::CheckRequest(request));
+  validation::Response response;
+  for (const validation::Write& write : request.writes()) {
+    if (write.has_refusal()) *response.add_refusals() = write.refusal();
+  }
+  return Payload::Of(std::move(response));
+}
+
+}  // namespace
+
+void RegisterDeployments(Registrar& registrar) {
+  registrar.Read<validation::Request>(validation::kValidateDeployment, ValidateDeployment);
+  registrar.Here<validation::Request>(validation::kCheckRights, CheckRights);
+}
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,28 @@
+// The methods that write, for a validation. Each runs all checks of its method, and writes to `tx`.
+// `id` is that of the new object.
+#pragma once
+
+#include <string>
+
+#include "backend.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::controlapi {
+
+struct Trial {
+  const Backend& backend;
+  const CallContext* caller;  // may be null
+  const std::string& id;
+  Transaction& tx;
+};
+
+Status Try(const Trial& trial, const pb::CreateNetworkRequest& request);
+Status Try(const Trial& trial, const pb::CreateSecretRequest& request);
+Status Try(const Trial& trial, const pb::UpdateSecretRequest& request);
+Status Try(const Trial& trial, const pb::CreateConfigRequest& request);
+Status Try(const Trial& trial, const pb::UpdateConfigRequest& request);
+Status Try(const Trial& trial, const pb::CreateServiceRequest& request);
+Status Try(const Trial& trial, const pb::UpdateServiceRequest& request);
+Status Try(const Trial& trial, const pb::RemoveServiceRequest& request);
+
+}  // namespace swarm::controlapi

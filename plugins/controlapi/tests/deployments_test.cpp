@@ -1,0 +1,98 @@
+// Validations of whole deployments.
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+
+#include <string>
+#include <vector>
+
+#include "api_fixture.h"
+#include "validation/writes.h"
+
+namespace swarm::controlapi {
+namespace {
+
+class DeploymentsTest : public ApiTest {
+ protected:
+  template <class M>
+  static M Read(const std::string& text) {
+    M message;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
+    return message;
+  }
+  static std::string Spec(const std::string& name, const std::string& container = "",
+                          const std::string& more = "") {
+    return "spec { annotations { name: '" + name + "' } replicated { replicas: 1 } " + more +
+           " task { container { image: 'busybox' " + container + " } } }";
+  }
+  static std::string NewService(const std::string& name, const std::string& container = "",
+                                const std::string& more = "") {
+    return "writes { id: 'new " + name + "' create_service { " + Spec(name, container, more) + "}}";
+  }
+  static std::string NewSecret(const std::string& name, const std::string& data) {
+    return "writes { id: 'new " + name + "' create_secret { spec { annotations { name: '" + name +
+           "' } data: '" + data + "' } } }";
+  }
+  static std::string Uses(const std::string& name) {
+    return "secrets { secret_id: 'new " + name + "' secret_name: '" + name +
+           "' file { name: 'f' } }";
+  }
+
+  // Returns "INDEX MESSAGE" for each refusal, or the error of the call.
+  std::vector<std::string> Refusals(const std::string& writes) {
+    const Index before = store_.Read()->index();
+    const auto answer = Call<validation::Response>(validation::kValidateDeployment,
+                                                   Read<validation::Request>(writes));
+    EXPECT_EQ(store_.Read()->index(), before);
+    if (!answer.ok()) return {answer.status().message()};
+    std::vector<std::string> out;
+    for (const validation::Refusal& refusal : answer->refusals()) {
+      out.push_back(std::to_string(refusal.write()) + " " + refusal.message());
+    }
+    return out;
+  }
+
+  const std::string port_ = "endpoint { ports { target_port: 80 published_port: 80 } }";
+};
+
+TEST_F(DeploymentsTest, LaterWritesSeeEarlierOnes) {
+  EXPECT_THAT(Refusals(NewSecret("pw", "x") + NewService("web", Uses("pw"))), testing::IsEmpty());
+  EXPECT_THAT(Refusals(NewService("web", Uses("pw"))),
+              testing::ElementsAre("0 secret not found: pw"));
+}
+
+TEST_F(DeploymentsTest, AllRefusalsComeAtOnceButNotTheirConsequences) {
+  Put(Read<pb::Network>("id: 'in' spec { annotations { name: 'ingress' } ingress: true }"));
+  EXPECT_THAT(
+      Refusals(NewSecret("pw", "") + NewService("web", Uses("pw"), port_) + NewService("WEB") +
+               NewService("api", "", port_) + "writes { load_image: 'no name' }"),
+      testing::ElementsAre(testing::StartsWith("0 secret data"),
+                           testing::ContainsRegex("^2 .*service WEB already exists"),
+                           testing::StartsWith("3 port '80' is already in use by service 'web'"),
+                           testing::StartsWith("4 ")));
+}
+
+TEST_F(DeploymentsTest, APortIsFreeAfterTheWriteThatGivesItUp) {
+  Put(Read<pb::Network>("id: 'in' spec { annotations { name: 'ingress' } ingress: true }"));
+  Put(Read<pb::Service>("id: 'old' " + port_ + Spec("old", "", port_)));
+  const std::string takes = NewService("web", "", port_);
+  const std::string update =
+      "writes { update_service { service_id: 'old' service_version {} " + Spec("old") + "} }";
+  EXPECT_THAT(Refusals(takes + update), testing::ElementsAre(testing::StartsWith("0 port '80'")));
+  EXPECT_THAT(Refusals(update + takes), testing::IsEmpty());
+  EXPECT_THAT(Refusals("writes { remove_service { service_id: 'old' } }" + takes),
+              testing::IsEmpty());
+}
+
+TEST_F(DeploymentsTest, ItsInputAndItsAnswerAreBounded) {
+  std::string writes;
+  for (int i = 0; i < validation::kMaxWrites; ++i) writes += "writes { load_image: '' }";
+  EXPECT_THAT(Refusals(writes), testing::SizeIs(validation::kMaxRefusals));
+  EXPECT_THAT(Refusals(writes + "writes { load_image: 'a' }"),
+              testing::ElementsAre(testing::HasSubstr("has 2001 writes")));
+  EXPECT_THAT(Refusals("writes {}"), testing::ElementsAre(testing::HasSubstr("has no request")));
+  EXPECT_THAT(Refusals("writes { id: 'stored' create_network {} }"),
+              testing::ElementsAre(testing::HasSubstr("needs an id of its own")));
+}
+
+}  // namespace
+}  // namespace swarm::controlapi
