@@ -446,7 +446,7 @@ bool Validated(const ParsedCall& parsed, api::AuditRecord* record) {
     if (!IsRefusal(why) || index < 0 || index >= request->writes_size()) continue;
     SetPlannedObject(parsed.call, request->writes(index), record);
     record->set_outcome(kRefused);
-    record->set_message(ErrorText(why, &request->writes(index)));
+    record->set_message(ErrorText(why, validation::RequestIn(request->writes(index))));
     return true;
   }
   return false;
