@@ -4,6 +4,8 @@
 
 #include "grant_service.h"
 #include "guard.h"
+#include "owner_claims.h"
+#include "owner_upkeep.h"
 #include "quota.h"
 #include "swarm/admission.h"
 #include "swarm/gateway.h"
@@ -52,6 +54,8 @@ class ManagerInstance final : public Instance {
         table_(std::move(table)),
         loop_(context.runtime().NewLoop("access", LoopKind::kBlocking)),
         guard_(std::make_shared<Guard>(loop_, table_, own, context.Find<privileges::Policy>())),
+        claims_(std::make_shared<OwnerClaims>(guard_, loop_, table_, own)),
+        upkeep_(std::make_shared<OwnerUpkeep>(context.runtime().clock(), loop_, table_, own)),
         service_(std::make_shared<GrantService>(context.runtime(), loop_, table_, own,
                                                 guard_->streams())) {}
   ~ManagerInstance() override { loop_->Stop(); }
@@ -64,6 +68,8 @@ class ManagerInstance final : public Instance {
     loop_->Stop();
     service_->Stop();
     guard_->Stop();
+    claims_->Stop();
+    upkeep_->Stop();
     done();
   }
 
@@ -71,7 +77,8 @@ class ManagerInstance final : public Instance {
   Status Begin() {
     table_->Attach(store_);
     SWARM_RETURN_IF_ERROR(service_->Register(router_));
-    SWARM_ASSIGN_OR_RETURN(filter_, AddCallFilter(router_, guard_));
+    SWARM_ASSIGN_OR_RETURN(filter_, AddCallFilter(router_, claims_));
+    upkeep_->Start();
     return Status::Ok();
   }
 
@@ -80,6 +87,8 @@ class ManagerInstance final : public Instance {
   const std::shared_ptr<GrantTable> table_;
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<Guard> guard_;
+  const std::shared_ptr<OwnerClaims> claims_;  // the filter, around the guard
+  const std::shared_ptr<OwnerUpkeep> upkeep_;
   const std::shared_ptr<GrantService> service_;
   std::unique_ptr<Registration> filter_;
 };

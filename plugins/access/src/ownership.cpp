@@ -9,25 +9,13 @@
 namespace swarm::access {
 namespace {
 
-// The part of a volume's name that is the same for all tasks. "{{-" removes the blanks before it.
-std::string_view FixedPart(std::string_view name) {
-  const std::size_t action = name.find("{{");
-  if (action == std::string_view::npos) return name;
-  name = name.substr(0, action);
-  return name.substr(0, name.find_last_not_of(" \t\r\n") + 1);
-}
+constexpr std::size_t kLongestName = 255;
 
-bool MayBeSameVolume(std::string_view ours, std::string_view theirs) {
-  const std::string_view our_part = FixedPart(ours);
-  const std::string_view their_part = FixedPart(theirs);
-  if (our_part != ours && their_part.starts_with(our_part)) return true;
-  if (their_part != theirs) return !their_part.empty() && our_part.starts_with(their_part);
-  return ours == theirs;
-}
-
-std::string RepositoryOf(const std::string& image) {
-  const auto reference = registry::ParseReference(image);
-  return reference.ok() ? reference->FamiliarName() : std::string();
+// The tables have the indexes that are used here, so no search fails.
+template <class Object, class Visit>
+void ForEach(const Reader& store, const By& by, const Visit& visit) {
+  const auto found = store.Find<Object>(by);
+  if (found.ok()) std::ranges::for_each(*found, visit);
 }
 
 }  // namespace
@@ -48,79 +36,190 @@ std::vector<const pb::NetworkAttachmentConfig*> AttachmentsOf(const pb::ServiceS
 }
 
 Ownership::Ownership(const Viewpoint& from) : from_(from) {
-  const auto note = [this](const std::string& stack) {
-    if (!stack.empty() && !from_.caller.Sees(stack)) other_stacks_.insert(base::ToLower(stack));
-  };
-  // Both tables have these indexes, so neither search fails.
-  (void)from.view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    auto service = std::static_pointer_cast<const pb::Service>(message);
+  ForEach<pb::Service>(*from.view, By::All(), [&](const auto& service) {
     const bool own = from.Owns(service->spec().annotations());
     for (const pb::ServiceSpec* spec : {&service->spec(), &service->previous_spec()}) {
       (own ? own_images_ : other_images_).insert(RepositoryOf(spec->task().container().image()));
     }
-    note(StackOf(service->spec().annotations()));
-    if (!own) other_services_.push_back(std::move(service));
-    return true;
+    if (!own) other_services_.push_back(service);
   });
-  // A stack that a grant names has its names before it is deployed, and after it was removed.
-  (void)from.view->FindMessages(
-      Table::kResource, By::OfKind(kGrantKind), [&](const MessagePtr& message) {
-        const auto grant = GrantIn(static_cast<const pb::Resource&>(*message));
-        if (!grant) return true;
-        for (const std::string& pattern : grant->stacks()) {
-          if (pattern.find('*') == std::string::npos) note(pattern);
-        }
-        return true;
-      });
+  ForEach<pb::Resource>(*from.view, By::OfKind(kGrantKind), [&](const auto& resource) {
+    const auto grant = GrantIn(*resource);
+    if (grant && grant->role() == api::Grant::DEPLOYER) {
+      patterns_.insert(grant->stacks().begin(), grant->stacks().end());
+    }
+  });
 }
 
-std::string Ownership::RivalFor(std::string_view name, std::size_t own_size,
+const OwnerTable& Ownership::volumes() const {
+  if (volumes_) return *volumes_;
+  volumes_ = VolumeOwners(*from_.view);
+  for (const auto& entry : volumes_->owners) {
+    if (IsPattern(entry.first)) volume_patterns_.push_back(&entry);
+  }
+  return *volumes_;
+}
+
+const OwnerTable& Ownership::images() const {
+  if (!images_) images_ = ImageOwners(*from_.view);
+  return *images_;
+}
+
+const std::set<std::string>& Ownership::stacks() const {
+  if (stacks_) return *stacks_;
+  std::set<std::string>& all = stacks_.emplace();
+  const auto add = [&all](const auto& object) {
+    all.insert(StackOf(object->spec().annotations()));
+  };
+  ForEach<pb::Service>(*from_.view, By::All(), add);
+  ForEach<pb::Network>(*from_.view, By::All(), add);
+  ForEach<pb::Secret>(*from_.view, By::All(), add);
+  ForEach<pb::Config>(*from_.view, By::All(), add);
+  all.erase("");
+  for (const std::string& stack : all) {
+    if (!from_.caller.Sees(stack)) other_stacks_.insert(base::ToLower(stack));
+  }
+  return all;
+}
+
+std::string Ownership::RivalFor(std::string_view name, std::string_view stack,
                                 std::string_view separators) const {
+  stacks();
+  name = name.substr(0, kLongestName);
   const std::string lower = base::ToLower(name);
-  for (std::size_t at = lower.find_first_of(separators, own_size + 1); at != std::string::npos;
-       at = lower.find_first_of(separators, at + 1)) {
-    if (other_stacks_.contains(lower.substr(0, at))) return lower.substr(0, at);
+  const std::size_t first = BeginsWithStack(name, stack, separators) ? stack.size() + 1 : 1;
+  for (std::size_t at = name.find_first_of(separators, first); at != std::string_view::npos;
+       at = name.find_first_of(separators, at + 1)) {
+    if (from_.caller.Sees(name.substr(0, at))) continue;
+    std::string rival = lower.substr(0, at);
+    // A pattern that also covers the caller's stack is that of a wider grant, not another team's.
+    const auto reserves = [&](const std::string& pattern) {
+      return MatchesStack(base::ToLower(pattern), rival) && !MatchesStack(pattern, stack);
+    };
+    if (other_stacks_.contains(rival) || std::ranges::any_of(patterns_, reserves)) return rival;
   }
   return "";
 }
 
-bool Ownership::OwnsName(std::string_view name, std::string_view separators) const {
-  constexpr std::size_t kLongestName = 255;
-  if (name.size() > kLongestName || name.find('/') != std::string_view::npos) return false;
-  for (std::size_t at = name.find_last_of(separators); at != std::string_view::npos && at > 0;
-       at = name.find_last_of(separators, at - 1)) {
-    if (from_.caller.Sees(name.substr(0, at))) return RivalFor(name, at, separators).empty();
-  }
-  return false;
-}
-
-bool Ownership::OwnsVolume(std::string_view name) const {
-  const std::string_view fixed = FixedPart(name);
-  if (!OwnsName(fixed, "_")) return false;
-  if (fixed == name) return true;
-  // A template can write any text, and so complete the name of another stack.
-  const std::string lower = base::ToLower(fixed);
+// A template can write any text, and so complete the name of another stack.
+bool Ownership::MayReachRival(std::string_view beginning, std::string_view stack) const {
+  stacks();
+  const std::string lower = base::ToLower(beginning);
   const auto next = other_stacks_.lower_bound(lower);
-  return next == other_stacks_.end() || !next->starts_with(lower);
-}
-
-bool Ownership::OthersMount(std::string_view volume) const {
-  return std::ranges::any_of(other_services_, [volume](const auto& service) {
-    return std::ranges::any_of(
-        service->spec().task().container().mounts(), [volume](const pb::Mount& mount) {
-          return mount.type() != pb::Mount::BIND && MayBeSameVolume(volume, mount.source());
-        });
+  if (next != other_stacks_.end() && next->starts_with(lower)) return true;
+  return std::ranges::any_of(patterns_, [&](const std::string& pattern) {
+    if (MatchesStack(pattern, stack) || std::ranges::count(from_.caller.stacks, pattern) > 0) {
+      return false;
+    }
+    const std::string fixed = base::ToLower(pattern.substr(0, pattern.find('*')));
+    return fixed.starts_with(lower) || (fixed.size() < pattern.size() && lower.starts_with(fixed));
   });
 }
 
-bool Ownership::OwnsData(std::string_view volume, const std::string& stack) const {
-  // Others may have been given a volume that the caller's stack had first, for example for backups.
-  return OwnsVolume(volume) && (stack.empty() ? !OthersMount(volume) : from_.caller.Sees(stack));
+std::string Ownership::StackForNew(std::string_view name, const std::string& asking,
+                                   std::string_view separators) const {
+  if (name.size() > kLongestName) return "";
+  std::string chosen;
+  for (std::size_t at = name.find_first_of(separators, 1); at != std::string_view::npos;
+       at = name.find_first_of(separators, at + 1)) {
+    std::string stack(name.substr(0, at));
+    if (!from_.caller.Sees(stack) || !RivalFor(name, stack, separators).empty()) continue;
+    if (stack == asking) return stack;
+    // A pattern fits many beginnings, so one that is a stack goes first.
+    if (chosen.empty() || stacks().contains(stack) || patterns_.contains(stack)) chosen = stack;
+  }
+  return chosen;
+}
+
+std::string Ownership::StackOfVolume(const std::string& volume, const std::string& stack) const {
+  const auto& owners = volumes().owners;
+  const auto own = owners.find(volume);
+  if (own != owners.end() && !from_.caller.Sees(own->second.stack)) return "";
+  if (own != owners.end() && !IsPattern(volume)) return own->second.stack;
+  if (volume.find('/') != std::string::npos) return "";
+  std::string owner = own != owners.end() ? own->second.stack : "";
+  const auto fits = [&](const auto& entry) {
+    if (!MayBeSameVolume(volume, entry.first)) return true;
+    if (owner.empty() && !IsPattern(volume)) owner = entry.second.stack;
+    return from_.caller.Sees(entry.second.stack);
+  };
+  if (!std::ranges::all_of(volume_patterns_, [&](const auto* entry) { return fits(*entry); })) {
+    return "";
+  }
+  const std::string fixed(FixedPart(volume));
+  for (auto at = owners.lower_bound(fixed);
+       IsPattern(volume) && at != owners.end() && at->first.starts_with(fixed); ++at) {
+    if (!fits(*at)) return "";
+  }
+  if (!owner.empty()) return owner;
+  owner = StackForNew(fixed, stack, "_");
+  return volume.ends_with('*') && MayReachRival(fixed, owner) ? "" : owner;
+}
+
+std::string Ownership::StackOfImage(const std::string& image) const {
+  const auto reference = registry::ParseReference(image);
+  // A digest means the content, under whatever name.
+  if (!reference.ok() || !reference->digest.empty()) return "";
+  const std::string name = reference->FamiliarName();
+  if (const auto found = images().owners.find(name); found != images().owners.end()) {
+    return from_.caller.Sees(found->second.stack) ? found->second.stack : "";
+  }
+  // A loaded name goes before a registry's, so it must not be one that others pull.
+  if (reference->registry != registry::kDockerHub || other_images_.contains(name) ||
+      IsWellKnownImage(name)) {
+    return "";
+  }
+  const std::string first = name.substr(0, name.find('/'));
+  const auto spells_out = [&first](const std::string& pattern) {
+    return pattern.substr(0, pattern.find('*')) == first && MatchesStack(pattern, first);
+  };
+  if (std::ranges::any_of(from_.caller.stacks, spells_out)) return first;
+  if (std::ranges::any_of(patterns_, spells_out)) return "";
+  if (std::string stack = StackForNew(name, "", "_-"); first == name && !stack.empty())
+    return stack;
+  // Under "team-*" the stack "team-a" may have its name. Under "*" it could be named after any
+  // image.
+  const auto begins_with_word = [&first](const std::string& pattern) {
+    const std::string fixed = pattern.substr(0, pattern.find('*'));
+    return MatchesStack(pattern, first) && (fixed.ends_with('-') || fixed.ends_with('_'));
+  };
+  return std::ranges::any_of(from_.caller.stacks, begins_with_word) &&
+                 RivalFor(first, first, "_-").empty()
+             ? first
+             : "";
+}
+
+bool Ownership::SeesImage(const std::string& image) const {
+  const std::string repository = RepositoryOf(image);
+  return !repository.empty() &&
+         (own_images_.contains(repository) || !StackOfImage(repository).empty());
+}
+
+bool Ownership::OthersLoad(const std::string& image) const {
+  const auto reference = registry::ParseReference(image);
+  if (!reference.ok()) return false;
+  const std::string name = reference->FamiliarName();
+  if (const auto found = images().owners.find(name); found != images().owners.end()) {
+    const std::string& stack = found->second.stack;
+    const auto covers = [&stack](const auto& pattern) { return MatchesStack(pattern, stack); };
+    return reference->digest.empty() && !stack.empty() && !from_.caller.Sees(stack) &&
+           std::ranges::any_of(patterns_, covers);
+  }
+  // To run it now would keep its stack from loading it. On Docker Hub only the few official
+  // images have such names.
+  if (name.find('/') != std::string::npos || IsWellKnownImage(name) ||
+      images().present.contains(name) || !StackOfImage(name).empty()) {
+    return false;
+  }
+  return std::ranges::any_of(patterns_, [&](const std::string& pattern) {
+    const std::string stack = pattern.substr(0, pattern.find('*'));
+    return !from_.caller.Sees(stack) && BeginsWithStack(name, stack, "_-");
+  });
 }
 
 bool Ownership::OwnsService(const std::string& name) const {
   const auto found = from_.view->Find<pb::Service>(By::Name(name));
-  if (!found.ok() || found->empty()) return OwnsName(name, "_");
+  if (!found.ok() || found->empty()) return !StackForNew(name, "", "_").empty();
   return from_.Owns(found->front()->spec().annotations());
 }
 
@@ -132,22 +231,11 @@ bool Ownership::OthersAnswerTo(const std::string& name, const std::string& netwo
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(service->spec())) {
       if (attachment->target() != network_id) continue;
       if (same(service->spec().annotations().name())) return true;
+      if (same(service->spec().task().container().hostname())) return true;
       if (std::ranges::any_of(attachment->aliases(), same)) return true;
     }
   }
   return false;
-}
-
-bool Ownership::OwnsImage(const std::string& image) const {
-  // A digest means the content, under whatever name.
-  if (image.find('@') != std::string::npos) return false;
-  const std::string repository = RepositoryOf(image);
-  return OwnsName(repository, "_-") && !other_images_.contains(repository);
-}
-
-bool Ownership::SeesImage(const std::string& image) const {
-  const std::string repository = RepositoryOf(image);
-  return !repository.empty() && (own_images_.contains(repository) || OwnsName(repository, "_-"));
 }
 
 }  // namespace swarm::access

@@ -1,14 +1,16 @@
-// To which stack a name belongs. Volumes and images have no stored owner, and a new object must not
-// take a name that another stack is going to need. So a name belongs to the stack with the longest
-// name that it begins with: "shop_eu_data" to shop_eu if there is such a stack, and else to shop.
+// What belongs to a caller, and which new names it may take. What exists has a stored owner. A new
+// name is reserved for the longest stack that it begins with: "shop_eu_data" for shop_eu if that
+// stack exists or another grant is for it, and else for shop.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "owner_table.h"
 #include "visibility.h"
 
 namespace swarm::access {
@@ -17,37 +19,54 @@ bool IsHostNetwork(const pb::Network& network);
 // The attachments in both fields that a spec has for them.
 std::vector<const pb::NetworkAttachmentConfig*> AttachmentsOf(const pb::ServiceSpec& spec);
 
-// It reads all services once, so make one for each call. `from` outlives it.
+// It keeps what it has read, so make one for each call. `from` outlives it. It writes nothing.
 class Ownership {
  public:
   explicit Ownership(const Viewpoint& from);
 
-  // The stack of others that has a better claim to `name` than one whose name has `own_size`
-  // characters; empty if there is none.
-  std::string RivalFor(std::string_view name, std::size_t own_size,
+  // The stack of others for which `name` is reserved rather than for the caller's `stack`; empty if
+  // there is none.
+  std::string RivalFor(std::string_view name, std::string_view stack,
                        std::string_view separators = "_") const;
-  // Whether a volume's name, which may hold templates, can only mean a volume of the caller's.
-  bool OwnsVolume(std::string_view name) const;
-  bool OthersMount(std::string_view volume) const;
-  // Whether the data in a named volume is the caller's. `stack` is that of a stored copy, or empty.
-  bool OwnsData(std::string_view volume, const std::string& stack) const;
+
+  // The caller's stack that owns a volume or would own it; empty if there is none. `volume` is an
+  // Owner::name, and `stack` the one that asks, if that is known.
+  std::string StackOfVolume(const std::string& volume, const std::string& stack = "") const;
+  bool OwnsVolume(const std::string& volume) const { return !StackOfVolume(volume).empty(); }
+  // The same for an image that the caller wants to load or remove.
+  std::string StackOfImage(const std::string& image) const;
+  bool OwnsImage(const std::string& image) const { return !StackOfImage(image).empty(); }
+  // Whether it owns the name or runs such an image.
+  bool SeesImage(const std::string& image) const;
+  // Whether another deployer decides what this reference means.
+  bool OthersLoad(const std::string& image) const;
+
   // Whether the service of this name, which may have been removed, is the caller's.
   bool OwnsService(const std::string& name) const;
   // Whether a service of others answers to this name on the network.
   bool OthersAnswerTo(const std::string& name, const std::string& network_id) const;
-  // Whether the caller may load and remove images of this name.
-  bool OwnsImage(const std::string& image) const;
-  // Whether it owns the name or runs such an image.
-  bool SeesImage(const std::string& image) const;
+
+  const OwnerTable& volumes() const;
+  const OwnerTable& images() const;
 
  private:
-  bool OwnsName(std::string_view name, std::string_view separators) const;
+  // The caller's stack for which a name without an owner is reserved, or empty.
+  std::string StackForNew(std::string_view name, const std::string& asking,
+                          std::string_view separators) const;
+  bool MayReachRival(std::string_view beginning, std::string_view stack) const;
+  const std::set<std::string>& stacks() const;
 
   const Viewpoint& from_;
   std::vector<std::shared_ptr<const pb::Service>> other_services_;
-  std::set<std::string> other_stacks_;  // in lower case, as the store compares names
-  std::set<std::string> own_images_;    // without tags
+  std::set<std::string> patterns_;    // of all deployers' grants
+  std::set<std::string> own_images_;  // without tags
   std::set<std::string> other_images_;
+  // These are read when they are first needed.
+  mutable std::optional<OwnerTable> volumes_;
+  mutable std::vector<const std::pair<const std::string, OwnerEntry>*> volume_patterns_;
+  mutable std::optional<OwnerTable> images_;
+  mutable std::optional<std::set<std::string>> stacks_;  // all that have an object
+  mutable std::set<std::string> other_stacks_;           // in lower case, as the store compares
 };
 
 }  // namespace swarm::access

@@ -55,7 +55,7 @@ Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annot
     return Denied(subject + ": a deployer's names begin with that of their stack\nhint: name it " +
                   stack + "_" + object.name() + "; in a Compose file, leave out `name:`");
   }
-  const std::string rival = Ownership(lookups.from).RivalFor(object.name(), stack.size());
+  const std::string rival = Ownership(lookups.from).RivalFor(object.name(), stack);
   if (rival.empty()) return Status::Ok();
   return Denied(subject + ": names that begin with " + rival +
                 "_ belong to another stack\nhint: choose another name");
@@ -111,6 +111,18 @@ Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
   return CheckFields(from, subject, spec, &copied);
 }
 
+// A node reports this label of a volume, and the volume is then listed with that stack.
+Status CheckStackOfMounts(const Lookups& lookups, const pb::ServiceSpec& spec) {
+  for (const pb::Mount& mount : spec.task().container().mounts()) {
+    const auto& labels = mount.volume_options().labels();
+    const auto label = labels.find(kStackLabel);
+    if (label == labels.end() || lookups.from.caller.Sees(label->second)) continue;
+    return Denied("service " + spec.annotations().name() + ": the label " + kStackLabel +
+                  " of its volume " + mount.source() + " names none of " + StacksText(lookups));
+  }
+  return Status::Ok();
+}
+
 // `stored` may be null. `writes` is false for a request that only checks.
 Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                         const pb::ServiceSpec* stored, bool writes) {
@@ -123,6 +135,8 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                   " of its containers names none of " + StacksText(lookups));
   }
   SWARM_RETURN_IF_ERROR(CheckReach(lookups, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckImageOwner(lookups.from, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckStackOfMounts(lookups, spec));
   SWARM_RETURN_IF_ERROR(CheckServiceFields(lookups.from, spec, stored));
   SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups.from, spec, stored));
   // Managers store a service without looking for its networks. A check may name one that is only
@@ -137,11 +151,14 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
 
 Status Check(Lookups& lookups, const pb::CreateServiceRequest& request, Payload* payload) {
   SWARM_RETURN_IF_ERROR(CheckNew(lookups, "service", request.spec().annotations()));
-  return CheckServiceSpec(lookups, request.spec(), nullptr,
-                          !IsCheck("/docker.swarmkit.v1.Control/CreateService", *payload));
+  const bool writes = !IsCheck("/docker.swarmkit.v1.Control/CreateService", *payload);
+  const auto passed = std::make_shared<pb::CreateServiceRequest>(request);
+  LeaveOutShortAlias(lookups, passed->mutable_spec(), nullptr);
+  *payload = Payload::FromMessage(passed);
+  return CheckServiceSpec(lookups, passed->spec(), nullptr, writes);
 }
 
-Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload* /*payload*/) {
+Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload* payload) {
   const auto service = lookups.Current<pb::Service>(request.service_id());
   SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "service", request.service_id(), service));
   // The leader compares the version again, so it replaces exactly what is checked here.
@@ -151,7 +168,10 @@ Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload*
   }
   const bool back = request.rollback() == pb::UpdateServiceRequest::PREVIOUS;
   if (back && !service->has_previous_spec()) return Status::Ok();  // the leader refuses it
-  const pb::ServiceSpec& spec = back ? service->previous_spec() : request.spec();
+  const auto passed = std::make_shared<pb::UpdateServiceRequest>(request);
+  if (!back) LeaveOutShortAlias(lookups, passed->mutable_spec(), &service->spec());
+  *payload = Payload::FromMessage(passed);
+  const pb::ServiceSpec& spec = back ? service->previous_spec() : passed->spec();
   SWARM_RETURN_IF_ERROR(CheckStays("service", service->spec().annotations(), spec.annotations()));
   return CheckServiceSpec(lookups, spec, &service->spec(), version != kCheckVersion);
 }
@@ -320,18 +340,23 @@ Status Check(Lookups& lookups, const swarmd::v1::EndReleaseRequest& request, Pay
 // A loaded name takes precedence over a registry's, for every service of the cluster.
 Status CheckImageName(Lookups& lookups, const std::string& name) {
   if (Ownership(lookups.from).OwnsImage(name)) return CheckUsersOfImage(lookups, name);
-  return Denied((name.empty() ? "an archive's own names do" : "the image " + name + " does") +
-                " not belong to " + StacksText(lookups) +
-                "\nhint: name the image STACK-NAME or STACK_NAME, with --name or `image:`, and let "
-                "no other stack run it; or push it to a registry");
+  return Denied(
+      (name.empty() ? "an archive's own names do" : "the image " + name + " does") +
+      " not belong to " + StacksText(lookups) +
+      "\nhint: name the image STACK, STACK/NAME, STACK-NAME or STACK_NAME, with --name or "
+      "`image:`. It cannot be a name that other stacks run or commonly pull, unless an "
+      "administrator gives it to your stack with `swarmctl image owner`");
 }
 
 Status Check(Lookups& lookups, const swarmd::v1::LoadImagesRequest& request, Payload* /*payload*/) {
   return CheckImageName(lookups, request.name());
 }
 
-Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request,
-             Payload* /*payload*/) {
+Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request, Payload* payload) {
+  // Without a tag, a name such as "db" also stands for every image whose ID begins so.
+  swarmd::v1::RemoveImageRequest tagged = request;
+  if (request.image().find(':') == std::string::npos) tagged.set_image(request.image() + ":latest");
+  *payload = Payload::Of(std::move(tagged));
   return CheckImageName(lookups, request.image());
 }
 

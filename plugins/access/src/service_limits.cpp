@@ -25,10 +25,10 @@ constexpr std::string_view kGroupPrefix = "group:";
 // Collects what a service uses of other stacks, or of none.
 class ForeignUses {
  public:
-  ForeignUses(Lookups& lookups, const Ownership& names, const pb::ServiceSpec* stored)
-      : lookups_(lookups), names_(names), stored_(stored) {}
+  ForeignUses(Lookups& lookups, const Ownership& names) : lookups_(lookups), names_(names) {}
 
   std::vector<Asked> Of(const pb::ServiceSpec& spec) {
+    service_ = spec.annotations().name();
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
       const auto network = lookups_.Find<pb::Network>(attachment->target());
       // The node's own network has a permission of its own.
@@ -68,26 +68,17 @@ class ForeignUses {
     if (const auto object = lookups_.Find<Object>(id)) Add(kind, object->spec().annotations());
   }
 
-  // No spec names the volume of a removed stack, or that of a slot.
-  bool HoldsDataOfOthers(const std::string& name) const {
-    const Viewpoint& from = lookups_.from;
-    return std::ranges::any_of(volumes::StoredCopies(*from.view, name), [&from](const auto& copy) {
-      return copy.volume().kind() == swarmd::v1::NodeVolume::SLOT ||
-             (!copy.stack().empty() && !from.caller.Sees(copy.stack()));
-    });
+  // No spec names the volume of a slot.
+  bool IsOfSlot(const std::string& volume) const {
+    return std::ranges::any_of(
+        volumes::StoredCopies(*lookups_.from.view, volume),
+        [](const auto& copy) { return copy.volume().kind() == swarmd::v1::NodeVolume::SLOT; });
   }
 
-  void AddVolume(const std::string& name) {
-    // Others may have been given a volume that the service had first, for example for backups.
-    const auto same = [&name](const pb::Mount& mount) {
-      return mount.source() == name &&
-             (mount.type() == pb::Mount::VOLUME || mount.type() == pb::Mount::CLUSTER);
-    };
-    const bool had =
-        stored_ != nullptr && std::ranges::any_of(stored_->task().container().mounts(), same);
-    if (names_.OwnsVolume(name) && (had || (!names_.OthersMount(name) && !HoldsDataOfOthers(name))))
-      return;
-    Add({Kind::kVolume, name, name.find("{{") != std::string::npos});
+  void AddVolume(const std::string& source) {
+    const std::string volume = VolumeNameOf(source, service_);
+    if (names_.OwnsVolume(volume) && !IsOfSlot(volume)) return;
+    Add({Kind::kVolume, source, source.find("{{") != std::string::npos});
   }
 
   // A cluster volume is an object, so its label counts before its name.
@@ -112,7 +103,7 @@ class ForeignUses {
 
   Lookups& lookups_;
   const Ownership& names_;
-  const pb::ServiceSpec* const stored_;
+  std::string service_;
   std::vector<Asked> found_;
 };
 
@@ -154,13 +145,12 @@ bool ChangesOnlyChangeable(const pb::ServiceSpec& spec, const pb::ServiceSpec& s
 }
 
 // `given`: what the service may keep if it runs the same program, or null.
-Status CheckBeyond(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
-                   const pb::ServiceSpec* given) {
+Status CheckBeyond(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* given) {
   const Viewpoint& from = lookups.from;
   SWARM_RETURN_IF_ERROR(
       privileges::CheckDeployer(from.policy, from.caller.name, spec, given, *from.view));
   const Ownership names(from);
-  ForeignUses uses(lookups, names, stored);
+  ForeignUses uses(lookups, names);
   std::vector<Asked> foreign = uses.Of(spec);
   std::erase_if(foreign, [&](const Asked& one) { return from.Permits(one, &spec.annotations()); });
   if (!foreign.empty() && given != nullptr &&
@@ -172,6 +162,15 @@ Status CheckBeyond(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Serv
   return privileges::Refusal(spec.annotations().name(), foreign,
                              "that does not belong to the stacks of the grant " + from.caller.name,
                              from.caller.name);
+}
+
+bool TakesTraffic(const Viewpoint& from, const Ownership& names, const pb::ServiceSpec& spec,
+                  const pb::Network& network, const std::string& alias) {
+  if (names.OthersAnswerTo(alias, network.id())) return true;
+  // With a dot it could stand for "tasks.NAME", or for a host outside of the cluster.
+  return !from.Owns(network.spec().annotations()) &&
+         (alias.find_first_of(".{") != std::string::npos ||
+          !names.RivalFor(alias, StackOf(spec.annotations())).empty());
 }
 
 // A digest means the content, whatever is loaded under the name.
@@ -200,10 +199,10 @@ Status CheckSize(const pb::ServiceSpec& spec) {
 
 Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
   if (stored == nullptr || ChangesOnlyChangeable(spec, *stored)) {
-    return CheckBeyond(lookups, spec, stored, stored);
+    return CheckBeyond(lookups, spec, stored);
   }
-  const Status anew = CheckBeyond(lookups, spec, stored, nullptr);
-  if (anew.ok() || !CheckBeyond(lookups, spec, stored, stored).ok()) return anew;
+  const Status anew = CheckBeyond(lookups, spec, nullptr);
+  if (anew.ok() || !CheckBeyond(lookups, spec, stored).ok()) return anew;
   return anew.WithContext(
       "an administrator has given this service more, so a deployer can change only its replicas, "
       "limits, plain labels and its settings for updates and restarts; ask an administrator for "
@@ -227,27 +226,55 @@ Status CheckUsersOfImage(Lookups& lookups, const std::string& image) {
   return Status::Ok();
 }
 
+Status CheckImageOwner(const Viewpoint& from, const pb::ServiceSpec& spec,
+                       const pb::ServiceSpec* stored) {
+  const std::string& image = spec.task().container().image();
+  const bool had = stored != nullptr && stored->task().container().image() == image;
+  if (had || !Ownership(from).OthersLoad(image)) return Status::Ok();
+  return {Code::kPermissionDenied,
+          "service " + spec.annotations().name() + ": the name of the image " + image +
+              " belongs to another stack, whose deployer can replace it\nhint: load it under a "
+              "name of your stack; if it is loaded already, its digest will do too"};
+}
+
+void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::ServiceSpec* stored) {
+  const std::string& name = spec->annotations().name();
+  const std::string& stack = StackOf(spec->annotations());
+  if (!BeginsWithStack(name, stack, "_") || !CheckSize(*spec).ok()) return;
+  const std::string key = name.substr(stack.size() + 1);
+  const Ownership names(lookups.from);
+  for (int i = 0; i < spec->task().networks_size(); ++i) {
+    pb::NetworkAttachmentConfig& attachment = *spec->mutable_task()->mutable_networks(i);
+    const auto network = lookups.Find<pb::Network>(attachment.target());
+    if (!network || HasAlias(stored, network->id(), key)) continue;
+    // It stays out once the name is free, or another stack's removal would restart this service.
+    const auto same = [&network](const auto* one) { return one->target() == network->id(); };
+    const bool was_left_out = stored != nullptr &&
+                              !lookups.from.Owns(network->spec().annotations()) &&
+                              std::ranges::any_of(AttachmentsOf(*stored), same);
+    if (!was_left_out && !TakesTraffic(lookups.from, names, *spec, *network, key)) continue;
+    auto& aliases = *attachment.mutable_aliases();
+    aliases.erase(std::remove(aliases.begin(), aliases.end(), key), aliases.end());
+  }
+}
+
 Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
   const Ownership names(lookups.from);
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
     const auto network = lookups.Find<pb::Network>(attachment->target());
     if (!network) continue;
-    const bool shared = !lookups.from.Owns(network->spec().annotations());
     std::vector<std::string> aliases(attachment->aliases().begin(), attachment->aliases().end());
     // Docker Engines also answer to a container's hostname.
     const std::string& hostname = spec.task().container().hostname();
     if (!hostname.empty() && !IsHostNetwork(*network)) aliases.push_back(hostname);
     for (const std::string& alias : aliases) {
       if (HasAlias(stored, network->id(), alias)) continue;
-      // With a dot it could stand for "tasks.NAME", or for a host outside of the cluster.
-      const bool reserved =
-          alias.find_first_of(".{") != std::string::npos || !names.RivalFor(alias, 0).empty();
-      if (!(shared && reserved) && !names.OthersAnswerTo(alias, network->id())) continue;
+      if (!TakesTraffic(lookups.from, names, spec, *network, alias)) continue;
       return {Code::kPermissionDenied,
               "service " + spec.annotations().name() + " may not have the name " + alias +
                   " on the network " + network->spec().annotations().name() +
-                  ", because it could get the traffic of other stacks\nhint: give it an alias, a "
-                  "hostname or a key in the Compose file that only your stack uses, without dots "
+                  ", because it could get the traffic of other stacks\nhint: give it an alias or a "
+                  "hostname that only your stack uses, without dots "
                   "or templates"};
     }
   }

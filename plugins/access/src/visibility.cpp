@@ -99,8 +99,10 @@ bool Show(const Viewpoint& from, const pb::Task& task, pb::Task* out) {
 }
 
 bool Show(const Viewpoint& from, const pb::Network& network, pb::Network* out) {
-  // Clients look for these two, and a deployer is to hear why it cannot have the second.
-  const bool shared = network.spec().ingress() || IsHostNetwork(network);
+  // Clients look for these, and a deployer is to hear why it cannot have the nodes' own.
+  const bool bridge = network.spec().annotations().name() == "bridge" &&
+                      network.spec().driver_config().name() == "bridge";
+  const bool shared = network.spec().ingress() || IsHostNetwork(network) || bridge;
   if (!shared && !OwnsOrMayUse(from, network.spec().annotations(), privileges::Kind::kNetwork)) {
     return false;
   }
@@ -300,10 +302,15 @@ bool SeesCopy(const Viewpoint& from, const Ownership& names, const v1::LocalVolu
     const auto service = from.view->Get<pb::Service>(volume.slot().service_id());
     if (service) return from.Owns(service->spec().annotations());
   }
-  if (from.caller.Sees(copy.stack())) return true;
-  return volume.kind() == v1::NodeVolume::NAMED &&
-         (names.OwnsData(volume.name(), copy.stack()) ||
-          from.Permits({privileges::Kind::kVolume, volume.name()}, nullptr));
+  if (from.caller.stacks.empty()) return true;
+  if (volume.kind() != v1::NodeVolume::NAMED) return from.caller.Sees(copy.stack());
+  if (names.OwnsVolume(volume.name())) return true;
+  // A stack sees what an administrator has mounted for it, unless another stack owns that.
+  const auto& owners = names.volumes().owners;
+  const auto owner = owners.find(volume.name());
+  return (from.caller.Sees(copy.stack()) &&
+          (owner == owners.end() || owner->second.stack.empty())) ||
+         from.Permits({privileges::Kind::kVolume, volume.name()}, nullptr);
 }
 
 // Takes out the values of options, and the users in other stacks.

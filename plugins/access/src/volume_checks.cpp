@@ -20,8 +20,8 @@ Status ForeignVolume(const Caller& caller, const std::string& name) {
   return {Code::kPermissionDenied,
           "volume " + name + " is in none of the stacks of the grant " + caller.name + " (" +
               base::Join(caller.stacks, ", ") +
-              ")\nhint: use a name that begins with STACK_ and that no other stack uses, or ask "
-              "an administrator"};
+              ")\nhint: use a name that begins with STACK_ and that no other stack owns, or ask "
+              "an administrator, who can change the owner with `swarmctl volume owner`"};
 }
 
 // Options can make a volume of any folder or disk of the node.
@@ -55,7 +55,7 @@ Status CheckCopies(Lookups& lookups, const std::vector<LocalVolume>& copies) {
   for (const LocalVolume& copy : copies) {
     const NodeVolume& volume = copy.volume();
     if (volume.kind() != NodeVolume::SLOT) {
-      if (!names.OwnsData(volume.name(), copy.stack()))
+      if (IsPattern(volume.name()) || !names.OwnsVolume(volume.name()))
         return ForeignVolume(from.caller, volume.name());
     } else if (checked_services.insert(volume.slot().service_id()).second) {
       SWARM_RETURN_IF_ERROR(CheckSlotVolume(lookups, volume));

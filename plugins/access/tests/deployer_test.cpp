@@ -97,10 +97,11 @@ TEST_F(DeployerTest, RefersToNothingOfOthers) {
       Says("network:blog_net"));
   for (const char* name : {"blog_data", "data", "shop_eu_data", "shop_lent", "shop_{{.Task.Slot}}",
                            "shop_le{{.Task.Slot}}", "shop_ {{- `eu_data`}}", "shop_le\\t{{- `nt`}}",
-                           "{{.Service.Name}}", "shop_/../x"}) {
+                           "{{.Service.Labels.x}}", "shop_{{.Task.Slot}}{{`_x`}}", "shop_/../x"}) {
     EXPECT_THAT(Create("", Volume(name)), Says("allow=volume")) << name;
   }
-  for (const char* name : {"", "shop_data", "shop_data-{{.Task.Slot}}"}) {
+  for (const char* name : {"", "shop_data", "shop_data-{{.Task.Slot}}",
+                           "{{.Service.Name}}-{{.Task.Slot}}", "{{ .Task.Name }}"}) {
     EXPECT_EQ(Create("", Volume(name)), "allowed") << name;
   }
   EXPECT_THAT(Create("", Volume("shop_csi", "CLUSTER")), Says("volume:shop_csi"));
@@ -154,6 +155,36 @@ TEST_F(DeployerTest, APermittedNetworkIsListedAndItsNamesAreProtected) {
   }
   EXPECT_THAT(Create("networks { target: 'proxy-id' }", "hostname: 'web'"),
               Says("may not have the name web"));
+  Put(Parsed<pb::Service>("id: 'pay' spec " + SpecText("blog_pay", "blog",
+                                                       "networks { target: 'proxy-id' }",
+                                                       "hostname: 'billing'")));
+  EXPECT_THAT(Create("networks { target: 'proxy-id' }", "hostname: 'billing'"),
+              Says("may not have the name billing"));
+}
+
+TEST_F(DeployerTest, AShortAliasThatAnotherStackHasIsLeftOutAndStaysOut) {
+  const std::string network = "networks { target: 'proxy-id' aliases: ['web', 'front'] }";
+  const auto aliases = [](const auto& request) {
+    return request.spec().task().networks(0).aliases();
+  };
+  ASSERT_EQ(Create(network), "allowed");
+  pb::CreateServiceRequest created;
+  ASSERT_TRUE(created.ParseFromString(request_));
+  EXPECT_THAT(aliases(created), testing::ElementsAre("front"));
+
+  Put(Parsed<pb::Service>("id: 'web' spec {" + created.spec().ShortDebugString() + "}"));
+  Write([](Transaction& tx) { return tx.Remove<pb::Service>("blog-web"); });
+  ASSERT_EQ(Update(SpecText("shop_web", "shop", network)), "allowed");
+  pb::UpdateServiceRequest updated;
+  ASSERT_TRUE(updated.ParseFromString(request_));
+  EXPECT_THAT(aliases(updated), testing::ElementsAre("front"));
+}
+
+TEST_F(DeployerTest, SeesTheNetworkBridgeAndHearsWhatItNeeds) {
+  Put(Parsed<pb::Network>(
+      "id: 'bridge-id' spec { annotations { name: 'bridge' } driver_config { name: 'bridge' } }"));
+  EXPECT_THAT(Call(*ci_, "/docker.swarmkit.v1.Control/ListNetworks", {}).answer, Says("bridge-id"));
+  EXPECT_THAT(Create("networks { target: 'bridge-id' }"), Says("may not have network:bridge"));
 }
 
 TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
@@ -384,9 +415,12 @@ TEST_F(DeployerTest, LoadsImagesOnlyUnderNamesThatNoOtherStackRuns) {
     return Send<swarmd::v1::LoadImagesRequest>("/swarmd.v1.Images/LoadImages",
                                                "name: '" + name + "'");
   };
-  for (const char* name :
-       {"", "nginx", "shop", "shop-base:3", "shop_eu-web", "shop-x/app", "blog-web"}) {
+  for (const char* name : {"", "nginx", "shop_eu", "shop-base:3", "shop_eu-web", "shop-x/app",
+                           "blog-web", "shop:5000/app"}) {
     EXPECT_THAT(load(name), Says("not belong to the stacks")) << name;
+  }
+  for (const char* name : {"shop:1", "shop/api", "shop_api"}) {
+    EXPECT_EQ(load(name), "allowed") << name;
   }
   ASSERT_EQ(load("shop-web:build-1"), "allowed");
   bool ended = false;
@@ -406,6 +440,7 @@ TEST_F(DeployerTest, UsesOnlyTheDataOfItsStacks) {
   Put(Parsed<pb::Service>("id: 'guest' spec " +
                           SpecText("shop_guest", "shop", "", Volume("shop_lent"))));
   PutCopy("volume { name: 'shop_rows' } stack: 'shop'");
+  PutCopy("volume { name: 'shop_lent' } stack: 'blog'");
   PutCopy("volume { name: 'shop_imported' }");
   PutCopy("volume { name: 'shop_us_data' } stack: 'shop_us'");
   PutCopy("volume { name: '/srv/shop' kind: FOLDER } stack: 'shop'");

@@ -190,7 +190,7 @@ class GuardTest : public testing::Test {
   const std::shared_ptr<Loop> loop_ = machine_.runtime().NewLoop("access", LoopKind::kShared);
   const std::shared_ptr<GrantTable> table_ = std::make_shared<GrantTable>(machine_.runtime());
 
-  // Permits the network "proxy" to the grant "ci".
+  // Permits the network "proxy" to the grants that begin with "ci".
   struct SharedNetwork final : privileges::Policy {
     Status CheckContainer(const pb::Annotations&, std::vector<privileges::Asked>,
                           const privileges::Asker&) const override {
@@ -198,7 +198,8 @@ class GuardTest : public testing::Test {
     }
     bool PermitsGrant(const std::string& grant, const pb::Annotations*,
                       const privileges::Asked& asked) const override {
-      return grant == "ci" && asked.kind == privileges::Kind::kNetwork && asked.what == "proxy";
+      return grant.starts_with("ci") && asked.kind == privileges::Kind::kNetwork &&
+             asked.what == "proxy";
     }
   } policy_;
   const std::shared_ptr<Guard> guard_ = std::make_shared<Guard>(loop_, table_, own_, &policy_);
@@ -208,6 +209,9 @@ class GuardTest : public testing::Test {
   std::optional<Caller> caller_;   // of the last call that reached a handler, if not the socket
   std::vector<std::shared_ptr<ClientStream>> streams_;
   ServerStreamPtr served_;  // the last one; it stays open
+  std::string request_;     // as the handler of the last call of a grant got it
+  // Returns whether it answers the call itself.
+  std::function<bool(const std::string& method, const Payload& request, UnaryReply& reply)> leader_;
 
  private:
   void Serve(const rpc::Method& method) {
@@ -217,6 +221,7 @@ class GuardTest : public testing::Test {
     };
     struct Handler final : UnaryHandler, StreamHandler {
       void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+        if (test->leader_ && test->leader_(context->method(), request, reply)) return;
         reply(answer(*context, request));
       }
       void Open(ServerStreamPtr stream) noexcept override {
@@ -232,6 +237,7 @@ class GuardTest : public testing::Test {
     handler->test = this;
     handler->answer = [this, note, &method](const CallContext& context, const Payload& request) {
       note(context);
+      if (CallerOf(context).restricted()) request_ = request.Bytes();
       return Answer(method, request.Bytes());
     };
     auto registration =

@@ -3,6 +3,7 @@
 #include <tuple>
 #include <utility>
 
+#include "access/owner_records.h"
 #include "claims.h"
 #include "plans.h"
 #include "reports.h"
@@ -42,6 +43,15 @@ void AddLastReport(const NodeReports& reports, Copy* copy) {
   copy->mutable_volume()->set_in_use(found->second.in_use());
 }
 
+// An administrator may have given the volume to another stack than that of its first user.
+void AddOwner(const Reader& store, Copy* copy) {
+  const auto records = store.Find<pb::Resource>(
+      By::Name(access::OwnerRecordName(access::kOwnedVolume, NameOf(*copy))));
+  const auto owner =
+      records.ok() && !records->empty() ? access::OwnerIn(*records->front()) : std::nullopt;
+  if (owner && !owner->stack.empty()) copy->set_stack(owner->stack);
+}
+
 }  // namespace
 
 std::vector<api::ListLocalVolumesResponse> ListVolumes(
@@ -78,6 +88,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
     for (const std::string& name : tasks) {
       if (copy.tasks_size() < kMaxListedUsers) copy.add_tasks(name);
     }
+    AddOwner(store, &copy);
     if (bytes > kPartBytes) {
       parts.emplace_back();
       bytes = 0;

@@ -9,7 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "access/owner_command.h"
 #include "cli/command.h"
+#include "image/archive_name.h"
 #include "image/calls.h"
 #include "output/listing.h"
 
@@ -47,12 +49,17 @@ Status Load(Invocation& run) {
   if (piped && isatty(STDIN_FILENO) != 0) {
     return run.Misused("standard input is a terminal: pipe an archive into the command");
   }
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> opened(
-      piped ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
+  OpenFile opened(piped ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
   if (!piped && !opened) return CannotRead(path);
+  const std::string source = piped ? "standard input" : path;
+  std::string name = run.flags.String("name");
+  // A manager checks a deployer's name before it takes the archive.
+  if (name.empty() && !run.flags.String("credentials").empty()) {
+    SWARM_RETURN_IF_ERROR(MakeSeekable(&opened, source));
+    name = OnlyNameInArchive(opened.get());
+  }
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         LoadImages(run, piped ? stdin : opened.get(),
-                                    piped ? "standard input" : path, run.flags.String("name")));
+                         LoadImages(run, opened ? opened.get() : stdin, source, name));
   ShowWarnings(run, response);
   for (const api::Image& image : response.images()) {
     run.out += "Loaded image: " + (image.name().empty() ? image.id() : DisplayName(image.name()));
@@ -155,6 +162,7 @@ Command ImageCommands() {
         "The archive is from `docker save` or in the OCI layout, and may be compressed.\n"
         "A loaded name takes precedence over a registry's until it is removed."},
        {"ls", {}, "", "List images and the nodes that have them", ListFlags(""), {}, List},
+       ImageOwnerCommand(),
        {"prune",
         {},
         "",

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "access/left_out_aliases.h"
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/remove.h"
@@ -185,6 +186,9 @@ class Deployment {
     const pb::ServiceSpec spec = WithIds(step.spec);
     for (int attempt = 1;; ++attempt) {
       auto service = create ? Create(spec) : Update(*step.stored, spec);
+      if (service.ok()) {
+        for (const auto& text : access::LeftOutAliases(spec, service->spec())) run_.Warn(text);
+      }
       if (service.ok()) {
         const char* updated =
             step.action == Action::kRerun ? "runs again, because its last run failed" : "updated";

@@ -1,6 +1,7 @@
 // swarmctl volume: the commands for cluster volumes, and the choice between them and local ones.
 #include <map>
 
+#include "access/owner_command.h"
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "manager/resolve.h"
@@ -425,6 +426,7 @@ Command VolumeCommands() {
         "The table shows cluster volumes and local volumes. --quiet, JSON and templates show only\n"
         "cluster volumes, unless --local or --node selects the local ones."},
        MoveVolumeCommand(),
+       VolumeOwnerCommand(),
        PruneVolumesCommand(),
        {"remove",
         {"rm"},

@@ -145,7 +145,7 @@ TEST_F(DockerGrantsTest, ADeployerLoadsAndRunsImagesOfItsOwnNames) {
                    arguments);
   };
   const Words load = {"image", "load", manager().folder() / "image.tar"};
-  EXPECT_THAT(ctl(load).err, HasSubstr("an archive's own names do not belong"));
+  EXPECT_THAT(ctl(load).err, HasSubstr("the image tool:1 does not belong"));
   EXPECT_THAT(ctl(load + Words{"--name", "tool:1"}).err, HasSubstr("tool:1 does not belong"));
   EXPECT_EQ(Good(ctl(load + Words{"--name", "shop-web:1"})), "Loaded image: shop-web:1\n");
   EXPECT_EQ(Good(ctl({"image", "ls", "--format", "{{.Name}}"})), "shop-web:1\n");

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 
+#include "access/left_out_aliases.h"
 #include "base/json.h"
 #include "registry/login.h"
 #include "service/label_warnings.h"
@@ -83,11 +84,13 @@ AsyncResponse CreateService(Api& api, const Call& call) {
   if (spec->annotations().name().empty()) {
     spec->mutable_annotations()->set_name(MakeServiceName(api.clock.Now()));
   }
+  const pb::ServiceSpec sent = *spec;
   SWARM_CO_ASSIGN_OR_RETURN(
       const auto created,
       co_await api.manager.Call<pb::CreateServiceResponse>("CreateService", std::move(create)));
   const pb::Service& service = created->service();
-  const auto warnings = co_await ServiceWarnings(api, service.id(), service.spec());
+  auto warnings = co_await ServiceWarnings(api, service.id(), service.spec());
+  for (const auto& text : access::LeftOutAliases(sent, service.spec())) warnings.push_back(text);
   if (warnings.empty()) co_return CreatedResponse(service.id());
   Json answer;
   answer["ID"] = service.id();
@@ -116,11 +119,16 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
     SWARM_CO_RETURN_IF_ERROR(
         co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
   }
+  std::vector<std::string> left_out;
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
-    SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateService", update));
+    SWARM_CO_ASSIGN_OR_RETURN(
+        const auto updated,
+        co_await api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update));
+    if (!rollback) left_out = access::LeftOutAliases(update.spec(), updated->service().spec());
   }
   const pb::ServiceSpec& spec = rollback ? stored->previous_spec() : update.spec();
-  const auto warnings = co_await ServiceWarnings(api, stored->id(), spec);
+  auto warnings = co_await ServiceWarnings(api, stored->id(), spec);
+  warnings.insert(warnings.end(), left_out.begin(), left_out.end());
   Json answer;
   answer["Warnings"] = nullptr;
   if (!warnings.empty()) answer["Warnings"] = warnings;

@@ -1,0 +1,276 @@
+#include "owner_claims.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "access/checks.h"
+#include "admitted_call.h"
+#include "ownership.h"
+#include "swarm/bind.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::access {
+namespace {
+
+const std::string kControl = "/docker.swarmkit.v1.Control/";
+
+// The owners that a request needs, and that the store lacks.
+class NewOwners {
+ public:
+  void Add(const pb::CreateServiceRequest& request) { Add(request.spec()); }
+  void Add(const pb::UpdateServiceRequest& request) { Add(request.spec()); }
+  void Add(const api::ImportLocalVolumeRequest& request) { AddVolume(request.name(), ""); }
+  void Add(const api::CreateLocalVolumeRequest& request) {
+    const auto label = request.labels().find(kStackLabel);
+    AddVolume(request.name(), label == request.labels().end() ? "" : label->second);
+  }
+  void Add(const api::LoadImagesRequest& request) {
+    Add(names->images(),
+        {kOwnedImage, RepositoryOf(request.name()), names->StackOfImage(request.name())});
+  }
+
+  const Ownership* names = nullptr;
+  std::vector<Owner> found;
+
+ private:
+  void Add(const pb::ServiceSpec& spec) {
+    for (const pb::Mount& mount : spec.task().container().mounts()) {
+      if (!MountsVolume(mount)) continue;
+      AddVolume(VolumeNameOf(mount.source(), spec.annotations().name()),
+                StackOf(spec.annotations()));
+    }
+  }
+  void AddVolume(const std::string& name, const std::string& stack) {
+    Add(names->volumes(), {kOwnedVolume, name, names->StackOfVolume(name, stack)});
+  }
+  // It has no stack if the caller may only use it.
+  void Add(const OwnerTable& table, Owner owner) {
+    const auto known = table.owners.find(owner.name);
+    if (owner.stack.empty() || (known != table.owners.end() && known->second.record)) return;
+    if (std::ranges::count(found, owner) == 0) found.push_back(std::move(owner));
+  }
+};
+
+template <class Request>
+Status Read(const Payload& payload, NewOwners* out) {
+  SWARM_ASSIGN_OR_RETURN(const auto request, payload.As<Request>());
+  out->Add(*request);
+  return Status::Ok();
+}
+
+using ReadRequest = Status (*)(const Payload&, NewOwners*);
+
+// Null if the method makes no volume and no image.
+ReadRequest ReaderOf(std::string_view method) {
+  constexpr std::pair<std::string_view, ReadRequest> kReaders[] = {
+      {"/docker.swarmkit.v1.Control/CreateService", Read<pb::CreateServiceRequest>},
+      {"/docker.swarmkit.v1.Control/UpdateService", Read<pb::UpdateServiceRequest>},
+      {"/swarmd.v1.LocalVolumes/CreateLocalVolume", Read<api::CreateLocalVolumeRequest>},
+      {"/swarmd.v1.LocalVolumes/ImportLocalVolume", Read<api::ImportLocalVolumeRequest>},
+      {"/swarmd.v1.Images/LoadImages", Read<api::LoadImagesRequest>}};
+  for (const auto& [name, read] : kReaders) {
+    if (name == method) return read;
+  }
+  return nullptr;
+}
+
+std::size_t CountOwned(const Viewpoint& from) {
+  const auto records = from.view->Find<pb::Resource>(By::OfKind(kOwnerKind));
+  if (!records.ok()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(*records, [&from](const auto& record) {
+    const auto owner = OwnerIn(*record);
+    return owner && from.caller.Sees(owner->stack);
+  }));
+}
+
+void AskForOwner(Channel& own, const Owner& wanted, Function<void(Result<Owner>)> done) {
+  pb::ListResourcesRequest list;
+  list.mutable_filters()->add_names(OwnerRecordName(wanted.kind, wanted.name));
+  CallUnary<pb::ListResourcesResponse>(
+      own, kControl + "ListResources", OwnerCallOptions(), std::move(list),
+      [name = wanted.name, done = std::move(done)](
+          const Result<std::shared_ptr<const pb::ListResourcesResponse>>& listed) mutable {
+        if (!listed.ok()) return done(listed.status());
+        for (const pb::Resource& record : (*listed)->resources()) {
+          if (auto owner = OwnerIn(record)) return done(*std::move(owner));
+        }
+        done(Status(Code::kAborted, "the owner of " + name + " has just changed: try again"));
+      });
+}
+
+void CreateRecord(const std::weak_ptr<Channel>& own, const Owner& owner,
+                  Function<void(Result<Owner>)> done) {
+  const auto channel = own.lock();
+  if (!channel) return;
+  channel->Call(kControl + "CreateResource", OwnerCallOptions(), Payload::Of(NewOwnerRecord(owner)),
+                [own, owner, done = std::move(done)](const Result<Payload>& made) mutable {
+                  if (made.ok()) return done(owner);
+                  const auto open = own.lock();
+                  if (!open || made.status().code() != Code::kAlreadyExists) {
+                    return done(made.status());
+                  }
+                  AskForOwner(*open, owner, std::move(done));
+                });
+}
+
+}  // namespace
+
+CallOptions OwnerCallOptions() {
+  CallOptions options;
+  options.timeout = std::chrono::seconds(30);
+  // Deployers cause these calls, so they must not use up the socket's share of the audit log.
+  NameCaller({Caller::Kind::kNode, "", "@", "", Role::kAdmin}, &options.metadata);
+  return options;
+}
+
+void StoreOwner(const std::shared_ptr<Channel>& own, const Reader& store, const Owner& owner,
+                Function<void(Result<Owner>)> done) {
+  const auto kinds = store.Find<pb::Extension>(By::Name(kOwnerKind));
+  if (kinds.ok() && !kinds->empty()) return CreateRecord(own, owner, std::move(done));
+  own->Call(kControl + "CreateExtension", OwnerCallOptions(), Payload::Of(NewOwnerKind()),
+            [weak = std::weak_ptr(own), owner,
+             done = std::move(done)](const Result<Payload>& made) mutable {
+              if (!made.ok() && made.status().code() != Code::kAlreadyExists) {
+                return done(made.status());
+              }
+              CreateRecord(weak, owner, std::move(done));
+            });
+}
+
+struct OwnerClaims::Claim {
+  Caller caller;
+  std::vector<Owner> owners;
+  Function<void(Status)> done;
+  std::size_t next = 0;
+};
+
+// The handler of the calls that the guard has passed.
+class OwnerClaims::AfterGuard final : public UnaryHandler, public StreamHandler {
+ public:
+  AfterGuard(std::shared_ptr<OwnerClaims> claims, Viewpoint before)
+      : claims_(std::move(claims)), before_(std::move(before)) {}
+
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    if (IsCheck(context->method(), request)) {
+      return unary->Handle(std::move(context), std::move(request), std::move(reply));
+    }
+    claims_->loop_->Post([claims = claims_.get(), before = std::move(before_), next = unary,
+                          context, request, reply = std::move(reply)]() mutable {
+      claims->Begin(before, context->method(), request,
+                    [next, context, request, reply = std::move(reply)](Status claimed) mutable {
+                      if (!claimed.ok()) return reply(std::move(claimed));
+                      next->Handle(context, request, std::move(reply));
+                    });
+    });
+  }
+
+  void Open(ServerStreamPtr call) noexcept override {
+    const auto begin = [claims = claims_.get(), before = std::move(before_), next = stream,
+                        call](const std::optional<Payload>& first) {
+      if (!first) return call->Finish({Code::kInvalidArgument, "no request was sent"});
+      const auto again = std::make_shared<AdmittedStream>(call, before.caller, claims->loop_);
+      again->first = first;
+      claims->Begin(before, call->context()->method(), *first, [next, again](Status claimed) {
+        claimed.ok() ? next->Open(again) : again->Finish(std::move(claimed));
+      });
+    };
+    call->Read(Bind(claims_->loop_, claims_->weak_from_this(), begin));
+  }
+
+  std::shared_ptr<UnaryHandler> unary;
+  std::shared_ptr<StreamHandler> stream;
+
+ private:
+  const std::shared_ptr<OwnerClaims> claims_;
+  Viewpoint before_;  // from before the check
+};
+
+OwnerClaims::OwnerClaims(std::shared_ptr<CallFilter> guard, std::shared_ptr<Loop> loop,
+                         std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
+    : guard_(std::move(guard)),
+      loop_(std::move(loop)),
+      table_(std::move(table)),
+      own_(std::move(own)) {}
+
+Result<std::shared_ptr<OwnerClaims::AfterGuard>> OwnerClaims::HandlerFor(
+    const CallContext& context) {
+  Caller caller = CallerOf(context);
+  if (ReaderOf(context.method()) == nullptr || caller.kind != Caller::Kind::kGrant) {
+    return std::shared_ptr<AfterGuard>();
+  }
+  SWARM_ASSIGN_OR_RETURN(ViewPtr view, table_->Read());
+  SWARM_ASSIGN_OR_RETURN(caller, table_->WithRights(caller, *view));
+  if (caller.role != Role::kDeployer) return std::shared_ptr<AfterGuard>();
+  return std::make_shared<AfterGuard>(shared_from_this(),
+                                      Viewpoint{std::move(caller), nullptr, std::move(view)});
+}
+
+void OwnerClaims::Unary(CallContextPtr context, Payload request, UnaryReply reply,
+                        std::shared_ptr<UnaryHandler> next) noexcept {
+  const auto after = HandlerFor(*context);
+  if (!after.ok()) return reply(after.status());
+  if (*after) (*after)->unary = std::exchange(next, *after);
+  guard_->Unary(std::move(context), std::move(request), std::move(reply), std::move(next));
+}
+
+void OwnerClaims::Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept {
+  const auto after = HandlerFor(*stream->context());
+  if (!after.ok()) return stream->Finish(after.status());
+  if (*after) (*after)->stream = std::exchange(next, *after);
+  guard_->Stream(std::move(stream), std::move(next));
+}
+
+void OwnerClaims::Begin(const Viewpoint& before, std::string_view method, const Payload& request,
+                        Function<void(Status)> done) {
+  const auto view = table_->Read();
+  if (!view.ok()) return done(view.status());
+  const Viewpoint from{before.caller, nullptr, *view};
+  NewOwners wanted;
+  Status read;
+  // The check saw a state between these two. What another stack has taken since must be claimed
+  // too, so that the claim fails.
+  for (const Viewpoint* state : {&from, &before}) {
+    const Ownership names(*state);
+    wanted.names = &names;
+    read = ReaderOf(method)(request, &wanted);
+    wanted.names = nullptr;
+    if (before.view->index() == from.view->index()) break;
+  }
+  if (!read.ok() || wanted.found.empty()) return done(std::move(read));
+  const auto others = under_way_.find(from.caller.name);
+  const std::size_t used = CountOwned(from) + (others == under_way_.end() ? 0 : others->second);
+  if (used + wanted.found.size() > kMaxOwnedNames) {
+    return done({Code::kResourceExhausted,
+                 "the stacks of the grant " + from.caller.name + " own " + std::to_string(used) +
+                     " names of volumes and images, and this call adds " +
+                     std::to_string(wanted.found.size()) +
+                     "; the limit is 2000\nhint: remove unused volumes and images; a name is free "
+                     "an hour after it was taken, if nothing has it then"});
+  }
+  under_way_[from.caller.name] += wanted.found.size();
+  Continue(std::make_shared<Claim>(Claim{from.caller, std::move(wanted.found), std::move(done)}));
+}
+
+void OwnerClaims::Continue(const std::shared_ptr<Claim>& claim) {
+  const auto view = table_->Read();
+  if (!view.ok() || claim->next == claim->owners.size()) return End(*claim, view.status());
+  const auto stored = [this, claim](const Result<Owner>& owner) {
+    if (!owner.ok()) return End(*claim, owner.status());
+    if (claim->caller.Sees(owner->stack)) return Continue(claim);
+    End(*claim, {Code::kPermissionDenied, owner->kind + " " + owner->name +
+                                              " has just been taken by another stack\nhint: "
+                                              "choose another name"});
+  };
+  StoreOwner(own_, **view, claim->owners[claim->next++], Bind(loop_, weak_from_this(), stored));
+}
+
+void OwnerClaims::End(Claim& claim, Status outcome) {
+  under_way_[claim.caller.name] -= claim.owners.size();
+  if (under_way_[claim.caller.name] == 0) under_way_.erase(claim.caller.name);
+  claim.done(std::move(outcome));
+}
+
+}  // namespace swarm::access

@@ -1,0 +1,173 @@
+#include "owner_table.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "base/strings.h"
+#include "registry/reference.h"
+#include "swarm/times.h"
+#include "swarmd/v1/images.pb.h"
+#include "visibility.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::access {
+namespace {
+
+// Official images and publishers whose names a stack may well have. "sha256" begins an image's ID.
+constexpr std::string_view kWellKnown =
+    " adminer alpine amazon apache bitnami busybox caddy cassandra centos clickhouse cloudflare "
+    "confluentinc consul couchdb debian docker drupal eclipse-mosquitto eclipse-temurin elastic "
+    "elasticsearch fedora fluent fluentd ghost gitea gitlab golang grafana haproxy hashicorp "
+    "hello-world httpd influxdb jenkins joomla keycloak kibana kong library linuxserver logstash "
+    "mariadb matomo mediawiki memcached minio mongo mongo-express mysql nats neo4j nextcloud nginx "
+    "nginxinc node odoo openjdk php phpmyadmin portainer postgis postgres prom python rabbitmq "
+    "redis redmine registry ruby rust sha256 solr sonarqube telegraf tomcat traefik ubuntu valkey "
+    "varnish vault wordpress zookeeper ";
+
+// The placeholders whose values have no `_`, or are not the service's to choose.
+bool IsPlainPlaceholder(std::string_view action) {
+  return action == ".Task.Slot" || action == ".Task.ID" || action == ".Service.ID" ||
+         action == ".Node.ID" || action == ".Node.Hostname";
+}
+
+template <class Object>
+std::vector<std::shared_ptr<const Object>> All(const Reader& store, const By& by) {
+  // The tables have these indexes, so no search fails.
+  auto found = store.Find<Object>(by);
+  return found.ok() ? *std::move(found) : std::vector<std::shared_ptr<const Object>>();
+}
+
+void AddRecords(const Reader& store, std::string_view kind, OwnerTable* table) {
+  for (const auto& record : All<pb::Resource>(store, By::OfKind(kOwnerKind))) {
+    const auto owner = OwnerIn(*record);
+    if (owner && owner->kind == kind) table->owners[owner->name] = {owner->stack, record};
+  }
+}
+
+// Using a name by an administrator's leave does not make a stack its owner.
+void AddVolumeUser(const std::string& volume, const std::string& stack, OwnerTable* table) {
+  if (volume.find('_') == std::string::npos) return;  // no deployer can claim it
+  table->owners.try_emplace(volume, OwnerEntry{BeginsWithStack(volume, stack, "_") ? stack : ""});
+}
+
+void AddMounts(const Reader& store, OwnerTable* table) {
+  // The stack whose name a volume has goes first if it writes there, and then the oldest service.
+  std::vector<std::tuple<bool, WallTime, std::string, std::string>> uses;
+  for (const auto& service : All<pb::Service>(store, By::All())) {
+    const pb::Annotations& annotations = service->spec().annotations();
+    const std::string& stack = StackOf(annotations);
+    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+      if (!MountsVolume(mount)) continue;
+      const std::string name = VolumeNameOf(mount.source(), annotations.name());
+      table->present.insert(name);
+      uses.emplace_back(mount.readonly() || !BeginsWithStack(name, stack, "_"),
+                        ToWallTime(service->meta().created_at()), name, stack);
+    }
+  }
+  std::ranges::sort(uses);
+  for (const auto& [guest, created, name, stack] : uses) AddVolumeUser(name, stack, table);
+}
+
+}  // namespace
+
+OwnerTable VolumeOwners(const Reader& store) {
+  OwnerTable table;
+  AddRecords(store, kOwnedVolume, &table);
+  for (const auto& resource : All<pb::Resource>(store, By::OfKind(volumes::kCopyKind))) {
+    swarmd::v1::LocalVolume copy;
+    if (!copy.ParseFromString(resource->payload().value()) ||
+        copy.volume().kind() != swarmd::v1::NodeVolume::NAMED) {
+      continue;
+    }
+    table.present.insert(copy.volume().name());
+    if (!copy.stack().empty()) AddVolumeUser(copy.volume().name(), copy.stack(), &table);
+  }
+  AddMounts(store, &table);
+  return table;
+}
+
+OwnerTable ImageOwners(const Reader& store) {
+  OwnerTable table;
+  AddRecords(store, kOwnedImage, &table);
+  // The plugin `images` stores the loaded names.
+  for (const auto& resource : All<pb::Resource>(store, By::OfKind("image"))) {
+    swarmd::v1::Image image;
+    if (resource->payload().UnpackTo(&image)) table.present.insert(RepositoryOf(image.name()));
+  }
+  for (const auto& service : All<pb::Service>(store, By::All())) {
+    const std::string name = RepositoryOf(service->spec().task().container().image());
+    if (name.empty() || !table.present.contains(name)) continue;
+    const std::string& stack = StackOf(service->spec().annotations());
+    const bool fits = BeginsWithStack(name, stack, "_-") && name.find('/') == std::string::npos &&
+                      !IsWellKnownImage(name);
+    OwnerEntry& entry = table.owners.try_emplace(name, OwnerEntry{stack}).first->second;
+    if (!entry.record && (!fits || entry.stack != stack)) entry.stack.clear();
+  }
+  return table;
+}
+
+bool MountsVolume(const pb::Mount& mount) {
+  return (mount.type() == pb::Mount::VOLUME || mount.type() == pb::Mount::CLUSTER) &&
+         !mount.source().empty();
+}
+
+std::string VolumeNameOf(std::string_view source, std::string_view service) {
+  std::string fixed;
+  bool varies = false;
+  while (true) {
+    const std::size_t open = source.find("{{");
+    std::string text(source.substr(0, open));
+    std::string_view action;
+    if (open != std::string_view::npos) {
+      const std::size_t close = source.find("}}", open);
+      if (close != std::string_view::npos) {
+        action = base::Trim(source.substr(open + 2, close - open - 2));
+        source.remove_prefix(close + 2);
+      }
+      if (action == ".Service.Name" || action == ".Task.Name") {
+        text += service;
+      } else if (!IsPlainPlaceholder(action)) {
+        // It can write any text, and "{{-" removes the blanks before it.
+        if (!varies) fixed += text;
+        return fixed.substr(0, fixed.find_last_not_of(" \t\r\n") + 1) + "*";
+      }
+    }
+    if (varies && text.find('_') != std::string::npos) return fixed + "*";
+    if (!varies) fixed += text;
+    if (open == std::string_view::npos) return varies ? fixed + "#" : fixed;
+    varies = varies || action != ".Service.Name";
+  }
+}
+
+bool IsPattern(std::string_view volume) { return volume.ends_with('*') || volume.ends_with('#'); }
+
+std::string_view FixedPart(std::string_view volume) {
+  return volume.substr(0, volume.size() - (IsPattern(volume) ? 1 : 0));
+}
+
+bool MayBeSameVolume(std::string_view a, std::string_view b) {
+  const auto covers = [](std::string_view pattern, std::string_view other) {
+    const std::string_view fixed = FixedPart(pattern);
+    return IsPattern(pattern) && FixedPart(other).starts_with(fixed) &&
+           (pattern.ends_with('*') || other.find('_', fixed.size()) == std::string_view::npos);
+  };
+  return a == b || covers(a, b) || covers(b, a);
+}
+
+std::string RepositoryOf(const std::string& image) {
+  const auto reference = registry::ParseReference(image);
+  return reference.ok() ? reference->FamiliarName() : std::string();
+}
+
+bool IsWellKnownImage(std::string_view repository) {
+  const std::string first(repository.substr(0, repository.find('/')));
+  return kWellKnown.find(" " + first + " ") != std::string_view::npos;
+}
+
+bool BeginsWithStack(std::string_view name, std::string_view stack, std::string_view separators) {
+  return !stack.empty() && name.size() > stack.size() && name.starts_with(stack) &&
+         separators.find(name[stack.size()]) != std::string_view::npos;
+}
+
+}  // namespace swarm::access

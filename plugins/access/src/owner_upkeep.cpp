@@ -1,0 +1,134 @@
+#include "owner_upkeep.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "owner_claims.h"
+#include "swarm/bind.h"
+#include "swarm/times.h"
+#include "volumes/labels.h"
+
+namespace swarm::access {
+namespace {
+
+constexpr Duration kInterval = std::chrono::seconds(20);
+// A name is claimed before its data arrives, and an upload may be slow.
+constexpr Duration kLeastAge = std::chrono::hours(1);
+constexpr std::size_t kMaxWritesAtOnce = 500;
+
+bool HasDeployers(const Reader& store) {
+  const auto grants = store.Find<pb::Resource>(By::OfKind(kGrantKind));
+  return grants.ok() && std::ranges::any_of(*grants, [](const auto& resource) {
+           const auto grant = GrantIn(*resource);
+           return grant && grant->role() == api::Grant::DEPLOYER;
+         });
+}
+
+bool HasRecords(const Reader& store) {
+  const auto records = store.Find<pb::Resource>(By::OfKind(kOwnerKind));
+  return records.ok() && !records->empty();
+}
+
+// A Docker Engine does not report its volumes, and while one leads, nobody records any data.
+bool KnowsAllData(const Reader& store) {
+  const auto nodes = store.Find<pb::Node>(By::All());
+  return nodes.ok() && std::ranges::all_of(*nodes, [](const auto& node) {
+           return !node->has_description() || node->description().engine().labels().contains(
+                                                  std::string(volumes::kServedLabel));
+         });
+}
+
+bool IsPresent(const OwnerTable& table, const std::string& name) {
+  if (!IsPattern(name)) return table.present.contains(name);
+  const std::string fixed(FixedPart(name));
+  for (auto at = table.present.lower_bound(fixed);
+       at != table.present.end() && at->starts_with(fixed); ++at) {
+    if (MayBeSameVolume(name, *at)) return true;
+  }
+  return false;
+}
+
+// The volumes of a template's tasks can be many, and the template's record stands for them.
+bool HasPatternRecord(const OwnerTable& table, const std::string& name) {
+  for (std::size_t size = 1; size <= name.size(); ++size) {
+    for (const char* rest : {"*", "#"}) {
+      const auto found = table.owners.find(name.substr(0, size) + rest);
+      if (found != table.owners.end() && found->first != name && !found->second.stack.empty() &&
+          found->second.stack == table.owners.at(name).stack &&
+          MayBeSameVolume(found->first, name)) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
+  OwnerChanges due;
+  const bool adopts = HasDeployers(store);
+  if (!adopts && !HasRecords(store)) return due;
+  const bool forgets = KnowsAllData(store);
+  const auto survey = [&](const std::string& kind, const OwnerTable& table) {
+    for (const auto& [name, entry] : table.owners) {
+      if (due.missing.size() + due.obsolete.size() == kMaxWritesAtOnce) return;
+      if (!entry.record) {
+        if (adopts && (IsPattern(name) || !HasPatternRecord(table, name))) {
+          due.missing.push_back({kind, name, entry.stack});
+        }
+      } else if (forgets && !IsPresent(table, name) &&
+                 ToWallTime(entry.record->meta().updated_at()) + kLeastAge < now) {
+        due.obsolete.push_back(entry.record->id());
+      }
+    }
+  };
+  survey(kOwnedVolume, VolumeOwners(store));
+  survey(kOwnedImage, ImageOwners(store));
+  return due;
+}
+
+OwnerUpkeep::OwnerUpkeep(const Clock& clock, std::shared_ptr<Loop> loop,
+                         std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
+    : clock_(clock), loop_(std::move(loop)), table_(std::move(table)), own_(std::move(own)) {}
+
+void OwnerUpkeep::Start() {
+  loop_->Post([this] { Wait(); });
+}
+
+void OwnerUpkeep::Stop() {
+  timer_.reset();
+  own_.reset();
+}
+
+void OwnerUpkeep::Wait() {
+  timer_ = loop_->After(kInterval, [this] {
+    const auto view = table_->Read();
+    due_ = view.ok() ? DueOwnerChanges(**view, clock_.Now()) : OwnerChanges();
+    WriteNext();
+  });
+}
+
+// A write also fails if another manager has been quicker. The next round finds what is left.
+void OwnerUpkeep::WriteNext() {
+  const auto view = table_->Read();
+  if (!view.ok() || (due_.missing.empty() && due_.obsolete.empty())) return Wait();
+  if (!due_.missing.empty()) {
+    const Owner owner = std::move(due_.missing.back());
+    due_.missing.pop_back();
+    return StoreOwner(own_, **view, owner,
+                      Bind(loop_, weak_from_this(), [this](const Result<Owner>& stored) {
+                        stored.ok() ? WriteNext() : Wait();
+                      }));
+  }
+  pb::RemoveResourceRequest request;
+  request.set_resource_id(due_.obsolete.back());
+  due_.obsolete.pop_back();
+  own_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
+             Payload::Of(std::move(request)),
+             Bind(loop_, weak_from_this(),
+                  [this](const Result<Payload>& removed) { removed.ok() ? WriteNext() : Wait(); }));
+}
+
+}  // namespace swarm::access

@@ -1,0 +1,139 @@
+#include "access/owner_command.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "access/owner_records.h"
+#include "output/listing.h"
+#include "output/table.h"
+#include "output/words.h"
+#include "registry/reference.h"
+
+namespace swarm::ctl {
+namespace {
+
+bool IsPlain(const std::string& text, std::string_view further) {
+  constexpr std::size_t kLongest = 255;
+  return text.size() <= kLongest && std::ranges::all_of(text, [further](char c) {
+           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                  further.find(c) != std::string_view::npos;
+         });
+}
+
+Result<std::string> OwnedName(const std::string& kind, const std::string& given) {
+  if (kind == access::kOwnedImage) {
+    SWARM_ASSIGN_OR_RETURN(const auto reference, registry::ParseReference(given));
+    return reference.FamiliarName();
+  }
+  const bool pattern = given.ends_with('*') || given.ends_with('#');
+  const std::string fixed = given.substr(0, given.size() - (pattern ? 1 : 0));
+  if (!fixed.empty() && IsPlain(fixed, "_.-")) return given;
+  return Status(Code::kInvalidArgument,
+                "a volume's name has up to 255 letters, digits and the characters _ . -");
+}
+
+// `record` is null if the name has no owner yet.
+Status SetOwner(Client& client, const access::Owner& owner, const pb::Resource* record) {
+  const pb::CreateResourceRequest wanted = access::NewOwnerRecord(owner);
+  if (record == nullptr) {
+    const Status kind =
+        client.Call<pb::CreateExtensionResponse>("CreateExtension", access::NewOwnerKind())
+            .status();
+    if (!kind.ok() && kind.code() != Code::kAlreadyExists) return kind;
+    return client.Call<pb::CreateResourceResponse>("CreateResource", wanted).status();
+  }
+  pb::UpdateResourceRequest update;
+  update.set_resource_id(record->id());
+  *update.mutable_resource_version() = record->meta().version();
+  *update.mutable_annotations() = wanted.annotations();
+  return client.Call<pb::UpdateResourceResponse>("UpdateResource", update).status();
+}
+
+Status ShowOwners(Invocation& run, const std::string& kind,
+                  const pb::ListResourcesResponse& found) {
+  std::vector<access::Owner> owners;
+  for (const pb::Resource& record : found.resources()) {
+    const auto owner = access::OwnerIn(record);
+    if (owner && owner->kind == kind) owners.push_back(*owner);
+  }
+  std::ranges::sort(owners, {}, &access::Owner::name);
+  ShowRows(run, Form::kText, owners, ListTable(), {"Name", "Stack"},
+           [](const access::Owner& owner) {
+             return std::vector<std::string>{owner.name, owner.stack.empty() ? "-" : owner.stack};
+           });
+  return Status::Ok();
+}
+
+Status RunOwner(Invocation& run, const std::string& kind) {
+  const bool to_none = run.flags.Bool("no-stack");
+  const bool gives = run.flags.Given("stack") || to_none;
+  const bool forgets = run.flags.Bool("forget");
+  if ((gives && forgets) || (to_none && run.flags.Given("stack"))) {
+    return run.Misused("--stack, --no-stack and --forget exclude each other");
+  }
+  pb::ListResourcesRequest list;
+  list.mutable_filters()->set_kind(access::kOwnerKind);
+  access::Owner owner{kind, "", run.flags.String("stack")};
+  if (!IsPlain(owner.stack, "_.-"))
+    return run.Misused("--stack takes a stack's name, not a pattern");
+  if (gives || forgets || !run.arguments.empty()) {
+    SWARM_ASSIGN_OR_RETURN(const std::string given,
+                           run.OneArgument("name missing", "owner takes at most 1 argument"));
+    SWARM_ASSIGN_OR_RETURN(owner.name, OwnedName(kind, given));
+    list.mutable_filters()->add_names(access::OwnerRecordName(kind, owner.name));
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         run.client.Call<pb::ListResourcesResponse>("ListResources", list));
+  const pb::Resource* record = found.resources().empty() ? nullptr : &found.resources(0);
+  if (!gives && !owner.name.empty() && record == nullptr) {
+    return {Code::kNotFound, kind + " " + owner.name + " has no stored owner\nhint: `swarmctl " +
+                                 kind + " owner` lists those that have one"};
+  }
+  if (!gives && !forgets) return ShowOwners(run, kind, found);
+  if (gives) {
+    SWARM_RETURN_IF_ERROR(SetOwner(run.client, owner, record));
+  } else {
+    pb::RemoveResourceRequest remove;
+    remove.set_resource_id(record->id());
+    SWARM_RETURN_IF_ERROR(
+        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", remove).status());
+  }
+  run.out += owner.name + "\n";
+  return Status::Ok();
+}
+
+std::vector<FlagSpec> OwnerFlags() {
+  return {{"stack", 0, FlagKind::kString, "", "Give the name to this stack"},
+          {"no-stack", 0, FlagKind::kBool, "", "Keep the name from all deployers"},
+          {"forget", 0, FlagKind::kBool, "", "Remove the record, which frees an unused name"},
+          WholeTextFlag()};
+}
+
+}  // namespace
+
+Command VolumeOwnerCommand() {
+  return {"owner",
+          {},
+          "[volume name]",
+          "Show or change which stack owns a volume",
+          OwnerFlags(),
+          {},
+          [](Invocation& run) { return RunOwner(run, access::kOwnedVolume); },
+          Completes::kLocalVolumes,
+          "Only the deployers of that stack may mount, export and remove the volume."};
+}
+
+Command ImageOwnerCommand() {
+  return {"owner",
+          {},
+          "[image name]",
+          "Show or change which stack owns a loaded image",
+          OwnerFlags(),
+          {},
+          [](Invocation& run) { return RunOwner(run, access::kOwnedImage); },
+          Completes::kNothing,
+          "Only the deployers of that stack may load and remove the tags of this name."};
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,21 @@
+// Reads the name of the image in an archive before it is sent.
+#pragma once
+
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+using OpenFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+// Replaces a pipe with a temporary file that has its content. Null stands for standard input.
+Status MakeSeekable(OpenFile* file, const std::string& source);
+
+// Empty unless the archive has one image with one name. Nothing must have been read from the file,
+// and it is at its start afterwards.
+std::string OnlyNameInArchive(std::FILE* file);
+
+}  // namespace swarm::ctl
