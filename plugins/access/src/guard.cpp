@@ -23,13 +23,13 @@ Status CheckQuotaOf(std::string_view method, Lookups& lookups, const Payload& re
   const Viewpoint& from = lookups.from;
   if (method == kCreateService) {
     SWARM_ASSIGN_OR_RETURN(const auto create, request.As<pb::CreateServiceRequest>());
-    return CheckQuota(from.caller, *from.view, {&create->spec()});
+    return CheckQuota(from.caller, *from.view, create->spec());
   }
   if (method != kUpdateService) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto update, request.As<pb::UpdateServiceRequest>());
   const auto service = lookups.Current<pb::Service>(update->service_id());
   const bool back = service && update->rollback() == pb::UpdateServiceRequest::PREVIOUS;
-  return CheckQuota(from.caller, *from.view, {back ? &service->previous_spec() : &update->spec()});
+  return CheckQuota(from.caller, *from.view, back ? service->previous_spec() : update->spec());
 }
 
 Status NotAllowed(const Caller& caller, const std::string& method, const Rule* rule) {
@@ -111,21 +111,21 @@ void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<
                                               permit.method, std::move(request), std::move(done)}));
 }
 
-void Guard::InTurn(const std::string& grant, Function<void(std::shared_ptr<void>)> write) {
-  const bool idle = !waiting_.contains(grant);
-  waiting_[grant].push_back(std::move(write));
-  if (idle) NextTurn(grant);
+void Guard::InTurn(const std::string& key, Function<void(std::shared_ptr<void>)> write) {
+  const bool idle = !waiting_.contains(key);
+  waiting_[key].push_back(std::move(write));
+  if (idle) NextTurn(key);
 }
 
-void Guard::NextTurn(const std::string& grant) {
-  auto& queue = waiting_[grant];
+void Guard::NextTurn(const std::string& key) {
+  auto& queue = waiting_[key];
   if (queue.empty()) {
-    waiting_.erase(grant);
+    waiting_.erase(key);
     return;
   }
   auto write = std::move(queue.front());
   queue.pop_front();
-  auto next = Bind(loop_, weak_from_this(), [this, grant] { NextTurn(grant); });
+  auto next = Bind(loop_, weak_from_this(), [this, key] { NextTurn(key); });
   write(std::shared_ptr<void>(nullptr, [next](void* /*nothing*/) mutable { next(); }));
 }
 
@@ -214,6 +214,10 @@ void Guard::Unary(CallContextPtr context, Payload request, UnaryReply reply,
             });
   };
   loop_->Post([this, permit, inspect = std::move(inspect)]() mutable {
+    // A validation is long. It has a queue of its own, so that the grant's writes do not wait.
+    if (permit->method.starts_with("/swarmd.v1.Deployments/")) {
+      return InTurn(permit->caller.name + " validates", std::move(inspect));
+    }
     if (permit->method != kCreateService && permit->method != kUpdateService) {
       return inspect(nullptr);
     }

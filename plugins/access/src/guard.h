@@ -47,9 +47,9 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   // [loop] `done` gets the request that is to be passed on, on the loop.
   void Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done);
   void Continue(const std::shared_ptr<Inspection>& inspection);
-  // [loop] Runs `write` once the grant's earlier ones have let go of their turn.
-  void InTurn(const std::string& grant, Function<void(std::shared_ptr<void> turn)> write);
-  void NextTurn(const std::string& grant);
+  // [loop] Runs `write` once the earlier ones with this key have let go of their turn.
+  void InTurn(const std::string& key, Function<void(std::shared_ptr<void> turn)> write);
+  void NextTurn(const std::string& key);
   // [loop] Makes a stream count towards its grant's limits. `done` runs on the loop.
   void Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
              const Payload& first, Function<void(Status)> done);
@@ -60,7 +60,7 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   const GrantPolicy policy_;
   const GrantPolicy entry_policy_;
   const std::shared_ptr<StreamQuota> streams_ = std::make_shared<StreamQuota>();
-  // [loop] A grant has an entry while one of its writes is under way.
+  // [loop] A key has an entry while one of its calls is under way.
   std::map<std::string, std::deque<Function<void(std::shared_ptr<void>)>>> waiting_;
 };
 

@@ -41,7 +41,7 @@ class QuotaAdmission final : public Provides<Admission> {
         !request.caller->method().starts_with("/docker.swarmkit.v1.Control/")) {
       return Status::Ok();
     }
-    return CheckQuota(CallerOf(*request.caller), *request.objects, {&request.spec});
+    return CheckQuota(CallerOf(*request.caller), *request.objects, request.spec);
   }
 };
 

@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "ownership.h"
 #include "visibility.h"
 
 namespace swarm::access {
@@ -17,7 +18,7 @@ using ObjectKey = std::pair<Table, std::string>;
 
 class Lookups {
  public:
-  explicit Lookups(Viewpoint viewpoint) : from(std::move(viewpoint)) {}
+  explicit Lookups(Viewpoint viewpoint) : from(std::move(viewpoint)), names(from) {}
 
   // The object as the leader has it. Null if there is none, and also until the leader was asked: a
   // check's result only counts if it left nothing `missing`.
@@ -48,6 +49,7 @@ class Lookups {
   void Yield() { missing.emplace(Table::kService, ""); }
 
   const Viewpoint from;
+  Ownership names;
   std::shared_ptr<void> progress;
   std::set<ObjectKey> missing;
   std::map<ObjectKey, MessagePtr> fetched;  // null: the leader has none

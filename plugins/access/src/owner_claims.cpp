@@ -77,15 +77,6 @@ ReadRequest ReaderOf(std::string_view method) {
   return nullptr;
 }
 
-std::size_t CountOwned(const Viewpoint& from) {
-  const auto records = from.view->Find<pb::Resource>(By::OfKind(kOwnerKind));
-  if (!records.ok()) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(*records, [&from](const auto& record) {
-    const auto owner = OwnerIn(*record);
-    return owner && from.caller.Sees(owner->stack);
-  }));
-}
-
 void AskForOwner(Channel& own, const Owner& wanted, Function<void(Result<Owner>)> done) {
   pb::ListResourcesRequest list;
   list.mutable_filters()->add_names(OwnerRecordName(wanted.kind, wanted.name));
@@ -105,7 +96,9 @@ void CreateRecord(const std::weak_ptr<Channel>& own, const Owner& owner,
                   Function<void(Result<Owner>)> done) {
   const auto channel = own.lock();
   if (!channel) return;
-  channel->Call(kControl + "CreateResource", OwnerCallOptions(), Payload::Of(NewOwnerRecord(owner)),
+  pb::CreateResourceRequest record = NewOwnerRecord(owner);
+  (*record.mutable_annotations()->mutable_labels())[kAutomaticLabel] = "true";
+  channel->Call(kControl + "CreateResource", OwnerCallOptions(), Payload::Of(std::move(record)),
                 [own, owner, done = std::move(done)](const Result<Payload>& made) mutable {
                   if (made.ok()) return done(owner);
                   const auto open = own.lock();
@@ -117,6 +110,32 @@ void CreateRecord(const std::weak_ptr<Channel>& own, const Owner& owner,
 }
 
 }  // namespace
+
+Result<std::vector<Owner>> NewOwnersOf(const Ownership& names, std::string_view method,
+                                       const Payload& request) {
+  NewOwners wanted;
+  wanted.names = &names;
+  if (const ReadRequest read = ReaderOf(method)) SWARM_RETURN_IF_ERROR(read(request, &wanted));
+  return std::move(wanted.found);
+}
+
+std::size_t CountOwned(const Viewpoint& from) {
+  const auto records = from.view->Find<pb::Resource>(By::OfKind(kOwnerKind));
+  if (!records.ok()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(*records, [&from](const auto& record) {
+    const auto owner = OwnerIn(*record);
+    return owner && from.caller.Sees(owner->stack);
+  }));
+}
+
+Status CheckOwnedCount(const Caller& caller, std::size_t used, std::size_t added) {
+  if (used + added <= kMaxOwnedNames) return Status::Ok();
+  return {Code::kResourceExhausted,
+          "the stacks of the grant " + caller.name + " own " + std::to_string(used) +
+              " names of volumes and images, and this call adds " + std::to_string(added) +
+              "; the limit is 2000\nhint: remove unused volumes and images; a name is free an "
+              "hour after it was taken, if nothing has it then"};
+}
 
 CallOptions OwnerCallOptions() {
   CallOptions options;
@@ -242,14 +261,8 @@ void OwnerClaims::Begin(const Viewpoint& before, std::string_view method, const 
   if (!read.ok() || wanted.found.empty()) return done(std::move(read));
   const auto others = under_way_.find(from.caller.name);
   const std::size_t used = CountOwned(from) + (others == under_way_.end() ? 0 : others->second);
-  if (used + wanted.found.size() > kMaxOwnedNames) {
-    return done({Code::kResourceExhausted,
-                 "the stacks of the grant " + from.caller.name + " own " + std::to_string(used) +
-                     " names of volumes and images, and this call adds " +
-                     std::to_string(wanted.found.size()) +
-                     "; the limit is 2000\nhint: remove unused volumes and images; a name is free "
-                     "an hour after it was taken, if nothing has it then"});
-  }
+  Status room = CheckOwnedCount(from.caller, used, wanted.found.size());
+  if (!room.ok()) return done(std::move(room));
   under_way_[from.caller.name] += wanted.found.size();
   Continue(std::make_shared<Claim>(Claim{from.caller, std::move(wanted.found), std::move(done)}));
 }

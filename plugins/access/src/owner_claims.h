@@ -4,10 +4,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "grant_table.h"
-#include "owner_table.h"
+#include "ownership.h"
 #include "swarm/call_filter.h"
 #include "visibility.h"
 
@@ -15,6 +16,14 @@ namespace swarm::access {
 
 // Of volumes and images together, in the stacks of one grant.
 inline constexpr std::size_t kMaxOwnedNames = 2000;
+
+// The owners that a request needs, and that the store lacks.
+Result<std::vector<Owner>> NewOwnersOf(const Ownership& names, std::string_view method,
+                                       const Payload& request);
+// The stored names of the caller's stacks.
+std::size_t CountOwned(const Viewpoint& from);
+// ResourceExhausted if both together are more than kMaxOwnedNames.
+Status CheckOwnedCount(const Caller& caller, std::size_t used, std::size_t added);
 
 // Stores the owner unless the name has one. `done` gets the owner that the leader has then.
 void StoreOwner(const std::shared_ptr<Channel>& own, const Reader& store, const Owner& owner,

@@ -1,10 +1,12 @@
 #include "owner_table.h"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 #include <vector>
 
 #include "base/strings.h"
+#include "grant_table.h"
 #include "registry/reference.h"
 #include "swarm/times.h"
 #include "swarmd/v1/images.pb.h"
@@ -45,13 +47,59 @@ void AddRecords(const Reader& store, std::string_view kind, OwnerTable* table) {
   }
 }
 
+// Finds the owner of a name that is used by further stacks than the one that it begins with.
+class SharedNames {
+ public:
+  explicit SharedNames(const Reader& store) : store_(store) {}
+
+  // A stack whose deployers all have the name's stack and every user, so that they keep their
+  // rights and no other deployer gains one. Empty if there is none.
+  std::string OwnerOf(const std::string& name, std::string_view separators,
+                      const std::set<std::string>& users) {
+    if (!grants_) grants_ = DeployerStacks(store_);
+    for (std::size_t at = name.find_first_of(separators, 1); at != std::string::npos;
+         at = name.find_first_of(separators, at + 1)) {
+      std::vector<std::string> stacks = {name.substr(0, at)};
+      stacks.insert(stacks.end(), users.begin(), users.end());
+      for (const std::string& stack : stacks) {
+        if (DeployersHaveAll(stack, stacks)) return stack;
+      }
+    }
+    return "";
+  }
+
+ private:
+  // False if `stack` has no deployer.
+  bool DeployersHaveAll(const std::string& stack, const std::vector<std::string>& stacks) const {
+    bool any = false;
+    for (const std::vector<std::string>& patterns : *grants_) {
+      const auto covered = [&patterns](const std::string& one) {
+        return !one.empty() && std::ranges::any_of(patterns, [&one](const std::string& pattern) {
+          return MatchesStack(pattern, one);
+        });
+      };
+      if (!covered(stack)) continue;
+      if (!std::ranges::all_of(stacks, covered)) return false;
+      any = true;
+    }
+    return any;
+  }
+
+  const Reader& store_;
+  std::optional<std::vector<std::vector<std::string>>> grants_;
+};
+
 // Using a name by an administrator's leave does not make a stack its owner.
-void AddVolumeUser(const std::string& volume, const std::string& stack, OwnerTable* table) {
-  if (volume.find('_') == std::string::npos) return;  // no deployer can claim it
-  table->owners.try_emplace(volume, OwnerEntry{BeginsWithStack(volume, stack, "_") ? stack : ""});
+void AddVolumeUser(const std::string& volume, const std::string& stack, SharedNames& shared,
+                   OwnerTable* table) {
+  // No deployer can claim these.
+  if (volume.find('_') == std::string::npos || FixedPart(volume).size() > kLongestName) return;
+  if (table->owners.contains(volume)) return;
+  table->owners[volume].stack =
+      BeginsWithStack(volume, stack, "_") ? stack : shared.OwnerOf(volume, "_", {stack});
 }
 
-void AddMounts(const Reader& store, OwnerTable* table) {
+void AddMounts(const Reader& store, SharedNames& shared, OwnerTable* table) {
   // The stack whose name a volume has goes first if it writes there, and then the oldest service.
   std::vector<std::tuple<bool, WallTime, std::string, std::string>> uses;
   for (const auto& service : All<pb::Service>(store, By::All())) {
@@ -64,16 +112,32 @@ void AddMounts(const Reader& store, OwnerTable* table) {
       uses.emplace_back(mount.readonly() || !BeginsWithStack(name, stack, "_"),
                         ToWallTime(service->meta().created_at()), name, stack);
     }
+    for (const pb::Mount& mount : service->previous_spec().task().container().mounts()) {
+      const std::string name = VolumeNameOf(mount.source(), annotations.name());
+      if (MountsVolume(mount) && IsPattern(name)) table->present.insert(name);
+    }
   }
   std::ranges::sort(uses);
-  for (const auto& [guest, created, name, stack] : uses) AddVolumeUser(name, stack, table);
+  for (const auto& [guest, created, name, stack] : uses) AddVolumeUser(name, stack, shared, table);
 }
 
 }  // namespace
 
+std::vector<std::vector<std::string>> DeployerStacks(const Reader& store) {
+  std::vector<std::vector<std::string>> all;
+  for (const auto& resource : All<pb::Resource>(store, By::OfKind(kGrantKind))) {
+    const auto grant = GrantIn(*resource);
+    if (grant && grant->role() == api::Grant::DEPLOYER) {
+      all.emplace_back(grant->stacks().begin(), grant->stacks().end());
+    }
+  }
+  return all;
+}
+
 OwnerTable VolumeOwners(const Reader& store) {
   OwnerTable table;
   AddRecords(store, kOwnedVolume, &table);
+  SharedNames shared(store);
   for (const auto& resource : All<pb::Resource>(store, By::OfKind(volumes::kCopyKind))) {
     swarmd::v1::LocalVolume copy;
     if (!copy.ParseFromString(resource->payload().value()) ||
@@ -81,9 +145,9 @@ OwnerTable VolumeOwners(const Reader& store) {
       continue;
     }
     table.present.insert(copy.volume().name());
-    if (!copy.stack().empty()) AddVolumeUser(copy.volume().name(), copy.stack(), &table);
+    if (!copy.stack().empty()) AddVolumeUser(copy.volume().name(), copy.stack(), shared, &table);
   }
-  AddMounts(store, &table);
+  AddMounts(store, shared, &table);
   return table;
 }
 
@@ -95,14 +159,20 @@ OwnerTable ImageOwners(const Reader& store) {
     swarmd::v1::Image image;
     if (resource->payload().UnpackTo(&image)) table.present.insert(RepositoryOf(image.name()));
   }
+  const auto has_owner = [&table](const std::string& name) { return table.owners.contains(name); };
+  if (std::ranges::all_of(table.present, has_owner)) return table;
+  std::map<std::string, std::set<std::string>> users;
   for (const auto& service : All<pb::Service>(store, By::All())) {
     const std::string name = RepositoryOf(service->spec().task().container().image());
-    if (name.empty() || !table.present.contains(name)) continue;
-    const std::string& stack = StackOf(service->spec().annotations());
-    const bool fits = BeginsWithStack(name, stack, "_-") && name.find('/') == std::string::npos &&
-                      !IsWellKnownImage(name);
-    OwnerEntry& entry = table.owners.try_emplace(name, OwnerEntry{stack}).first->second;
-    if (!entry.record && (!fits || entry.stack != stack)) entry.stack.clear();
+    if (name.empty() || !table.present.contains(name) || has_owner(name)) continue;
+    users[name].insert(StackOf(service->spec().annotations()));
+  }
+  SharedNames shared(store);
+  for (const auto& [name, stacks] : users) {
+    std::string& owner = table.owners[name].stack;
+    if (name.find('/') != std::string::npos || IsWellKnownImage(name)) continue;
+    const bool fits = stacks.size() == 1 && BeginsWithStack(name, *stacks.begin(), "_-");
+    owner = fits ? *stacks.begin() : shared.OwnerOf(name, "_-", stacks);
   }
   return table;
 }

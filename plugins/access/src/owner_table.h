@@ -6,23 +6,37 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/owner_records.h"
 #include "swarm/store.h"
 
 namespace swarm::access {
 
+// Of a volume, and of the fixed part of a pattern.
+inline constexpr std::size_t kLongestName = 255;
+// The label of the records that this plugin writes. All others are an administrator's.
+inline constexpr char kAutomaticLabel[] = "automatic";
+
 struct OwnerEntry {
   std::string stack;  // empty: none
   // Null until the owner is stored. Until then it is the first user's stack.
   std::shared_ptr<const pb::Resource> record = nullptr;
+
+  bool SetByAdministrator() const {
+    return record && !record->annotations().labels().contains(kAutomaticLabel);
+  }
 };
 
 struct OwnerTable {
   std::map<std::string, OwnerEntry> owners;  // by Owner::name
-  // What has data or, for a volume, is mounted by a service.
+  // What has data or, for a volume, is mounted by a service. A pattern is also present while
+  // a service's previous version has it, since a failed update brings that back without a check.
   std::set<std::string> present;
 };
+
+// The patterns of each deployer's grant.
+std::vector<std::vector<std::string>> DeployerStacks(const Reader& store);
 
 OwnerTable VolumeOwners(const Reader& store);
 OwnerTable ImageOwners(const Reader& store);

@@ -17,14 +17,6 @@ constexpr Duration kInterval = std::chrono::seconds(20);
 constexpr Duration kLeastAge = std::chrono::hours(1);
 constexpr std::size_t kMaxWritesAtOnce = 500;
 
-bool HasDeployers(const Reader& store) {
-  const auto grants = store.Find<pb::Resource>(By::OfKind(kGrantKind));
-  return grants.ok() && std::ranges::any_of(*grants, [](const auto& resource) {
-           const auto grant = GrantIn(*resource);
-           return grant && grant->role() == api::Grant::DEPLOYER;
-         });
-}
-
 bool HasRecords(const Reader& store) {
   const auto records = store.Find<pb::Resource>(By::OfKind(kOwnerKind));
   return records.ok() && !records->empty();
@@ -39,14 +31,24 @@ bool KnowsAllData(const Reader& store) {
          });
 }
 
-bool IsPresent(const OwnerTable& table, const std::string& name) {
-  if (!IsPattern(name)) return table.present.contains(name);
-  const std::string fixed(FixedPart(name));
+// The owners that must be stored before the record of `pattern` can go.
+std::vector<Owner> OwnersOnlyBy(const OwnerTable& table, const std::string& pattern) {
+  std::vector<Owner> owners;
+  if (!IsPattern(pattern)) return owners;
+  const std::string fixed(FixedPart(pattern));
   for (auto at = table.present.lower_bound(fixed);
        at != table.present.end() && at->starts_with(fixed); ++at) {
-    if (MayBeSameVolume(name, *at)) return true;
+    if (IsPattern(*at) || at->size() > kLongestName || !MayBeSameVolume(pattern, *at)) continue;
+    const auto known = table.owners.find(*at);
+    if (known == table.owners.end()) {
+      // Nothing tells whose data it is, and a further `_` may end the name of another stack.
+      const bool doubtful = at->find('_', fixed.size()) != std::string::npos;
+      owners.push_back({kOwnedVolume, *at, doubtful ? "" : table.owners.at(pattern).stack});
+    } else if (!known->second.record) {
+      owners.push_back({kOwnedVolume, *at, known->second.stack});
+    }
   }
-  return false;
+  return owners;
 }
 
 // The volumes of a template's tasks can be many, and the template's record stands for them.
@@ -68,19 +70,22 @@ bool HasPatternRecord(const OwnerTable& table, const std::string& name) {
 
 OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
   OwnerChanges due;
-  const bool adopts = HasDeployers(store);
+  const bool adopts = !DeployerStacks(store).empty();
   if (!adopts && !HasRecords(store)) return due;
   const bool forgets = KnowsAllData(store);
   const auto survey = [&](const std::string& kind, const OwnerTable& table) {
     for (const auto& [name, entry] : table.owners) {
-      if (due.missing.size() + due.obsolete.size() == kMaxWritesAtOnce) return;
+      if (due.missing.size() + due.obsolete.size() >= kMaxWritesAtOnce) return;
       if (!entry.record) {
         if (adopts && (IsPattern(name) || !HasPatternRecord(table, name))) {
           due.missing.push_back({kind, name, entry.stack});
         }
-      } else if (forgets && !IsPresent(table, name) &&
+      } else if (forgets && !entry.SetByAdministrator() && !table.present.contains(name) &&
                  ToWallTime(entry.record->meta().updated_at()) + kLeastAge < now) {
-        due.obsolete.push_back(entry.record->id());
+        std::vector<Owner> first = OwnersOnlyBy(table, name);
+        if (first.empty()) due.obsolete.push_back(entry.record->id());
+        first.resize(std::min(first.size(), kMaxWritesAtOnce));
+        due.missing.insert(due.missing.end(), first.begin(), first.end());
       }
     }
   };

@@ -3,13 +3,10 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "grant_table.h"
 #include "registry/reference.h"
 
 namespace swarm::access {
 namespace {
-
-constexpr std::size_t kLongestName = 255;
 
 // The tables have the indexes that are used here, so no search fails.
 template <class Object, class Visit>
@@ -35,27 +32,30 @@ std::vector<const pb::NetworkAttachmentConfig*> AttachmentsOf(const pb::ServiceS
   return all;
 }
 
-Ownership::Ownership(const Viewpoint& from) : from_(from) {
-  ForEach<pb::Service>(*from.view, By::All(), [&](const auto& service) {
-    const bool own = from.Owns(service->spec().annotations());
+const std::set<std::string>& Ownership::patterns() const {
+  if (patterns_) return *patterns_;
+  std::set<std::string>& all = patterns_.emplace();
+  for (const auto& stacks : DeployerStacks(*from_.view)) all.insert(stacks.begin(), stacks.end());
+  return all;
+}
+
+const Ownership::ImagesInUse& Ownership::images_in_use() const {
+  if (images_in_use_) return *images_in_use_;
+  ImagesInUse used;
+  ForEach<pb::Service>(*from_.view, By::All(), [&](const auto& service) {
+    auto& names = from_.Owns(service->spec().annotations()) ? used.own : used.of_others;
     for (const pb::ServiceSpec* spec : {&service->spec(), &service->previous_spec()}) {
-      (own ? own_images_ : other_images_).insert(RepositoryOf(spec->task().container().image()));
-    }
-    if (!own) other_services_.push_back(service);
-  });
-  ForEach<pb::Resource>(*from.view, By::OfKind(kGrantKind), [&](const auto& resource) {
-    const auto grant = GrantIn(*resource);
-    if (grant && grant->role() == api::Grant::DEPLOYER) {
-      patterns_.insert(grant->stacks().begin(), grant->stacks().end());
+      names.insert(RepositoryOf(spec->task().container().image()));
     }
   });
+  return images_in_use_.emplace(std::move(used));
 }
 
 const OwnerTable& Ownership::volumes() const {
   if (volumes_) return *volumes_;
   volumes_ = VolumeOwners(*from_.view);
   for (const auto& entry : volumes_->owners) {
-    if (IsPattern(entry.first)) volume_patterns_.push_back(&entry);
+    if (IsPattern(entry.first)) volume_patterns_.emplace_back(entry);
   }
   return *volumes_;
 }
@@ -96,7 +96,7 @@ std::string Ownership::RivalFor(std::string_view name, std::string_view stack,
     const auto reserves = [&](const std::string& pattern) {
       return MatchesStack(base::ToLower(pattern), rival) && !MatchesStack(pattern, stack);
     };
-    if (other_stacks_.contains(rival) || std::ranges::any_of(patterns_, reserves)) return rival;
+    if (other_stacks_.contains(rival) || std::ranges::any_of(patterns(), reserves)) return rival;
   }
   return "";
 }
@@ -107,7 +107,7 @@ bool Ownership::MayReachRival(std::string_view beginning, std::string_view stack
   const std::string lower = base::ToLower(beginning);
   const auto next = other_stacks_.lower_bound(lower);
   if (next != other_stacks_.end() && next->starts_with(lower)) return true;
-  return std::ranges::any_of(patterns_, [&](const std::string& pattern) {
+  return std::ranges::any_of(patterns(), [&](const std::string& pattern) {
     if (MatchesStack(pattern, stack) || std::ranges::count(from_.caller.stacks, pattern) > 0) {
       return false;
     }
@@ -126,33 +126,37 @@ std::string Ownership::StackForNew(std::string_view name, const std::string& ask
     if (!from_.caller.Sees(stack) || !RivalFor(name, stack, separators).empty()) continue;
     if (stack == asking) return stack;
     // A pattern fits many beginnings, so one that is a stack goes first.
-    if (chosen.empty() || stacks().contains(stack) || patterns_.contains(stack)) chosen = stack;
+    if (chosen.empty() || stacks().contains(stack) || patterns().contains(stack)) chosen = stack;
   }
   return chosen;
 }
 
 std::string Ownership::StackOfVolume(const std::string& volume, const std::string& stack) const {
+  const std::string fixed(FixedPart(volume));
+  if (fixed.size() > kLongestName) return "";
   const auto& owners = volumes().owners;
   const auto own = owners.find(volume);
   if (own != owners.end() && !from_.caller.Sees(own->second.stack)) return "";
   if (own != owners.end() && !IsPattern(volume)) return own->second.stack;
   if (volume.find('/') != std::string::npos) return "";
   std::string owner = own != owners.end() ? own->second.stack : "";
-  const auto fits = [&](const auto& entry) {
-    if (!MayBeSameVolume(volume, entry.first)) return true;
-    if (owner.empty() && !IsPattern(volume)) owner = entry.second.stack;
-    return from_.caller.Sees(entry.second.stack);
-  };
-  if (!std::ranges::all_of(volume_patterns_, [&](const auto* entry) { return fits(*entry); })) {
-    return "";
+  for (const auto& [pattern, entry] : volume_patterns_) {
+    if (!MayBeSameVolume(volume, pattern)) continue;
+    if (!from_.caller.Sees(entry.stack)) return "";
+    if (!owner.empty() || IsPattern(volume)) continue;
+    // What follows the fixed part may complete the name of a stack that came later.
+    if (entry.SetByAdministrator() ||
+        volume.find('_', FixedPart(pattern).size()) == std::string::npos ||
+        RivalFor(volume, entry.stack).empty()) {
+      owner = entry.stack;
+    }
   }
-  const std::string fixed(FixedPart(volume));
   for (auto at = owners.lower_bound(fixed);
        IsPattern(volume) && at != owners.end() && at->first.starts_with(fixed); ++at) {
-    if (!fits(*at)) return "";
+    if (MayBeSameVolume(volume, at->first) && !from_.caller.Sees(at->second.stack)) return "";
   }
-  if (!owner.empty()) return owner;
-  owner = StackForNew(fixed, stack, "_");
+  if (own != owners.end() && own->second.SetByAdministrator()) return owner;
+  if (owner.empty()) owner = StackForNew(fixed, stack, "_");
   return volume.ends_with('*') && MayReachRival(fixed, owner) ? "" : owner;
 }
 
@@ -165,7 +169,7 @@ std::string Ownership::StackOfImage(const std::string& image) const {
     return from_.caller.Sees(found->second.stack) ? found->second.stack : "";
   }
   // A loaded name goes before a registry's, so it must not be one that others pull.
-  if (reference->registry != registry::kDockerHub || other_images_.contains(name) ||
+  if (reference->registry != registry::kDockerHub || images_in_use().of_others.contains(name) ||
       IsWellKnownImage(name)) {
     return "";
   }
@@ -174,7 +178,7 @@ std::string Ownership::StackOfImage(const std::string& image) const {
     return pattern.substr(0, pattern.find('*')) == first && MatchesStack(pattern, first);
   };
   if (std::ranges::any_of(from_.caller.stacks, spells_out)) return first;
-  if (std::ranges::any_of(patterns_, spells_out)) return "";
+  if (std::ranges::any_of(patterns(), spells_out)) return "";
   if (std::string stack = StackForNew(name, "", "_-"); first == name && !stack.empty())
     return stack;
   // Under "team-*" the stack "team-a" may have its name. Under "*" it could be named after any
@@ -192,29 +196,33 @@ std::string Ownership::StackOfImage(const std::string& image) const {
 bool Ownership::SeesImage(const std::string& image) const {
   const std::string repository = RepositoryOf(image);
   return !repository.empty() &&
-         (own_images_.contains(repository) || !StackOfImage(repository).empty());
+         (images_in_use().own.contains(repository) || !StackOfImage(repository).empty());
 }
 
-bool Ownership::OthersLoad(const std::string& image) const {
+bool Ownership::OthersLoad(const std::string& image, std::string_view stack) const {
   const auto reference = registry::ParseReference(image);
   if (!reference.ok()) return false;
   const std::string name = reference->FamiliarName();
   if (const auto found = images().owners.find(name); found != images().owners.end()) {
-    const std::string& stack = found->second.stack;
-    const auto covers = [&stack](const auto& pattern) { return MatchesStack(pattern, stack); };
-    return reference->digest.empty() && !stack.empty() && !from_.caller.Sees(stack) &&
-           std::ranges::any_of(patterns_, covers);
+    const std::string& owner = found->second.stack;
+    const auto covers = [&owner](const auto& pattern) { return MatchesStack(pattern, owner); };
+    return reference->digest.empty() && !owner.empty() && !from_.caller.Sees(owner) &&
+           std::ranges::any_of(patterns(), covers);
   }
   // To run it now would keep its stack from loading it. On Docker Hub only the few official
   // images have such names.
-  if (name.find('/') != std::string::npos || IsWellKnownImage(name) ||
-      images().present.contains(name) || !StackOfImage(name).empty()) {
-    return false;
+  if (name.find('/') != std::string::npos || IsWellKnownImage(name)) return false;
+  for (std::size_t at = name.find_first_of("_-", 1); at != std::string::npos;
+       at = name.find_first_of("_-", at + 1)) {
+    const std::string rival = name.substr(0, at);
+    const auto reserves = [&](const std::string& pattern) {
+      return MatchesStack(pattern, rival) && !MatchesStack(pattern, stack);
+    };
+    if (!from_.caller.Sees(rival) && std::ranges::any_of(patterns(), reserves)) {
+      return StackOfImage(name).empty();
+    }
   }
-  return std::ranges::any_of(patterns_, [&](const std::string& pattern) {
-    const std::string stack = pattern.substr(0, pattern.find('*'));
-    return !from_.caller.Sees(stack) && BeginsWithStack(name, stack, "_-");
-  });
+  return false;
 }
 
 bool Ownership::OwnsService(const std::string& name) const {
@@ -227,7 +235,13 @@ bool Ownership::OthersAnswerTo(const std::string& name, const std::string& netwo
   const auto same = [&name](const std::string& other) {
     return base::EqualsIgnoreCase(name, other);
   };
-  for (const auto& service : other_services_) {
+  if (!other_services_) {
+    other_services_.emplace();
+    ForEach<pb::Service>(*from_.view, By::All(), [this](const auto& service) {
+      if (!from_.Owns(service->spec().annotations())) other_services_->push_back(service);
+    });
+  }
+  for (const auto& service : *other_services_) {
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(service->spec())) {
       if (attachment->target() != network_id) continue;
       if (same(service->spec().annotations().name())) return true;

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "owner_table.h"
@@ -19,10 +20,10 @@ bool IsHostNetwork(const pb::Network& network);
 // The attachments in both fields that a spec has for them.
 std::vector<const pb::NetworkAttachmentConfig*> AttachmentsOf(const pb::ServiceSpec& spec);
 
-// It keeps what it has read, so make one for each call. `from` outlives it. It writes nothing.
+// It keeps what it has read, so make one for each state of the store. It writes nothing.
 class Ownership {
  public:
-  explicit Ownership(const Viewpoint& from);
+  explicit Ownership(Viewpoint from) : from_(std::move(from)) {}
 
   // The stack of others for which `name` is reserved rather than for the caller's `stack`; empty if
   // there is none.
@@ -38,8 +39,8 @@ class Ownership {
   bool OwnsImage(const std::string& image) const { return !StackOfImage(image).empty(); }
   // Whether it owns the name or runs such an image.
   bool SeesImage(const std::string& image) const;
-  // Whether another deployer decides what this reference means.
-  bool OthersLoad(const std::string& image) const;
+  // Whether another deployer decides what this reference means for a service of `stack`.
+  bool OthersLoad(const std::string& image, std::string_view stack) const;
 
   // Whether the service of this name, which may have been removed, is the caller's.
   bool OwnsService(const std::string& name) const;
@@ -55,15 +56,22 @@ class Ownership {
                           std::string_view separators) const;
   bool MayReachRival(std::string_view beginning, std::string_view stack) const;
   const std::set<std::string>& stacks() const;
+  // Those of all deployers' grants.
+  const std::set<std::string>& patterns() const;
+  // What the services run, without tags.
+  struct ImagesInUse {
+    std::set<std::string> own;
+    std::set<std::string> of_others;
+  };
+  const ImagesInUse& images_in_use() const;
 
-  const Viewpoint& from_;
-  std::vector<std::shared_ptr<const pb::Service>> other_services_;
-  std::set<std::string> patterns_;    // of all deployers' grants
-  std::set<std::string> own_images_;  // without tags
-  std::set<std::string> other_images_;
+  Viewpoint from_;
   // These are read when they are first needed.
+  mutable std::optional<std::vector<std::shared_ptr<const pb::Service>>> other_services_;
+  mutable std::optional<std::set<std::string>> patterns_;
+  mutable std::optional<ImagesInUse> images_in_use_;
   mutable std::optional<OwnerTable> volumes_;
-  mutable std::vector<const std::pair<const std::string, OwnerEntry>*> volume_patterns_;
+  mutable std::vector<std::pair<std::string, OwnerEntry>> volume_patterns_;
   mutable std::optional<OwnerTable> images_;
   mutable std::optional<std::set<std::string>> stacks_;  // all that have an object
   mutable std::set<std::string> other_stacks_;           // in lower case, as the store compares

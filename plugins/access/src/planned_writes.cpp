@@ -1,10 +1,12 @@
 #include "planned_writes.h"
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "owner_claims.h"
 #include "quota.h"
 #include "rules.h"
 #include "swarmd/v1/images.pb.h"
@@ -66,11 +68,13 @@ class PlanInspection {
       verdict = Judge(&write, &checked);
     } while (AnswerMissing(&outer.missing));
     if (!outer.missing.empty()) return;
+    if (verdict.ok()) verdict = CountNewOwners(write, checked);
     if (verdict.ok()) {
       Accept(checked, &write);
     } else {
       Refuse(verdict, &write);
     }
+    lookups_.names = Ownership(lookups_.from);  // the view has changed
     ++next_;
     // One thread checks the calls of all grants.
     outer.Yield();
@@ -98,7 +102,21 @@ class PlanInspection {
     SWARM_RETURN_IF_ERROR(rule->check(lookups_, checked));
     // The view has the earlier writes, so their use counts too.
     const pb::ServiceSpec* spec = SpecAfter(*write);
-    return spec == nullptr ? Status::Ok() : CheckQuota(lookups_.from.caller, *view_, {spec});
+    return spec == nullptr ? Status::Ok() : CheckQuota(lookups_.from.caller, *view_, *spec);
+  }
+
+  // The real write would claim these names after its check.
+  Status CountNewOwners(const Write& write, const Payload& checked) {
+    SWARM_ASSIGN_OR_RETURN(auto owners, NewOwnersOf(lookups_.names, MethodOf(write), checked));
+    std::erase_if(owners, [this](const Owner& one) {
+      return claimed_.contains(OwnerRecordName(one.kind, one.name));
+    });
+    if (owners.empty()) return Status::Ok();
+    if (!owned_) owned_ = CountOwned(lookups_.from);
+    SWARM_RETURN_IF_ERROR(
+        CheckOwnedCount(lookups_.from.caller, *owned_ + claimed_.size(), owners.size()));
+    for (const Owner& one : owners) claimed_.insert(OwnerRecordName(one.kind, one.name));
+    return Status::Ok();
   }
 
   // Null unless the write creates a service, or updates one that exists.
@@ -173,7 +191,9 @@ class PlanInspection {
 
   validation::Request request_;
   const std::shared_ptr<validation::PlannedView> view_;
-  Lookups lookups_;  // sees `view_`
+  Lookups lookups_;                   // sees `view_`
+  std::optional<std::size_t> owned_;  // before the plan
+  std::set<std::string> claimed_;     // by the accepted writes
   int next_ = 0;
   int refused_ = 0;
 };

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "base/ip_address.h"
 #include "base/strings.h"
@@ -214,32 +215,25 @@ class Account {
 
 }  // namespace quota
 
-Status CheckQuota(const Caller& caller, const Reader& objects,
-                  const std::vector<const pb::ServiceSpec*>& planned,
-                  const std::vector<std::string>& removed) {
+Status CheckQuota(const Caller& caller, const Reader& objects, const pb::ServiceSpec& spec) {
   if (caller.kind != Caller::Kind::kGrant) return Status::Ok();
   const auto grant = FindGrant(objects, caller.name);
   if (!grant || grant->limits().empty()) return Status::Ok();
   quota::Account account(*grant, objects);
-  std::set<std::string> going;  // in lower case, as the store compares names
-  for (const std::string& name : removed) going.insert(base::ToLower(name));
+  const std::string& name = spec.annotations().name();
   quota::Amounts added;
-  for (const pb::ServiceSpec* spec : planned) {
-    going.insert(base::ToLower(spec->annotations().name()));
-    account.Add(*spec, &added);
-  }
+  account.Add(spec, &added);
   quota::Amounts kept;
   quota::Amounts freed;
   for (const auto& service : account.Services()) {
-    const bool goes = going.contains(base::ToLower(service->spec().annotations().name()));
+    const bool goes = base::EqualsIgnoreCase(service->spec().annotations().name(), name);
     account.Add(service->spec(), goes ? &freed : &kept);
   }
   for (const auto& [key, amount] : added) {
     const auto limit = account.Limit(key);
     if (!limit || amount <= freed[key] || kept[key] + amount <= *limit) continue;
-    const Status over = OverLimit(caller.name, key.first, kept[key] + amount, *limit, key.second);
-    if (planned.size() != 1) return over;
-    return over.WithContext("service " + planned.front()->annotations().name());
+    return OverLimit(caller.name, key.first, kept[key] + amount, *limit, key.second)
+        .WithContext("service " + name);
   }
   return Status::Ok();
 }

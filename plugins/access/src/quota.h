@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "access/caller.h"
 #include "swarm/store.h"
@@ -17,11 +16,9 @@ namespace swarm::access {
 using Limits = google::protobuf::Map<std::string, std::string>;
 
 // FailedPrecondition if the caller's stacks would be above a limit of its grant, and use more than
-// they do now. Each of `planned` is new, or replaces the stored service of its name. `removed`
-// names the services that go. Only deployers have limits.
-Status CheckQuota(const Caller& caller, const Reader& objects,
-                  const std::vector<const pb::ServiceSpec*>& planned,
-                  const std::vector<std::string>& removed = {});
+// they do now. `spec` is new, or replaces the stored service of its name. Only deployers have
+// limits.
+Status CheckQuota(const Caller& caller, const Reader& objects, const pb::ServiceSpec& spec);
 
 // The limits of a new deployer.
 Limits DefaultLimits(const Reader& objects);

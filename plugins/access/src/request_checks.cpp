@@ -55,7 +55,7 @@ Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annot
     return Denied(subject + ": a deployer's names begin with that of their stack\nhint: name it " +
                   stack + "_" + object.name() + "; in a Compose file, leave out `name:`");
   }
-  const std::string rival = Ownership(lookups.from).RivalFor(object.name(), stack);
+  const std::string rival = lookups.names.RivalFor(object.name(), stack);
   if (rival.empty()) return Status::Ok();
   return Denied(subject + ": names that begin with " + rival +
                 "_ belong to another stack\nhint: choose another name");
@@ -135,10 +135,10 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                   " of its containers names none of " + StacksText(lookups));
   }
   SWARM_RETURN_IF_ERROR(CheckReach(lookups, spec, stored));
-  SWARM_RETURN_IF_ERROR(CheckImageOwner(lookups.from, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckImageOwner(lookups, spec, stored));
   SWARM_RETURN_IF_ERROR(CheckStackOfMounts(lookups, spec));
   SWARM_RETURN_IF_ERROR(CheckServiceFields(lookups.from, spec, stored));
-  SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups.from, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups, spec, stored));
   // Managers store a service without looking for its networks. A check may name one that is only
   // planned.
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
@@ -339,7 +339,7 @@ Status Check(Lookups& lookups, const swarmd::v1::EndReleaseRequest& request, Pay
 
 // A loaded name takes precedence over a registry's, for every service of the cluster.
 Status CheckImageName(Lookups& lookups, const std::string& name) {
-  if (Ownership(lookups.from).OwnsImage(name)) return CheckUsersOfImage(lookups, name);
+  if (lookups.names.OwnsImage(name)) return CheckUsersOfImage(lookups, name);
   return Denied(
       (name.empty() ? "an archive's own names do" : "the image " + name + " does") +
       " not belong to " + StacksText(lookups) +

@@ -25,7 +25,7 @@ constexpr std::string_view kGroupPrefix = "group:";
 // Collects what a service uses of other stacks, or of none.
 class ForeignUses {
  public:
-  ForeignUses(Lookups& lookups, const Ownership& names) : lookups_(lookups), names_(names) {}
+  explicit ForeignUses(Lookups& lookups) : lookups_(lookups) {}
 
   std::vector<Asked> Of(const pb::ServiceSpec& spec) {
     service_ = spec.annotations().name();
@@ -77,7 +77,7 @@ class ForeignUses {
 
   void AddVolume(const std::string& source) {
     const std::string volume = VolumeNameOf(source, service_);
-    if (names_.OwnsVolume(volume) && !IsOfSlot(volume)) return;
+    if (lookups_.names.OwnsVolume(volume) && !IsOfSlot(volume)) return;
     Add({Kind::kVolume, source, source.find("{{") != std::string::npos});
   }
 
@@ -102,7 +102,6 @@ class ForeignUses {
   }
 
   Lookups& lookups_;
-  const Ownership& names_;
   std::string service_;
   std::vector<Asked> found_;
 };
@@ -149,8 +148,7 @@ Status CheckBeyond(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Serv
   const Viewpoint& from = lookups.from;
   SWARM_RETURN_IF_ERROR(
       privileges::CheckDeployer(from.policy, from.caller.name, spec, given, *from.view));
-  const Ownership names(from);
-  ForeignUses uses(lookups, names);
+  ForeignUses uses(lookups);
   std::vector<Asked> foreign = uses.Of(spec);
   std::erase_if(foreign, [&](const Asked& one) { return from.Permits(one, &spec.annotations()); });
   if (!foreign.empty() && given != nullptr &&
@@ -164,13 +162,13 @@ Status CheckBeyond(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Serv
                              from.caller.name);
 }
 
-bool TakesTraffic(const Viewpoint& from, const Ownership& names, const pb::ServiceSpec& spec,
-                  const pb::Network& network, const std::string& alias) {
-  if (names.OthersAnswerTo(alias, network.id())) return true;
+bool TakesTraffic(const Lookups& lookups, const pb::ServiceSpec& spec, const pb::Network& network,
+                  const std::string& alias) {
+  if (lookups.names.OthersAnswerTo(alias, network.id())) return true;
   // With a dot it could stand for "tasks.NAME", or for a host outside of the cluster.
-  return !from.Owns(network.spec().annotations()) &&
+  return !lookups.from.Owns(network.spec().annotations()) &&
          (alias.find_first_of(".{") != std::string::npos ||
-          !names.RivalFor(alias, StackOf(spec.annotations())).empty());
+          !lookups.names.RivalFor(alias, StackOf(spec.annotations())).empty());
 }
 
 // A digest means the content, whatever is loaded under the name.
@@ -226,15 +224,15 @@ Status CheckUsersOfImage(Lookups& lookups, const std::string& image) {
   return Status::Ok();
 }
 
-Status CheckImageOwner(const Viewpoint& from, const pb::ServiceSpec& spec,
+Status CheckImageOwner(const Lookups& lookups, const pb::ServiceSpec& spec,
                        const pb::ServiceSpec* stored) {
   const std::string& image = spec.task().container().image();
   const bool had = stored != nullptr && stored->task().container().image() == image;
-  if (had || !Ownership(from).OthersLoad(image)) return Status::Ok();
+  if (had || !lookups.names.OthersLoad(image, StackOf(spec.annotations()))) return Status::Ok();
   return {Code::kPermissionDenied,
           "service " + spec.annotations().name() + ": the name of the image " + image +
               " belongs to another stack, whose deployer can replace it\nhint: load it under a "
-              "name of your stack; if it is loaded already, its digest will do too"};
+              "name of your stack; if that stack owns it already, its digest will do too"};
 }
 
 void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::ServiceSpec* stored) {
@@ -242,7 +240,6 @@ void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::Servi
   const std::string& stack = StackOf(spec->annotations());
   if (!BeginsWithStack(name, stack, "_") || !CheckSize(*spec).ok()) return;
   const std::string key = name.substr(stack.size() + 1);
-  const Ownership names(lookups.from);
   for (int i = 0; i < spec->task().networks_size(); ++i) {
     pb::NetworkAttachmentConfig& attachment = *spec->mutable_task()->mutable_networks(i);
     const auto network = lookups.Find<pb::Network>(attachment.target());
@@ -252,14 +249,13 @@ void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::Servi
     const bool was_left_out = stored != nullptr &&
                               !lookups.from.Owns(network->spec().annotations()) &&
                               std::ranges::any_of(AttachmentsOf(*stored), same);
-    if (!was_left_out && !TakesTraffic(lookups.from, names, *spec, *network, key)) continue;
+    if (!was_left_out && !TakesTraffic(lookups, *spec, *network, key)) continue;
     auto& aliases = *attachment.mutable_aliases();
     aliases.erase(std::remove(aliases.begin(), aliases.end(), key), aliases.end());
   }
 }
 
 Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
-  const Ownership names(lookups.from);
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
     const auto network = lookups.Find<pb::Network>(attachment->target());
     if (!network) continue;
@@ -269,7 +265,7 @@ Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Ser
     if (!hostname.empty() && !IsHostNetwork(*network)) aliases.push_back(hostname);
     for (const std::string& alias : aliases) {
       if (HasAlias(stored, network->id(), alias)) continue;
-      if (!TakesTraffic(lookups.from, names, spec, *network, alias)) continue;
+      if (!TakesTraffic(lookups, spec, *network, alias)) continue;
       return {Code::kPermissionDenied,
               "service " + spec.annotations().name() + " may not have the name " + alias +
                   " on the network " + network->spec().annotations().name() +

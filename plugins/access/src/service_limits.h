@@ -20,7 +20,7 @@ Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Servi
 Status CheckUsersOfImage(Lookups& lookups, const std::string& image);
 
 // PermissionDenied if the service newly names an image that another stack's deployer can replace.
-Status CheckImageOwner(const Viewpoint& from, const pb::ServiceSpec& spec,
+Status CheckImageOwner(const Lookups& lookups, const pb::ServiceSpec& spec,
                        const pb::ServiceSpec* stored);
 
 // Clients give a service its key in the Compose file as an alias on every network. This removes it

@@ -50,12 +50,11 @@ Status CheckSlotVolume(Lookups& lookups, const NodeVolume& volume) {
 
 Status CheckCopies(Lookups& lookups, const std::vector<LocalVolume>& copies) {
   const Viewpoint& from = lookups.from;
-  const Ownership names(from);
   std::set<std::string> checked_services;
   for (const LocalVolume& copy : copies) {
     const NodeVolume& volume = copy.volume();
     if (volume.kind() != NodeVolume::SLOT) {
-      if (IsPattern(volume.name()) || !names.OwnsVolume(volume.name()))
+      if (IsPattern(volume.name()) || !lookups.names.OwnsVolume(volume.name()))
         return ForeignVolume(from.caller, volume.name());
     } else if (checked_services.insert(volume.slot().service_id()).second) {
       SWARM_RETURN_IF_ERROR(CheckSlotVolume(lookups, volume));
@@ -106,16 +105,16 @@ Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeReque
   return CheckFields(lookups.from, "volume " + request.name(), as_mounted, nullptr);
 }
 
-Status CheckNearLabel(const Viewpoint& from, const pb::ServiceSpec& spec,
+Status CheckNearLabel(const Lookups& lookups, const pb::ServiceSpec& spec,
                       const pb::ServiceSpec* stored) {
   std::set<std::string> added = NearVolumes(spec);
   if (stored != nullptr) {
     for (const std::string& name : NearVolumes(*stored)) added.erase(name);
   }
   if (added.empty()) return Status::Ok();
-  const Ownership names(from);
+  const Viewpoint& from = lookups.from;
   for (const std::string& name : added) {
-    if (names.OwnsVolume(name) || from.Permits({privileges::Kind::kVolume, name}, nullptr))
+    if (lookups.names.OwnsVolume(name) || from.Permits({privileges::Kind::kVolume, name}, nullptr))
       continue;
     return ForeignVolume(from.caller, name)
         .WithContext("service " + spec.annotations().name() + ": label " +

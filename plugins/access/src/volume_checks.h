@@ -14,7 +14,7 @@ Status CheckOwnVolume(Lookups& lookups, const std::string& name);
 Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request);
 
 // PermissionDenied if the service newly asks to be near a volume of others. `stored` may be null.
-Status CheckNearLabel(const Viewpoint& from, const pb::ServiceSpec& spec,
+Status CheckNearLabel(const Lookups& lookups, const pb::ServiceSpec& spec,
                       const pb::ServiceSpec* stored);
 
 // The first request of an import names the volume, and has been checked. No later one may.

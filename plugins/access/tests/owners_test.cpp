@@ -93,6 +93,11 @@ class OwnersTest : public GuardTest {
     return record;
   }
 
+  void PutImage(const std::string& name) {
+    const auto image = Parsed<api::Image>("name: 'docker.io/library/" + name + ":latest'");
+    Replace("image", name, &image);
+  }
+
   void RemoveServices() {
     for (const auto& service : All<pb::Service>()) Erase<pb::Service>(service->id());
   }
@@ -346,10 +351,8 @@ TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
   Put(Parsed<pb::Service>("id: 'd' " + ServiceText("shop_q", "shop", "shop_q-{{.Task.Slot}}")));
   Touch("shop_q-1", "shop");
   Touch("shop_us_data", "shop_us");
-  for (const std::string name : {"app", "shop-db"}) {
-    const auto image = Parsed<api::Image>("name: 'docker.io/library/" + name + ":latest'");
-    Replace("image", name, &image);
-  }
+  PutImage("app");
+  PutImage("shop-db");
   Upkeep(std::chrono::minutes(1));
   EXPECT_THAT(Records(), IsEmpty());
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
@@ -368,7 +371,7 @@ TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
   EXPECT_THAT(Records(), all);
   Erase<pb::Node>("engine");
   Upkeep(std::chrono::minutes(1));
-  EXPECT_THAT(Records(), ElementsAre("image shop-db: shop", "volume shop_q-#: shop",
+  EXPECT_THAT(Records(), ElementsAre("image shop-db: shop", "volume shop_q-1: shop",
                                      "volume shop_us_data: shop_us"));
 }
 
@@ -399,6 +402,88 @@ TEST_F(OwnersTest, NoDeployerDecidesWhatOthersPull) {
   EXPECT_EQ(load("ci", "shop:1"), "allowed");
   ASSERT_EQ(Send("ci", "RemoveImage", "image: 'shop'"), "allowed");
   EXPECT_THAT(request_, HasSubstr("shop:latest"));
+}
+
+TEST_F(OwnersTest, AnOverlongNameGetsNoRecord) {
+  Grant("ci", api::Grant::DEPLOYER, {"shop"});
+  ASSERT_EQ(Send("ci", "CreateService", ServiceText("shop_a", "shop", "shop_{{.Task.Slot}}")),
+            "allowed");
+  const std::string name = "shop_" + std::string(251, 'x');
+  EXPECT_THAT(Send("ci", "CreateService", ServiceText("shop_b", "shop", name)),
+              HasSubstr("not belong"));
+  Put(Parsed<pb::Service>("id: 'c' " + ServiceText("tool", "", name)));
+  Upkeep(std::chrono::minutes(1));
+  EXPECT_THAT(Records(), ElementsAre("volume shop_#: shop"));
+  EXPECT_EQ(Send("ci", "CreateLocalVolume", "name: '" + name.substr(0, 255) + "'"), "allowed");
+}
+
+TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
+  Grant("ci", api::Grant::DEPLOYER, {"shop"});
+  const std::string source = "shop_{{`my_data`}}";
+  ASSERT_EQ(Send("ci", "CreateService", ServiceText("shop_a", "shop", source)), "allowed");
+  Touch("shop_plain", "");
+  Touch("shop_who_knows", "");
+  Grant("eu", api::Grant::DEPLOYER, {"shop_eu"});
+  EXPECT_THAT(Send("ci", "CreateLocalVolume", "name: 'shop_eu_data'"), HasSubstr("none of"));
+  EXPECT_THAT(Send("ci", "CreateService", ServiceText("shop_b", "shop", source)),
+              HasSubstr("not belong"));
+  // The service could mount it.
+  EXPECT_THAT(Send("eu", "CreateLocalVolume", "name: 'shop_eu_data'"), HasSubstr("none of"));
+  RemoveServices();
+  Put(Parsed<pb::Service>("id: 'updated' " + ServiceText("shop_a", "shop", "shop_plain") +
+                          " previous_" + ServiceText("shop_a", "shop", source)));
+  Upkeep(std::chrono::hours(2));
+  EXPECT_THAT(Records(), ElementsAre("volume shop_*: shop"));
+  RemoveServices();
+  Upkeep(std::chrono::minutes(1));
+  EXPECT_THAT(Records(), ElementsAre("volume shop_my_data: shop", "volume shop_plain: shop",
+                                     "volume shop_who_knows: "));
+  Grant("eu2", api::Grant::DEPLOYER, {"shop_eu"});  // the first has expired
+  EXPECT_EQ(Send("eu2", "CreateLocalVolume", "name: 'shop_eu_data'"), "allowed");
+}
+
+TEST_F(OwnersTest, AGrantKeepsWhatItsStacksShareAndNoOtherGainsIt) {
+  Grant("ci", api::Grant::DEPLOYER, {"shop*"});
+  Put(Parsed<pb::Service>("id: 'a' " + ServiceText("shop_a", "shop", "shop_data", "shop-web")));
+  Put(Parsed<pb::Service>("id: 'b' " + ServiceText("shop2_a", "shop2", "shop_cache", "shop-web")));
+  Put(Parsed<pb::Service>("id: 'c' " + ServiceText("blog_a", "blog", "shop_lent", "shop-lent")));
+  PutImage("shop-web");
+  PutImage("shop-lent");
+  Grant("narrow", api::Grant::DEPLOYER, {"shop"});
+  EXPECT_THAT(Send("narrow", "LoadImages", "name: 'shop-web:2'"), HasSubstr("not belong"));
+  EXPECT_THAT(Send("narrow", "ExportLocalVolume", "name: 'shop_cache'"), HasSubstr("none of"));
+  EXPECT_EQ(ImageOwners(*store_.Read()).owners.at("shop-web").stack, "shop2");
+  Revoke("narrow");
+  Upkeep(std::chrono::minutes(1));
+  EXPECT_THAT(Records(),
+              ElementsAre("image shop-lent: ", "image shop-web: shop", "volume shop_cache: shop",
+                          "volume shop_data: shop", "volume shop_lent: "));
+  EXPECT_EQ(Send("ci", "LoadImages", "name: 'shop-web'"), "allowed");
+  EXPECT_EQ(Send("ci", "ExportLocalVolume", "name: 'shop_cache'"), "allowed");
+}
+
+TEST_F(OwnersTest, AnAdministratorsRecordDoesNotExpire) {
+  Grant("ci", api::Grant::DEPLOYER, {"shop"});
+  ASSERT_EQ(Send("ci", "CreateLocalVolume", "name: 'shop_gone'"), "allowed");
+  Replace(volumes::kCopyKind, "shop_gone", nullptr);
+  Put(RecordOf(NewOwnerRecord({kOwnedImage, "shop/base", ""})));
+  Put(RecordOf(NewOwnerRecord({kOwnedVolume, "pgdata", "shop"})));
+  Upkeep(std::chrono::hours(2));
+  EXPECT_THAT(Records(), ElementsAre("image shop/base: ", "volume pgdata: shop"));
+}
+
+TEST_F(OwnersTest, NoDeployerRunsAnImageThatIsReservedForAnother) {
+  Grant("ci", api::Grant::DEPLOYER, {"team-*", "shop*"});
+  Grant("all", api::Grant::DEPLOYER, {"*"});
+  Grant("blog", api::Grant::DEPLOYER, {"blog"});
+  PutImage("shop-web");
+  const auto run = [this](const std::string& image) {
+    return Send("blog", "CreateService", ServiceText("blog_web", "blog", "blog_data", image));
+  };
+  for (const char* name : {"team-a-web", "shop2-web", "shop-web"}) {
+    EXPECT_THAT(run(name), HasSubstr("belongs to another stack")) << name;
+  }
+  EXPECT_EQ(run("some-tool"), "allowed");
 }
 
 struct Teams {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "guard_fixture.h"
+#include "owner_claims.h"
 #include "validation/writes.h"
 
 namespace swarm::access {
@@ -13,8 +14,11 @@ class PlannedWritesTest : public GuardTest {
   struct Leader final : UnaryHandler {
     void Handle(CallContextPtr /*context*/, Payload request, UnaryReply reply) noexcept override {
       got = *request.As<validation::Request>().value();
+      if (holds) return held.push_back(std::move(reply));
       reply(Payload());
     }
+    bool holds = false;
+    std::vector<UnaryReply> held;
     validation::Request got;
   };
   // Stands in front of the guard, and gives it that leader.
@@ -23,7 +27,10 @@ class PlannedWritesTest : public GuardTest {
       return method == validation::kValidateDeployment;
     }
     void Unary(CallContextPtr context, Payload request, UnaryReply reply,
-               std::shared_ptr<UnaryHandler> /*next*/) noexcept override {
+               std::shared_ptr<UnaryHandler> next) noexcept override {
+      if (!Wants(context->method())) {
+        return next->Handle(std::move(context), std::move(request), std::move(reply));
+      }
       guard->Unary(std::move(context), std::move(request), std::move(reply), leader);
     }
     void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
@@ -105,6 +112,52 @@ TEST_F(PlannedWritesTest, PlannedServicesCountTogetherAgainstALimit) {
   const std::string six = "replicated { replicas: 6 } task { container { image: 'busybox' } }";
   EXPECT_THAT(Refused(New("service", "shop_a", six) + New("service", "shop_b", six)),
               testing::ElementsAre(1));
+}
+
+TEST_F(PlannedWritesTest, NewNamesCountTogetherAndEachOnce) {
+  Put(Parsed<pb::Extension>("id: 'owners' annotations { name: 'swarm-owner' }"));
+  for (std::size_t i = 2; i < kMaxOwnedNames;) {
+    Write([&](Transaction& tx) {
+      for (const std::size_t end = std::min(i + 100, kMaxOwnedNames); i < end; ++i) {
+        const auto record = std::make_shared<pb::Resource>();
+        record->set_id("shop_" + std::to_string(i));
+        record->set_kind(kOwnerKind);
+        *record->mutable_annotations() =
+            NewOwnerRecord({kOwnedVolume, record->id(), "shop"}).annotations();
+        SWARM_RETURN_IF_ERROR(tx.Create(record));
+      }
+      return Status::Ok();
+    });
+  }
+  const auto mounts = [](const std::string& name, const std::string& volume) {
+    return New("service", name,
+               "task { container { image: 'busybox' mounts { type: VOLUME target: '/d' source: '" +
+                   volume + "' } } }");
+  };
+  EXPECT_THAT(Refused("writes { load_image: 'shop-web:1' }" + mounts("shop_a", "shop_data") +
+                      mounts("shop_b", "shop_data") + mounts("shop_c", "shop_more") +
+                      mounts("shop_d", "shop_7") + "writes { load_image: 'shop-db:1' }"),
+              testing::ElementsAre(3, 5));
+}
+
+TEST_F(PlannedWritesTest, AGrantHasOneValidationAtATime) {
+  Grant("blog", api::Grant::DEPLOYER, {"blog"});
+  Leader& leader = *detour_->leader;
+  leader.holds = true;
+  const std::vector channels = {As("ci"), As("ci"), As("blog")};
+  for (const auto& channel : channels) {
+    Call(*channel, validation::kValidateDeployment,
+         Payload::Of(Parsed<validation::Request>(New("config", "shop_conf"))));
+  }
+  EXPECT_EQ(leader.held.size(), 2U);
+  EXPECT_TRUE(Call(*channels[0], "/docker.swarmkit.v1.Control/CreateService",
+                   Payload::Of(Parsed<pb::CreateServiceRequest>(Spec("shop_new", "shop"))))
+                  .reached);
+  for (UnaryReply& reply : std::exchange(leader.held, {})) reply(Payload());
+  sim_.Settle();
+  EXPECT_EQ(leader.held.size(), 1U);
+  for (UnaryReply& reply : std::exchange(leader.held, {})) reply(Payload());
+  sim_.Settle();
 }
 
 TEST_F(PlannedWritesTest, APlanMayUpdateMoreServicesThanOneWriteMayName) {

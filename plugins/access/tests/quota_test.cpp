@@ -96,18 +96,15 @@ TEST_F(QuotaTest, CountsEveryKindOfService) {
   EXPECT_THAT(Create(scaled), HasSubstr("would have 29 tasks"));
 }
 
-TEST_F(QuotaTest, APlanCountsAsAWholeAndMayAlwaysLowerTheUse) {
+TEST_F(QuotaTest, AServiceMayAlwaysLowerTheUse) {
   ASSERT_EQ(Limit("tasks", "10"), "");
   Store(Spec("db", "replicated { replicas: 30 }"));
-  const auto check = [this](const std::vector<const pb::ServiceSpec*>& planned,
-                            const std::vector<std::string>& removed = {}) {
-    return CheckQuota({Caller::Kind::kGrant, "ci"}, *store_.Read(), planned, removed).ok();
+  const auto check = [this](const pb::ServiceSpec& spec) {
+    return CheckQuota({Caller::Kind::kGrant, "ci"}, *store_.Read(), spec).ok();
   };
-  const auto fewer = Spec("db", "replicated { replicas: 25 }");
-  const auto six = Spec("web", "replicated { replicas: 6 }");
-  EXPECT_TRUE(check({&fewer}));
-  EXPECT_FALSE(check({&fewer, &six}));
-  EXPECT_TRUE(check({&six}, {"shop_db"}));
+  EXPECT_TRUE(check(Spec("db", "replicated { replicas: 25 }")));
+  EXPECT_FALSE(check(Spec("db", "replicated { replicas: 31 }")));
+  EXPECT_FALSE(check(Spec("web", "replicated { replicas: 6 }")));
 }
 
 TEST_F(QuotaTest, SharesReferToTheClusterAndToEachSharedNetwork) {
