@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <optional>
+#include <set>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -15,7 +17,10 @@
 #include "base/strings.h"
 #include "grant_table.h"
 #include "mount_options/tmpfs.h"
+#include "owner_table.h"
+#include "privileges/labels.h"
 #include "service/labels.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::access {
 namespace field_table {
@@ -51,20 +56,37 @@ constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
 constexpr std::string_view kPayloadLabels =
     "swarm.project-file swarm.version-of swarm.version-deployed";
 
-// Collects the values of one specification that a deployer may not set.
+using VolumeDrivers = std::vector<std::pair<std::string, pb::Driver>>;  // by Owner::name
+
+// Collects the values of one specification that a deployer may not set. A stored service keeps
+// each as often as it has it, so a value must hold all that narrows what it gives.
 struct Survey {
   const Viewpoint& from;
   const Message& root;
   std::string path = {};  // of the field that is being checked
-  std::map<std::pair<std::string, std::string>, std::string> refused = {};  // field, value: cure
+  const Message* element = nullptr;  // of the list that the field is in, such as a mount
+  // From the field and its value to the cure.
+  std::multimap<std::pair<std::string, std::string>, std::string> refused = {};
+  std::optional<VolumeDrivers> drivers = {};
+
+  // Empty unless the specification is that of a service.
+  const pb::ServiceSpec& service() const {
+    const auto* spec = dynamic_cast<const pb::ServiceSpec*>(&root);
+    return spec != nullptr ? *spec : pb::ServiceSpec::default_instance();
+  }
+  bool Permits(const privileges::Asked& asked) const {
+    return from.Permits(asked, &service() == &root ? &service().annotations() : nullptr);
+  }
 
   void Refuse(const std::string& key, std::string value, const std::string& cure) {
-    refused.try_emplace({key.empty() ? path : path + "[" + key + "]", std::move(value)}, cure);
+    if (const auto* network = dynamic_cast<const pb::NetworkAttachmentConfig*>(element)) {
+      value.append(" on ").append(network->target());
+    }
+    refused.emplace(std::pair(key.empty() ? path : path + "[" + key + "]", std::move(value)), cure);
   }
   void Need(const privileges::Asked& asked, std::string value, const std::string& key = "",
             const std::string& first = "") {
-    const auto* service = dynamic_cast<const pb::ServiceSpec*>(&root);
-    if (from.Permits(asked, service != nullptr ? &service->annotations() : nullptr)) return;
+    if (Permits(asked)) return;
     Refuse(key, std::move(value), first + privileges::HowToPermit(from.caller.name, {asked}));
   }
 };
@@ -113,13 +135,82 @@ void VolumeLabels(const pb::Mount::VolumeOptions& volume, Survey& out) {
 }
 
 // A share is mounted in the node's name, so it may hold the data of any stack.
+std::optional<privileges::Asked> AskedByShare(const pb::Driver& driver) {
+  const auto type = driver.options().find("type");
+  if (type == driver.options().end() || !Among("nfs nfs4 cifs smb3 ceph", type->second)) {
+    return std::nullopt;
+  }
+  return privileges::Asked{privileges::Kind::kDriver, type->second};
+}
+
+// The files that a mount shows of a volume with this driver. The text form sorts maps.
+std::string FilesOf(const pb::Driver& driver, const pb::Mount& mount, const Survey& out) {
+  std::string files = driver.ShortDebugString() + '\n' + mount.volume_options().subpath();
+  if (files.find("{{") == std::string::npos) return files;
+  pb::Annotations read_by_templates = out.service().annotations();
+  if (files.find(".Labels") == std::string::npos) read_by_templates.clear_labels();
+  return files + '\n' + read_by_templates.ShortDebugString();
+}
+
+// Writing is a value of its own, so a mount can become read-only, but not writable.
+void NeedFiles(const privileges::Asked& asked, const std::string& files, const pb::Mount& mount,
+               Survey& out, const std::string& first) {
+  out.Need(asked, "read " + files, "", first);
+  if (!mount.readonly()) out.Need(asked, "write " + files, "", first);
+}
+
 void Share(const pb::Mount::VolumeOptions& volume, Survey& out) {
-  const auto& options = volume.driver_config().options();
-  const auto get = [&options](const char* key) {
-    return options.contains(key) ? options.at(key) : std::string();
-  };
-  if (!Among("nfs nfs4 cifs smb3 ceph", get("type"))) return;
-  out.Need({privileges::Kind::kDriver, get("type")}, get("device") + '\n' + get("o"));
+  const auto asked = AskedByShare(volume.driver_config());
+  if (!asked) return;
+  const auto* listed = dynamic_cast<const pb::Mount*>(out.element);
+  const pb::Mount& mount = listed != nullptr ? *listed : pb::Mount::default_instance();
+  NeedFiles(*asked, FilesOf(volume.driver_config(), mount, out), mount, out, "");
+}
+
+// The options that nodes report, and those with which the deployer's services make volumes.
+VolumeDrivers DriversOfVolumes(const Viewpoint& from) {
+  VolumeDrivers all;
+  if (const auto copies = from.view->Find<pb::Resource>(By::OfKind(volumes::kCopyKind));
+      copies.ok()) {
+    for (const auto& resource : *copies) {
+      swarmd::v1::LocalVolume copy;
+      if (!copy.ParseFromString(resource->payload().value())) continue;
+      if (copy.volume().options().empty()) continue;
+      pb::Driver& driver = all.emplace_back(copy.volume().name(), pb::Driver()).second;
+      driver.set_name(copy.volume().driver());
+      *driver.mutable_options() = copy.volume().options();
+    }
+  }
+  const auto services = from.view->Find<pb::Service>(By::All());
+  if (!services.ok()) return all;
+  for (const auto& service : *services) {
+    const pb::Annotations& annotations = service->spec().annotations();
+    if (!from.Owns(annotations)) continue;
+    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+      const pb::Driver& driver = mount.volume_options().driver_config();
+      if (mount.type() != pb::Mount::VOLUME || driver.options().empty()) continue;
+      all.emplace_back(VolumeNameOf(mount.source(), annotations.name()), driver);
+    }
+  }
+  return all;
+}
+
+// A volume that exists keeps its options, whatever a later mount says.
+void ExistingVolume(const pb::Mount& mount, Survey& out) {
+  if (mount.type() != pb::Mount::VOLUME) return;
+  if (!out.drivers) out.drivers = DriversOfVolumes(out.from);
+  const std::string name = VolumeNameOf(mount.source(), out.service().annotations().name());
+  std::set<std::string> seen;
+  for (const auto& [volume, driver] : *out.drivers) {
+    if (!MayBeSameVolume(name, volume)) continue;
+    auto asked = privileges::AskedByVolume(driver);
+    if (!asked) asked = AskedByShare(driver);
+    if (!asked || out.Permits({privileges::Kind::kVolume, volume, IsPattern(volume)})) continue;
+    const std::string files = FilesOf(driver, mount, out);
+    if (!seen.insert(files).second) continue;
+    NeedFiles(*asked, files, mount, out,
+              "the volume " + mount.source() + " has options that need a permission: ");
+  }
 }
 
 void Subpath(const pb::Mount::VolumeOptions& volume, Survey& out) {
@@ -134,7 +225,7 @@ void TmpfsOptions(const pb::Mount::TmpfsOptions& tmpfs, Survey& out) {
     if (!Among("defaults exec noexec nosuid nodev ro rw size mode uid gid nr_inodes nr_blocks "
                "atime noatime nodiratime relatime strictatime",
                name)) {
-      out.Refuse(name, "", kLeaveOut);
+      out.Refuse(name, option, kLeaveOut);
     }
   }
 }
@@ -245,11 +336,17 @@ std::string PortsOfCluster(pb::PortConfig::Protocol protocol, const Reader& obje
 
 void PublishedPort(const pb::PortConfig& port, Survey& out) {
   const std::string number = std::to_string(port.published_port() & 0xffffU);
-  const std::string protocol = std::to_string(port.protocol());
-  if (number != "0" && Among(PortsOfCluster(port.protocol(), *out.from.view), number)) {
-    out.Refuse(number, protocol, "the cluster itself uses this port; publish another one");
+  // The mode and the label say where the port is open.
+  std::string where = std::to_string(port.protocol()) + " " + std::to_string(port.publish_mode());
+  const std::string label(privileges::kPublishAddressLabel);
+  for (const auto* labels :
+       {&out.service().annotations().labels(), &out.service().task().container().labels()}) {
+    if (labels->contains(label)) where.append(" ").append(labels->at(label));
   }
-  out.Need({privileges::Kind::kPort, number}, protocol, number);
+  if (number != "0" && Among(PortsOfCluster(port.protocol(), *out.from.view), number)) {
+    out.Refuse(number, where, "the cluster itself uses this port; publish another one");
+  }
+  out.Need({privileges::Kind::kPort, number}, where, number);
 }
 
 // A port without a number is published too, and has no such field for Walk to find.
@@ -351,7 +448,8 @@ constexpr Row kRows[] = {
     {"Privileges.AppArmorOpts", "mode", kPermission},
 
     {"Mount", "target readonly consistency bind_options volume_options tmpfs_options"},
-    {"Mount", "type source", kPermission},
+    {"Mount", "type", kPermission},
+    {"Mount", "source", kPermission, On<pb::Mount, ExistingVolume>},
     {"Mount.BindOptions",
      "propagation nonrecursive createmountpoint readonlynonrecursive readonlyforcerecursive"},
     {"Mount.VolumeOptions", "nocopy"},
@@ -412,7 +510,11 @@ void Walk(const Message& message, const std::string& prefix, Survey& out) {
   const auto& unknown = reflection.GetUnknownFields(message);
   for (int i = 0; i < unknown.field_count(); ++i) {
     out.path = prefix + "field " + std::to_string(unknown.field(i).number());
-    out.Refuse("", "", "this manager does not know it; leave it out, or upgrade the managers");
+    google::protobuf::UnknownFieldSet one;
+    one.AddField(unknown.field(i));
+    std::string value;
+    one.SerializeToString(&value);
+    out.Refuse("", value, "this manager does not know it; leave it out, or upgrade the managers");
   }
   std::vector<const FieldDescriptor*> fields;
   reflection.ListFields(message, &fields);
@@ -435,7 +537,10 @@ void Walk(const Message& message, const std::string& prefix, Survey& out) {
       continue;
     }
     for (int i = 0; i < reflection.FieldSize(message, field); ++i) {
-      Walk(reflection.GetRepeatedMessage(message, field, i), path + ".", out);
+      const Message& element = reflection.GetRepeatedMessage(message, field, i);
+      const Message* outer = std::exchange(out.element, &element);
+      Walk(element, path + ".", out);
+      out.element = outer;
     }
   }
 }
@@ -458,7 +563,10 @@ Status CheckFields(const Viewpoint& from, const std::string& subject,
   if (!wanted.refused.empty() && stored != nullptr) {
     field_table::Survey had{from, *stored};
     field_table::Walk(*stored, "", had);
-    for (const auto& kept : had.refused) wanted.refused.erase(kept.first);
+    for (const auto& kept : had.refused) {
+      const auto found = wanted.refused.find(kept.first);
+      if (found != wanted.refused.end()) wanted.refused.erase(found);
+    }
   }
   if (wanted.refused.empty()) return Status::Ok();
   // The value is not quoted, because it may hold a password.

@@ -5,6 +5,7 @@
 
 #include "admitted_call.h"
 #include "quota.h"
+#include "request_checks.h"
 #include "swarm/bind.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -100,11 +101,8 @@ void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<
   if (!view.ok()) return done(view.status());
   const bool enters = EntersTask(permit.method);
   Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view};
-  if (const privileges::Asked exec{privileges::Kind::kExec, ""};
-      enters && !from.Permits(exec, nullptr)) {
-    return done(privileges::Refusal(permit.caller.name, {exec},
-                                    "it cannot use exec, run, cp and port-forward",
-                                    permit.caller.name, "the grant"));
+  if (const Status entry = enters ? CheckMayEnter(from) : Status::Ok(); !entry.ok()) {
+    return done(entry);
   }
   Continue(
       std::make_shared<Inspection>(Inspection{Lookups(std::move(from)), permit.rule.check,

@@ -6,6 +6,7 @@
 
 #include "access/checks.h"
 #include "base/strings.h"
+#include "constraint/one_off.h"
 #include "field_table.h"
 #include "ownership.h"
 #include "service/payload_version.h"
@@ -97,15 +98,28 @@ Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
                 ", which is in none of " + StacksText(lookups) + "\nhint: choose another name");
 }
 
-// The job of `swarmctl run` may have the values of the service that it was copied from.
+bool IsSingleRun(const pb::ServiceSpec& spec) {
+  return constraint::IsOneOff(spec) && spec.replicated_job().total_completions() <= 1 &&
+         spec.replicated_job().max_concurrent() <= 1;
+}
+
+// The job of `swarmctl run` may have the values of the service that it was copied from, for as
+// long as it is such a job.
 Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
                           const pb::ServiceSpec* stored) {
   const std::string subject = "service " + spec.annotations().name();
-  const std::string original = LabelOf(spec.annotations(), "swarm.run-of");
-  if (stored != nullptr || original.empty()) return CheckFields(from, subject, spec, stored);
+  if (stored != nullptr) {
+    const bool outlives_run = IsSingleRun(*stored) && !IsSingleRun(spec);
+    return CheckFields(from, subject, spec, outlives_run ? nullptr : stored);
+  }
+  // A node that does not know such jobs would start the command without a client.
+  if (constraint::IsOneOff(spec)) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
+  if (!IsSingleRun(spec)) return CheckFields(from, subject, spec, nullptr);
+  const std::string original = LabelOf(spec.annotations(), constraint::kRunOfLabel);
   SWARM_ASSIGN_OR_RETURN(const auto found, from.view->Find<pb::Service>(By::Name(original)));
   pb::ServiceSpec copied;
-  if (!found.empty() && from.Owns(found.front()->spec().annotations())) {
+  if (!found.empty() && from.Owns(found.front()->spec().annotations()) &&
+      !constraint::IsOneOff(found.front()->spec())) {
     *copied.mutable_task() = found.front()->spec().task();
   }
   return CheckFields(from, subject, spec, &copied);
@@ -394,6 +408,14 @@ Status WithinStacks(Lookups& lookups, Payload* request) {
   // bytes.
   *request = Payload::FromMessage(parsed);
   return Check(lookups, *parsed, request);
+}
+
+Status CheckMayEnter(const Viewpoint& from) {
+  const privileges::Asked exec{privileges::Kind::kExec, ""};
+  if (from.Permits(exec, nullptr)) return Status::Ok();
+  return privileges::Refusal(from.caller.name, {exec},
+                             "it cannot use exec, run, cp and port-forward", from.caller.name,
+                             "the grant");
 }
 
 Status CheckLaterPiece(Payload* piece) {

@@ -15,4 +15,7 @@ Status WithinStacks(Lookups& lookups, Payload* request);
 // The first piece of an archive names the image, and has been checked. No later one may.
 Status CheckLaterPiece(Payload* piece);
 
+// PermissionDenied unless the deployer has the permission `exec`.
+Status CheckMayEnter(const Viewpoint& from);
+
 }  // namespace swarm::access

@@ -23,6 +23,16 @@ std::string Volume(const std::string& source, const std::string& type = "VOLUME"
   return "mounts { type: " + type + " source: '" + source + "' target: '/data' }";
 }
 
+constexpr const char* kOnce = "replicated_job { max_concurrent: 1 total_completions: 1 }";
+
+// The service shop_run, with the label that `swarmctl run` gives its job.
+std::string RunOf(const std::string& original, const std::string& mode,
+                  const std::string& container) {
+  std::string spec = "{ " + mode + SpecText("shop_run", "shop", "", container).substr(1);
+  return spec.insert(spec.find("labels"),
+                     "labels { key: 'swarm.run-of' value: '" + original + "' } ");
+}
+
 constexpr const char* kBindMount = "mounts { type: BIND source: '/etc' target: '/data' }";
 
 class DeployerTest : public GuardTest {
@@ -391,9 +401,108 @@ TEST_F(DeployerTest, AStoredServiceAndItsRunsKeepARefusedValue) {
   Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", had)));
   EXPECT_EQ(Update(SpecText("shop_web", "shop", "", had, "other")), "allowed");
   EXPECT_THAT(Update(SpecText("shop_web", "shop", "", "oom_score_adj: -501")), Says("oom_score"));
-  std::string run = SpecText("shop_web-run-1", "shop", "", had);
-  run.insert(run.find("labels"), "labels { key: 'swarm.run-of' value: 'shop_web' } ");
-  EXPECT_EQ(Send<pb::CreateServiceRequest>("CreateService", "spec " + run), "allowed");
+  const auto create = [&](const std::string& mode) {
+    return Send<pb::CreateServiceRequest>("CreateService", "spec " + RunOf("shop_web", mode, had));
+  };
+  EXPECT_EQ(create(kOnce), "allowed");
+  for (const char* mode : {"", "replicated { replicas: 1 }", "global {}", "global_job {}",
+                           "replicated_job { max_concurrent: 1 total_completions: 9 }",
+                           "replicated_job { max_concurrent: 9 }"}) {
+    EXPECT_THAT(create(mode), Says("oom_score")) << mode;
+  }
+}
+
+TEST_F(DeployerTest, ARunPassesNoRefusedValueOn) {
+  const std::string had = "oom_score_adj: -500";
+  Put(Parsed<pb::Service>("id: 'web' spec " + RunOf("shop_gone", kOnce, had)));
+  EXPECT_EQ(Update(RunOf("shop_gone", kOnce, had)), "allowed");
+  EXPECT_THAT(Update(RunOf("shop_gone", "replicated_job { total_completions: 9 }", had)),
+              Says("oom_score"));
+  EXPECT_THAT(Update(std::string("{ ") + kOnce + SpecText("shop_run", "shop", "", had).substr(1)),
+              Says("oom_score"));
+  EXPECT_THAT(
+      Send<pb::CreateServiceRequest>("CreateService", "spec " + RunOf("shop_run", kOnce, had)),
+      Says("oom_score"));
+}
+
+TEST_F(DeployerTest, WidensNoShareThatItWasGiven) {
+  const auto share = [](const std::string& mount, const std::string& subpath) {
+    return "mounts { type: VOLUME source: 'shop_files' target: '/f' " + mount +
+           " volume_options { subpath: '" + subpath +
+           "' driver_config { options { key: 'type' value: 'nfs' } "
+           "options { key: 'device' value: ':/all' } } } }";
+  };
+  const auto update = [this](const std::string& mounts) {
+    return Update(SpecText("shop_web", "shop", "", mounts, "other"));
+  };
+  const std::string given = share("readonly: true", "shop");
+  Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", given)));
+  EXPECT_EQ(update(given), "allowed");
+  for (const std::string& wider :
+       {share("", "shop"), share("readonly: true", ""), share("readonly: true", "blog"),
+        Volume("shop_files"), given + Volume("shop_files")}) {
+    EXPECT_THAT(update(wider), Says("driver:nfs")) << wider;
+  }
+  EXPECT_THAT(Create("", Volume("shop_files")), Says("the volume shop_files has options"));
+}
+
+TEST_F(DeployerTest, NarrowsAShareButRedirectsNoTemplateOfIt) {
+  const auto spec = [](const std::string& folder, const std::string& mount) {
+    std::string text = SpecText("shop_web", "shop", "",
+                                "mounts { type: VOLUME " + mount + R"( volume_options {
+      driver_config { options { key: 'type' value: 'nfs' }
+                      options { key: 'device' value: ':/{{.Service.Labels.folder}}' } } } })");
+    return text.insert(text.find("labels"), "labels { key: 'folder' value: '" + folder + "' } ");
+  };
+  Put(Parsed<pb::Service>("id: 'web' spec " + spec("shop", "")));
+  EXPECT_EQ(Update(spec("shop", "readonly: true")), "allowed");
+  EXPECT_THAT(Update(spec("blog", "")), Says("driver:nfs"));
+}
+
+TEST_F(DeployerTest, ANameAloneGivesNoVolumeWhoseOptionsNeedAPermission) {
+  PutCopy("volume { name: 'shop_files' options { key: 'type' value: 'cifs' } } stack: 'shop'");
+  PutCopy("volume { name: 'shop_cache' options { key: 'type' value: 'tmpfs' } } stack: 'shop'");
+  PutCopy(R"(stack: 'shop' volume { name: 'shop_etc' options { key: 'o' value: 'bind' }
+                                    options { key: 'device' value: '/etc' } })");
+  EXPECT_THAT(Create("", Volume("shop_files")), Says("driver:cifs"));
+  EXPECT_THAT(Create("", Volume("shop_etc")), Says("mount:/etc"));
+  EXPECT_THAT(Create("", Volume("shop_et{{`c`}}")), Says("mount:/etc"));
+  EXPECT_EQ(Create("", Volume("shop_cache")), "allowed");
+  Put(Parsed<pb::Service>("id: 'web' spec " +
+                          SpecText("shop_web", "shop", "", Volume("shop_files"))));
+  EXPECT_EQ(Update(SpecText("shop_web", "shop", "", Volume("shop_files"), "other")), "allowed");
+}
+
+TEST_F(DeployerTest, NeitherMultipliesNorMovesWhatItWasGiven) {
+  for (const char* name : {"shop_a", "shop_b"}) {
+    Put(Parsed<pb::Network>(std::string("id: '") + name + "' spec { annotations " +
+                            Annotated(name, "shop") + "}"));
+  }
+  const auto spec = [](const std::string& gpus, const std::string& network,
+                       const std::string& tmpfs) {
+    return SpecText("shop_web", "shop",
+                    "resources { reservations { " + gpus + " } } networks { target: '" + network +
+                        "' addresses: '10.0.0.9' }",
+                    "mounts { type: TMPFS tmpfs_options { options: '" + tmpfs + "' } }");
+  };
+  const std::string gpu = "generic { discrete_resource_spec { kind: 'gpu' value: 1 } }";
+  Put(Parsed<pb::Service>("id: 'web' spec " + spec(gpu, "shop_a", "huge=never")));
+  EXPECT_EQ(Update(spec(gpu, "shop_a", "huge=never,size=1m")), "allowed");
+  EXPECT_THAT(Update(spec(gpu + gpu, "shop_a", "huge=never")), Says("gpus"));
+  EXPECT_THAT(Update(spec(gpu, "shop_b", "huge=never")), Says("addresses"));
+  EXPECT_THAT(Update(spec(gpu, "shop_a", "huge=always")), Says("options[huge]"));
+}
+
+TEST_F(DeployerTest, OpensAGivenPortNoFurther) {
+  const auto spec = [](const std::string& mode, const std::string& address) {
+    return "{ endpoint { ports { published_port: 9323 publish_mode: " + mode + " } } " +
+           SpecText("shop_web", "shop", "", address).substr(1);
+  };
+  const std::string local = "labels { key: 'swarm.publish-address' value: '127.0.0.1' }";
+  Put(Parsed<pb::Service>("id: 'web' spec " + spec("HOST", local)));
+  EXPECT_EQ(Update(spec("HOST", local + " env: 'A=b'")), "allowed");
+  EXPECT_THAT(Update(spec("HOST", "")), Says("published_port[9323]"));
+  EXPECT_THAT(Update(spec("INGRESS", local)), Says("published_port[9323]"));
 }
 
 TEST_F(DeployerTest, PublishesNoPortOfTheCluster) {

@@ -204,5 +204,16 @@ TEST_F(QuotaTest, ArchivesAtTheSameTimeShareTheRoom) {
   EXPECT_THAT(second(piece).message(), HasSubstr("at least 11B of loaded images"));
 }
 
+TEST_F(QuotaTest, ARunNeedsThePermissionExecAndCountsAsATask) {
+  pb::ServiceSpec run = Spec("run", "replicated_job { max_concurrent: 1 total_completions: 1 }");
+  (*run.mutable_annotations()->mutable_labels())["swarm.run-of"] = "shop_web";
+  Store(Spec("web", "replicated { replicas: 2 }"));
+  EXPECT_EQ(Create(run), "allowed");
+  ASSERT_EQ(Limit("tasks", "2"), "");
+  EXPECT_THAT(Create(run), HasSubstr("tasks"));
+  ASSERT_EQ(Change("disallow: 'exec'", "anna"), "");
+  EXPECT_THAT(Create(run, "anna"), HasSubstr("cannot use exec, run"));
+}
+
 }  // namespace
 }  // namespace swarm::access
