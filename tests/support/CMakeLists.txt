@@ -19,6 +19,11 @@ add_library(swarm_test_cluster STATIC
   src/member.cpp src/queries.cpp src/task_containers.cpp src/test_cluster.cpp)
 target_link_libraries(swarm_test_cluster PUBLIC swarm_test_engine PRIVATE GTest::gtest swarm_warnings)
 
+# A deployer in place of the administrator, and another team beside it.
+add_library(swarm_test_teams STATIC src/two_teams.cpp)
+target_link_libraries(swarm_test_teams
+  PUBLIC swarm_test_cluster PRIVATE swarm_test_images GTest::gtest swarm_warnings)
+
 # A real manager for whose cluster a test makes certificates.
 add_library(swarm_test_minted STATIC src/minted.cpp)
 target_link_libraries(swarm_test_minted

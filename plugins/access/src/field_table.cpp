@@ -63,7 +63,7 @@ using VolumeDrivers = std::vector<std::pair<std::string, pb::Driver>>;  // by Ow
 struct Survey {
   const Viewpoint& from;
   const Message& root;
-  std::string path = {};  // of the field that is being checked
+  std::string path = {};             // of the field that is being checked
   const Message* element = nullptr;  // of the list that the field is in, such as a mount
   // From the field and its value to the cure.
   std::multimap<std::pair<std::string, std::string>, std::string> refused = {};

@@ -448,8 +448,8 @@ TEST_F(DeployerTest, WidensNoShareThatItWasGiven) {
 
 TEST_F(DeployerTest, NarrowsAShareButRedirectsNoTemplateOfIt) {
   const auto spec = [](const std::string& folder, const std::string& mount) {
-    std::string text = SpecText("shop_web", "shop", "",
-                                "mounts { type: VOLUME " + mount + R"( volume_options {
+    std::string text =
+        SpecText("shop_web", "shop", "", "mounts { type: VOLUME " + mount + R"( volume_options {
       driver_config { options { key: 'type' value: 'nfs' }
                       options { key: 'device' value: ':/{{.Service.Labels.folder}}' } } } })");
     return text.insert(text.find("labels"), "labels { key: 'folder' value: '" + folder + "' } ");
@@ -493,16 +493,23 @@ TEST_F(DeployerTest, NeitherMultipliesNorMovesWhatItWasGiven) {
   EXPECT_THAT(Update(spec(gpu, "shop_a", "huge=always")), Says("options[huge]"));
 }
 
-TEST_F(DeployerTest, OpensAGivenPortNoFurther) {
-  const auto spec = [](const std::string& mode, const std::string& address) {
-    return "{ endpoint { ports { published_port: 9323 publish_mode: " + mode + " } } " +
-           SpecText("shop_web", "shop", "", address).substr(1);
-  };
+// A service that publishes a port of the cluster.
+std::string AtOwnPort(const std::string& mode, const std::string& container) {
+  return "{ endpoint { ports { published_port: 9323 publish_mode: " + mode + " } } " +
+         SpecText("shop_web", "shop", "", container).substr(1);
+}
+
+TEST_F(DeployerTest, OpensAGivenPortAtNoOtherAddress) {
   const std::string local = "labels { key: 'swarm.publish-address' value: '127.0.0.1' }";
-  Put(Parsed<pb::Service>("id: 'web' spec " + spec("HOST", local)));
-  EXPECT_EQ(Update(spec("HOST", local + " env: 'A=b'")), "allowed");
-  EXPECT_THAT(Update(spec("HOST", "")), Says("published_port[9323]"));
-  EXPECT_THAT(Update(spec("INGRESS", local)), Says("published_port[9323]"));
+  Put(Parsed<pb::Service>("id: 'web' spec " + AtOwnPort("HOST", local)));
+  EXPECT_EQ(Update(AtOwnPort("HOST", local + " env: 'A=b'")), "allowed");
+  EXPECT_THAT(Update(AtOwnPort("HOST", "")), Says("published_port[9323]"));
+}
+
+TEST_F(DeployerTest, MovesAGivenPortNotToAllNodes) {
+  Put(Parsed<pb::Service>("id: 'web' spec " + AtOwnPort("HOST", "")));
+  EXPECT_EQ(Update(AtOwnPort("HOST", "env: 'A=b'")), "allowed");
+  EXPECT_THAT(Update(AtOwnPort("INGRESS", "")), Says("published_port[9323]"));
 }
 
 TEST_F(DeployerTest, PublishesNoPortOfTheCluster) {

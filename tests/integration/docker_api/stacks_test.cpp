@@ -8,6 +8,7 @@
 #include <set>
 
 #include "support/test_cluster.h"
+#include "support/two_teams.h"
 
 namespace swarm::test {
 namespace {
@@ -23,10 +24,12 @@ class StacksTest : public testing::Test {
  protected:
   void SetUp() override {
     if (Execute({"docker", "--version"}).code != 0) GTEST_SKIP() << "there is no docker command";
+    manager_.ListenOn(FreeAddress());
     ASSERT_TRUE(manager_.StartWithConfig(
         "plugins:\n  path: [" + BuildDirectory() +
         "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
         << manager_.log();
+    teams_.Begin(manager_, {.simulated = true});
   }
   // Without what is empty, which some clients leave out.
   static Json Filled(const Json& json) {
@@ -73,6 +76,7 @@ class StacksTest : public testing::Test {
   }
 
   TestNode manager_;
+  TwoTeams teams_;
 };
 
 TEST_F(StacksTest, BothWaysLeadToTheSameServices) {

@@ -10,6 +10,7 @@
 #include "image_builder.h"
 #include "support/docker_engine.h"
 #include "support/test_cluster.h"
+#include "support/two_teams.h"
 
 namespace swarm::test {
 namespace {
@@ -48,13 +49,15 @@ class BadReleasesTest : public testing::Test {
         R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"})";
     ASSERT_TRUE(cluster_.StartNode("n0") && cluster_.StartNode("n1", "worker"));
     ASSERT_TRUE(NodeIs(manager(), "n1", "READY"));
+    teams_.Begin(manager(), {.permissions = {"mount:/no/such/folder"}});
     WriteText(manager().folder() / "shop.tar", ShopArchive());
     manager().GoodCtl({"image", "load", manager().folder() / "shop.tar"});
   }
   // Its task is on n1.
   void CreateShop(const Words& more) {
     manager().GoodCtl({"node", "pause", "n0"});
-    manager().GoodCtl(Words{"service", "create", "--name", "shop", "--image", "shop:1", "--env",
+    manager().GoodCtl(Words{"service", "create", "--name", "shop_web", "--label",
+                            "com.docker.stack.namespace=shop", "--image", "shop:1", "--env",
                             "MODE=first", "--health-cmd", "busybox wget -qO- 127.0.0.1/mode",
                             "--health-interval", "1s", "--health-retries", "5", "--wait"} +
                       more);
@@ -81,17 +84,18 @@ class BadReleasesTest : public testing::Test {
     std::cout << what << ": " << sent << " requests\n";
   }
   Finished Update(const Words& flags) {
-    return manager().Ctl(Words{"service", "update", "shop", "--wait"} + flags);
+    return manager().Ctl(Words{"service", "update", "shop_web", "--wait"} + flags);
   }
   void ExpectHarmless(const Words& flags) {
     ExpectNoLoss(flags.back(), [&] {
       EXPECT_NE(Update(flags).code, 0);
-      manager().GoodCtl({"service", "rollback", "shop", "--wait"});
+      manager().GoodCtl({"service", "rollback", "shop_web", "--wait"});
     });
   }
   TestNode& manager() { return cluster_.node(0); }
 
   TestCluster cluster_{{.version3 = true, .ctl_timeout = "120s"}};
+  TwoTeams teams_;
   Words request_;
 };
 
@@ -111,7 +115,7 @@ TEST_F(BadReleasesTest, StartFirstLosesNoRequest) {
   ExpectNoLoss("release and rollback", [this] {
     Good(Update({"--env", "MODE=second"}));
     EXPECT_EQ(Execute(request_).out, "second\n");
-    manager().GoodCtl({"service", "rollback", "shop", "--wait"});
+    manager().GoodCtl({"service", "rollback", "shop_web", "--wait"});
     EXPECT_EQ(Execute(request_).out, "first\n");
   });
 }
@@ -130,7 +134,8 @@ TEST_F(BadReleasesTest, StopFirstSurvivesWhatCannotBePreparedAndADrainSaysWhyItW
   ExpectNoLoss("drain without another node", [this] {
     const Finished drain = manager().Ctl({"node", "drain", "n1", "--wait", "--timeout", "10s"});
     EXPECT_NE(drain.code, 0);
-    EXPECT_THAT(drain.err, HasSubstr("shop.1 stays until its replacement can start: no suitable"));
+    EXPECT_THAT(drain.err,
+                HasSubstr("shop_web.1 stays until its replacement can start: no suitable"));
     EXPECT_THAT(drain.err, HasSubstr("--force --wait"));
   });
   manager().GoodCtl({"node", "drain", "n1", "--force", "--wait"});

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "support/test_cluster.h"
+#include "support/two_teams.h"
 
 namespace swarm::test {
 namespace {
@@ -17,10 +18,12 @@ using testing::Not;
 class StackDeployTest : public testing::Test {
  protected:
   void SetUp() override {
+    manager_.ListenOn(FreeAddress());
     ASSERT_TRUE(manager_.StartWithConfig(
         "plugins:\n  path: [" + BuildDirectory() +
         "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
         << manager_.log();
+    teams_.Begin(manager_, {.stack = "s", .simulated = true});
   }
 
   Words Command(const std::string& file) {
@@ -46,6 +49,7 @@ class StackDeployTest : public testing::Test {
 
   TemporaryFolder folder_;
   TestNode manager_;
+  TwoTeams teams_;
 };
 
 TEST_F(StackDeployTest, NothingIsWrittenIfTheManagerRefusesAService) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "../docker_socket/socket_rig.h"
+#include "support/two_teams.h"
 
 namespace swarm::test {
 namespace {
@@ -22,6 +23,7 @@ class StackMountsTest : public testing::Test {
     cluster_.defaults().version3 = true;
     ASSERT_TRUE(cluster_.StartNode("n1"));
     LoadToolImage(manager());
+    teams_.Begin(manager(), {.stack = "s"});
   }
 
   TestNode& manager() { return cluster_["n1"]; }
@@ -60,6 +62,7 @@ class StackMountsTest : public testing::Test {
   const std::string swarmctl_ = BuildDirectory() + "/bin/swarmctl";
   TemporaryFolder project_;
   TestCluster cluster_;
+  TwoTeams teams_;
 };
 
 TEST_F(StackMountsTest, ADeployersFilesTravelToAnotherNode) {

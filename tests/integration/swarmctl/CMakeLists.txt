@@ -4,7 +4,8 @@ swarm_add_test(swarmctl_wait_test LABEL integration WAITS TIMEOUT 600
 swarm_add_test(swarmctl_docker_test LABEL interop WAITS TIMEOUT 900 SOURCES swarmctl_docker_test.cpp
   LINK swarm_test_cluster)
 swarm_add_test(swarmctl_volumes_test LABEL integration WAITS TIMEOUT 600
-  SOURCES swarmctl_volumes_test.cpp LINK swarm_test_cluster swarm_test_images)
+  SOURCES swarmctl_volumes_test.cpp LINK swarm_test_teams swarm_test_images)
+swarm_also_as_deployer(swarmctl_volumes_test)
 swarm_with_other_builds(swarmctl_volumes_test asan tsan)
 if(SWARM_TESTS)
   foreach(suite laptop_test release_day_test)

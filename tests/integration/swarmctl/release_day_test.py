@@ -118,6 +118,28 @@ services:
                          "(?s)shop_web removed.*was rolled back to release 1")
         self.assert_runs(6)
 
+    def as_other_team(self, *arguments):
+        return self.ctl("-s", f"ssh://{SERVER}/127.0.0.2:4242", "--credentials", "eu", *arguments)
+
+    def deploy_other_team(self, flag):
+        return self.as_other_team("stack", "deploy", "shop_eu", "-c", "eu.yaml", "--resolve-image=never",
+                                  flag)
+
+    def start_other_team(self):
+        self.ctl("--context", "admin", "access", "grant", "eu", "--role", "deployer", "--stack", "shop_eu",
+                 "--out", "eu", "--allow", "executor:process")
+        (self.home / "eu.txt").write_text("eu")
+        (self.home / "eu.yaml").write_text("""
+services: {web: {image: i, network_mode: none, entrypoint: [sleep, '600'], secrets: [key]}}
+secrets: {key: {file: eu.txt}}
+""")
+        self.deploy_other_team("--wait")
+
+    def view_of_other_team(self):
+        return [self.as_other_team("task", "ls", "--all", "-q"), self.as_other_team("secret", "ls", "-q"),
+                self.as_other_team("stack", "history", "shop_eu", "--format", "{{.Release}} {{.Origin}}"),
+                self.deploy_other_team("--dry-run")]
+
     def test_a_day(self):
         self.ctl("node", "drain", "m1", "--wait")
         self.move_to_another_host()
@@ -130,6 +152,8 @@ services:
             self.assertIn("refused", error)
         self.ctl("context", "create", "ci", f"ssh://{SERVER}", f"ssh://{SERVER}/127.0.0.2:4242",
                  "--credentials", "ci")
+        self.start_other_team()
+        before = self.view_of_other_team()
         self.ctl("context", "use", "ci")
         self.try_bad_releases()
         self.try_atomic()
@@ -137,6 +161,7 @@ services:
         self.try_dying_leader()
         self.try_removal()
         self.try_refused_replacement()
+        self.assertEqual(self.view_of_other_team(), before)
 
 
 if __name__ == "__main__":

@@ -40,9 +40,12 @@ Finished Swarmctl(const std::string& socket, const Words& arguments) {
   return Execute(Words{BuildDirectory() + "/bin/swarmctl", "--socket", socket} + arguments);
 }
 
-Finished Member::Ctl(const Words& arguments) const {
-  return Swarmctl(socket(), ctl_flags_ + arguments);
+Words Member::CtlLine() const {
+  if (!ctl_program_.empty()) return Words{ctl_program_} + ctl_flags_;
+  return Words{BuildDirectory() + "/bin/swarmctl", "--socket", socket()} + ctl_flags_;
 }
+
+Finished Member::Ctl(const Words& arguments) const { return Execute(CtlLine() + arguments); }
 
 std::string Member::GoodCtl(const Words& arguments) const {
   const Finished done = Ctl(arguments);

@@ -61,6 +61,10 @@ class Member {
   virtual bool Stop() = 0;
   virtual void Kill() = 0;
 
+  // The command line of swarmctl, before its arguments. The first word is the program.
+  Words CtlLine() const;
+  // From now on this program stands for swarmctl and finds the member by itself; "" ends that.
+  void UseCtl(std::string program) { ctl_program_ = std::move(program); }
   // Runs swarmctl against it.
   Finished Ctl(const Words& arguments) const;
   // The same for a command that must succeed. Returns its output.
@@ -78,6 +82,7 @@ class Member {
   std::string name_;
   std::string address_;
   Words ctl_flags_;  // come before the arguments of each swarmctl
+  std::string ctl_program_;
 };
 
 // A swarmd in a folder of its own. A test of a single node needs no TestCluster.
