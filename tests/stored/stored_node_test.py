@@ -137,6 +137,8 @@ def state_folder():
         expect_grant()
         expect_application()
         eventually("the volume is listed", lambda: "shop_data" in output("swarmctl", "volume", "ls"))
+        eventually("the volume has its owner",
+                   lambda: output("swarmctl", "volume", "owner", "shop_data").split()[-1:] == ["shop"])
         run("swarmctl", "volume", "export", "shop_data", "data.tar")
         expect("the volume's export", run("tar", "-xOf", "data.tar", "--no-anchored", "row"), "kept\n")
         expect("the defaults", shown("info"), {"Defaults": "2"})

@@ -55,8 +55,10 @@ Code CodeOf(int error) {
 }
 
 Status Error(int error, std::string_view what, std::string_view path) {
-  return {CodeOf(error), std::string(what) + " " + std::string(path) + ": " +
-                             std::generic_category().message(error)};
+  return {
+      CodeOf(error),
+      std::string(what) + " " + std::string(path) + ": " + std::generic_category().message(error),
+      CauseOfErrno(error) == Cause::kDiskFull ? Cause::kDiskFull : Cause::kOther};
 }
 
 class LinuxFile final : public File {

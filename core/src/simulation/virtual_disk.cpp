@@ -119,7 +119,8 @@ class VirtualFile final : public File {
     return Error(Code::kPermissionDenied, what, path_, "the file is open for reading only");
   }
   Status Full(std::string_view what) const {
-    return Error(Code::kResourceExhausted, what, path_, "no space left on device");
+    const Status full = Error(Code::kResourceExhausted, what, path_, "no space left on device");
+    return {full.code(), full.message(), Cause::kDiskFull};
   }
   // Up to which size the file can be.
   std::uint64_t Limit() const {

@@ -239,7 +239,7 @@ Status CheckQuota(const Caller& caller, const Reader& objects, const pb::Service
 }
 
 Limits DefaultLimits(const Reader& objects) {
-  const bool all = constraint::DefaultsOf(objects) >= 3;
+  const bool all = constraint::LimitsDeployers(constraint::DefaultsOf(objects));
   Limits limits;
   for (const quota::Resource& resource : quota::kResources) {
     // Without this one, a mistyped replica count stops all other teams.

@@ -83,12 +83,6 @@ std::uint64_t SumOf(const BytesByCaller& all) {
   return sum;
 }
 
-// For writes only: Open has the same code if the process lacks file descriptors.
-Status WithDiskFull(Status written) {
-  if (written.code() != Code::kResourceExhausted) return written;
-  return {written.code(), written.message(), Cause::kDiskFull};
-}
-
 }  // namespace
 
 FileSeries::FileSeries(FileSystem& files, std::string folder, std::string name,
@@ -166,7 +160,7 @@ Status FileSeries::RemoveLines(std::uint64_t number, BytesByCaller removed) {
     std::uint64_t size = 0;
     const auto flush = [&] {
       const std::uint64_t offset = std::exchange(size, size + kept.size());
-      return WithDiskFull(to->Write(offset, std::exchange(kept, {})));
+      return to->Write(offset, std::exchange(kept, {}));
     };
     SWARM_RETURN_IF_ERROR(VisitForwards(*from, [&](std::string_view line) {
       std::uint64_t& left = removed[ShareOfLine(line)];
@@ -175,7 +169,7 @@ Status FileSeries::RemoveLines(std::uint64_t number, BytesByCaller removed) {
       return kept.size() < 16 * kLongestLine ? Status::Ok() : flush();
     }));
     SWARM_RETURN_IF_ERROR(flush());
-    SWARM_RETURN_IF_ERROR(WithDiskFull(to->Sync()));
+    SWARM_RETURN_IF_ERROR(to->Sync());
     return files_.Rename(temporary, path);
   };
   Status status = replace();

@@ -235,6 +235,7 @@ TEST(VirtualDiskTest, RefusesWhatDoesNotFit) {
   EXPECT_EQ(file->Write(8, "abcdef").code(), Code::kResourceExhausted);
   EXPECT_LE(file->Size().value(), 10U);
   EXPECT_EQ(file->Allocate(11).code(), Code::kResourceExhausted);
+  EXPECT_EQ(file->Allocate(11).cause(), Cause::kDiskFull);
   ASSERT_TRUE(file->Write(0, "overwrite").ok() || file->Size().value() < 9);
   ASSERT_TRUE(file->Truncate(4).ok());
   EXPECT_TRUE(OpenFile(disk, "/g")->Write(0, "123456").ok());
