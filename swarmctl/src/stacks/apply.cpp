@@ -188,8 +188,6 @@ class Deployment {
       auto service = create ? Create(spec) : Update(*step.stored, spec);
       if (service.ok()) {
         for (const auto& text : access::LeftOutAliases(spec, service->spec())) run_.Warn(text);
-      }
-      if (service.ok()) {
         const char* updated =
             step.action == Action::kRerun ? "runs again, because its last run failed" : "updated";
         Say("service", step.name(), create ? "created" : updated);
