@@ -239,13 +239,10 @@ Status CheckQuota(const Caller& caller, const Reader& objects, const pb::Service
 }
 
 Limits DefaultLimits(const Reader& objects) {
-  const bool all = constraint::LimitsDeployers(constraint::DefaultsOf(objects));
   Limits limits;
+  if (!constraint::LimitsDeployers(constraint::DefaultsOf(objects))) return limits;
   for (const quota::Resource& resource : quota::kResources) {
-    // Without this one, a mistyped replica count stops all other teams.
-    if (all || std::string_view(resource.name) == "addresses") {
-      limits[resource.name] = resource.initial;
-    }
+    limits[resource.name] = resource.initial;
   }
   return limits;
 }

@@ -76,6 +76,10 @@ class QuotaTest : public GuardTest {
   std::vector<std::shared_ptr<Channel>> channels_;
 };
 
+TEST_F(QuotaTest, ANewGrantHasNoLimitsBeforeVersion3) {
+  EXPECT_TRUE(DefaultLimits(*store_.Read()).empty());
+}
+
 TEST_F(QuotaTest, CountsEveryKindOfService) {
   EXPECT_EQ(Create("replicated { replicas: 5000 }"), "allowed") << "an earlier grant has no limits";
   ASSERT_EQ(Limit("tasks", "10"), "");

@@ -47,7 +47,7 @@ constexpr bool ListsOnlyOwnContainers(int defaults) { return defaults >= 3; }
 // Whether the AppArmor profile also applies to containers with bind mounts or added capabilities.
 constexpr bool ConfinesEveryContainer(int defaults) { return defaults >= 3; }
 
-// Whether a new deployer has limits on all resources, and not only on addresses.
+// Whether a new deployer has limits.
 constexpr bool LimitsDeployers(int defaults) { return defaults >= 3; }
 
 // Whether only services that name an executor may run without their image. A switch from 1 to 3
