@@ -17,7 +17,7 @@ constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}
   control: [{use: defaults}, {use: webview}]
-  components: [{use: defaults}, {use: images}]
+  components: [{use: defaults}, {use: images}, {use: gateway}]
 )";
 
 bool EntryUses(const Node& item, std::string_view name) {

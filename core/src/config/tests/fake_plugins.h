@@ -45,6 +45,7 @@ class FakePlugins {
       Add(name, "component/1", {});
     for (const char* name : {"schedules", "autoscaler", "image-updates"})
       Add(name, "component/1", kAutomation);
+    Add("gateway", "component/1", {});
     Add("notify", "component/1", {});
     Add("releases", "component/1", {});
     Add("vault", "component/1", kVault);

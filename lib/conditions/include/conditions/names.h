@@ -11,13 +11,14 @@ inline constexpr std::string_view kCloned = "cloned";
 inline constexpr std::string_view kDiskFull = "disk-full";
 inline constexpr std::string_view kDiskSlow = "disk-slow";
 inline constexpr std::string_view kDiskStalled = "disk-stalled";
+inline constexpr std::string_view kGatewayFailed = "gateway-failed";
 // It stays for a minute after it was cleared, since the helper is replaced at once.
 inline constexpr std::string_view kHelperHung = "helper-hung";
 inline constexpr std::string_view kLowDiskSpace = "low-disk-space";
 inline constexpr std::string_view kLowInodes = "low-inodes";
 
-inline constexpr std::array kNames = {kCloned,     kDiskFull,     kDiskSlow, kDiskStalled,
-                                      kHelperHung, kLowDiskSpace, kLowInodes};
+inline constexpr std::array kNames = {kCloned,        kDiskFull,   kDiskSlow,     kDiskStalled,
+                                      kGatewayFailed, kHelperHung, kLowDiskSpace, kLowInodes};
 
 inline constexpr std::size_t kLongestMessage = 300;  // characters
 

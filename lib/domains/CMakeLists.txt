@@ -1,0 +1,3 @@
+# The label swarm.domain, and where a node's proxy reaches the services that have it.
+swarm_add_library(swarm_domains SOURCES src/label.cpp src/mesh.cpp LINK swarm::api)
+target_link_libraries(swarm_domains PRIVATE swarm_basics)

@@ -1,0 +1,47 @@
+// The label that gives a service its domains. It is a label of the service or of its containers:
+//
+//   swarm.domain=shop.example.com:8000,www.shop.example.com:8000,shop.example.com:9000/api
+//
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "swarm/status.h"
+#include "swarmkit/v1/specs.pb.h"
+
+namespace swarm::domains {
+
+namespace pb = ::docker::swarmkit::v1;
+
+inline constexpr std::string_view kLabel = "swarm.domain";
+inline constexpr std::size_t kMostRoutes = 100;  // of one service
+
+struct Route {
+  std::string host;        // in lower case, without a dot at its end
+  std::string path;        // the prefix, such as "/api", without a slash at its end; empty for all
+  std::uint16_t port = 0;  // of the tasks
+
+  friend bool operator==(const Route&, const Route&) = default;
+};
+
+// Whether `host` and `path` are as Parse returns them. They then have only letters, digits and
+// the characters - . _ ~ /
+bool IsHost(std::string_view host);
+bool IsPath(std::string_view path);
+
+// No two routes of the result have the same host and path.
+Result<std::vector<Route>> Parse(std::string_view value);
+// Null if the service has no such label.
+const std::string* LabelOf(const pb::ServiceSpec& spec);
+// None if the label is absent or wrong, as it can be if a Docker Engine has accepted it.
+std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);
+
+// Such as "https://shop.example.com/api".
+std::string UrlOf(const Route& route);
+
+}  // namespace swarm::domains

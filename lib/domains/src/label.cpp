@@ -1,0 +1,130 @@
+#include "domains/label.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "base/strings.h"
+
+namespace swarm::domains {
+namespace {
+
+// RFC 1035, 2.3.4.
+constexpr std::size_t kLongestHost = 253;
+constexpr std::size_t kLongestHostPart = 63;
+constexpr std::size_t kLongestPath = 200;
+
+bool IsDigit(char c) { return c >= '0' && c <= '9'; }
+bool IsHostCharacter(char c) { return (c >= 'a' && c <= 'z') || IsDigit(c) || c == '-'; }
+
+bool IsHostPart(const std::string& part) {
+  return !part.empty() && part.size() <= kLongestHostPart && part.front() != '-' &&
+         part.back() != '-' && std::ranges::all_of(part, IsHostCharacter);
+}
+
+bool IsPathPart(const std::string& part) {
+  return !part.empty() && part != "." && part != ".." && std::ranges::all_of(part, [](char c) {
+    return IsHostCharacter(c) || (c >= 'A' && c <= 'Z') || c == '.' || c == '_' || c == '~';
+  });
+}
+
+Status Wrong(std::string_view item, const std::string& why) {
+  constexpr std::size_t kShown = 100;
+  return {Code::kInvalidArgument, "label " + std::string(kLabel) + ": \"" +
+                                      std::string(item.substr(0, kShown)) +
+                                      (item.size() > kShown ? "..." : "") + "\" " + why};
+}
+
+std::string HostFault(std::string_view host) {
+  if (host.find('*') != std::string_view::npos) return "has a wildcard: name each domain";
+  if (std::ranges::any_of(host, [](char c) { return static_cast<unsigned char>(c) > 127; })) {
+    return "has letters beyond ASCII: write the domain in the form that begins with xn--";
+  }
+  return "has no valid domain: write a name such as shop.example.com, not an IP address";
+}
+
+Result<Route> ParseOne(std::string_view item) {
+  std::string_view rest = item;
+  if (base::ToLower(rest.substr(0, 8)) == "https://") rest.remove_prefix(8);
+  if (rest.find("://") != std::string_view::npos) {
+    return Wrong(item, "names a protocol: write only DOMAIN:PORT");
+  }
+  const std::size_t colon = rest.find(':');
+  if (colon == std::string_view::npos) {
+    return Wrong(item,
+                 "has no port: add the one on which the containers listen, as in "
+                 "shop.example.com:8000");
+  }
+  // The path may stand after the port, as in a URL, or before it.
+  const std::size_t slash = std::min(rest.find('/'), rest.size());
+  const std::string_view port =
+      rest.substr(colon + 1, slash > colon ? slash - colon - 1 : rest.size());
+  Route route{base::ToLower(rest.substr(0, std::min(colon, slash))),
+              std::string(rest.substr(slash, slash < colon ? colon - slash : rest.size()))};
+  if (route.host.ends_with('.')) route.host.pop_back();
+  if (route.path.ends_with('/')) route.path.pop_back();
+  if (!IsHost(route.host)) return Wrong(item, HostFault(route.host));
+  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), route.port);
+  if (error != std::errc() || end != port.data() + port.size() || route.port == 0) {
+    return Wrong(item, "has no valid port: write a number from 1 to 65535 after the colon");
+  }
+  if (!IsPath(route.path)) {
+    return Wrong(item,
+                 "has no valid path: write a prefix such as /api, of up to 200 letters, "
+                 "digits and the characters - . _ ~ /");
+  }
+  return route;
+}
+
+}  // namespace
+
+bool IsHost(std::string_view host) {
+  if (host.size() > kLongestHost) return false;
+  const auto parts = base::Split(host, '.');
+  return std::ranges::all_of(parts, IsHostPart) && !std::ranges::all_of(parts.back(), IsDigit);
+}
+
+bool IsPath(std::string_view path) {
+  return path.empty() || (path.size() <= kLongestPath && path.front() == '/' &&
+                          std::ranges::all_of(base::Split(path.substr(1), '/'), IsPathPart));
+}
+
+Result<std::vector<Route>> Parse(std::string_view value) {
+  const auto items = base::SplitNonEmpty(value, ", \t\r\n");
+  if (items.size() > kMostRoutes) {
+    return Wrong(value, "has more than 100 domains: divide them among several services");
+  }
+  std::vector<Route> routes;
+  for (const std::string& item : items) {
+    SWARM_ASSIGN_OR_RETURN(Route route, ParseOne(item));
+    const auto same = std::ranges::find_if(routes, [&route](const Route& earlier) {
+      return earlier.host == route.host && earlier.path == route.path;
+    });
+    if (same == routes.end()) {
+      routes.push_back(std::move(route));
+    } else if (same->port != route.port) {
+      return Wrong(item, "gives " + UrlOf(route) + " a second port: keep one of them");
+    }
+  }
+  return routes;
+}
+
+const std::string* LabelOf(const pb::ServiceSpec& spec) {
+  for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
+    if (labels->empty()) continue;
+    const auto found = labels->find(std::string(kLabel));
+    if (found != labels->end()) return &found->second;
+  }
+  return nullptr;
+}
+
+std::vector<Route> RoutesOf(const pb::ServiceSpec& spec) {
+  const std::string* label = LabelOf(spec);
+  if (label == nullptr) return {};
+  auto routes = Parse(*label);
+  return routes.ok() ? *std::move(routes) : std::vector<Route>();
+}
+
+std::string UrlOf(const Route& route) { return "https://" + route.host + route.path; }
+
+}  // namespace swarm::domains

@@ -1,0 +1,180 @@
+#include "site_feed.h"
+
+#include <utility>
+
+#include "base/status_text.h"
+#include "conditions/names.h"
+
+namespace swarm::gateway {
+namespace {
+
+// Far below the largest message of the rpc table.
+constexpr std::size_t kMessageBytes = std::size_t{512} * 1024;
+
+template <class Fn>
+class OpenHandler final : public StreamHandler {
+ public:
+  explicit OpenHandler(Fn fn) : fn_(std::move(fn)) {}
+  void Open(ServerStreamPtr stream) noexcept override { fn_(std::move(stream)); }
+
+ private:
+  Fn fn_;
+};
+
+}  // namespace
+
+// It has one message under way at most, so a slow node costs only a set of hosts.
+struct SiteFeed::Follower {
+  std::string node_id;
+  ServerStreamPtr stream;
+  bool allowed = false;
+  bool due = true;  // a message is needed even if no host has changed
+  std::set<std::string> changed;
+  std::uint64_t sent = 0;
+  std::uint64_t handled = 0;
+  std::string error;
+};
+
+SiteFeed::SiteFeed(ComponentContext& context, Router& router, Function<void()> on_report)
+    : context_(context),
+      on_report_(std::move(on_report)),
+      methods_(context, router, "swarmd.v1.GatewayNodes") {}
+
+SiteFeed::~SiteFeed() {
+  methods_.Clear();
+  for (const auto& [id, follower] : followers_) {
+    follower->stream->Finish({Code::kUnavailable, "this manager no longer leads"});
+  }
+}
+
+void SiteFeed::Open() {
+  auto accept = context_.Bind([this](const ServerStreamPtr& stream) { Accept(stream); });
+  methods_.Add("FollowSites", std::shared_ptr<StreamHandler>(
+                                  std::make_shared<OpenHandler<decltype(accept)>>(accept)));
+}
+
+void SiteFeed::Put(api::Site site) {
+  api::Site& known = sites_[site.host()];
+  if (known.SerializeAsString() == site.SerializeAsString()) return;
+  known = std::move(site);
+  MarkChanged(known.host());
+}
+
+void SiteFeed::Remove(const std::string& host) {
+  const auto removed = sites_.extract(host);
+  if (removed) MarkChanged(removed.key());
+}
+
+void SiteFeed::SetAccountThumbprint(const std::string& thumbprint) {
+  if (thumbprint == std::exchange(thumbprint_, thumbprint)) return;
+  for (const auto& [id, follower] : followers_) follower->due = true;
+  SendSoon();
+}
+
+void SiteFeed::SetConstraints(std::vector<constraint::Constraint> constraints) {
+  constraints_ = std::move(constraints);
+  const ViewPtr view = context_.Read();
+  for (const auto& [id, follower] : followers_) Place(*follower, *view);
+}
+
+void SiteFeed::OnCommit(const Commit& commit) {
+  for (const Event& event : commit.events) {
+    if (event.table != Table::kNode) continue;
+    const auto found = followers_.find(static_cast<const pb::Node&>(*event.object).id());
+    if (found != followers_.end()) Place(*found->second, *context_.Read());
+  }
+}
+
+std::vector<ProxyState> SiteFeed::Proxies() const {
+  std::vector<ProxyState> out;
+  const ViewPtr view = context_.Read();
+  for (const auto& [id, follower] : followers_) {
+    // The stream of a dead machine stays open for a while.
+    const auto node = view->Get<pb::Node>(id);
+    if (!follower->allowed || !node || node->status().state() == pb::NodeStatus::DOWN) continue;
+    const bool current =
+        !follower->due && follower->changed.empty() && follower->handled == follower->sent;
+    out.push_back({id, current, follower->error});
+  }
+  return out;
+}
+
+void SiteFeed::Accept(const ServerStreamPtr& stream) {
+  const auto& caller = stream->context()->caller();
+  if (!caller) return stream->Finish({Code::kPermissionDenied, "only nodes follow the sites"});
+  const auto follower = std::make_shared<Follower>();
+  follower->node_id = caller->node_id;
+  follower->stream = stream;
+  if (const auto earlier = std::exchange(followers_[follower->node_id], follower)) {
+    earlier->stream->Finish({Code::kAborted, "the node has opened another stream"});
+  }
+  Place(*follower, *context_.Read());
+  Send(follower);
+  Read(follower);
+}
+
+void SiteFeed::Read(const std::shared_ptr<Follower>& follower) {
+  follower->stream->Read(
+      context_.Bind([this, weak = std::weak_ptr(follower)](const std::optional<Payload>& payload) {
+        const auto reading = weak.lock();
+        if (!reading) return;
+        const auto report = payload.value_or(Payload()).As<api::ProxyReport>();
+        if (payload && report.ok()) {
+          reading->handled = (*report)->handled();
+          reading->error = base::StatusText((*report)->error(), conditions::kLongestMessage);
+          Send(reading);
+          Read(reading);
+        } else {
+          reading->stream->Finish(report.status());
+          followers_.erase(reading->node_id);
+        }
+        on_report_();
+      }));
+}
+
+void SiteFeed::Place(Follower& follower, const Reader& store) {
+  const auto node = store.Get<pb::Node>(follower.node_id);
+  const bool allowed = node && constraint::Match(constraints_, *node);
+  if (allowed == std::exchange(follower.allowed, allowed)) return;
+  for (const auto& [host, site] : sites_) follower.changed.insert(host);
+  SendSoon();
+}
+
+void SiteFeed::MarkChanged(const std::string& host) {
+  for (const auto& [id, follower] : followers_) {
+    if (follower->allowed) follower->changed.insert(host);
+  }
+  SendSoon();
+}
+
+// The changes of one commit travel together.
+void SiteFeed::SendSoon() {
+  if (std::exchange(sending_soon_, true)) return;
+  context_.Bind([this] {
+    sending_soon_ = false;
+    for (const auto& [id, follower] : followers_) Send(follower);
+  })();
+}
+
+void SiteFeed::Send(const std::shared_ptr<Follower>& follower) {
+  if (follower->handled != follower->sent || (!follower->due && follower->changed.empty())) return;
+  api::SiteChanges changes;
+  for (std::size_t bytes = 0; bytes < kMessageBytes && !follower->changed.empty();) {
+    const auto host = follower->changed.extract(follower->changed.begin());
+    const auto site = sites_.find(host.value());
+    if (follower->allowed && site != sites_.end()) {
+      *changes.add_sites() = site->second;
+      bytes += site->second.ByteSizeLong();
+    } else {
+      changes.add_removed_hosts(host.value());
+      bytes += host.value().size();
+    }
+  }
+  changes.set_more(!follower->changed.empty());
+  changes.set_account_thumbprint(thumbprint_);
+  follower->due = false;
+  ++follower->sent;
+  follower->stream->Send(Payload::Of(std::move(changes)), [](bool) {});
+}
+
+}  // namespace swarm::gateway

@@ -1,0 +1,67 @@
+// The leader's side of swarmd.v1.GatewayNodes: it sends the sites to the nodes that serve them.
+// Threading: [loop], the component's.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/served_methods.h"
+#include "constraint/constraint.h"
+#include "swarm/component.h"
+#include "swarmd/v1/gateway_nodes.pb.h"
+
+namespace swarm::gateway {
+
+namespace api = ::swarmd::v1;
+
+// A node that follows the feed, and that the constraints allow.
+struct ProxyState {
+  std::string node_id;
+  bool current = false;  // it has dealt with every change
+  std::string error;     // empty: it serves
+};
+
+class SiteFeed {
+ public:
+  // `on_report` runs when the result of Proxies may have changed.
+  SiteFeed(ComponentContext& context, Router& router, Function<void()> on_report);
+  ~SiteFeed();
+
+  // These cost nothing if they change nothing.
+  void Put(api::Site site);
+  void Remove(const std::string& host);
+  void SetAccountThumbprint(const std::string& thumbprint);
+  void SetConstraints(std::vector<constraint::Constraint> constraints);
+  // The component must watch the nodes.
+  void OnCommit(const Commit& commit);
+
+  // Begins to serve. Call it once all sites are put, because nodes drop those that they do not get.
+  void Open();
+
+  std::vector<ProxyState> Proxies() const;
+
+ private:
+  struct Follower;
+
+  void Accept(const ServerStreamPtr& stream);
+  void Read(const std::shared_ptr<Follower>& follower);
+  void Place(Follower& follower, const Reader& store);
+  void MarkChanged(const std::string& host);
+  void SendSoon();
+  void Send(const std::shared_ptr<Follower>& follower);
+
+  ComponentContext& context_;
+  Function<void()> on_report_;
+  std::map<std::string, api::Site> sites_;  // by host
+  std::string thumbprint_;
+  std::vector<constraint::Constraint> constraints_;
+  std::map<std::string, std::shared_ptr<Follower>> followers_;  // by node ID
+  bool sending_soon_ = false;
+  base::ServedMethods methods_;
+};
+
+}  // namespace swarm::gateway
