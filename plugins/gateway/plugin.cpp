@@ -3,6 +3,7 @@
 
 #include <iterator>
 
+#include "node_units.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
 
@@ -11,7 +12,18 @@ namespace {
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) { return DeclareLabels({}); }
 
+constexpr SettingDescriptor kSettings[] = {
+    {"haproxy", SettingType::kString, "/usr/sbin/haproxy", "Path of HAProxy, 2.6 or later."},
+    {"user", SettingType::kString, "haproxy",
+     "The user as whom the proxy runs. It cannot be root."},
+    {"addresses", SettingType::kStringList, "[]",
+     "IP addresses at which the proxy takes the ports 80 and 443. Empty: all of this machine."},
+};
+
 constexpr UnitDescriptor kUnits[] = {
+    UnitOf<NodeGateway>(Scope::kNode, "", "agent"),
+    UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
+    UnitOf<ManagerLink>(Scope::kManager, own_tasks::Departure::kRole),
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
 };
 
@@ -23,7 +35,7 @@ SWARM_PLUGIN(gateway) = {SWARM_PLUGIN_HEADER,
                          swarm::kSdkVersion,
                          "Serves the domains of services with HTTPS on every node",
                          swarm::Maturity::kAlpha,
-                         nullptr,
-                         0,
+                         swarm::gateway::kSettings,
+                         std::size(swarm::gateway::kSettings),
                          swarm::gateway::kUnits,
                          std::size(swarm::gateway::kUnits)};

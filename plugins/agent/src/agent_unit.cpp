@@ -39,12 +39,19 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
   };
   Gateway* const gateway = FindGateway(context);
   own_machine_ = gateway != nullptr && gateway->guests() != nullptr;
+  std::vector<own_tasks::Departure*> departures;
+  if (own_machine_) {
+    for (void* provider : context.FindAll(own_tasks::Departure::kRole)) {
+      departures.push_back(static_cast<own_tasks::Departure*>(provider));
+    }
+  }
   core_ = std::make_shared<Core>(Core::Parts{
       *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
       Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
       observer, dial, own_machine_,
       own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr,
-      own_machine_ ? dynamic_cast<OwnTasksUnit*>(context.Find<own_tasks::OwnTasks>()) : nullptr});
+      own_machine_ ? dynamic_cast<OwnTasksUnit*>(context.Find<own_tasks::OwnTasks>()) : nullptr,
+      std::move(departures)});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

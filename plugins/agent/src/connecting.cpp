@@ -95,6 +95,7 @@ void Core::OnSessionEnd(const Status& why) {
 
 // No manager will name them to this machine again, and they run elsewhere.
 void Core::EndAllTasks(const std::string& why) {
+  AnnounceDeparture();
   if (worker_->task_count() == 0) return;
   parts_.log.Warn(why);
   pb::AssignmentsMessage none;

@@ -268,7 +268,12 @@ void Core::Leave(Function<void(Status)> done) {
 
 void Core::EndLeaving(const Status& status) {
   leave_timer_.reset();
+  if (!leaving_.empty()) AnnounceDeparture();
   for (auto& done : std::exchange(leaving_, {})) done(status);
+}
+
+void Core::AnnounceDeparture() {
+  for (auto* departure : parts_.departures) departure->OnDeparture();
 }
 
 void Core::Stop(Function<void()> done) {

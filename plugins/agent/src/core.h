@@ -14,6 +14,7 @@
 #include "log_subscriptions.h"
 #include "node_monitor.h"
 #include "options.h"
+#include "own_tasks/departure.h"
 #include "reporter.h"
 #include "session.h"
 #include "stream_listener.h"
@@ -45,6 +46,7 @@ class Core : public std::enable_shared_from_this<Core> {
     bool own_machine = false;                        // false for a guest, whose tasks run elsewhere
     std::shared_ptr<NodeMonitor> monitor = nullptr;  // null for a guest
     OwnTasksUnit* own_tasks = nullptr;               // null for a guest
+    std::vector<own_tasks::Departure*> departures = {};
   };
   explicit Core(Parts parts);
 
@@ -70,6 +72,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // An executor is in trouble, or may be.
   void DescribeSoon();
   void EndLeaving(const Status& status);
+  void AnnounceDeparture();
 
   // shutdown.cpp
   void DescribeShutdown(pb::NodeDescription* description) const;

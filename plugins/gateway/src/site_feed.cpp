@@ -1,8 +1,10 @@
 #include "site_feed.h"
 
+#include <chrono>
 #include <utility>
 
 #include "base/status_text.h"
+#include "base/stream_handler.h"
 #include "conditions/names.h"
 
 namespace swarm::gateway {
@@ -10,16 +12,7 @@ namespace {
 
 // Far below the largest message of the rpc table.
 constexpr std::size_t kMessageBytes = std::size_t{512} * 1024;
-
-template <class Fn>
-class OpenHandler final : public StreamHandler {
- public:
-  explicit OpenHandler(Fn fn) : fn_(std::move(fn)) {}
-  void Open(ServerStreamPtr stream) noexcept override { fn_(std::move(stream)); }
-
- private:
-  Fn fn_;
-};
+constexpr Duration kKeepaliveEvery = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -33,6 +26,7 @@ struct SiteFeed::Follower {
   std::uint64_t sent = 0;
   std::uint64_t handled = 0;
   std::string error;
+  std::unique_ptr<Timer> keepalive;
 };
 
 SiteFeed::SiteFeed(ComponentContext& context, Router& router, Function<void()> on_report)
@@ -48,9 +42,8 @@ SiteFeed::~SiteFeed() {
 }
 
 void SiteFeed::Open() {
-  auto accept = context_.Bind([this](const ServerStreamPtr& stream) { Accept(stream); });
-  methods_.Add("FollowSites", std::shared_ptr<StreamHandler>(
-                                  std::make_shared<OpenHandler<decltype(accept)>>(accept)));
+  const auto accept = [this](const ServerStreamPtr& stream) { Accept(stream); };
+  methods_.Add("FollowSites", base::MakeStreamHandler(context_.Bind(accept)));
 }
 
 void SiteFeed::Put(api::Site site) {
@@ -111,6 +104,16 @@ void SiteFeed::Accept(const ServerStreamPtr& stream) {
   Place(*follower, *context_.Read());
   Send(follower);
   Read(follower);
+  KeepAlive(*follower);
+}
+
+void SiteFeed::KeepAlive(Follower& follower) {
+  follower.keepalive = context_.loop().After(kKeepaliveEvery, [this, &follower] {
+    api::SiteChanges nothing;
+    nothing.set_keepalive(true);
+    if (follower.handled == follower.sent) follower.stream->Send(Payload::Of(nothing), [](bool) {});
+    KeepAlive(follower);
+  });
 }
 
 void SiteFeed::Read(const std::shared_ptr<Follower>& follower) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/stream_handler.h"
 #include "images/store.h"
 #include "swarm/rpc.h"
 #include "swarmd/v1/images.pb.h"
@@ -67,18 +68,6 @@ class Handlers {
   std::vector<std::unique_ptr<Registration>> registrations_;
 };
 
-// open(ServerStreamPtr) is called on any thread.
-template <class Fn>
-std::shared_ptr<StreamHandler> MakeStreamHandler(Fn open) {
-  class Handler final : public StreamHandler {
-   public:
-    explicit Handler(Fn fn) : fn_(std::move(fn)) {}
-    void Open(ServerStreamPtr stream) noexcept override { fn_(std::move(stream)); }
-
-   private:
-    Fn fn_;
-  };
-  return std::make_shared<Handler>(std::move(open));
-}
+using base::MakeStreamHandler;
 
 }  // namespace swarm::image_sharing

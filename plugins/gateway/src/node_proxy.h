@@ -1,0 +1,53 @@
+// Keeps this node's proxy running while there are sites, and loads them into it.
+// Threading: [loop], a blocking one.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "conditions/condition.h"
+#include "haproxy.h"
+#include "site_loader.h"
+#include "swarm/metrics.h"
+#include "swarm/plugin.h"
+
+namespace swarm::gateway {
+
+class NodeProxy {
+ public:
+  NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions options);
+
+  // Until the first call, a proxy that an earlier swarmd has left goes on as it is. `wanted` must
+  // stay valid. `report` runs once the proxy has the sites or has failed, and again whenever the
+  // error changes. An empty error means that the proxy serves.
+  void Serve(const WantedSites& wanted, Function<void(const std::string& error)> report);
+  // Ends the proxy at once. Only Serve starts it again.
+  void End();
+
+ private:
+  void Tick();
+  Result<bool> Step();
+  Status Attach();
+  void SetError(std::string error);
+  void UpdateMetrics();
+
+  Loop& loop_;
+  const Clock& clock_;
+  const Logger log_;
+  Metrics& metrics_;
+  conditions::Condition failed_;
+  Haproxy haproxy_;
+  std::optional<SiteLoader> loader_;  // while the process is known to answer
+  const WantedSites* wanted_ = nullptr;
+  Function<void(const std::string&)> report_;
+  bool changed_ = false;  // the process may lack something
+  std::string error_;
+  int unanswered_ = 0;
+  std::map<std::string, RequestCounts> counted_;
+  SteadyTime next_count_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::gateway

@@ -1,0 +1,58 @@
+// The node's side of swarmd.v1.GatewayNodes: it gets the sites from the leader, and passes them to
+// the proxy. While no manager answers, the proxy keeps what it has.
+// Threading: [loop], a blocking one.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/backoff.h"
+#include "node_proxy.h"
+#include "swarm/agent.h"
+
+namespace swarm::gateway {
+
+inline constexpr char kFollowSites[] = "/swarmd.v1.GatewayNodes/FollowSites";
+
+class SiteFollower {
+ public:
+  SiteFollower(InstanceContext& context, std::shared_ptr<Loop> loop, HaproxyOptions options);
+
+  // A worker has `managers`, and a manager has `local`. With neither, it follows nobody.
+  void Attach(std::shared_ptr<ManagerSource> managers, std::shared_ptr<Channel> local);
+  // Ends the proxy and forgets the keys.
+  void Depart();
+
+ private:
+  struct Session {
+    std::shared_ptr<Channel> channel;
+    std::shared_ptr<ClientStream> stream;
+    std::uint64_t received = 0;
+    // Until the leader has sent all sites, the hosts of those that it has sent.
+    std::optional<std::set<std::string>> listed = std::set<std::string>();
+  };
+
+  void Open();
+  void OpenAfter(Duration delay);
+  void Read();
+  void OnMessage(const Result<std::optional<Payload>>& message);
+  void Apply(const api::SiteChanges& changes);
+  void Fail(const Status& why);
+
+  const std::shared_ptr<Loop> loop_;
+  const Logger log_;
+  const std::unique_ptr<Random> random_;
+  std::shared_ptr<ManagerSource> managers_;
+  std::shared_ptr<Channel> local_;
+  WantedSites wanted_;
+  NodeProxy proxy_;
+  std::shared_ptr<Session> session_;
+  base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(4)};
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace swarm::gateway

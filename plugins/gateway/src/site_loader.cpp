@@ -1,0 +1,199 @@
+#include "site_loader.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <string_view>
+#include <vector>
+
+#include "base/strings.h"
+#include "domains/label.h"
+#include "haproxy_config.h"
+#include "pki/text_keys.h"
+
+namespace swarm::gateway {
+namespace {
+
+constexpr char kFingerprintKey[] = ":fingerprint";
+// The host follows. The value is the digest of what the process has.
+constexpr std::string_view kCertificateKey = ":certificate:";
+// Instead of a digest, until the first certificate of a host is in use.
+constexpr char kUnfinished[] = "unfinished";
+
+// A command must fit into HAProxy's buffer of 16 KiB.
+constexpr std::size_t kLongestPem = 15'000;
+// Each takes a few milliseconds.
+constexpr int kCertificatesPerStep = 100;
+
+std::string CertificateKey(const std::string& host) { return std::string(kCertificateKey) + host; }
+std::string CertificateName(const std::string& host) { return "site/" + host; }
+
+bool IsBase64Url(const std::string& text) {
+  return std::ranges::all_of(text, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+           c == '_';
+  });
+}
+
+std::map<std::string, std::string> RouteEntries(const WantedSites& wanted) {
+  std::map<std::string, std::string> out;
+  for (const auto& [host, site] : wanted.by_host) {
+    for (const api::Site::Route& route : site.routes()) {
+      out[host + route.path() + "/"] = std::to_string(route.mesh_port()) + ":" + host;
+    }
+  }
+  const std::string& thumbprint = wanted.account_thumbprint;
+  if (!thumbprint.empty() && IsBase64Url(thumbprint)) out[kAccountKey] = thumbprint;
+  return out;
+}
+
+}  // namespace
+
+bool IsWellFormed(const api::Site& site) {
+  // An empty line would end the command, and the rest would be another one.
+  const std::string& pem = site.certificate_and_key();
+  const bool fits = pem.size() <= kLongestPem && pem.starts_with("-----") && pem.ends_with('\n') &&
+                    pem.find("\n\n") == std::string::npos &&
+                    std::ranges::all_of(pem, [](char c) { return c == '\n' || c >= ' '; });
+  return fits && domains::IsHost(site.host()) &&
+         std::ranges::all_of(site.routes(), [](const api::Site::Route& route) {
+           return domains::IsPath(route.path());
+         });
+}
+
+// With an empty `ending`, the answer must be empty.
+Status SiteLoader::Expect(const std::string& command, std::string_view ending) {
+  SWARM_ASSIGN_OR_RETURN(std::string answer, ask_(command));
+  if (ending.empty() ? answer.empty() : answer.ends_with(ending)) return Status::Ok();
+  std::ranges::replace(answer, '\n', ' ');
+  return {Code::kInvalidArgument,
+          "HAProxy refuses `" + command.substr(0, command.find(" <<")) + "`: " + answer};
+}
+
+Status SiteLoader::Read() {
+  SWARM_ASSIGN_OR_RETURN(const std::string map, ask_(std::string("show map ") + kEmptyFile));
+  for (const std::string& line : base::SplitNonEmpty(map, "\n")) {
+    // The first word is an address in the process.
+    const auto words = base::Split(line, ' ');
+    if (words.size() == 3) entries_[words[1]] = words[2];
+  }
+  // A swarmd that was killed may have left a transaction, which would block all others.
+  SWARM_ASSIGN_OR_RETURN(const std::string names, ask_("show ssl cert"));
+  for (const std::string& line : base::SplitNonEmpty(names, "\n")) {
+    if (line.starts_with('*'))
+      SWARM_RETURN_IF_ERROR(ask_("abort ssl cert " + line.substr(1)).status());
+  }
+  return Status::Ok();
+}
+
+std::string SiteLoader::fingerprint() const {
+  const auto found = entries_.find(kFingerprintKey);
+  return found == entries_.end() ? "" : found->second;
+}
+
+Status SiteLoader::SetFingerprint(const std::string& fingerprint) {
+  return Put(kFingerprintKey, fingerprint);
+}
+
+Status SiteLoader::Put(const std::string& key, const std::string& value) {
+  const auto found = entries_.find(key);
+  if (found != entries_.end() && found->second == value) return Status::Ok();
+  const std::string verb = found == entries_.end() ? "add" : "set";
+  SWARM_RETURN_IF_ERROR(Expect(verb + " map " + kEmptyFile + " " + key + " " + value, ""));
+  entries_[key] = value;
+  return Status::Ok();
+}
+
+Status SiteLoader::Erase(const std::string& key) {
+  SWARM_RETURN_IF_ERROR(Expect(std::string("del map ") + kEmptyFile + " " + key, ""));
+  entries_.erase(key);
+  return Status::Ok();
+}
+
+Result<bool> SiteLoader::Step(const WantedSites& wanted) {
+  // Routes come first, so that a client whose handshake succeeds also finds its route.
+  const auto routes = RouteEntries(wanted);
+  for (const auto& [key, value] : routes) SWARM_RETURN_IF_ERROR(Put(key, value));
+
+  std::vector<std::string> unwanted;
+  for (const auto& [key, value] : entries_) {
+    const bool keep = key.starts_with(kCertificateKey)
+                          ? wanted.by_host.contains(key.substr(kCertificateKey.size()))
+                          : key == kFingerprintKey || routes.contains(key);
+    if (!keep) unwanted.push_back(key);
+  }
+  for (const std::string& key : unwanted) {
+    if (key.starts_with(kCertificateKey)) {
+      SWARM_RETURN_IF_ERROR(UnloadCertificate(key.substr(kCertificateKey.size())));
+    }
+    SWARM_RETURN_IF_ERROR(Erase(key));
+  }
+
+  int budget = kCertificatesPerStep;
+  for (const auto& [host, site] : wanted.by_host) {
+    const std::string digest = pki::Sha256Digest(site.certificate_and_key());
+    if (const auto refused = refused_digests_.find(host); refused != refused_digests_.end()) {
+      if (refused->second == digest) continue;
+      refused_digests_.erase(refused);
+      refusals_.erase(host);
+    }
+    const auto loaded = entries_.find(CertificateKey(host));
+    if (loaded != entries_.end() && loaded->second == digest) continue;
+    if (budget-- == 0) return false;
+    const Status status = LoadCertificate(site, digest);
+    if (status.code() != Code::kInvalidArgument) {
+      SWARM_RETURN_IF_ERROR(status);
+      continue;
+    }
+    refused_digests_[host] = digest;
+    refusals_[host] = status.message();
+    SWARM_RETURN_IF_ERROR(ask_("abort ssl cert " + CertificateName(host)).status());
+  }
+  return true;
+}
+
+Status SiteLoader::LoadCertificate(const api::Site& site, const std::string& digest) {
+  const std::string key = CertificateKey(site.host());
+  const std::string name = CertificateName(site.host());
+  const auto known = entries_.find(key);
+  const bool first = known == entries_.end() || known->second == kUnfinished;
+  if (first) {
+    if (known != entries_.end()) SWARM_RETURN_IF_ERROR(UnloadCertificate(site.host()));
+    SWARM_RETURN_IF_ERROR(Put(key, kUnfinished));
+    SWARM_RETURN_IF_ERROR(Expect("new ssl cert " + name, "'!"));
+  }
+  SWARM_RETURN_IF_ERROR(Expect("set ssl cert " + name + " <<\n" + site.certificate_and_key(),
+                               "for certificate " + name + "!"));
+  SWARM_RETURN_IF_ERROR(Expect("commit ssl cert " + name, "Success!"));
+  if (first) {
+    // The host after the name keeps the certificate from serving the other names that it has.
+    SWARM_RETURN_IF_ERROR(Expect(
+        std::string("add ssl crt-list ") + kEmptyFile + " <<\n" + name + " " + site.host() + "\n",
+        "Success!"));
+  }
+  return Put(key, digest);
+}
+
+// The process refuses these if the certificate is unfinished, which does no harm.
+Status SiteLoader::UnloadCertificate(const std::string& host) {
+  refused_digests_.erase(host);
+  refusals_.erase(host);
+  const std::string name = CertificateName(host);
+  SWARM_RETURN_IF_ERROR(ask_(std::string("del ssl crt-list ") + kEmptyFile + " " + name).status());
+  return ask_("del ssl cert " + name).status();
+}
+
+Result<std::map<std::string, RequestCounts>> SiteLoader::Counts() {
+  SWARM_ASSIGN_OR_RETURN(const std::string table, ask_(std::string("show table ") + kCounterTable));
+  std::map<std::string, RequestCounts> out;
+  RequestCounts* counts = nullptr;
+  for (const std::string& word : base::SplitNonEmpty(table, " \n")) {
+    const char* value = word.c_str() + word.find('=') + 1;
+    if (word.starts_with("key=")) counts = &out[value];
+    if (counts == nullptr) continue;
+    if (word.starts_with("http_req_cnt=")) counts->requests = std::strtoull(value, nullptr, 10);
+    if (word.starts_with("gpc0=")) counts->errors = std::strtoull(value, nullptr, 10);
+  }
+  return out;
+}
+
+}  // namespace swarm::gateway
