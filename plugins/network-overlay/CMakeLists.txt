@@ -38,7 +38,7 @@ swarm_add_library(network_overlay_balancing
           src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
   LINK swarm_links Boost::boost Boost::system)
 target_include_directories(network_overlay_balancing PUBLIC src)
-target_link_libraries(network_overlay_balancing PRIVATE swarm_base)
+target_link_libraries(network_overlay_balancing PRIVATE swarm_base swarm_domains)
 swarm_add_test(balancing_rules_test LABEL unit
   SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
 swarm_add_test(balancing_network_test LABEL integration WAITS TIMEOUT 300
@@ -91,7 +91,7 @@ swarm_add_plugin(network-overlay
           src/overlay_names.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
-       swarm_cluster_defaults)
+       swarm_cluster_defaults swarm_domains)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
           tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp

@@ -18,7 +18,7 @@ Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
     const auto network = reader.Get<pb::Network>(config.target());
     if (network) drivers_.insert(DriverOf(*network));
   }
-  if (UsesIngress(service.spec().endpoint())) drivers_.insert("overlay");
+  if (UsesIngress(service.spec())) drivers_.insert("overlay");
 }
 
 bool Eligibility::CanRun(const pb::Node& node) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "domains/label.h"
 #include "privileges/labels.h"
 #include "privileges/network_mode.h"
 #include "swarm/placement.h"
@@ -63,7 +64,11 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
   // for example.
   const std::string_view privileged = label(privileges::kPrivilegedLabel);
   no_network_ = privileges::HasNoNetwork(spec);
-  needs_swarmd_ = no_network_ || (!privileged.empty() && privileged != "false") ||
+  if (const std::string_view value = label(domains::kLabel); !value.empty()) {
+    const auto routes = domains::Parse(value);
+    has_domain_ = routes.ok() && !routes->empty();
+  }
+  needs_swarmd_ = no_network_ || has_domain_ || (!privileged.empty() && privileged != "false") ||
                   !label(privileges::kDevicesLabel).empty() ||
                   !label(privileges::kGpusLabel).empty() ||
                   !label(privileges::kPublishAddressLabel).empty() ||
@@ -75,7 +80,7 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
 ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
   if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
-  if (no_network_ && PredatesDefaults(node)) return Lack::kExecutor;
+  if ((no_network_ || has_domain_) && PredatesDefaults(node)) return Lack::kExecutor;
   const pb::EngineDescription& engine = node.description().engine();
   const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
   // Docker Engines list nothing.
@@ -94,10 +99,11 @@ std::string ExecutorNeed::Advice(Lack lack) const {
                "to run as a process, the service needs ") +
            (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
   }
-  if (no_network_) {
+  if (no_network_ || has_domain_) {
     return "a node with swarmd 0.3.0 or later" +
            (name_.empty() ? "" : " and executor " + ShownName(name_)) +
-           " (others would ignore swarm.network-mode=none)";
+           (no_network_ ? " (others would ignore swarm.network-mode=none)"
+                        : " (on others, the domains of swarm.domain would not reach the task)");
   }
   if (name_.empty()) {
     return "a node that runs swarmd (Docker Engines would ignore the service's privileges, "
@@ -121,10 +127,11 @@ std::string DriverOf(const pb::Network& network) {
   return driver.empty() ? "overlay" : driver;
 }
 
-bool UsesIngress(const pb::EndpointSpec& endpoint) {
-  return std::ranges::any_of(endpoint.ports(), [](const pb::PortConfig& port) {
-    return port.publish_mode() == pb::PortConfig::INGRESS;
-  });
+bool UsesIngress(const pb::ServiceSpec& spec) {
+  return !domains::RoutesOf(spec).empty() ||
+         std::ranges::any_of(spec.endpoint().ports(), [](const pb::PortConfig& port) {
+           return port.publish_mode() == pb::PortConfig::INGRESS;
+         });
 }
 
 std::string PluginAdvice(std::string_view type, std::string_view name) {

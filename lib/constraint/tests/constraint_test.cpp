@@ -258,5 +258,23 @@ TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsANodeThatKnowsIt) {
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
+TEST(ExecutorNeedTest, ADomainNeedsANodeThatKnowsIt) {
+  pb::Annotations service;
+  (*service.mutable_labels())["swarm.domain"] = "a.example:80";
+  const ExecutorNeed need({}, &service, false);
+  pb::Node node = ANode();
+  EXPECT_EQ(need.Advice(need.LackOn(node)),
+            "a node with swarmd 0.3.0 or later (on others, the domains of swarm.domain would not "
+            "reach the task)");
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  labels["swarm.executors"] = "oci";
+  labels[std::string(kAgentVersionLabel)] = "0.2.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
+  labels[std::string(kAgentVersionLabel)] = "0.3.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
+  (*service.mutable_labels())["swarm.domain"] = "no domain";
+  EXPECT_FALSE(ExecutorNeed({}, &service, false).is_particular());
+}
+
 }  // namespace
 }  // namespace swarm::constraint

@@ -120,7 +120,10 @@ const std::string* LabelOf(const pb::ServiceSpec& spec) {
 
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec) {
   const std::string* label = LabelOf(spec);
-  if (label == nullptr) return {};
+  if (label == nullptr || spec.has_replicated_job() || spec.has_global_job() ||
+      spec.task().container().labels().contains("swarm.network-mode")) {
+    return {};
+  }
   auto routes = Parse(*label);
   return routes.ok() ? *std::move(routes) : std::vector<Route>();
 }

@@ -1,14 +1,51 @@
 #include "domains/mesh.h"
 
-namespace swarm::domains {
+#include <google/protobuf/unknown_field_set.h>
 
-std::uint16_t MeshPortOf(const docker::swarmkit::v1::Service& service, std::uint16_t target) {
-  for (const auto& port : service.endpoint().ports()) {
-    if (port.name() == "swarm.domain" && port.target_port() == target) {
-      return static_cast<std::uint16_t>(port.published_port());
+#include "domains/label.h"
+
+namespace swarm::domains {
+namespace {
+
+// Far from SwarmKit's own numbers. It is repeated, and each value has the target in its upper half.
+constexpr int kField = 1000;
+constexpr int kPortBits = 16;
+
+}  // namespace
+
+std::uint16_t MeshPortOf(const pb::Service& service, std::uint16_t target) {
+  const MeshPorts ports = MeshPortsOf(service.endpoint());
+  const auto found = ports.find(target);
+  return found != ports.end() ? found->second : 0;
+}
+
+MeshPorts MeshPortsOf(const pb::Endpoint& endpoint) {
+  MeshPorts out;
+  const auto& fields = pb::Endpoint::GetReflection()->GetUnknownFields(endpoint);
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const google::protobuf::UnknownField& field = fields.field(i);
+    if (field.number() != kField || field.type() != google::protobuf::UnknownField::TYPE_FIXED32) {
+      continue;
     }
+    out.emplace(static_cast<std::uint16_t>(field.fixed32() >> kPortBits),
+                static_cast<std::uint16_t>(field.fixed32()));
   }
-  return 0;
+  return out;
+}
+
+void SetMeshPorts(const MeshPorts& ports, pb::Endpoint* endpoint) {
+  if (ports == MeshPortsOf(*endpoint)) return;
+  auto& fields = *pb::Endpoint::GetReflection()->MutableUnknownFields(endpoint);
+  fields.DeleteByNumber(kField);
+  for (const auto& [target, port] : ports) {
+    fields.AddFixed32(kField, (std::uint32_t{target} << kPortBits) | port);
+  }
+}
+
+std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec) {
+  std::set<std::uint16_t> out;
+  for (const Route& route : RoutesOf(spec)) out.insert(route.port);
+  return out;
 }
 
 }  // namespace swarm::domains

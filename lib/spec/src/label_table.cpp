@@ -14,6 +14,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.docker-socket", kService | kContainer, kValue},
     {"swarm.publish-address", kService | kContainer, kValue},
     {"swarm.network-mode", kContainer, kValue},
+    {"swarm.domain", kService | kContainer, kValue, "gateway"},
     {"swarm.may-complete", kService, kFlag},
     {"swarm.volumes", kService, kValue, "local-volumes"},
     {"swarm.volumes.near", kService, kValue, "local-volumes"},

@@ -48,7 +48,7 @@ NodeList WithDriver(NodeList nodes, const std::string& driver) {
 
 std::set<std::string> NetworkDrivers(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   std::set<std::string> out;
-  if (constraint::UsesIngress(spec.endpoint())) out.insert("overlay");
+  if (constraint::UsesIngress(spec)) out.insert("overlay");
   for (const auto& use : spec.task().networks()) {
     const auto found = cluster.network_drivers.find(use.target());
     if (found != cluster.network_drivers.end()) out.insert(found->second);
@@ -119,7 +119,7 @@ std::vector<std::string> PlacementWarnings(const pb::ServiceSpec& spec,
 bool RunsOnlyWithoutOverlay(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   const ExecutorNeed need = NeedOf(spec, cluster);
   const NodeList nodes = WithExecutor(AllowedNodes(spec, cluster), need);
-  if (nodes.empty() || constraint::UsesIngress(spec.endpoint())) return false;
+  if (nodes.empty() || constraint::UsesIngress(spec)) return false;
   // A process without a network would listen on all addresses of its machine.
   const bool may_be_process =
       need.name() == "process" || std::ranges::any_of(nodes, [&need](const pb::Node* node) {

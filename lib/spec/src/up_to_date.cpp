@@ -2,8 +2,11 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
+
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
+#include "domains/mesh.h"
 #include "service/defaults.h"
 
 namespace swarm::services {
@@ -52,14 +55,41 @@ bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
              ExecutorNeed(*task.spec, &service.spec().annotations(), false);
 }
 
+bool IsAllocated(const Task& task) { return task.endpoint && task.status.state >= pb::PENDING; }
+
+// A task that was made for a service without domains may be on a node that cannot serve them.
+bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
+  if (!IsAllocated(task)) return true;
+  const auto targets = domains::TargetsOf(spec);
+  return std::ranges::equal(targets, domains::MeshPortsOf(*task.endpoint), {}, {},
+                            &domains::MeshPorts::value_type::first) &&
+         (targets.empty() ||
+          constraint::ExecutorNeed(*task.spec, task.service_annotations.get(), false).has_domain());
+}
+
+// A leader that does not know these ports makes tasks without them, of the same version.
+bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
+  const domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
+  if (ports.empty() || !IsAllocated(task)) return true;
+  const domains::MeshPorts own = domains::MeshPortsOf(*task.endpoint);
+  if (std::ranges::includes(own, ports)) return true;
+  // The allocator may not have seen the newest specification yet.
+  return std::ranges::all_of(domains::TargetsOf(service.spec()), [&](std::uint16_t target) {
+    return !ports.contains(target) || (own.contains(target) && own.at(target) == ports.at(target));
+  });
+}
+
 }  // namespace
 
+bool IsOfCurrentVersion(const pb::Service& service, const Task& task) {
+  return service.has_spec_version() && task.has_spec_version &&
+         service.spec_version().index() == task.spec_version && HasPortsOfDomains(service, task);
+}
+
 bool IsUpToDate(const pb::Service& service, const Task& task, const pb::Node* node) {
-  if (service.has_spec_version() && task.has_spec_version &&
-      service.spec_version().index() == task.spec_version) {
-    return true;
-  }
+  if (IsOfCurrentVersion(service, task)) return true;
   return FitsTask(service.spec().task(), task, node) && !WaitsForAnotherExecutor(service, task) &&
+         HasTargetsOfDomains(service.spec(), task) && HasPortsOfDomains(service, task) &&
          (!task.endpoint ||
           MessageDifferencer::Equals(service.spec().endpoint(), task.endpoint->spec()));
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "domains/mesh.h"
 #include "service/defaults.h"
 
 namespace swarm::services {
@@ -135,6 +136,33 @@ TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
   EXPECT_TRUE(p.Dirty());
   p.task.service_annotations =
       std::make_shared<const pb::Annotations>(p.service.spec().annotations());
+  EXPECT_FALSE(p.Dirty());
+}
+
+TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
+  Pair p;
+  auto& annotations = *p.service.mutable_spec()->mutable_annotations();
+  std::string& label = (*annotations.mutable_labels())["swarm.domain"];
+  const auto endpoint = std::make_shared<pb::Endpoint>();
+  p.task.endpoint = endpoint;
+  label = "a.example:80";
+  p.task.service_annotations = std::make_shared<const pb::Annotations>(annotations);
+  EXPECT_TRUE(p.Dirty());
+  domains::SetMeshPorts({{80, 30000}}, endpoint.get());
+  *p.service.mutable_endpoint() = *endpoint;
+  label = "b.example:80,c.example:80/api";
+  EXPECT_FALSE(p.Dirty());
+  for (const char* other : {"a.example:81", "a.example:80,b.example:81", ""}) {
+    label = other;
+    EXPECT_TRUE(p.Dirty()) << other;
+  }
+
+  label = "a.example:80";
+  p.service.mutable_spec_version();
+  p.task.has_spec_version = true;
+  domains::SetMeshPorts({}, endpoint.get());
+  EXPECT_TRUE(p.Dirty()) << "an earlier release has made the task";
+  p.task.status.state = pb::NEW;
   EXPECT_FALSE(p.Dirty());
 }
 

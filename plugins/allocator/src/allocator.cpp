@@ -527,6 +527,7 @@ Status Allocator::GiveTask(const ViewPtr& view, const TaskPtr& task, Round* roun
     ledger_.FreeTask(task->id);
     return size;
   }
+  if (change.endpoint) ledger_.NotePorts(*task, *change.endpoint);
   round->tasks.push_back(std::move(change));
   return Status::Ok();
 }

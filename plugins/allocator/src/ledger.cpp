@@ -29,6 +29,20 @@ Status NoIngress() {
   return {Code::kUnavailable, "ingress network is missing: make one, or publish in host mode"};
 }
 
+Status NoIngressForDomains() {
+  return {Code::kUnavailable, "ingress network is missing: make one, or remove swarm.domain"};
+}
+
+// A task on the host's network cannot be on another one. A Docker Engine may have accepted the
+// label there, and the task must still run.
+bool ServesDomains(const pb::ServiceSpec& spec, const Reader& reader) {
+  return !domains::TargetsOf(spec).empty() &&
+         std::ranges::none_of(NetworksOf(spec), [&reader](const auto& config) {
+           const auto network = reader.Get<pb::Network>(config.target());
+           return network && NameOf(*network) == "host";
+         });
+}
+
 const pb::Endpoint::VirtualIP* FindVip(const pb::Endpoint& endpoint, const std::string& network) {
   for (const auto& vip : endpoint.virtual_ips()) {
     if (vip.network_id() == network) return &vip;
@@ -81,12 +95,14 @@ Status Ledger::RestoreService(const pb::Service& service) {
     if (!status.ok()) wrong = status;
   }
   if (!held.empty()) services_[service.id()] = std::move(held);
+  domain_ports_.Restore(service);
   if (!ports_.Restore(service)) wrong = {Code::kAlreadyExists, "one of its ports is another's"};
   return wrong;
 }
 
 Status Ledger::RestoreTask(const swarm::Task& task) {
   if (!task.extras) return Status::Ok();
+  if (task.endpoint) domain_ports_.NoteTask(task.id, task.service_id, *task.endpoint);
   Held held;
   Status wrong;
   for (const auto& attachment : task.extras->networks) {
@@ -113,6 +129,7 @@ Status Ledger::RestoreNode(const pb::Node& node) {
 void Ledger::Resume() {
   networks_.Resume();
   ports_.Resume();
+  domain_ports_.Resume();
 }
 
 Result<std::vector<std::string>> Ledger::VirtualNetworks(const pb::Service& service,
@@ -167,13 +184,15 @@ Status Ledger::TakeVirtualIps(const pb::Service& service, const std::vector<std:
 Result<std::optional<pb::Endpoint>> Ledger::Service(const pb::Service& service,
                                                     const Reader& reader) {
   const pb::ServiceSpec& spec = service.spec();
-  const bool asks = !spec.endpoint().ports().empty() ||
+  SWARM_ASSIGN_OR_RETURN(const domains::MeshPorts for_domains, domain_ports_.Allocate(service));
+  const bool asks = !spec.endpoint().ports().empty() || !for_domains.empty() ||
                     (!UsesDnsRoundRobin(service) && !NetworksOf(spec).empty());
   // What asks for nothing and has nothing is not written to.
   if (!asks && !service.has_endpoint()) return std::optional<pb::Endpoint>();
   SWARM_ASSIGN_OR_RETURN(const auto wanted, VirtualNetworks(service, reader));
   pb::Endpoint endpoint;
   if (spec.has_endpoint()) *endpoint.mutable_spec() = spec.endpoint();
+  domains::SetMeshPorts(for_domains, &endpoint);
   SWARM_RETURN_IF_ERROR(TakeVirtualIps(service, wanted, reader, &endpoint));
   Held now;
   for (const auto& vip : endpoint.virtual_ips()) {
@@ -212,9 +231,10 @@ Result<std::vector<pb::NetworkAttachment>> Ledger::Wanted(const swarm::Task& tas
                                                           const pb::Service* service,
                                                           const Reader& reader) {
   std::vector<pb::NetworkAttachment> out;
-  if (service && PublishesIngress(service->spec())) {
+  const bool publishes = service && PublishesIngress(service->spec());
+  if (publishes || (service && ServesDomains(service->spec(), reader))) {
     const auto ingress = Ingress(reader);
-    if (!ingress) return NoIngress();
+    if (!ingress) return publishes ? NoIngress() : NoIngressForDomains();
     *out.emplace_back().mutable_network() = *ingress;
   }
   std::vector<pb::NetworkAttachmentConfig> configs(task.spec->networks().begin(),
@@ -342,10 +362,18 @@ bool Ledger::FreeNetwork(const std::string& id) {
 
 bool Ledger::FreeService(const std::string& id) {
   const bool had_ports = ports_.Free(id);
-  return Free(&services_, id) || had_ports;
+  const bool had_domains = domain_ports_.FreeService(id);
+  return Free(&services_, id) || had_ports || had_domains;
 }
 
-bool Ledger::FreeTask(const std::string& id) { return Free(&tasks_, id); }
+void Ledger::NotePorts(const swarm::Task& task, const pb::Endpoint& endpoint) {
+  domain_ports_.NoteTask(task.id, task.service_id, endpoint);
+}
+
+bool Ledger::FreeTask(const std::string& id) {
+  domain_ports_.FreeTask(id);
+  return Free(&tasks_, id);
+}
 
 bool Ledger::FreeNode(const std::string& id) { return Free(&nodes_, id); }
 

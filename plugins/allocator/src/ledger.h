@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "domain_ports.h"
 #include "networks.h"
 #include "ports.h"
 #include "swarm/store.h"
@@ -44,6 +45,9 @@ class Ledger {
   std::vector<pb::NetworkAttachment> Node(const pb::Node& node, const std::set<std::string>& needed,
                                           const Reader& reader, std::set<std::string>* short_of);
 
+  // After Task: the endpoint that the task gets.
+  void NotePorts(const swarm::Task& task, const pb::Endpoint& endpoint);
+
   // Whether an answer since the last call gave something back that others may wait for.
   bool TakeFreed() { return std::exchange(freed_, false); }
 
@@ -71,6 +75,7 @@ class Ledger {
 
   Networks networks_;
   Ports ports_;
+  DomainPorts domain_ports_{ports_.tcp_numbers()};
   Holders services_;
   Holders tasks_;
   Holders nodes_;

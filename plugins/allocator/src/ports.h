@@ -29,6 +29,7 @@ class Ports {
   bool Free(const std::string& service_id);
   // After Restore of all services.
   void Resume();
+  const Serial<std::uint32_t>& tcp_numbers() const { return spaces_[pb::PortConfig::TCP].numbers; }
 
  private:
   struct Space {

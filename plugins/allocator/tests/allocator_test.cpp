@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "domains/mesh.h"
 #include "fakes/world.h"
 
 namespace swarm::allocator {
@@ -89,6 +90,23 @@ class AllocatorTest : public testing::Test {
     config.set_target_port(port);
     config.set_published_port(port);
     config.set_publish_mode(mode);
+  }
+  void SetDomains(const std::string& id, const std::string& value) {
+    if (!world_.Service(id)) world_.AddService(id, 1);
+    world_.UpdateService(id, [&value](pb::ServiceSpec& spec) {
+      (*spec.mutable_annotations()->mutable_labels())["swarm.domain"] = value;
+    });
+  }
+  domains::MeshPorts MeshPorts(const std::string& id) {
+    return domains::MeshPortsOf(world_.Service(id)->endpoint());
+  }
+  // As another leader would.
+  void StoreMeshPorts(const std::string& id, const domains::MeshPorts& ports) {
+    world_.Write([&](Transaction& tx) {
+      auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>(id));
+      domains::SetMeshPorts(ports, service->mutable_endpoint());
+      return tx.Update(std::move(service));
+    });
   }
   World world_;
 };
@@ -450,6 +468,95 @@ TEST_F(AllocatorTest, TheSearchForASubnetStepsOverALargeOne) {
   AddNetwork("half", with("10.0.0.0/9"));
   AddNetwork("tiny", with("0.0.0.0/29"));
   EXPECT_EQ(Network("tiny")->ipam().configs(0).subnet(), "10.128.0.0/29");
+}
+
+TEST_F(AllocatorTest, EachTargetOfADomainGetsAPortThatIsNotPublished) {
+  Start();
+  SetDomains("web", "a.example:80,b.example:80,a.example:81/api");
+  world_.AddTask("t", "web");
+  EXPECT_EQ(world_.GetTask("t")->status.err,
+            "ingress network is missing: make one, or remove swarm.domain");
+  AddIngress();
+  const auto ports = MeshPorts("web");
+  ASSERT_EQ(ports.size(), 2U);
+  EXPECT_NE(ports.at(80), ports.at(81));
+  EXPECT_GE(ports.at(80), 30000);
+  EXPECT_EQ(domains::MeshPortOf(*world_.Service("web"), 81), ports.at(81));
+  EXPECT_EQ(domains::MeshPortsOf(*world_.GetTask("t")->endpoint), ports);
+  EXPECT_TRUE(world_.GetTask("t")->endpoint->ports().empty());
+  EXPECT_EQ(TaskAddress("t"), "10.0.0.2/24");
+  world_.Stop();
+  Start();
+  EXPECT_EQ(MeshPorts("web"), ports);
+  SetDomains("web", "c.example:81");
+  EXPECT_EQ(MeshPorts("web"), (domains::MeshPorts{{81, ports.at(81)}}));
+  SetDomains("web", "no domain");
+  EXPECT_TRUE(MeshPorts("web").empty());
+}
+
+TEST_F(AllocatorTest, APublishedPortWaitsForTheNumberOfADomain) {
+  AddIngress();
+  Start();
+  SetDomains("web", "a.example:80");
+  const auto number = MeshPorts("web").at(80);
+  world_.AddService("b", 1, [number](pb::Service& s) {
+    Publish(*s.mutable_spec(), number, pb::PortConfig::INGRESS);
+  });
+  world_.AddTask("t", "b");
+  EXPECT_EQ(world_.GetTask("t")->status.state, pb::NEW);
+  SetDomains("web", "");
+  EXPECT_EQ(world_.GetTask("t")->status.state, pb::PENDING);
+
+  world_.Stop();
+  SetDomains("web", "a.example:80");
+  StoreMeshPorts("web", {{80, number}});
+  Start();
+  EXPECT_NE(MeshPorts("web").at(80), number) << "another leader has given it away";
+  EXPECT_EQ(world_.Service("b")->endpoint().ports(0).published_port(), number);
+}
+
+TEST_F(AllocatorTest, ADomainAvoidsTheNumberOfAPortInModeHost) {
+  Start();
+  SetDomains("web", "a.example:80");
+  const auto number = MeshPorts("web").at(80);
+  SetDomains("web", "");
+  world_.AddService("b", 1, [number](pb::Service& s) {
+    Publish(*s.mutable_spec(), number, pb::PortConfig::HOST);
+  });
+  SetDomains("web", "a.example:80");
+  EXPECT_NE(MeshPorts("web").at(80), number);
+}
+
+TEST_F(AllocatorTest, TheNumberThatATaskAnnouncesGoesOnlyToItsService) {
+  AddIngress();
+  Start();
+  SetDomains("b", "b.example:80");
+  const auto number = MeshPorts("b").at(80);
+  SetDomains("b", "");
+  world_.Stop();
+  SetDomains("web", "a.example:80");
+  StoreMeshPorts("web", {{80, number}});
+  Start();
+  world_.AddTask("t", "web");
+  world_.Stop();
+  StoreMeshPorts("web", {});
+  SetDomains("b", "b.example:80");
+  Start();
+  EXPECT_EQ(MeshPorts("web").at(80), number);
+  EXPECT_NE(MeshPorts("b").at(80), number);
+}
+
+TEST_F(AllocatorTest, ATaskOnTheHostsNetworkRunsWithoutItsDomain) {
+  AddIngress();
+  AddNetwork("host-id", [](pb::Network& n) {
+    n.mutable_spec()->mutable_annotations()->set_name("host");
+    n.mutable_spec()->mutable_driver_config()->set_name("host");
+  });
+  Start();
+  AddOn("web", "host-id");
+  SetDomains("web", "a.example:80");
+  AddTaskOn("t", "web", "host-id");
+  EXPECT_EQ(world_.GetTask("t")->extras->networks.size(), 1U);
 }
 
 }  // namespace

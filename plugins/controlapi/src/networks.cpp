@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "answer.h"
+#include "constraint/needs.h"
 #include "filters.h"
 #include "network_addresses.h"
 #include "planned_writes.h"
@@ -104,11 +105,7 @@ Status CheckIngressUnused(const Reader& reader) {
   SWARM_RETURN_IF_ERROR(
       reader.FindMessages(Table::kService, By::All(), [&user](const MessagePtr& message) {
         const auto& service = static_cast<const pb::Service&>(*message);
-        const auto& ports = service.spec().endpoint().ports();
-        const bool uses = std::any_of(ports.begin(), ports.end(), [](const pb::PortConfig& p) {
-          return p.publish_mode() == pb::PortConfig::INGRESS;
-        });
-        if (uses) user = service.id();
+        if (constraint::UsesIngress(service.spec())) user = service.id();
         return user.empty();
       }));
   if (user.empty()) return Status::Ok();

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "constraint/needs.h"
+#include "domains/mesh.h"
 #include "errors.h"
 #include "gotext/gotext.h"
 
@@ -14,13 +16,6 @@ namespace swarm::controlapi {
 namespace {
 
 constexpr const char* kInternalLabel = "com.docker.swarm.internal";
-
-bool PublishesIngress(const pb::ServiceSpec& spec) {
-  const auto& ports = spec.endpoint().ports();
-  return std::any_of(ports.begin(), ports.end(), [](const pb::PortConfig& p) {
-    return p.publish_mode() == pb::PortConfig::INGRESS;
-  });
-}
 
 Status Conflict(const pb::PortConfig& port, const pb::Service& other, std::string_view as) {
   return Invalid("port '" + std::to_string(port.published_port()) +
@@ -93,7 +88,12 @@ Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
   const Status found =
       view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
         const auto& other = static_cast<const pb::Service&>(*message);
-        if (other.id() == own_id) return true;
+        for (const auto& [target, number] : domains::MeshPortsOf(other.endpoint())) {
+          const auto same = ours.find({number, pb::PortConfig::TCP});
+          if (same != ours.end())
+            conflict = Conflict(*same->second, other, "its domain's internal");
+        }
+        if (other.id() == own_id || !conflict.ok()) return conflict.ok();
         conflict = CheckAgainstAll(ours, other.spec().endpoint().ports(), other);
         if (conflict.ok()) conflict = CheckAgainstAll(ours, other.endpoint().ports(), other);
         return conflict.ok();
@@ -102,7 +102,7 @@ Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
 }
 
 Status CheckIngressPresent(const pb::ServiceSpec& spec, const Reader& view) {
-  if (!PublishesIngress(spec)) return Status::Ok();
+  if (!constraint::UsesIngress(spec)) return Status::Ok();
   bool present = false;
   SWARM_RETURN_IF_ERROR(
       view.FindMessages(Table::kNetwork, By::All(), [&present](const MessagePtr& message) {

@@ -69,6 +69,9 @@ struct PublishedService {
   std::string address = {};
   bool on_this_node_only = false;  // mode `host`
   std::vector<PublishedTask> tasks = {};
+  // It is for a domain: only programs of this host reach it, at the addresses of
+  // domains::kMeshSubnet.
+  bool internal = false;
 
   friend bool operator==(const PublishedService&, const PublishedService&) = default;
 };

@@ -19,6 +19,7 @@ struct PublishedPort {
   Protocol protocol = Protocol::kTcp;
   std::uint16_t target = 0;
   std::uint16_t published = 0;
+  bool internal = false;  // see PublishedService
 
   friend bool operator==(const PublishedPort&, const PublishedPort&) = default;
 };

@@ -3,6 +3,7 @@
 
 #include "balancing.h"
 #include "base/strings.h"
+#include "domains/mesh.h"
 #include "rules_text.h"
 
 namespace swarm::network_overlay {
@@ -16,7 +17,14 @@ namespace {
 // `own`: the kernel remembers UDP senders whose packets it refuses, and would go on refusing them
 // after their port is published. It does not remember those that a rule refuses. So this one
 // refuses what no program here receives, and comes after IPVS, which needs no programs.
+//
+// `from_host`: the ports for domains exist only here, so nothing that arrives reaches them. One
+// that has no task leads neither to a published port nor, in `own`, to a program with the same
+// number.
 constexpr std::string_view kHostTable = R"(
+  set internal {
+    type inet_proto . inet_service
+  }
   set ports {
     type inet_proto . inet_service
   }
@@ -34,6 +42,7 @@ constexpr std::string_view kHostTable = R"(
   }
   chain own {
     type filter hook input priority 200
+    ip daddr $mesh_subnet tcp dport $mesh_ports reject with tcp reset
     meta l4proto != udp accept
     ct state != new accept
     fib daddr type != local accept
@@ -55,6 +64,8 @@ constexpr std::string_view kHostTable = R"(
   }
   chain from_host {
     type nat hook output priority -100
+    ip daddr $mesh_subnet meta l4proto . th dport @internal goto to_switch
+    ip daddr $mesh_subnet tcp dport $mesh_ports accept
     jump choose
   }
   chain leaving {
@@ -69,6 +80,7 @@ void AddPort(const Uplink& uplink, const PublishedService& service, Elements& el
   const std::string port =
       std::string(ProtocolName(service.protocol)) + " . " + std::to_string(service.published);
   elements.Add("ports", port);
+  if (service.internal) return elements.Add("internal", port);
   if (service.address.empty()) elements.Add("everywhere", port);
   const std::vector<std::string> texts = base::Split(service.address, ',');
   if (!std::ranges::all_of(
@@ -91,7 +103,11 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
   }
   // The kernel does not forward what comes from these. Ipv6Relay serves them.
   const std::string stays_here = uplink.ipv6 ? "{ ::1, fe80::/10 }" : "0.0.0.0";
-  return UplinkDefinitions(uplink) + "define stays_here = " + stays_here + "\n" +
+  const std::string mesh =
+      "define mesh_subnet = " + std::string(uplink.ipv6 ? "::" : domains::kMeshSubnet) +
+      "\ndefine mesh_ports = " + std::to_string(domains::kFirstMeshPort) + "-" +
+      std::to_string(domains::kLastMeshPort) + "\n";
+  return UplinkDefinitions(uplink) + "define stays_here = " + stays_here + "\n" + mesh +
          NewTable(TableOf(uplink), std::string(kTimeouts).append(kHostTable), elements);
 }
 

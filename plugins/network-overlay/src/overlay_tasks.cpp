@@ -19,7 +19,7 @@ constexpr Duration kSuccessorSpreads = std::chrono::milliseconds(500);
 // Nodes confirm a withdrawal when their rules have followed. This limit is for those that are down.
 constexpr Duration kSpreadAtEnd = std::chrono::seconds(10);
 // For clients that have just resolved the task's address or connected to it, and for Docker
-// Engines, which confirm before they change their rules.
+// Engines, which confirm before they change their rules. The proxies for domains count on it too.
 constexpr Duration kDrain = std::chrono::seconds(1);
 // A task on overlay networks takes some milliseconds to connect, and names and ports must follow
 // while hundreds do.
@@ -385,8 +385,12 @@ void Overlay::TakeOut(const std::string& task_id, Function<void()> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return done();
   SetReady(found->second, false);
-  if (!exchange_) return AfterChanges(std::move(done));
+  const auto& ingress = found->second.plan.ingress;
+  const bool has_domain =
+      ingress && std::ranges::any_of(ingress->endpoint.ports, &PublishedPort::internal);
+  if (!exchange_ && !has_domain) return AfterChanges(std::move(done));
   auto drain = [this, done = std::move(done)]() mutable { Delay(kDrain, std::move(done)); };
+  if (!exchange_) return AfterChanges(std::move(drain));
   exchange_->Spread(
       NetworksOfTask(found->second), kSpreadAtEnd,
       Bind(std::weak_ptr(parts_.loop), weak_from_this(),

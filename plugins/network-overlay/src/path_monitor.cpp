@@ -43,7 +43,7 @@ void PathMonitor::SetPeers(std::vector<ReachPeer> peers) {
 void PathMonitor::SetServices(const std::vector<PublishedService>& services) {
   published_.clear();
   for (const PublishedService& service : services) {
-    if (service.protocol == Protocol::kTcp && !service.on_this_node_only) {
+    if (service.protocol == Protocol::kTcp && !service.on_this_node_only && !service.internal) {
       published_.insert(service.published);
     }
   }

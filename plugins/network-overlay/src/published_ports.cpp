@@ -52,6 +52,8 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
   std::set<std::pair<Protocol, std::uint16_t>> wanted;
   std::set<std::pair<Protocol, std::uint16_t>> refused;
   std::erase_if(services, [&](const PublishedService& service) {
+    // Other programs may have the same number at other addresses.
+    if (service.internal) return false;
     const std::pair port(service.protocol, service.published);
     wanted.insert(port);
     const auto taken = Take(uplink, service.protocol, service.published, service.address);
@@ -63,6 +65,11 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
                  {{"error", taken.status().message()}});
     }
     return true;
+  });
+  // The switch knows a port only by its number. A task may still announce one that its service has
+  // given back, and must not be reached through the port that has the number now.
+  std::erase_if(services, [&wanted](const PublishedService& service) {
+    return service.internal && wanted.contains({service.protocol, service.published});
   });
   refused_ = std::move(refused);
   std::erase_if(taken_, [&](const auto& port) {

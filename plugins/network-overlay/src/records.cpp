@@ -67,7 +67,7 @@ std::string EncodeEndpoint(const Endpoint& endpoint) {
   record.set_virtual_ip(endpoint.virtual_ip);
   record.set_endpoint_ip(endpoint.address);
   for (const PublishedPort& port : endpoint.ports) {
-    PortRecord& out = *record.add_ingress_ports();
+    PortRecord& out = port.internal ? *record.add_internal_ports() : *record.add_ingress_ports();
     out.set_name(port.name);
     out.set_protocol(static_cast<std::uint32_t>(port.protocol));
     out.set_target_port(port.target);
@@ -88,7 +88,7 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   }
   if (!ParseAddress(record.endpoint_ip())) return Bad("the address", record.endpoint_ip());
   if (std::max(record.aliases_size(), record.task_aliases_size()) > kMostNames ||
-      record.ingress_ports_size() > kMostPorts) {
+      std::max(record.ingress_ports_size(), record.internal_ports_size()) > kMostPorts) {
     return Status(Code::kInvalidArgument, "it has more than " + std::to_string(kMostNames) +
                                               " names or " + std::to_string(kMostPorts) + " ports");
   }
@@ -104,13 +104,14 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   out.address = record.endpoint_ip();
   out.address6 = ValidAddress(record.endpoint_ipv6(), true).value_or("");
   out.virtual_ip6 = ValidAddress(record.virtual_ipv6(), true).value_or("");
-  for (const PortRecord& port : record.ingress_ports()) {
-    if (port.protocol() > 2 || port.target_port() > 65535 || port.published_port() > 65535)
-      continue;
+  const auto add = [&out](const PortRecord& port, bool internal) {
+    if (port.protocol() > 2 || port.target_port() > 65535 || port.published_port() > 65535) return;
     out.ports.push_back({port.name(), static_cast<Protocol>(port.protocol()),
                          static_cast<std::uint16_t>(port.target_port()),
-                         static_cast<std::uint16_t>(port.published_port())});
-  }
+                         static_cast<std::uint16_t>(port.published_port()), internal});
+  };
+  for (const PortRecord& port : record.ingress_ports()) add(port, false);
+  for (const PortRecord& port : record.internal_ports()) add(port, true);
   out.aliases.assign(record.aliases().begin(), record.aliases().end());
   out.task_names.assign(record.task_aliases().begin(), record.task_aliases().end());
   out.ready = !record.service_disabled();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <span>
+#include <tuple>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -89,13 +90,15 @@ std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
     std::vector<PublishedTask> tasks = {};  // those that are ready first
     std::size_t ready = 0;
   };
-  std::map<std::pair<Protocol, std::uint16_t>, Port> ports;
+  std::map<std::tuple<Protocol, std::uint16_t, bool>, Port> ports;
   for (const Endpoint* endpoint : ByStanding(endpoints)) {
     const Standing standing = StandingOf(*endpoint);
     const auto here = gateway_addresses.find(endpoint->address);
     for (const PublishedPort& published : endpoint->ports) {
       if (published.published == 0) continue;
-      Port& port = ports.try_emplace({published.protocol, published.published}, Port{standing})
+      Port& port = ports
+                       .try_emplace({published.protocol, published.published, published.internal},
+                                    Port{standing})
                        .first->second;
       if (!port.tasks.empty() && port.tasks.back().ingress_address == endpoint->address) continue;
       const bool ready = standing == port.best && standing != Standing::kNotReady;
@@ -106,7 +109,7 @@ std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
     }
   }
   for (const PublishedService& old : known) {
-    const auto port = ports.find({old.protocol, old.published});
+    const auto port = ports.find({old.protocol, old.published, old.internal});
     if (port == ports.end()) continue;
     KeepSlots(old.tasks, std::span(port->second.tasks).first(port->second.ready),
               &PublishedTask::ingress_address);
@@ -114,7 +117,11 @@ std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
   std::vector<PublishedService> out;
   out.reserve(ports.size());
   for (auto& [key, port] : ports) {
-    out.push_back({.protocol = key.first, .published = key.second, .tasks = std::move(port.tasks)});
+    const auto [protocol, number, internal] = key;
+    out.push_back({.protocol = protocol,
+                   .published = number,
+                   .tasks = std::move(port.tasks),
+                   .internal = internal});
   }
   return out;
 }
@@ -139,7 +146,9 @@ std::vector<PublishedService> ForIpv6(std::vector<PublishedService> services) {
       task.gateway_address = Twin(subnet, task.gateway_address);
     }
   }
-  std::erase_if(services, [](const PublishedService& service) { return service.tasks.empty(); });
+  std::erase_if(services, [](const PublishedService& service) {
+    return service.tasks.empty() || service.internal;
+  });
   return services;
 }
 

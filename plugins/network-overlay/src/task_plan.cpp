@@ -8,6 +8,7 @@
 
 #include "addresses.h"
 #include "base/strings.h"
+#include "domains/mesh.h"
 #include "engine_resolver.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
@@ -132,6 +133,9 @@ std::vector<PublishedPort> IngressPorts(const pb::Task& task) {
     out.push_back({port.name(), static_cast<Protocol>(port.protocol()),
                    static_cast<std::uint16_t>(port.target_port()),
                    static_cast<std::uint16_t>(port.published_port())});
+  }
+  for (const auto& [target, port] : domains::MeshPortsOf(task.endpoint())) {
+    out.push_back({"", Protocol::kTcp, target, port, true});
   }
   return out;
 }

@@ -22,7 +22,7 @@ struct PlannedNetwork {
 struct TaskPlan {
   std::string task_id;
   std::vector<PlannedNetwork> networks;   // in order, without the ingress network
-  std::optional<PlannedNetwork> ingress;  // set if ports are published for the whole cluster
+  std::optional<PlannedNetwork> ingress;  // set if it has ports of the routing mesh
   std::vector<pb::PortConfig> host_ports;
   // One for each of host_ports, as PublishedService has it.
   std::vector<std::string> host_addresses;

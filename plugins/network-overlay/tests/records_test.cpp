@@ -93,5 +93,15 @@ TEST(RecordsTest, SubnetsContainTheirAddresses) {
   EXPECT_FALSE(Contains("10.0.1.0", "10.0.1.0"));
 }
 
+TEST(RecordsTest, InternalPortsAreInAFieldThatEnginesIgnore) {
+  Endpoint web = Web();
+  web.ports.push_back({"", Protocol::kTcp, 81, 30001, true});
+  const std::string record = EncodeEndpoint(web);
+  EXPECT_EQ(record, FromHex(kEndpoint) + FromHex("d23e06185120b1ea01"));
+  const auto read = DecodeEndpoint({"n1", kEndpointTable, "e1", record, "m1"});
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->ports, web.ports);
+}
+
 }  // namespace
 }  // namespace swarm::network_overlay

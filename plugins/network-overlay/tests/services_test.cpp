@@ -134,5 +134,23 @@ TEST(ServicesTest, ATaskIsCountedOnce) {
   }
 }
 
+TEST(InternalPortsTest, ShareNoTasksWithAPublishedPortAndHaveNoIpv6) {
+  Endpoints endpoints;
+  for (const bool internal : {false, true}) {
+    Endpoint& task = endpoints[internal ? "b" : "a"];
+    task.address = internal ? "10.0.0.8" : "10.0.0.7";
+    task.address6 = internal ? "fd00::8" : "fd00::7";
+    task.ports = {{"", Protocol::kTcp, 80, 30000, internal}};
+  }
+  const auto services = PublishedBy(endpoints, {}, {});
+  ASSERT_EQ(services.size(), 2U);
+  EXPECT_TRUE(services[1].internal);
+  ASSERT_EQ(services[1].tasks.size(), 1U);
+  EXPECT_EQ(services[1].tasks[0].ingress_address, "10.0.0.8");
+  const auto with_ipv6 = ForIpv6(services);
+  ASSERT_EQ(with_ipv6.size(), 1U);
+  EXPECT_FALSE(with_ipv6[0].internal);
+}
+
 }  // namespace
 }  // namespace swarm::network_overlay

@@ -22,11 +22,6 @@ std::shared_ptr<const T> Share(const Owner& owner, const T& wanted,
   return {owner, &wanted};
 }
 
-bool HasVersionOf(const pb::Service& service, const Task& task) {
-  return service.has_spec_version() && task.has_spec_version &&
-         service.spec_version().index() == task.spec_version;
-}
-
 const pb::Driver* LogDriverOf(const pb::TaskSpec& spec, const pb::Cluster* cluster) {
   if (spec.has_log_driver()) return &spec.log_driver();
   const bool has_default = cluster && cluster->spec().task_defaults().has_log_driver();
@@ -98,7 +93,7 @@ bool IsKept(const Task& task, const Reader& reader) {
 }
 
 bool IsUpToDate(const pb::Service& service, const Task& task, const Reader& reader) {
-  if (HasVersionOf(service, task)) return true;
+  if (services::IsOfCurrentVersion(service, task)) return true;
   const auto node = task.node_id.empty() ? nullptr : reader.Get<pb::Node>(task.node_id);
   return services::IsUpToDate(service, task, node.get());
 }
@@ -115,7 +110,7 @@ bool HasSuccessor(const View& view, const pb::Service& service, const Task& task
 
 bool UpToDate::operator()(const Task& task, const View& view) {
   constexpr std::size_t kMostAnswers = 256;
-  if (HasVersionOf(*service_, task)) return true;
+  if (services::IsOfCurrentVersion(*service_, task)) return true;
   if (answers_.size() >= kMostAnswers) answers_.clear();
   const auto [known, missing] =
       answers_.try_emplace(Key(task.spec, task.endpoint, task.service_annotations,

@@ -112,7 +112,7 @@ Finding TryDrivers(const Trial& trial) {
     if (out || name.empty() || constraint::HasPlugin(trial.node, type, name)) return;
     out = Lacking(key, constraint::PluginAdvice(type, name));
   };
-  if (constraint::UsesIngress(trial.spec.endpoint())) need("ports", "Network", "overlay");
+  if (constraint::UsesIngress(trial.spec)) need("ports", "Network", "overlay");
   for (const auto& use : trial.spec.task().networks()) {
     need("networks", "Network", trial.DriverOf(use));
   }
@@ -194,7 +194,7 @@ Finding TryOciNamespaces(const Trial& trial) {
                                [&](const auto& use) { return trial.DriverOf(use) == driver; });
   };
   const bool host = is_on("host");
-  if (host && (is_on("overlay") || constraint::UsesIngress(trial.spec.endpoint()))) {
+  if (host && (is_on("overlay") || constraint::UsesIngress(trial.spec))) {
     return Obstacle{"networks",
                     "the network host excludes other networks and ports in mode ingress"};
   }

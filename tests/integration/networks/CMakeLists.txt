@@ -30,3 +30,5 @@ swarm_add_test(network_mtu_test LABEL integration WAITS TIMEOUT 400 SOURCES mtu_
   LINK swarm_test_cluster)
 swarm_add_test(network_cures_test LABEL integration WAITS TIMEOUT 400 SOURCES cures_test.cpp
   LINK swarm_test_cluster)
+swarm_add_test(domain_ports_test LABEL integration WAITS TIMEOUT 400 SOURCES domain_ports_test.cpp
+  LINK swarm_test_cluster)

@@ -36,6 +36,7 @@ class ExecutorNeed {
   const std::string& name() const { return name_; }
   // Whether a node's default executor must run images.
   bool needs_images() const { return needs_images_; }
+  bool has_domain() const { return has_domain_; }
   // Whether any node can lack the executor, images aside.
   bool is_particular() const { return !name_.empty() || needs_swarmd_; }
 
@@ -49,6 +50,7 @@ class ExecutorNeed {
   std::string name_;
   bool needs_swarmd_ = false;
   bool no_network_ = false;
+  bool has_domain_ = false;
   bool has_command_ = false;
   bool needs_images_ = false;
 };
@@ -59,8 +61,8 @@ bool AwaitsDefaultExecutor(const Task& task);
 
 // The name under which nodes list the network's driver among their plugins.
 std::string DriverOf(const pb::Network& network);
-// Whether a port is published through the ingress network, which is an overlay network.
-bool UsesIngress(const pb::EndpointSpec& endpoint);
+// Whether a published port or a domain needs the ingress network, which is an overlay network.
+bool UsesIngress(const pb::ServiceSpec& spec);
 // What is missing, and how to provide it. `type`: "Network", "Volume" or "Log".
 std::string PluginAdvice(std::string_view type, std::string_view name);
 

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string_view>
 
 #include "swarmkit/v1/objects.pb.h"
@@ -14,8 +16,22 @@ namespace swarm::domains {
 // makes it open new connections. So it uses none to a task that was withdrawn a second ago.
 inline constexpr std::string_view kMeshSubnet = "127.77.0.0/16";
 
+// The range from which the ports of the mesh come.
+inline constexpr std::uint16_t kFirstMeshPort = 30'000;
+inline constexpr std::uint16_t kLastMeshPort = 32'767;
+
 // The port of the mesh that leads to the port `target` of the service's tasks. 0 until it is
 // allocated.
 std::uint16_t MeshPortOf(const docker::swarmkit::v1::Service& service, std::uint16_t target);
+
+// Ports of the mesh by their targets. The endpoint of a service or task has them in a field that
+// SwarmKit's protocol lacks. So Docker Engines and earlier releases publish none, clients show
+// none, and no request can set one.
+using MeshPorts = std::map<std::uint16_t, std::uint16_t>;
+MeshPorts MeshPortsOf(const docker::swarmkit::v1::Endpoint& endpoint);
+void SetMeshPorts(const MeshPorts& ports, docker::swarmkit::v1::Endpoint* endpoint);
+
+// The ports of its tasks to which the service's domains lead.
+std::set<std::uint16_t> TargetsOf(const docker::swarmkit::v1::ServiceSpec& spec);
 
 }  // namespace swarm::domains

@@ -11,5 +11,7 @@ namespace swarm::services {
 // task's node meets them. The service's labels count only as far as they choose the executor of a
 // task that no node has yet. `node`: the one the task is on; null when it is unknown.
 bool IsUpToDate(const pb::Service& service, const Task& task, const pb::Node* node);
+// A quick test that most such tasks pass, and no other task.
+bool IsOfCurrentVersion(const pb::Service& service, const Task& task);
 
 }  // namespace swarm::services

@@ -1,0 +1,104 @@
+#include "domain_ports.h"
+
+#include <functional>
+#include <utility>
+
+namespace swarm::allocator {
+
+using domains::kFirstMeshPort;
+using domains::kLastMeshPort;
+
+Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
+  const auto targets = domains::TargetsOf(service.spec());
+  if (targets.empty()) FreeService(service.id());
+  NoteHostPorts(service);
+  if (targets.empty()) return domains::MeshPorts();
+  domains::MeshPorts& held = held_[service.id()];
+  std::erase_if(held, [&](const auto& port) {
+    if (targets.contains(port.first)) return false;
+    numbers_.Free(port.second);
+    return true;
+  });
+  for (const std::uint16_t target : targets) {
+    if (held.contains(target)) continue;
+    const std::uint16_t number = Take(service.id(), target);
+    if (number == 0) {
+      return Status(Code::kResourceExhausted,
+                    "no port from 30000 to 32767 is free for the service's domains; remove other "
+                    "domains, or published ports in that range");
+    }
+    held.emplace(target, number);
+  }
+  return held;
+}
+
+std::uint16_t DomainPorts::Take(const std::string& service_id, std::uint16_t target) {
+  // Tasks that have a number already need not be replaced.
+  for (const auto& [use, count] : uses_) {
+    const auto& [number, its_service, its_target] = use;
+    if (its_target == target && its_service == service_id && numbers_.Take(number)) return number;
+  }
+  // A Docker Engine that leads drops the ports from services and tasks, while nodes still announce
+  // them. So the search begins at a number that every leader finds again.
+  constexpr std::size_t kCount = kLastMeshPort - kFirstMeshPort + 1;
+  const std::size_t start = std::hash<std::string>()(service_id + std::to_string(target)) % kCount;
+  for (std::size_t i = 0; i < kCount; ++i) {
+    const auto number = static_cast<std::uint16_t>(kFirstMeshPort + (start + i) % kCount);
+    const auto use = uses_.lower_bound({number, "", 0});
+    if (use != uses_.end() && std::get<0>(use->first) == number) continue;
+    if (numbers_.Take(number)) return number;
+  }
+  return 0;
+}
+
+void DomainPorts::Restore(const pb::Service& service) {
+  NoteHostPorts(service);
+  domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
+  if (!ports.empty()) held_[service.id()] = std::move(ports);
+}
+
+void DomainPorts::Resume() {
+  for (auto& [id, ports] : held_) {
+    std::erase_if(ports, [this](const auto& port) { return !numbers_.Take(port.second); });
+  }
+}
+
+bool DomainPorts::FreeService(const std::string& id) {
+  SetUses(id, {});
+  const auto held = held_.extract(id);
+  if (!held) return false;
+  for (const auto& [target, number] : held.mapped()) numbers_.Free(number);
+  return true;
+}
+
+void DomainPorts::NoteTask(const std::string& id, const std::string& service_id,
+                           const pb::Endpoint& endpoint) {
+  std::vector<Use> uses;
+  for (const auto& [target, number] : domains::MeshPortsOf(endpoint)) {
+    uses.emplace_back(number, service_id, target);
+  }
+  SetUses(id, std::move(uses));
+}
+
+void DomainPorts::NoteHostPorts(const pb::Service& service) {
+  std::vector<Use> uses;
+  for (const pb::PortConfig& port : service.spec().endpoint().ports()) {
+    if (port.publish_mode() == pb::PortConfig::HOST && port.protocol() == pb::PortConfig::TCP &&
+        port.published_port() >= kFirstMeshPort && port.published_port() <= kLastMeshPort) {
+      uses.emplace_back(port.published_port(), service.id(), 0);
+    }
+  }
+  SetUses(service.id(), std::move(uses));
+}
+
+void DomainPorts::SetUses(const std::string& user, std::vector<Use> uses) {
+  if (const auto before = uses_of_.extract(user)) {
+    for (const Use& use : before.mapped()) {
+      if (--uses_[use] == 0) uses_.erase(use);
+    }
+  }
+  for (const Use& use : uses) ++uses_[use];
+  if (!uses.empty()) uses_of_.emplace(user, std::move(uses));
+}
+
+}  // namespace swarm::allocator

@@ -1,0 +1,54 @@
+// The internal ports of the routing mesh, through which the proxies reach services with a domain.
+// They share their numbers with the published TCP ports. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "domains/mesh.h"
+#include "serial.h"
+#include "swarm/status.h"
+
+namespace swarm::allocator {
+
+namespace pb = ::docker::swarmkit::v1;
+
+class DomainPorts {
+ public:
+  // `numbers`: those of TCP.
+  explicit DomainPorts(const Serial<std::uint32_t>& numbers) : numbers_(numbers) {}
+
+  // A port for each target of the service's domains. It keeps those that it has, and gives back
+  // the rest. After a failure it may have some of the new ones.
+  Result<domains::MeshPorts> Allocate(const pb::Service& service);
+  void Restore(const pb::Service& service);
+  // After Restore of all services. A published port keeps its number: a leader that does not know
+  // these ports may have given it away.
+  void Resume();
+  // Whether it had any.
+  bool FreeService(const std::string& id);
+
+  // A task announces its ports until it ends, even if its service has given them back. No other
+  // service gets them meanwhile, because its requests would reach that task.
+  void NoteTask(const std::string& id, const std::string& service_id, const pb::Endpoint& endpoint);
+  void FreeTask(const std::string& id) { SetUses(id, {}); }
+
+ private:
+  // A number, its service and its target, which is 0 for a port in mode `host`.
+  using Use = std::tuple<std::uint16_t, std::string, std::uint16_t>;
+
+  void NoteHostPorts(const pb::Service& service);
+  void SetUses(const std::string& user, std::vector<Use> uses);
+  // 0 if none is free.
+  std::uint16_t Take(const std::string& service_id, std::uint16_t target);
+
+  Serial<std::uint32_t> numbers_;
+  std::map<std::string, domains::MeshPorts> held_;   // by service
+  std::map<std::string, std::vector<Use>> uses_of_;  // by task or service
+  std::map<Use, std::size_t> uses_;                  // how many have each
+};
+
+}  // namespace swarm::allocator
