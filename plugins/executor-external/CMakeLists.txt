@@ -4,6 +4,8 @@ install(FILES proto/swarm_executor.proto DESTINATION share/swarmd/proto COMPONEN
 swarm_add_plugin(executor-external
   SOURCES src/child.cpp src/external_controller.cpp src/external_executor.cpp src/known_tasks.cpp
           src/log_stream.cpp src/plugins_service.cpp src/program.cpp src/task_message.cpp
+          src/exec_stream.cpp src/health_checks.cpp src/kept_mounts.cpp src/providing.cpp
+          src/task_resources.cpp
   LINK swarm_executor_protocol swarm_base swarm_privileges swarm_supervisor)
 
 # The conformance suite runs in tests/integration/external_executor, through the installed command.

@@ -2,9 +2,12 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <utility>
 
+#include "external_executor.h"
 #include "rpc/network.h"
 #include "runtime/production.h"
 #include "swarm/files.h"
@@ -15,6 +18,7 @@ namespace swarm::conformance {
 namespace {
 
 namespace api = ::swarmd::v1;
+namespace wire = ::swarmd::executor::v1;
 
 Settings SettingsOf(const ProgramSetup& setup) {
   using Map = std::map<std::string, std::string>;
@@ -37,6 +41,36 @@ T WaitFor(Begin begin) {
   return future.get();
 }
 
+// Every name means the same image: the machine's /usr as the root, so that no registry is needed.
+class MachineImage final : public images::Images {
+ public:
+  explicit MachineImage(const std::string& layer) {
+    namespace fs = std::filesystem;
+    for (const char* folder : {"/conformance", "/etc", "/tmp"})
+      fs::create_directories(layer + folder);
+    fs::permissions(layer + "/tmp", fs::perms::all | fs::perms::sticky_bit);
+    fs::create_symlink(".", layer + "/usr");
+    std::ofstream(layer + kImageFile) << "image\n";
+    image_.config.env = {"PATH=/bin:/sbin"};
+    image_.layers = {"/usr", layer};
+  }
+
+  std::shared_ptr<void> Acquire(
+      images::ImageRequest, Function<void(std::string)>,
+      Function<void(Result<images::UnpackedImage>)> done) noexcept override {
+    done(image_);
+    return nullptr;
+  }
+  void Release(std::string_view) noexcept override {}
+
+ private:
+  images::UnpackedImage image_;
+};
+
+executor_external::Program& ProgramOf(Executor& executor) {
+  return *dynamic_cast<executor_external::ExternalExecutor&>(executor).program();
+}
+
 }  // namespace
 
 std::vector<std::string> Output::texts() const {
@@ -54,6 +88,9 @@ ProgramRig::ProgramRig(ProgramSetup setup)
       context_(*runtime_) {
   SWARM_CHECK(mkdtemp(folder_.data()) != nullptr, "a folder can be made in /tmp");
   parameters_.state_dir = folder_ + "/executor-tested";
+  parameters_.networks = &networks_;
+  images_ = std::make_unique<MachineImage>(folder_ + "/image");
+  context_.Provide(images::Images::kRole, *images_);
   context_.log = setup_.log;
   context_.values = SettingsOf(setup_);
   context_.network_part = network_.get();
@@ -88,8 +125,9 @@ void ProgramRig::Close() {
   service_.reset();
 }
 
-bool ProgramRig::Restart() {
+bool ProgramRig::RestartAfter(const std::function<void()>& meanwhile) {
   Close();
+  meanwhile();
   Open();
   EXPECT_EQ(Describe().status(), Status::Ok());
   return true;
@@ -120,6 +158,28 @@ void ProgramRig::FailToStart(pb::ContainerSpec& container) {
 Result<pb::NodeDescription> ProgramRig::Describe() {
   return WaitFor<Result<pb::NodeDescription>>(
       [this](auto done) { executor().Describe(std::move(done)); });
+}
+
+wire::Description ProgramRig::Claims() {
+  executor_external::Program& program = ProgramOf(executor());
+  return WaitFor<wire::Description>([&program](auto done) {
+    program.loop()->Post(
+        [&program, done = std::move(done)]() mutable { done(program.description()); });
+  });
+}
+
+Result<wire::HealthResult> ProgramRig::CheckHealth(const std::string& task_id,
+                                                   const std::string& script, Duration timeout) {
+  executor_external::Program& program = ProgramOf(executor());
+  wire::HealthRequest request;
+  request.set_id(task_id);
+  for (const std::string& word : {std::string("sh"), std::string("-c"), script})
+    request.add_command(word);
+  return WaitFor<Result<wire::HealthResult>>([&](auto done) {
+    program.loop()->Post([&, done = std::move(done)]() mutable {
+      program.Call<wire::HealthResult>("CheckHealth", request, timeout, std::move(done));
+    });
+  });
 }
 
 Result<Payload> ProgramRig::CallPlugins(const std::string& method, Payload request) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,9 @@
 #include "conformance/executor_suite.h"
 #include "fakes/instance_context.h"
 #include "fakes/router.h"
+#include "fakes/task_networks.h"
+#include "images/images.h"
+#include "swarm_executor.pb.h"
 #include "swarmd/v1/plugins.pb.h"
 
 namespace swarm::conformance {
@@ -31,6 +35,9 @@ struct Output {
   std::vector<std::string> texts() const;
 };
 
+// A file that only the image has which the rig gives to a program that names `root`.
+inline constexpr const char* kImageFile = "/conformance/from-image";
+
 // It does not wait for the program unless told to.
 class ProgramRig final : public ThreadedRig {
  public:
@@ -38,7 +45,11 @@ class ProgramRig final : public ThreadedRig {
   ~ProgramRig() override;
 
   Executor& executor() override { return *static_cast<Executor*>(executor_->role()); }
-  bool Restart() override;
+  bool Restart() override {
+    return RestartAfter([] {});
+  }
+  // `meanwhile` runs while neither the plugin nor the program does.
+  bool RestartAfter(const std::function<void()>& meanwhile);
   void RunForever(pb::ContainerSpec& container) override { Shell(container, "exec sleep 3600"); }
   void ExitWith(pb::ContainerSpec& container, int code) override;
   void IgnoreStop(pb::ContainerSpec& container) override;
@@ -47,6 +58,12 @@ class ProgramRig final : public ThreadedRig {
 
   // Waits for the first program. An error says why it does not answer.
   Result<pb::NodeDescription> Describe();
+  // What the program has said of itself.
+  swarmd::executor::v1::Description Claims();
+  // Calls the program past the plugin's controllers, and returns its answer.
+  Result<swarmd::executor::v1::HealthResult> CheckHealth(const std::string& task_id,
+                                                         const std::string& script,
+                                                         Duration timeout);
   // As `swarmctl plugin ls` and `swarmctl plugin restart`.
   swarmd::v1::Plugin State();
   Status Replace();
@@ -58,6 +75,10 @@ class ProgramRig final : public ThreadedRig {
                              const std::shared_ptr<Output>& output);
   Output ReadAll(Controller& task, std::int64_t tail = 0, std::int64_t since = 0);
 
+  const std::string& folder() const { return folder_; }
+  // Set its public members before the first task.
+  fakes::FakeTaskNetworks& networks() { return networks_; }
+
  private:
   void Open();
   void Close();
@@ -68,6 +89,8 @@ class ProgramRig final : public ThreadedRig {
   const std::unique_ptr<Network> network_;
   std::string folder_;
   fakes::MemoryRouter router_;
+  fakes::FakeTaskNetworks networks_;
+  std::unique_ptr<images::Images> images_;
   ExecutorParameters parameters_;
   fakes::FakeContext context_;
   std::unique_ptr<Instance> service_;

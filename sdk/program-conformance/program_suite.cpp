@@ -3,7 +3,8 @@
 
 #include <csignal>
 
-#include "given_program.h"
+#include "program_fixture.h"
+#include "reboot.h"
 
 namespace swarm::conformance {
 namespace {
@@ -11,31 +12,16 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// Says when it can take its stop signal, and then shows that it was alive to get it.
-constexpr const char* kStoppable =
-    "trap 'echo stopped; exit 5' TERM; echo started; while :; do sleep 0.1; done";
+class ProgramSuite : public ProgramFixture {};
 
-class ProgramSuite : public ExecutorSuite {
- protected:
-  ProgramRig& program() { return static_cast<ProgramRig&>(rig()); }
-  pb::Task Script(const std::string& script) {
-    return TaskOf([&](auto& container) { program().Shell(container, script); });
+TEST_P(ProgramSuite, NamesOnlyFieldsAndCallsThatExist) {
+  const auto claims = program().Claims();
+  for (const std::string& name : claims.fields()) {
+    EXPECT_NE(swarmd::executor::v1::Task::descriptor()->FindFieldByName(name), nullptr)
+        << "Task has no field " << name;
   }
-  Controller& RunToItsEnd(const pb::Task& spec) {
-    Controller& task = Control(spec);
-    Launch(task);
-    EXPECT_EQ(Run(task, &Controller::Wait).status, Status::Ok());
-    return task;
-  }
-  Controller& LaunchStoppable() {
-    pb::Task spec = Script(kStoppable);
-    spec.mutable_spec()->mutable_container()->mutable_stop_grace_period()->set_seconds(3600);
-    Controller& task = Control(spec);
-    Launch(task);
-    EXPECT_TRUE(AskUntil([&] { return !program().ReadAll(task).lines.empty(); }));
-    return task;
-  }
-};
+  EXPECT_THAT(claims.calls(), testing::Each(testing::AnyOf("CheckHealth", "Exec")));
+}
 
 TEST_P(ProgramSuite, ATaskGetsItsEnvironmentAndFolder) {
   pb::Task spec = Script("echo \"$GREETING\"; pwd");
@@ -99,6 +85,41 @@ TEST_P(ProgramSuite, ATaskOutlivesAKilledProgram) {
   EXPECT_EQ(Run(task, &Controller::Shutdown).status, Status::Ok());
   EXPECT_EQ(Run(task, &Controller::Wait).exit_code, 5);
   EXPECT_THAT(program().ReadAll(task).texts(), ElementsAre("started\n", "stopped\n"));
+}
+
+TEST_P(ProgramSuite, ASignalReachesOnlyTheMainProcess) {
+  // Of two pending signals, a shell handles the lower one first.
+  pb::Task spec = Script(R"(
+    sh -c 'trap "echo the child got the signal too" TERM; trap exit WINCH; echo started
+           while :; do sleep 0.1; done' &
+    trap 'kill -WINCH $!; wait; exit 5' TERM; echo started; while :; do sleep 0.1; done)");
+  spec.mutable_spec()->mutable_container()->mutable_stop_grace_period()->set_seconds(20);
+  Controller& task = Control(spec);
+  Launch(task);
+  ASSERT_TRUE(AskUntil([&] { return program().ReadAll(task).lines.size() >= 2; }));
+  EXPECT_EQ(Run(task, &Controller::Shutdown).status, Status::Ok());
+  EXPECT_EQ(Run(task, &Controller::Wait).exit_code, 5);
+  EXPECT_THAT(program().ReadAll(task).texts(), ElementsAre("started\n", "started\n"));
+}
+
+TEST_P(ProgramSuite, ARebootEndsTheTasks) {
+  const pb::Task spec = Script("exec sleep 3600");
+  Controller& before = Control(spec);
+  Launch(before);
+  ASSERT_TRUE(before.ContainerStatus().has_value());
+  const int pid = before.ContainerStatus()->pid();
+  Close(before);
+  bool killed = false;
+  program().RestartAfter([&] { killed = KillOtherDescendants().contains(pid); });
+  if (!killed) {
+    GTEST_SKIP() << "the task's process " << pid << " does not descend from the program, so its "
+                 << "end cannot be simulated: test a reboot of the machine yourself";
+  }
+  Controller& after = Control(spec);
+  const StepResult end = Run(after, &Controller::Wait);
+  EXPECT_TRUE(end.exit_code.value_or(0) != 0 || end.status.code() == Code::kNotFound)
+      << "all processes of the task were killed, but Wait says: " << end.status;
+  RunToItsEnd(Script("true"));
 }
 
 TEST_P(ProgramSuite, ATaskThatHasEndedIsNotStartedAgain) {

@@ -22,7 +22,7 @@ endif()
 # in the build folder, which has the generated code.
 set(protocol ${CMAKE_SOURCE_DIR}/plugins/executor-external/proto)
 set(python ${CMAKE_BINARY_DIR}/templates/executor-python)
-set(sources README.md executor.py supervisor.py)
+set(sources README.md commands.py executor.py isolation.py stack.yaml supervisor.py)
 list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/executor-python/)
 add_custom_command(OUTPUT ${python}/swarm_executor_pb2.py
   COMMAND ${CMAKE_COMMAND} -E make_directory ${python}

@@ -15,6 +15,7 @@
 #include "privileges/network_mode.h"
 #include "supervisor/network_files.h"
 #include "supervisor/system.h"
+#include "supervisor/task_names.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -57,6 +58,26 @@ Status WriteForAll(const std::string& path, const std::string& text) {
   return {Code::kUnknown, WithErrno("cannot write " + path)};
 }
 
+ConnectRequest RequestToConnect(const pb::Task& task, std::string network_namespace) {
+  ConnectRequest request;
+  request.task = task;
+  request.network_namespace = std::move(network_namespace);
+  // Its id takes the place of a container's.
+  const std::string short_id = task.id().substr(0, 12);
+  request.names = {short_id};
+  if (const std::string name = HostnameOf(task); name != short_id) request.names.push_back(name);
+  return request;
+}
+
+Status WriteNameFiles(const pb::Task& task, TaskNetworks* networks, const ConnectedTask& connected,
+                      const std::string& folder) {
+  const auto& service = task.spec().container().dns_config();
+  SWARM_RETURN_IF_ERROR(WriteForAll(
+      folder + "/resolv.conf", ResolvConf(service, connected.resolv_conf, MachineResolvConf())));
+  return WriteForAll(folder + "/hosts",
+                     HostsFile(task, connected.addresses, HostAddressFor(task, networks)));
+}
+
 Status CheckAllCarried(const TaskNetworks& networks, const pb::Task& task) {
   if (task.networks_size() < 2) return Status::Ok();
   pb::Task alone = task;
@@ -82,14 +103,8 @@ TaskNetwork::TaskNetwork(TaskNetworks* networks, std::shared_ptr<const pb::Task>
 
 void TaskNetwork::Connect(std::int32_t pid, Function<void(Result<ConnectedTask>)> done) const {
   if (networks_ == nullptr) return done(ConnectedTask());
-  ConnectRequest request;
-  request.task = *task_;
-  request.network_namespace = "/proc/" + std::to_string(pid) + "/ns/net";
-  // Its id takes the place of a container's.
-  const std::string short_id = task_id_.substr(0, 12);
-  request.names = {short_id};
-  if (const std::string name = HostnameOf(*task_); name != short_id) request.names.push_back(name);
-  networks_->Connect(std::move(request), std::move(done));
+  networks_->Connect(RequestToConnect(*task_, "/proc/" + std::to_string(pid) + "/ns/net"),
+                     std::move(done));
 }
 
 Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolder& folder) {
@@ -99,13 +114,7 @@ Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolde
   // signal in its writer.
   const base::Fd gate(open(folder.file("unconnected").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (gate) {
-    const auto& service = task_->spec().container().dns_config();
-    SWARM_RETURN_IF_ERROR(
-        WriteForAll(folder.file("resolv.conf"),
-                    ResolvConf(service, connected->resolv_conf, MachineResolvConf())));
-    SWARM_RETURN_IF_ERROR(
-        WriteForAll(folder.file("hosts"),
-                    HostsFile(*task_, connected->addresses, HostAddressFor(*task_, networks_))));
+    SWARM_RETURN_IF_ERROR(WriteNameFiles(*task_, networks_, *connected, folder.path()));
     if (!base::WriteAll(gate.get(), "!"))
       return {Code::kUnknown, WithErrno("cannot start the process")};
   }

@@ -15,6 +15,7 @@
 #include "constraint/missing_executor.h"
 #include "swarm/controller_base.h"
 #include "swarm/times.h"
+#include "volumes/delegating_store.h"
 #include "volumes/store.h"
 
 namespace swarm::agent {
@@ -117,6 +118,7 @@ class HoldingController final : public ControllerBase {
 
 bool HasExternalTasks(const Executor* executor) {
   if (dynamic_cast<const TaskKeeper*>(executor) == nullptr) return false;
+  if (dynamic_cast<const volumes::DelegatingStore*>(executor) != nullptr) return true;
   const auto* store = dynamic_cast<const volumes::VolumeStore*>(executor);
   return store == nullptr || !store->IsOnThisMachine();
 }

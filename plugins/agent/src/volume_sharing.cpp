@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "volume_users.h"
+#include "volumes/delegating_store.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -20,6 +21,8 @@ VolumeSharing::VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeSt
 void VolumeSharing::Add(const pb::Task& task, const std::string& executor, bool strict) {
   const auto own = std::ranges::find(stores_, executor, &NamedStore::executor);
   if (own == stores_.end()) return;
+  const auto* delegating = dynamic_cast<const volumes::DelegatingStore*>(own->store);
+  if (delegating != nullptr && !delegating->UsesNodeVolumes()) return;
   Seeker seeker;
   seeker.store = static_cast<std::size_t>(own - stores_.begin());
   seeker.strict = strict;

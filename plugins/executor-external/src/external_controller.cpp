@@ -1,10 +1,15 @@
 #include "external_controller.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "exec_stream.h"
 #include "gotext/gotext.h"
 #include "log_stream.h"
+#include "task_io/messages.h"
+#include "task_io/port.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -29,20 +34,28 @@ wire::SignalRequest SignalFor(const std::string& id, int signal) {
 }  // namespace
 
 ExternalController::ExternalController(std::shared_ptr<Program> program,
-                                       std::shared_ptr<KnownTasks> tasks, TaskPlan plan,
+                                       std::shared_ptr<KnownTasks> tasks,
+                                       std::shared_ptr<TaskResources> resources, pb::Task task,
+                                       TaskPlan plan,
                                        std::shared_ptr<const Dependencies> dependencies, Logger log)
     : ControllerBase(program->loop()),
       program_(std::move(program)),
       tasks_(std::move(tasks)),
+      resources_(std::move(resources)),
       dependencies_(std::move(dependencies)),
       log_(std::move(log)),
       request_(RequestFor(plan.message.id())),
       memory_limit_(std::max<std::int64_t>(plan.message.memory_limit(), 0)),
+      task_(std::move(task)),
       plan_(std::move(plan)) {}
 
 Status ExternalController::Update(const pb::Task& task) noexcept {
-  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, PlanOf(task));
-  Post([this, plan = std::move(plan)]() mutable { plan_ = std::move(plan); });
+  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, resources_->Plan(task));
+  Post([this, task = task, plan = std::move(plan)]() mutable {
+    task_ = std::move(task);
+    plan_ = std::move(plan);
+    if (std::exchange(has_image_defaults_, false)) Adopt();
+  });
   return Status::Ok();
 }
 
@@ -56,47 +69,70 @@ Result<wire::Task> ExternalController::MessageToSend() const {
   return MessageFor(program_->description(), plan_, dependencies_.get());
 }
 
+void ExternalController::Finish(StepResult result) {
+  OnInterrupt();
+  // The task has ended, or will never run.
+  if (result.exit_code || (!result.status.ok() && !result.temporary))
+    resources_->Release(request_.id());
+  End(std::move(result));
+}
+
 void ExternalController::CountFailure(std::uint64_t run) {
   if (program_->HasFailed(run)) ++failed_programs_;
 }
 
 void ExternalController::EndWithError(const std::string& method, const Status& error) {
-  if (error.code() == Code::kUnavailable) return End(StepResult::Retry(error));
+  if (error.code() == Code::kUnavailable) return Finish(StepResult::Retry(error));
   if (error.code() == Code::kDeadlineExceeded) {
-    return End(StepResult::Failed(
+    return Finish(StepResult::Failed(
         {error.code(), "the executor's program did not end " + method + " within " +
                            gotext::FormatDuration(program_->options().start_timeout) +
                            "; raise the executor's start_timeout if it needs more time"}));
   }
-  if (!error.message().empty()) return End(StepResult::Failed(error));
-  End(StepResult::Failed({error.code(), "the executor's program answered " + method + " with " +
-                                            std::string(CodeName(error.code()))}));
+  if (!error.message().empty()) return Finish(StepResult::Failed(error));
+  Finish(StepResult::Failed({error.code(), "the executor's program answered " + method + " with " +
+                                               std::string(CodeName(error.code()))}));
 }
 
 void ExternalController::OnPrepare() {
-  if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
-  const auto task = MessageToSend();
+  if (tasks_->Find(request_.id()) != nullptr) return Finish(StepResult::Ok());
+  ProvideFiles([this] { CallPrepare(); });
+}
+
+void ExternalController::CallPrepare() {
+  auto task = MessageToSend();
   if (!task.ok()) return EndWithError("Prepare", task.status());
+  // Its addresses and ports may still be those of the task that it replaces.
+  task->clear_network();
   call_ = program_->Call<wire::Empty>(
       "Prepare", *task, program_->options().start_timeout,
       Resume([this, run = program_->run()](const Result<wire::Empty>& done) {
-        if (done.ok() || done.status().code() == Code::kUnimplemented) return End(StepResult::Ok());
+        if (done.ok() || done.status().code() == Code::kUnimplemented)
+          return Finish(StepResult::Ok());
         CountFailure(run);
         EndWithError("Prepare", done.status());
       }));
 }
 
 void ExternalController::OnStart() {
+  if (tasks_->Find(request_.id()) == nullptr) {
+    return ProvideFiles([this] { ProvideNetwork([this] { CallStart(); }); });
+  }
+  Adopt();
+  CallStart();
+}
+
+void ExternalController::CallStart() {
   const auto task = MessageToSend();
   if (!task.ok()) {
     ShowStatus();
     // A task that was started stays, even if its secrets are gone or the program has changed.
-    if (tasks_->Find(request_.id()) != nullptr) return End(StepResult::Ok());
+    if (tasks_->Find(request_.id()) != nullptr) return OnStarted();
     return EndWithError("Start", task.status());
   }
   auto resume = Resume([this, run = program_->run()](const Status& started) {
     ShowStatus();
-    if (started.ok()) return End(StepResult::Ok());
+    if (started.ok()) return OnStarted();
     CountFailure(run);
     if (started.code() != Code::kUnavailable) {
       // The task counts as failed, so it must not run, however far the program has got.
@@ -116,12 +152,50 @@ void ExternalController::OnStart() {
                                    });
 }
 
+void ExternalController::OnStarted() {
+  Reconnect();
+  if (plan_.health.command.empty()) return Finish(StepResult::Ok());
+  WatchHealth(false);
+  AwaitEnd();
+}
+
+void ExternalController::WatchHealth(bool healthy) {
+  if (plan_.health.command.empty()) return;
+  // The agent has interrupted the operation that began to stop it.
+  if (!unhealthy_.ok()) return StopUnhealthy(plan_.stop_signal, plan_.grace);
+  health_ = std::make_shared<HealthChecks>(
+      program_, request_.id(), plan_.health, Resume([this](const Status& health) {
+        if (health.ok()) return Finish(StepResult::Ok());
+        unhealthy_ = health;
+        if (TaskNetworks* networks = resources_->networks(); networks && networks->Carries(task_)) {
+          networks->Withdraw(request_.id(), [] {});
+        }
+        StopUnhealthy(plan_.stop_signal, plan_.grace);
+      }));
+  health_->Begin(healthy);
+}
+
+// AwaitEnd is under way. The program may be away, so signal 9 is repeated.
+void ExternalController::StopUnhealthy(int signal, Duration patience) {
+  program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), signal),
+                              program_->options().timeout, [](const Result<wire::Empty>&) {});
+  kill_ = program_->loop()->After(
+      patience, Resume([this] { StopUnhealthy(SIGKILL, program_->options().timeout); }));
+}
+
 void ExternalController::AfterStart(Function<void()> fn) {
   if (starting_->calls == 0) return fn();
   starting_->then = Resume(std::move(fn));
 }
 
 void ExternalController::OnWait() {
+  Adopt();
+  Reconnect();
+  WatchHealth(true);
+  AwaitEnd();
+}
+
+void ExternalController::AwaitEnd() {
   ShowStatus();
   call_ = program_->Call<wire::TaskStatus>(
       "Wait", request_, std::nullopt,
@@ -133,27 +207,30 @@ void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
   if (code == Code::kNotFound) {
     tasks_->Forget(request_.id());
     ShowStatus();
-    return End(StepResult::Failed({code, "the executor's program does not have the task"}));
+    return Finish(StepResult::Failed({code, "the executor's program does not have the task"}));
   }
   if (!status.ok() && code != Code::kUnavailable && !std::exchange(warned_, true)) {
     log_.Warn("The executor's program fails at Wait, and will be asked again",
               {{"error", status.status().ToString()}});
   }
   // An error says nothing about the task, which may well run.
-  if (!status.ok() || !status->has_exit_code()) return SetTimer(kAskAgain, [this] { OnWait(); });
+  if (!status.ok() || !status->has_exit_code()) return SetTimer(kAskAgain, [this] { AwaitEnd(); });
   tasks_->Set(request_.id(), *status);
   ShowStatus();
   StepResult result;
   result.exit_code = status->exit_code();
   result.container = ContainerStatus();
-  if (status->exit_code() != 0) {
+  if (!unhealthy_.ok()) {
+    result.status = unhealthy_;
+  } else if (status->exit_code() != 0) {
     result.status = {Code::kUnknown,
                      "task: non-zero exit (" + std::to_string(status->exit_code()) + ")"};
   }
-  End(std::move(result));
+  Finish(std::move(result));
 }
 
 void ExternalController::OnShutdown() {
+  Adopt();
   AfterStart([this] { StopWith(plan_.stop_signal, plan_.grace); });
 }
 
@@ -194,22 +271,34 @@ void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
 void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
   ShowStatus();
-  End(error.ok() || error.code() == Code::kNotFound ? StepResult::Ok() : StepResult::Retry(error));
+  if (!error.ok() && error.code() != Code::kNotFound) return Finish(StepResult::Retry(error));
+  resources_->Release(request_.id());
+  Finish(StepResult::Ok());
 }
 
 void ExternalController::OnRemove() {
   AfterStart([this] {
     // If the agent gives up, the task is removed when the next program lists it.
     tasks_->Release(request_.id());
-    call_ = program_->Call<wire::Empty>("Remove", request_, program_->options().timeout,
-                                        Resume([this](const Result<wire::Empty>& removed) {
-                                          if (removed.ok()) tasks_->Forget(request_.id());
-                                          EndStop(removed.status());
-                                        }));
+    call_ = program_->Call<wire::Empty>(
+        "Remove", request_, program_->options().timeout,
+        Resume([this](const Result<wire::Empty>& removed) {
+          if (!removed.ok() && removed.status().code() != Code::kNotFound)
+            return EndStop(removed.status());
+          tasks_->Forget(request_.id());
+          ShowStatus();
+          resources_->Remove(request_.id(), Resume([this](const Status& freed) {
+                               End(freed.ok() ? StepResult::Ok() : StepResult::Retry(freed));
+                             }));
+        }));
   });
 }
 
 void ExternalController::OnInterrupt() {
+  acquiring_.reset();
+  health_.reset();
+  reconnect_.reset();
+  kill_.reset();
   if (call_) std::exchange(call_, nullptr)->Cancel();
 }
 
@@ -220,7 +309,7 @@ void ExternalController::ShowStatus() {
   container.set_container_id(request_.id());
   container.set_pid(known->has_exit_code() ? 0 : known->pid());
   container.set_exit_code(known->exit_code());
-  SetStatus(std::move(container), plan_.ports);
+  SetStatus(std::move(container), plan_.message.has_network() ? published_ : plan_.ports);
 }
 
 std::shared_ptr<void> ExternalController::Logs(bool follow, std::int64_t tail,
@@ -229,6 +318,29 @@ std::shared_ptr<void> ExternalController::Logs(bool follow, std::int64_t tail,
                                                Function<void(Status)> done) noexcept {
   return ReadLogs(program_, request_.id(), follow, tail, since_unix_nanos, std::move(line),
                   std::move(done));
+}
+
+void ExternalController::Exec(ExecOptions options, StreamOpened opened) noexcept {
+  Post([this, options = std::move(options), opened = std::move(opened)]() mutable {
+    opened(OpenExec(*program_, request_.id(), options));
+  });
+}
+
+void ExternalController::ConnectPort(std::uint16_t port, StreamOpened opened) noexcept {
+  Post([this, port, opened = std::move(opened)]() mutable {
+    // Its program may run it on another machine.
+    if (!plan_.message.has_network()) {
+      return opened(
+          Status(Code::kUnimplemented,
+                 "an external executor forwards ports only to a task that has a network"));
+    }
+    const base::Fd network(
+        open(plan_.message.network().namespace_path().c_str(), O_RDONLY | O_CLOEXEC));
+    if (!network) return opened(task_io::NotRunning());
+    auto channel = task_io::PortChannel(network, port);
+    if (!channel.ok()) return opened(channel.status());
+    resources_->pump().Open(*std::move(channel), std::move(opened));
+  });
 }
 
 void ExternalController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {

@@ -2,28 +2,41 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "health_checks.h"
 #include "known_tasks.h"
 #include "program.h"
 #include "swarm/controller_base.h"
+#include "swarm/progress.h"
 #include "swarm/task_access.h"
 #include "task_message.h"
+#include "task_resources.h"
 
 namespace swarm::executor_external {
 
 // No operation fails for good because the program is away: the agent repeats it, and Wait repeats
 // its own call. Only a task at whose Prepare or Start several programs have failed is given up.
-class ExternalController final : public ControllerBase, public LogSource, public UsageSource {
+class ExternalController final : public ControllerBase,
+                                 public LogSource,
+                                 public UsageSource,
+                                 public TaskExec,
+                                 public TaskPorts,
+                                 public ProgressSource {
  public:
   ExternalController(std::shared_ptr<Program> program, std::shared_ptr<KnownTasks> tasks,
-                     TaskPlan plan, std::shared_ptr<const Dependencies> dependencies, Logger log);
+                     std::shared_ptr<TaskResources> resources, pb::Task task, TaskPlan plan,
+                     std::shared_ptr<const Dependencies> dependencies, Logger log);
 
   Status Update(const pb::Task& task) noexcept override;
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since_unix_nanos,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
+  void Exec(ExecOptions options, StreamOpened opened) noexcept override;
+  void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
+  void SetProgressHandler(Function<void(std::string)> report) noexcept override;
 
  private:
   // A call of Start is never cancelled: the task could begin after it was stopped or removed.
@@ -41,6 +54,21 @@ class ExternalController final : public ControllerBase, public LogSource, public
   void OnInterrupt() override;
 
   Result<wire::Task> MessageToSend() const;
+  // Each runs `then` once the node has provided what the program asks for, or ends the operation.
+  void ProvideFiles(Function<void()> then);
+  void ProvideRoot(Function<void()> then);
+  void ProvideVolumes(Function<void()> then);
+  void ProvideNetwork(Function<void()> then);
+  // Takes the image's defaults of a task that an earlier controller has started.
+  void Adopt();
+  void Reconnect();
+  void CallPrepare();
+  void CallStart();
+  void OnStarted();
+  void WatchHealth(bool healthy);
+  void StopUnhealthy(int signal, Duration patience);
+  void AwaitEnd();
+  void Finish(StepResult result);
   void CountFailure(std::uint64_t run);
   void EndWithError(const std::string& method, const Status& error);
   void AfterStart(Function<void()> fn);
@@ -52,13 +80,24 @@ class ExternalController final : public ControllerBase, public LogSource, public
 
   const std::shared_ptr<Program> program_;
   const std::shared_ptr<KnownTasks> tasks_;
+  const std::shared_ptr<TaskResources> resources_;
   const std::shared_ptr<const Dependencies> dependencies_;
   const Logger log_;
   const wire::TaskRequest request_;
   const std::uint64_t memory_limit_;
   const std::shared_ptr<Starting> starting_ = std::make_shared<Starting>();
+  pb::Task task_;
   TaskPlan plan_;
+  bool has_image_defaults_ = false;          // in the plan
+  std::optional<pb::PortStatus> published_;  // set once this controller has connected the task
+  Status unhealthy_;
+  Function<void(std::string)> report_;
+  // Of the operation under way.
   std::shared_ptr<PendingCall> call_;
+  std::shared_ptr<void> acquiring_;
+  std::shared_ptr<HealthChecks> health_;
+  std::unique_ptr<Timer> reconnect_;
+  std::unique_ptr<Timer> kill_;
   int failed_programs_ = 0;  // during this task's calls of Prepare and Start
   bool warned_ = false;
 };

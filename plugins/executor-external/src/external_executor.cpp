@@ -57,30 +57,48 @@ Result<std::unique_ptr<ExternalExecutor>> ExternalExecutor::Create(InstanceConte
                   "the path " + options.socket() +
                       " is too long for a socket; set the executor's state_dir to a shorter one");
   }
-  return std::make_unique<ExternalExecutor>(context, std::move(options), given->hostname);
+  return std::make_unique<ExternalExecutor>(context, std::move(options), *given);
 }
 
 ExternalExecutor::ExternalExecutor(InstanceContext& context, ProgramOptions options,
-                                   std::string hostname)
+                                   const ExecutorParameters& given)
     : context_(context),
-      hostname_(std::move(hostname)),
+      hostname_(given.hostname),
       log_(context.logger().ForModule("executor-external").With("executor", options.name)),
       program_(std::make_shared<Program>(context.runtime(), context.network(), log_,
                                          std::move(options))),
-      tasks_(std::make_shared<KnownTasks>(program_, log_)) {}
+      resources_(std::make_shared<TaskResources>(context.runtime(), log_,
+                                                 program_->options().folder, given.networks,
+                                                 context.Find<images::Images>())),
+      tasks_(std::make_shared<KnownTasks>(program_, resources_, log_)) {}
 
-ExternalExecutor::~ExternalExecutor() { program_->loop()->Stop(); }
+ExternalExecutor::~ExternalExecutor() {
+  program_->loop()->Stop();
+  resources_->Stop();
+}
 
 void ExternalExecutor::Start(Function<void(Status)> done) noexcept {
+  // The agent asks about the tasks that it has kept before a program has answered.
+  uses_volumes_ = context_.runtime().files().Exists(program_->options().folder + "/volumes");
   program_->loop()->Post(
-      [this] { program_->Start([this](const wire::TaskList& list) { tasks_->Replace(list); }); });
+      [this] { program_->Start([this](const wire::TaskList& list) { OnReady(list); }); });
   for (void* programs : context_.FindAll(Programs::kRole)) {
     static_cast<Programs*>(programs)->Add(program_);
   }
   done(Status::Ok());
 }
 
+void ExternalExecutor::OnReady(const wire::TaskList& list) {
+  uses_volumes_ = Applies(program_->description(), "volumes");
+  // If this fails, so does the first task with a volume, which then says why.
+  if (uses_volumes_) {
+    (void)context_.runtime().files().CreateDirectory(program_->options().folder + "/volumes", 0700);
+  }
+  tasks_->Replace(list);
+}
+
 void ExternalExecutor::Stop(Function<void()> done) noexcept {
+  resources_->Stop();
   program_->loop()->Post(
       [this, done = std::move(done)]() mutable { program_->Stop(std::move(done)); });
 }
@@ -103,7 +121,7 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
   engine->set_engine_version("external");
   const auto& labels = settings.GetStringMap("labels");
   engine->mutable_labels()->insert(labels.begin(), labels.end());
-  if (!Applies(program_->description(), "image")) {
+  if (!Applies(program_->description(), "image") && !Applies(program_->description(), "root")) {
     (*engine->mutable_labels())["swarm.images"] = "ignored";
   }
   for (const auto& [type, name] : {std::pair{"Log", "json-file"},
@@ -119,10 +137,11 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
 
 Result<std::unique_ptr<Controller>> ExternalExecutor::NewController(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
-  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, PlanOf(task));
+  SWARM_ASSIGN_OR_RETURN(TaskPlan plan, resources_->Plan(task));
   program_->loop()->Post([this, id = task.id()] { tasks_->Claim(id); });
   return std::unique_ptr<Controller>(std::make_unique<ExternalController>(
-      program_, tasks_, std::move(plan), std::move(dependencies), log_.With("task.id", task.id())));
+      program_, tasks_, resources_, task, std::move(plan), std::move(dependencies),
+      log_.With("task.id", task.id())));
 }
 
 void ExternalExecutor::Retain(std::vector<std::string> task_ids) noexcept {

@@ -33,22 +33,32 @@ void KnownTasks::Retain(const std::vector<std::string>& ids) {
 // If a removal fails, the next program lists the task again.
 void KnownTasks::RemoveUnwanted() {
   if (!retained_ || !program_->readiness().ok()) return;
-  std::erase_if(known_, [this](const auto& entry) {
-    const std::string& id = entry.first;
-    if (claimed_.contains(id) || retained_->contains(id)) return false;
+  std::set<std::string> provided;
+  for (std::string& id : resources_->List()) provided.insert(std::move(id));
+  std::set<std::string> all = provided;
+  for (const auto& [id, status] : known_) all.insert(id);
+  for (const std::string& id : all) {
+    if (claimed_.contains(id) || retained_->contains(id)) continue;
+    known_.erase(id);
+    auto report =
+        [log = log_.With("task.id", base::StatusText(id, kLongestId))](const Status& removed) {
+          if (removed.ok()) return log.Info("A task that no manager wants was removed");
+          if (removed.code() == Code::kNotFound) return;
+          log.Warn("A task that no manager wants could not be removed",
+                   {{"error", removed.ToString()}});
+        };
     wire::TaskRequest request;
     request.set_id(id);
-    program_->Call<wire::Empty>("Remove", request, program_->options().timeout,
-                                [log = log_.With("task.id", base::StatusText(id, kLongestId))](
-                                    const Result<wire::Empty>& removed) {
-                                  if (removed.ok())
-                                    return log.Info("A task that no manager wants was removed");
-                                  if (removed.status().code() == Code::kNotFound) return;
-                                  log.Warn("A task that no manager wants could not be removed",
-                                           {{"error", removed.status().ToString()}});
-                                });
-    return true;
-  });
+    // An ID from the program is not safe as the name of a folder.
+    program_->Call<wire::Empty>(
+        "Remove", request, program_->options().timeout,
+        [id, report, resources = provided.contains(id) ? resources_ : nullptr](
+            const Result<wire::Empty>& removed) {
+          const bool gone = removed.ok() || removed.status().code() == Code::kNotFound;
+          if (gone && resources) return resources->Remove(id, report);
+          report(removed.status());
+        });
+  }
 }
 
 }  // namespace swarm::executor_external

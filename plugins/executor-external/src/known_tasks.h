@@ -10,14 +10,15 @@
 #include <vector>
 
 #include "program.h"
+#include "task_resources.h"
 
 namespace swarm::executor_external {
 
 // Threading: [loop], that of the program.
 class KnownTasks {
  public:
-  KnownTasks(std::shared_ptr<Program> program, Logger log)
-      : program_(std::move(program)), log_(std::move(log)) {}
+  KnownTasks(std::shared_ptr<Program> program, std::shared_ptr<TaskResources> resources, Logger log)
+      : program_(std::move(program)), resources_(std::move(resources)), log_(std::move(log)) {}
 
   // Null unless the task was started and not removed, as far as the program has told.
   const wire::TaskStatus* Find(const std::string& id) const;
@@ -35,6 +36,7 @@ class KnownTasks {
   void RemoveUnwanted();
 
   const std::shared_ptr<Program> program_;
+  const std::shared_ptr<TaskResources> resources_;
   const Logger log_;
   std::map<std::string, wire::TaskStatus> known_;
   std::set<std::string> claimed_;

@@ -24,9 +24,11 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
         done_(std::move(done)) {}
 
   void Open(Program& program) {
-    auto stream = program.Open("Logs", request_.SerializeAsString());
+    auto stream = program.Open("Logs");
     if (!stream.ok()) return Finish(stream.status());
     stream_ = *std::move(stream);
+    stream_->Send(Payload::FromBytes(request_.SerializeAsString()), [](bool) {});
+    stream_->CloseSend();
     ReadNext();
   }
 

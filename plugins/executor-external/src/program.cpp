@@ -288,12 +288,9 @@ std::shared_ptr<PendingCall> Program::Send(std::string_view method, std::string 
                         Bind(std::weak_ptr(loop_), weak_from_this(), std::move(answered)));
 }
 
-Result<std::shared_ptr<ClientStream>> Program::Open(std::string_view method, std::string request) {
+Result<std::shared_ptr<ClientStream>> Program::Open(std::string_view method) {
   SWARM_RETURN_IF_ERROR(readiness());
-  std::shared_ptr<ClientStream> stream = channel_->Open(PathOf(method), {});
-  stream->Send(Payload::FromBytes(std::move(request)), [](bool) {});
-  stream->CloseSend();
-  return stream;
+  return channel_->Open(PathOf(method), {});
 }
 
 }  // namespace swarm::executor_external

@@ -57,8 +57,8 @@ class Program : public std::enable_shared_from_this<Program> {
         [method = std::string(method), done = std::move(done)](
             const Result<Payload>& reply) mutable { done(Parse<Response>(method, reply)); });
   }
-  // Sends the only request of a call with many answers.
-  Result<std::shared_ptr<ClientStream>> Open(std::string_view method, std::string request);
+  // Begins a call with many answers.
+  Result<std::shared_ptr<ClientStream>> Open(std::string_view method);
 
   template <class Response>
   static Result<Response> Parse(const std::string& method, const Result<Payload>& reply) {

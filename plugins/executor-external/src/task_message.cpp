@@ -7,6 +7,7 @@
 #include "privileges/labels.h"
 #include "privileges/network_mode.h"
 #include "supervisor/setup.h"
+#include "supervisor/task_network.h"
 #include "swarm/task.h"
 #include "swarm/times.h"
 
@@ -15,8 +16,6 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
-
-constexpr int kFirstOptionalField = 16;
 
 Status Refusal(const std::string& what) {
   return {Code::kUnimplemented, "an external executor cannot give a task " + what +
@@ -97,13 +96,39 @@ Status TakeFiles(pb::ContainerSpec* from, TaskPlan* plan) {
   return Status::Ok();
 }
 
-Status TakeMounts(pb::ContainerSpec* from, wire::Task* to) {
+void AddVolume(const pb::Task& task, const TaskPaths& paths, const pb::Mount& written,
+               TaskPlan* plan) {
+  PlannedVolume out;
+  out.mount = plan->message.mounts_size();
+  out.copy_image = !written.volume_options().nocopy();
+  const pb::Mount mount = volumes::WithSlotSource(task, written);
+  if (mount.type() == pb::Mount::BIND && volumes::IsBorrowed(task, mount.source())) {
+    out.borrowed = true;
+    out.path = mount.source();
+  } else if (mount.type() != pb::Mount::VOLUME) {
+    return;
+  } else if (mount.source().empty()) {
+    out.path = paths.Folder(task.id()) + "/volumes/" + std::to_string(out.mount);
+  } else {
+    out.volume = volumes::VolumeOf(mount);
+    out.path = paths.state + "/volumes/" + mount.source();
+  }
+  plan->volumes.push_back(std::move(out));
+}
+
+Status TakeMounts(const pb::Task& task, const TaskPaths& paths, pb::ContainerSpec* from,
+                  TaskPlan* plan) {
   for (pb::Mount& mount : *from->mutable_mounts()) {
     const std::string type = base::ToLower(pb::Mount::Type_Name(mount.type()));
     if (type != "bind" && type != "volume" && type != "tmpfs") {
       return Refusal("a mount of type " + type);
     }
-    wire::Mount* out = to->add_mounts();
+    AddVolume(task, paths, mount, plan);
+    if (type == "bind" && mount.bind_options().createmountpoint()) {
+      plan->bind_sources_to_create.push_back(mount.source());
+      mount.mutable_bind_options()->clear_createmountpoint();
+    }
+    wire::Mount* out = plan->message.add_mounts();
     out->set_type(type);
     out->mutable_source()->swap(*mount.mutable_source());
     out->mutable_target()->swap(*mount.mutable_target());
@@ -114,6 +139,7 @@ Status TakeMounts(pb::ContainerSpec* from, wire::Task* to) {
     // Stacks label each of their volumes.
     auto* volume = mount.mutable_volume_options();
     volume->clear_labels();
+    if (type == "volume") volume->clear_nocopy();
     if (volume->driver_config().name() == "local") volume->mutable_driver_config()->clear_name();
   }
   return Status::Ok();
@@ -138,13 +164,34 @@ Status TakeStop(pb::ContainerSpec* from, TaskPlan* plan) {
   return Status::Ok();
 }
 
-Status AddNetwork(const pb::Task& task, TaskPlan* plan) {
-  if (privileges::HasNoNetwork(task.spec())) return Refusal("the network mode none");
+Status TakeHealthCheck(pb::ContainerSpec* from, TaskPlan* plan) {
+  supervisor::Plan taken;
+  SWARM_RETURN_IF_ERROR(supervisor::SetUpHealth(from->healthcheck(), &taken));
+  if (!taken.notes.empty()) return Refusal("a health check without CMD or CMD-SHELL");
+  plan->health = std::move(taken.health);
+  from->clear_healthcheck();
+  return Status::Ok();
+}
+
+void TakeOwnNetwork(const TaskPaths& paths, pb::ContainerSpec* from, wire::Task* to) {
+  wire::Network* network = to->mutable_network();
+  network->set_namespace_path(paths.Namespace(to->id()));
+  network->set_resolv_conf_path(paths.Folder(to->id()) + "/resolv.conf");
+  network->set_hosts_path(paths.Folder(to->id()) + "/hosts");
+  from->clear_hosts();
+  from->clear_dns_config();
+}
+
+Status AddMachineNetwork(const pb::Task& task, const TaskNetworks* networks, TaskPlan* plan) {
   for (const pb::NetworkAttachment& attachment : task.networks()) {
-    const pb::NetworkSpec& network = attachment.network().spec();
-    if (network.ingress()) return Refusal("ports in mode ingress (only in mode host)");
-    const std::string& name = network.annotations().name();
-    if (name != "host") return Refusal("the network \"" + name + "\" (only \"host\")");
+    const pb::NetworkSpec& spec = attachment.network().spec();
+    if (spec.annotations().name() == "host") continue;
+    const std::string what = spec.ingress() ? "ports in mode ingress"
+                                            : "the network \"" + spec.annotations().name() + "\"";
+    if (networks != nullptr) return Refusal(what + ", which the node's networks do not carry");
+    return {Code::kFailedPrecondition,
+            "this node cannot give a task " + what +
+                "; add `network: {use: overlay}` below `plugins` in its configuration"};
   }
   for (const pb::PortConfig& port : task.endpoint().ports()) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
@@ -169,8 +216,6 @@ Status RefuseTheRest(pb::TaskSpec rest) {
   rest.mutable_resources()->clear_reservations();
   // These values ask for nothing.
   pb::ContainerSpec* container = rest.mutable_container();
-  const auto& check = container->healthcheck().test();
-  if (!check.empty() && check[0] == "NONE") container->clear_healthcheck();
   if (container->isolation() == pb::ContainerSpec::ISOLATION_PROCESS) container->clear_isolation();
   const std::string& driver = rest.log_driver().name();
   if (driver == "json-file" || driver == "local") rest.mutable_log_driver()->clear_name();
@@ -178,9 +223,29 @@ Status RefuseTheRest(pb::TaskSpec rest) {
   return field.empty() ? Status::Ok() : Refusal("the setting " + field);
 }
 
+Status NotApplied(const std::string& what) {
+  return {Code::kUnimplemented, "the executor's program does not apply a task's " + what +
+                                    "; change the service, or run it with another executor"};
+}
+
+Status MoveVolumes(const TaskPlan& plan, wire::Task* task) {
+  for (const PlannedVolume& planned : plan.volumes) {
+    const std::string& name = planned.volume.name();
+    if (!name.empty()) SWARM_RETURN_IF_ERROR(volumes::CheckVolumeName(name));
+    const int index = planned.mount - task->volumes_size();
+    wire::Volume* volume = task->add_volumes();
+    volume->set_path(planned.path);
+    volume->set_target(volumes::CleanPath(task->mounts(index).target()));
+    volume->set_read_only(task->mounts(index).read_only());
+    task->mutable_mounts()->DeleteSubrange(index, 1);
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
-Result<TaskPlan> PlanOf(const pb::Task& task) {
+Result<TaskPlan> PlanOf(const pb::Task& task, const TaskPaths& paths,
+                        const TaskNetworks* networks) {
   constexpr std::string_view kIdCharacters =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
   if (task.id().empty() || task.id().find_first_not_of(kIdCharacters) != std::string::npos) {
@@ -189,20 +254,28 @@ Result<TaskPlan> PlanOf(const pb::Task& task) {
   if (!task.spec().has_container()) {
     return Status(Code::kUnimplemented, "an external executor runs only container tasks");
   }
-  SWARM_RETURN_IF_ERROR(privileges::CheckAsksForNothing(task));
+  const bool carried = networks != nullptr && networks->Carries(task);
+  SWARM_RETURN_IF_ERROR(privileges::CheckAsksForNothing(task, carried));
   TaskPlan plan;
   plan.message.set_id(task.id());
   plan.message.set_name(TaskName(TaskFromProto(task)));
   plan.message.set_service(task.service_annotations().name());
+  plan.message.set_root(paths.Root(task.id()));
   pb::TaskSpec rest = task.spec();
   // It is the cluster's default if the service names none.
   if (task.has_log_driver()) *rest.mutable_log_driver() = task.log_driver();
   TakeProcess(task, rest.mutable_container(), &plan.message);
   TakeLimits(&rest, &plan.message);
   SWARM_RETURN_IF_ERROR(TakeFiles(rest.mutable_container(), &plan));
-  SWARM_RETURN_IF_ERROR(TakeMounts(rest.mutable_container(), &plan.message));
+  SWARM_RETURN_IF_ERROR(TakeMounts(task, paths, rest.mutable_container(), &plan));
   SWARM_RETURN_IF_ERROR(TakeStop(rest.mutable_container(), &plan));
-  SWARM_RETURN_IF_ERROR(AddNetwork(task, &plan));
+  SWARM_RETURN_IF_ERROR(TakeHealthCheck(rest.mutable_container(), &plan));
+  if (carried) SWARM_RETURN_IF_ERROR(supervisor::CheckAllCarried(*networks, task));
+  if (carried || privileges::HasNoNetwork(task.spec())) {
+    TakeOwnNetwork(paths, rest.mutable_container(), &plan.message);
+  } else {
+    SWARM_RETURN_IF_ERROR(AddMachineNetwork(task, networks, &plan));
+  }
   SWARM_RETURN_IF_ERROR(RefuseTheRest(std::move(rest)));
   return plan;
 }
@@ -211,22 +284,34 @@ bool Applies(const wire::Description& program, const std::string& field) {
   return std::ranges::count(program.fields(), field) > 0;
 }
 
+bool Serves(const wire::Description& program, const std::string& call) {
+  return std::ranges::count(program.calls(), call) > 0;
+}
+
 Result<wire::Task> MessageFor(const wire::Description& program, const TaskPlan& plan,
                               const Dependencies* dependencies) {
   wire::Task task = plan.message;
-  if (!Applies(program, "image")) {
-    task.clear_image();
-    if (task.command().empty() && task.args().empty()) {
-      return Status(Code::kInvalidArgument,
-                    "the task names no command, and its executor runs no images; give the service "
-                    "a command, or run it with the executor oci or docker");
-    }
+  if (!Applies(program, "image")) task.clear_image();
+  if (!Applies(program, "root")) task.clear_root();
+  if (!task.has_image() && task.root().empty() && task.command().empty() && task.args().empty()) {
+    return Status(Code::kInvalidArgument,
+                  "the task names no command, and its executor runs no images; give the service "
+                  "a command, or run it with the executor oci or docker");
+  }
+  if (Applies(program, "volumes")) {
+    SWARM_RETURN_IF_ERROR(MoveVolumes(plan, &task));
+  } else if (!std::ranges::all_of(plan.volumes, &PlannedVolume::copy_image)) {
+    return NotApplied("volume option nocopy");
+  } else if (!plan.bind_sources_to_create.empty()) {
+    return NotApplied("bind mount whose source is to be created");
   }
   for (const FieldDescriptor* field : SetFields(task)) {
     if (field->number() < kFirstOptionalField || Applies(program, field->name())) continue;
-    return Status(Code::kUnimplemented,
-                  "the executor's program does not apply a task's " + field->name() +
-                      "; change the service, or run it with another executor");
+    return NotApplied(field->name() == "network" ? "network or ports in mode ingress"
+                                                 : field->name());
+  }
+  if (!plan.health.command.empty() && !Serves(program, "CheckHealth")) {
+    return NotApplied("health check");
   }
   if (dependencies == nullptr && task.secrets_size() + task.configs_size() > 0) {
     return Status(Code::kNotFound, "the task's secrets and configs were not found");

@@ -206,6 +206,62 @@ TEST_P(FaultsTest, UsageComesFromTheProgram) {
   EXPECT_EQ(usage_of(Script("true")).status().code(), Code::kFailedPrecondition);
 }
 
+class HealthTest : public FaultsTest {
+ protected:
+  // The task is healthy while the file `well` exists.
+  pb::Task Checked(int retries) {
+    return TaskOf([&](pb::ContainerSpec& container) {
+      program().RunForever(container);
+      pb::HealthConfig* check = container.mutable_healthcheck();
+      check->add_test("CMD-SHELL");
+      check->add_test("cd " + folder_.path() + "; echo >> checks; cat well");
+      check->mutable_interval()->set_nanos(10'000'000);
+      check->set_retries(retries);
+    });
+  }
+  bool AwaitChecks(std::size_t more) {
+    const std::size_t wanted = test::ReadText(folder_ / "checks").size() + more;
+    return AskUntil([&] { return test::ReadText(folder_ / "checks").size() >= wanted; });
+  }
+
+  test::TemporaryFolder folder_;
+};
+
+TEST_P(HealthTest, AStartEndsWhenTheTaskIsHealthy) {
+  Controller& task = Control(Checked(100'000));
+  const Pending start = Begin(task, &Controller::Start);
+  ASSERT_TRUE(AwaitChecks(2));
+  rig().Note([&] { EXPECT_FALSE(start->has_value()); });
+  test::WriteText(folder_ / "well", "");
+  EXPECT_EQ(Await(start).status, Status::Ok());
+}
+
+TEST_P(HealthTest, ChecksGoOnAfterARestartAndCountOnlyTheTasksFailures) {
+  test::WriteText(folder_ / "well", "");
+  const pb::Task spec = Checked(1);
+  Controller& first = Control(spec);
+  Launch(first);
+  Close(first);
+  ASSERT_TRUE(rig().Restart());
+  SetFault("crash at CheckHealth");
+  const Pending wait = Begin(Control(spec), &Controller::Wait);
+  ASSERT_TRUE(AwaitChecks(2));
+  EXPECT_EQ(program().State().restarts(), 1U);
+  ASSERT_EQ(unlink((folder_ / "well").c_str()), 0);
+  const StepResult end = Await(wait);
+  EXPECT_THAT(end.status.message(), testing::ContainsRegex("^unhealthy task.*exit code 1.*well"));
+  EXPECT_EQ(end.exit_code, 128 + SIGTERM);
+}
+
+TEST_P(HealthTest, ACheckThatHangsFails) {
+  pb::Task spec = Checked(1);
+  pb::HealthConfig* check = spec.mutable_spec()->mutable_container()->mutable_healthcheck();
+  check->set_test(1, "sleep 3600");
+  check->mutable_timeout()->set_nanos(200'000'000);
+  EXPECT_THAT(Run(Control(spec), &Controller::Start).status.message(),
+              HasSubstr("no result within 200ms"));
+}
+
 class ShortLimitsTest : public FaultsTest {};
 
 TEST_P(ShortLimitsTest, AProgramThatHangsIsReplaced) {
@@ -239,6 +295,7 @@ conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout
 }
 
 INSTANTIATE_TEST_SUITE_P(, FaultsTest, testing::Values(WithLimits(30s, 1min)));
+INSTANTIATE_TEST_SUITE_P(, HealthTest, testing::Values(WithLimits(30s, 1min)));
 INSTANTIATE_TEST_SUITE_P(, ShortLimitsTest, testing::Values(WithLimits(5s, 1min)));
 INSTANTIATE_TEST_SUITE_P(, SlowStartTest, testing::Values(WithLimits(30s, 100ms)));
 

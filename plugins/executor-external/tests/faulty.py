@@ -2,6 +2,7 @@
 
 The file is read at each use, so a test can change or end the fault while the program runs."""
 import asyncio
+import contextlib
 import os
 import random
 import signal
@@ -29,7 +30,11 @@ class Unreadable:
 
 class Faulty(executor.Executor):
     async def Describe(self, request, context):
-        return pb.Description(protocol=2 if has("version 2") else 1, version="faulty")
+        description = await super().Describe(request, context)
+        description.protocol, description.version = 2 if has("version 2") else 1, "faulty"
+        if FAULT.exists() and FAULT.read_text().startswith("ignores "):
+            description.fields.extend(FAULT.read_text().split()[1:])
+        return description
 
     async def List(self, request, context):
         tasks = await super().List(request, context)
@@ -47,6 +52,9 @@ class Faulty(executor.Executor):
     async def Start(self, task, context):
         if has("crash at Start"):
             os._exit(9)
+        if FAULT.exists() and FAULT.read_text().startswith("ignores "):
+            for field in FAULT.read_text().split()[1:]:
+                task.ClearField(field)
         while has("slow start"):
             await asyncio.sleep(0.02)
         status = await super().Start(task, context)
@@ -70,7 +78,22 @@ class Faulty(executor.Executor):
         status = await super().Wait(request, context)
         if has("wrong exit code"):
             status.exit_code = 0
+        if has("misses a reboot") and status.exit_code == 255:
+            status.ClearField("exit_code")
         return status
+
+    async def Signal(self, request, context):
+        if has("signals the group"):
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(executor.status(await executor.find(request.id, context)).pid, request.signal)
+            return pb.Empty()
+        return await super().Signal(request, context)
+
+    async def CheckHealth(self, request, context):
+        if has("crash at CheckHealth"):
+            FAULT.write_text("")
+            os._exit(9)
+        return pb.HealthResult() if has("always healthy") else await super().CheckHealth(request, context)
 
     async def Logs(self, request, context):
         while has("endless logs"):

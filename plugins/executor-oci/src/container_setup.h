@@ -2,16 +2,16 @@
 #pragma once
 
 #include "container_host.h"
+#include "supervisor/image_defaults.h"
 #include "supervisor/setup.h"
 
 namespace swarm::executor_oci {
 
+using supervisor::WithImageDefaults;
+
 // Refuses what is wrong with the task whatever its image is.
 Status CheckContainerTask(const pb::Task& task, const supervisor::NodeRules& rules,
                           const ContainerHost& host);
-
-// The task with the image's values where it has none, by the rules of a Docker Engine.
-pb::Task WithImageDefaults(pb::Task task, const images::ImageConfig& image);
 
 // All but plan.container, for a task that has the image's defaults.
 Result<supervisor::TaskSetup> SetUpContainer(const pb::Task& task,

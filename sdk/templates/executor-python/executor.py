@@ -2,7 +2,9 @@
 """An executor for swarmd that runs tasks as processes. swarm_executor.proto describes the calls.
 
 Each task has a folder and a supervisor.py, which locks the folder for as long as the task runs. This
-program keeps nothing in memory, so the next one can take over at any moment."""
+program keeps nothing in memory, so the next one can take over at any moment.
+
+With --images, a task has its image as its root. Otherwise it sees the files of the machine."""
 import asyncio
 import collections
 import contextlib
@@ -15,6 +17,7 @@ import sys
 from pathlib import Path
 from typing import Any, AsyncIterator, Iterator
 
+import commands
 import grpc  # type: ignore
 import swarm_executor_pb2 as pb  # type: ignore
 
@@ -55,10 +58,32 @@ async def find(task_id: str, context: grpc.aio.ServicerContext) -> Path:
     return STATE / task_id
 
 
+async def find_running(task_id: str, context: grpc.aio.ServicerContext) -> Path:
+    if not runs(await find(task_id, context)):
+        await context.abort(grpc.StatusCode.FAILED_PRECONDITION, "the task does not run")
+    return STATE / task_id
+
+
+def plan_of(task: pb.Task) -> dict[str, Any]:
+    """What supervisor.py and isolation.py need to know."""
+    binds = [(volume.path, volume.target, volume.read_only) for volume in task.volumes]
+    if task.HasField("network"):
+        binds += [(task.network.resolv_conf_path, "/etc/resolv.conf", False),
+                  (task.network.hosts_path, "/etc/hosts", False)]
+    return {"args": [*task.command, *task.args], "cwd": task.working_dir or "/", "user": task.user,
+            "env": {"PATH": os.environ.get("PATH", os.defpath), **task.environment},
+            "network": task.network.namespace_path, "root": task.root, "binds": binds}
+
+
 class Executor:
     async def Describe(self, request: pb.DescribeRequest, context: Any) -> pb.Description:
         # Name the optional fields of Task that you apply. swarmd rejects tasks that need others.
-        return pb.Description(protocol=1, version=VERSION, fields=[])
+        description = pb.Description(protocol=1, version=VERSION, fields=[], calls=["CheckHealth", "Exec"])
+        if os.geteuid() == 0:
+            description.fields.extend(["network", "volumes", "user"])
+        if "--images" in sys.argv:
+            description.fields.append("root")
+        return description
 
     async def List(self, request: pb.ListRequest, context: Any) -> pb.TaskList:
         return pb.TaskList(tasks=[status(file.parent) for file in STATE.glob("*/status")])
@@ -68,11 +93,9 @@ class Executor:
         folder.mkdir(exist_ok=True)
         with try_lock(folder) as lock:
             if lock is not None and not (folder / "status").exists():
-                (folder / "task").write_text(json.dumps({
-                    "args": [*task.command, *task.args], "cwd": task.working_dir or "/",
-                    "env": {"PATH": os.environ.get("PATH", os.defpath), **task.environment}}))
+                (folder / "task").write_text(json.dumps(plan_of(task)))
                 with open(folder / "error", "w") as error:
-                    subprocess.run(["setsid", "--fork", sys.executable, "-IS", SUPERVISOR], cwd=folder,
+                    subprocess.run(["setsid", "--fork", sys.executable, "-BES", SUPERVISOR], cwd=folder,
                                    pass_fds=[lock], stdin=subprocess.DEVNULL, stdout=error, stderr=error)
         while runs(folder) and not (folder / "status").exists():
             await asyncio.sleep(0.01)
@@ -118,13 +141,29 @@ class Executor:
                 log.seek(-len(record), os.SEEK_CUR)
                 await asyncio.sleep(0.1 if more else 0)
 
+    async def CheckHealth(self, request: pb.HealthRequest, context: Any) -> pb.HealthResult:
+        folder, result = await find_running(request.id, context), pb.HealthResult()
+
+        async def keep(output: pb.ExecOutput) -> None:
+            result.output = (result.output + output.data)[:4096]
+
+        start = pb.ExecStart(command=request.command)
+        result.exit_code = await commands.run(folder, start, keep, lambda: runs(folder))
+        return result
+
+    async def Exec(self, requests: Any, context: Any) -> None:
+        start = (await context.read()).start
+        folder = await find_running(start.id, context)
+        code = await commands.run(folder, start, context.write, lambda: runs(folder), context)
+        await context.write(pb.ExecOutput(exit_code=code))
+
 
 async def serve(executor: Executor) -> None:
     """Serves the methods that `executor` has. swarmd gets UNIMPLEMENTED for the others."""
     service = pb.DESCRIPTOR.services_by_name["Executor"]
+    streams = {"Logs": grpc.unary_stream_rpc_method_handler, "Exec": grpc.stream_stream_rpc_method_handler}
     handlers = {
-        method.name: (grpc.unary_stream_rpc_method_handler if method.name == "Logs"
-                      else grpc.unary_unary_rpc_method_handler)(
+        method.name: streams.get(method.name, grpc.unary_unary_rpc_method_handler)(
             getattr(executor, method.name), getattr(pb, method.input_type.name).FromString,
             lambda answer: answer.SerializeToString())
         for method in service.methods if hasattr(executor, method.name)}

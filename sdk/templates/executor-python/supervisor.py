@@ -9,6 +9,8 @@ import time
 from pathlib import Path
 from typing import IO
 
+import isolation
+
 
 def report(**status: int) -> None:
     Path("status.new").write_text(json.dumps(status))
@@ -23,8 +25,11 @@ def record(output: IO[bytes], is_error: bool) -> None:
 
 log, writing = open("log", "a", buffering=1), threading.Lock()
 try:
-    task = subprocess.Popen(**json.loads(Path("task").read_text()), start_new_session=True,
-                            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    wanted = json.loads(Path("task").read_text())
+    isolation.create(wanted)
+    task = subprocess.Popen(wanted["args"], cwd=wanted["cwd"], env=wanted["env"], start_new_session=True,
+                            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                            **(isolation.become(wanted["user"]) if wanted["user"] else {}))
 except (OSError, ValueError) as error:
     sys.exit(str(error))
 report(pid=task.pid)

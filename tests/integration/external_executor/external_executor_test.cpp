@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <csignal>
 #include <filesystem>
 #include <map>
@@ -38,6 +39,12 @@ class ExternalExecutorTest : public testing::Test {
     // Its cases are not those of this suite.
     return Execute(Words{folder_ / "usr/bin/swarm-executor-conformance", "--gtest_output="} +
                    arguments);
+  }
+  Finished WithFault(const std::string& fault, const std::string& cases) const {
+    WriteText(folder_ / "fault", fault);
+    return Conformance({"--gtest_filter=" + cases, "/usr/bin/python3",
+                        SourceDirectory() + "/plugins/executor-external/tests/faulty.py",
+                        folder_ / "mine", folder_ / "fault"});
   }
 
   // 0 unless the program is ready.
@@ -80,7 +87,8 @@ INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest, testing::Values("installe
 
 TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
   // Each part has the time limit of one command.
-  for (const char* part : {"ExecutorSuite.A*", "ExecutorSuite.*-*.A*", "ProgramSuite.*"}) {
+  for (const char* part :
+       {"ExecutorSuite.A*", "ExecutorSuite.*-*.A*", "ProgramSuite.*", "CallSuite.*:FieldSuite.*"}) {
     const Finished run = Conformance({std::string("--gtest_filter=") + part, Program()});
     EXPECT_EQ(run.code, 0) << run.out << run.err;
     EXPECT_THAT(run.out, HasSubstr("[       OK ]"));
@@ -88,18 +96,44 @@ TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
   }
 }
 
+TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
+  if (geteuid() != 0) GTEST_SKIP() << "only root can mount images";
+  const Finished run =
+      Conformance({Program(), "--images", "--gtest_filter=FieldSuite.*:*.Exec_*:*Reboot*"});
+  EXPECT_EQ(run.code, 0) << run.out << run.err;
+  EXPECT_THAT(run.out, HasSubstr("[       OK ] FieldSuite.root/0"));
+  EXPECT_THAT(run.out, Not(HasSubstr("ExecutorSuite.")));
+}
+
+TEST_F(ExternalExecutorTest, AProgramFailsForEachFieldThatItIgnores) {
+  // The case of `ports` needs a minute to fail.
+  Words fields = {"image",  "hostname",  "user",         "groups",        "secrets", "configs",
+                  "mounts", "read_only", "memory_limit", "process_limit", "volumes"};
+  if (geteuid() == 0) fields = fields + Words{"network", "root"};
+  std::string fault = "ignores";
+  for (const std::string& field : fields) fault += " " + field;
+  const Finished run = WithFault(fault, "FieldSuite.*");
+  EXPECT_EQ(run.code, 1);
+  for (const std::string& field : fields) {
+    EXPECT_THAT(run.out, HasSubstr("[  FAILED  ] FieldSuite." + field + "/0"));
+    EXPECT_THAT(run.out, testing::ContainsRegex("\n    [A-Za-z0-9 ]+ " + field + " = [0-9]+;\n"));
+  }
+}
+
 TEST_F(ExternalExecutorTest, WrongProgramsFailTheConformanceCommand) {
-  const std::map<std::string, std::string> cases = {
-      {"wrong exit code", "ExecutorSuite.TellsTheExitCode/0"},
-      {"no tail", "ProgramSuite.LogsHaveATailAndABeginning/0"}};
-  for (const auto& [fault, name] : cases) {
-    WriteText(folder_ / "fault", fault);
-    const Finished run =
-        Conformance({"--gtest_filter=" + name, "/usr/bin/python3",
-                     SourceDirectory() + "/plugins/executor-external/tests/faulty.py",
-                     folder_ / "mine", folder_ / "fault"});
+  const std::vector<std::array<std::string, 3>> cases = {
+      {"wrong exit code", "ExecutorSuite.TellsTheExitCode/0", "Set once the task has ended"},
+      {"no tail", "ProgramSuite.LogsHaveATailAndABeginning/0", "only the last ones"},
+      {"signals the group", "ProgramSuite.ASignalReachesOnlyTheMainProcess/0",
+       "main process alone"},
+      {"misses a reboot", "ProgramSuite.ARebootEndsTheTasks/0", "A reboot ends the program"},
+      {"always healthy", "CallSuite.CheckHealth_ReturnsTheExitCodeAndTheOutput/0",
+       "rpc CheckHealth"}};
+  for (const auto& [fault, name, rule] : cases) {
+    const Finished run = WithFault(fault, name);
     EXPECT_EQ(run.code, 1);
     EXPECT_THAT(run.out, HasSubstr("[  FAILED  ] " + name));
+    EXPECT_THAT(run.out, HasSubstr(rule));
   }
   const Finished silent = Conformance({"false"});
   EXPECT_EQ(silent.code, 1);

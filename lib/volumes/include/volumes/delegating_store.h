@@ -1,0 +1,16 @@
+// Optional for an Executor with a VolumeStore: another program runs its tasks. They may run on
+// another machine, and that program may keep their volumes itself.
+#pragma once
+
+#include "swarm/export.h"
+
+namespace swarm::volumes {
+
+class SWARM_EXPORT DelegatingStore {
+ public:
+  virtual ~DelegatingStore() = default;
+  // [any] If not, its tasks get neither the store's volumes nor those of other executors.
+  virtual bool UsesNodeVolumes() const noexcept = 0;
+};
+
+}  // namespace swarm::volumes

@@ -1,0 +1,16 @@
+// A command that the program runs in a task.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "program.h"
+#include "swarm/task_access.h"
+
+namespace swarm::executor_external {
+
+// Threading: [loop], that of the program. The stream is for any thread.
+Result<std::unique_ptr<TaskStream>> OpenExec(Program& program, const std::string& task_id,
+                                             const ExecOptions& options);
+
+}  // namespace swarm::executor_external

@@ -1,0 +1,38 @@
+// Has the program check the health of one task, for as long as this object exists.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "program.h"
+#include "supervisor/health.h"
+
+namespace swarm::executor_external {
+
+// Threading: [loop], that of the program. It may be destroyed on any thread.
+class HealthChecks : public std::enable_shared_from_this<HealthChecks> {
+ public:
+  // `changed` gets OK when the task becomes healthy, and at last the reason why it is unhealthy.
+  HealthChecks(std::shared_ptr<Program> program, const std::string& task_id,
+               const supervisor::PlanHealth& rules, Function<void(Status)> changed);
+  ~HealthChecks();
+
+  // `healthy`: the task has been so before.
+  void Begin(bool healthy);
+
+ private:
+  std::int64_t Now() const;
+  void ScheduleNext();
+  void Check();
+  void OnResult(const Result<wire::HealthResult>& result, std::int64_t begun);
+
+  const std::shared_ptr<Program> program_;
+  const Duration timeout_;
+  wire::HealthRequest request_;
+  supervisor::Health health_;
+  Function<void(Status)> changed_;
+  std::unique_ptr<Timer> timer_;
+  std::shared_ptr<PendingCall> call_;
+};
+
+}  // namespace swarm::executor_external
