@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "node_units.h"
+#include "site_keeper.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
 
@@ -11,6 +12,12 @@ namespace swarm::gateway {
 namespace {
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) { return DeclareLabels({}); }
+
+Result<std::unique_ptr<Instance>> CreateKeeper(InstanceContext& host) {
+  return MakeComponent(host, SiteKeeper::Options(), [&host](ComponentContext& context) {
+    return std::make_unique<SiteKeeper>(context, host.router(), MakeUacmeClient(host.runtime()));
+  });
+}
 
 constexpr SettingDescriptor kSettings[] = {
     {"haproxy", SettingType::kString, "/usr/sbin/haproxy", "Path of HAProxy, 2.6 or later."},
@@ -24,6 +31,7 @@ constexpr UnitDescriptor kUnits[] = {
     UnitOf<NodeGateway>(Scope::kNode, "", "agent"),
     UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
     UnitOf<ManagerLink>(Scope::kManager, own_tasks::Departure::kRole),
+    {"component/1", Scope::kLeader, "store/1", "", &CreateKeeper},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
 };
 

@@ -13,6 +13,7 @@
 #include "cli/errors.h"
 #include "cluster/membership_commands.h"
 #include "contexts/contexts.h"
+#include "gateway/gateway_commands.h"
 #include "monitoring/usage.h"
 #include "notify/notify_commands.h"
 #include "output/words.h"
@@ -207,37 +208,14 @@ Command RootCommand(const std::string& program) {
                "",
                "Control a swarm cluster",
                {},
-               {AccessCommands(),
-                AuditCommand(),
-                ClusterCommands(),
-                CompletionCommands(),
-                ConfigCommands(),
-                ContextCommands(),
-                CopyCommand(),
-                EngineCommands(),
-                EventsCommand(),
-                ExecCommand(),
-                help,
-                ImageCommands(),
-                InfoCommand(),
-                InitCommand(),
-                JoinClusterCommand(),
-                LeaveCommand(),
-                NetworkCommands(),
-                NodeCommands(),
-                NotifyCommands(),
-                OneOffCommand(),
-                PluginCommands(),
-                PortForwardCommand(),
-                SecretCommands(),
-                ServiceCommands(),
-                StackCommands(),
-                StatsCommand(),
-                TaskCommands(),
-                TopCommand(),
-                UnlockCommand(),
-                VersionCommand(),
-                VolumeCommands(),
+               {AccessCommands(),  AuditCommand(),    ClusterCommands(),    CompletionCommands(),
+                ConfigCommands(),  ContextCommands(), CopyCommand(),        EngineCommands(),
+                EventsCommand(),   ExecCommand(),     GatewayCommands(),    help,
+                ImageCommands(),   InfoCommand(),     InitCommand(),        JoinClusterCommand(),
+                LeaveCommand(),    NetworkCommands(), NodeCommands(),       NotifyCommands(),
+                OneOffCommand(),   PluginCommands(),  PortForwardCommand(), SecretCommands(),
+                ServiceCommands(), StackCommands(),   StatsCommand(),       TaskCommands(),
+                TopCommand(),      UnlockCommand(),   VersionCommand(),     VolumeCommands(),
                 WebCommand()},
                nullptr};
   root.about =
@@ -247,7 +225,7 @@ Command RootCommand(const std::string& program) {
       "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
   root.sections = {
       {"Application Commands",
-       {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
+       {"stack", "service", "task", "image", "volume", "network", "secret", "config", "gateway"}},
       {"Troubleshooting Commands",
        {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
       {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit", "notify"}},

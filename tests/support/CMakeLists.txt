@@ -39,3 +39,7 @@ add_library(swarm_test_history STATIC src/history.cpp)
 target_include_directories(swarm_test_history PUBLIC include)
 target_link_libraries(swarm_test_history PRIVATE swarm_warnings)
 swarm_add_test(history_test LABEL unit SOURCES tests/history_test.cpp LINK swarm_test_history)
+
+# An ACME authority of a test's own.
+add_library(swarm_test_pebble STATIC src/pebble.cpp)
+target_link_libraries(swarm_test_pebble PUBLIC swarm_test_support PRIVATE swarm_warnings)

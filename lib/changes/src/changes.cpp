@@ -104,7 +104,7 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
     NoteTask(task, &out.attributes);
   } else if (now.has_network()) {
     name("network", now.network());
-  } else if (now.has_secret()) {
+  } else if (now.has_secret() && !now.secret().internal()) {
     name("secret", now.secret());
   } else if (now.has_config()) {
     name("config", now.config());

@@ -96,10 +96,13 @@ Table MakeTable() {
           {
               {"CreateGrantRequest", "stacks csr allow disallow limits"},
               {"CreateLocalVolumeRequest", "labels", "options"},
+              {"EnableAuthorityRequest", "directory email", "server_roots"},
               {"ImportLocalVolumeRequest", "", "data"},
               {"NodeVolume", "executor driver labels path warning", "options"},
               {"NodeVolume.Slot", "target"},
               {"RemoveImageRequest", "image"},
+              {"SetGatewayConstraintsRequest", "constraints"},
+              {"Site", "host", "", "certificate_and_key"},
               {"TaskStreamRequest", "", "data"},
               {"TaskStreamRequest.Exec", "command user working_dir", "env"},
               {"TaskStreamRequest.Path", "path"},

@@ -54,7 +54,9 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.TaskLists/ListTasksInParts", kViewer, nullptr, Visible<swarmd::v1::TaskListPart>},
     {"swarmd.v1.TaskLists/ListTasksOfContainer", kViewer, nullptr, Visible<pb::ListTasksResponse>},
     {"swarmd.v1.Labels/ListLabels", kViewer},
-    {"swarmd.v1.Grants/GetGrant", kViewer},  // its handler gives a caller only its own
+    {"swarmd.v1.Gateway/GetLocalRoot", kViewer},
+    {"swarmd.v1.Gateway/ListDomains", kViewer},  // its handler leaves out other stacks
+    {"swarmd.v1.Grants/GetGrant", kViewer},      // its handler gives a caller only its own
     {"swarmd.v1.Usage/GetUsage", kViewer, nullptr, Visible<swarmd::v1::GetUsageResponse>},
     {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
      Visible<swarmd::v1::ListRecordsResponse>},
@@ -128,6 +130,9 @@ constexpr Rule kRules[] = {
     {"docker.swarmkit.v1.CA/GetUnlockKey", kAdmin},
     {"swarmd.v1.Backups/CreateBackup", kAdmin},
     {"swarmd.v1.Backups/CreateLocalBackup", kAdmin},
+    {"swarmd.v1.Gateway/DisableAuthority", kAdmin},
+    {"swarmd.v1.Gateway/EnableAuthority", kAdmin},
+    {"swarmd.v1.Gateway/SetGatewayConstraints", kAdmin},
     {"swarmd.v1.Grants/CreateGrant", kAdmin},
     {"swarmd.v1.Grants/ListGrants", kAdmin},
     {"swarmd.v1.Grants/RevokeGrant", kAdmin},
@@ -152,6 +157,7 @@ constexpr Rule kRules[] = {
     {"docker.swarmkit.v1.ResourceAllocator/"},
     {"swarmd.v1.AuditPeers/"},
     {"swarmd.v1.EngineHosts/"},
+    {"swarmd.v1.GatewayNodes/"},
     {"swarmd.v1.ImageCache/"},
     {"swarmd.v1.Managers/"},
     {"swarmd.v1.NodeVolumes/"},

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "field_changes.h"
 #include "fields/secret_fields.h"
+#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/notifications.pb.h"
@@ -323,6 +324,11 @@ bool ReceiverNamed(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
+bool GatewayChanged(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request != nullptr) AddChanges(nullptr, *parsed.request, "", record);
+  return true;
+}
+
 bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
   if (parsed.request == nullptr) return true;
   api::CreateGrantRequest rights = static_cast<const api::CreateGrantRequest&>(*parsed.request);
@@ -513,6 +519,11 @@ Rules MakeRules() {
       {"/swarmd.v1.TaskStreams/Forward", task_stream},
       {validation::kValidateDeployment, validated},
       {validation::kCheckRights, validated},
+      {"/swarmd.v1.Gateway/DisableAuthority", {"gateway"}},
+      {"/swarmd.v1.Gateway/EnableAuthority",
+       {"gateway", GatewayChanged, &Parse<api::EnableAuthorityRequest>}},
+      {"/swarmd.v1.Gateway/SetGatewayConstraints",
+       {"gateway", GatewayChanged, &Parse<api::SetGatewayConstraintsRequest>}},
       {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
       {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
       {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},

@@ -241,9 +241,9 @@ TEST_F(RecordsTest, AValidationIsRecordedOnlyIfARightIsMissing) {
 // Whoever adds a method decides here whether it is recorded.
 TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
   const std::set<std::string> between_nodes = {
-      "AuditPeers", "Dispatcher",       "EngineHosts",  "ImageCache",
-      "LogBroker",  "Managers",         "Raft",         "ResourceAllocator",
-      "SharedLog",  "TaskStreamBroker", "UsageReports", "NodeVolumes"};
+      "AuditPeers",   "Dispatcher",  "EngineHosts",       "ImageCache", "LogBroker",
+      "Managers",     "Raft",        "ResourceAllocator", "SharedLog",  "TaskStreamBroker",
+      "UsageReports", "NodeVolumes", "GatewayNodes"};
   // The two about releases change no object, and their writes of services have records.
   const std::set<std::string> reads = {
       "BeginRelease", "EndRelease",    "Check", "NodeCertificateStatus",

@@ -90,7 +90,7 @@ struct PayloadMethods {
 
   static Result<Ptr> Change(const typename Kind::UpdateRequest& request, Transaction& tx) {
     const auto stored = tx.template Get<Object>(Kind::IdOf(request));
-    if (!stored) return NotFound(Word(), Kind::IdOf(request));
+    if (!stored || Kind::Hidden(*stored)) return NotFound(Word(), Kind::IdOf(request));
     const auto& wanted = request.spec();
     const bool renamed = wanted.annotations().name() != stored->spec().annotations().name();
     const bool other_data =
@@ -130,7 +130,9 @@ struct PayloadMethods {
 
   static Status Remove(const std::string& id, Transaction& tx) {
     const auto stored = tx.template Get<Object>(id);
-    if (!stored) return {Code::kNotFound, "could not find " + Word() + " " + id};
+    if (!stored || Kind::Hidden(*stored)) {
+      return {Code::kNotFound, "could not find " + Word() + " " + id};
+    }
     if constexpr (requires { Kind::CheckNoVolumeUses(*stored, tx); }) {
       SWARM_RETURN_IF_ERROR(Kind::CheckNoVolumeUses(*stored, tx));
     }

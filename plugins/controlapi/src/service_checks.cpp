@@ -58,6 +58,9 @@ Status Missing(const std::string& word, const std::vector<std::string>& names) {
 template <class Object>
 bool Exists(const Reader& reader, const std::string& id, const std::string& name) {
   const auto object = reader.Get<Object>(id);
+  if constexpr (requires { object->internal(); }) {
+    if (object && object->internal()) return false;
+  }
   return object && object->spec().annotations().name() == name;
 }
 

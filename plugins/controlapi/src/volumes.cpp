@@ -30,7 +30,8 @@ Status CheckSecrets(const Reader& reader, const pb::VolumeSpec& spec) {
   std::string missing;
   int count = 0;
   for (const pb::VolumeSecret& secret : spec.secrets()) {
-    if (reader.Get<pb::Secret>(secret.secret())) continue;
+    const auto stored = reader.Get<pb::Secret>(secret.secret());
+    if (stored && !stored->internal()) continue;
     missing += (count++ == 0 ? "" : ", ") + secret.secret();
   }
   if (count == 0) return Status::Ok();

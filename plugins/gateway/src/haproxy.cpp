@@ -133,7 +133,7 @@ bool Haproxy::Runs() {
 }
 
 Status Haproxy::Start() {
-  if (access(options_.program.c_str(), X_OK) != 0) {
+  if (::access(options_.program.c_str(), X_OK) != 0) {
     return {Code::kFailedPrecondition,
             options_.program + " is missing: run `apt-get install haproxy` on this node"};
   }

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "access/caller.h"
 #include "base/status_text.h"
 #include "base/stream_handler.h"
 #include "conditions/names.h"
@@ -94,7 +95,12 @@ std::vector<ProxyState> SiteFeed::Proxies() const {
 
 void SiteFeed::Accept(const ServerStreamPtr& stream) {
   const auto& caller = stream->context()->caller();
-  if (!caller) return stream->Finish({Code::kPermissionDenied, "only nodes follow the sites"});
+  // A manager's own proxy calls as a client of its socket does.
+  using Kind = access::Caller::Kind;
+  const Kind kind = access::CallerOf(*stream->context()).kind;
+  if (!caller || (kind != Kind::kNode && kind != Kind::kSocket)) {
+    return stream->Finish({Code::kPermissionDenied, "only nodes follow the sites"});
+  }
   const auto follower = std::make_shared<Follower>();
   follower->node_id = caller->node_id;
   follower->stream = stream;

@@ -14,10 +14,12 @@
 #include "access/task_error.h"
 #include "base/strings.h"
 #include "conditions/labels.h"
+#include "domains/certificates.h"
 #include "message.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "swarm/times.h"
+#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 
 namespace swarm::notify {
@@ -28,6 +30,8 @@ using task_counts::Verdict;
 
 // A task that fails once is usually replaced within this time.
 constexpr Duration kServicePatience = std::chrono::seconds(15);
+// The proxies start with the first domain, and find a new leader, within this time.
+constexpr Duration kGatewayPatience = std::chrono::minutes(1);
 constexpr std::chrono::seconds kGrantWarning = std::chrono::days(7);
 constexpr std::chrono::seconds kShortGrant = std::chrono::days(1);
 constexpr Duration kRootWarning = std::chrono::days(30);
@@ -161,6 +165,27 @@ void LookAtGrants(const View& view, const pb::Cluster& cluster, WallTime now, Fi
   });
 }
 
+void LookAtDomains(const View& view, Findings* out) {
+  const auto stored = view.Get<pb::Resource>(domains::kAlertsResource);
+  swarmd::v1::CertificateAlerts found;
+  if (!stored || !stored->payload().UnpackTo(&found)) return;
+  for (const auto& alert : found.alerts()) {
+    if (!alert.secret_name().empty()) {
+      out->alerts.push_back({"secret/" + alert.secret_name() + "/ends",
+                             "The certificate in the secret " + Literal(alert.secret_name()),
+                             "must be replaced" + Because(alert.text()), "is no longer needed"});
+    } else if (!alert.host().empty()) {
+      out->alerts.push_back({"domain/" + alert.host() + "/order", "Domain " + Literal(alert.host()),
+                             "gets no new certificate" + Because(alert.text()),
+                             "no longer waits for a certificate"});
+    } else {
+      out->alerts.push_back({"gateway/orders/wait", "The gateway",
+                             "cannot order certificates" + Because(alert.text()),
+                             "no longer waits to order certificates", kGatewayPatience});
+    }
+  }
+}
+
 }  // namespace
 
 void Survey::OnVerdicts(const task_counts::Changes& changes) {
@@ -206,6 +231,7 @@ std::optional<Findings> Survey::Look(const View& view, WallTime now) {
     LookAtRoot(cluster, now, &out);
     LookAtGrants(view, cluster, now, &out);
   });
+  LookAtDomains(view, &out);
   LookAtRollbacks(&out);
   for (const auto& one : verdicts_) LookAtService(one.second, &out);
   return out;

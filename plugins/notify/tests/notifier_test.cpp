@@ -13,10 +13,12 @@
 #include "base/json.h"
 #include "base/strings.h"
 #include "conditions/labels.h"
+#include "domains/certificates.h"
 #include "fakes/router.h"
 #include "fakes/world.h"
 #include "pki/root_ca.h"
 #include "swarm/times.h"
+#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator;
@@ -289,6 +291,33 @@ TEST_F(NotifierTest, ACertificateThatIsNotRenewedIsTold) {
   EXPECT_THAT(After(1min), ElementsAre(HasSubstr("The certificate of node `n1` ends at")));
   SetNodeCertificate(0h);
   EXPECT_THAT(After(1min), ElementsAre(HasSubstr("`n1` was renewed")));
+}
+
+TEST_F(NotifierTest, TheGatewaysAlertsAreTold) {
+  api::CertificateAlerts alerts;
+  alerts.add_alerts()->set_text("no uacme");
+  alerts.add_alerts()->set_secret_name("wildcard");
+  api::CertificateAlerts::Alert& order = *alerts.add_alerts();
+  order.set_host("shop.test");
+  order.set_text("check DNS");
+  world_.Write([&](Transaction& tx) {
+    auto kind = std::make_shared<pb::Extension>();
+    kind->set_id(domains::kAlertsResource);
+    kind->mutable_annotations()->set_name(kind->id());
+    auto resource = std::make_shared<pb::Resource>();
+    resource->set_id(kind->id());
+    resource->set_kind(kind->id());
+    resource->mutable_annotations()->set_name(kind->id());
+    resource->mutable_payload()->PackFrom(alerts);
+    SWARM_RETURN_IF_ERROR(tx.Create(std::move(kind)));
+    return tx.Create(std::move(resource));
+  });
+  EXPECT_THAT(After(2min),
+              ElementsAre(AllOf(HasSubstr("`shop.test` gets no new certificate: `check DNS`"),
+                                HasSubstr("`wildcard` must be replaced")),
+                          HasSubstr("cannot order certificates: `no uacme`")));
+  world_.Write([](Transaction& tx) { return tx.Remove<pb::Resource>(domains::kAlertsResource); });
+  EXPECT_THAT(After(2min), ElementsAre(HasSubstr("`shop.test` no longer waits")));
 }
 
 TEST_F(NotifierTest, TheRootIsToldAMonthBeforeItsEnd) {

@@ -1,6 +1,7 @@
 // The frame of the page: which view is shown, and when it is brought up to date.
 
 import {say} from './dialog.js';
+import {domainsView} from './domains.js';
 import {callout, make, number, replace} from './elements.js';
 import {directions, loginForm} from './entrance.js';
 import {networksView, nodesView, nodeView} from './nodes.js';
@@ -17,6 +18,7 @@ const kRoutes = {
   nodes: [nodesView, nodeView, 'nodes'],
   networks: [networksView, networksView, 'networks'],
   volumes: [volumesView, volumesView, 'volumes'],
+  domains: [domainsView, domainsView, 'domains'],
 };
 const kTables = ['service', 'task', 'node', 'network'];
 // Ages and usage change without a change in the store.

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "swarm/rpc_typed.h"
 #include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/usage.pb.h"
 
 namespace swarm::webview {
@@ -97,6 +98,23 @@ Json HistoryToJson(const api::ListRecordsResponse& response) {
           {"unread", std::move(unread)}};
 }
 
+Json DomainsToJson(const api::ListDomainsResponse& response) {
+  Json items = Json::array();
+  for (const api::Domain& domain : response.domains()) {
+    items.push_back({{"name", domain.host() + domain.path()},
+                     {"service", domain.service_id()},
+                     {"serviceName", domain.service_name()},
+                     {"certificate", api::Domain::Certificate_Name(domain.certificate())},
+                     {"secret", domain.secret_name()},
+                     {"ends", domain.certificate_ends_at().seconds()},
+                     {"ordering", domain.ordering()},
+                     {"nextOrder", domain.next_order_at().seconds()},
+                     {"error", domain.error()}});
+  }
+  const std::vector<std::string> warnings(response.warnings().begin(), response.warnings().end());
+  return {{"items", std::move(items)}, {"warnings", warnings}};
+}
+
 }  // namespace
 
 void ReportUsage(Channel& channel, const ExchangePtr& exchange) {
@@ -128,6 +146,11 @@ void ReportHistory(Channel& channel, const std::string& service_id, const Exchan
   request.set_changes(true);
   request.set_limit(kHistoryLength);
   Report(channel, "/swarmd.v1.Audit/ListRecords", std::move(request), exchange, HistoryToJson);
+}
+
+void ReportDomains(Channel& channel, const ExchangePtr& exchange) {
+  Report(channel, "/swarmd.v1.Gateway/ListDomains", api::ListDomainsRequest(), exchange,
+         DomainsToJson);
 }
 
 }  // namespace swarm::webview

@@ -13,5 +13,7 @@ namespace swarm::webview {
 void ReportUsage(Channel& channel, const ExchangePtr& exchange);
 // The service's last changes with their authors, the newest first.
 void ReportHistory(Channel& channel, const std::string& service_id, const ExchangePtr& exchange);
+// All that `swarmctl gateway ls` shows.
+void ReportDomains(Channel& channel, const ExchangePtr& exchange);
 
 }  // namespace swarm::webview

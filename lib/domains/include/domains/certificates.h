@@ -1,0 +1,13 @@
+// Where the certificates of domains meet other plugins in the store.
+#pragma once
+
+namespace swarm::domains {
+
+// A secret with this label holds a certificate, its chain and its key.
+inline constexpr char kCertificateLabel[] = "swarm.certificate";
+
+// The kind, the name and the ID of the Resource in which the gateway says what is wrong with
+// certificates. Its payload is a swarmd.v1.CertificateAlerts. It is absent while all is well.
+inline constexpr char kAlertsResource[] = "swarm-certificate-alerts";
+
+}  // namespace swarm::domains

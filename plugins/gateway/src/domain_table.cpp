@@ -1,0 +1,59 @@
+#include "domain_table.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "access/caller.h"
+
+namespace swarm::gateway {
+namespace {
+
+auto AgeOf(const Claim& claim) {
+  const auto& created = claim.service->meta().created_at();
+  return std::tuple(created.seconds(), created.nanos(), std::string_view(claim.service->id()));
+}
+
+}  // namespace
+
+std::string StackOf(const pb::Annotations& annotations) {
+  const auto found = annotations.labels().find(access::kStackLabel);
+  return found == annotations.labels().end() ? "" : found->second;
+}
+
+const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path) {
+  return *std::ranges::find_if(claims, [&](const Claim& one) { return one.route.path == path; });
+}
+
+std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
+  std::vector<std::string> changed = Remove(service->id());
+  const std::string* label = domains::LabelOf(service->spec());
+  if (label == nullptr) return changed;
+  const auto routes = domains::Parse(*label);
+  if (!routes.ok()) {
+    unreadable_[service->id()] = service;
+    return changed;
+  }
+  for (const domains::Route& route : *routes) {
+    const Claim claim{route, service};
+    std::vector<Claim>& claims = hosts_[route.host];
+    claims.insert(std::ranges::upper_bound(claims, AgeOf(claim), {}, AgeOf), claim);
+    hosts_of_services_[service->id()].push_back(route.host);
+    changed.push_back(route.host);
+  }
+  return changed;
+}
+
+std::vector<std::string> DomainTable::Remove(const std::string& service_id) {
+  unreadable_.erase(service_id);
+  auto removed = hosts_of_services_.extract(service_id);
+  if (!removed) return {};
+  for (const std::string& host : removed.mapped()) {
+    std::vector<Claim>& claims = hosts_[host];
+    std::erase_if(claims, [&](const Claim& claim) { return claim.service->id() == service_id; });
+    if (claims.empty()) hosts_.erase(host);
+  }
+  return std::move(removed.mapped());
+}
+
+}  // namespace swarm::gateway

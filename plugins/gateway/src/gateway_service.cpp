@@ -1,0 +1,166 @@
+#include "gateway_service.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "base/strings.h"
+#include "site_keeper.h"
+
+namespace swarm::gateway {
+namespace {
+
+constexpr std::size_t kLongestSetting = 254;
+constexpr std::size_t kLargestRoots = 100'000;
+constexpr int kMostConstraints = 32;
+
+bool HasOnly(std::string_view text, std::string_view signs) {
+  return text.size() <= kLongestSetting && std::ranges::all_of(text, [signs](char c) {
+           return (c > 0 && std::isalnum(c) != 0) || signs.find(c) != std::string_view::npos;
+         });
+}
+
+// uacme puts the address into JSON as it is, and viewers see the URL.
+Result<api::GatewaySettings> SettingsOf(const api::EnableAuthorityRequest& request) {
+  const std::vector<std::string> email = base::Split(request.email(), '@');
+  if (email.size() != 2 || email[0].empty() || email[0].front() == '-' ||
+      !HasOnly(request.email(), "@.+-_=") || !domains::IsHost(base::ToLower(email[1]))) {
+    return Status(Code::kInvalidArgument, "give one email address, such as admin@example.com");
+  }
+  api::GatewaySettings out;
+  out.set_email(request.email());
+  out.set_directory(request.directory().empty() ? kLetsEncrypt : request.directory());
+  if (!out.directory().starts_with("https://") || !HasOnly(out.directory(), ":/.-_~%[]")) {
+    return Status(Code::kInvalidArgument,
+                  "the URL of an ACME directory begins with https://, has up to 254 characters, "
+                  "and has no login or query");
+  }
+  if (request.server_roots().empty()) return out;
+  if (request.server_roots().size() > kLargestRoots) {
+    return Status(Code::kInvalidArgument, "the ACME server's roots have more than 100,000 bytes");
+  }
+  const auto roots = pki::ParseCertificates(request.server_roots());
+  if (!roots.ok()) return roots.status().WithContext("the ACME server's roots");
+  out.set_server_roots(pki::EncodeCertificates(*roots));
+  return out;
+}
+
+}  // namespace
+
+GatewayService::GatewayService(ComponentContext& context, Router& router, SiteKeeper& keeper,
+                               AcmeClient& acme)
+    : context_(context),
+      keeper_(keeper),
+      acme_(acme),
+      methods_(context, router, "swarmd.v1.Gateway") {}
+
+void GatewayService::Open() {
+  methods_.Add("ListDomains", this, &GatewayService::List);
+  methods_.Add("GetLocalRoot", this, &GatewayService::Root);
+  methods_.Add("EnableAuthority", this, &GatewayService::Enable);
+  methods_.Add("DisableAuthority", this, &GatewayService::Disable);
+  methods_.Add("SetGatewayConstraints", this, &GatewayService::Constrain);
+}
+
+Status GatewayService::List(const CallContext& call, const api::ListDomainsRequest& /*request*/,
+                            UnaryReply& reply) {
+  reply(Payload::Of(keeper_.List(access::CallerOf(call))));
+  return Status::Ok();
+}
+
+Status GatewayService::Root(const CallContext& /*call*/,
+                            const api::GetLocalRootRequest& /*request*/, UnaryReply& reply) {
+  api::GetLocalRootResponse response;
+  response.set_certificate(keeper_.local_root());
+  if (response.certificate().empty()) {
+    return {Code::kFailedPrecondition,
+            "there is no local authority yet\nhint: it is made when a service gets the label "
+            "swarm.domain"};
+  }
+  reply(Payload::Of(std::move(response)));
+  return Status::Ok();
+}
+
+Status GatewayService::Enable(const CallContext& /*call*/,
+                              const api::EnableAuthorityRequest& request, UnaryReply& reply) {
+  SWARM_ASSIGN_OR_RETURN(const api::GatewaySettings wanted, SettingsOf(request));
+  if (std::string obstacle = acme_.Obstacle(); !obstacle.empty()) {
+    return {Code::kFailedPrecondition, std::move(obstacle)};
+  }
+  if (directory_read_) {
+    return {Code::kFailedPrecondition,
+            "another `gateway enable` is under way: try again in a few seconds"};
+  }
+  SWARM_ASSIGN_OR_RETURN(const pki::PrivateKey key, pki::PrivateKey::Generate());
+  auto read = [this, wanted, key = key.Pkcs8Pem(),
+               reply = std::move(reply)](const Result<std::string>& terms) mutable {
+    directory_read_.reset();
+    if (!terms.ok()) return reply(terms.status());
+    ChangeSettings(
+        [wanted, key, terms = *terms, now = context_.Now()](api::StoredGatewaySettings& stored) {
+          api::GatewaySettings settings = wanted;
+          settings.set_terms(terms);
+          *settings.mutable_constraints() = stored.settings().constraints();
+          *stored.mutable_settings() = std::move(settings);
+          stored.set_enabled_at(ToMillis(now));
+          if (stored.account_key().empty()) stored.set_account_key(key);
+        },
+        std::move(reply));
+  };
+  directory_read_ = acme_.ReadDirectory(wanted, context_.Bind(std::move(read)));
+  return Status::Ok();
+}
+
+// The account's key stays, because authorities limit new accounts.
+Status GatewayService::Disable(const CallContext& /*call*/,
+                               const api::DisableAuthorityRequest& /*request*/, UnaryReply& reply) {
+  ChangeSettings(
+      [](api::StoredGatewaySettings& stored) {
+        api::GatewaySettings settings;
+        *settings.mutable_constraints() = stored.settings().constraints();
+        *stored.mutable_settings() = std::move(settings);
+      },
+      std::move(reply));
+  return Status::Ok();
+}
+
+Status GatewayService::Constrain(const CallContext& /*call*/,
+                                 const api::SetGatewayConstraintsRequest& request,
+                                 UnaryReply& reply) {
+  const auto too_long = [](const std::string& one) { return one.size() > kLongestSetting; };
+  if (request.constraints_size() > kMostConstraints ||
+      std::ranges::any_of(request.constraints(), too_long)) {
+    return {Code::kInvalidArgument, "the gateway takes up to 32 constraints of 254 characters"};
+  }
+  for (const std::string& text : request.constraints()) {
+    const auto parsed = constraint::ParseOne(text);
+    if (parsed.ok() && parsed->subject != constraint::Subject::kUnknown) continue;
+    return {Code::kInvalidArgument,
+            "\"" + text + "\" is no constraint: write one such as node.labels.edge==true"};
+  }
+  ChangeSettings(
+      [constraints = request.constraints()](api::StoredGatewaySettings& stored) {
+        *stored.mutable_settings()->mutable_constraints() = constraints;
+      },
+      std::move(reply));
+  return Status::Ok();
+}
+
+void GatewayService::ChangeSettings(Function<void(api::StoredGatewaySettings&)> change,
+                                    UnaryReply reply) {
+  context_.Update(
+      [change = std::move(change)](Transaction& tx) mutable {
+        api::StoredGatewaySettings stored;
+        ReadRecord(tx, kSettingsRecord, &stored);
+        change(stored);
+        if (stored.settings().ByteSizeLong() == 0) stored.clear_settings();
+        return WriteRecord(tx, kSettingsRecord, stored.SerializeAsString());
+      },
+      [this, reply = std::move(reply)](const Status& written) mutable {
+        if (!written.ok()) return reply(written);
+        keeper_.LoadSettings();
+        reply(Payload::Of(api::GatewaySettings(keeper_.settings())));
+      });
+}
+
+}  // namespace swarm::gateway

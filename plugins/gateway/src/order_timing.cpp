@@ -1,0 +1,126 @@
+#include "order_timing.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "base/backoff.h"
+#include "base/strings.h"
+
+namespace swarm::gateway {
+namespace {
+
+// A token bucket whose whole state is the time at which it is full again.
+struct Allowance {
+  Millis size;
+  Millis refill;  // the time for one token
+
+  Millis AvailableAt(Millis full_at) const { return full_at - (size - 1) * refill; }
+  Millis Take(Millis full_at, Millis now) const { return std::max(full_at, now) + refill; }
+  Millis GiveBack(Millis full_at) const { return full_at - refill; }
+};
+
+// Each is a little below the bucket of Let's Encrypt: 5 failed validations of a host and one more
+// every 12 minutes, 5 certificates for a host and one every 34 hours, 300 orders of an account and
+// one every 36 seconds. The first applies to every authority.
+constexpr Allowance kFailures{4, 15 * kMinute};
+constexpr Allowance kCertificates{4, 36 * kHour};
+constexpr Allowance kOrders{250, 40 * kSecond};
+// Let's Encrypt forgives one failure of a series each day, and pauses a host after 1,152.
+constexpr base::Backoff kRetries(std::chrono::minutes(1), std::chrono::days(1));
+constexpr Millis kLongestRefusal = 7 * kDay;
+constexpr Millis kFailureMemory = 7 * kDay;
+
+constexpr std::array<std::string_view, 7> kPrivateEndings = {
+    ".localhost", ".test", ".local", ".internal", ".example", ".invalid", ".home.arpa"};
+
+bool IsLetsEncrypt(const Authority& authority) {
+  return base::ToLower(authority.directory).find(".api.letsencrypt.org") != std::string::npos;
+}
+
+}  // namespace
+
+bool CanCertify(const Authority& authority, const std::string& host) {
+  if (!IsLetsEncrypt(authority)) return !authority.directory.empty();
+  return host.find('.') != std::string::npos &&
+         std::ranges::none_of(kPrivateEndings, [&](auto ending) { return host.ends_with(ending); });
+}
+
+Millis NextOrderAt(const Authority& authority, const api::StoredHost& host) {
+  const api::StoredHost::Orders& orders = host.orders();
+  Millis at = std::max<Millis>(0, kFailures.AvailableAt(orders.failures_refilled_at()));
+  const auto not_before = [&at](Millis time) { at = std::max(at, time); };
+  if (host.ordered().directory() == authority.directory) not_before(host.ordered().renew_at());
+  if (!orders.open() && orders.begun_at() >= authority.enabled_at) not_before(orders.retry_at());
+  if (orders.refused_by() == authority.directory) not_before(orders.refused_until());
+  if (IsLetsEncrypt(authority)) {
+    not_before(kCertificates.AvailableAt(orders.certificates_refilled_at()));
+  }
+  return at;
+}
+
+Millis NextOrderAt(const Authority& authority, const api::StoredGatewayState& account) {
+  return IsLetsEncrypt(authority) ? kOrders.AvailableAt(account.orders_refilled_at()) : 0;
+}
+
+void BeginOrder(const Authority& authority, Millis now, api::StoredHost* host,
+                api::StoredGatewayState* account) {
+  api::StoredHost::Orders& orders = *host->mutable_orders();
+  // The clock of the leader that has enabled the authority may have been ahead.
+  orders.set_begun_at(std::max(now, authority.enabled_at));
+  orders.set_open(true);
+  orders.set_failures_refilled_at(kFailures.Take(orders.failures_refilled_at(), now));
+  if (!IsLetsEncrypt(authority)) return;
+  orders.set_certificates_refilled_at(kCertificates.Take(orders.certificates_refilled_at(), now));
+  account->set_orders_refilled_at(kOrders.Take(account->orders_refilled_at(), now));
+}
+
+void OrderSucceeded(const Authority& authority, const Bundle& bundle, Millis now,
+                    api::StoredHost* host) {
+  *host->mutable_ordered() = StoredFormOf(bundle, now);
+  host->mutable_ordered()->set_directory(authority.directory);
+  api::StoredHost::Orders& orders = *host->mutable_orders();
+  orders.set_open(false);
+  orders.clear_failures();
+  orders.clear_error();
+  orders.clear_retry_at();
+  orders.set_failures_refilled_at(kFailures.GiveBack(orders.failures_refilled_at()));
+}
+
+void OrderFailed(const Authority& authority, const std::string& error, Millis refused_until,
+                 Millis now, api::StoredHost* host) {
+  api::StoredHost::Orders& orders = *host->mutable_orders();
+  Millis pause = ToMillis(WallTime(kRetries.At(orders.failures())));
+  // A short-lived certificate gets several tries before it ends.
+  if (const auto& ordered = host->ordered(); now < ordered.ends_at()) {
+    pause = std::min(pause, (ordered.ends_at() - ordered.renew_at()) / 4);
+  }
+  orders.set_open(false);
+  orders.set_failures(orders.failures() + 1);
+  orders.set_error(error);
+  orders.set_retry_at(now + pause);
+  if (refused_until > now) {
+    orders.set_refused_until(std::min(refused_until, now + kLongestRefusal));
+    orders.set_refused_by(authority.directory);
+  }
+  if (IsLetsEncrypt(authority)) {
+    orders.set_certificates_refilled_at(kCertificates.GiveBack(orders.certificates_refilled_at()));
+  }
+}
+
+api::StoredHost::Certificate StoredFormOf(const Bundle& bundle, Millis now) {
+  api::StoredHost::Certificate out;
+  out.set_certificate_and_key(bundle.pem);
+  out.set_ends_at(bundle.ends_at);
+  // It counts from now, so a certificate that is dated back is not due at once.
+  out.set_renew_at(bundle.ends_at - (bundle.ends_at - now) / 3);
+  return out;
+}
+
+Millis ForgetAt(const api::StoredHost& host) {
+  const api::StoredHost::Orders& orders = host.orders();
+  return std::max({host.ordered().ends_at(), orders.begun_at() + kFailureMemory,
+                   orders.refused_until(), orders.certificates_refilled_at()});
+}
+
+}  // namespace swarm::gateway

@@ -1,0 +1,38 @@
+// The certificates that users keep in secrets. Threading: one user at a time.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "bundle.h"
+#include "swarm/store.h"
+
+namespace swarm::gateway {
+
+struct OwnCertificate {
+  std::string secret_name;
+  std::string stack;  // empty: it serves the hosts of all stacks
+  Bundle bundle;      // empty if there is a fault
+  std::string fault;  // "has no private key"
+};
+
+class OwnCertificates {
+ public:
+  static bool IsOne(const pb::Secret& secret);
+
+  // Reads the secret anew. Null: it was removed.
+  void Set(const std::string& id, const pb::Secret* secret);
+  // Those that may serve a host of this stack, whatever their dates. The latest end comes first.
+  std::vector<const OwnCertificate*> For(const std::string& host, const std::string& stack) const;
+
+  // By the IDs of their secrets.
+  const std::map<std::string, OwnCertificate>& all() const { return all_; }
+
+ private:
+  std::map<std::string, OwnCertificate> all_;
+  std::map<std::string, std::set<std::string>> ids_by_name_;
+};
+
+}  // namespace swarm::gateway

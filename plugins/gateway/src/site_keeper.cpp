@@ -1,0 +1,390 @@
+#include "site_keeper.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "domains/mesh.h"
+#include "pki/web_server.h"
+
+namespace swarm::gateway {
+namespace {
+
+// The loop is shared, and a certificate takes a few milliseconds to read or to make.
+constexpr int kCertificatesPerStep = 5;
+constexpr int kReviewsPerStep = 200;
+// These fit into one transaction.
+constexpr std::size_t kHostsPerWrite = 30;
+constexpr int kMostAlerts = 200;
+
+constexpr std::size_t kOrdersAtOnce = 8;
+constexpr Millis kWaitForProxies = 10 * kSecond;
+constexpr Millis kOwnWarning = 14 * kDay;
+// The wall clock may be set, so no timer is longer.
+constexpr Millis kLongestSleep = kMinute;
+
+}  // namespace
+
+void Agenda::Set(const std::string& host, Millis time) {
+  if (const auto earlier = times_.extract(host)) order_.erase({earlier.mapped(), host});
+  if (time == kNever) return;
+  times_.emplace(host, time);
+  order_.emplace(time, host);
+}
+
+Millis Agenda::TimeOf(const std::string& host) const {
+  const auto found = times_.find(host);
+  return found == times_.end() ? kNever : found->second;
+}
+
+std::string Agenda::TakeFirst() {
+  std::string host = order_.begin()->second;
+  Set(host, kNever);
+  return host;
+}
+
+SiteKeeper::SiteKeeper(ComponentContext& context, Router& router, std::unique_ptr<AcmeClient> acme)
+    : context_(context),
+      acme_(std::move(acme)),
+      feed_(context, router, [this] { StepSoon(); }),
+      service_(context, router, *this, *acme_) {}
+
+void SiteKeeper::Begin(const ViewPtr& view) {
+  ReadRecord(*view, kStateRecord, &state_);
+  unsaved_alerts_ = !ReadAlerts(*view).alerts().empty();
+  // Searches for all objects do not fail.
+  (void)view->FindMessages(Table::kSecret, By::All(), [this](const MessagePtr& message) {
+    const auto& secret = static_cast<const pb::Secret&>(*message);
+    if (OwnCertificates::IsOne(secret)) unread_secrets_.insert(secret.id());
+    api::StoredHost stored;
+    if (secret.internal() && secret.spec().annotations().name().starts_with(kHostRecords) &&
+        stored.ParseFromString(secret.spec().data())) {
+      hosts_[stored.host()].stored = stored;
+      reviews_.Set(stored.host(), 0);
+    }
+    return true;
+  });
+  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
+    const auto service = std::static_pointer_cast<const pb::Service>(message);
+    for (const std::string& host : table_.Put(service)) reviews_.Set(host, 0);
+    return true;
+  });
+  LoadSettings();
+  service_.Open();
+  Step();
+}
+
+void SiteKeeper::OnCommit(const Commit& commit) {
+  feed_.OnCommit(commit);
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kService) {
+      const auto service = std::static_pointer_cast<const pb::Service>(event.object);
+      const bool removed = event.change == Change::kRemove;
+      for (const auto& host : removed ? table_.Remove(service->id()) : table_.Put(service)) {
+        reviews_.Set(host, 0);
+      }
+    } else if (event.table == Table::kSecret) {
+      const auto& secret = static_cast<const pb::Secret&>(*event.object);
+      if (OwnCertificates::IsOne(secret) || own_.all().contains(secret.id())) {
+        unread_secrets_.insert(secret.id());
+      }
+    }
+  }
+  if (reviews_.first_time() == 0 || !unread_secrets_.empty()) StepSoon();
+}
+
+void SiteKeeper::LoadSettings() {
+  ReadRecord(*context_.Read(), kSettingsRecord, &settings_);
+  const api::GatewaySettings& settings = settings_.settings();
+  if (settings.directory() != authority_.directory) orders_.clear();
+  authority_ = {settings.directory(), settings_.enabled_at()};
+  // Constraints that cannot be read fit no node.
+  const auto constraints = constraint::Parse(settings.constraints());
+  feed_.SetConstraints(constraints.ok() ? *constraints : std::vector{constraint::Constraint()});
+  const auto key = pki::PrivateKey::FromPem(settings_.account_key());
+  const auto thumbprint = key.ok() ? pki::JwkThumbprint(*key) : key.status();
+  feed_.SetAccountThumbprint(thumbprint.ok() && !authority_.directory.empty() ? *thumbprint : "");
+  for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
+  StepSoon();
+}
+
+void SiteKeeper::StepSoon() {
+  if (!std::exchange(stepping_soon_, true)) timer_ = context_.loop().After({}, [this] { Step(); });
+}
+
+void SiteKeeper::Step() {
+  stepping_soon_ = false;
+  timer_.reset();
+  const Millis now = ToMillis(context_.Now());
+  for (certificates_in_step_ = 0; !unread_secrets_.empty(); ++certificates_in_step_) {
+    if (certificates_in_step_ == kCertificatesPerStep) return StepSoon();
+    const std::string id = unread_secrets_.extract(unread_secrets_.begin()).value();
+    own_.Set(id, context_.Read()->Get<pb::Secret>(id).get());
+    if (!unread_secrets_.empty()) continue;
+    for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
+  }
+  for (int reviewed = 0; reviews_.first_time() <= now; ++reviewed) {
+    if (reviewed == kReviewsPerStep || certificates_in_step_ >= kCertificatesPerStep) {
+      Save();
+      return StepSoon();
+    }
+    Review(reviews_.TakeFirst(), now);
+  }
+  if (!std::exchange(open_, true)) feed_.Open();
+  const Millis order_at = BeginOrders(now);
+  const Millis next = std::min(order_at, reviews_.first_time());
+  SetAlert("", "", obstacle_);
+  Save();
+  if (next == kNever || stepping_soon_) return;
+  timer_ = context_.loop().After(std::chrono::milliseconds(std::min(next - now, kLongestSleep)),
+                                 [this] { Step(); });
+}
+
+void SiteKeeper::Review(const std::string& name, Millis now) {
+  SetAlert(name, "", "");
+  planned_orders_.Set(name, kNever);
+  const auto claims = table_.hosts().find(name);
+  if (claims == table_.hosts().end()) return Retire(name, now);
+  Host& host = hosts_[name];
+  host.stored.set_host(name);
+  host.shown.Clear();
+  api::Site site;
+  site.set_host(name);
+  for (const Claim& claim : claims->second) {
+    if (&HolderOf(claims->second, claim.route.path) != &claim) continue;
+    api::Site::Route& route = *site.add_routes();
+    route.set_path(claim.route.path);
+    route.set_mesh_port(domains::MeshPortOf(*claim.service, claim.route.port));
+  }
+  const auto serve = [&](api::Domain::Certificate kind, const std::string& pem, Millis end) {
+    site.set_certificate_and_key(pem);
+    host.shown.set_certificate(kind);
+    host.shown.mutable_certificate_ends_at()->set_seconds(end / kSecond);
+  };
+
+  Millis review_at = kNever;
+  const std::string stack = StackOf(claims->second.front().service->spec().annotations());
+  const OwnCertificate* own = ChooseOwn(name, stack, now, &review_at);
+  if (own != nullptr) {
+    serve(api::Domain::SECRET, own->bundle.pem, own->bundle.ends_at);
+    host.shown.set_secret_name(own->secret_name);
+  } else if (const auto& ordered = host.stored.ordered(); now < ordered.ends_at()) {
+    serve(api::Domain::ACME, ordered.certificate_and_key(), ordered.ends_at());
+    review_at = std::min(review_at, ordered.ends_at());
+  } else {
+    const Status renewed = RenewLocal(&host, now);
+    if (!renewed.ok()) host.shown.set_error("the local authority fails: " + renewed.message());
+    const auto& local = host.stored.local();
+    serve(api::Domain::LOCAL, local.certificate_and_key(), local.ends_at());
+    review_at = std::min(review_at, renewed.ok() ? local.renew_at() : now + kMinute);
+  }
+  if (own == nullptr && CanCertify(authority_, name)) {
+    if (!orders_.contains(name)) planned_orders_.Set(name, NextOrderAt(authority_, host.stored));
+    if (const std::string& error = host.stored.orders().error(); !error.empty()) {
+      host.shown.set_error(error);
+      SetAlert(name, "", error);
+    }
+  }
+  reviews_.Set(name, review_at);
+  if (!site.certificate_and_key().empty()) feed_.Put(std::move(site));
+}
+
+// The record stays for a while, so that a label that comes back causes no new order.
+void SiteKeeper::Retire(const std::string& name, Millis now) {
+  feed_.Remove(name);
+  const auto found = hosts_.find(name);
+  if (found == hosts_.end() || orders_.contains(name)) return;
+  const Millis end = ForgetAt(found->second.stored);
+  if (now < end) return reviews_.Set(name, end);
+  hosts_.erase(found);
+  unsaved_hosts_.insert(name);
+}
+
+const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::string& stack,
+                                            Millis now, Millis* review_at) {
+  const std::vector<const OwnCertificate*> candidates = own_.For(name, stack);
+  if (candidates.empty()) return nullptr;
+  const auto reached = [now, review_at](Millis time) {
+    if (time > now) *review_at = std::min(*review_at, time);
+    return time <= now;
+  };
+  const auto chosen = std::ranges::find_if(candidates, [&reached](const OwnCertificate* own) {
+    return reached(own->bundle.begins_at) && !reached(own->bundle.ends_at);
+  });
+  // The alert lasts beyond the end, until another secret or an order has replaced the certificate.
+  Host& host = hosts_.at(name);
+  const OwnCertificate& latest = *candidates.front();
+  const Millis end = latest.bundle.ends_at;
+  if (reached(end - std::min(kOwnWarning, (end - latest.bundle.begins_at) / 4)) &&
+      (now < end || host.stored.ordered().ends_at() <= now)) {
+    const std::string text = (now < end ? "ends at " : "has ended at ") + DateText(end) +
+                             ": create a secret with a new certificate";
+    host.shown.set_error("the certificate in the secret " + latest.secret_name + " " + text);
+    SetAlert(name, latest.secret_name, text);
+  }
+  return chosen == candidates.end() ? nullptr : *chosen;
+}
+
+Status SiteKeeper::RenewLocal(Host* host, Millis now) {
+  if (now < host->stored.local().renew_at()) return Status::Ok();
+  ++certificates_in_step_;
+  if (!root_ && state_.root_key().empty()) {
+    // Browsers confuse roots of one name, and a user may trust those of several clusters.
+    const std::string name = "swarmd local authority " + context_.NewId().substr(0, 8);
+    SWARM_ASSIGN_OR_RETURN(root_, pki::RootCa::Create(context_.Now(), name));
+    state_.set_root_certificate(root_->roots_pem());
+    state_.set_root_key(root_->KeyPem());
+  } else if (!root_) {
+    const pki::SignerFiles signer{state_.root_certificate(), state_.root_key(), ""};
+    SWARM_ASSIGN_OR_RETURN(root_,
+                           pki::RootCa::Load(signer.certificate_pem, signer, context_.Now()));
+  }
+  const std::string& name = host->stored.host();
+  SWARM_ASSIGN_OR_RETURN(const Bundle bundle, SignLocally(*root_, name, context_.Now()));
+  *host->stored.mutable_local() = StoredFormOf(bundle, now);
+  unsaved_hosts_.insert(name);
+  return Status::Ok();
+}
+
+void SiteKeeper::SetAlert(const std::string& host, const std::string& secret,
+                          const std::string& text) {
+  if (text.empty()) {
+    if (alerts_.erase(host) != 0) unsaved_alerts_ = true;
+    return;
+  }
+  api::CertificateAlerts::Alert& alert = alerts_[host];
+  if (alert.text() != text) unsaved_alerts_ = true;
+  alert.set_host(secret.empty() ? host : "");
+  alert.set_secret_name(secret);
+  alert.set_text(text);
+}
+
+Millis SiteKeeper::BeginOrders(Millis now) {
+  obstacle_.clear();
+  while (orders_.size() < kOrdersAtOnce) {
+    const Millis next = std::max(planned_orders_.first_time(), NextOrderAt(authority_, state_));
+    if (now < next) {
+      waits_for_proxies_since_ = kNever;
+      return next;
+    }
+    obstacle_ = acme_->Obstacle();
+    if (!obstacle_.empty() || !ProxiesReady(now)) return now + kSecond;
+    const std::string name = planned_orders_.TakeFirst();
+    BeginOrder(authority_, now, &hosts_.at(name).stored, &state_);
+    orders_[name] = {};
+    unsaved_hosts_.insert(name);
+  }
+  waits_for_proxies_since_ = kNever;
+  return kNever;
+}
+
+// The authority may ask any node, and a failed validation counts against its limits.
+bool SiteKeeper::ProxiesReady(Millis now) {
+  const std::vector<ProxyState> proxies = feed_.Proxies();
+  const auto well = [](const ProxyState& proxy) { return proxy.error.empty(); };
+  const auto serves = [&well](const ProxyState& proxy) { return proxy.current && well(proxy); };
+  const bool any_well = std::ranges::any_of(proxies, well);
+  waits_for_proxies_since_ = any_well ? std::min(waits_for_proxies_since_, now) : kNever;
+  const bool waited = now - kWaitForProxies >= waits_for_proxies_since_;
+  if (std::ranges::any_of(proxies, serves)) {
+    return waited || std::ranges::all_of(proxies, &ProxyState::current);
+  }
+  if (waited || !any_well) obstacle_ = "no node's proxy serves, so no challenge would be answered";
+  return false;
+}
+
+void SiteKeeper::Launch(const std::string& name) {
+  const auto key = pki::PrivateKey::Generate();
+  const auto csr = key.ok() ? pki::MakeServerCsr(*key, name) : key.status();
+  if (!csr.ok()) return Finish(name, {.error = csr.status().message()});
+  context_.logger().Info("ordering a certificate", {{"domain", name}});
+  Order& order = orders_.at(name);
+  order.key = key->Pkcs8Pem();
+  // The outcome of an order that was ended may still arrive. Its key tells it from a later one.
+  auto done = [this, name, pem = order.key](OrderOutcome outcome) {
+    const auto found = orders_.find(name);
+    if (found != orders_.end() && found->second.key == pem) Finish(name, std::move(outcome));
+  };
+  order.run = acme_->Order(settings_, *csr, context_.Bind(std::move(done)));
+}
+
+void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
+  const Millis now = ToMillis(context_.Now());
+  const std::string key = orders_.extract(name).mapped().key;
+  api::StoredHost& stored = hosts_.at(name).stored;
+  if (outcome.error.empty()) {
+    const auto bundle = ReadBundle(key + outcome.chain);
+    if (!bundle.ok()) {
+      outcome.error = "the authority's answer " + bundle.status().message();
+    } else if (std::ranges::count(bundle->names, name) == 0) {
+      outcome.error = "the authority's certificate does not name the domain";
+    } else if (bundle->ends_at <= now) {
+      outcome.error = "the authority's certificate has ended already: check the leader's clock";
+    } else {
+      OrderSucceeded(authority_, *bundle, now, &stored);
+      context_.logger().Info("got a certificate",
+                             {{"domain", name}, {"end", DateText(bundle->ends_at)}});
+    }
+  }
+  if (!outcome.error.empty()) {
+    // A rate limit whose time is unknown or past gets an hour.
+    if (outcome.refused_until != 0 && outcome.refused_until <= now) {
+      outcome.refused_until = now + kHour;
+    }
+    OrderFailed(authority_, outcome.error, outcome.refused_until, now, &stored);
+    context_.logger().Warn("the order of a certificate has failed",
+                           {{"domain", name}, {"error", outcome.error}});
+  }
+  unsaved_hosts_.insert(name);
+  reviews_.Set(name, 0);
+  StepSoon();
+}
+
+void SiteKeeper::Save() {
+  // Until all hosts are reviewed, the alerts of the last leader are the better ones.
+  const bool with_alerts = unsaved_alerts_ && open_;
+  if (saving_ || (unsaved_hosts_.empty() && !with_alerts)) return;
+  saving_ = true;
+  std::map<std::string, std::string> records;  // by host; empty: removed
+  while (!unsaved_hosts_.empty() && records.size() < kHostsPerWrite) {
+    const std::string name = unsaved_hosts_.extract(unsaved_hosts_.begin()).value();
+    const auto host = hosts_.find(name);
+    records[name] = host == hosts_.end() ? "" : host->second.stored.SerializeAsString();
+  }
+  std::optional<api::CertificateAlerts> alerts;
+  if (with_alerts) {
+    unsaved_alerts_ = false;
+    alerts.emplace();
+    std::set<std::string> secrets;  // one secret may serve many hosts
+    for (const auto& [host, alert] : alerts_) {
+      if (alerts->alerts_size() == kMostAlerts) break;
+      if (alert.secret_name().empty() || secrets.insert(alert.secret_name()).second) {
+        *alerts->add_alerts() = alert;
+      }
+    }
+  }
+  auto write = [records, alerts, state = state_.SerializeAsString()](Transaction& tx) -> Status {
+    SWARM_RETURN_IF_ERROR(WriteRecord(tx, kStateRecord, state));
+    for (const auto& [name, data] : records) {
+      SWARM_RETURN_IF_ERROR(WriteRecord(tx, kHostRecords + name, data));
+    }
+    if (!alerts || alerts->SerializeAsString() == ReadAlerts(tx).SerializeAsString()) return {};
+    return WriteAlerts(tx, *alerts);
+  };
+  context_.Update(std::move(write), [this, records](const Status& written) {
+    save_error_ = written.message();
+    for (const auto& [name, data] : records) {
+      if (!written.ok()) unsaved_hosts_.insert(name);
+      const auto order = orders_.find(name);
+      if (order != orders_.end() && !order->second.run && !unsaved_hosts_.contains(name)) {
+        Launch(name);
+      }
+    }
+    if (!written.ok()) unsaved_alerts_ = true;
+    save_timer_ = context_.loop().After(std::chrono::seconds(written.ok() ? 0 : 1), [this] {
+      saving_ = false;
+      Save();
+    });
+  });
+}
+
+}  // namespace swarm::gateway

@@ -1,0 +1,119 @@
+// The leader's component: it turns services into sites, and keeps a certificate for each host.
+// What it holds is newer than the store and is written behind, except that an order begins only
+// when it is recorded. Threading: [loop], the component's.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "access/caller.h"
+#include "acme_client.h"
+#include "domain_table.h"
+#include "gateway_records.h"
+#include "gateway_service.h"
+#include "order_timing.h"
+#include "own_certificates.h"
+#include "site_feed.h"
+#include "swarm/component.h"
+
+namespace swarm::gateway {
+
+// Hosts, each with one time. The earliest comes first.
+class Agenda {
+ public:
+  // kNever takes the host out.
+  void Set(const std::string& host, Millis time);
+  Millis TimeOf(const std::string& host) const;
+  Millis first_time() const { return order_.empty() ? kNever : order_.begin()->first; }
+  std::string TakeFirst();
+
+ private:
+  std::map<std::string, Millis> times_;
+  std::set<std::pair<Millis, std::string>> order_;
+};
+
+class SiteKeeper final : public ComponentLogic {
+ public:
+  static ComponentOptions Options() {
+    return {"gateway", {Table::kNode, Table::kSecret, Table::kService}};
+  }
+
+  SiteKeeper(ComponentContext& context, Router& router, std::unique_ptr<AcmeClient> acme);
+
+  void Begin(const ViewPtr& view) override;
+  void OnCommit(const Commit& commit) override;
+
+  // Reads the settings anew.
+  void LoadSettings();
+  api::ListDomainsResponse List(const access::Caller& caller) const;
+  const api::GatewaySettings& settings() const { return settings_.settings(); }
+  // In PEM. Empty until it has signed a certificate.
+  const std::string& local_root() const { return state_.root_certificate(); }
+
+ private:
+  struct Host {
+    api::StoredHost stored;
+    api::Domain shown;  // the fields that are about its certificate
+  };
+  struct Order {
+    std::string key;                    // of the certificate
+    std::unique_ptr<Subscription> run;  // null until the order is recorded
+  };
+
+  void StepSoon();
+  void Step();
+  // Decides all about one host.
+  void Review(const std::string& name, Millis now);
+  void Retire(const std::string& name, Millis now);
+  const OwnCertificate* ChooseOwn(const std::string& name, const std::string& stack, Millis now,
+                                  Millis* review_at);
+  Status RenewLocal(Host* host, Millis now);
+  void SetAlert(const std::string& host, const std::string& secret, const std::string& text);
+
+  // Returns when to call it again.
+  Millis BeginOrders(Millis now);
+  bool ProxiesReady(Millis now);
+  void Launch(const std::string& name);
+  void Finish(const std::string& name, OrderOutcome outcome);
+  void Save();
+
+  void ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const;
+
+  ComponentContext& context_;
+  const std::unique_ptr<AcmeClient> acme_;
+  api::StoredGatewaySettings settings_;
+  Authority authority_;
+  api::StoredGatewayState state_;
+  std::optional<pki::RootCa> root_;
+
+  DomainTable table_;
+  OwnCertificates own_;
+  std::set<std::string> unread_secrets_;  // by ID
+  std::map<std::string, Host> hosts_;
+  Agenda reviews_;
+  int certificates_in_step_ = 0;  // read or made
+
+  Agenda planned_orders_;
+  std::map<std::string, Order> orders_;  // by host
+  std::string obstacle_;                 // why the orders that are due do not begin
+  Millis waits_for_proxies_since_ = kNever;
+
+  std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for the obstacle
+  std::set<std::string> unsaved_hosts_;
+  bool unsaved_alerts_ = false;
+  bool saving_ = false;
+  std::string save_error_;
+  std::unique_ptr<Timer> save_timer_;
+
+  bool stepping_soon_ = false;
+  std::unique_ptr<Timer> timer_;
+  SiteFeed feed_;
+  GatewayService service_;
+  bool open_ = false;
+};
+
+}  // namespace swarm::gateway

@@ -1,0 +1,115 @@
+// What `swarmctl gateway ls` shows of a SiteKeeper.
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "site_keeper.h"
+
+namespace swarm::gateway {
+namespace {
+
+constexpr std::size_t kMostNodeWarnings = 20;
+
+bool SeesService(const access::Caller& caller, const pb::Service& service) {
+  return caller.Sees(StackOf(service.spec().annotations()));
+}
+
+void NameService(const pb::Service& service, api::Domain* row) {
+  row->set_service_id(service.id());
+  row->set_service_name(service.spec().annotations().name());
+}
+
+// Empty if nothing is wrong, or if its hosts say it.
+std::string FaultOf(const OwnCertificate& own, bool has_hosts, Millis now) {
+  if (!own.fault.empty()) return own.fault;
+  if (own.bundle.ends_at <= now) return "has ended at " + DateText(own.bundle.ends_at);
+  if (now < own.bundle.begins_at) return "is valid only from " + DateText(own.bundle.begins_at);
+  if (has_hosts) return "";
+  return own.stack.empty() ? "names no service's domain" : "names no domain of its stack";
+}
+
+}  // namespace
+
+api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
+  const Millis now = ToMillis(context_.Now());
+  api::ListDomainsResponse out;
+  for (const auto& [id, service] : table_.unreadable()) {
+    if (!SeesService(caller, *service)) continue;
+    api::Domain& row = *out.add_domains();
+    NameService(*service, &row);
+    row.set_error(domains::Parse(*domains::LabelOf(service->spec())).status().message());
+  }
+  for (const auto& [name, claims] : table_.hosts()) {
+    const auto host = hosts_.find(name);
+    api::Domain common = host == hosts_.end() ? api::Domain() : host->second.shown;
+    common.set_host(name);
+    common.set_ordering(orders_.contains(name));
+    if (const Millis planned = planned_orders_.TimeOf(name); planned != kNever) {
+      const Millis next = std::max({now, planned, NextOrderAt(authority_, state_)});
+      common.mutable_next_order_at()->set_seconds(next / kSecond);
+      if (planned <= now && !obstacle_.empty()) common.set_error(obstacle_);
+    }
+    for (const Claim& claim : claims) {
+      if (!SeesService(caller, *claim.service)) continue;
+      api::Domain& row = *out.add_domains() = common;
+      row.set_path(claim.route.path);
+      row.set_port(claim.route.port);
+      NameService(*claim.service, &row);
+      const pb::Service& holder = *HolderOf(claims, claim.route.path).service;
+      if (&holder == claim.service.get()) continue;
+      row.set_error((SeesService(caller, holder)
+                         ? "the older service " + holder.spec().annotations().name()
+                         : "an older service") +
+                    " has this domain and gets its requests: change the label of one of them");
+    }
+  }
+  std::stable_sort(out.mutable_domains()->pointer_begin(), out.mutable_domains()->pointer_end(),
+                   [](const api::Domain* a, const api::Domain* b) {
+                     return std::tie(a->host(), a->path()) < std::tie(b->host(), b->path());
+                   });
+  ListWarnings(caller, &out);
+  *out.mutable_settings() = settings_.settings();
+  if (caller.role != access::Role::kAdmin) {
+    out.mutable_settings()->clear_email();
+    out.mutable_settings()->clear_server_roots();
+  }
+  return out;
+}
+
+void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const {
+  std::set<const OwnCertificate*> with_hosts;
+  for (const auto& [name, claims] : table_.hosts()) {
+    const auto found = own_.For(name, StackOf(claims.front().service->spec().annotations()));
+    with_hosts.insert(found.begin(), found.end());
+  }
+  for (const auto& [id, own] : own_.all()) {
+    const std::string fault = FaultOf(own, with_hosts.contains(&own), ToMillis(context_.Now()));
+    if (fault.empty() || !caller.Sees(own.stack)) continue;
+    out->add_warnings("the secret " + own.secret_name + " does not serve, because it " + fault);
+  }
+  if (out->domains().empty()) return;
+  if (!save_error_.empty())
+    out->add_warnings("the leader cannot store certificates: " + save_error_);
+  std::vector<ProxyState> proxies = feed_.Proxies();
+  if (proxies.empty()) {
+    out->add_warnings(settings_.settings().constraints().empty()
+                          ? "no node runs a proxy: nodes need swarmd with the plugin gateway"
+                          : "no node with the plugin gateway fits the constraints: change them "
+                            "with `swarmctl gateway nodes`");
+  }
+  std::erase_if(proxies, [](const ProxyState& proxy) { return proxy.error.empty(); });
+  const ViewPtr view = context_.Read();
+  for (std::size_t i = 0; i < std::min(proxies.size(), kMostNodeWarnings); ++i) {
+    const auto node = view->Get<pb::Node>(proxies[i].node_id);
+    const std::string name = node ? node->description().hostname() : proxies[i].node_id;
+    // The error may name the domains of any stack.
+    out->add_warnings("the proxy of node " + name + " does not serve" +
+                      (caller.stacks.empty() ? ": " + proxies[i].error : ": ask an administrator"));
+  }
+  if (proxies.size() > kMostNodeWarnings) {
+    out->add_warnings("the proxies of " + std::to_string(proxies.size() - kMostNodeWarnings) +
+                      " more nodes do not serve");
+  }
+}
+
+}  // namespace swarm::gateway
