@@ -1,5 +1,6 @@
 swarm_add_plugin(gateway
   SOURCES src/site_feed.cpp
+          src/domain_admission.cpp
           src/haproxy.cpp src/haproxy_config.cpp src/node_proxy.cpp src/node_units.cpp
           src/site_follower.cpp src/site_loader.cpp
           src/acme_client.cpp src/bundle.cpp src/domain_table.cpp src/gateway_records.cpp
@@ -10,3 +11,8 @@ swarm_add_plugin(gateway
 swarm_add_test(gateway_certificates_test LABEL unit
   SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp
   LINK gateway_lib swarm_fakes swarm_test_support)
+target_link_libraries(gateway_lib PRIVATE swarm_privileges)
+# It brings in the namespace `access`, which hides the function.
+swarm_compile_alone(gateway_lib src/domain_admission.cpp)
+swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_test.cpp
+  LINK gateway_lib swarm_fakes)

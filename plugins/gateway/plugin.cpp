@@ -3,6 +3,7 @@
 
 #include <iterator>
 
+#include "domain_admission.h"
 #include "node_units.h"
 #include "site_keeper.h"
 #include "swarm/fingerprint.h"
@@ -11,7 +12,13 @@
 namespace swarm::gateway {
 namespace {
 
-Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) { return DeclareLabels({}); }
+Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
+  return DeclareLabels({{"swarm.domain"}, {"swarm.domain", LabelPlace::kContainer}});
+}
+
+Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext&) {
+  return std::unique_ptr<Instance>(std::make_unique<DomainAdmission>());
+}
 
 Result<std::unique_ptr<Instance>> CreateKeeper(InstanceContext& host) {
   return MakeComponent(host, SiteKeeper::Options(), [&host](ComponentContext& context) {
@@ -32,6 +39,7 @@ constexpr UnitDescriptor kUnits[] = {
     UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
     UnitOf<ManagerLink>(Scope::kManager, own_tasks::Departure::kRole),
     {"component/1", Scope::kLeader, "store/1", "", &CreateKeeper},
+    {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
 };
 

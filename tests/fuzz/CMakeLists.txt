@@ -11,7 +11,7 @@ add_library(swarm_fuzz_streams STATIC task_streams.cpp)
 target_link_libraries(swarm_fuzz_streams PRIVATE swarm_ctl swarm_supervisor swarm_engine_client
   swarm_test_images swarm_test_support swarm_warnings)
 add_library(swarm_fuzz_parsers STATIC http2_input.cpp parsers.cpp)
-target_link_libraries(swarm_fuzz_parsers PUBLIC swarm_core_internal swarm_pki swarm_constraint swarm_cron
+target_link_libraries(swarm_fuzz_parsers PUBLIC swarm_core_internal swarm_pki swarm_constraint swarm_cron swarm_domains
   swarm_template swarm_base swarm_spec swarm_privileges swarm_registry autoscaler_lib executor_docker_lib swarm_gossip_cluster swarm_classic PRIVATE PkgConfig::nghttp2 swarm_fuzz_compose swarm_fuzz_dockerapi
   swarm_fuzz_images swarm_fuzz_streams swarm_task_wire swarm_warnings)
 swarm_add_test(fuzz_smoke_test LABEL fuzz SOURCES fuzz_smoke_test.cpp LINK swarm_fuzz_parsers)
@@ -20,7 +20,7 @@ if(SWARM_FUZZERS)
   # These have much code behind them, and each input goes through sockets.
   set(long_fuzzers docker_route engine_answer)
   foreach(parser ${long_fuzzers} yaml pem key_file token constraint wishes cron prometheus template generic message engine container_log
-      gossip http2 privileges registry compose docker_request image supervisor raw_call copy_archive)
+      gossip http2 domain privileges registry compose docker_request image supervisor raw_call copy_archive)
     add_executable(fuzz_${parser} fuzzer.cpp)
     target_compile_definitions(fuzz_${parser} PRIVATE SWARM_FUZZ_PARSER="${parser}")
     target_link_libraries(fuzz_${parser} PRIVATE swarm_fuzz_parsers -fsanitize=fuzzer)

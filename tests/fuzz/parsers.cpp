@@ -9,6 +9,7 @@
 #include "constraint/constraint.h"
 #include "cron/expression.h"
 #include "describe.h"
+#include "domains/label.h"
 #include "generic/parse.h"
 #include "gossip/lzw.h"
 #include "gossip/push_pull.h"
@@ -136,6 +137,21 @@ void Privileges(std::string_view input) {
   }
   const auto grant = privileges::ParseGrant(input);
   if (grant.ok()) Ignore(grant->Permits({privileges::Kind::kDevice, "/dev/ttyUSB0"}));
+}
+
+// What it accepts goes into the proxy's files.
+void Domain(std::string_view input) {
+  const auto routes = domains::Parse(input);
+  if (!routes.ok()) return;
+  for (const domains::Route& route : *routes) {
+    const std::string text = route.host + route.path;
+    SWARM_CHECK(text.find_first_not_of(
+                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/") ==
+                    std::string::npos,
+                "a route has only plain characters");
+    const auto again = domains::Parse(text + ":" + std::to_string(route.port));
+    SWARM_CHECK(again.ok() && *again == std::vector{route}, "a route has one form");
+  }
 }
 
 // What registries and their clients write.
@@ -266,6 +282,9 @@ const std::vector<Parser>& Parsers() {
       {"privileges",
        Privileges,
        {"/dev/ttyUSB0:/dev/tty0:rwm,/dev/net/tun", "device=0,GPU-3faa8c", "device:/dev/tty*"}},
+      {"domain",
+       Domain,
+       {"shop.example.com:8000, https://A.example.:9000/api/v1/", "a.example/x:1"}},
       {"registry",
        Registry,
        {"host:5000/team/app:v1", R"(Bearer realm="https://a.example/t",service="s",scope="x")",

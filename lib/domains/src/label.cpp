@@ -76,6 +76,13 @@ Result<Route> ParseOne(std::string_view item) {
   return route;
 }
 
+bool PublishesEverywhere(const pb::ServiceSpec& spec, std::uint16_t number) {
+  return std::ranges::any_of(spec.endpoint().ports(), [number](const pb::PortConfig& port) {
+    return port.published_port() == number && port.protocol() == pb::PortConfig::TCP &&
+           port.publish_mode() == pb::PortConfig::INGRESS;
+  });
+}
+
 }  // namespace
 
 bool IsHost(std::string_view host) {
@@ -126,6 +133,15 @@ std::vector<Route> RoutesOf(const pb::ServiceSpec& spec) {
   }
   auto routes = Parse(*label);
   return routes.ok() ? *std::move(routes) : std::vector<Route>();
+}
+
+std::uint16_t ProxyPortOf(const pb::ServiceSpec& spec, const pb::ServiceSpec* before) {
+  for (const std::uint16_t port : {std::uint16_t{80}, std::uint16_t{443}}) {
+    if (PublishesEverywhere(spec, port) && !(before && PublishesEverywhere(*before, port))) {
+      return port;
+    }
+  }
+  return 0;
 }
 
 std::string UrlOf(const Route& route) { return "https://" + route.host + route.path; }

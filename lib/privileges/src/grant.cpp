@@ -32,6 +32,7 @@ constexpr auto kKinds = std::to_array<KindRow>({
     {"port", "8000-8099"},
     {"exec"},
     {"label", "swarm.NAME"},
+    {"domain", "*.example.com"},
 });
 
 bool HasDetail(Kind kind) { return !kKinds.at(static_cast<std::size_t>(kind)).example.empty(); }
@@ -97,6 +98,15 @@ Result<Grant> ParseGrant(std::string_view text) {
   Grant grant{KindOf(name)};
   const bool has_pattern = colon != std::string_view::npos;
   if (has_pattern) grant.pattern = text.substr(colon + 1);
+  // No domain would fit such a pattern.
+  if (grant.kind == Kind::kDomain &&
+      grant.pattern.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.*?") !=
+          std::string::npos) {
+    return Status(Code::kInvalidArgument,
+                  "\"" + std::string(text) +
+                      "\" is no permission; write the domain in lower case, without port and path, "
+                      "as in domain:shop.example.com or domain:*.example.com");
+  }
   const bool fits = grant.kind == Kind::kPort ? PortRange(grant.pattern).has_value()
                                               : grant.kind && HasDetail(*grant.kind);
   if (grant.kind && (!has_pattern || (fits && !grant.pattern.empty()))) return grant;

@@ -15,6 +15,7 @@
 #include "base/host_port.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "domains/label.h"
 #include "grant_table.h"
 #include "mount_options/tmpfs.h"
 #include "owner_table.h"
@@ -47,9 +48,9 @@ constexpr std::string_view kServiceLabels =
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.mount: swarm.run-of com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
-    // CheckReach and CheckNearLabel decide about these.
+    // CheckReach, CheckNearLabel and Domains decide about these.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
-    "swarm.volumes.near";
+    "swarm.volumes.near swarm.domain";
 // The autoscaler would read for a deployer what it cannot read itself.
 constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
 // CheckVersionLabels decides about the last two.
@@ -355,6 +356,22 @@ void PublishedPorts(const pb::EndpointSpec& endpoint, Survey& out) {
   for (const pb::PortConfig& port : endpoint.ports()) PublishedPort(port, out);
 }
 
+// One hint permits all that are missing.
+void Domains(const pb::ServiceSpec& service, Survey& out) {
+  std::vector<domains::Route> routes;
+  std::vector<privileges::Asked> missing;
+  for (domains::Route& route : domains::RoutesOf(service)) {
+    privileges::Asked asked{privileges::Kind::kDomain, route.host};
+    if (out.Permits(asked)) continue;
+    if (std::ranges::count(missing, asked) == 0) missing.push_back(std::move(asked));
+    routes.push_back(std::move(route));
+  }
+  out.path = "domain";
+  for (const domains::Route& route : routes) {
+    out.Refuse(route.host, route.path, privileges::HowToPermit(out.from.caller.name, missing));
+  }
+}
+
 using Bound = void (*)(const Message& owner, Survey& out);
 
 template <class Owner, void (*Check)(const Owner&, Survey&)>
@@ -387,7 +404,8 @@ constexpr Row kRows[] = {
     {"IndexEntry", "key val"},
     {"Driver", "name options", kPermission},
 
-    {"ServiceSpec", "annotations task replicated global replicated_job global_job endpoint"},
+    {"ServiceSpec", "task replicated global replicated_job global_job endpoint"},
+    {"ServiceSpec", "annotations", kFree, On<pb::ServiceSpec, Domains>},
     {"ServiceSpec", "update rollback", kChangeable},
     {"ServiceSpec", "networks", kPermission},
     {"ReplicatedService", "replicas", kChangeable},

@@ -15,6 +15,7 @@
 #include "base/units.h"
 #include "constraint/constraint.h"
 #include "constraint/defaults.h"
+#include "constraint/needs.h"
 #include "grant_table.h"
 #include "ownership.h"
 
@@ -172,10 +173,7 @@ class Account {
         names.insert(Measure(*network));
       }
     }
-    const auto in_mesh = [](const auto& port) {
-      return port.publish_mode() == pb::PortConfig::INGRESS;
-    };
-    if (std::ranges::any_of(spec.endpoint().ports(), in_mesh) && !Ingress().empty()) {
+    if (constraint::UsesIngress(spec) && !Ingress().empty()) {
       names.insert(Ingress());
     }
     return names;

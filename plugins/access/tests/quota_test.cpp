@@ -100,6 +100,24 @@ TEST_F(QuotaTest, CountsEveryKindOfService) {
   EXPECT_THAT(Create(scaled), HasSubstr("would have 29 tasks"));
 }
 
+TEST_F(QuotaTest, ADeployerHasOnlyTheDomainsOfItsGrant) {
+  const auto with = [](const std::string& domains) {
+    auto spec = Spec("web", "replicated { replicas: 1 }");
+    (*spec.mutable_annotations()->mutable_labels())["swarm.domain"] = domains;
+    return spec;
+  };
+  EXPECT_THAT(Create(with("a.example:80,a.example:80/x,B.example:80")),
+              HasSubstr("`swarmctl access update ci --allow=domain:a.example,domain:b.example`"));
+  EXPECT_THAT(Create("task { container { labels { key: 'swarm.domain' value: 'a.example:1' } } }"),
+              HasSubstr("domain:a.example"));
+  EXPECT_THAT(Change("allow: 'domain:a.example:80'"), HasSubstr("without port and path"));
+  ASSERT_EQ(Change("allow: 'domain:a.example' allow: 'domain:*.b.example' allow: 'label'"), "");
+  EXPECT_EQ(Create(with("a.example:80/x,www.b.example:80")), "allowed");
+  for (const std::string other : {"b.example", "xb.example", "www.a.example"}) {
+    EXPECT_THAT(Create(with(other + ":80")), HasSubstr("domain:" + other));
+  }
+}
+
 TEST_F(QuotaTest, AServiceMayAlwaysLowerTheUse) {
   ASSERT_EQ(Limit("tasks", "10"), "");
   Store(Spec("db", "replicated { replicas: 30 }"));
@@ -125,6 +143,10 @@ TEST_F(QuotaTest, SharesReferToTheClusterAndToEachSharedNetwork) {
   EXPECT_EQ(Create(many + "endpoint { ports { publish_mode: HOST } }"), "allowed");
   EXPECT_THAT(Create(many + "endpoint { ports { published_port: 80 } }"),
               HasSubstr("301 addresses on the network ingress, and its limit is 192"));
+  ASSERT_EQ(Change("allow: 'domain'"), "");
+  EXPECT_THAT(
+      Create(many + "task { container { labels { key: 'swarm.domain' value: 'a.b:80' } } }"),
+      HasSubstr("addresses on the network ingress"));
   EXPECT_THAT(Create("replicated { replicas: 100 } update { order: START_FIRST } "
                      "task { networks { target: 'lan-id' } }"),
               HasSubstr("201 addresses on the network lan"));

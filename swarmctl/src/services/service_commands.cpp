@@ -8,6 +8,7 @@
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "domains/label.h"
 #include "manager/cluster_facts.h"
 #include "manager/label_check.h"
 #include "manager/releases.h"
@@ -106,6 +107,10 @@ Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
 // Prints the id, which scripts read, before anything takes time. `before`: null for a new service.
 Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::Service* before) {
   run.out += service.id() + "\n";
+  for (const domains::Route& route : domains::RoutesOf(service.spec())) {
+    run.err += "service " + Escaped(service.spec().annotations().name()) + " has the address " +
+               domains::UrlOf(route) + "\n";
+  }
   const std::string warning = services::WarningAbout(service.spec());
   if (!warning.empty()) run.Warn(warning);
   LabelCheck(run).Warn("service " + service.spec().annotations().name(), service.spec());

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "access/left_out_aliases.h"
+#include "domains/label.h"
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/remove.h"
@@ -162,6 +163,9 @@ class Deployment {
     for (const pb::Service* orphan : step.displaces) SWARM_RETURN_IF_ERROR(Prune(orphan));
     const auto service = Write(step);
     if (!service.ok()) return Located(service.status(), step.where);
+    for (const domains::Route& route : domains::RoutesOf(service->spec())) {
+      Say("service", step.name(), ("has the address " + domains::UrlOf(route)).c_str());
+    }
     services_.push_back(*service);
     Node& node = nodes_[index];
     node.written = true;

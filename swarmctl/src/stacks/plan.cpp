@@ -9,6 +9,7 @@
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "convert/equivalence.h"
+#include "domains/mesh.h"
 #include "output/words.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
@@ -266,7 +267,8 @@ class Planner {
     if (!convert::SameMeaning(stored, step->spec)) {
       step->action = Action::kUpdate;
       step->changes = DiffServices(stored, step->spec, network_names_);
-      step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks);
+      step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
+                             domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
       return;
     }
     // A job with a schedule runs only at its times.

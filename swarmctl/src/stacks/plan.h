@@ -95,7 +95,7 @@ Plan MakeRollbackPlan(const convert::Stack& stack, const ClusterState& state,
                       const std::set<std::string>& spared);
 
 // The part of MakePlan that finds conflicts of published ports, and orders the services so that
-// one gives up a port before another takes it.
+// one gives up a port or domain before another takes it.
 void PlanPorts(const ClusterState& state, Plan* plan);
 
 }  // namespace swarm::ctl

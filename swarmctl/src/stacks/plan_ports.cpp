@@ -1,9 +1,12 @@
-// Published ports: their conflicts, and the order in which services hand them over.
+// Published ports and domains: their conflicts, and the order in which services hand them over.
 #include <absl/strings/str_cat.h>
 
 #include <map>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "domains/label.h"
 #include "stacks/plan.h"
 
 namespace swarm::ctl {
@@ -56,6 +59,48 @@ void CheckPortsWithinStack(Plan* plan) {
   }
 }
 
+// A service has its addresses, and the ports 80 and 443 either for itself or for the proxy. With
+// `rivals`, returns instead what no other service may have beside it.
+std::set<std::string> ClaimsOf(const pb::ServiceSpec& spec, bool rivals = false) {
+  std::set<std::string> out;
+  for (const domains::Route& route : domains::RoutesOf(spec)) out.insert(domains::UrlOf(route));
+  if (!out.empty()) out.insert(rivals ? "port" : "proxy");
+  if (domains::ProxyPortOf(spec) != 0) out.insert(rivals ? "proxy" : "port");
+  return out;
+}
+
+// The manager names the conflicts that no order solves.
+void OrderDomains(Plan* plan) {
+  std::multimap<std::string, std::size_t> given_up;
+  for (std::size_t i = 0; i < plan->services.size(); ++i) {
+    const ServiceStep& step = plan->services[i];
+    if (step.stored == nullptr) continue;
+    const auto kept = ClaimsOf(step.spec);
+    for (const std::string& claim : ClaimsOf(step.stored->spec())) {
+      if (!kept.contains(claim)) given_up.emplace(claim, i);
+    }
+  }
+  std::multimap<std::string, const pb::Service*> of_orphans;
+  for (const pb::Service* orphan : plan->orphans) {
+    if (!plan->prune) break;
+    for (const std::string& claim : ClaimsOf(orphan->spec())) of_orphans.emplace(claim, orphan);
+  }
+  for (std::size_t i = 0; i < plan->services.size(); ++i) {
+    ServiceStep& step = plan->services[i];
+    if (step.action == Action::kNone) continue;
+    std::set<std::size_t> earlier;
+    for (const std::string& claim : ClaimsOf(step.spec, true)) {
+      for (auto [it, end] = given_up.equal_range(claim); it != end; ++it)
+        earlier.insert(it->second);
+      for (auto [it, end] = of_orphans.equal_range(claim); it != end; ++it) {
+        step.displaces.insert(it->second);
+      }
+    }
+    earlier.erase(i);
+    for (const std::size_t other : earlier) step.needs.push_back({other, false, true});
+  }
+}
+
 // Returns for each step whether it waits for itself, or for a step that does.
 std::vector<bool> BlockedSteps(const std::vector<ServiceStep>& steps) {
   std::vector<std::vector<std::size_t>> dependants(steps.size());
@@ -78,16 +123,19 @@ std::vector<bool> BlockedSteps(const std::vector<ServiceStep>& steps) {
   return blocked;
 }
 
-// The files have no cycles, so a cycle comes from a port that is handed over.
+// The files have no cycles, so a cycle comes from a port or domain that is handed over.
 void CheckHandOvers(Plan* plan) {
   const std::vector<bool> blocked = BlockedSteps(plan->services);
   for (std::size_t i = 0; i < blocked.size(); ++i) {
     const ServiceStep& step = plan->services[i];
     for (const ServiceStep::Need& need : step.needs) {
       if (!blocked[i] || !blocked[need.step] || need.step < i) continue;
+      const char* what =
+          step.taken_ports.empty() && domains::ProxyPortOf(step.spec) == 0 ? "domain" : "port";
       plan->errors.push_back(absl::StrCat(
-          step.where, ": it takes a port from service ", plan->services[need.step].key,
-          ", which cannot be updated first; deploy once without that port, and then with it"));
+          step.where, ": it takes a ", what, " from service ", plan->services[need.step].key,
+          ", which cannot be updated first; deploy once without that ", what,
+          ", and then with it"));
       break;
     }
   }
@@ -130,6 +178,7 @@ void PlanPorts(const ClusterState& state, Plan* plan) {
       }
     }
   }
+  OrderDomains(plan);
   if (plan->errors.empty()) CheckHandOvers(plan);
 }
 

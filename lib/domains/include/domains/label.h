@@ -42,6 +42,10 @@ const std::string* LabelOf(const pb::ServiceSpec& spec);
 // for a job, and for a service with swarm.network-mode=none.
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);
 
+// 80 or 443, if the service publishes that TCP port on every node, where the proxy needs it. Else
+// 0. A port that `before` publishes there too does not count.
+std::uint16_t ProxyPortOf(const pb::ServiceSpec& spec, const pb::ServiceSpec* before = nullptr);
+
 // Such as "https://shop.example.com/api".
 std::string UrlOf(const Route& route);
 

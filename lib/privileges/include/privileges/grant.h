@@ -2,7 +2,7 @@
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
 //   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
-//   port:8000-8099   exec   label:swarm.myplugin.*
+//   port:8000-8099   exec   label:swarm.myplugin.*   domain:*.example.com
 //
 // In a pattern, `*` stands for any characters and `?` for one. A word without a pattern permits all
 // of its kind, and `all` permits everything but what only deployers ask for.
@@ -41,9 +41,10 @@ enum class Kind : unsigned char {
   kSecret,
   kConfig,
   kVolume,
-  kPort,   // a published port; 0 for one that the cluster chooses
-  kExec,   // exec, run, cp and port-forward
-  kLabel,  // a label of a service that begins with "swarm."
+  kPort,    // a published port; 0 for one that the cluster chooses
+  kExec,    // exec, run, cp and port-forward
+  kLabel,   // a label of a service that begins with "swarm."
+  kDomain,  // a host in the label swarm.domain, with all its paths
 };
 
 // Docker Swarm gives the others to everybody.

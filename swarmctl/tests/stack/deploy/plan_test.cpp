@@ -296,6 +296,26 @@ TEST_F(PlanTest, APortGoesToAnotherServiceOnlyAfterItIsFree) {
       ElementsAre(HasSubstr("deploy once without that port")));
 }
 
+TEST_F(PlanTest, ADomainGoesToAnotherServiceOnlyAfterItIsFree) {
+  const auto on = [](const std::string& name, const std::string& domains) {
+    return name + ": {image: i, deploy: {labels: {swarm.domain: '" + domains + "'}}}, ";
+  };
+  Store("services: {" + on("a", "a.example:80") + on("b", "b.example:80") + "}");
+  const Plan moved = PlanFor("services: {" + on("a", "b.example:80") + on("b", "") + "}");
+  EXPECT_THAT(moved.errors, IsEmpty());
+  EXPECT_EQ(moved.services.at(0).needs.at(0).step, 1U);
+  EXPECT_FALSE(moved.services.at(0).replaces_tasks);
+  EXPECT_TRUE(moved.services.at(1).replaces_tasks);
+  EXPECT_THAT(PlanFor("services: {" + on("c", "a.example:80") + "}", true).services.at(0).displaces,
+              ElementsAre(&state_.services.services(0)));
+  EXPECT_EQ(
+      PlanFor("services: {c: {image: i, ports: ['80:80']}}", true).services.at(0).displaces.size(),
+      2U);
+  EXPECT_THAT(
+      PlanFor("services: {" + on("a", "b.example:80") + on("b", "a.example:80") + "}").errors,
+      ElementsAre(HasSubstr("deploy once without that domain")));
+}
+
 TEST_F(PlanTest, OnlyJobsAreReplacedForAnotherMode) {
   Store(Web(""));
   EXPECT_THAT(PlanFor(Web("deploy: {mode: global}")).errors,

@@ -1,0 +1,125 @@
+#include "domain_admission.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "access/caller.h"
+#include "domains/label.h"
+#include "privileges/grant.h"
+#include "privileges/network_mode.h"
+#include "swarm/store.h"
+
+namespace swarm::gateway {
+namespace {
+
+Status Refused(const pb::ServiceSpec& spec, const std::string& why) {
+  return {Code::kInvalidArgument, "service " + spec.annotations().name() + ": " + why};
+}
+
+bool IsOnHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
+  const auto asked = privileges::AskedBy(spec, objects);
+  return asked.ok() &&
+         std::ranges::count(*asked, privileges::Kind::kHostNetwork, &privileges::Asked::kind) > 0;
+}
+
+// What is wrong whatever the other services are.
+Status CheckAlone(const pb::ServiceSpec& spec, const Reader* objects) {
+  const std::string* label = domains::LabelOf(spec);
+  if (label == nullptr) return Status::Ok();
+  const auto routes = domains::Parse(*label);
+  if (!routes.ok()) return Refused(spec, routes.status().message());
+  if (routes->empty()) return Status::Ok();
+  if (spec.has_replicated_job() || spec.has_global_job()) {
+    return Refused(spec,
+                   "a job cannot have a domain, because its tasks end; remove the label "
+                   "swarm.domain, or make it a replicated or global service");
+  }
+  if (privileges::HasNoNetwork(spec.task()) || IsOnHostNetwork(spec, objects)) {
+    return Refused(spec,
+                   "a domain reaches tasks through the routing mesh, which those with the network "
+                   "mode host or none cannot join; remove that mode, or the label swarm.domain");
+  }
+  if (const auto port = domains::ProxyPortOf(spec)) {
+    const std::string number = std::to_string(port);
+    return Refused(spec, "it has a domain and publishes port " + number +
+                             ", which the proxy for domains needs on every node; stop publishing "
+                             "it, because a domain needs no published port");
+  }
+  return Status::Ok();
+}
+
+// A deployer learns no names of other stacks.
+std::string NameFor(const CallContext* caller, const pb::ServiceSpec& other) {
+  const auto& labels = other.annotations().labels();
+  const auto stack = labels.find(access::kStackLabel);
+  const bool seen = caller == nullptr ||
+                    access::CallerOf(*caller).Sees(stack != labels.end() ? stack->second : "");
+  return seen ? "service " + other.annotations().name() : "a service outside of your stacks";
+}
+
+// What a request adds to its service. Only that can be in another's way.
+struct Added {
+  std::set<std::string> urls;
+  std::uint16_t proxy_port = 0;
+};
+
+Added AddedBy(const ServiceRequest& request) {
+  Added out;
+  for (const auto& route : domains::RoutesOf(request.spec)) out.urls.insert(domains::UrlOf(route));
+  out.proxy_port = domains::ProxyPortOf(request.spec, request.stored);
+  if (request.stored == nullptr) return out;
+  for (const auto& route : domains::RoutesOf(*request.stored)) {
+    out.urls.erase(domains::UrlOf(route));
+  }
+  return out;
+}
+
+// Empty if both can be.
+std::string Conflict(const Added& added, const pb::ServiceSpec& other, const CallContext* caller) {
+  if (const auto port = added.urls.empty() ? 0 : domains::ProxyPortOf(other)) {
+    return "a domain needs the ports 80 and 443 of every node, but " + NameFor(caller, other) +
+           " publishes port " + std::to_string(port) +
+           "; give that service a domain or another port instead, or remove the label swarm.domain";
+  }
+  for (const domains::Route& route : domains::RoutesOf(other)) {
+    const std::string url = domains::UrlOf(route);
+    if (added.proxy_port != 0) {
+      return "port " + std::to_string(added.proxy_port) +
+             " cannot be published, because the proxy needs it on every node for the domain of " +
+             NameFor(caller, other) +
+             "; publish another port, or use the label swarm.domain=DOMAIN:PORT instead";
+    }
+    if (added.urls.contains(url)) {
+      return url + " belongs to " + NameFor(caller, other) +
+             "; remove it from that service first, or choose another domain or path";
+    }
+  }
+  return "";
+}
+
+}  // namespace
+
+Status DomainAdmission::Check(const ServiceRequest& request) noexcept {
+  const pb::ServiceSpec& spec = request.spec;
+  const Added added = AddedBy(request);
+  const bool adds = !added.urls.empty() || added.proxy_port != 0;
+  if (Status alone = CheckAlone(spec, request.objects); !alone.ok()) {
+    const std::string* before = request.stored ? domains::LabelOf(*request.stored) : nullptr;
+    const bool old = before != nullptr && *before == *domains::LabelOf(spec) &&
+                     CheckAlone(*request.stored, request.objects) == alone;
+    if (!old) return alone;
+  }
+  if (!adds || request.objects == nullptr) return Status::Ok();
+  std::string conflict;
+  SWARM_RETURN_IF_ERROR(
+      request.objects->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+        const pb::ServiceSpec& other = static_cast<const pb::Service&>(*message).spec();
+        if (other.annotations().name() == spec.annotations().name()) return true;
+        conflict = Conflict(added, other, request.caller);
+        return conflict.empty();
+      }));
+  return conflict.empty() ? Status::Ok() : Refused(spec, conflict);
+}
+
+}  // namespace swarm::gateway
