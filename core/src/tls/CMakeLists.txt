@@ -14,5 +14,6 @@ endif()
 swarm_add_test(tls_verify_test LABEL unit
   SOURCES tests/verify_test.cpp context.cpp verify.cpp LINK swarm_test_pki)
 swarm_add_test(tls_queues_test LABEL unit TSAN
-  SOURCES tests/hello_queue_test.cpp tests/io_thread_test.cpp hello_queue.cpp io_thread.cpp
-  LINK swarm_core_internal)
+  SOURCES tests/hello_queue_test.cpp tests/io_thread_test.cpp tests/dial_test.cpp
+          dial.cpp hello_queue.cpp io_thread.cpp sockets.cpp
+  LINK swarm_core_internal swarm_basics)

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <deque>
+#include <list>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,9 @@ namespace {
 
 using boost::asio::ip::tcp;
 using boost::system::error_code;
+
+// The time after which the next address is tried beside a silent one, as in RFC 8305.
+constexpr auto kHeadStart = std::chrono::milliseconds(250);
 
 // An address as the kernel takes it.
 struct Address {
@@ -39,16 +43,25 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   Attempt(IoThread& io, Function<void(Result<Fd>)> done)
       : io_(io),
         resolver_(io_.context()),
-        socket_(io_.context()),
+        head_start_(io_.context()),
         deadline_(io_.context()),
         done_(std::move(done)) {}
 
-  void Start(const Target& target, Duration timeout) {
+  void Limit(Duration timeout) {
     deadline_.expires_after(timeout);
     deadline_.async_wait([weak = weak_from_this()](error_code cancelled) {
       const auto self = weak.lock();
       if (!cancelled && self) self->Finish(Status(Code::kUnavailable, "no answer in time"));
     });
+  }
+
+  void Start(const std::vector<tcp::endpoint>& endpoints) {
+    std::deque<Address> addresses;
+    for (const tcp::endpoint& endpoint : endpoints) addresses.push_back(Address::Of(endpoint));
+    Later(std::move(addresses));
+  }
+
+  void Start(const Target& target) {
     if (target.is_unix()) {
       sockaddr_un address{};
       address.sun_family = AF_UNIX;
@@ -71,11 +84,13 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     done_ = nullptr;
     deadline_.cancel();
     resolver_.cancel();
-    error_code ignored;
-    socket_.close(ignored);
+    head_start_.cancel();
+    sockets_.clear();
   }
 
  private:
+  using Socket = boost::asio::posix::stream_descriptor;
+
   void Resolve(const HostPort& name) {
     resolver_.async_resolve(
         name.host, name.port, tcp::resolver::numeric_service,
@@ -83,21 +98,21 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
           const auto self = weak.lock();
           if (!self) return;
           if (error) return self->Finish(Status(Code::kUnavailable, error.message()));
-          for (const auto& entry : found) self->left_.push_back(Address::Of(entry.endpoint()));
-          self->TryNext(ENOENT);
+          self->Start(std::vector<tcp::endpoint>(found.begin(), found.end()));
         });
   }
 
   void Later(std::deque<Address> addresses) {
     left_ = std::move(addresses);
     boost::asio::post(io_.context(), [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->TryNext(0);
+      if (const auto self = weak.lock()) self->TryNext(ENOENT);
     });
   }
 
   void TryNext(int last_error) {
     if (!done_) return;
     if (left_.empty()) {
+      if (!sockets_.empty()) return;
       return Finish(Status(Code::kUnavailable, ErrnoText(last_error), CauseOfErrno(last_error)));
     }
     const Address address = left_.front();
@@ -109,24 +124,31 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
         connect(fd.get(), reinterpret_cast<const sockaddr*>(&address.bytes), address.size);
     if (result == 0) return Finish(std::move(fd));
     if (errno != EINPROGRESS) return TryNext(errno);
+    Socket connecting(io_.context());
     error_code error;
-    socket_.close(error);
-    socket_.assign(fd.Release(), error);
+    connecting.assign(fd.get(), error);
     if (error) return TryNext(error.value());
-    socket_.async_wait(boost::asio::posix::stream_descriptor::wait_write,
-                       [weak = weak_from_this()](error_code failed) {
-                         const auto self = weak.lock();
-                         if (!failed && self) self->Connected();
-                       });
+    (void)fd.Release();
+    const auto at = sockets_.insert(sockets_.end(), std::move(connecting));
+    at->async_wait(Socket::wait_write, [weak = weak_from_this(), at](error_code failed) {
+      const auto self = weak.lock();
+      if (!failed && self && self->done_) self->Connected(at);
+    });
+    if (left_.empty()) return;
+    head_start_.expires_after(kHeadStart);
+    head_start_.async_wait([weak = weak_from_this()](error_code cancelled) {
+      const auto self = weak.lock();
+      if (!cancelled && self) self->TryNext(ETIMEDOUT);
+    });
   }
 
-  void Connected() {
-    if (!done_) return;
+  void Connected(std::list<Socket>::iterator at) {
+    Fd fd(at->release());
+    sockets_.erase(at);
     int error = 0;
     socklen_t size = sizeof(error);
-    getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error != 0) return TryNext(error);
-    Finish(Fd(socket_.release()));
+    getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
+    error != 0 ? TryNext(error) : Finish(std::move(fd));
   }
 
   void Finish(Result<Fd> result) {
@@ -138,7 +160,8 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
 
   IoThread& io_;
   tcp::resolver resolver_;
-  boost::asio::posix::stream_descriptor socket_;
+  std::list<Socket> sockets_;  // those that are connecting
+  boost::asio::steady_timer head_start_;
   boost::asio::steady_timer deadline_;
   Function<void(Result<Fd>)> done_;
   std::deque<Address> left_;
@@ -175,7 +198,16 @@ Result<Target> ParseTarget(std::string_view address) {
 std::shared_ptr<void> Connect(IoThread& io, const Target& target, Duration timeout,
                               Function<void(Result<Fd>)> done) {
   auto attempt = std::make_shared<Attempt>(io, std::move(done));
-  attempt->Start(target, timeout);
+  attempt->Limit(timeout);
+  attempt->Start(target);
+  return attempt;
+}
+
+std::shared_ptr<void> Connect(IoThread& io, const std::vector<tcp::endpoint>& addresses,
+                              Duration timeout, Function<void(Result<Fd>)> done) {
+  auto attempt = std::make_shared<Attempt>(io, std::move(done));
+  attempt->Limit(timeout);
+  attempt->Start(addresses);
   return attempt;
 }
 
