@@ -1,16 +1,19 @@
 #include "client.h"
 
+#include <limits>
 #include <optional>
 #include <utility>
 
 #include "base/host_port.h"
 #include "layout.h"
+#include "survey.h"
 #include "swarm/files.h"
 #include "text/utf8.h"
 
 namespace swarm::etcd {
 namespace {
 
+constexpr char kRangeMethod[] = "/etcdserverpb.KV/Range";
 constexpr std::size_t kLongestError = 500;
 constexpr std::size_t kLargestResponse = std::size_t{1} << 30;
 
@@ -77,6 +80,8 @@ Payload LeaseRequestFor(std::int64_t lease) {
   return Payload::Of(std::move(request));
 }
 
+Status Dropped() { return {Code::kUnavailable, "the connection to etcd was dropped"}; }
+
 Result<Payload> MessageOf(const Result<std::optional<Payload>>& read) {
   if (!read.ok()) return read.status();
   if (!read->has_value()) return Status(Code::kUnavailable, "the stream has ended");
@@ -94,13 +99,17 @@ Result<std::string> ReadSetting(Runtime& runtime, const char* key, const std::st
 }  // namespace
 
 Client::Client(Runtime& runtime, Network& network, const Options& options,
-               std::shared_ptr<Loop> loop, Logger log)
+               std::shared_ptr<Loop> loop, Logger log, std::string cluster_id)
     : runtime_(runtime),
       network_(network),
       options_(options),
       loop_(std::move(loop)),
       log_(std::move(log)),
-      needs_token_(!options.user.empty()) {}
+      needs_token_(!options.user.empty()),
+      identified_(options.endpoints.size() == 1),
+      wanted_{std::move(cluster_id)} {}
+
+Client::~Client() = default;
 
 void Client::Range(const std::string& first, const std::string& end, std::int64_t limit,
                    OnReply<api::RangeResponse> done) {
@@ -108,7 +117,7 @@ void Client::Range(const std::string& first, const std::string& end, std::int64_
   request.set_key(first);
   request.set_range_end(end);
   request.set_limit(limit);
-  const CallPtr call = NewCall("/etcdserverpb.KV/Range", Payload::Of(std::move(request)),
+  const CallPtr call = NewCall(kRangeMethod, Payload::Of(std::move(request)),
                                Parsed<api::RangeResponse>(std::move(done)));
   call->attempts = options_.endpoints.size();
   Send(call);
@@ -117,10 +126,25 @@ void Client::Range(const std::string& first, const std::string& end, std::int64_
 void Client::Compact(std::int64_t revision, Function<void(Status)> done) {
   api::CompactionRequest request;
   request.set_revision(revision);
-  const CallPtr call = NewCall("/etcdserverpb.KV/Compact", Payload::Of(std::move(request)),
-                               OnlyStatus(std::move(done)));
+  auto answered = [done = std::move(done)](const Result<Payload>& reply) mutable {
+    const Status& outcome = reply.status();
+    // Somebody has compacted further already, or the revision is yet to come.
+    if (outcome.code() == Code::kOutOfRange) return done(Status::Ok());
+    if (outcome.code() != Code::kPermissionDenied) return done(outcome);
+    done(Status(outcome.code(),
+                "etcd does not let this user compact its history, so it fills up unless somebody "
+                "else compacts\nhint: start etcd with --auto-compaction-retention=5m and set "
+                "plugins.consensus.compact to false. Or give the user the role root"));
+  };
+  const CallPtr call =
+      NewCall("/etcdserverpb.KV/Compact", Payload::Of(std::move(request)), std::move(answered));
   call->attempts = options_.endpoints.size();
   Send(call);
+}
+
+// etcd checks the right before the revision.
+void Client::CheckRightToCompact(Function<void(Status)> done) {
+  Compact(std::numeric_limits<std::int64_t>::max(), std::move(done));
 }
 
 void Client::Txn(Payload txn, OnReply<api::TxnResponse> done) {
@@ -135,8 +159,17 @@ void Client::GrantLease(OnReply<api::LeaseResponse> done) {
 }
 
 void Client::KeepAlive(std::int64_t lease, OnReply<api::LeaseResponse> done) {
+  OnReply<api::LeaseResponse> answered = [this, done = std::move(done)](
+                                             Reply<api::LeaseResponse> reply) mutable {
+    if (reply.ok()) has_renewed_ = true;
+    if (has_renewed_ || options_.user.empty()) return done(std::move(reply));
+    done(Status(reply.status().code(),
+                reply.status().message() +
+                    "\nhint: no lease was renewed yet. If this is etcd's gRPC proxy, it may renew "
+                    "leases without the user's login: name etcd's members as endpoints instead"));
+  };
   const CallPtr call = NewLeaseCall("/etcdserverpb.Lease/LeaseKeepAlive", LeaseRequestFor(lease),
-                                    Parsed<api::LeaseResponse>(std::move(done)));
+                                    Parsed<api::LeaseResponse>(std::move(answered)));
   call->streaming = true;
   Send(call);
 }
@@ -165,18 +198,24 @@ Client::CallPtr Client::NewLeaseCall(std::string_view method, Payload request,
 }
 
 void Client::Send(const CallPtr& call) {
-  if (const Status connected = Connect(); !connected.ok()) {
-    return loop_->Post(callbacks_.Wrap([call, connected] { call->done(connected); }));
-  }
-  if (needs_token_) {
-    awaiting_token_.push_back(call);
-    if (awaiting_token_.size() == 1) Authenticate();
+  if (!usable() || !waiting_.empty()) {
+    waiting_.push_back(call);
+    if (waiting_.size() == 1) loop_->Post(callbacks_.Wrap([this] { Prepare(); }));
     return;
   }
   auto answered = callbacks_.Wrap(
       loop_, [this, call, connection = connection_, token = token_](const Result<Payload>& reply) {
-        call->stream.reset();
-        if (reply.ok()) return call->done(reply);
+        if (call->stream) {
+          // etcd's proxy does not answer on a stream that was closed earlier, and etcd counts one
+          // that is cancelled as a failure.
+          last_renewal_ = std::move(call->stream);
+          last_renewal_->CloseSend();
+        }
+        if (reply.ok() && !IsFromStranger(*reply)) return call->done(reply);
+        // A channel connects again by itself.
+        if (reply.ok()) {
+          return Fail(call, Diagnose(connection, {Code::kUnavailable, "another cluster answers"}));
+        }
         const bool renew = !options_.user.empty() && IsAboutToken(reply.status());
         if (!renew || std::exchange(call->token_renewed, true)) {
           return Fail(call, Diagnose(connection, reply.status()));
@@ -192,7 +231,6 @@ void Client::Send(const CallPtr& call) {
   }
   call->stream = channel_->Open(call->method, std::move(options));
   call->stream->Send(call->request, [](bool) {});
-  call->stream->CloseSend();
   call->stream->Read(
       [answered = std::move(answered)](const Result<std::optional<Payload>>& read) mutable {
         answered(MessageOf(read));
@@ -203,6 +241,66 @@ void Client::Fail(const CallPtr& call, const Status& why) {
   if (!IsTransient(why) || --call->attempts == 0) return call->done(why);
   call->token_renewed = false;
   Send(call);
+}
+
+void Client::Prepare() {
+  if (!identified_ && wanted_.etcd_id == 0) return StartSurvey();
+  if (const Status connected = Connect(); !connected.ok()) return FailWaiting(connected);
+  if (needs_token_) return Authenticate();
+  if (!identified_) return Identify();
+  for (const CallPtr& call : std::exchange(waiting_, {})) Send(call);
+}
+
+void Client::FailWaiting(const Status& why) {
+  for (const CallPtr& call : std::exchange(waiting_, {})) Fail(call, why);
+}
+
+void Client::StartSurvey() {
+  const auto decided = [this](const Result<Survey::Choice>& choice) {
+    Disconnect();
+    if (!choice.ok()) {
+      for (const CallPtr& call : std::exchange(waiting_, {})) call->done(choice.status());
+      return;
+    }
+    while (connection_ % options_.endpoints.size() != choice->endpoint) ++connection_;
+    wanted_.etcd_id = choice->etcd_id;
+    identified_ = true;
+    Prepare();
+  };
+  survey_ = std::make_unique<Survey>(runtime_, network_, options_, loop_, wanted_);
+  survey_->Start(decided, [this](const std::string& why) {
+    if (!warnings_.insert(why).second) return;
+    log_.Warn("An endpoint of etcd is passed over", {{"reason", why}});
+  });
+}
+
+void Client::Identify() {
+  auto answered =
+      callbacks_.Wrap(loop_, [this, connection = connection_](const Result<Payload>& reply) {
+        if (!reply.ok()) return OnRefused(connection, reply.status());
+        if (IsFromStranger(*reply)) return StartSurvey();
+        if (connection == connection_) identified_ = true;
+        Prepare();
+      });
+  api::RangeRequest request;
+  request.set_key(Layout(options_.prefix).position());
+  CallOptions options = OptionsOfCall();
+  options.timeout = options_.lease_ttl / 3;
+  channel_->Call(kRangeMethod, std::move(options), Payload::Of(std::move(request)),
+                 std::move(answered));
+}
+
+// A stranger may have other users, so its refusal is not that of this manager's etcd.
+void Client::OnRefused(std::uint64_t connection, const Status& error) {
+  const Status why = Diagnose(connection, error);
+  IsTransient(why) || identified_ ? FailWaiting(why) : StartSurvey();
+}
+
+bool Client::IsFromStranger(const Payload& response) const {
+  if (wanted_.etcd_id == 0) return false;
+  const auto any = response.As<api::AnyResponse>();
+  const std::uint64_t id = any.ok() ? (*any)->header().cluster_id() : 0;
+  return id != 0 && id != wanted_.etcd_id;
 }
 
 // The file is read each time, so that a new password needs no restart.
@@ -228,28 +326,25 @@ void Client::Authenticate() {
 void Client::OnAuthenticated(std::uint64_t connection, const Result<Payload>& reply) {
   const auto response = reply.ok() ? reply->As<api::AuthenticateResponse>()
                                    : Reply<api::AuthenticateResponse>(reply.status());
-  Status outcome;
-  if (response.ok()) {
-    token_ = (*response)->token();
-  } else if (Mentions(response.status(), "authentication is not enabled")) {
+  if (!response.ok() && !Mentions(response.status(), "authentication is not enabled")) {
+    return OnRefused(connection, response.status());
+  }
+  if (connection == connection_) {
+    needs_token_ = false;
+    if (response.ok()) token_ = (*response)->token();
+  }
+  if (!response.ok() && identified_ && !std::exchange(user_unused_, true)) {
     log_.Warn("etcd has no authentication enabled, so the user is not used",
               {{"user", options_.user}});
-  } else {
-    outcome = Diagnose(connection, response.status());
   }
-  needs_token_ = !outcome.ok();
-  for (const CallPtr& call : std::exchange(awaiting_token_, {})) {
-    outcome.ok() ? Send(call) : Fail(call, outcome);
-  }
+  Prepare();
 }
 
 void Client::Watch(const std::string& first, const std::string& end, std::int64_t revision,
                    OnReply<api::WatchResponse> report) {
   CancelWatch();
   const auto shared = std::make_shared<OnReply<api::WatchResponse>>(std::move(report));
-  if (const Status connected = Connect(); !connected.ok()) {
-    return loop_->Post(watch_callbacks_.Wrap([shared, connected] { (*shared)(connected); }));
-  }
+  if (!usable()) return loop_->Post(watch_callbacks_.Wrap([shared] { (*shared)(Dropped()); }));
   api::WatchRequest request;
   request.mutable_create_request()->set_key(first);
   request.mutable_create_request()->set_range_end(end);
@@ -264,9 +359,7 @@ void Client::ReadWatch(const WatchReport& report) {
       loop_, [this, report, connection = connection_](const Result<std::optional<Payload>>& read) {
         const Result<Payload> message = MessageOf(read);
         if (!message.ok()) return (*report)(Diagnose(connection, message.status()));
-        if (connection != connection_) {
-          return (*report)(Status(Code::kUnavailable, "the connection to etcd was dropped"));
-        }
+        if (connection != connection_) return (*report)(Dropped());
         ReadWatch(report);
         (*report)(message->As<api::WatchResponse>());
       }));
@@ -300,6 +393,17 @@ Status Client::Connect() {
   return Status::Ok();
 }
 
+// The token ends with the connection: a restored etcd does not refuse a token from after its
+// snapshot, but holds each call that has one.
+void Client::Disconnect() {
+  ++connection_;
+  last_renewal_.reset();
+  channel_.reset();
+  token_.clear();
+  needs_token_ = !options_.user.empty();
+  identified_ = options_.endpoints.size() == 1;
+}
+
 CallOptions Client::OptionsOfCall() const {
   CallOptions options;
   // A member that is cut off from its majority then refuses calls and ends watches.
@@ -319,8 +423,7 @@ Status Client::Diagnose(std::uint64_t connection, const Status& error) {
   if (!MayPass(error)) return {error.code(), std::move(message)};
   if (connection == connection_) {
     log_.Debug("Leaves an endpoint of etcd", {{"error", message}});
-    ++connection_;
-    channel_.reset();
+    Disconnect();
   }
   return {Code::kUnavailable, std::move(message)};
 }

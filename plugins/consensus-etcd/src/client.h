@@ -3,10 +3,14 @@
 // Unavailable means that another attempt may succeed, and that a write may have taken effect. The
 // client then drops its connection, which ends all other calls and watches in the same way, and
 // uses the next endpoint. Other errors are etcd's answer, with what to do about it.
+//
+// With several endpoints, a connection is used only if it leads to the etcd cluster that a Survey
+// has chosen.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,16 +32,33 @@ inline bool IsTransient(const Status& status) { return status.code() == Code::kU
 // The pause before a call is repeated.
 inline constexpr Duration kRetryPause = std::chrono::milliseconds(100);
 
+inline constexpr char kNotCompacted[] = "etcd refuses to compact its history";
+
+// What tells this manager's etcd from others. Each part is empty or 0 while it is unknown.
+struct Wanted {
+  std::string cluster_id{};
+  std::string log_id{};
+  std::uint64_t etcd_id = 0;
+};
+
+class Survey;
+
 // Threading: [loop], which may block. Callbacks come on it, never within the call.
 class Client {
  public:
   Client(Runtime& runtime, Network& network, const Options& options, std::shared_ptr<Loop> loop,
-         Logger log);
+         Logger log, std::string cluster_id = "");
+  ~Client();
+
+  void ExpectLog(const std::string& log_id) { wanted_.log_id = log_id; }
+  const std::string& endpoint() const { return EndpointOf(connection_); }
 
   // These try each endpoint before they fail. An empty `end` reads one key; `limit` 0 is none.
   void Range(const std::string& first, const std::string& end, std::int64_t limit,
              OnReply<api::RangeResponse> done);
   void Compact(std::int64_t revision, Function<void(Status)> done);
+  // Compacts nothing. PermissionDenied if this user may not compact.
+  void CheckRightToCompact(Function<void(Status)> done);
   // These make one attempt. `txn` holds an api::TxnRequest.
   void Txn(Payload txn, OnReply<api::TxnResponse> done);
   void GrantLease(OnReply<api::LeaseResponse> done);
@@ -69,10 +90,19 @@ class Client {
                        Function<void(Result<Payload>)> done);
   void Send(const CallPtr& call);
   void Fail(const CallPtr& call, const Status& why);
+  // Takes the next step towards a usable connection, and in the end sends the calls that wait.
+  void Prepare();
+  void FailWaiting(const Status& why);
+  void StartSurvey();
+  void Identify();
+  void OnRefused(std::uint64_t connection, const Status& error);
+  bool IsFromStranger(const Payload& response) const;
+  bool usable() const { return channel_ && identified_ && !needs_token_; }
   void Authenticate();
   void OnAuthenticated(std::uint64_t connection, const Result<Payload>& reply);
   void ReadWatch(const WatchReport& report);
   Status Connect();
+  void Disconnect();
   CallOptions OptionsOfCall() const;
   // Explains an error of that connection, and leaves the endpoint if the error is transient.
   Status Diagnose(std::uint64_t connection, const Status& error);
@@ -87,7 +117,14 @@ class Client {
   std::shared_ptr<Channel> channel_;
   std::string token_;
   bool needs_token_;
-  std::vector<CallPtr> awaiting_token_;
+  bool identified_;  // the connection leads to the wanted etcd
+  bool user_unused_ = false;
+  bool has_renewed_ = false;
+  Wanted wanted_;
+  std::unique_ptr<Survey> survey_;
+  std::set<std::string> warnings_;  // those about endpoints that were logged
+  std::vector<CallPtr> waiting_;    // for a usable connection
+  std::shared_ptr<ClientStream> last_renewal_;
   std::shared_ptr<ClientStream> watch_;
   Callbacks watch_callbacks_;
   Callbacks callbacks_;

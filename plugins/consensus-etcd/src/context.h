@@ -26,7 +26,7 @@ struct Context {
         loop(runtime.NewLoop("etcd", LoopKind::kBlocking)),
         background(runtime.NewLoop("etcd-background", LoopKind::kBlocking)),
         random(runtime.NewRandom()),
-        client(runtime, network, options, loop, log) {}
+        client(runtime, network, options, loop, log, this->node.cluster_id) {}
 
   void StopLoops() {
     loop->Stop();

@@ -6,6 +6,7 @@
 #include "consensus/log_range.h"
 #include "encryption.h"
 #include "local_file.h"
+#include "swarm/config_version.h"
 #include "swarm/fatal.h"
 #include "swarm/store_errors.h"
 
@@ -21,6 +22,7 @@ Status NotLeading() { return store_errors::Make(store_errors::kLostLeader); }
 
 Result<std::unique_ptr<EtcdConsensus>> EtcdConsensus::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
+  options.founder_must_compact = ConfigVersionOf(context) >= 3;
   Host host{context.runtime(), context.network(),
             context.router(),  FindMetrics(context),
             context.logger(),  [&context](Status why) { ReportFatal(context, std::move(why)); }};
@@ -65,6 +67,7 @@ void EtcdConsensus::OnOpened(const Result<records::LocalState>& local) {
   if (!local.ok()) return std::exchange(started_, nullptr)(local.status());
   running_ = true;
   saved_ = local->SerializeAsString();
+  context_.client.ExpectLog(local->log_id());
   replica_.Start(*store_, *local);
   Tick();
 }
@@ -73,13 +76,24 @@ void EtcdConsensus::OnOpened(const Result<records::LocalState>& local) {
 // over.
 void EtcdConsensus::OnSync() {
   // No key is written before a sync has shown that the prefix holds this manager's log.
-  if (replica_.synced() && !session_.started()) session_.Start(self());
+  if (replica_.synced() && !session_.started()) {
+    session_.Start(self());
+    if (context_.options.compact) CheckRightToCompact();
+  }
   if (leadership_ && replica_.synced() &&
       replica_.state().leader.revision != leadership_->leader_revision()) {
     StepDown("its key in etcd is gone");
   }
   Review();
   if (started_) std::exchange(started_, nullptr)(Status::Ok());
+}
+
+// The first compaction may be weeks away, and another manager's.
+void EtcdConsensus::CheckRightToCompact() {
+  context_.client.CheckRightToCompact(callbacks_.Wrap([this](const Status& right) {
+    if (right.code() != Code::kPermissionDenied) return;
+    context_.log.Warn(kNotCompacted, {{"error", right.message()}});
+  }));
 }
 
 void EtcdConsensus::OnRefusal(const Status& why) {

@@ -73,6 +73,7 @@ class EtcdConsensus final : public Provides<Consensus>,
   void OnCommit(Index index) override { commit_ = index.value(); }
 
   void OnOpened(const Result<records::LocalState>& local);
+  void CheckRightToCompact();
   void Review();
   void Campaign();
   void Lead(const Stored<records::Position>& position);

@@ -42,6 +42,7 @@ void Opening::Open(Done done) {
       code == Code::kFailedPrecondition && !node.join_address.empty() && !node.force_new_cluster;
   if (local.ok()) {
     local_ = *local;
+    context_.client.ExpectLog(local->log_id());
   } else if (code != Code::kNotFound && !replaces_folder_) {
     return Finish(local.status());
   }
@@ -103,7 +104,7 @@ void Opening::CompareLogs(bool others_run) {
 
 void Opening::Enter(const State& state) {
   const NodeInfo& node = context_.node;
-  if (!state.group.exists() && node.join_address.empty()) return Found(nullptr);
+  if (!state.group.exists() && node.join_address.empty()) return CheckAndFound();
   if (!state.group.exists()) {
     return Finish(Status(Code::kFailedPrecondition,
                          "the prefix " + context_.options.prefix +
@@ -122,6 +123,14 @@ void Opening::Enter(const State& state) {
   }
   if (node.join_address.empty()) return Finish(PrefixInUse(context_, state));
   Join(sealed.log_id());
+}
+
+void Opening::CheckAndFound() {
+  if (!context_.options.compact || !context_.options.founder_must_compact) return Found(nullptr);
+  context_.client.CheckRightToCompact(callbacks_.Wrap([this](const Status& right) {
+    if (right.code() != Code::kPermissionDenied) return Found(nullptr);
+    Finish(Status(Code::kFailedPrecondition, right.message()));
+  }));
 }
 
 void Opening::Found(const StoreImage* image) {

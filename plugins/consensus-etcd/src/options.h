@@ -61,6 +61,8 @@ struct Options {
   std::uint64_t snapshot_interval = 10'000;  // 0: never
   std::uint64_t entries_kept = 500;
   bool compact = true;
+  // Earlier releases founded a cluster also if its user could not compact.
+  bool founder_must_compact = false;
 };
 
 // InvalidArgument names the setting that is wrong.

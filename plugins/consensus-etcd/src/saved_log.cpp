@@ -73,6 +73,7 @@ Result<SavedContent> EtcdSavedLog::Read(const NodeInfo& node) noexcept {
   local.clear_index();
   local.clear_group_version();
   Context context(runtime_, network_, options_, node, log_);
+  context.client.ExpectLog(local.log_id());
   Reader reader(context);
   Result<SavedContent> content = ReadContent(context, reader, local);
   for (int i = 1; i < kReadAttempts && content.status().code() == Code::kNotFound; ++i) {

@@ -103,13 +103,7 @@ void Snapshotter::Publish() {
 void Snapshotter::Compact() {
   context_.client.Compact(last_.revision, callbacks_.Wrap([this](const Status& outcome) {
     if (IsTransient(outcome)) return Finish(outcome);
-    // OutOfRange: somebody has compacted further already.
-    if (!outcome.ok() && outcome.code() != Code::kOutOfRange) {
-      context_.log.Warn(
-          "etcd refuses to compact its history; start it with --auto-compaction-retention and set "
-          "plugins.consensus.compact to false",
-          {{"error", outcome.message()}});
-    }
+    if (!outcome.ok()) context_.log.Warn(kNotCompacted, {{"error", outcome.message()}});
     Finish(Status::Ok());
   }));
 }

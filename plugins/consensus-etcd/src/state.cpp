@@ -33,7 +33,7 @@ bool ParsePair(const Layout& layout, const api::KeyValue& pair, State& state) {
 }
 
 std::string NameOfPrefix(const Context& context) {
-  return "the prefix " + context.options.prefix + " in etcd";
+  return "the prefix " + context.options.prefix + " in etcd at " + context.client.endpoint();
 }
 
 }  // namespace

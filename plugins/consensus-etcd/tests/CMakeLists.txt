@@ -6,3 +6,19 @@ target_link_libraries(swarm_test_etcd PUBLIC swarm_test_support PRIVATE swarm_ba
 swarm_add_test(consensus_etcd_test LABEL integration WAITS NO_MAIN TIMEOUT 3600
   SOURCES bridge.cpp conformance_test.cpp group_rig.cpp group_test.cpp
   LINK consensus_etcd_lib swarm_consensus_conformance swarm_test_etcd swarm_core_internal)
+
+# swarm_with_other_etcd(<suite>): runs the suite once more with each etcd of tools/other-etcd.
+function(swarm_with_other_etcd suite)
+  set(versions newest)
+  cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_CODENAME)
+  # Debian 12 has the oldest one installed.
+  if(NOT release STREQUAL "bookworm")
+    list(APPEND versions oldest)
+  endif()
+  foreach(version ${versions})
+    swarm_add_variant(${suite} ${suite}_${version}_etcd tests/support/own-network "*")
+    set_tests_properties(${suite}_${version}_etcd PROPERTIES LABELS "other-etcd;waits")
+    set_property(TEST ${suite}_${version}_etcd APPEND PROPERTY ENVIRONMENT SWARM_TEST_ETCD=${version})
+  endforeach()
+endfunction()
+swarm_with_other_etcd(consensus_etcd_test)

@@ -150,6 +150,9 @@ class Bridge::ToEtcd final : public Channel {
  private:
   Result<Payload> Answer(std::string_view method, Payload request) {
     if (bridge_.cut_off) return Unreachable();
+    if (!bridge_.may_compact && method.ends_with("/Compact")) {
+      return Status(Code::kPermissionDenied, "etcdserver: permission denied");
+    }
     if (method == kTxnMethod && bridge_.on_txn) return bridge_.on_txn(std::move(request));
     Result<Payload> reply = bridge_.etcd_.Call(method, std::move(request));
     if (reply.ok() && method.ends_with("/LeaseGrant")) {

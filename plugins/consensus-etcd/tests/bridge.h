@@ -54,6 +54,7 @@ class Bridge final : public Network, public Router {
 
   bool cut_off = false;
   bool silent_watches = false;
+  bool may_compact = true;
   // Answers transactions in etcd's place, if it is set.
   std::function<Result<Payload>(Payload request)> on_txn;
   std::function<void()> before_watch;

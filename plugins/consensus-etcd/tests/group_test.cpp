@@ -366,6 +366,23 @@ TEST_F(EtcdGroupTest, DamagedValuesAreRefusedOrHarmless) {
   EXPECT_GT(refused, 50);
 }
 
+TEST_F(EtcdGroupTest, OnlyAFounderIsRefusedIfItMayNotCompact) {
+  rig_.options.founder_must_compact = true;
+  rig_.Add().bridge.may_compact = false;
+  EXPECT_THAT(rig_.Start(0).message(), HasSubstr("set plugins.consensus.compact to false"));
+  EXPECT_THAT(rig_.Dump(), IsEmpty());
+  rig_.options.compact = false;
+  ASSERT_EQ(rig_.Start(0), Status::Ok());
+
+  rig_.options.compact = true;
+  UseSnapshots(2, 1);
+  ASSERT_EQ(rig_.Start(0), Status::Ok());
+  rig_.Commit(5);
+  rig_.Add().bridge.may_compact = false;
+  ASSERT_EQ(rig_.Start(1), Status::Ok());
+  EXPECT_TRUE(rig_.CatchesUp(1));
+}
+
 TEST(EtcdQuotaTest, AFullQuotaRefusesChangesUntilThereIsRoom) {
   const test::EtcdServers servers({.flags = {"--quota-backend-bytes=3000000"}});
   RealEtcd etcd(servers.urls()[0]);

@@ -2,6 +2,8 @@
 
 #include <signal.h>
 
+#include <cstdlib>
+#include <filesystem>
 #include <stdexcept>
 #include <utility>
 
@@ -32,17 +34,32 @@ std::vector<std::string> EtcdServers::HostOf(int member) const {
   return options_.lan->On(options_.first_host + member);
 }
 
-void EtcdServers::Start(int member) {
+std::string EtcdServers::Program(const std::string& name) {
+  const char* which = std::getenv("SWARM_TEST_ETCD");
+  if (which == nullptr) return name;
+  static const Finished where =
+      Execute({SourceDirectory() + "/tools/other-etcd", which, "--where"});
+  if (where.code != 0) throw std::runtime_error(where.err);
+  return std::string(base::Trim(where.out)) + "/" + name;
+}
+
+std::string EtcdServers::InitialCluster(int member) const {
   std::vector<std::string> peers;
-  peers.reserve(peer_urls_.size());
-  for (int at = 0; at < options_.members; ++at) peers.push_back(NameOf(at) + "=" + peer_urls_[at]);
+  for (int at = 0; at < options_.members; ++at) {
+    if (at == member || !alone_.contains(member))
+      peers.push_back(NameOf(at) + "=" + peer_urls_[at]);
+  }
+  return "--initial-cluster=" + base::Join(peers, ",");
+}
+
+void EtcdServers::Start(int member) {
   std::vector<std::string> argv = HostOf(member);
   argv.insert(argv.end(),
-              {"etcd", "--name=" + NameOf(member), "--data-dir=" + data_folder(member),
+              {Program("etcd"), "--name=" + NameOf(member), "--data-dir=" + data_folder(member),
                "--listen-client-urls=" + urls_[member], "--advertise-client-urls=" + urls_[member],
                "--listen-peer-urls=" + peer_urls_[member],
-               "--initial-advertise-peer-urls=" + peer_urls_[member],
-               "--initial-cluster=" + base::Join(peers, ","), "--pre-vote"});
+               "--initial-advertise-peer-urls=" + peer_urls_[member], InitialCluster(member),
+               "--pre-vote"});
   if (const std::string& at = options_.certificates; !at.empty()) {
     argv.insert(argv.end(),
                 {"--cert-file=" + at + "/server.pem", "--key-file=" + at + "/server-key.pem",
@@ -55,6 +72,38 @@ void EtcdServers::Start(int member) {
 void EtcdServers::Kill(int member) {
   process(member).Signal(SIGKILL);
   process(member).Wait();
+}
+
+void EtcdServers::Reinstall(int member, const std::string& snapshot) {
+  if (process(member).running()) Kill(member);
+  std::filesystem::remove_all(data_folder(member));
+  alone_.insert(member);
+  if (!snapshot.empty()) {
+    // The command has moved to etcdutl, which 3.4 lacks.
+    const bool old = Execute({Program("etcd"), "--version"}).out.starts_with("etcd Version: 3.4.");
+    const Finished restored =
+        Execute({Program(old ? "etcdctl" : "etcdutl"), "snapshot", "restore", snapshot,
+                 "--name=" + NameOf(member), "--data-dir=" + data_folder(member),
+                 InitialCluster(member), "--initial-advertise-peer-urls=" + peer_urls_[member]});
+    if (restored.code != 0) throw std::runtime_error(restored.err);
+  }
+  Start(member);
+}
+
+std::string EtcdServers::StartProxy() {
+  const std::string address = FreeAddress();
+  proxy_ = std::make_unique<Process>(
+      std::vector<std::string>{Program("etcd"), "grpc-proxy", "start", "--listen-addr=" + address,
+                               "--endpoints=" + base::Join(urls_, ","),
+                               "--data-dir=" + folder_ / "proxy"},
+      folder_ / "proxy.log");
+  const auto answers = [&] {
+    const Finished health =
+        Execute({Program("etcdctl"), "--endpoints=" + address, "endpoint", "health"});
+    return health.code == 0 || health.err.find("user name is empty") != std::string::npos;
+  };
+  if (!Eventually(answers, 60s)) throw std::runtime_error(ReadText(folder_ / "proxy.log"));
+  return "http://" + address;
 }
 
 bool EtcdServers::AwaitHealth() const {
@@ -81,7 +130,8 @@ std::string EtcdServers::Consensus(const std::string& more) const {
 
 Finished EtcdServers::Ctl(const std::vector<std::string>& arguments, int member) const {
   std::vector<std::string> argv = HostOf(member);
-  argv.insert(argv.end(), {"etcdctl", "--endpoints=" + urls_[member], "--command-timeout=30s"});
+  argv.insert(argv.end(),
+              {Program("etcdctl"), "--endpoints=" + urls_[member], "--command-timeout=30s"});
   if (const std::string& at = options_.certificates; !at.empty()) {
     argv.insert(argv.end(), {"--cacert=" + at + "/ca.pem", "--cert=" + at + "/client.pem",
                              "--key=" + at + "/client-key.pem"});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,17 @@ class EtcdServers {
   // Starts the members and waits until they work. Throws with their logs if they do not.
   explicit EtcdServers(EtcdOptions options = {});
 
+  // The path of etcd, etcdctl or etcdutl: the installed one, or that of tools/other-etcd which
+  // SWARM_TEST_ETCD names.
+  static std::string Program(const std::string& name);
+
   // Starts a member that was killed, on the data that it has.
   void Start(int member);
   void Kill(int member);
+  // Kills a member, and starts it as a cluster of its own: empty, or with that snapshot.
+  void Reinstall(int member, const std::string& snapshot = "");
+  // Starts etcd's gRPC proxy in front of the members on the loopback, and returns its URL.
+  std::string StartProxy();
   Process& process(int member) { return *processes_.at(member); }
   // Waits until every member answers a linearizable read.
   bool AwaitHealth() const;
@@ -43,6 +52,7 @@ class EtcdServers {
 
  private:
   static std::string NameOf(int member) { return "etcd" + std::to_string(member); }
+  std::string InitialCluster(int member) const;
   std::vector<std::string> HostOf(int member) const;
 
   const EtcdOptions options_;
@@ -50,6 +60,8 @@ class EtcdServers {
   std::vector<std::string> urls_;
   std::vector<std::string> peer_urls_;
   std::vector<std::unique_ptr<Process>> processes_;
+  std::set<int> alone_;
+  std::unique_ptr<Process> proxy_;
 };
 
 }  // namespace swarm::test

@@ -1,0 +1,118 @@
+#include "survey.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/encoding.h"
+
+namespace swarm::etcd {
+
+Survey::Survey(Runtime& runtime, Network& network, const Options& options,
+               std::shared_ptr<Loop> loop, Wanted wanted)
+    : options_(options), loop_(std::move(loop)), wanted_(std::move(wanted)) {
+  for (const std::string& url : options.endpoints) {
+    Options& own = endpoints_.emplace_back().options;
+    own = options;
+    own.endpoints = {url};
+    // The calls of a running manager wait for the survey, those for its lease too.
+    if (wanted_.etcd_id != 0) own.request_timeout = std::min(own.request_timeout, own.lease_ttl);
+    endpoints_.back().client = std::make_unique<Client>(runtime, network, own, loop_, Logger());
+  }
+}
+
+void Survey::Start(Function<void(Result<Choice>)> done, PassOver pass_over) {
+  done_ = std::move(done);
+  pass_over_ = std::move(pass_over);
+  const Layout layout(options_.prefix);
+  for (Endpoint& endpoint : endpoints_) {
+    endpoint.client->Range(
+        layout.position(), layout.end(), 0,
+        [this, &endpoint](const Reply<api::RangeResponse>& reply) { OnAnswer(endpoint, reply); });
+  }
+}
+
+void Survey::OnAnswer(Endpoint& endpoint, const Reply<api::RangeResponse>& reply) {
+  endpoint.outcome = reply.status();
+  if (reply.ok()) {
+    endpoint.etcd_id = (*reply)->header().cluster_id();
+    Result<State> state = ParseState(Layout(options_.prefix), **reply);
+    if (state.ok()) endpoint.state = *std::move(state);
+  }
+  if (!done_) return NameIfStranger(endpoint);
+  const bool all = std::ranges::all_of(
+      endpoints_, [](const Endpoint& other) { return other.outcome.has_value(); });
+  if (all || (HasLog(endpoint) && endpoint.etcd_id == wanted_.etcd_id)) return Decide();
+  // A silent endpoint is not awaited for long. But the first answer may be that of a stranger, or
+  // of an old copy of the log.
+  const bool usable = HasLog(endpoint) || (reply.ok() && wanted_.log_id.empty());
+  if (!usable || patience_) return;
+  patience_ = loop_->After(options_.lease_ttl / (HasLog(endpoint) ? 3 : 1), [this] { Decide(); });
+}
+
+void Survey::Decide() {
+  patience_.reset();
+  const auto rank = [this](const Endpoint& endpoint) {
+    const records::SealedGroup& group = endpoint.state.group.value;
+    const bool has_log = HasLog(endpoint);
+    return std::tuple(endpoint.answered(), has_log, has_log && group.log_id() == wanted_.log_id,
+                      has_log ? group.version() : 0,
+                      has_log ? endpoint.state.position.value.index() : 0,
+                      EndpointsOf(endpoint.etcd_id));
+  };
+  const auto best = std::ranges::max_element(endpoints_, {}, rank);
+  // A manager ends if its log is lost, so a few endpoints do not decide that while others are down.
+  const bool certain = HasLog(*best) || wanted_.log_id.empty() ||
+                       2 * EndpointsOf(best->etcd_id) > endpoints_.size() ||
+                       std::ranges::all_of(endpoints_, &Endpoint::answered);
+  if (!best->answered() || !certain) return std::exchange(done_, nullptr)(Failure());
+  const Choice choice{static_cast<std::size_t>(best - endpoints_.begin()), best->etcd_id};
+  choice_ = choice;
+  for (const Endpoint& endpoint : endpoints_) NameIfStranger(endpoint);
+  std::exchange(done_, nullptr)(choice);
+}
+
+void Survey::NameIfStranger(const Endpoint& endpoint) {
+  if (!choice_ || !endpoint.outcome || IsTransient(*endpoint.outcome)) return;
+  if (!endpoint.answered()) return pass_over_(endpoint.outcome->message());
+  if (endpoint.etcd_id == choice_->etcd_id) return;
+  pass_over_("etcd at " + endpoint.options.endpoints[0] + " is a member of the etcd cluster " +
+             base::FormatHex(endpoint.etcd_id, 16) + ", and this manager uses " +
+             base::FormatHex(choice_->etcd_id, 16) +
+             "\nhint: remove it from plugins.consensus.endpoints, or give it an empty data folder "
+             "and add it again with `etcdctl member remove` and `etcdctl member add`");
+}
+
+// A log that was begun from a backup counts too, so that the manager hears what to do about it.
+bool Survey::HasLog(const Endpoint& endpoint) const {
+  const records::SealedGroup& group = endpoint.state.group.value;
+  return (!wanted_.log_id.empty() && group.log_id() == wanted_.log_id) ||
+         (!wanted_.cluster_id.empty() && group.cluster_id() == wanted_.cluster_id);
+}
+
+std::size_t Survey::EndpointsOf(std::uint64_t etcd_id) const {
+  return std::ranges::count_if(endpoints_, [etcd_id](const Endpoint& endpoint) {
+    return endpoint.answered() && endpoint.etcd_id == etcd_id;
+  });
+}
+
+// A refusal ends a start, so it counts only if it is not that of a minority.
+Status Survey::Failure() const {
+  std::string message;
+  std::string hint;
+  Status refusal;
+  std::size_t refusals = 0;
+  for (const Endpoint& endpoint : endpoints_) {
+    const Status outcome = endpoint.outcome.value_or(Status::Ok());
+    if (!outcome.ok() && !IsTransient(outcome) && refusals++ == 0) refusal = outcome;
+    const std::string said =
+        outcome.ok() ? "etcd at " + endpoint.options.endpoints[0] + " lacks this cluster's log"
+                     : outcome.message();
+    const std::size_t end = said.find('\n');
+    message += (message.empty() ? "" : "; ") + said.substr(0, end);
+    if (end != std::string::npos) hint = said.substr(end);
+  }
+  return 2 * refusals > endpoints_.size() ? refusal : Status(Code::kUnavailable, message + hint);
+}
+
+}  // namespace swarm::etcd

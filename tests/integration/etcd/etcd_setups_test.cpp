@@ -1,0 +1,237 @@
+// Managers on etcd as people run it: with users, behind its proxy, restored, or wrongly repaired.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "etcd_servers.h"
+#include "support/test_cluster.h"
+
+namespace swarm::test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class EtcdSetupsTest : public testing::Test {
+ protected:
+  // The user of docs/etcd.md. Returns its settings.
+  std::string AddUser(const EtcdServers& etcd) {
+    for (const Words& command : std::vector<Words>{
+             {"user", "add", "root:root"},
+             {"user", "add", "swarmd:right"},
+             {"role", "add", "swarmd"},
+             {"role", "grant-permission", "swarmd", "--prefix", "readwrite", "/swarmd/v1/"},
+             {"user", "grant-role", "swarmd", "swarmd"},
+             {"auth", "enable"}}) {
+      Good(etcd.Ctl(command));
+    }
+    WriteText(files_ / "password", "right\n");
+    return "user: swarmd, password_file: " + files_ / "password";
+  }
+  static NodeOptions On(const std::string& consensus) {
+    return {.executor = "{use: sim}", .plugins = {consensus}, .ctl_timeout = "5s"};
+  }
+  static std::string At(const std::string& endpoints, const std::string& more = "") {
+    return "consensus: {use: etcd, endpoints: [" + endpoints + "], " + more + "}";
+  }
+  static std::string Url(const EtcdServers& etcd, int member = 0) {
+    return "'" + etcd.urls()[member] + "'";
+  }
+  bool Write(const TestNode& node) {
+    const std::string label = "n=" + std::to_string(++writes_);
+    return node.Ctl({"node", "update", node.name(), "--label", label}).code == 0;
+  }
+  bool Writes(const TestNode& node) {
+    return Eventually([&] { return Write(node); }, 60s);
+  }
+  static bool Says(const TestNode& node, const std::string& text) {
+    return Eventually([&] { return node.log().find(text) != std::string::npos; }, 60s);
+  }
+  static std::string Stranger(const EtcdServers& etcd, int member = 0) {
+    return "etcd at " + etcd.urls()[member] + " is a member of the etcd cluster";
+  }
+  static std::string Keys(const EtcdServers& etcd, int member = 0) {
+    return Good(etcd.Ctl({"get", "--prefix", "--keys-only", "/"}, member));
+  }
+  // A lease lasts three seconds, so the leader's key gets older only if its lease is renewed.
+  static bool KeepsItsLease(const EtcdServers& etcd, const Words& login = {}) {
+    std::string key;
+    auto since = std::chrono::steady_clock::now();
+    const auto outlasts = [&] {
+      const auto now = std::chrono::steady_clock::now();
+      std::string read =
+          Good(etcd.Ctl(login + Words{"get", "-w=fields", "/swarmd/v1/state/leader"}));
+      read.erase(0, read.find("\"Key\""));
+      if (std::exchange(key, read) != read || read.empty()) since = now;
+      return now - since > 5s;
+    };
+    return Eventually(outlasts, 60s);
+  }
+
+  const EtcdOptions quick_logins_{.flags = {"--bcrypt-cost=4"}};
+  TemporaryFolder files_;
+  int writes_ = 0;
+};
+
+TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsFoundOutAtTheStart) {
+  const EtcdServers etcd(quick_logins_);
+  const std::string user = AddUser(etcd);
+  // This needs the role root from 3.4.42, 3.5.28 and 3.6.9 on.
+  const bool denied = etcd.Ctl({"--user=swarmd:right", "compact", "1"}).code != 0;
+  TestCluster cluster({}, AtEnd::kKill);
+  const auto founder = [&](bool version3, const std::string& more) -> TestNode& {
+    Good(etcd.Ctl({"--user=root:root", "del", "--prefix", "/swarmd/"}));
+    NodeOptions options = On(etcd.Consensus(user + more));
+    options.version3 = version3;
+    options.ctl_timeout = "";
+    return cluster.AddNodeWith(options);
+  };
+  const std::string cure = "--auto-compaction-retention";
+
+  TestNode& earlier = founder(false, "");
+  ASSERT_TRUE(earlier.Found());
+  ASSERT_TRUE(Writes(earlier));
+  EXPECT_EQ(denied ? Says(earlier, cure) : earlier.log().find(cure) != std::string::npos, denied);
+  earlier.Kill();
+
+  TestNode& current = founder(true, "");
+  ASSERT_TRUE(current.Launch());
+  const Finished init = current.Ctl({"init"});
+  EXPECT_EQ(init.code != 0, denied);
+  EXPECT_EQ(init.err.find(cure) != std::string::npos, denied) << init.err;
+  current.Kill();
+
+  TestNode& by_the_guide = founder(true, ", compact: false");
+  ASSERT_TRUE(by_the_guide.Found());
+  by_the_guide.Kill();
+  Good(etcd.Ctl({"--user=root:root", "user", "grant-role", "swarmd", "root"}));
+  TestNode& root = founder(true, "");
+  ASSERT_TRUE(root.Found());
+  EXPECT_THAT(by_the_guide.log() + root.log(), Not(HasSubstr(cure)));
+}
+
+TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
+  EtcdServers etcd({.members = 3});
+  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  TestNode& a = cluster["a"];
+  etcd.Reinstall(0);
+  ASSERT_TRUE(etcd.AwaitHealth());
+  ASSERT_TRUE(Writes(a));
+
+  // Without a majority, the running manager comes round to the stranger, and waits.
+  etcd.Kill(1);
+  etcd.Kill(2);
+  EXPECT_TRUE(Eventually(
+      [&] {
+        const std::string said = a.Ctl({"node", "ls"}).err;
+        return said.find(etcd.urls()[0] + " lacks this cluster's log") != std::string::npos;
+      },
+      60s));
+  etcd.Start(1);
+  etcd.Start(2);
+  ASSERT_TRUE(Writes(a));
+
+  ASSERT_TRUE(a.Stop());
+  ASSERT_TRUE(a.Start());
+  EXPECT_TRUE(Says(a, Stranger(etcd)));
+  ASSERT_TRUE(cluster.StartNode("b"));
+  EXPECT_TRUE(cluster.AwaitManagers(2));
+  EXPECT_EQ(Keys(etcd), "");
+}
+
+TEST_F(EtcdSetupsTest, AFounderChoosesTheEtcdOfMostEndpoints) {
+  const EtcdServers stranger;
+  const EtcdServers etcd({.members = 2});
+  TestCluster cluster(On(At(Url(stranger) + ", " + Url(etcd) + ", " + Url(etcd, 1))), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  EXPECT_TRUE(Says(cluster["a"], Stranger(stranger)));
+  EXPECT_EQ(Keys(stranger), "");
+}
+
+TEST_F(EtcdSetupsTest, AStrangerWithAnOldCopyOrWithOtherUsersIsPassedOver) {
+  EtcdServers copy;
+  const EtcdServers locked(quick_logins_);
+  AddUser(locked);
+  const EtcdServers etcd;
+  copy.Kill(0);
+  TestCluster cluster(On(At(Url(copy) + ", " + Url(locked) + ", " + Url(etcd))), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  TestNode& a = cluster["a"];
+  EXPECT_TRUE(Says(a, "etcd at " + locked.urls()[0] + ": etcdserver: user name is empty"));
+  Good(etcd.Ctl({"snapshot", "save", files_ / "snapshot"}));
+  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(a.Stop());
+  copy.Reinstall(0, files_ / "snapshot");
+  ASSERT_TRUE(copy.AwaitHealth());
+
+  ASSERT_TRUE(a.Start());
+  EXPECT_TRUE(Says(a, Stranger(copy)));
+  EXPECT_TRUE(Writes(a));
+}
+
+TEST_F(EtcdSetupsTest, ALogThatNoEndpointHasIsLost) {
+  const EtcdServers first;
+  const EtcdServers second;
+  TestCluster cluster(On(At(Url(first) + ", " + Url(second))), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  ASSERT_TRUE(cluster["a"].Stop());
+  Good(first.Ctl({"del", "--prefix", "/"}));
+  EXPECT_FALSE(cluster["a"].Start());
+  EXPECT_THAT(cluster["a"].log(), HasSubstr(first.urls()[0] + " does not hold this cluster's log"));
+}
+
+TEST_F(EtcdSetupsTest, ManagersWorkThroughEtcdsProxy) {
+  EtcdServers etcd;
+  TestCluster cluster(On(At("'" + etcd.StartProxy() + "'")), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  EXPECT_TRUE(KeepsItsLease(etcd));
+  ASSERT_TRUE(cluster.StartNode("b"));
+  ASSERT_TRUE(cluster.AwaitManagers(2));
+  cluster["a"].Kill();
+  EXPECT_TRUE(Writes(cluster["b"]));
+}
+
+// Newer versions of etcd demand a login for renewals, which their proxy does not pass on.
+TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
+  EtcdServers etcd(quick_logins_);
+  const std::string user = AddUser(etcd);
+  const std::string proxy = etcd.StartProxy();
+  const Words login = {"--user=swarmd:right"};
+  const std::string lease = Good(etcd.Ctl(login + Words{"lease", "grant", "600"})).substr(6, 16);
+  const Words renew = {"timeout", "10", EtcdServers::Program("etcdctl"), "--endpoints=" + proxy};
+  const bool possible =
+      Execute(renew + login + Words{"lease", "keep-alive", "--once", lease}).code == 0;
+  TestCluster cluster(On(At("'" + proxy + "'", user)), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  EXPECT_TRUE(possible ? KeepsItsLease(etcd, login)
+                       : Says(cluster["a"], "name etcd's members as endpoints"));
+}
+
+// The restored etcd has one member of three, so it has another id, and it counts its entries anew.
+TEST_F(EtcdSetupsTest, ARunningManagerLogsInToARestoredEtcd) {
+  EtcdServers etcd({.members = 3, .flags = quick_logins_.flags});
+  const std::string user = AddUser(etcd);
+  TestCluster cluster(On(etcd.Consensus(user)), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  TestNode& a = cluster["a"];
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(a.Stop());
+  ASSERT_TRUE(a.Start());
+  ASSERT_TRUE(Writes(a));
+  // It is frozen so that the snapshot has all that it has seen.
+  a.process().Signal(SIGSTOP);
+  Good(etcd.Ctl({"--user=root:root", "snapshot", "save", files_ / "snapshot"}, 2));
+  etcd.Kill(0);
+  etcd.Kill(1);
+  etcd.Reinstall(2, files_ / "snapshot");
+  a.process().Signal(SIGCONT);
+  EXPECT_TRUE(Writes(a));
+}
+
+}  // namespace
+}  // namespace swarm::test
