@@ -5,7 +5,7 @@ target_include_directories(swarm_ctl PUBLIC src)
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
   swarm_access_roles swarm_spec swarm_task_counts swarm_template swarm_validation swarm_volume_roles
-  PRIVATE swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_privileges swarm_registry swarm_supervisor swarm_wal
+  PRIVATE swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_plugin_list swarm_privileges swarm_registry swarm_supervisor swarm_wal
           PkgConfig::absl_strings PkgConfig::archive yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 
@@ -20,7 +20,7 @@ endif()
 swarm_add_test(swarmctl_test LABEL unit
   SOURCES tests/arguments_test.cpp tests/completion_test.cpp tests/compose_test.cpp tests/convergence_test.cpp
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
-          tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp
+          tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp tests/plugins_test.cpp
           tests/guards_test.cpp tests/local_volumes_test.cpp tests/defaults_switch_test.cpp tests/release_day_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
 

@@ -1,6 +1,7 @@
 // The role manager's descriptor.
 #include "swarm/plugin.h"
 
+#include "plugin_watch.h"
 #include "role_manager.h"
 #include "swarm/component.h"
 #include "swarm/fingerprint.h"
@@ -15,9 +16,17 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       });
 }
 
+swarm::Result<std::unique_ptr<swarm::Instance>> CreatePluginWatch(swarm::InstanceContext& host) {
+  return swarm::MakeComponent(host, {"plugin-watch", {swarm::Table::kNode}},
+                              [](swarm::ComponentContext& context) {
+                                return std::make_unique<swarm::rolemanager::PluginWatch>(context);
+                              });
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     // The certificate authority writes the first manager's object.
     {"component/1", swarm::Scope::kLeader, "store/1,consensus/1", "ca", &Create},
+    {"component/1", swarm::Scope::kLeader, "store/1", "", &CreatePluginWatch},
 };
 
 }  // namespace

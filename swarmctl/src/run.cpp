@@ -153,6 +153,13 @@ class Session {
     const std::string socket = flags->String("socket");
     const bool several = IsRemoteAddress(socket) && socket.find(',') != std::string::npos;
     if (kOfMachine.contains(command) && (several || check)) {
+      // The table of `plugin ls` has a part for the whole cluster.
+      if (path_.back()->name == "ls") {
+        std::vector<std::string> whole = {"--cluster"};
+        const bool table = !flags->Given("format") && !flags->Given("quiet");
+        if (table) SWARM_RETURN_IF_ERROR(flags->Parse(whole));
+        if (flags->Bool("cluster")) return check;
+      }
       return Bad(command +
                  " concerns one machine, but a cluster's managers are selected\nname the machine "
                  "with -s, or add --context default for this one");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "base/node_plugins.h"
 #include "base/strings.h"
 #include "host/plan.h"
 #include "host/runner.h"
@@ -35,6 +36,28 @@ class HostedInstance final : public Instance {
   std::shared_ptr<std::atomic<int>> count_;
 };
 
+// The roles of the node's scope, and the list of its plugins.
+class InstanceRoles final : public RoleFinder {
+ public:
+  InstanceRoles(RoleFinder& node, const std::vector<ConfiguredPlugin>& plugins) : node_(node) {
+    for (const ConfiguredPlugin& plugin : plugins) {
+      const PluginDescriptor& descriptor = *plugin.descriptor;
+      list_.plugins.push_back({descriptor.name, descriptor.version, plugin.section});
+    }
+  }
+
+  void* FindRole(std::string_view role) override {
+    return role == base::NodePlugins::kRole ? &list_ : node_.FindRole(role);
+  }
+  std::vector<void*> FindAllRoles(std::string_view role) override {
+    return node_.FindAllRoles(role);
+  }
+
+ private:
+  RoleFinder& node_;
+  base::NodePlugins list_;
+};
+
 class Host final : public PluginHost {
  public:
   Host(Environment environment, std::vector<ConfiguredPlugin> plugins, Loop& loop)
@@ -43,7 +66,8 @@ class Host final : public PluginHost {
         plan_(MakePlan(plugins_, {})),
         node_(MakeRunner(Scope::kNode, nullptr, loop)),
         manager_(MakeRunner(Scope::kManager, node_.get(), loop)),
-        leader_(MakeRunner(Scope::kLeader, manager_.get(), loop)) {}
+        leader_(MakeRunner(Scope::kLeader, manager_.get(), loop)),
+        instance_roles_(node_->roles(), plugins_) {}
 
   ~Host() override {
     SWARM_CHECK(node_->state() == ScopeState::kStopped &&
@@ -65,7 +89,7 @@ class Host final : public PluginHost {
     for (const PlannedUnit& planned : plan_.of(Scope::kInstance)) {
       const ConfiguredPlugin& plugin = *planned.configured;
       if (plugin.name != name && plugin.descriptor->name != name) continue;
-      auto context = std::make_unique<Context>(environment_, plugin, no_node_, node_->roles(),
+      auto context = std::make_unique<Context>(environment_, plugin, no_node_, instance_roles_,
                                                parameters.get());
       auto made = planned.unit->create(*context);
       if (made.ok() && *made == nullptr) made = Status(Code::kInternal, "its factory made nothing");
@@ -103,6 +127,7 @@ class Host final : public PluginHost {
   const std::shared_ptr<Runner> node_;
   const std::shared_ptr<Runner> manager_;
   const std::shared_ptr<Runner> leader_;
+  InstanceRoles instance_roles_;
 };
 
 }  // namespace

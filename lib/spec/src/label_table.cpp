@@ -56,6 +56,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.slot.number"},
     {"swarm.slot.target"},
     {"swarm.agent-version"},
+    {"swarm.plugins"},
     {"swarm.images"},
     {"swarm.allow."},
     {"swarm.network.members"},

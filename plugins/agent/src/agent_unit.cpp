@@ -51,7 +51,7 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       observer, dial, own_machine_,
       own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr,
       own_machine_ ? dynamic_cast<OwnTasksUnit*>(context.Find<own_tasks::OwnTasks>()) : nullptr,
-      std::move(departures)});
+      std::move(departures), own_machine_ ? context.Find<base::NodePlugins>() : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

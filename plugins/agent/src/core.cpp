@@ -6,6 +6,7 @@
 
 #include "constraint/needs.h"
 #include "constraint/one_off.h"
+#include "plugin_list/plugin_list.h"
 #include "proc_files.h"
 #include "swarm/fingerprint.h"
 #include "swarm/placement.h"
@@ -207,6 +208,9 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
     auto& labels = *description->mutable_engine()->mutable_labels();
     labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
     labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
+    if (parts_.plugins != nullptr) {
+      labels[plugin_list::kLabel] = plugin_list::LabelOf(*parts_.plugins, kSdkVersion);
+    }
     labels[constraint::kRunsLabel] = "true";
     if (!VolumeStoresOf(p.executors).empty()) labels[std::string(volumes::kServedLabel)] = "true";
   }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/node_plugins.h"
 #include "csi_plugins.h"
 #include "executor_health.h"
 #include "local_calls.h"
@@ -47,6 +48,7 @@ class Core : public std::enable_shared_from_this<Core> {
     std::shared_ptr<NodeMonitor> monitor = nullptr;  // null for a guest
     OwnTasksUnit* own_tasks = nullptr;               // null for a guest
     std::vector<own_tasks::Departure*> departures = {};
+    const base::NodePlugins* plugins = nullptr;  // null for a guest
   };
   explicit Core(Parts parts);
 

@@ -29,7 +29,7 @@ const main = byId('main');
 const state = {session: null, view: null, overview: null, connected: null};
 
 function showBanner() {
-  const {leaderless, managers, unreachable = []} = state.overview ?? {};
+  const {leaderless, managers, unreachable = [], pluginDifferences = []} = state.overview ?? {};
   const lost = unreachable.length + ' of ' + managers + ' managers ' +
                (unreachable.length === 1 ? 'is' : 'are') + ' unreachable: ' + unreachable.join(', ') + '. ';
   let banner = null;
@@ -42,6 +42,10 @@ function showBanner() {
         'for good, start this manager once with --force-new-cluster.\nWith etcd, a manager must reach etcd.');
   } else if (unreachable.length) {
     banner = callout('A manager is missing', lost + 'With raft, the cluster works while more than half are online.');
+    banner.classList.add('warning');
+  } else if (pluginDifferences.length) {
+    banner = callout('The managers’ plugins differ', pluginDifferences.join('\n') +
+        '\nAny manager can lead, so give all of them the same version and plugins. See swarmctl plugin ls.');
     banner.classList.add('warning');
   }
   replace(byId('banner'), banner);

@@ -81,6 +81,7 @@ export function nodeView(id, tab, signal) {
         ['Machine', [node.platform, node.cpus && node.cpus + ' CPUs', node.memory && bytes(node.memory)]
             .filter(Boolean).join(', ')],
         ['Disk free', freeSpaceOf(node, usage)],
+        ['Plugins', node.plugins.join(', ') || 'unknown'],
         ['Labels', Object.entries(node.labels).map((pair) => pair.join('=')).join('\n')], ['ID', node.id],
       ],
       panels: () => ({Tasks: () => taskTable({node: id}), Volumes: () => volumePanel({node: id})}),

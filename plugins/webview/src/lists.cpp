@@ -16,6 +16,7 @@
 #include "conditions/labels.h"
 #include "constraint/needs.h"
 #include "cron/next_run.h"
+#include "plugin_list/plugin_list.h"
 
 namespace swarm::webview {
 namespace {
@@ -331,7 +332,10 @@ Json Overview(const Snapshot& cluster) {
   std::size_t ready = 0;
   std::size_t impaired = 0;
   std::map<std::string, std::size_t> node_states;
-  for (const auto& node : AllOf<pb::Node>(cluster.view)) {
+  const auto nodes = AllOf<pb::Node>(cluster.view);
+  std::vector<const pb::Node*> managers;
+  for (const auto& node : nodes) {
+    if (node->role() == pb::MANAGER) managers.push_back(node.get());
     ++node_states[Word(node->status().state())];
     if (IsReady(cluster, *node)) ++ready;
     if (!conditions::Of(*node).empty()) ++impaired;
@@ -357,6 +361,7 @@ Json Overview(const Snapshot& cluster) {
       {"impaired", impaired},
       {"managers", cluster.managers.size()},
       {"unreachable", std::move(unreachable)},
+      {"pluginDifferences", plugin_list::DifferencesOfManagers(managers)},
       {"leader", NodeName(cluster.view, leader.node_id)},
       {"leaderless", leader.node_id.empty() && leader.leaderless_ms >= kLeaderlessMs},
       {"user", {{"name", cluster.caller.name}, {"role", access::RoleName(cluster.caller.role)}}}};
@@ -427,6 +432,7 @@ Json Describe(const Snapshot& cluster, const pb::Node& node) {
           {"conditions", conditions::Of(node)},
           {"address", node.status().addr()},
           {"version", VersionOf(node)},
+          {"plugins", plugin_list::Names(plugin_list::Of(node).value_or(plugin_list::List()))},
           {"platform", platform.os().empty() ? "" : platform.os() + "/" + platform.architecture()},
           {"cpus", static_cast<double>(machine.resources().nano_cpus()) / 1e9},
           {"memory", machine.resources().memory_bytes()},

@@ -160,6 +160,20 @@ TEST_F(ListsTest, PagesLookAtNoTaskOfTheStore) {
   EXPECT_EQ(tasks, 0U);
 }
 
+TEST_F(ListsTest, TheOverviewSaysHowTheManagersPluginsDiffer) {
+  for (const std::string id : {"m1", "m2"}) {
+    auto node = std::make_shared<pb::Node>();
+    node->set_id(id);
+    node->set_role(pb::MANAGER);
+    auto& labels = *node->mutable_description()->mutable_engine()->mutable_labels();
+    labels["swarm.agent-version"] = "0.3.0";
+    labels["swarm.plugins"] = id == "m1" ? "raft,rules@1.2;" : "raft;";
+    Write([&](Transaction& tx) { return tx.Create(node); });
+    EXPECT_EQ(Describe(Look(), *node)["plugins"].back(), id == "m1" ? "rules 1.2" : "raft");
+  }
+  EXPECT_EQ(Overview(Look())["pluginDifferences"], Json::array({"rules: m2 lacks it; m1 has 1.2"}));
+}
+
 TEST_F(ListsTest, WrongNumbersAreRefused) {
   http::ServerRequest request;
   request.query = {{"limit", "ten"}};

@@ -9,6 +9,7 @@
 #include "constraint/needs.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "plugin_list/plugin_list.h"
 
 namespace swarm::ctl {
 
@@ -52,7 +53,9 @@ void PrintEngine(const pb::EngineDescription& engine, Table& table) {
   if (!engine.engine_version().empty()) {
     table.Line("Engine Version\t: " + engine.engine_version());
   }
-  if (!engine.labels().empty()) table.Line("Engine Labels\t: " + PairText(engine.labels(), " "));
+  auto labels = engine.labels();
+  labels.erase(plugin_list::kLabel);  // it has a line of its own
+  if (!labels.empty()) table.Line("Engine Labels\t: " + PairText(labels, " "));
 }
 
 void PrintStatus(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage, Table& table) {
@@ -113,6 +116,9 @@ std::string NodeSummary(const pb::Node& node, const ::swarmd::v1::NodeUsage& usa
   if (description.has_engine()) PrintEngine(description.engine(), table);
   if (const std::string version = SwarmdVersionOf(node); !version.empty()) {
     table.Line("Swarmd Version\t: " + version);
+  }
+  if (const auto list = plugin_list::Of(node)) {
+    table.Line("Swarmd Plugins\t: " + Join(plugin_list::Names(*list), ", "));
   }
   return table.Text();
 }

@@ -4,12 +4,14 @@
 #include <vector>
 
 #include "output/listing.h"
+#include "plugins/cluster_plugins.h"
 #include "swarmd/v1/plugins.pb.h"
 
 namespace swarm::ctl {
 namespace {
 
 namespace api = ::swarmd::v1;
+namespace pb = ::docker::swarmkit::v1;
 
 template <class Response, class Request>
 Result<Response> CallPlugins(Invocation& run, const std::string& method, const Request& request) {
@@ -22,11 +24,7 @@ Result<Response> CallPlugins(Invocation& run, const std::string& method, const R
                 "of swarmd replaces");
 }
 
-Status ListPlugins(Invocation& run) {
-  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
-  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(const auto found, CallPlugins<api::ListPluginsResponse>(
-                                               run, "ListPlugins", api::ListPluginsRequest()));
+void ShowPrograms(Invocation& run, Form form, const api::ListPluginsResponse& found) {
   // Lists need an ID, for which a plugin's name stands.
   struct Row {
     const api::Plugin* plugin;
@@ -59,6 +57,40 @@ Status ListPlugins(Invocation& run) {
                     OneLine(base::Join(plugin.command(), " ")),
                     OneLine(plugin.error())};
               });
+}
+
+Status ListPlugins(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  const auto show_cluster = [&run, form](const char* before) -> Status {
+    SWARM_ASSIGN_OR_RETURN(
+        auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+    run.out += before;
+    ShowClusterPlugins(run, form, std::move(nodes));
+    return Status::Ok();
+  };
+  if (run.flags.Bool("cluster")) return show_cluster("");
+
+  const auto programs =
+      CallPlugins<api::ListPluginsResponse>(run, "ListPlugins", api::ListPluginsRequest());
+  if (!programs.ok()) {
+    if (form != Form::kText || programs.status().code() != Code::kFailedPrecondition) {
+      return programs.status();
+    }
+    const Status shown = show_cluster("");
+    if (shown.ok()) return shown;
+    return {
+        programs.status().code(),
+        programs.status().message() + "\nThe cluster's plugins are unknown: " + shown.message()};
+  }
+  ShowPrograms(run, form, *programs);
+  if (form != Form::kText) return Status::Ok();
+  // Scripts may read the table of programs to its end, and must not wait for a leader.
+  const bool terminal = run.environment.output_columns && run.environment.output_columns() > 0;
+  run.Flush();
+  if (!terminal || !show_cluster("\n").ok()) {
+    run.err += "At a manager, `swarmctl plugin ls --cluster` lists the plugins of all nodes.\n";
+  }
   return Status::Ok();
 }
 
@@ -79,24 +111,37 @@ Status RestartPlugins(Invocation& run) {
 }  // namespace
 
 Command PluginCommands() {
-  return {
-      "plugin",
-      {},
-      "",
-      "Manage this node's plugins that are programs of their own",
-      {},
-      {{"ls", {}, "", "List the programs and whether they answer", ListFlags(""), {}, ListPlugins},
-       {"restart",
-        {},
-        "<name>...",
-        "Replace a program while its tasks keep running",
-        {},
-        {},
-        RestartPlugins,
-        Completes::kNothing,
-        "The node stops the program and starts its command again. This waits until the new\n"
-        "program answers, and says why if it does not. It works on a worker too."}},
-      nullptr};
+  std::vector<FlagSpec> list_flags = ListFlags("");
+  list_flags.push_back({"cluster", 0, FlagKind::kBool, "",
+                        "List only the nodes' plugins, also with --format and --quiet"});
+  return {"plugin",
+          {},
+          "",
+          "List plugins, and restart those that are programs of their own",
+          {},
+          {{"ls",
+            {},
+            "",
+            "List this node's programs, and the plugins of all nodes",
+            list_flags,
+            {},
+            ListPlugins,
+            Completes::kNothing,
+            "Nodes with equal lists are shown together. A plugin without a version has that of "
+            "swarmd.\n"
+            "Without --cluster, --format and --quiet concern the programs of this node's external\n"
+            "executors. If it has such programs, a pipe gets only their table."},
+           {"restart",
+            {},
+            "<name>...",
+            "Replace a program while its tasks keep running",
+            {},
+            {},
+            RestartPlugins,
+            Completes::kNothing,
+            "The node stops the program and starts its command again. This waits until the new\n"
+            "program answers, and says why if it does not. It works on a worker too."}},
+          nullptr};
 }
 
 }  // namespace swarm::ctl

@@ -37,3 +37,5 @@ swarm_add_test(membership_test LABEL integration WAITS TIMEOUT 900 SOURCES membe
 swarm_add_test(recovery_test LABEL integration WAITS TIMEOUT 600
   SOURCES damaged_state_test.cpp safe_mode_test.cpp token_files_test.cpp
   LINK swarm_test_cluster swarm_base swarm_consensus swarm_pki swarm_core_internal)
+swarm_add_test(plugin_lists_test LABEL integration WAITS TIMEOUT 300 SOURCES plugin_lists_test.cpp
+  LINK swarm_test_cluster)

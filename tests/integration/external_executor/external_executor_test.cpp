@@ -248,7 +248,7 @@ TEST_F(ExternalExecutorTest, AWorkerHasSeveralAndSaysWhichIsNotReady) {
   EXPECT_NE(ProgramPid(worker, "two"), two);
   EXPECT_THAT(worker.Ctl({"plugin", "restart", "three"}).err,
               HasSubstr("this node can restart broken, one, two"));
-  EXPECT_THAT(manager.Ctl({"plugin", "ls"}).err, HasSubstr("{use: external}"));
+  EXPECT_THAT(manager.Ctl({"plugin", "ls", "-q"}).err, HasSubstr("{use: external}"));
   EXPECT_TRUE(Eventually(
       [&] {
         return manager.Ctl({"node", "inspect", "w"}).out.find("cannot start /no/such/program") !=

@@ -1,0 +1,50 @@
+// The plugins of a node, as its agent reports them in an engine label, which every manager keeps.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/node_plugins.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::plugin_list {
+
+// As "agent,house-rules@1.2,raft;executor-oci". The plugins after the semicolon are chosen to fit
+// the machine. To keep nodes small, a version is left out if it is that of the node's swarmd.
+inline constexpr char kLabel[] = "swarm.plugins";
+
+struct Plugin {
+  std::string version;      // empty: that of swarmd
+  bool of_machine = false;  // an executor or a network, in which managers may differ
+
+  friend bool operator==(const Plugin&, const Plugin&) = default;
+};
+
+struct List {
+  std::string release;  // the version of swarmd
+  std::map<std::string, Plugin> plugins;
+};
+
+std::string LabelOf(const base::NodePlugins& node, std::string_view release);
+// Nothing for a Docker Engine, a swarmd before 0.3.0, and a node without an agent.
+std::optional<List> Of(const docker::swarmkit::v1::Node& node);
+
+// "agent", or "house-rules 1.2".
+std::vector<std::string> Names(const List& list);
+// The host name, or else the ID.
+const std::string& NameOf(const docker::swarmkit::v1::Node& node);
+
+// One sentence for each way in which the managers among `nodes` differ, as "house-rules: m1 has
+// 1.2; m2 and m3 lack it". Managers without a list are left out. The order of `nodes` has no
+// effect.
+std::vector<std::string> DifferencesOfManagers(
+    const std::vector<const docker::swarmkit::v1::Node*>& nodes);
+inline constexpr char kWhyEqual[] =
+    "Any manager can lead, so give all of them the same version of swarmd and the same `plugins`, "
+    "apart from executors and networks";
+
+}  // namespace swarm::plugin_list

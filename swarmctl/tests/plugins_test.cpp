@@ -1,0 +1,96 @@
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "fake_manager.h"
+#include "objects.h"
+#include "swarmd/v1/plugins.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class PluginCommandTest : public CommandTest {
+ protected:
+  PluginCommandTest() {
+    Add("m2", pb::MANAGER, "0.3.0", "raft,rules@1.2;executor-oci");
+    Add("m1", pb::MANAGER, "0.3.0", "raft,rules@1.2;executor-oci");
+    Add("m3", pb::MANAGER, "0.3.0", "audit,raft;executor-oci");
+    Add("engine", pb::WORKER, "", "");
+    Add("old", pb::WORKER, "0.2.0", "");
+    for (int i = 1; i <= 1000; ++i) {
+      Add("w" + std::to_string(i), pb::WORKER, "0.3.0", "raft,rules@1.2;executor-oci");
+    }
+    Answer("ListNodes", nodes_);
+    Refuse("ListPlugins", {Code::kUnimplemented, "unknown service"});
+  }
+  void Add(const std::string& name, pb::NodeRole role, const std::string& release,
+           const std::string& plugins) {
+    pb::Node& node = *nodes_.add_nodes();
+    node.set_id("id-" + name);
+    node.set_role(role);
+    node.mutable_description()->set_hostname(name);
+    auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+    if (!release.empty()) labels["swarm.agent-version"] = release;
+    if (!plugins.empty()) labels["swarm.plugins"] = plugins;
+  }
+
+  pb::ListNodesResponse nodes_;
+};
+
+TEST_F(PluginCommandTest, NodesWithEqualListsAreShownTogether) {
+  const Outcome outcome = Run({"plugin", "ls"});
+  EXPECT_EQ(outcome.exit_code, 0);
+  EXPECT_EQ(outcome.out, R"(Managers: m1, m2
+Workers:  w1, w2, w3, w4, w5, w6, w7, w8 and 992 more
+Version:  0.3.0
+Plugins:  executor-oci, raft, rules 1.2
+
+Managers: m3
+Version:  0.3.0
+Plugins:  as in the first list
+With:     audit
+Without:  rules 1.2
+
+Workers:  engine
+Plugins:  unknown (a Docker Engine, or a node that has not reported)
+
+Workers:  old
+Version:  0.2.0
+Plugins:  unknown (this version does not report them)
+)");
+  EXPECT_THAT(outcome.err, HasSubstr("  rules: m3 lacks it; m1 and m2 have 1.2\n"));
+  EXPECT_THAT(Run({"plugin", "ls", "--no-trunc"}).out, HasSubstr("w1000\n"));
+}
+
+TEST_F(PluginCommandTest, ProgramsGetOneEntryForEachNode) {
+  const auto all =
+      nlohmann::json::parse(Run({"plugin", "ls", "--cluster", "--format", "json"}).out);
+  ASSERT_EQ(all.size(), 1005U);
+  EXPECT_TRUE(all[0]["plugins"].is_null());
+  EXPECT_EQ(all[1]["plugins"].dump(), R"({"executor-oci":"0.3.0","raft":"0.3.0","rules":"1.2"})");
+  EXPECT_THAT(Run({"plugin", "ls", "--cluster", "--format", "{{.Name}}={{.Plugins}}"}).out,
+              testing::StartsWith("engine=unknown\nm1=executor-oci, raft, rules 1.2\n"));
+}
+
+TEST_F(PluginCommandTest, ScriptsForThisNodesProgramsGetNothingElse) {
+  EXPECT_THAT(Run({"plugin", "ls", "--format", "json"}).err, HasSubstr("this node has no plugin"));
+  Answer("ListPlugins", Make<swarmd::v1::ListPluginsResponse>("plugins { name: 'python' }"));
+  EXPECT_EQ(Run({"plugin", "ls", "-q"}).out, "python\n");
+  EXPECT_THAT(Run({"plugin", "ls", "--format", "json"}).out, HasSubstr(R"("name": "python")"));
+  const Outcome piped = Run({"plugin", "ls"});
+  EXPECT_THAT(piped.out, Not(HasSubstr("Managers")));
+  EXPECT_THAT(piped.err, HasSubstr("--cluster"));
+  EXPECT_EQ(manager_->calls["ListNodes"], 0);
+
+  output_columns_ = 100;
+  EXPECT_THAT(Run({"plugin", "ls"}).out, testing::ContainsRegex("python.*\n\nManagers: m1"));
+  Refuse("ListNodes", {Code::kUnavailable, "this node is a worker"});
+  EXPECT_EQ(Run({"plugin", "ls"}).exit_code, 0);
+}
+
+}  // namespace
+}  // namespace swarm::ctl
