@@ -174,7 +174,12 @@ TEST_F(EtcdGroupTest, AStopOrATransferHandsLeadershipOver) {
   rig_.Form(2);
   rig_.Commit(2);
   ASSERT_EQ(rig_.member(0).TransferLeadership(), Status::Ok());
-  ASSERT_TRUE(rig_.RunUntil([&] { return rig_.Leader() == 1U; }));
+  // The watch tells the other manager in real time, which virtual time would overtake.
+  const auto taken_over = [&] {
+    rig_.Poll();
+    return rig_.Leader() == 1U;
+  };
+  ASSERT_TRUE(test::Eventually(taken_over, std::chrono::minutes(1)));
   rig_.Commit(2);
   const std::string leader = rig_.Dump()[rig_.layout().leader()];
   rig_.Stop(1);
