@@ -21,9 +21,26 @@ bool Mentions(const Status& status, std::string_view text) {
   return status.message().find(text) != std::string::npos;
 }
 
+// etcd's proxy passes on the text of a refusal, but not its code.
+Status WithItsCode(const Status& error) {
+  static constexpr std::pair<std::string_view, Code> kRefusals[] = {
+      {"etcdserver: mvcc: required revision", Code::kOutOfRange},
+      {"etcdserver: mvcc: database space exceeded", Code::kResourceExhausted},
+      {"etcdserver: request is too large", Code::kInvalidArgument},
+      {"etcdserver: requested lease not found", Code::kNotFound},
+      {"etcdserver: permission denied", Code::kPermissionDenied},
+      {"etcdserver: authentication failed", Code::kInvalidArgument},
+      {"etcdserver: user name is empty", Code::kInvalidArgument}};
+  for (const auto& [text, code] : kRefusals) {
+    if (error.code() == Code::kUnknown && Mentions(error, text)) return {code, error.message()};
+  }
+  return error;
+}
+
 // A token ends when it expires, when its member restarts, and when users or roles change.
 bool IsAboutToken(const Status& error) {
-  return error.code() == Code::kUnauthenticated || Mentions(error, "user name is empty") ||
+  return error.code() == Code::kUnauthenticated || Mentions(error, "invalid auth token") ||
+         Mentions(error, "user name is empty") ||
          Mentions(error, "revision of auth store is old") ||
          Mentions(error, "revision in header is old");
 }
@@ -412,7 +429,8 @@ CallOptions Client::OptionsOfCall() const {
   return options;
 }
 
-Status Client::Diagnose(std::uint64_t connection, const Status& error) {
+Status Client::Diagnose(std::uint64_t connection, const Status& answer) {
+  const Status error = WithItsCode(answer);
   const std::string said = error.code() == Code::kCancelled
                                ? "no answer"
                                : text::Repaired(error.message().substr(0, kLongestError));

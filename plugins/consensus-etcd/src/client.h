@@ -105,7 +105,7 @@ class Client {
   void Disconnect();
   CallOptions OptionsOfCall() const;
   // Explains an error of that connection, and leaves the endpoint if the error is transient.
-  Status Diagnose(std::uint64_t connection, const Status& error);
+  Status Diagnose(std::uint64_t connection, const Status& answer);
   const std::string& EndpointOf(std::uint64_t connection) const;
 
   Runtime& runtime_;

@@ -196,6 +196,16 @@ TEST_F(EtcdSetupsTest, ManagersWorkThroughEtcdsProxy) {
   EXPECT_TRUE(Writes(cluster["b"]));
 }
 
+TEST_F(EtcdSetupsTest, ARefusalThroughTheProxyIsNoOutage) {
+  EtcdServers etcd(quick_logins_);
+  const std::string user = AddUser(etcd);
+  TestCluster cluster(On(At("'" + etcd.StartProxy() + "'", user + ", prefix: /other")),
+                      AtEnd::kKill);
+  ASSERT_FALSE(cluster.StartNode("a"));
+  EXPECT_THAT(cluster["a"].log(), HasSubstr("readwrite /other/v1/"));
+  EXPECT_THAT(cluster["a"].log(), Not(HasSubstr("no endpoint of etcd answers")));
+}
+
 // Newer versions of etcd demand a login for renewals, which their proxy does not pass on.
 TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   EtcdServers etcd(quick_logins_);

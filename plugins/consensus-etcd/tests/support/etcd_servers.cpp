@@ -94,6 +94,7 @@ std::string EtcdServers::StartProxy() {
   const std::string address = FreeAddress();
   proxy_ = std::make_unique<Process>(
       std::vector<std::string>{Program("etcd"), "grpc-proxy", "start", "--listen-addr=" + address,
+                               "--advertise-client-url=" + address,
                                "--endpoints=" + base::Join(urls_, ","),
                                "--data-dir=" + folder_ / "proxy"},
       folder_ / "proxy.log");
