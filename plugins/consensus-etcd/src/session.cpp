@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace swarm::etcd {
@@ -62,19 +63,20 @@ void Session::Grant() {
   }));
 }
 
+// etcd's proxy answers with the time that is left if it could not renew the lease.
 void Session::Renew() {
-  const SteadyTime until = context_.Now() + context_.options.lease_ttl;
-  context_.client.KeepAlive(lease_,
-                            callbacks_.Wrap([this, until](const Reply<api::LeaseResponse>& reply) {
-                              if (!reply.ok()) return Finish(reply.status());
-                              if ((*reply)->ttl() > 0) {
-                                valid_until_ = until;
-                                return Finish(Status::Ok());
-                              }
-                              lease_ = 0;
-                              Grant();
-                              changed_();
-                            }));
+  auto answered = [this, asked = context_.Now()](const Reply<api::LeaseResponse>& reply) {
+    if (!reply.ok()) return Finish(reply.status());
+    if ((*reply)->ttl() > 0) {
+      const std::int64_t wanted = context_.options.lease_ttl / std::chrono::seconds(1);
+      valid_until_ = asked + std::chrono::seconds(std::min((*reply)->ttl(), wanted));
+      return Finish(Status::Ok());
+    }
+    lease_ = 0;
+    Grant();
+    changed_();
+  };
+  context_.client.KeepAlive(lease_, callbacks_.Wrap(std::move(answered)));
 }
 
 void Session::Finish(const Status& outcome) {

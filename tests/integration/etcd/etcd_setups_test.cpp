@@ -214,8 +214,9 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   const Words login = {"--user=swarmd:right"};
   const std::string lease = Good(etcd.Ctl(login + Words{"lease", "grant", "600"})).substr(6, 16);
   const Words renew = {"timeout", "10", EtcdServers::Program("etcdctl"), "--endpoints=" + proxy};
-  const bool possible =
-      Execute(renew + login + Words{"lease", "keep-alive", "--once", lease}).code == 0;
+  // If the proxy cannot renew it, it answers late, with the time that is left.
+  const Finished renewed = Execute(renew + login + Words{"lease", "keep-alive", "--once", lease});
+  const bool possible = renewed.out.find("TTL(600)") != std::string::npos;
   TestCluster cluster(On(At("'" + proxy + "'", user)), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   EXPECT_TRUE(possible ? KeepsItsLease(etcd, login)
