@@ -672,6 +672,8 @@ plugins:
       docker: {}
     # Lets people and jobs use the cluster with the rights of their grants.
     - use: access
+    # Asks HTTP servers about each new or changed service.
+    - use: admission-http
     # Records who changed what, and who was refused.
     - use: audit
       # Size of all files of the audit log together. The busiest users lose their oldest first.

@@ -160,9 +160,9 @@ TEST(WireTest, DescriptorsOfOurOwnEqualTheirTable) {
   actual.Add(swarmd::v1::GetTimingRequest::descriptor()->file());
   actual.Add(swarmd::v1::Image::descriptor()->file());
   for (const std::string name :
-       {"audit", "backup", "deployments", "gateway", "gateway_nodes", "grants", "labels",
-        "local_volumes", "node_volumes", "notifications", "plugins", "releases", "shared_log",
-        "task_lists", "task_streams", "usage", "webview"}) {
+       {"admission", "audit", "backup", "deployments", "gateway", "gateway_nodes", "grants",
+        "labels", "local_volumes", "node_volumes", "notifications", "plugins", "releases",
+        "shared_log", "task_lists", "task_streams", "usage", "webview"}) {
     const auto* pool = google::protobuf::DescriptorPool::generated_pool();
     actual.Add(pool->FindFileByName("swarmd/v1/" + name + ".proto"));
   }

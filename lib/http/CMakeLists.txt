@@ -1,7 +1,7 @@
 # The client and the server are two targets, so that a program that only serves loads no libcurl.
 swarm_add_library(swarm_http
   SOURCES src/client/driver.cpp src/client/transfer.cpp src/client/transport.cpp
-          src/client/raw_connection.cpp)
+          src/client/raw_connection.cpp src/client/url.cpp)
 target_link_libraries(swarm_http PRIVATE CURL::libcurl swarm_base)
 
 swarm_add_library(swarm_http_server

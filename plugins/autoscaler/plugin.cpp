@@ -74,7 +74,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       {settings.GetDuration("cooldown"), window, settings.GetString("selector")}};
   return swarm::automation::MakeLabelComponent(
       host, "autoscaler",
-      [options, server, reports, author = swarm::audit::Author(host, "autoscaler"),
+      [options, server, reports, author = swarm::automation::Author(host, "autoscaler"),
        &runtime = host.runtime()](swarm::ComponentContext& context, bool) {
         return std::make_unique<autoscaler::Autoscaler>(
             context, options,

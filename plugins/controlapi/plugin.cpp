@@ -12,7 +12,8 @@ namespace {
 constexpr swarm::SettingDescriptor kSettings[] = {swarm::secret_driver::kFolderSetting};
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::controlapi::ControlApi>(
-        swarm::Scope::kManager, "store/1,consensus/1,identity/1,swarmd.service-monitor/1"),
+        swarm::Scope::kManager, "store/1,consensus/1,identity/1,swarmd.service-monitor/1",
+        "admission-http"),
     swarm::UnitOf<swarm::controlapi::WatchApi>(swarm::Scope::kManager, "store/1,consensus/1"),
     swarm::UnitOf<swarm::controlapi::MonitorUnit>(swarm::Scope::kManager, "store/1"),
 };

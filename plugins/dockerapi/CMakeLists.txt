@@ -16,7 +16,7 @@ swarm_add_plugin(dockerapi
           src/swarm/membership_routes.cpp src/swarm/registries.cpp src/local_socket.cpp src/socket_mounts.cpp
           src/swarm/volume_copies.cpp src/swarm/volume_prune.cpp
           ${images} ${rights} ${tasks}
-  LINK swarm::api swarm_access_roles swarm_audit_roles swarm_base swarm_changes swarm_classic
+  LINK swarm::api swarm_access_roles swarm_admission_servers swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
        swarm_cluster_defaults swarm_images_role
        swarm_spec swarm_volume_roles PkgConfig::absl_strings

@@ -48,7 +48,8 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       swarm::registry::ReadAuthorities(host.runtime().files(), options.tls_ca, host.logger());
   return swarm::automation::MakeLabelComponent(
       host, "image-updates",
-      [&host, author = swarm::audit::Author(host, "image-updates"), options = std::move(options),
+      [&host, author = swarm::automation::Author(host, "image-updates"),
+       options = std::move(options),
        authorities = std::move(authorities)](swarm::ComponentContext& context, bool switched) {
         auto transport =
             swarm::registry::MakeTransport(host.runtime(), kRegistryTimeout, authorities);

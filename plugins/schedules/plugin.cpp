@@ -35,8 +35,8 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
   if (!zone.ok()) return zone.status().WithContext("setting zone");
   return swarm::automation::MakeLabelComponent(
       host, "schedules",
-      [options, author = swarm::audit::Author(host, "schedules")](swarm::ComponentContext& context,
-                                                                  bool) {
+      [options, author = swarm::automation::Author(host, "schedules")](
+          swarm::ComponentContext& context, bool) {
         return std::make_unique<swarm::schedules::Schedules>(context, options, author);
       });
 }

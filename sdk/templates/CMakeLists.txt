@@ -1,6 +1,6 @@
 # Complete plugins to start from. They build outside this tree against the installed package; here
 # they are only compiled into the test that holds them to their contracts.
-foreach(role executor network proxy consensus component placement)
+foreach(role executor network proxy consensus component placement admission)
   install(DIRECTORY ${role} DESTINATION share/swarmd/templates COMPONENT headers)
   if(SWARM_TESTS)
     add_library(swarm_template_${role} OBJECT ${role}/plugin.cpp)
@@ -11,12 +11,15 @@ endforeach()
 if(SWARM_TESTS)
   swarm_add_test(templates_test LABEL conformance
     SOURCES tests/templates_test.cpp component/tests/component_test.cpp
-    network/tests/network_test.cpp placement/tests/placement_test.cpp
-    LINK swarm_template_executor swarm_template_network swarm_template_proxy swarm_template_consensus
+    network/tests/network_test.cpp placement/tests/placement_test.cpp admission/tests/admission_test.cpp
+    LINK swarm_template_admission swarm_template_executor swarm_template_network swarm_template_proxy swarm_template_consensus
          swarm_template_component swarm_template_placement swarm_fakes swarm_consensus_conformance
          swarm_executor_conformance swarm_network_conformance swarm_placement_conformance
          swarm_proxy_conformance)
 endif()
+
+install(DIRECTORY admission-python DESTINATION share/swarmd/templates USE_SOURCE_PERMISSIONS
+  PATTERN __pycache__ EXCLUDE)
 
 # The executor in Python needs no compiler, so it is installed with swarmd itself. Tests run the copy
 # in the build folder, which has the generated code.

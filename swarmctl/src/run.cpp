@@ -7,6 +7,7 @@
 
 #include "access/access_commands.h"
 #include "access/remote.h"
+#include "admission/admission_commands.h"
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/completion.h"
@@ -215,14 +216,39 @@ Command RootCommand(const std::string& program) {
                "",
                "Control a swarm cluster",
                {},
-               {AccessCommands(),  AuditCommand(),    ClusterCommands(),    CompletionCommands(),
-                ConfigCommands(),  ContextCommands(), CopyCommand(),        EngineCommands(),
-                EventsCommand(),   ExecCommand(),     GatewayCommands(),    help,
-                ImageCommands(),   InfoCommand(),     InitCommand(),        JoinClusterCommand(),
-                LeaveCommand(),    NetworkCommands(), NodeCommands(),       NotifyCommands(),
-                OneOffCommand(),   PluginCommands(),  PortForwardCommand(), SecretCommands(),
-                ServiceCommands(), StackCommands(),   StatsCommand(),       TaskCommands(),
-                TopCommand(),      UnlockCommand(),   VersionCommand(),     VolumeCommands(),
+               {AccessCommands(),
+                AdmissionCommands(),
+                AuditCommand(),
+                ClusterCommands(),
+                CompletionCommands(),
+                ConfigCommands(),
+                ContextCommands(),
+                CopyCommand(),
+                EngineCommands(),
+                EventsCommand(),
+                ExecCommand(),
+                GatewayCommands(),
+                help,
+                ImageCommands(),
+                InfoCommand(),
+                InitCommand(),
+                JoinClusterCommand(),
+                LeaveCommand(),
+                NetworkCommands(),
+                NodeCommands(),
+                NotifyCommands(),
+                OneOffCommand(),
+                PluginCommands(),
+                PortForwardCommand(),
+                SecretCommands(),
+                ServiceCommands(),
+                StackCommands(),
+                StatsCommand(),
+                TaskCommands(),
+                TopCommand(),
+                UnlockCommand(),
+                VersionCommand(),
+                VolumeCommands(),
                 WebCommand()},
                nullptr};
   root.about =
@@ -235,7 +261,8 @@ Command RootCommand(const std::string& program) {
        {"stack", "service", "task", "image", "volume", "network", "secret", "config", "gateway"}},
       {"Troubleshooting Commands",
        {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
-      {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit", "notify"}},
+      {"Cluster Commands",
+       {"info", "cluster", "node", "engine", "access", "admission", "audit", "notify"}},
       {"Machine Commands", {"init", "join", "leave", "unlock", "plugin"}}};
   return root;
 }

@@ -219,7 +219,8 @@ std::string_view BuiltInConfig() {
   control: [{use: controlapi}, {use: dockerapi}]
   components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
     {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
-    {use: access}, {use: audit}, {use: backup}, {use: task-streams}, {use: usage},
+    {use: access}, {use: admission-http},
+    {use: audit}, {use: backup}, {use: task-streams}, {use: usage},
     {use: local-volumes}, {use: notify}, {use: releases}, {use: schedules, min_defaults: 3},
     {use: autoscaler, min_defaults: 3}, {use: image-updates, min_defaults: 3}]
 )";

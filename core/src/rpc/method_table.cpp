@@ -27,7 +27,7 @@ constexpr std::array kServiceFiles = {
     "swarmd/v1/task_lists.proto",   "swarmd/v1/local_volumes.proto",
     "swarmd/v1/releases.proto",     "swarmd/v1/notifications.proto",
     "swarmd/v1/deployments.proto",  "swarmd/v1/gateway_nodes.proto",
-    "swarmd/v1/gateway.proto"};
+    "swarmd/v1/gateway.proto",      "swarmd/v1/admission.proto"};
 
 Method Describe(const google::protobuf::MethodDescriptor& from) {
   const pb::Access& access = from.options().GetExtension(pb::access);

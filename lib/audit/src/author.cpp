@@ -8,17 +8,14 @@
 #include "audit/recorder.h"
 
 namespace swarm::audit {
-namespace {
 
-bool IsWorthARecord(const AutomaticChange& change) {
+bool ChangesAnything(const AutomaticChange& change) {
   if (!change.before || !change.after || change.before == change.after) return false;
   return change.before->job_status().job_iteration().index() !=
              change.after->job_status().job_iteration().index() ||
          !google::protobuf::util::MessageDifferencer::Equals(change.before->spec(),
                                                              change.after->spec());
 }
-
-}  // namespace
 
 Author::Author(InstanceContext& host, std::string plugin)
     : recorder_(host.Find<Recorder>()), plugin_(std::move(plugin)) {}
@@ -36,7 +33,7 @@ void Author::Update(ComponentContext& context, Action action, TransactionFn fn,
         return status;
       },
       [change, recorder = recorder_, done = std::move(done)](const Status& status) mutable {
-        if (status.ok() && IsWorthARecord(*change)) recorder->RecordChange(*change);
+        if (status.ok() && ChangesAnything(*change)) recorder->RecordChange(*change);
         done(status);
       });
 }

@@ -211,6 +211,9 @@ SWARM_FILL_FOR(Volume, volume, volumes)
 
 Status Fill(const Viewpoint& from, const pb::UpdateServiceResponse& in,
             pb::UpdateServiceResponse* out) {
+  // These are the warnings of admission servers.
+  out->GetReflection()->MutableUnknownFields(out)->MergeFrom(
+      in.GetReflection()->GetUnknownFields(in));
   return ShowOne(from, "service", in.service(), out->mutable_service());
 }
 

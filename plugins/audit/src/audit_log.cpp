@@ -28,7 +28,8 @@ constexpr std::size_t kMostTokenReaders = 1000;
 bool WasDone(const AuditLog::Entry& entry) {
   if (const auto* call = std::get_if<FinishedCall>(&entry)) return call->status.ok();
   const auto* record = std::get_if<api::AuditRecord>(&entry);
-  return record == nullptr || record->outcome() == kOk;
+  return record != nullptr ? record->outcome() == kOk
+                           : std::get<AutomaticChange>(entry).refusal.ok();
 }
 
 // An estimate: an answer is about as large as its request.

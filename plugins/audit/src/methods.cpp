@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "field_changes.h"
 #include "fields/secret_fields.h"
+#include "swarmd/v1/admission.pb.h"
 #include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -318,7 +319,7 @@ bool Named(const ParsedCall& parsed, api::AuditRecord* record) {
 }
 
 // A user may have given the secret URL in the place of the name.
-bool ReceiverNamed(const ParsedCall& parsed, api::AuditRecord* record) {
+bool NamedBesideUrl(const ParsedCall& parsed, api::AuditRecord* record) {
   const std::string name = TextField(parsed.request, "name");
   if (name.find('/') == std::string::npos) record->set_name(name);
   return true;
@@ -327,6 +328,15 @@ bool ReceiverNamed(const ParsedCall& parsed, api::AuditRecord* record) {
 bool GatewayChanged(const ParsedCall& parsed, api::AuditRecord* record) {
   if (parsed.request != nullptr) AddChanges(nullptr, *parsed.request, "", record);
   return true;
+}
+
+// The URL is left out, because it may hold a token.
+bool AdmissionServerAdded(const ParsedCall& parsed, api::AuditRecord* record) {
+  if (parsed.request == nullptr) return true;
+  api::AdmissionServer settings = static_cast<const api::AdmissionServer&>(*parsed.request);
+  settings.clear_name();
+  AddChanges(nullptr, settings, "", record);
+  return NamedBesideUrl(parsed, record);
 }
 
 bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
@@ -545,12 +555,16 @@ Rules MakeRules() {
       {"/swarmd.v1.LocalVolumes/ExportLocalVolume",
        VolumeRule<api::ExportLocalVolumeRequest, api::VolumeTransfer>(
            RecordAt::kFirstAnswerAndEnd)},
+      {"/swarmd.v1.AdmissionServers/AddAdmissionServer",
+       {"admission", AdmissionServerAdded, &Parse<api::AdmissionServer>}},
+      {"/swarmd.v1.AdmissionServers/RemoveAdmissionServer",
+       {"admission", NamedBesideUrl, &Parse<api::RemoveAdmissionServerRequest>}},
       {"/swarmd.v1.Notifications/AddReceiver",
-       {"receiver", ReceiverNamed, &Parse<api::AddReceiverRequest>}},
+       {"receiver", NamedBesideUrl, &Parse<api::AddReceiverRequest>}},
       {"/swarmd.v1.Notifications/RemoveReceiver",
-       {"receiver", ReceiverNamed, &Parse<api::ReceiverRequest>}},
+       {"receiver", NamedBesideUrl, &Parse<api::ReceiverRequest>}},
       {"/swarmd.v1.Notifications/TestReceiver",
-       {"receiver", ReceiverNamed, &Parse<api::ReceiverRequest>}},
+       {"receiver", NamedBesideUrl, &Parse<api::ReceiverRequest>}},
       {"/swarmd.v1.Plugins/RestartPlugin", {"plugin", Named, &Parse<api::RestartPluginRequest>}},
       {"/swarmd.v1.Backups/CreateBackup", {"cluster"}},
       {"/swarmd.v1.Backups/CreateLocalBackup", {"cluster"}},
@@ -645,8 +659,11 @@ api::AuditRecord RecordOf(const AutomaticChange& change) {
   record.set_kind("service");
   SetObject(change.after.get(), &record);
   AddChanges(&change.before->spec(), change.after->spec(), "", &record);
-  record.set_outcome(kOk);
-  record.set_message(change.reason);
+  const Status& refusal = change.refusal;
+  record.set_outcome(refusal.ok() ? kOk : kRefused);
+  record.set_message(refusal.ok() ? change.reason
+                                  : ErrorText({Code::kPermissionDenied, refusal.message()},
+                                              &change.after->spec()));
   return record;
 }
 

@@ -16,6 +16,7 @@ using automation::UpdateState;
 using automation::UpdateStateOf;
 
 constexpr int kMostSlowAtOnce = 2;
+constexpr Duration kAfterRefusal = std::chrono::minutes(1);
 
 // Zero replicas where the labels ask for more: a user has stopped the service.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
@@ -40,7 +41,7 @@ Present PresentOf(const Reader& reader, const pb::Service& service, WallTime old
 
 Autoscaler::Autoscaler(ComponentContext& context, Options options,
                        std::unique_ptr<MetricsServer> server, usage::UsageReader* reports,
-                       audit::Author author)
+                       automation::Author author)
     : context_(context),
       options_(std::move(options)),
       server_(std::move(server)),
@@ -180,17 +181,21 @@ void Autoscaler::Consider(const Question& question, const MetricsServer::Answers
       memory.Decide(question.scaling, present, wish, context_.SteadyNow());
   const bool free = UpdateStateOf(*service, context_.Now()) == UpdateState::kNone;
   if (!highest || !free || replicas == present.replicas) return;
-  Scale(question, present.replicas, replicas, std::move(decisive));
+  Scale(*service, replicas, std::move(decisive));
 }
 
 // Only the number changes, not the version: the tasks that are there stay as they are, and a
 // rollback leads to the version that a user had before.
-void Autoscaler::Scale(const Question& question, std::uint64_t from, std::uint64_t to,
-                       std::string label) {
+void Autoscaler::Scale(const pb::Service& present, std::uint64_t to, std::string label) {
+  const std::string& id = present.id();
+  const std::uint64_t version = present.meta().version().index();
+  const std::uint64_t from = present.spec().replicated().replicas();
+  const Known& known = known_[id];
+  if (known.refused_version == version && context_.SteadyNow() < known.refused_until) return;
   auto changed = std::make_shared<bool>(false);
   author_.Update(
-      context_, {question.service_id, "Scale", std::move(label)},
-      [changed, id = question.service_id, from, to, now = context_.Now()](Transaction& tx) {
+      context_, {id, "Scale", std::move(label)},
+      [changed, id, from, to, now = context_.Now()](Transaction& tx) {
         *changed = false;
         const auto service = tx.Get<pb::Service>(id);
         if (!service || !service->spec().has_replicated() ||
@@ -204,8 +209,14 @@ void Autoscaler::Scale(const Question& question, std::uint64_t from, std::uint64
         *changed = true;
         return Status::Ok();
       },
-      [this, changed, id = question.service_id, from, to](const Status& status) {
+      [this, changed, id, version, from, to](const Status& status) {
+        if (automation::IsRefused(status)) {
+          known_[id].refused_version = version;
+          known_[id].refused_until = context_.SteadyNow() + kAfterRefusal;
+        }
+        const bool repeated = std::exchange(known_[id].unwritten, status) == status;
         if (!status.ok()) {
+          if (repeated) return;
           context_.logger().Warn("service not scaled yet",
                                  {{"service.id", id}, {"error", status.ToString()}});
         } else if (*changed) {

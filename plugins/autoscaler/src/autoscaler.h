@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "audit/author.h"
+#include "automation/author.h"
 #include "decision.h"
 #include "metrics_server.h"
 #include "scaling.h"
@@ -35,7 +35,7 @@ class Autoscaler final : public ComponentLogic {
   // Without a `server`, queries have no answer. Without `reports`, the server is also asked for CPU
   // and memory. `reports` outlives this object.
   Autoscaler(ComponentContext& context, Options options, std::unique_ptr<MetricsServer> server,
-             usage::UsageReader* reports = nullptr, audit::Author author = {});
+             usage::UsageReader* reports = nullptr, automation::Author author = {});
 
   void Begin(const ViewPtr& view) override;
   // It looks at all services before each question.
@@ -53,6 +53,10 @@ class Autoscaler final : public ComponentLogic {
     UsageWindow usage;
     std::string complaint;
     Status unanswered;  // why its questions have had no answer, since the first of them
+    // The version of the service whose scaling admission has refused, and when to try again.
+    std::uint64_t refused_version = 0;
+    SteadyTime refused_until;
+    Status unwritten;  // why the last scaling was not stored
   };
 
   void Later();
@@ -63,14 +67,14 @@ class Autoscaler final : public ComponentLogic {
   void AskServer(Question question, bool slow);
   void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);
   void Consider(const Question& question, const MetricsServer::Answers& answers);
-  void Scale(const Question& question, std::uint64_t from, std::uint64_t to, std::string label);
+  void Scale(const pb::Service& present, std::uint64_t to, std::string label);
   void Complain(const std::string& service_id, const std::string& what);
 
   ComponentContext& context_;
   const Options options_;
   const std::unique_ptr<MetricsServer> server_;
   usage::UsageReader* const reports_;
-  const audit::Author author_;
+  const automation::Author author_;
   std::map<std::string, Known> known_;
   std::set<std::string> pending_;  // services whose question waits or is under way
   // Services that had no answer last time wait here, so that they cannot take all connections.

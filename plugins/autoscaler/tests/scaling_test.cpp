@@ -6,6 +6,7 @@
 
 #include "autoscaler.h"
 #include "fakes/world.h"
+#include "swarm/admission.h"
 
 namespace swarm::autoscaler {
 namespace {
@@ -65,7 +66,8 @@ class AutoscalerTest : public testing::Test {
     world_.Start({"autoscaler", {Table::kService}}, [this](ComponentContext& context) {
       const Options options{15s, 1min, 0.1, {5min, 2min, ""}};
       return std::make_unique<Autoscaler>(
-          context, options, std::make_unique<FakeServer>(numbers_, world_.runtime().clock()));
+          context, options, std::make_unique<FakeServer>(numbers_, world_.runtime().clock()),
+          nullptr, automation::Author(world_.context(), "autoscaler"));
     });
   }
   std::uint64_t Replicas() { return world_.Service("web")->spec().replicated().replicas(); }
@@ -194,6 +196,33 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
   }
   EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "each has its turn";
   EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
+}
+
+TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinute) {
+  struct FiveAtMost final : Admission {
+    Status Check(const ServiceRequest& request) noexcept override {
+      ++asked;
+      if (request.spec.replicated().replicas() <= 5) return Status::Ok();
+      return {Code::kInvalidArgument, "5 at most"};
+    }
+    int asked = 0;
+  } rule;
+  world_.Stop();
+  world_.context().Provide<Admission>(Admission::kRole, rule);
+  Lead();
+  const auto set_least = [this](const char* least) {
+    world_.UpdateService("web", [least](pb::ServiceSpec& spec) {
+      (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.min"] = least;
+      (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.max"] = "30";
+    });
+  };
+  set_least("20");
+  EXPECT_EQ(ReplicasAfter(10min), 2U);
+  EXPECT_GE(rule.asked, 5);
+  EXPECT_LE(rule.asked, 10);
+  set_least("5");
+  EXPECT_EQ(ReplicasAfter(1min), 5U);
+  world_.Stop();
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "admission.h"
 
+#include "admission/client.h"
 #include "errors.h"
 #include "privileges/grant.h"
 #include "swarm/plugin.h"
@@ -20,7 +21,7 @@ Status RefusePrivileges(const ServiceRequest& request) {
 
 }  // namespace
 
-Gatekeepers::Gatekeepers(InstanceContext& context) {
+Gatekeepers::Gatekeepers(InstanceContext& context) : client_(context.Find<admission::Client>()) {
   for (void* found : context.FindAll(Admission::kRole)) {
     providers_.push_back(static_cast<Admission*>(found));
     privileges_decided_ = privileges_decided_ || providers_.back()->DecidesPrivileges();

@@ -8,7 +8,10 @@
 
 namespace swarm {
 class InstanceContext;
+namespace admission {
+class Client;
 }
+}  // namespace swarm
 
 namespace swarm::controlapi {
 
@@ -21,12 +24,15 @@ class Gatekeepers {
 
   // The first refusal.
   Status Check(const ServiceRequest& request) const;
+  // Reaches the admission servers. Null if no plugin does.
+  admission::Client* client() const { return client_; }
   // The labels that plugins read.
   const std::vector<KnownLabel>& labels() const { return labels_; }
 
  private:
   std::vector<KnownLabel> labels_;
   std::vector<Admission*> providers_;
+  admission::Client* client_ = nullptr;
   // Whether one of them decides about privileged tasks, devices and GPUs.
   bool privileges_decided_ = false;
 };

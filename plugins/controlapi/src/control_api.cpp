@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "admission/client.h"
 #include "registrar.h"
 #include "secret_driver/drivers.h"
 #include "swarm/ca.h"
@@ -58,6 +59,7 @@ void ControlApi::Start(Function<void(Status)> done) noexcept {
 void ControlApi::Stop(Function<void()> done) noexcept {
   registrations_.clear();
   if (outside_) outside_->Cancel();
+  if (admission::Client* client = backend_->gatekeepers().client()) client->Close();
   gate_->Close(std::move(done));
 }
 

@@ -5,10 +5,13 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "admission/warnings.h"
 #include "planned_writes.h"
 #include "registrar.h"
 #include "registry/reference.h"
+#include "reviewed_write.h"
 #include "swarm/store_errors.h"
 #include "validation/planned_view.h"
 #include "validation/writes.h"
@@ -122,29 +125,46 @@ struct Validation {
   std::shared_ptr<const validation::Request> request;
   UnaryReply reply;
   PlannedTransaction tx{backend.store().Read()};
+  ReviewPtr review = NewReview(backend, call.get(), true);
   validation::Response response = {};
+  std::vector<std::string> warnings = {};
   int next = 0;
 };
+
+void ValidateSome(std::unique_ptr<Validation> job);
+
+void ValidateAside(std::unique_ptr<Validation> job) {
+  const Backend& backend = job->backend;
+  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+}
 
 // Checks a few writes in each turn, because other reads wait for the same threads.
 void ValidateSome(std::unique_ptr<Validation> job) {
   constexpr int kWritesInTurn = 20;
+  constexpr std::size_t kMostWarnings = 200;
   if (job->call && job->call->cancelled()) {
     return job->reply(Status(Code::kCancelled, "the call was cancelled"));
   }
   for (int turn = 0; turn < kWritesInTurn; ++turn, ++job->next) {
     if (job->next == job->request->writes_size() ||
         job->response.refusals_size() == validation::kMaxRefusals) {
-      return job->reply(Payload::Of(std::move(job->response)));
+      return job->reply(
+          admission::WithWarnings(Payload::Of(std::move(job->response)), job->warnings));
     }
     const validation::Write& write = job->request->writes(job->next);
-    const Status verdict = TryWrite({job->backend, job->call.get(), write.id(), job->tx}, write);
+    const Status verdict =
+        TryWrite({job->backend, job->call.get(), write.id(), job->tx, *job->review}, write);
+    if (const ReviewPtr review = job->review; review->open()) {
+      return review->Ask([job = std::move(job)]() mutable { ValidateAside(std::move(job)); });
+    }
+    for (std::string& warning : job->review->TakeWarnings()) {
+      if (job->warnings.size() < kMostWarnings) job->warnings.push_back(std::move(warning));
+    }
     if (verdict.ok()) continue;
     *job->response.add_refusals() = validation::RefusalOf(job->next, verdict);
     job->tx.view().PutStandIn(write);
   }
-  const Backend& backend = job->backend;
-  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+  ValidateAside(std::move(job));
 }
 
 void ValidateDeployment(const Backend& backend, const CallContextPtr& call,
@@ -152,7 +172,7 @@ void ValidateDeployment(const Backend& backend, const CallContextPtr& call,
   if (const Status bad = validation::CheckRequest(*request); !bad.ok()) return reply(bad);
   std::unique_ptr<Validation> job(
       new Validation{backend, call, std::move(request), std::move(reply)});
-  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+  ValidateAside(std::move(job));
 }
 
 // The plugin `access` has done the work.

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "admission/review.h"
 #include "backend.h"
 #include "swarmkit/v1/control.pb.h"
 
@@ -14,6 +15,7 @@ struct Trial {
   const CallContext* caller;  // may be null
   const std::string& id;
   Transaction& tx;
+  admission::Review& review;
 };
 
 Status Try(const Trial& trial, const pb::CreateNetworkRequest& request);

@@ -2,10 +2,12 @@
 #include <memory>
 #include <utility>
 
+#include "access/checks.h"
 #include "answer.h"
 #include "messages.h"
 #include "planned_writes.h"
 #include "registry/login.h"
+#include "reviewed_write.h"
 #include "service/version.h"
 #include "service_checks.h"
 #include "service_methods.h"
@@ -96,7 +98,8 @@ void DropLoginOfOtherRegistry(const pb::ServiceSpec& stored, pb::ServiceSpec* sp
 }
 
 Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
-                                 const CallContext* caller, Transaction& tx) {
+                                 const CallContext* caller, admission::Review& review,
+                                 Transaction& tx) {
   const auto stored = tx.Get<pb::Service>(request.service_id());
   if (!stored) return NotFound("service", request.service_id());
   SWARM_RETURN_IF_ERROR(CheckChange(stored->spec(), request.spec(), tx));
@@ -114,31 +117,40 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));
   SWARM_RETURN_IF_ERROR(
       backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));
+  const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
+  SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
   return Update(tx, std::move(service));
 }
 
-}  // namespace
-
-Status Try(const Trial& trial, const Request& request) {
-  SWARM_RETURN_IF_ERROR(CheckRequest(request, trial.tx));
-  return ChangeService(trial.backend, request, trial.caller, trial.tx).status();
-}
-
-void UpdateService(Call call, std::shared_ptr<const Request> request) {
+void AttemptUpdate(Call call, std::shared_ptr<const Request> request, ReviewPtr review) {
   const Status bad = CheckRequest(*request, *call.backend->store().Read());
   if (!bad.ok()) return call.reply(bad);
   const auto backend = call.backend;
   const auto context = call.context;
   TransactObject<pb::Service>(
       std::move(call),
-      [backend, context, request = std::move(request)](Transaction& tx) {
-        return ChangeService(*backend, *request, context.get(), tx);
+      [backend, context, review, request = std::move(request)](Transaction& tx) {
+        return ChangeService(*backend, *request, context.get(), *review, tx);
       },
       [](ServicePtr service) {
         return AnswerWith<pb::UpdateServiceResponse, pb::Service>(
             std::move(service), &pb::UpdateServiceResponse::unsafe_arena_set_allocated_service,
             &pb::UpdateServiceResponse::unsafe_arena_release_service);
       });
+}
+
+}  // namespace
+
+Status Try(const Trial& trial, const Request& request) {
+  SWARM_RETURN_IF_ERROR(CheckRequest(request, trial.tx));
+  return ChangeService(trial.backend, request, trial.caller, trial.review, trial.tx).status();
+}
+
+void UpdateService(Call call, std::shared_ptr<const Request> request) {
+  const bool dry_run = request->service_version().index() == access::kCheckVersion;
+  WriteReviewed(std::move(call), dry_run, [request](Call attempt, ReviewPtr review) {
+    AttemptUpdate(std::move(attempt), request, std::move(review));
+  });
 }
 
 }  // namespace swarm::controlapi

@@ -5,11 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include "access/checks.h"
 #include "answer.h"
 #include "constraint/defaults.h"
 #include "filters.h"
 #include "planned_writes.h"
 #include "registrar.h"
+#include "reviewed_write.h"
 #include "service/defaults.h"
 #include "service/label_warnings.h"
 #include "service_checks.h"
@@ -45,7 +47,8 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
 }
 
 Result<ServicePtr> CreateNew(const pb::ServiceSpec& spec, std::shared_ptr<pb::Service> service,
-                             Transaction& tx) {
+                             admission::Review& review, Transaction& tx) {
+  SWARM_RETURN_IF_ERROR(review.Check("create", spec, nullptr, tx));
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
   auto created = Create(tx, std::move(service));
   if (!store_errors::Is(created.status(), store_errors::kNameConflict)) return created;
@@ -53,7 +56,8 @@ Result<ServicePtr> CreateNew(const pb::ServiceSpec& spec, std::shared_ptr<pb::Se
                                           spec.annotations().name() + " already exists");
 }
 
-void CreateService(Call call, std::shared_ptr<const pb::CreateServiceRequest> request) {
+void AttemptCreation(Call call, std::shared_ptr<const pb::CreateServiceRequest> request,
+                     ReviewPtr review) {
   const Status bad =
       CheckNew(*call.backend, *request, call.context.get(), *call.backend->store().Read());
   if (!bad.ok()) return call.reply(bad);
@@ -64,16 +68,24 @@ void CreateService(Call call, std::shared_ptr<const pb::CreateServiceRequest> re
   auto prepared = NewService(*backend, id, request->spec());
   TransactObject<pb::Service>(
       std::move(call),
-      [backend, request, id = std::move(id),
+      [backend, request, review, id = std::move(id),
        prepared = std::move(prepared)](Transaction& tx) mutable {
         auto service = prepared ? std::move(prepared) : NewService(*backend, id, request->spec());
-        return CreateNew(request->spec(), std::move(service), tx);
+        return CreateNew(request->spec(), std::move(service), *review, tx);
       },
       [](ServicePtr service) {
         return AnswerWith<pb::CreateServiceResponse, pb::Service>(
             std::move(service), &pb::CreateServiceResponse::unsafe_arena_set_allocated_service,
             &pb::CreateServiceResponse::unsafe_arena_release_service);
       });
+}
+
+void CreateService(Call call, std::shared_ptr<const pb::CreateServiceRequest> request) {
+  const bool dry_run =
+      access::IsCheck("/docker.swarmkit.v1.Control/CreateService", Payload::FromMessage(request));
+  WriteReviewed(std::move(call), dry_run, [request](Call attempt, ReviewPtr review) {
+    AttemptCreation(std::move(attempt), request, std::move(review));
+  });
 }
 
 Result<Payload> GetService(const Backend& backend, const pb::GetServiceRequest& request) {
@@ -145,7 +157,8 @@ Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsR
 Status Try(const Trial& trial, const pb::CreateServiceRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckNew(trial.backend, request, trial.caller, trial.tx));
   const pb::ServiceSpec& spec = request.spec();
-  return CreateNew(spec, NewService(trial.backend, trial.id, spec), trial.tx).status();
+  return CreateNew(spec, NewService(trial.backend, trial.id, spec), trial.review, trial.tx)
+      .status();
 }
 
 Status Try(const Trial& trial, const pb::RemoveServiceRequest& request) {

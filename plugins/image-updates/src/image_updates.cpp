@@ -38,7 +38,7 @@ registry::ClientOptions ClientOptionsOf(const Options& options, ComponentContext
 }  // namespace
 
 ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-                           std::unique_ptr<http::Transport> transport, audit::Author author,
+                           std::unique_ptr<http::Transport> transport, automation::Author author,
                            bool switched)
     : context_(context),
       options_(std::move(options)),

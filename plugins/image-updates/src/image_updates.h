@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "audit/author.h"
+#include "automation/author.h"
 #include "options.h"
 #include "registry/client.h"
 #include "rollout.h"
@@ -20,7 +20,7 @@ class ImageUpdates final : public ComponentLogic {
  public:
   // `switched`: the labels were ignored until now, so what their tags mean now is not rolled out.
   ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-               std::unique_ptr<http::Transport> transport, audit::Author author = {},
+               std::unique_ptr<http::Transport> transport, automation::Author author = {},
                bool switched = false);
 
   void Begin(const ViewPtr& view) override;
@@ -58,7 +58,7 @@ class ImageUpdates final : public ComponentLogic {
 
   ComponentContext& context_;
   const Options options_;
-  const audit::Author author_;
+  const automation::Author author_;
   const bool switched_;
   registry::Client client_;
   std::map<Image, Watched> images_;

@@ -17,6 +17,7 @@
 #include "audit/recorder.h"
 #include "base/encoding.h"
 #include "fakes/world.h"
+#include "swarm/admission.h"
 #include "swarmd/v1/audit.pb.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_image_updates;
@@ -73,7 +74,7 @@ class ImageUpdatesTest : public testing::Test {
         {"image-updates", {Table::kService}}, [this, options, switched](ComponentContext& context) {
           return std::make_unique<ImageUpdates>(
               context, world_.runtime().clock(), options, std::make_unique<TagTable>(tags_),
-              audit::Author(world_.context(), "image-updates"), switched);
+              automation::Author(world_.context(), "image-updates"), switched);
         });
   }
   void AddService(const std::string& id, const std::string& image,
@@ -207,6 +208,24 @@ TEST_F(ImageUpdatesTest, AnUpdateIsInTheAuditLogOnce) {
   EXPECT_EQ(update.reason, "the tag h.example/app:v1 has moved");
   EXPECT_EQ(update.before->spec().task().container().image(), first);
   EXPECT_EQ(update.after->spec().task().container().image(), second);
+}
+
+TEST_F(ImageUpdatesTest, ARefusedUpdateIsRecordedOnceAndMadeWhenTheRuleAllowsIt) {
+  struct Rule final : Admission {
+    Status Check(const ServiceRequest& /*request*/) noexcept override { return verdict; }
+    Status verdict = {Code::kPermissionDenied, "it is not signed"};
+  } rule;
+  world_.context().Provide<Admission>(Admission::kRole, rule);
+  tags_.digests["app/manifests/v1"] = Digest('b');
+  AddService("web", "h.example/app:v1@" + Digest('a'));
+  Start();
+  world_.sim().RunFor(50min);
+  EXPECT_EQ(ImageOf("web"), "h.example/app:v1@" + Digest('a'));
+  ASSERT_EQ(recorded_.all.size(), 1U);
+  EXPECT_EQ(recorded_.all[0].refusal, rule.verdict);
+  rule.verdict = Status::Ok();
+  EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('b')));
+  world_.Stop();
 }
 
 // The service's own policy takes the new image back, and nobody tries it again.

@@ -37,6 +37,8 @@ std::string_view TextOf(Action action) {
     case Action::kSkippedTooLarge:
       return "scheduled run skipped because the service is too large to be updated; make it "
              "smaller";
+    case Action::kSkippedRefused:
+      return "scheduled run skipped because admission has refused it";
     case Action::kNone:
       break;
   }
@@ -45,7 +47,7 @@ std::string_view TextOf(Action action) {
 
 }  // namespace
 
-Schedules::Schedules(ComponentContext& context, Options options, audit::Author author)
+Schedules::Schedules(ComponentContext& context, Options options, automation::Author author)
     : context_(context), options_(std::move(options)), author_(std::move(author)) {}
 
 void Schedules::Begin(const ViewPtr& view) {
@@ -112,20 +114,27 @@ void Schedules::VisitDue() {
   Arm();
 }
 
-void Schedules::Visit(const std::string& service_id, bool too_large) {
+void Schedules::Visit(const std::string& service_id, Action run) {
   changed_.erase(service_id);
   auto outcome = std::make_shared<Outcome>();
   author_.Update(
       context_, {service_id, "ScheduledRun"},
-      [outcome, service_id, too_large, now = context_.Now(), options = options_](Transaction& tx) {
-        auto made = VisitService(tx, service_id, now, options, too_large);
+      [outcome, service_id, run, now = context_.Now(), options = options_](Transaction& tx) {
+        auto made = VisitService(tx, service_id, now, options, run);
         if (!made.ok()) return made.status();
         *outcome = *std::move(made);
         return Status::Ok();
       },
-      [this, outcome, service_id, too_large](const Status& status) {
+      [this, outcome, service_id, run](const Status& status) {
         // To repeat the run would not help.
-        if (!too_large && status.cause() == Cause::kTooLarge) return Visit(service_id, true);
+        if (run == Action::kRan && status.cause() == Cause::kTooLarge) {
+          return Visit(service_id, Action::kSkippedTooLarge);
+        }
+        if (run == Action::kRan && automation::IsRefused(status)) {
+          context_.logger().Warn("scheduled run refused",
+                                 {{"service.id", service_id}, {"error", status.message()}});
+          return Visit(service_id, Action::kSkippedRefused);
+        }
         if (!status.ok()) {
           if (std::exchange(complaints_[service_id], status.message()) != status.message()) {
             context_.logger().Warn("schedule not followed yet",

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "audit/author.h"
+#include "automation/author.h"
 #include "swarm/component.h"
 #include "visit.h"
 
@@ -16,7 +16,7 @@ namespace swarm::schedules {
 // Threading: [loop].
 class Schedules final : public ComponentLogic {
  public:
-  Schedules(ComponentContext& context, Options options, audit::Author author);
+  Schedules(ComponentContext& context, Options options, automation::Author author);
 
   void Begin(const ViewPtr& view) override;
   void OnCommit(const Commit& commit) override;
@@ -27,12 +27,12 @@ class Schedules final : public ComponentLogic {
   void Forget(const std::string& service_id);
   void Arm();
   void VisitDue();
-  void Visit(const std::string& service_id, bool too_large = false);
+  void Visit(const std::string& service_id, Action run = Action::kRan);
   void Report(const std::string& service_id, const Outcome& outcome);
 
   ComponentContext& context_;
   const Options options_;
-  const audit::Author author_;
+  const automation::Author author_;
   // When to look at each service again, both ways round.
   std::map<std::string, cron::Time> times_;
   std::set<std::pair<cron::Time, std::string>> due_;

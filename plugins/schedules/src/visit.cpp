@@ -40,7 +40,7 @@ Record RecordOf(const Reader& reader, const std::string& service_id, const Sched
 }  // namespace
 
 Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, WallTime now,
-                             const Options& options, bool too_large) {
+                             const Options& options, Action run) {
   Outcome out;
   const auto service = tx.Get<pb::Service>(service_id);
   auto schedule = service ? ReadSchedule(service->spec(), options.zone)
@@ -62,7 +62,7 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   } else if (due || record.queued) {
     out.action = Decide(wanted, ActivityOf(tx, *service, now), record.queued);
   }
-  if (too_large && out.action == Action::kRan) out.action = Action::kSkippedTooLarge;
+  if (out.action == Action::kRan) out.action = run;
   // One that waits already is no news.
   const bool waits = out.action == Action::kQueued;
   if (waits && record.queued) out.action = Action::kNone;

@@ -27,6 +27,7 @@ enum class Action : unsigned char {
   kSkippedMissed,    // nobody led at its time
   kSkippedBlocked,   // the service's update is paused
   kSkippedTooLarge,  // the store does not take the changed service
+  kSkippedRefused,   // admission does not allow the run
 };
 
 struct Outcome {
@@ -39,9 +40,9 @@ struct Outcome {
   Status wrong;
 };
 
-// The visit of a service that is gone removes what was known of it. `too_large`: the last visit
-// could not be stored for its size.
+// The visit of a service that is gone removes what was known of it. `run` is what becomes of a
+// run that would begin: kRan, or the reason why the last visit could not store it.
 Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, WallTime now,
-                             const Options& options, bool too_large);
+                             const Options& options, Action run);
 
 }  // namespace swarm::schedules

@@ -7,6 +7,7 @@
 #include "audit/recorder.h"
 #include "cron/next_run.h"
 #include "schedules_world.h"
+#include "swarm/admission.h"
 #include "swarmd/v1/audit.pb.h"
 
 namespace swarm::schedules {
@@ -89,6 +90,30 @@ TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {
   EXPECT_EQ(restart.after->spec().task().force_update(), 1U);
   EXPECT_EQ(runs.all[1].after->id(), "backup");
   EXPECT_EQ(runs.all[1].after->job_status().job_iteration().index(), 1U);
+}
+
+TEST(AdmittedRunsTest, ARefusedRunIsSkippedAndTheNextOneIsTried) {
+  struct Rule final : Admission {
+    Status Check(const ServiceRequest& /*request*/) noexcept override {
+      ++asked;
+      return verdict;
+    }
+    Status verdict = {Code::kInvalidArgument, "not today"};
+    int asked = 0;
+  } rule;
+  SchedulesWorld world;
+  world.context().Provide<Admission>(Admission::kRole, rule);
+  world.Lead();
+  world.AddRestarted("web", {{"", world.DailyIn(1h)}});
+  world.AddJob("backup", {{"", world.DailyIn(1h)}});
+  world.sim().RunFor(2h);
+  EXPECT_EQ(rule.asked, 2);
+  rule.verdict = Status::Ok();
+  world.sim().RunFor(2h);
+  EXPECT_EQ(world.Restarts("web") + world.Iteration("backup"), 0U);
+  world.sim().RunFor(24h);
+  EXPECT_EQ(world.Restarts("web"), 1U);
+  EXPECT_EQ(world.Iteration("backup"), 1U);
 }
 
 TEST_F(RunsTest, GoesOnAfterAClockThatWasAhead) {

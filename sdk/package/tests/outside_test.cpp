@@ -92,7 +92,7 @@ class OutsideTest : public testing::Test {
 TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
   host::PluginRegistry registry;
   std::string path;
-  for (const char* role : {"executor", "network", "proxy", "consensus", "component"})
+  for (const char* role : {"executor", "network", "proxy", "consensus", "component", "admission"})
     path += (path.empty() ? "" : ", ") + Build(role);
   const auto find = [&registry](std::string_view name, const std::vector<std::string>& folders) {
     return registry.Load(name, folders);
@@ -106,10 +106,11 @@ TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
       "  network: {use: template}\n"
       "  store: {use: none}\n  dispatcher: {use: none}\n"
       "  ca: {use: none}\n  agent: {use: none}\n"
-      "  control: []\n  components: [{use: component-template, lifetime: 2h}]\n";
+      "  control: []\n  components: [{use: component-template, lifetime: 2h},\n"
+      "    {use: admission-template, replicas: 9}]\n";
   const config::LoadResult loaded = config::Load(yaml, "outside.yaml", {}, find);
   ASSERT_THAT(loaded.errors, IsEmpty());
-  ASSERT_EQ(loaded.config.plugins.size(), 5u);
+  ASSERT_EQ(loaded.config.plugins.size(), 6u);
   EXPECT_THAT(host::CheckPlugins(loaded.config.plugins),
               ElementsAre(HasSubstr("component-template (scope leader) requires store/1, which no "
                                     "configured plugin provides")));

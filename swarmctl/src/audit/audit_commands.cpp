@@ -135,6 +135,24 @@ Status Audit(Invocation& run) {
   return Status::Ok();
 }
 
+// Nobody was there to see the error of an automatic change.
+void WarnOfRefusedAutomation(Invocation& run, const std::string& service_id,
+                             const api::ListRecordsResponse& changes) {
+  api::ListRecordsRequest request;
+  request.set_object(service_id);
+  request.set_user("automation");
+  request.set_refused(true);
+  request.set_limit(1);
+  if (!changes.records().empty()) *request.mutable_since() = changes.records().rbegin()->time();
+  const auto found =
+      run.client.CallService<api::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", request);
+  if (!found.ok()) return;
+  for (const api::AuditRecord& record : found->records()) {
+    run.Warn(UserOf(record) + " was refused at " + TimeOf(record) + ": " +
+             Join(DetailsOf(record), "; "));
+  }
+}
+
 Status History(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string name,
                          run.OneArgument("service ID missing", "history takes exactly 1 argument"));
@@ -159,6 +177,7 @@ Status History(Invocation& run) {
                 return std::vector<std::string>{TimeOf(record), UserOf(record), record.from(),
                                                 record.method()};
               });
+  if (service.ok()) WarnOfRefusedAutomation(run, service->id(), found);
   return Status::Ok();
 }
 

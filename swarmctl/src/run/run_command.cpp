@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "admission/admission_commands.h"
 #include "cli/errors.h"
 #include "constraint/one_off.h"
 #include "manager/resolve.h"
@@ -63,6 +64,7 @@ Result<pb::Service> CreateOneOffJob(Invocation& run, const StreamRequest::Exec& 
   }
   const auto created = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
   SWARM_RETURN_IF_ERROR(created.status());
+  ShowAdmissionWarnings(run, *created);
   return created->service();
 }
 

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <map>
 
+#include "admission/admission_commands.h"
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
@@ -162,6 +163,7 @@ Result<pb::CreateServiceResponse> CreateNamed(Invocation& run, pb::CreateService
   if (!named) annotations->set_name(name);
   for (int number = 2;; ++number) {
     auto response = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
+    if (response.ok()) ShowAdmissionWarnings(run, *response);
     const bool taken = response.status().code() == Code::kAlreadyExists;
     if (named || !taken || number > kMostNames) return response;
     annotations->set_name(name + "-" + std::to_string(number));
@@ -200,6 +202,7 @@ Status UndoLastUpdate(Invocation& run, const pb::Service& service) {
   request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  ShowAdmissionWarnings(run, response);
   if (LastUpdateWasRestart(service)) {
     run.Warn(
         "the last update only restarted the service, so the same version goes on; "
@@ -234,6 +237,7 @@ Status UpdateService(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  ShowAdmissionWarnings(run, response);
   return Written(run, response.service(), Aim::kSpec, &service);
 }
 
@@ -262,6 +266,7 @@ Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& r
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
                            run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+    ShowAdmissionWarnings(run, response);
     awaited.push_back({response.service(), false});
     written.push_back(response.service());
     run.out += response.service().id() + "\n";
@@ -323,6 +328,7 @@ Status Rollback(Invocation& run) {
                          EarlierSpec(run, logins, target->spec(), &service));
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+  ShowAdmissionWarnings(run, response);
   return Written(run, response.service(), Aim::kSpec, &service);
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "access/left_out_aliases.h"
+#include "admission/admission_commands.h"
 #include "domains/label.h"
 #include "manager/payloads.h"
 #include "output/words.h"
@@ -219,6 +220,7 @@ class Deployment {
     *request.mutable_spec() = spec;
     SWARM_ASSIGN_OR_RETURN(const auto made,
                            run_.client.Call<pb::CreateServiceResponse>("CreateService", request));
+    ShowAdmissionWarnings(run_, made);
     return made.service();
   }
 
@@ -231,7 +233,10 @@ class Deployment {
     *request.mutable_spec() = spec;
     for (int attempt = 1;; ++attempt) {
       const auto answer = run_.client.Call<pb::UpdateServiceResponse>("UpdateService", request);
-      if (answer.ok()) return answer->service();
+      if (answer.ok()) {
+        ShowAdmissionWarnings(run_, *answer);
+        return answer->service();
+      }
       if (!IsVersionConflict(answer.status()) || attempt == kMostConflicts) return answer.status();
       pb::GetServiceRequest get;
       get.set_service_id(stored.id());

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "admission/admission_commands.h"
 #include "stacks/probes.h"
 #include "validation/writes.h"
 
@@ -143,9 +144,11 @@ class WriteList {
 
 using Refusals = std::map<std::size_t, std::string>;  // by the index of the write
 
-Result<Refusals> AskForRefusals(Client& client, const char* method, const WriteList& writes) {
+Result<Refusals> AskForRefusals(Invocation& run, const char* method, const WriteList& writes) {
   SWARM_ASSIGN_OR_RETURN(const auto answer,
-                         client.CallService<validation::Response>(method, writes.request()));
+                         run.client.CallService<validation::Response>(method, writes.request()));
+  // Otherwise the writes themselves bring the warnings.
+  if (run.flags.Bool("dry-run")) ShowAdmissionWarnings(run, answer);
   Refusals out;
   for (const validation::Refusal& refusal : answer.refusals()) {
     if (refusal.write() < writes.origins().size()) out[refusal.write()] = refusal.message();
@@ -164,7 +167,7 @@ Status ProbeServices(Client& client, const WriteList& writes, Refusals* refusals
   return Status::Ok();
 }
 
-Result<Refusals> FindRefusals(Client& client, const WriteList& writes, std::string* unchecked) {
+Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::string* unchecked) {
   constexpr const char* kRest =
       ", so each service was checked alone; networks, secrets, configs and images may still be "
       "refused when they are written";
@@ -173,23 +176,23 @@ Result<Refusals> FindRefusals(Client& client, const WriteList& writes, std::stri
   if (const Status bad = validation::CheckRequest(writes.request()); !bad.ok()) {
     *unchecked = bad.message() + kRest;
   } else {
-    auto all = AskForRefusals(client, validation::kValidateDeployment, writes);
+    auto all = AskForRefusals(run, validation::kValidateDeployment, writes);
     if (all.status().code() != Code::kUnimplemented) return all;
-    auto rights = AskForRefusals(client, validation::kCheckRights, writes);
+    auto rights = AskForRefusals(run, validation::kCheckRights, writes);
     if (rights.ok()) refusals = *rights;
     if (!rights.ok() && rights.status().code() != Code::kUnimplemented) return rights;
     if (writes.has_more_than_services()) {
       *unchecked = absl::StrCat("the leader is a Docker Engine or an earlier release", kRest);
     }
   }
-  SWARM_RETURN_IF_ERROR(ProbeServices(client, writes, &refusals));
+  SWARM_RETURN_IF_ERROR(ProbeServices(run.client, writes, &refusals));
   return refusals;
 }
 
 // Adds the refusals to the plan's errors.
-Status Validate(Client& client, const PlannedBuilds& builds, Plan* plan) {
+Status Validate(Invocation& run, const PlannedBuilds& builds, Plan* plan) {
   const WriteList writes(*plan, builds);
-  SWARM_ASSIGN_OR_RETURN(const Refusals refusals, FindRefusals(client, writes, &plan->unchecked));
+  SWARM_ASSIGN_OR_RETURN(const Refusals refusals, FindRefusals(run, writes, &plan->unchecked));
   std::map<std::string, std::string> names;
   for (const auto& [key, build] : builds) {
     names[build.image] = names[build.name] = build.name_in_file;
@@ -213,7 +216,7 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
   constexpr std::size_t kMostErrors = 20;
   // The manager would repeat the errors that are known, or their consequences.
   if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
-    SWARM_RETURN_IF_ERROR(Validate(run.client, builds, plan));
+    SWARM_RETURN_IF_ERROR(Validate(run, builds, plan));
   }
   // The manager's refusals come first, because no other node would help with them.
   const bool obstructed = plan->errors.empty() && !run.flags.Bool("no-validate");

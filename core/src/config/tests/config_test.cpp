@@ -72,9 +72,9 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
       Names(config),
       ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
                   "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator", "keymanager",
-                  "rolemanager", "gossip", "logbroker", "volumes", "engine-pool", "access", "audit",
-                  "backup", "task-streams", "usage", "local-volumes", "notify", "releases",
-                  "schedules", "autoscaler", "image-updates"));
+                  "rolemanager", "gossip", "logbroker", "volumes", "engine-pool", "access",
+                  "admission-http", "audit", "backup", "task-streams", "usage", "local-volumes",
+                  "notify", "releases", "schedules", "autoscaler", "image-updates"));
   EXPECT_TRUE(Plugin(config, "process").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }

@@ -41,6 +41,7 @@ class FakePlugins {
     Add("logbroker", "component/1", {});
     Add("volumes", "component/1", {});
     Add("engine-pool", "component/1", {});
+    Add("admission-http", "component/1", {});
     for (const char* name : {"access", "audit", "backup", "task-streams", "usage", "local-volumes"})
       Add(name, "component/1", {});
     for (const char* name : {"schedules", "autoscaler", "image-updates"})

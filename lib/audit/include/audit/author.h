@@ -1,5 +1,5 @@
 // Lets a component change a service in its own name, so that the service's history shows who did
-// it.
+// it. Nobody can refuse such a change: automation/author.h is for those that must pass admission.
 #pragma once
 
 #include <string>

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "swarm/status.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarmd::v1 {
@@ -19,7 +20,11 @@ struct AutomaticChange {
   std::string reason;  // may be empty
   std::shared_ptr<const ::docker::swarmkit::v1::Service> before;
   std::shared_ptr<const ::docker::swarmkit::v1::Service> after;
+  Status refusal = {};  // why admission has kept it from being stored
 };
+
+// Whether the service's specification differs, or a run of its job begins.
+bool ChangesAnything(const AutomaticChange& change);
 
 // plugins/audit provides it in the scope kNode. It may be absent, so do not require it: find it in
 // Start, or name "audit" in the `after` of your unit.

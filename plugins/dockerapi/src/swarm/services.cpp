@@ -6,6 +6,7 @@
 #include <map>
 
 #include "access/left_out_aliases.h"
+#include "admission/warnings.h"
 #include "base/json.h"
 #include "registry/login.h"
 #include "service/label_warnings.h"
@@ -91,6 +92,7 @@ AsyncResponse CreateService(Api& api, const Call& call) {
   const pb::Service& service = created->service();
   auto warnings = co_await ServiceWarnings(api, service.id(), service.spec());
   for (const auto& text : access::LeftOutAliases(sent, service.spec())) warnings.push_back(text);
+  for (const auto& text : admission::WarningsIn(*created)) warnings.push_back(text);
   if (warnings.empty()) co_return CreatedResponse(service.id());
   Json answer;
   answer["ID"] = service.id();
@@ -119,16 +121,17 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
     SWARM_CO_RETURN_IF_ERROR(
         co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
   }
-  std::vector<std::string> left_out;
+  std::vector<std::string> of_write;
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
     SWARM_CO_ASSIGN_OR_RETURN(
         const auto updated,
         co_await api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update));
-    if (!rollback) left_out = access::LeftOutAliases(update.spec(), updated->service().spec());
+    if (!rollback) of_write = access::LeftOutAliases(update.spec(), updated->service().spec());
+    for (const auto& text : admission::WarningsIn(*updated)) of_write.push_back(text);
   }
   const pb::ServiceSpec& spec = rollback ? stored->previous_spec() : update.spec();
   auto warnings = co_await ServiceWarnings(api, stored->id(), spec);
-  warnings.insert(warnings.end(), left_out.begin(), left_out.end());
+  warnings.insert(warnings.end(), of_write.begin(), of_write.end());
   Json answer;
   answer["Warnings"] = nullptr;
   if (!warnings.empty()) answer["Warnings"] = warnings;

@@ -1,0 +1,46 @@
+// Admission servers in the store. Each is a resource, which only admins can read, and which backups
+// and Docker Engines among the managers keep.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+#include "swarm/store.h"
+#include "swarmd/v1/admission.pb.h"
+
+namespace swarm::admission {
+
+inline constexpr char kServerKind[] = "swarm-admission";
+inline constexpr char kListServers[] = "/swarmd.v1.AdmissionServers/ListAdmissionServers";
+inline constexpr Duration kDefaultTimeout = std::chrono::seconds(5);
+inline constexpr Duration kShortestTimeout = std::chrono::milliseconds(100);
+inline constexpr Duration kLongestTimeout = std::chrono::seconds(30);
+
+struct Server {
+  // Differs for each version of each resource.
+  std::string key;
+  swarmd::v1::AdmissionServer settings;
+};
+
+std::string ResourceNameOf(const std::string& server_name);
+// A resource that cannot be read gives a server without a URL, which fails and can be removed.
+Server ServerOf(const pb::Resource& resource);
+// In the order of their names.
+std::vector<Server> StoredServers(const Reader& store);
+
+// The settings without the parts of the URL that may be secret.
+swarmd::v1::AdmissionServer Shown(swarmd::v1::AdmissionServer settings);
+Status NoSuchServer(const std::string& name);
+
+// What follows if the server cannot judge a service: an error, or OK and a warning.
+Status OnFailure(const Server& server, const std::string& service, const std::string& why,
+                 std::vector<std::string>* warnings);
+inline constexpr char kLeaderDoesNotAsk[] =
+    "the leader asks no servers, because it is a Docker Engine, an earlier release, or lacks the "
+    "plugin admission-http";
+
+}  // namespace swarm::admission

@@ -1,0 +1,103 @@
+#include "server_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gotext/gotext.h"
+#include "messages.h"
+#include "swarm/bind.h"
+#include "swarm/times.h"
+
+namespace swarm::admission_http {
+
+http::Options TransportOptions(const swarmd::v1::AdmissionServer& server) {
+  http::Options out;
+  out.name = "admission";
+  // A resource that was written as such may hold anything.
+  out.timeout = std::clamp(ToDuration(server.timeout()), admission::kShortestTimeout,
+                           admission::kLongestTimeout);
+  out.most_at_once = kMostUnderWay;
+  out.more_authorities = server.tls_ca();
+  // An empty file takes the place of the machine's authorities.
+  if (!server.tls_ca().empty()) out.authorities = "/dev/null";
+  return out;
+}
+
+ServerQueue::ServerQueue(std::shared_ptr<Loop> loop, Logger logger,
+                         swarmd::v1::AdmissionServer server,
+                         std::unique_ptr<http::Transport> transport)
+    : loop_(std::move(loop)),
+      logger_(std::move(logger)),
+      server_(std::move(server)),
+      timeout_(TransportOptions(server_).timeout),
+      transport_(std::move(transport)) {}
+
+void ServerQueue::Ask(std::shared_ptr<const admission::Question> question,
+                      Function<void(admission::Answer)> done) {
+  // This is no failure of the server, so that a flood of requests opens no way past it.
+  if (entries_.size() >= kMostQuestions) {
+    return done(
+        {.verdict = {Code::kResourceExhausted, "256 changes wait for the admission server " +
+                                                   server_.name() + " already; try again later"}});
+  }
+  const std::uint64_t number = ++last_number_;
+  auto deadline = loop_->After(timeout_, Bind(weak_from_this(), [this, number] {
+                                 const std::string why =
+                                     "no answer within " + gotext::FormatDuration(timeout_);
+                                 Record(why);
+                                 End(number, {.failure = why});
+                               }));
+  entries_.emplace(number, Entry{std::move(question), std::move(done), std::move(deadline)});
+  SendWaiting();
+}
+
+void ServerQueue::SendWaiting() {
+  while (under_way_ < kMostUnderWay) {
+    const auto next = entries_.upper_bound(last_sent_);
+    if (next == entries_.end()) return;
+    last_sent_ = next->first;
+    Send(next->first, *next->second.question);
+  }
+}
+
+void ServerQueue::Send(std::uint64_t number, const admission::Question& question) {
+  auto body = BodyOf(question);
+  if (!body.ok()) return End(number, {.verdict = body.status()});
+  http::Request request{
+      "POST", server_.url(), {{"Content-Type", "application/json"}}, *std::move(body)};
+  request.follow_redirects = false;
+  request.direct = true;
+  ++under_way_;
+  auto answered = [this, number,
+                   service = question.spec.annotations().name()](const Result<http::Reply>& reply) {
+    --under_way_;
+    // The question's own timer, which began earlier, reports a timeout.
+    if (entries_.contains(number) && reply.status().code() != Code::kDeadlineExceeded) {
+      admission::Answer answer = AnswerOf(server_.name(), service, reply);
+      Record(answer.failure);
+      End(number, std::move(answer));
+    }
+    SendWaiting();
+  };
+  transport_->Send(std::move(request), Bind(loop_, weak_from_this(), std::move(answered)));
+}
+
+void ServerQueue::End(std::uint64_t number, admission::Answer answer) {
+  if (auto entry = entries_.extract(number)) entry.mapped().done(std::move(answer));
+}
+
+void ServerQueue::EndAll(const Status& why) {
+  while (!entries_.empty()) End(entries_.begin()->first, {.verdict = why});
+}
+
+// Only the first error of a series is logged, so a dead server fills no log.
+void ServerQueue::Record(const std::string& failure) {
+  if (!failure.empty() && server_.state() != "failing") {
+    logger_.Warn("an admission server fails: see `swarmctl admission ls`",
+                 {{"server", server_.name()}, {"error", failure}});
+  }
+  server_.set_state(failure.empty() ? "ok" : "failing");
+  if (!failure.empty()) server_.set_last_error(failure);
+}
+
+}  // namespace swarm::admission_http

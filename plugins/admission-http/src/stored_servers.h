@@ -1,0 +1,16 @@
+// Checks, stores and removes the settings of servers.
+#pragma once
+
+#include <string>
+
+#include "admission/servers.h"
+
+namespace swarm::admission_http {
+
+// Returns what a client may set, with defaults for what it has left out.
+Result<swarmd::v1::AdmissionServer> CheckedSettings(const swarmd::v1::AdmissionServer& given);
+Status CreateServer(Transaction& tx, const std::string& id,
+                    const swarmd::v1::AdmissionServer& server);
+Status RemoveServer(Transaction& tx, const std::string& name);
+
+}  // namespace swarm::admission_http
