@@ -272,8 +272,8 @@ void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
   ShowStatus();
   if (!error.ok() && error.code() != Code::kNotFound) return Finish(StepResult::Retry(error));
-  resources_->Release(request_.id());
-  Finish(StepResult::Ok());
+  // An interrupted start may still be about to connect the task, and the agent disconnects it next.
+  resources_->Release(request_.id(), Resume([this] { Finish(StepResult::Ok()); }));
 }
 
 void ExternalController::OnRemove() {

@@ -218,12 +218,13 @@ Status TaskResources::ReleaseNow(const std::string& id) {
   return files_.RemoveAll(paths_.Folder(id) + "/layer");
 }
 
-void TaskResources::Release(const std::string& id) {
-  loop_->Post([this, id] {
-    const Status released = ReleaseNow(id);
-    if (released.ok()) return;
-    log_.Warn("What a task has used cannot be freed until the task is removed",
-              {{"task.id", id}, {"error", released.message()}});
+void TaskResources::Release(const std::string& id, Function<void()> done) {
+  loop_->Post([this, id, done = std::move(done)]() mutable {
+    if (const Status released = ReleaseNow(id); !released.ok()) {
+      log_.Warn("What a task has used cannot be freed until the task is removed",
+                {{"task.id", id}, {"error", released.message()}});
+    }
+    done();
   });
 }
 

@@ -38,7 +38,7 @@ class TaskResources {
   void Reconnect(pb::Task task, int pid, Function<void(Result<pb::PortStatus>)> done);
 
   // For a task that has ended: frees its namespace, its root and its image.
-  void Release(const std::string& id);
+  void Release(const std::string& id, Function<void()> done = [] {});
   // Also deletes its folder, with the volumes that go with it.
   void Remove(const std::string& id, Function<void(Status)> done);
   // [blocking] The tasks that have a folder.

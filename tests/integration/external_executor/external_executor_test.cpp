@@ -106,7 +106,7 @@ TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
 }
 
 TEST_F(ExternalExecutorTest, AProgramFailsForEachFieldThatItIgnores) {
-  // The case of `ports` needs a minute to fail.
+  // The case of `ports` needs a minute to fail, and that of `cpu_limit` an idle machine.
   Words fields = {"image",  "hostname",  "user",         "groups",        "secrets", "configs",
                   "mounts", "read_only", "memory_limit", "process_limit", "volumes"};
   if (geteuid() == 0) fields = fields + Words{"network", "root"};
