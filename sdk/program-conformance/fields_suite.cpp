@@ -229,7 +229,8 @@ TEST_P(FieldSuite, network) {
     *inode = info.st_ino;
     return ConnectedTask{{"192.0.2.7/24"}, "nameserver 127.0.0.11\n", {}};
   };
-  pb::Task task = Script("readlink /proc/self/ns/net; cat /etc/resolv.conf /etc/hosts");
+  pb::Task task = Script(
+      "readlink /proc/self/ns/net; cat /etc/resolv.conf; grep -w \"$(uname -n)\" /etc/hosts");
   task.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("back");
   const std::string output = OutputOf(task);
   EXPECT_THAT(output, HasSubstr("net:[" + std::to_string(*inode) + "]"));

@@ -73,7 +73,7 @@ void ExternalController::Finish(StepResult result) {
   OnInterrupt();
   // The task has ended, or will never run.
   if (result.exit_code || (!result.status.ok() && !result.temporary))
-    resources_->Release(request_.id());
+    resources_->Release(request_.id(), [] {});
   End(std::move(result));
 }
 

@@ -3,6 +3,7 @@
 
 #include "external_controller.h"
 #include "supervisor/image_defaults.h"
+#include "supervisor/machine.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -73,8 +74,10 @@ void ExternalController::ProvideVolumes(Function<void()> then) {
 
 void ExternalController::ProvideNetwork(Function<void()> then) {
   if (!plan_.message.has_network()) return then();
+  const bool named = Applies(program_->description(), "hostname");
   resources_->ProvideNetwork(
-      task_, Resume([this, then = std::move(then)](const Result<pb::PortStatus>& ports) mutable {
+      task_, named ? plan_.hostname : supervisor::MachineName(),
+      Resume([this, then = std::move(then)](const Result<pb::PortStatus>& ports) mutable {
         if (ports.status().code() == Code::kUnavailable)
           return Finish(StepResult::Retry(ports.status()));
         if (!ports.ok()) return Finish(StepResult::Failed(ports.status()));

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "privileges/labels.h"
 #include "privileges/network_mode.h"
+#include "supervisor/network_files.h"
 #include "supervisor/setup.h"
 #include "supervisor/task_network.h"
 #include "swarm/task.h"
@@ -272,6 +273,7 @@ Result<TaskPlan> PlanOf(const pb::Task& task, const TaskPaths& paths,
   SWARM_RETURN_IF_ERROR(TakeHealthCheck(rest.mutable_container(), &plan));
   if (carried) SWARM_RETURN_IF_ERROR(supervisor::CheckAllCarried(*networks, task));
   if (carried || privileges::HasNoNetwork(task.spec())) {
+    plan.hostname = supervisor::HostnameOf(task);
     TakeOwnNetwork(paths, rest.mutable_container(), &plan.message);
   } else {
     SWARM_RETURN_IF_ERROR(AddMachineNetwork(task, networks, &plan));
@@ -298,6 +300,7 @@ Result<wire::Task> MessageFor(const wire::Description& program, const TaskPlan& 
                   "the task names no command, and its executor runs no images; give the service "
                   "a command, or run it with the executor oci or docker");
   }
+  if (task.has_network() && Applies(program, "hostname")) task.set_hostname(plan.hostname);
   if (Applies(program, "volumes")) {
     SWARM_RETURN_IF_ERROR(MoveVolumes(plan, &task));
   } else if (!std::ranges::all_of(plan.volumes, &PlannedVolume::copy_image)) {

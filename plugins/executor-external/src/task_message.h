@@ -45,6 +45,7 @@ struct TaskPlan {
   int stop_signal = SIGTERM;
   Duration grace = std::chrono::seconds(10);
   pb::PortStatus ports;
+  std::string hostname;  // on its own network, also if the service names none
   supervisor::PlanHealth health;
   std::vector<PlannedVolume> volumes;
   std::vector<std::string> bind_sources_to_create;

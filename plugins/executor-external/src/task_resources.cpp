@@ -185,17 +185,22 @@ Status TaskResources::FindNamespace(const std::string& id, int pid) {
           "its network namespace is gone; replace the task with `swarmctl service update --force`"};
 }
 
-void TaskResources::ProvideNetwork(pb::Task task, Function<void(Result<pb::PortStatus>)> done) {
-  loop_->Post([this, task = std::move(task), done = std::move(done)]() mutable {
-    if (const Status made = CreateNamespace(task.id()); !made.ok()) return done(made);
-    Connect(task,
-            [this, task, done = std::move(done)](const Result<ConnectedTask>& connected) mutable {
-              if (!connected.ok()) return done(connected.status());
-              const Status written =
-                  supervisor::WriteNameFiles(task, networks_, *connected, paths_.Folder(task.id()));
-              if (!written.ok()) return done(written);
-              done(connected->ports);
-            });
+void TaskResources::ProvideNetwork(pb::Task task, std::string hostname,
+                                   Function<void(Result<pb::PortStatus>)> done) {
+  // Many servers look up their own name before they listen.
+  pb::Task named = task;
+  named.mutable_spec()->mutable_container()->set_hostname(std::move(hostname));
+  auto write = [this, named = std::move(named),
+                done = std::move(done)](const Result<ConnectedTask>& connected) mutable {
+    if (!connected.ok()) return done(connected.status());
+    const Status written =
+        supervisor::WriteNameFiles(named, networks_, *connected, paths_.Folder(named.id()));
+    if (!written.ok()) return done(written);
+    done(connected->ports);
+  };
+  loop_->Post([this, task = std::move(task), write = std::move(write)]() mutable {
+    if (const Status made = CreateNamespace(task.id()); !made.ok()) return write(made);
+    Connect(task, std::move(write));
   });
 }
 

@@ -32,13 +32,14 @@ class TaskResources {
   // [blocking] The container of the task that ProvideRoot has got, also before a restart.
   std::optional<pb::ContainerSpec> SpecWithImage(const std::string& id) const;
   void ProvideVolumes(pb::Task task, TaskPlan plan, Function<void(Status)> done);
-  // `done` gets the ports that are published.
-  void ProvideNetwork(pb::Task task, Function<void(Result<pb::PortStatus>)> done);
+  // `hostname` is the one that the task will see. `done` gets the ports that are published.
+  void ProvideNetwork(pb::Task task, std::string hostname,
+                      Function<void(Result<pb::PortStatus>)> done);
   // Tells the node's networks of a task that was started before, and runs as process `pid`.
   void Reconnect(pb::Task task, int pid, Function<void(Result<pb::PortStatus>)> done);
 
   // For a task that has ended: frees its namespace, its root and its image.
-  void Release(const std::string& id, Function<void()> done = [] {});
+  void Release(const std::string& id, Function<void()> done);
   // Also deletes its folder, with the volumes that go with it.
   void Remove(const std::string& id, Function<void(Status)> done);
   // [blocking] The tasks that have a folder.

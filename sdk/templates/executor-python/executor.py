@@ -72,7 +72,8 @@ def plan_of(task: pb.Task) -> dict[str, Any]:
                   (task.network.hosts_path, "/etc/hosts", False)]
     return {"args": [*task.command, *task.args], "cwd": task.working_dir or "/", "user": task.user,
             "env": {"PATH": os.environ.get("PATH", os.defpath), **task.environment},
-            "network": task.network.namespace_path, "root": task.root, "binds": binds}
+            "network": task.network.namespace_path, "hostname": task.hostname,
+            "root": task.root, "binds": binds}
 
 
 class Executor:
@@ -80,7 +81,7 @@ class Executor:
         # Name the optional fields of Task that you apply. swarmd rejects tasks that need others.
         description = pb.Description(protocol=1, version=VERSION, fields=[], calls=["CheckHealth", "Exec"])
         if os.geteuid() == 0:
-            description.fields.extend(["network", "volumes", "user"])
+            description.fields.extend(["network", "hostname", "volumes", "user"])
         if "--images" in sys.argv:
             description.fields.append("root")
         return description

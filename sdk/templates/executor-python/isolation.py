@@ -1,4 +1,4 @@
-"""Gives a process the network, volumes, root and user of a task. Linux asks for root to do so.
+"""Gives a process the network, host name, volumes, root and user of a task. Only root may do so.
 
 As a program, it joins the task of the working folder and runs the command in $COMMAND there."""
 import ctypes
@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
+CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWNET = 0x20000, 0x4000000, 0x40000000
 MS_RDONLY, MS_REMOUNT, MS_BIND, MS_REC, MS_SLAVE = 1, 32, 4096, 16384, 1 << 19
 PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -47,6 +47,8 @@ def create(task: dict[str, Any]) -> None:
     binds = task["binds"] + ([["/dev", "/dev", False]] if task["root"] else [])
     if task["network"]:
         check(LIBC.setns(os.open(task["network"], os.O_RDONLY), CLONE_NEWNET), "enter the network")
+    if name := task["hostname"].encode():
+        check(LIBC.unshare(CLONE_NEWUTS) or LIBC.sethostname(name, len(name)), "set the host name")
     if not binds:
         return
     check(LIBC.unshare(CLONE_NEWNS), "create a mount namespace")
@@ -74,10 +76,11 @@ def create(task: dict[str, Any]) -> None:
 
 
 def join(task: dict[str, Any], pid: int, command: dict[str, Any]) -> None:
-    if task["binds"] or task["root"]:
-        network, mounts, root = [os.open(f"/proc/{pid}/{name}", os.O_RDONLY)
-                                 for name in ("ns/net", "ns/mnt", "root")]
-        check(LIBC.setns(network, CLONE_NEWNET) or LIBC.setns(mounts, CLONE_NEWNS), "enter the task")
+    if task["binds"] or task["root"] or task["hostname"]:
+        root, *namespaces = [os.open(f"/proc/{pid}/{name}", os.O_RDONLY)
+                             for name in ("root", "ns/net", "ns/uts", "ns/mnt")]
+        for namespace in namespaces:
+            check(LIBC.setns(namespace, 0), "enter the task")
         os.fchdir(root)
         os.chroot(".")
     os.chdir(command["cwd"] or task["cwd"])

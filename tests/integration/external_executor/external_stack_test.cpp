@@ -93,6 +93,7 @@ TEST_F(ExternalStackTest, ServicesFindEachOtherAndAnUpdateLosesNoRequest) {
   EXPECT_EQ(manager().GoodCtl(
                 {"exec", "demo_app", "--", "curl", "-sS", "--noproxy", "*", "http://front/hello"}),
             hello);
+  manager().GoodCtl({"exec", "demo_app", "--", "sh", "-c", "grep -w $(uname -n) /etc/hosts"});
   EXPECT_THAT(manager().GoodCtl({"volume", "ls"}), HasSubstr("demo_pages"));
   manager().GoodCtl({"exec", "demo_app", "--", "sh", "-c", "echo kept > kept"});
 
