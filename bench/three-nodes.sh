@@ -55,6 +55,7 @@ listen: {remote: "192.168.79.$1:2377", control: {socket: $folder/n$1/swarmd.sock
 plugins:
   path: [$build/plugins]
   network: {use: overlay}
+  components: [{use: defaults}, {use: gateway}]
 END
   on "$1" "$build/bin/swarmd" --config "$folder/n$1/swarmd.yaml" \
     ${2:+--join-addr 192.168.79.1:2377 --join-token "$2"} &> "$folder/n$1/log" &

@@ -805,6 +805,14 @@ plugins:
       # As a manager, also pull the images that other nodes have pulled for their tasks, so that the
       # cluster can run them while their registry is away.
       copy_pulled: true
+    # Serves the domains of services with HTTPS on every node.
+    - use: gateway
+      # Path of HAProxy, 2.6 or later.
+      haproxy: /usr/sbin/haproxy
+      # The user as whom the proxy runs. It cannot be root.
+      user: haproxy
+      # IP addresses at which the proxy takes the ports 80 and 443. Empty: all of this machine.
+      addresses: []
     # # Decides which services may have devices, privileges and folders.
     # - use: admission-policy
       # # Who may have what, each as "service=vpn-* allow=privileged,device:/dev/net/tun". A service

@@ -2,4 +2,15 @@
 # The suites of a folder are compiled into one program, and each runs in a process of its own.
 set(SWARM_ONE_TEST_PROGRAM ON)
 include(AsDeployer.cmake)
+
+# A script that uses tests/support/namespace_cluster.py. Further arguments go to the script.
+function(swarm_add_namespace_test name script label)
+  if(NOT SWARM_TESTS)
+    return()
+  endif()
+  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS "${label};waits" TIMEOUT 900 SKIP_RETURN_CODE 77
+    ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support")
+endfunction()
+
 swarm_add_folders(*)

@@ -1,29 +1,21 @@
 #!/usr/bin/python3
 """Tries `swarmctl run` with three managers, a worker with the executor oci and one with a Docker Engine."""
 import fcntl
-import io
 import json
 import os
-import platform
 import pty
 import random
 import re
 import select
-import shlex
-import shutil
 import signal
 import struct
 import subprocess
-import sys
-import tarfile
-import tempfile
 import termios
-import time
-import unittest
 from hashlib import sha256
 from pathlib import Path
 
-BIN = Path(os.environ["SWARM_BUILD_DIR"]) / "bin"
+from namespace_cluster import BIN, NamespaceCluster, image_archive, main, until
+
 WORKERS = {"oci": 4, "docker": 5}
 PROJECT = """
 services:
@@ -44,37 +36,10 @@ volumes: {%(name)s: {}}
 """
 
 
-def until(condition, limit=120):
-    end = time.monotonic() + limit
-    while not (result := condition()):
-        assert time.monotonic() < end, "waited in vain"
-        time.sleep(0.2)
-    return result
-
-
-def shell(script):
-    subprocess.run(["sh", "-ec", script], check=True)
-
-
-def tar(files):
-    out = io.BytesIO()
-    with tarfile.open(fileobj=out, mode="w") as archive:
-        for name, data in files.items():
-            entry = tarfile.TarInfo(name)
-            entry.size, entry.mode = len(data), 0o755
-            archive.addfile(entry, io.BytesIO(data))
-    return out.getvalue()
-
-
 def image():
     """It has one file, and an entrypoint without which no command is found."""
-    layer = tar({"busybox": Path("/bin/busybox").read_bytes()})
-    config = {"architecture": {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()], "os": "linux",
-              "config": {"Entrypoint": ["/busybox"], "Cmd": ["echo", "default"], "Volumes": {"/slot": {}}},
-              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + sha256(layer).hexdigest()]}}
-    manifest = [{"Config": "config.json", "RepoTags": ["box:1"], "Layers": ["layer.tar"]}]
-    return tar({"layer.tar": layer, "config.json": json.dumps(config).encode(),
-                "manifest.json": json.dumps(manifest).encode()})
+    return image_archive("box:1", {"Entrypoint": ["/busybox"], "Cmd": ["echo", "default"],
+                                   "Volumes": {"/slot": {}}})
 
 
 def runs(marker):
@@ -82,50 +47,14 @@ def runs(marker):
     return subprocess.run(["pgrep", "-f", f"^(/busybox )?{marker}"], capture_output=True).returncode == 0
 
 
-class OneOffTest(unittest.TestCase):
-    def start(self, number, name, *command):
-        """It ends with the namespace."""
-        with open(self.home / f"{name}.log", "w") as log:
-            return subprocess.Popen(["nsenter", f"--net=/run/netns/h{number}", *command],
-                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def start_node(self, number):
-        name = f"n{number}"
-        self.nodes[number] = self.start(
-            number, name, BIN / "swarmd", "-c", f"{name}.yaml", "-d", self.home / name, "--hostname", name,
-            "--listen-control-api", f"/run/{name}.sock")
-        until(lambda: os.path.exists(f"/run/{name}.sock") or self.nodes[number].poll() is not None)
-
-    def add_node(self, number):
-        shell(f"""ip netns add h{number}; ip link add v{number} type veth peer name eth0 netns h{number}
-                  ip link set v{number} master hub up; ip="ip -n h{number}"; $ip link set lo up
-                  $ip addr add 10.77.0.{number}/24 dev eth0; $ip link set eth0 up
-                  $ip route add default via 10.77.0.254""")
-        group = f"{self.home.name}-{number}"
-        executor = f"use: oci, cgroup_parent: {group}, runtime_dir: /run/oci{number}"
-        if number == WORKERS["docker"]:
-            self.start(number, "engine", "dockerd", "--data-root", self.home / "engine",
-                       "--cgroup-parent", f"/{group}")
-            until(lambda: subprocess.run(["docker", "version"], capture_output=True).returncode == 0)
-            executor = "use: docker, pull: missing"
-        Path(f"n{number}.yaml").write_text(
-            f"{{version: 3, plugins: {{executor: [{{{executor}, default: true}}]}}}}")
-        self.start_node(number)
-        if number == 1:
-            return self.ctl("init", at=1)
-        command = self.ctl("node", "join-command", "manager" if number <= 3 else "worker", at=1)
-        self.ctl(*shlex.split(re.search(r"swarmctl (join .*)", command)[1]), at=number)
-
-    def words(self, *arguments, at=2):
-        return [BIN / "swarmctl", "-s", f"/run/n{at}.sock", *arguments]
-
-    def attempt(self, *arguments, data=b"", at=2):
-        return subprocess.run(self.words(*arguments, at=at), input=data, capture_output=True, timeout=180)
-
-    def ctl(self, *arguments, code=0, **more):
-        done = self.attempt(*arguments, **more)
-        self.assertEqual(done.returncode, code, done.stderr.decode())
-        return (done.stderr if code == 255 else done.stdout).decode()
+class OneOffTest(NamespaceCluster):
+    def executor_of(self, number):
+        if number != WORKERS["docker"]:
+            return super().executor_of(number)
+        self.start(number, "engine", "dockerd", "--data-root", self.home / "engine",
+                   "--cgroup-parent", f"/{self.home.name}-{number}")
+        until(lambda: subprocess.run(["docker", "version"], capture_output=True).returncode == 0)
+        return "use: docker, pull: missing"
 
     def background(self, service, script, *flags):
         words = self.words("run", *flags, service, "--", "sh", "-c", "echo begun; " + script)
@@ -144,11 +73,7 @@ class OneOffTest(unittest.TestCase):
                 if job["spec"]["annotations"].get("labels", {}).get("swarm.run-of") == service]
 
     def setUp(self):
-        self.home, self.nodes = Path.cwd(), {}
-        shell("""mount -t tmpfs tmpfs /run; ip link set lo up; ip link add hub type bridge
-                 ip addr add 10.77.0.254/24 dev hub; ip link set hub up""")
-        for number in range(1, 6):
-            self.add_node(number)
+        self.make_cluster(5)
         self.ctl("image", "load", "-", data=image())
         Path("key").write_text("secret\n")
         for name, number in WORKERS.items():
@@ -289,20 +214,4 @@ class OneOffTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.getpid() == 1 and sys.argv[1:] == ["--inside"]:
-        # Containers end only once the first process has reaped their orphaned supervisors.
-        if (tests := os.fork()) == 0:
-            unittest.main(argv=sys.argv[:1], warnings="ignore")
-        while (ended := os.wait())[0] != tests:
-            pass
-        sys.exit(os.waitstatus_to_exitcode(ended[1]))
-    alone = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    if subprocess.run([*alone, "true"], capture_output=True).returncode != 0 or not shutil.which("dockerd"):
-        print("skipped: namespaces need root, and a worker needs dockerd")
-        sys.exit(77)
-    with tempfile.TemporaryDirectory(prefix="one-off.") as folder:
-        code = subprocess.run([*alone, os.path.abspath(__file__), "--inside"], cwd=folder).returncode
-        for log in Path(folder).glob("*.log") if code else []:
-            print(f"--- {log.name}", *log.read_text().splitlines()[-15:], sep="\n")
-        shell(f"find /sys/fs/cgroup -depth -type d -path '*/{Path(folder).name}-*' -delete")
-    sys.exit(code)
+    main("dockerd")
