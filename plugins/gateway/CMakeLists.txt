@@ -16,3 +16,5 @@ target_link_libraries(gateway_lib PRIVATE swarm_privileges)
 swarm_compile_alone(gateway_lib src/domain_admission.cpp)
 swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_test.cpp
   LINK gateway_lib swarm_fakes)
+swarm_add_test(gateway_haproxy_test LABEL integration WAITS SOURCES tests/site_loader_test.cpp
+  LINK gateway_lib swarm_test_support)

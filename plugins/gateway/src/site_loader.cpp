@@ -16,8 +16,9 @@ namespace {
 constexpr char kFingerprintKey[] = ":fingerprint";
 // The host follows. The value is the digest of what the process has.
 constexpr std::string_view kCertificateKey = ":certificate:";
-// Instead of a digest, until the first certificate of a host is in use.
-constexpr char kUnfinished[] = "unfinished";
+// These stand for the digest during a change, so that the next swarmd can finish it.
+constexpr char kUnused[] = "unused";    // the process may lack the certificate, or not use it
+constexpr char kUnknown[] = "unknown";  // it uses one
 
 // A command must fit into HAProxy's buffer of 16 KiB.
 constexpr std::size_t kLongestPem = 15'000;
@@ -155,12 +156,10 @@ Status SiteLoader::LoadCertificate(const api::Site& site, const std::string& dig
   const std::string key = CertificateKey(site.host());
   const std::string name = CertificateName(site.host());
   const auto known = entries_.find(key);
-  const bool first = known == entries_.end() || known->second == kUnfinished;
-  if (first) {
-    if (known != entries_.end()) SWARM_RETURN_IF_ERROR(UnloadCertificate(site.host()));
-    SWARM_RETURN_IF_ERROR(Put(key, kUnfinished));
-    SWARM_RETURN_IF_ERROR(Expect("new ssl cert " + name, "'!"));
-  }
+  const bool first = known == entries_.end() || known->second == kUnused;
+  if (first && known != entries_.end()) SWARM_RETURN_IF_ERROR(UnloadCertificate(site.host()));
+  SWARM_RETURN_IF_ERROR(Put(key, first ? kUnused : kUnknown));
+  if (first) SWARM_RETURN_IF_ERROR(Expect("new ssl cert " + name, "'!"));
   SWARM_RETURN_IF_ERROR(Expect("set ssl cert " + name + " <<\n" + site.certificate_and_key(),
                                "for certificate " + name + "!"));
   SWARM_RETURN_IF_ERROR(Expect("commit ssl cert " + name, "Success!"));
@@ -173,10 +172,11 @@ Status SiteLoader::LoadCertificate(const api::Site& site, const std::string& dig
   return Put(key, digest);
 }
 
-// The process refuses these if the certificate is unfinished, which does no harm.
+// The process refuses these if the certificate is not in use, which does no harm.
 Status SiteLoader::UnloadCertificate(const std::string& host) {
   refused_digests_.erase(host);
   refusals_.erase(host);
+  SWARM_RETURN_IF_ERROR(Put(CertificateKey(host), kUnused));
   const std::string name = CertificateName(host);
   SWARM_RETURN_IF_ERROR(ask_(std::string("del ssl crt-list ") + kEmptyFile + " " + name).status());
   return ask_("del ssl cert " + name).status();
