@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <pwd.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -15,7 +16,6 @@
 #include <chrono>
 #include <cstring>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include "base/child_process.h"
@@ -37,11 +37,12 @@ Status SystemError(const std::string& what) {
   return {Code::kUnavailable, what + ": " + std::strerror(errno)};
 }
 
+// HAProxy announces neither that its socket is open nor that it is closed.
 template <class Condition>
 bool Await(std::chrono::milliseconds timeout, Condition holds) {
   for (; !holds(); timeout -= kPollEvery) {
     if (timeout <= 0ms) return false;
-    std::this_thread::sleep_for(kPollEvery);
+    poll(nullptr, 0, kPollEvery.count());
   }
   return true;
 }

@@ -152,11 +152,16 @@ class ProxyTest(GatewayRig):
 
     def test_domains(self):
         self.make_cluster(WORKER)
-        for step in (self.try_first_domain_with_a_taken_port, self.try_routes, self.try_protocols,
-                     self.try_changes_under_load, self.try_service_without_tasks, self.try_killed_proxy,
-                     self.try_own_certificate, self.try_dockers_client, self.try_constraints, self.try_ends):
-            with self.subTest(step=step.__name__):
-                step()
+        self.try_first_domain_with_a_taken_port()
+        self.try_routes()
+        self.try_protocols()
+        self.try_changes_under_load()
+        self.try_service_without_tasks()
+        self.try_killed_proxy()
+        self.try_own_certificate()
+        self.try_dockers_client()
+        self.try_constraints()
+        self.try_ends()
 
 
 if __name__ == "__main__":
