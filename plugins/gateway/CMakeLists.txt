@@ -9,7 +9,7 @@ swarm_add_plugin(gateway
   LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings PkgConfig::absl_time
        swarm_base swarm_conditions swarm_constraint swarm_domains swarm_own_tasks)
 swarm_add_test(gateway_certificates_test LABEL unit
-  SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp
+  SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/site_keeper_test.cpp
   LINK gateway_lib swarm_fakes swarm_test_support)
 target_link_libraries(gateway_lib PRIVATE swarm_privileges)
 # It brings in the namespace `access`, which hides the function.
@@ -18,3 +18,5 @@ swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_t
   LINK gateway_lib swarm_fakes)
 swarm_add_test(gateway_haproxy_test LABEL integration WAITS SOURCES tests/site_loader_test.cpp
   LINK gateway_lib swarm_test_support)
+swarm_add_test(gateway_uacme_test LABEL integration WAITS SOURCES tests/uacme_test.cpp
+  LINK gateway_lib swarm_core_internal swarm_http_server swarm_test_pebble)

@@ -60,6 +60,20 @@ TEST_F(DeploymentsTest, LaterWritesSeeEarlierOnes) {
               testing::ElementsAre("0 secret not found: pw"));
 }
 
+TEST_F(DeploymentsTest, AnInternalSecretCannotBeUsedChangedOrRemoved) {
+  const std::string spec = "spec { annotations { name: 'key' } }";
+  Put(Read<pb::Secret>("id: 'new key' internal: true " + spec));
+  EXPECT_THAT(Refusals(NewService("web", Uses("key"))),
+              testing::ElementsAre("0 secret not found: key"));
+  const auto update =
+      Read<pb::UpdateSecretRequest>("secret_id: 'new key' secret_version {} " + spec);
+  EXPECT_EQ(Call<pb::UpdateSecretResponse>("UpdateSecret", update).status().code(),
+            Code::kNotFound);
+  const auto remove = Read<pb::RemoveSecretRequest>("secret_id: 'new key'");
+  EXPECT_EQ(Call<pb::RemoveSecretResponse>("RemoveSecret", remove).status().code(),
+            Code::kNotFound);
+}
+
 TEST_F(DeploymentsTest, AllRefusalsComeAtOnceButNotTheirConsequences) {
   Put(Read<pb::Network>("id: 'in' spec { annotations { name: 'ingress' } ingress: true }"));
   EXPECT_THAT(

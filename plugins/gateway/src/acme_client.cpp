@@ -33,8 +33,8 @@ constexpr int kTimedOut = 124;  // the status of timeout(1)
 // second `update` succeeds if another order has made the account at the same time.
 constexpr char kOrderScript[] = R"sh(
 folder=$(mktemp -d /tmp/swarmd-acme.XXXXXX) && cd "$folder" || exit
-trap 'rm -rf "$folder"' EXIT
-trap 'exit 1' TERM
+trap 'trap "" TERM; rm -rf "$folder"' EXIT
+trap 'trap "" TERM; exit 1' TERM
 ulimit -f 2048
 url=$1
 acme() { uacme --acme-url "$url" --confdir . --never-create --yes "$@"; }

@@ -70,6 +70,14 @@ std::string DescribeBackup(const swarmd::v1::BackupHeader& header, const BackupO
   }
   std::map<std::string, int> kinds;
   for (const pb::Resource& resource : store.resources()) ++kinds[resource.kind()];
+  std::vector<std::string> secrets;
+  for (const pb::Secret& secret : store.secrets()) {
+    if (secret.internal()) {
+      ++kinds["the gateway"];
+    } else {
+      secrets.push_back(secret.spec().annotations().name());
+    }
+  }
   google::protobuf::Timestamp made;
   made.set_seconds(header.time().seconds());
 
@@ -82,7 +90,7 @@ std::string DescribeBackup(const swarmd::v1::BackupHeader& header, const BackupO
   table.Line("Services\t: " + CountWithNames(store.services()));
   table.Line("Tasks\t: " + std::to_string(objects.tasks));
   table.Line("Networks\t: " + CountWithNames(store.networks()));
-  table.Line("Secrets\t: " + CountWithNames(store.secrets()));
+  table.Line("Secrets\t: " + CountWithNames(std::move(secrets)));
   table.Line("Configs\t: " + CountWithNames(store.configs()));
   table.Line("Cluster volumes\t: " + CountWithNames(store.volumes()));
   for (const auto& [kind, count] : kinds)

@@ -164,6 +164,24 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   ExpectNoSidewaysScrolling();
 }
 
+TEST_F(PageTest, TheDomainsOfAGrantAreListedWithTheirCertificates) {
+  TestNode& manager = Add("n1");
+  manager.GoodCtl({"gateway", "nodes", "--constraint", "node.labels.edge==true"});
+  for (const std::string stack : {"shop", "bank"}) {
+    Create(stack + "_web", "",
+           {"--label", "com.docker.stack.namespace=" + stack, "--label",
+            "swarm.domain=" + stack + ".test:80/api"});
+  }
+  Browser& page = *browser_;
+  page.Open(urls_["n1"]);
+  LogIn(Grant("dora", {"--role", "deployer", "--stack", "shop"}));
+  ASSERT_TRUE(page.Shows("shop_web") && page.Press("Domains"));
+  EXPECT_TRUE(page.Shows("shop.test/api", "tbody") && page.Shows("local authority", "tbody"));
+  EXPECT_TRUE(page.Shows("fits the constraints"));
+  EXPECT_THAT(page.Text(), Not(HasSubstr("bank")));
+  ExpectNoSidewaysScrolling();
+}
+
 TEST_F(PageTest, EachRoleSeesAndDoesWhatItMay) {
   TestNode& manager = Add("n1");
   const std::string own =

@@ -1,0 +1,416 @@
+// The leader's component in virtual time, with stand-ins for the nodes and for the authority.
+#include "site_keeper.h"
+
+#include <gmock/gmock.h>
+
+#include <list>
+
+#include "domains/certificates.h"
+#include "domains/mesh.h"
+#include "fakes/router.h"
+#include "fakes/world.h"
+#include "pki/pem.h"
+
+namespace swarm::gateway {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr char kPrivateDirectory[] = "https://acme.test/dir";
+
+// A node that follows the feed.
+class FakeProxy final : public ServerStream {
+ public:
+  FakeProxy(const std::string& id, const std::string& unit)
+      : call_(std::make_shared<fakes::MemoryCall>("/swarmd.v1.GatewayNodes/FollowSites",
+                                                  Identity{id, "cluster", {unit}},
+                                                  Listener::kRemote)) {}
+  const CallContextPtr& context() const noexcept override { return call_; }
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override {
+    read_ = std::move(done);
+  }
+  void Send(Payload message, Function<void(bool)> /*done*/) noexcept override {
+    const auto changes = *message.As<api::SiteChanges>();
+    if (changes->keepalive()) return;
+    for (const api::Site& site : changes->sites()) sites[site.host()] = site;
+    for (const std::string& host : changes->removed_hosts()) sites.erase(host);
+    thumbprint = changes->account_thumbprint();
+    ++got_;
+    if (!silent) loop->Post([this] { Report(); });
+  }
+  void Finish(Status status) noexcept override { end = std::move(status); }
+  void Report() {
+    api::ProxyReport report;
+    report.set_handled(got_);
+    report.set_error(error);
+    if (read_) std::exchange(read_, nullptr)(Payload::Of(std::move(report)));
+  }
+
+  Loop* loop = nullptr;
+  bool silent = false;
+  std::string error;
+  std::map<std::string, api::Site> sites;
+  std::string thumbprint;
+  Status end;
+
+ private:
+  const CallContextPtr call_;
+  Function<void(std::optional<Payload>)> read_;
+  std::uint64_t got_ = 0;
+};
+
+struct FakeAuthority {
+  struct Order {
+    std::string csr;
+    Function<void(OrderOutcome)> done;
+  };
+  std::list<Order> open;
+  int orders = 0;
+  std::string obstacle;
+};
+
+class FakeAcme final : public AcmeClient {
+ public:
+  explicit FakeAcme(FakeAuthority& authority) : authority_(authority) {}
+  std::string Obstacle() override { return authority_.obstacle; }
+  std::unique_ptr<Subscription> ReadDirectory(const api::GatewaySettings& /*settings*/,
+                                              Function<void(Result<std::string>)> done) override {
+    done(std::string("https://terms"));
+    return std::make_unique<Subscription>();
+  }
+  std::unique_ptr<Subscription> Order(const api::StoredGatewaySettings& /*account*/,
+                                      const std::string& csr,
+                                      Function<void(OrderOutcome)> done) override {
+    ++authority_.orders;
+    authority_.open.push_back({csr, std::move(done)});
+    return std::make_unique<Subscription>();
+  }
+
+ private:
+  FakeAuthority& authority_;
+};
+
+class SiteKeeperTest : public testing::Test {
+ protected:
+  SiteKeeperTest() {
+    world_.AddNode("n1");
+    world_.AddNode("n2");
+    Lead();
+  }
+
+  void Lead() {
+    world_.Stop();
+    authority_.open.clear();
+    world_.Start(SiteKeeper::Options(), [this](ComponentContext& context) {
+      keeper_ = new SiteKeeper(context, router_, std::make_unique<FakeAcme>(authority_));
+      return std::unique_ptr<SiteKeeper>(keeper_);
+    });
+    proxy_ = Follow("n1");
+  }
+  FakeProxy* Follow(const std::string& id, const std::string& unit = "swarm-worker") {
+    const auto proxy = proxies_.emplace_back(std::make_shared<FakeProxy>(id, unit));
+    proxy->loop = loop_.get();
+    router_.Open(proxy);
+    Pass(1ms);
+    return proxy.get();
+  }
+  void Pass(Duration time) { world_.sim().RunFor(time); }
+  WallTime Now() { return world_.runtime().clock().Now(); }
+
+  void Serve(const std::string& id, const std::string& label, const std::string& stack = "") {
+    world_.AddService(id, 1, [&](pb::Service& service) {
+      auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
+      labels["swarm.domain"] = label;
+      if (!stack.empty()) labels[access::kStackLabel] = stack;
+      domains::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
+    });
+    Pass(1ms);
+  }
+  // Returns what the nodes should get of it.
+  std::string AddOwn(const std::string& name, const std::string& host, Duration left,
+                     const std::string& stack = "") {
+    const pki::PrivateKey key = *pki::PrivateKey::Generate();
+    std::string pem =
+        *root_.SignServer(*pki::MakeCsr(key), {host}, Now() + left, Now() - 90h) + key.Pkcs8Pem();
+    world_.Write([&](Transaction& tx) {
+      auto secret = std::make_shared<pb::Secret>();
+      secret->set_id(name);
+      secret->mutable_spec()->set_data(pem);
+      pb::Annotations& annotations = *secret->mutable_spec()->mutable_annotations();
+      annotations.set_name(name);
+      (*annotations.mutable_labels())[domains::kCertificateLabel] = "";
+      if (!stack.empty()) (*annotations.mutable_labels())[access::kStackLabel] = stack;
+      return tx.Create(std::move(secret));
+    });
+    Pass(1ms);
+    return pem;
+  }
+
+  template <class Request>
+  Status Call(const std::string& method, Request request) {
+    std::optional<Status> answer;
+    router_.Call(std::make_shared<fakes::MemoryCall>("/swarmd.v1.Gateway/" + method, Identity(),
+                                                     Listener::kLocal),
+                 Payload::Of(std::move(request)),
+                 [&answer](const Result<Payload>& got) { answer = got.status(); });
+    EXPECT_TRUE(world_.Until([&] { return answer.has_value(); }));
+    Pass(1ms);
+    return answer.value();
+  }
+  Status Enable(const std::string& directory = kPrivateDirectory,
+                const std::string& email = "ops@example.com") {
+    api::EnableAuthorityRequest request;
+    request.set_directory(directory);
+    request.set_email(email);
+    return Call("EnableAuthority", std::move(request));
+  }
+  Status Constrain(const std::vector<std::string>& constraints) {
+    api::SetGatewayConstraintsRequest request;
+    for (const std::string& one : constraints) request.add_constraints(one);
+    return Call("SetGatewayConstraints", std::move(request));
+  }
+  void End(OrderOutcome outcome) {
+    ASSERT_FALSE(authority_.open.empty());
+    authority_.open.front().done(std::move(outcome));
+    authority_.open.pop_front();
+    Pass(1ms);
+  }
+  void Issue(const std::string& host, Duration life = 2160h) {
+    ASSERT_FALSE(authority_.open.empty());
+    End({*root_.SignServer(authority_.open.front().csr, {host}, Now() + life, Now())});
+  }
+
+  api::ListDomainsResponse List(std::vector<std::string> stacks = {}) {
+    return keeper_->List({.stacks = std::move(stacks)});
+  }
+  api::Domain First() { return List().domains(0); }
+  std::string Served(const std::string& host) {
+    return proxy_->sites.at(host).certificate_and_key();
+  }
+  std::vector<std::string> Alerts() {
+    std::vector<std::string> out;
+    const api::CertificateAlerts stored = ReadAlerts(*world_.view());
+    for (const auto& one : stored.alerts()) {
+      out.push_back(one.host() + one.secret_name() + ": " + one.text());
+    }
+    return out;
+  }
+
+  fakes::MemoryRouter router_;
+  FakeAuthority authority_;
+  std::vector<std::shared_ptr<FakeProxy>> proxies_;
+  fakes::World world_;
+  std::unique_ptr<Loop> loop_ = world_.runtime().NewLoop("proxies", LoopKind::kShared);
+  const pki::RootCa root_ = *pki::RootCa::Create(Now());
+  SiteKeeper* keeper_ = nullptr;
+  FakeProxy* proxy_ = nullptr;
+  std::uint16_t mesh_port_ = 30000;
+};
+
+TEST_F(SiteKeeperTest, WithoutDomainsNothingIsStored) {
+  const Index before = world_.view()->index();
+  Lead();
+  Pass(1h);
+  EXPECT_TRUE(Call("DisableAuthority", api::DisableAuthorityRequest()).ok());
+  EXPECT_EQ(world_.view()->index(), before);
+  EXPECT_FALSE(Call("GetLocalRoot", api::GetLocalRootRequest()).ok());
+}
+
+TEST_F(SiteKeeperTest, ALocalCertificateOutlivesTheLeaderAndIsRenewed) {
+  Serve("web", "shop.test:80,shop.test:81/api");
+  const api::Site site = proxy_->sites.at("shop.test");
+  ASSERT_EQ(site.routes_size(), 2);
+  EXPECT_EQ(site.routes(0).mesh_port(), 30001u);
+  EXPECT_EQ(site.routes(1).mesh_port(), 0u);
+  const std::string root = keeper_->local_root();
+  Lead();
+  Pass(59 * 24h);
+  EXPECT_EQ(Served("shop.test"), site.certificate_and_key());
+  Pass(2 * 24h);
+  EXPECT_NE(Served("shop.test"), site.certificate_and_key());
+  const auto leaf =
+      pki::ParseCertificates(EncodePem(pki::DecodePem(Served("shop.test")).blocks[0]));
+  EXPECT_TRUE(pki::VerifyChain(*leaf, *pki::ParseCertificates(root), Now()).ok());
+  world_.RemoveService("web");
+  EXPECT_THAT(proxy_->sites, IsEmpty());
+  EXPECT_EQ(world_.view()->Count(Table::kSecret), 1u);
+}
+
+TEST_F(SiteKeeperTest, TheOlderServiceKeepsADomain) {
+  Serve("old", "shop.test:80", "a");
+  Serve("new", "shop.test:80", "b");
+  Serve("wrong", "shop.test");
+  world_.UpdateService("old", [](pb::ServiceSpec& spec) { spec.mutable_replicated()->Clear(); });
+  for (int leader = 0; leader < 2; ++leader, Lead()) {
+    ASSERT_EQ(proxy_->sites.at("shop.test").routes_size(), 1);
+    EXPECT_EQ(proxy_->sites.at("shop.test").routes(0).mesh_port(), 30001u);
+  }
+  EXPECT_THAT(List().domains(0).error(), HasSubstr("has no port"));
+  EXPECT_THAT(List().domains(2).error(), HasSubstr("the older service old has"));
+  ASSERT_EQ(List({"b"}).domains_size(), 1);
+  EXPECT_THAT(List({"b"}).domains(0).error(), HasSubstr("an older service has"));
+  world_.RemoveService("old");
+  EXPECT_EQ(proxy_->sites.at("shop.test").routes(0).mesh_port(), 30002u);
+}
+
+TEST_F(SiteKeeperTest, AThousandDomainsKeepTheirCertificatesAndOrderEightAtOnce) {
+  for (int i = 0; i < 1000; ++i) Serve("s" + std::to_string(i), std::to_string(i) + "a.test:80");
+  const auto before = proxy_->sites;
+  ASSERT_EQ(before.size(), 1000u);
+  Lead();
+  for (const auto& [host, site] : before) ASSERT_EQ(Served(host), site.certificate_and_key());
+  ASSERT_TRUE(Enable().ok());
+  EXPECT_EQ(authority_.orders, 8);
+  End({.error = "no"});
+  EXPECT_EQ(authority_.orders, 9);
+}
+
+TEST_F(SiteKeeperTest, OnlyNodesThatFitGetKeys) {
+  EXPECT_EQ(Follow("alice:1", "swarm-grant")->end.code(), Code::kPermissionDenied);
+  Serve("web", "shop.test:80");
+  FakeProxy* second = Follow("n2");
+  EXPECT_FALSE(Constrain({"node.lables.edge==1"}).ok());
+  ASSERT_TRUE(Constrain({"node.labels.edge==1"}).ok());
+  EXPECT_THAT(proxy_->sites, IsEmpty());
+  EXPECT_THAT(List().warnings(), ElementsAre(HasSubstr("fits the constraints")));
+  world_.EditNode("n2", [](pb::Node& node) {
+    (*node.mutable_spec()->mutable_annotations()->mutable_labels())["edge"] = "1";
+  });
+  EXPECT_EQ(second->sites.size(), 1u);
+  ASSERT_TRUE(Enable().ok());
+  Lead();
+  EXPECT_THAT(proxy_->sites, IsEmpty());
+  ASSERT_TRUE(Constrain({}).ok());
+  EXPECT_EQ(proxy_->sites.size(), 1u);
+}
+
+TEST_F(SiteKeeperTest, OneOrderServesAllLeadersAndALabelThatComesBack) {
+  ASSERT_TRUE(Enable("").ok());
+  Serve("web", "shop.example.com:80,shop.test:80");
+  EXPECT_EQ(proxy_->thumbprint.size(), 43u);
+  EXPECT_TRUE(First().ordering());
+  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  Issue("shop.example.com");
+  EXPECT_EQ(First().certificate(), api::Domain::ACME);
+  const std::string pem = Served("shop.example.com");
+  world_.RemoveService("web");
+  Pass(30 * 24h);
+  Lead();
+  Serve("web", "shop.example.com:80");
+  Pass(29 * 24h);
+  EXPECT_EQ(Served("shop.example.com"), pem);
+  EXPECT_EQ(authority_.orders, 1);
+  Pass(2 * 24h);
+  Issue("shop.example.com");
+  EXPECT_NE(Served("shop.example.com"), pem);
+
+  ASSERT_TRUE(Call("DisableAuthority", api::DisableAuthorityRequest()).ok());
+  Pass(89 * 24h);
+  EXPECT_EQ(First().certificate(), api::Domain::ACME);
+  Pass(2 * 24h);
+  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  EXPECT_EQ(authority_.orders, 2);
+}
+
+TEST_F(SiteKeeperTest, TheNextLeaderTakesUpAnOrderButRespectsAFailure) {
+  ASSERT_TRUE(Enable().ok());
+  Serve("web", "shop.test:80");
+  Lead();
+  EXPECT_EQ(authority_.orders, 2);
+  End({.error = "limit", .refused_until = 1});
+  world_.RemoveService("web");
+  Serve("web", "shop.test:80");
+  Lead();
+  Pass(59min);
+  EXPECT_EQ(authority_.orders, 2);
+  EXPECT_EQ(First().error(), "limit");
+  EXPECT_THAT(Alerts(), ElementsAre("shop.test: limit"));
+  Pass(2min);
+  Issue("other.test");
+  EXPECT_THAT(First().error(), HasSubstr("does not name the domain"));
+  ASSERT_TRUE(Enable().ok());
+  Issue("shop.test");
+  EXPECT_EQ(First().error(), "");
+  EXPECT_THAT(Alerts(), IsEmpty());
+}
+
+TEST_F(SiteKeeperTest, AnotherAuthorityEndsTheOrdersOfTheFirst) {
+  ASSERT_TRUE(Enable().ok());
+  Serve("web", "shop.test:80");
+  ASSERT_TRUE(Enable("https://other.test/dir").ok());
+  Issue("shop.test");
+  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  Issue("shop.test");
+  EXPECT_EQ(First().certificate(), api::Domain::ACME);
+  ASSERT_TRUE(Enable().ok());
+  EXPECT_TRUE(First().ordering());
+}
+
+TEST_F(SiteKeeperTest, AnOrderWaitsForUacmeAndForTheProxies) {
+  ASSERT_TRUE(Enable().ok());
+  authority_.obstacle = "no uacme";
+  proxy_->error = "port 80 is taken";
+  Serve("web", "shop.test:80");
+  EXPECT_EQ(First().error(), "no uacme");
+  EXPECT_THAT(Alerts(), ElementsAre(": no uacme"));
+  authority_.obstacle.clear();
+  Pass(1h);
+  EXPECT_THAT(First().error(), HasSubstr("no node's proxy serves"));
+  EXPECT_THAT(List().warnings(), ElementsAre(HasSubstr("port 80 is taken")));
+  proxy_->error.clear();
+  proxy_->Report();
+  Pass(1ms);
+  EXPECT_EQ(authority_.orders, 1);
+  EXPECT_THAT(Alerts(), IsEmpty());
+
+  Follow("n2")->silent = true;
+  Serve("blog", "blog.test:80");
+  Pass(9s);
+  EXPECT_EQ(authority_.orders, 1);
+  Pass(3s);
+  EXPECT_EQ(authority_.orders, 2);
+}
+
+TEST_F(SiteKeeperTest, WrongSettingsAreRefused) {
+  for (const char* email :
+       {"", "ops", "@a.com", "a@", "-x@a.com", "a\"@a.com", "a@b.com,c@d.com"}) {
+    EXPECT_EQ(Enable(kPrivateDirectory, email).code(), Code::kInvalidArgument) << email;
+  }
+  for (const char* url : {"http://a.test/dir", "a.test", "https://u:p@a.test/", "https://a/$(x)"}) {
+    EXPECT_EQ(Enable(url).code(), Code::kInvalidArgument) << url;
+  }
+}
+
+TEST_F(SiteKeeperTest, AnOwnCertificateComesFirstButOnlyInItsStack) {
+  const std::string wildcard = AddOwn("wildcard", "*.shop.test", 100h);
+  AddOwn("foreign", "a.shop.test", 900h, "other");
+  AddOwn("over", "a.b.shop.test", -1h);
+  Serve("web", "a.shop.test:80", "shop");
+  Serve("rider", "a.shop.test:80/x", "other");
+  ASSERT_TRUE(Enable().ok());
+  EXPECT_EQ(Served("a.shop.test"), wildcard);
+  EXPECT_THAT(List().warnings(),
+              ElementsAre(HasSubstr("no domain of its stack"),
+                          HasSubstr("over does not serve, because it has ended")));
+  EXPECT_THAT(List({"shop"}).warnings(), IsEmpty());
+  Pass(60h);
+  EXPECT_THAT(Alerts(), ElementsAre(HasSubstr("wildcard: ends at")));
+  const std::string later = AddOwn("later", "a.shop.test", 200h, "shop");
+  EXPECT_THAT(Alerts(), IsEmpty());
+  Lead();
+  EXPECT_EQ(Served("a.shop.test"), later);
+  world_.Write([](Transaction& tx) { return tx.Remove<pb::Secret>("later"); });
+  EXPECT_EQ(Served("a.shop.test"), wildcard);
+  EXPECT_EQ(authority_.orders, 0);
+  Pass(41h);
+  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  EXPECT_THAT(Alerts(), ElementsAre(HasSubstr("wildcard: has ended")));
+  Issue("a.shop.test");
+  EXPECT_THAT(Alerts(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace swarm::gateway

@@ -1,0 +1,147 @@
+// The real uacme against pebble. A server of the test answers the challenges as the proxies do.
+#include <gmock/gmock.h>
+
+#include <atomic>
+#include <filesystem>
+#include <future>
+#include <mutex>
+
+#include "acme_client.h"
+#include "bundle.h"
+#include "http/server.h"
+#include "pki/web_server.h"
+#include "runtime/production.h"
+#include "support/pebble.h"
+#include "support/ports.h"
+
+namespace swarm::gateway {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class UacmeTest : public testing::Test {
+ protected:
+  UacmeTest() {
+    account_.set_account_key(account_key_.Pkcs8Pem());
+    settings().set_directory(pebble_.directory());
+    settings().set_email("ops@example.com");
+    settings().set_server_roots(test::ReadText(pebble_.server_roots_file()));
+  }
+
+  api::GatewaySettings& settings() { return *account_.mutable_settings(); }
+  void Listen() { ASSERT_TRUE(proxy_.Listen("127.0.0.1:" + std::to_string(port_)).ok()); }
+  void Answer(const std::shared_ptr<http::Exchange>& exchange) {
+    asked_ = true;
+    const std::lock_guard wait(answering_);
+    const std::string& path = exchange->request().path;
+    const std::string token = path.substr(path.rfind('/') + 1);
+    exchange->Reply({200, token + "." + (wrong_ ? "other" : *pki::JwkThumbprint(account_key_))});
+  }
+
+  struct Run {
+    std::future<OrderOutcome> outcome;
+    std::unique_ptr<Subscription> handle;
+  };
+  Run Begin(const std::string& host) {
+    std::promise<OrderOutcome> promise;
+    auto outcome = promise.get_future();
+    auto done = [promise = std::move(promise)](OrderOutcome got) mutable {
+      promise.set_value(std::move(got));
+    };
+    return {std::move(outcome),
+            client_->Order(account_, *pki::MakeServerCsr(key_, host), std::move(done))};
+  }
+  Result<std::string> Terms() {
+    std::promise<Result<std::string>> promise;
+    const auto read = client_->ReadDirectory(
+        settings(), [&promise](Result<std::string> got) { promise.set_value(std::move(got)); });
+    return promise.get_future().get();
+  }
+
+  // The folder in /proc of the uacme that orders from this test's authority, or nothing.
+  std::string RunningUacme() const {
+    for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+      const std::string line = test::ReadText(entry.path() / "cmdline");
+      if (line.starts_with("uacme") && line.find(pebble_.directory()) != std::string::npos &&
+          line.find("issue") != std::string::npos) {
+        return entry.path();
+      }
+    }
+    return "";
+  }
+
+  const int port_ = test::FreePort();
+  test::Pebble pebble_{{.http_port = port_}};
+  const pki::PrivateKey account_key_ = *pki::PrivateKey::Generate();
+  const pki::PrivateKey key_ = *pki::PrivateKey::Generate();
+  api::StoredGatewaySettings account_;
+  std::atomic<bool> wrong_ = false;
+  std::atomic<bool> asked_ = false;
+  std::mutex answering_;
+  std::unique_ptr<Runtime> runtime_ = MakeRuntime();
+  http::Server proxy_{
+      *runtime_, {.name = "proxy", .handler = [this](const auto& exchange) { Answer(exchange); }}};
+  std::unique_ptr<AcmeClient> client_ = MakeUacmeClient(*runtime_);
+};
+
+TEST_F(UacmeTest, OrdersAtOnceShareANewAccount) {
+  Listen();
+  EXPECT_EQ(client_->Obstacle(), "");
+  const std::vector<std::string> hosts = {"a.example.com", "b.test",
+                                          std::string(60, 'c') + ".example.com"};
+  std::vector<Run> runs;
+  runs.reserve(hosts.size());
+  for (const std::string& host : hosts) runs.push_back(Begin(host));
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    const OrderOutcome outcome = runs[i].outcome.get();
+    ASSERT_EQ(outcome.error, "") << pebble_.log();
+    const auto bundle = ReadBundle(key_.Pkcs8Pem() + outcome.chain);
+    ASSERT_TRUE(bundle.ok()) << bundle.status().message();
+    EXPECT_THAT(bundle->names, ElementsAre(hosts[i]));
+    EXPECT_NEAR(bundle->ends_at - bundle->begins_at, kHour, kSecond);
+  }
+  EXPECT_EQ(pebble_.orders(), 3);
+  EXPECT_EQ(pebble_.certificates(), 3);
+}
+
+TEST_F(UacmeTest, AFailureSaysWhatToCheck) {
+  EXPECT_THAT(Begin("a.test").outcome.get().error,
+              AllOf(HasSubstr("port 80 is open"), HasSubstr("connection refused")));
+  Listen();
+  wrong_ = true;
+  EXPECT_THAT(Begin("a.test").outcome.get().error, HasSubstr("got a wrong answer"));
+}
+
+TEST_F(UacmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
+  EXPECT_THAT(*Terms(), HasSubstr("data:text/plain"));
+  const std::string directory = settings().directory();
+  settings().set_directory(directory + "x");
+  EXPECT_THAT(Terms().status().message(), HasSubstr("no ACME directory"));
+  settings().set_directory(directory);
+  settings().clear_server_roots();
+  EXPECT_THAT(Terms().status().message(), HasSubstr("--acme-ca"));
+  EXPECT_THAT(Begin("a.test").outcome.get().error, HasSubstr("cannot reach the authority"));
+  EXPECT_EQ(pebble_.orders(), 0);
+}
+
+TEST_F(UacmeTest, AnOrderRunsWithoutRootAndLeavesNothingWhenItIsEnded) {
+  Listen();
+  // The challenge is answered when this function ends, so the order lasts.
+  const std::lock_guard hold(answering_);
+  Run run = Begin("a.test");
+  ASSERT_TRUE(test::Eventually([&] { return asked_.load(); }));
+  const std::string process = RunningUacme();
+  ASSERT_NE(process, "");
+  EXPECT_THAT(test::ReadText(process + "/status"), testing::Not(HasSubstr("Uid:\t0")));
+  const std::filesystem::path folder = std::filesystem::read_symlink(process + "/cwd");
+  EXPECT_TRUE(std::filesystem::is_symlink(folder / "private/key.pem"));
+  run.handle.reset();
+  EXPECT_TRUE(test::Eventually([&] { return RunningUacme().empty(); }));
+  EXPECT_FALSE(std::filesystem::exists(folder));
+}
+
+}  // namespace
+}  // namespace swarm::gateway
