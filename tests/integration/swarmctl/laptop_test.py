@@ -35,7 +35,8 @@ class LaptopTest(LaptopRig):
         self.assertIn("ssh://", self.ctl("info"))
         self.assertNotIn("ssh://", self.ctl("info", SWARM_SOCKET="/run/m3.sock"))
         self.assertIn("one machine", self.ctl("leave", code=255))
-        self.assertIn("this node has no plugin", self.ctl("plugin", "ls", "-q", "--context", "default", code=255))
+        self.assertIn("this node has no plugin",
+                      self.ctl("plugin", "ls", "-q", "--context", "default", code=255))
         self.assertIn("one machine", self.ctl("plugin", "ls", "-q", code=255))
         self.assertIn("Managers:", self.ctl("plugin", "ls"))
         self.assertIn("no context typo", self.ctl("info", SWARM_CONTEXT="typo", code=255))

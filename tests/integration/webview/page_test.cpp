@@ -107,6 +107,16 @@ TEST_F(PageTest, AFailureShowsTheLastLinesAndTheNextCommand) {
   ExpectNoSidewaysScrolling();
 }
 
+TEST_F(PageTest, ManagersWithDifferentPluginsAreABanner) {
+  Open(Add("n1"));
+  ASSERT_TRUE(cluster_.Enter(
+      cluster_.AddNodeWith({.name = "n2",
+                            .version2 = true,
+                            .plugins = {"control: [{use: defaults}, {use: webview, listen: \"" +
+                                        FreeAddress() + "\"}]"}})));
+  EXPECT_TRUE(browser_->Shows("admission-policy: n2 lacks it; n1 has it", "#banner"));
+}
+
 TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   TestNode& manager = Add(kMarkup);
   const std::string id =
