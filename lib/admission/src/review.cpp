@@ -22,7 +22,7 @@ bool IsAbout(const Question& question, std::string_view operation, const pb::Ser
 }
 
 void AddNetworkNames(const pb::ServiceSpec& spec, const Reader& store, Question* question) {
-  for (const pb::NetworkAttachmentConfig& attachment : spec.task().networks()) {
+  for (const pb::NetworkAttachmentConfig& attachment : NetworksOf(spec)) {
     if (const auto network = store.Get<pb::Network>(attachment.target())) {
       question->network_names[attachment.target()] = network->spec().annotations().name();
     }
@@ -41,8 +41,8 @@ void Review::SetQuestion(std::string_view operation, const pb::ServiceSpec& spec
     AddNetworkNames(*stored, store, &question);
   }
   question_ = std::make_shared<const Question>(std::move(question));
-  // Failures stay, so that the validation of a large stack waits for a dead server only once.
-  std::erase_if(answers_, [](const auto& entry) { return entry.second.failure.empty(); });
+  // The validation of a large stack waits for a dead server only once.
+  std::erase_if(answers_, [](const auto& entry) { return !entry.second.silent; });
 }
 
 Status Review::Check(std::string_view operation, const pb::ServiceSpec& spec,
@@ -63,6 +63,8 @@ Status Review::Check(std::string_view operation, const pb::ServiceSpec& spec,
   }
   for (const Server& server : servers) {
     const Answer& answer = answers_.at(server.key);
+    // A validation reads the store as it was at its start, so it still finds a removed server.
+    if (dry_run_ && answer.verdict.code() == Code::kAborted) continue;
     SWARM_RETURN_IF_ERROR(answer.verdict);
     if (!answer.failure.empty()) {
       SWARM_RETURN_IF_ERROR(

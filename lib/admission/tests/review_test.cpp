@@ -84,16 +84,28 @@ TEST_F(ReviewTest, GivesUpOnAServiceThatKeepsChanging) {
 
 TEST_F(ReviewTest, AFailureMeansWhatTheSettingSaysAndIsAwaitedOnce) {
   AddServer("a", AdmissionServer::ALLOW);
-  answers_["a"].failure = "HTTP status 500";
+  answers_["a"] = {.failure = "no answer", .silent = true};
   EXPECT_TRUE(Decide().ok());
   spec_.mutable_annotations()->set_name("db");
   EXPECT_TRUE(Decide().ok());
-  EXPECT_THAT(review_->TakeWarnings(), ElementsAre(HasSubstr("service db: HTTP status 500")));
+  EXPECT_THAT(review_->TakeWarnings(), ElementsAre(HasSubstr("service db: no answer")));
   EXPECT_THAT(asked_, ElementsAre("a"));
 
   AddServer("b");
   answers_["b"].failure = "HTTP status 500";
   EXPECT_THAT(Decide().message(), HasSubstr("swarmctl admission rm b"));
+  // An error about one service says nothing about the next.
+  answers_["b"] = {};
+  spec_.mutable_annotations()->set_name("cache");
+  EXPECT_TRUE(Decide().ok());
+}
+
+TEST_F(ReviewTest, OnlyAValidationPassesOverARemovedServer) {
+  AddServer("a");
+  answers_["a"].verdict = {Code::kAborted, "removed"};
+  EXPECT_FALSE(Decide().ok());
+  review_ = std::make_shared<Review>(this, User{"socket"}, true);
+  EXPECT_TRUE(Decide().ok());
 }
 
 TEST_F(ReviewTest, ALeaderWithoutThePluginAdmitsNothing) {

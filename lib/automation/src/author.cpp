@@ -7,6 +7,7 @@
 
 #include "admission/review.h"
 #include "audit/recorder.h"
+#include "constraint/defaults.h"
 #include "swarm/admission.h"
 
 namespace swarm::automation {
@@ -63,6 +64,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
  private:
   Status Transact(Transaction& tx) {
     change_.refusal = Status::Ok();
+    overridden_.clear();
     change_.before = tx.Get<pb::Service>(service_id_);
     SWARM_RETURN_IF_ERROR(fn_(tx));
     change_.after = tx.Get<pb::Service>(service_id_);
@@ -75,7 +77,11 @@ class Author::Write : public std::enable_shared_from_this<Write> {
     const ServiceRequest request{change_.after->spec(), &change_.before->spec(), nullptr, &store};
     for (Admission* provider : shared_->providers) {
       const Status verdict = provider->Check(request);
-      if (!verdict.ok()) return {Code::kPermissionDenied, verdict.message()};
+      if (verdict.ok()) continue;
+      if (constraint::AdmitsAutomation(constraint::DefaultsOf(store))) {
+        return {Code::kPermissionDenied, verdict.message()};
+      }
+      overridden_ = verdict.message();
     }
     return review_->Check("update", request.spec, request.stored, store);
   }
@@ -90,6 +96,10 @@ class Author::Write : public std::enable_shared_from_this<Write> {
       for (const std::string& warning : review_->TakeWarnings()) {
         context_.logger().Warn(warning, {{"service.id", service_id_}});
       }
+      if (!overridden_.empty()) {
+        context_.logger().Warn("with the defaults 3, a plugin would have refused this change",
+                               {{"service.id", service_id_}, {"reason", overridden_}});
+      }
       record = true;
     } else if (!status.ok() && status == change_.refusal) {
       record = shared_->IsNews(service_id_, status, context_.SteadyNow());
@@ -103,6 +113,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
   const std::string service_id_;
   audit::AutomaticChange change_;
   bool changed_ = false;
+  std::string overridden_;  // a plugin's refusal that this cluster's defaults ignore
   const std::shared_ptr<admission::Review> review_;
   TransactionFn fn_;
   Function<void(Status)> done_;

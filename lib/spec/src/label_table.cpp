@@ -65,6 +65,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.network.problem."},
     {"swarm.overlay"},
     {"swarm.overlay.address"},
+    {"swarm.certificate"},
     {"swarm.project-file"},
     {"swarm.version-of"},
     {"swarm.version-deployed"},

@@ -55,7 +55,7 @@ constexpr std::string_view kServiceLabels =
 constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
 // CheckVersionLabels decides about the last two.
 constexpr std::string_view kPayloadLabels =
-    "swarm.project-file swarm.version-of swarm.version-deployed";
+    "swarm.certificate swarm.project-file swarm.version-of swarm.version-deployed";
 
 using VolumeDrivers = std::vector<std::pair<std::string, pb::Driver>>;  // by Owner::name
 

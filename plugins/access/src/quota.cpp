@@ -16,6 +16,7 @@
 #include "constraint/constraint.h"
 #include "constraint/defaults.h"
 #include "constraint/needs.h"
+#include "domains/mesh.h"
 #include "grant_table.h"
 #include "ownership.h"
 
@@ -118,6 +119,10 @@ class Account {
     (*sum)[{"cpus", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.nano_cpus()));
     (*sum)[{"memory", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.memory_bytes()));
     const double own = spec.endpoint().mode() == pb::EndpointSpec::VIP ? 1 : 0;
+    // All teams share the ports of the mesh too, and no other limit counts them.
+    if (const auto ports = domains::TargetsOf(spec).size(); ports > 1 && !Ingress().empty()) {
+      (*sum)[{"addresses", Ingress()}] += static_cast<double>(ports - 1);
+    }
     const double addresses =
         own + tasks + std::max(Overlap(spec.update(), tasks), Overlap(spec.rollback(), tasks));
     for (const std::string& network : SharedNetworksOf(spec)) {

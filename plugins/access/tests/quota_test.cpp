@@ -147,6 +147,9 @@ TEST_F(QuotaTest, SharesReferToTheClusterAndToEachSharedNetwork) {
   EXPECT_THAT(
       Create(many + "task { container { labels { key: 'swarm.domain' value: 'a.b:80' } } }"),
       HasSubstr("addresses on the network ingress"));
+  EXPECT_THAT(Create(many + "task { container { labels { key: 'swarm.domain' "
+                            "value: 'a.b:80,c.d:80,a.b:81/x,a.b:82/y' } } }"),
+              HasSubstr("303 addresses on the network ingress"));
   EXPECT_THAT(Create("replicated { replicas: 100 } update { order: START_FIRST } "
                      "task { networks { target: 'lan-id' } }"),
               HasSubstr("201 addresses on the network lan"));

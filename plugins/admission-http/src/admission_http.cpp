@@ -15,6 +15,11 @@ namespace swarm::admission_http {
 namespace {
 
 Status Stopping() { return {Code::kUnavailable, "this manager is stopping"}; }
+Status Removed() { return {Code::kAborted, "the admission servers have changed; try again"}; }
+
+bool IsStored(const Reader& store, const std::string& key) {
+  return std::ranges::count(admission::StoredServers(store), key, &admission::Server::key) > 0;
+}
 
 }  // namespace
 
@@ -78,6 +83,7 @@ void AdmissionHttp::Ask(admission::Server server,
     if (closed_) return done({.verdict = Stopping()});
     if (!queues_.contains(server.key)) {
       DropRemovedServers();
+      if (!IsStored(*store_.Read(), server.key)) return done({.verdict = Removed()});
       queues_[server.key] = std::make_shared<ServerQueue>(
           loop_, context_.logger(), server.settings,
           http::MakeTransport(context_.runtime(), TransportOptions(server.settings)));
@@ -95,10 +101,9 @@ void AdmissionHttp::Close() noexcept {
 
 // The writes that have waited run again, and then no longer find the server.
 void AdmissionHttp::DropRemovedServers() {
-  const auto stored = admission::StoredServers(*store_.Read());
-  std::erase_if(queues_, [&stored](const auto& entry) {
-    if (std::ranges::count(stored, entry.first, &admission::Server::key) > 0) return false;
-    entry.second->EndAll({Code::kAborted, "the admission servers have changed; try again"});
+  std::erase_if(queues_, [view = store_.Read()](const auto& entry) {
+    if (IsStored(*view, entry.first)) return false;
+    entry.second->EndAll(Removed());
     return true;
   });
 }

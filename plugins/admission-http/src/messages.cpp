@@ -50,7 +50,7 @@ json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
   json labels = json::object();
   for (const auto& [key, value] : spec.annotations().labels()) labels[key] = value;
   json networks = json::array();
-  for (const pb::NetworkAttachmentConfig& attachment : spec.task().networks()) {
+  for (const pb::NetworkAttachmentConfig& attachment : admission::NetworksOf(spec)) {
     const auto name = question.network_names.find(attachment.target());
     networks.push_back(name == question.network_names.end() ? attachment.target() : name->second);
   }

@@ -34,21 +34,28 @@ ServerQueue::ServerQueue(std::shared_ptr<Loop> loop, Logger logger,
 
 void ServerQueue::Ask(std::shared_ptr<const admission::Question> question,
                       Function<void(admission::Answer)> done) {
-  // This is no failure of the server, so that a flood of requests opens no way past it.
-  if (entries_.size() >= kMostQuestions) {
-    return done(
-        {.verdict = {Code::kResourceExhausted, "256 changes wait for the admission server " +
-                                                   server_.name() + " already; try again later"}});
-  }
+  if (entries_.size() >= kMostQuestions) return done(Overloaded());
   const std::uint64_t number = ++last_number_;
-  auto deadline = loop_->After(timeout_, Bind(weak_from_this(), [this, number] {
-                                 const std::string why =
-                                     "no answer within " + gotext::FormatDuration(timeout_);
-                                 Record(why);
-                                 End(number, {.failure = why});
-                               }));
+  const bool waits = under_way_ >= kMostUnderWay;
+  auto deadline = loop_->After(
+      timeout_, Bind(weak_from_this(), [this, number, waits] { TimeOut(number, waits); }));
   entries_.emplace(number, Entry{std::move(question), std::move(done), std::move(deadline)});
   SendWaiting();
+}
+
+// This is no failure of the server, so that a flood of requests opens no way past it.
+admission::Answer ServerQueue::Overloaded() const {
+  return {.verdict = {Code::kResourceExhausted, "too many changes wait for the admission server " +
+                                                    server_.name() + "; try again later"}};
+}
+
+void ServerQueue::TimeOut(std::uint64_t number, bool has_waited) {
+  // A question that has waited for others did not give the server its time.
+  if (has_waited && !silent_) return End(number, Overloaded());
+  silent_ = true;
+  const std::string why = "no answer within " + gotext::FormatDuration(timeout_);
+  Record(why);
+  End(number, {.failure = why, .silent = true});
 }
 
 void ServerQueue::SendWaiting() {
@@ -74,6 +81,7 @@ void ServerQueue::Send(std::uint64_t number, const admission::Question& question
     // The question's own timer, which began earlier, reports a timeout.
     if (entries_.contains(number) && reply.status().code() != Code::kDeadlineExceeded) {
       admission::Answer answer = AnswerOf(server_.name(), service, reply);
+      answer.silent = silent_ = !reply.ok();
       Record(answer.failure);
       End(number, std::move(answer));
     }

@@ -39,6 +39,8 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
     std::unique_ptr<Timer> deadline;
   };
 
+  admission::Answer Overloaded() const;
+  void TimeOut(std::uint64_t number, bool has_waited);
   void SendWaiting();
   void Send(std::uint64_t number, const admission::Question& question);
   void End(std::uint64_t number, admission::Answer answer);
@@ -54,6 +56,7 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   std::uint64_t last_sent_ = 0;
   // Also counts requests whose questions have timed out.
   std::size_t under_way_ = 0;
+  bool silent_ = false;  // the last question has got no answer
 };
 
 }  // namespace swarm::admission_http

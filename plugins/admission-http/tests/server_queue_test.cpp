@@ -56,5 +56,34 @@ TEST(ServerQueueTest, BoundsTheNumberAndTheTimeOfQuestions) {
   loop->Stop();
 }
 
+TEST(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
+  Simulation simulation(1);
+  fakes::FakeContext context(simulation.AddMachine("leader").runtime());
+  const std::shared_ptr<Loop> loop = context.runtime().NewLoop("test", LoopKind::kShared);
+  swarmd::v1::AdmissionServer settings;
+  settings.mutable_timeout()->set_seconds(5);
+  auto transport = std::make_unique<SilentServer>();
+  SilentServer& server = *transport;
+  const auto queue =
+      std::make_shared<ServerQueue>(loop, context.logger(), settings, std::move(transport));
+  std::map<Code, std::size_t> outcomes;
+  for (std::size_t i = 0; i < 3 * kMostUnderWay; ++i) {
+    queue->Ask(std::make_shared<admission::Question>(),
+               [&outcomes](const admission::Answer& answer) {
+                 EXPECT_EQ(answer.failure, "");
+                 ++outcomes[answer.verdict.code()];
+               });
+  }
+  simulation.RunFor(4s);
+  for (std::size_t i = 0; i < kMostUnderWay; ++i) {
+    server.requests[i](http::Reply{200, {}, R"({"allowed":true})"});
+  }
+  simulation.RunFor(2s);
+  EXPECT_EQ(outcomes[Code::kOk], kMostUnderWay);
+  EXPECT_EQ(outcomes[Code::kResourceExhausted], 2 * kMostUnderWay);
+  EXPECT_EQ(queue->server().state(), "ok");
+  loop->Stop();
+}
+
 }  // namespace
 }  // namespace swarm::admission_http

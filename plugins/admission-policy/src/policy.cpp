@@ -10,9 +10,10 @@ namespace {
 
 privileges::Asker AskerOf(const CallContext* call) {
   using Kind = access::Caller::Kind;
-  if (call == nullptr) return {};
-  const access::Caller caller = access::CallerOf(*call);
   privileges::Asker asker;
+  asker.automation = call == nullptr;
+  if (asker.automation) return asker;
+  const access::Caller caller = access::CallerOf(*call);
   asker.at_socket = caller.kind == Kind::kSocket;
   if (caller.kind == Kind::kGrant) asker.grant = caller.name;
   if (caller.kind == Kind::kCertificate) asker.certificate = caller.name;

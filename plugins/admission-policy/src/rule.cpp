@@ -72,6 +72,8 @@ Status Rule::TakeFrom(std::string_view value) {
   who_ = rest;
   if (kind == "socket" && who_.empty()) {
     from_ = From::kSocket;
+  } else if (kind == "automation" && who_.empty()) {
+    from_ = From::kAutomation;
   } else if (kind == "node" && !who_.empty()) {
     from_ = From::kNode;
   } else if (kind == "role" && !who_.empty()) {
@@ -83,7 +85,7 @@ Status Rule::TakeFrom(std::string_view value) {
   } else {
     return Wrong("from=" + std::string(value) +
                  " names no caller; write from=socket, from=grant:NAME, from=certificate:NAME, "
-                 "from=node:ID or from=role:swarm-manager");
+                 "from=node:ID, from=role:swarm-manager or from=automation");
   }
   return {};
 }
@@ -111,6 +113,8 @@ bool Rule::ConcernsCaller(const privileges::Asker& asker) const {
       return true;
     case From::kSocket:
       return asker.at_socket;
+    case From::kAutomation:
+      return asker.automation;
     case From::kNode:
       return asker.node && asker.node->node_id == who_;
     case From::kRole:

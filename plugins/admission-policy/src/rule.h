@@ -27,7 +27,15 @@ class Rule {
   bool Permits(const privileges::Asked& asked) const;
 
  private:
-  enum class From : unsigned char { kAnybody, kSocket, kNode, kRole, kGrant, kCertificate };
+  enum class From : unsigned char {
+    kAnybody,
+    kSocket,
+    kNode,
+    kRole,
+    kGrant,
+    kCertificate,
+    kAutomation
+  };
 
   Status Take(std::string_view key, std::string_view value);
   Status TakeFrom(std::string_view value);

@@ -107,6 +107,10 @@ TEST(Policy, RulesNameCallers) {
   Call worker = at_other;
   worker.identity->roles = {"swarm-worker"};
   const Policy socket = Parsed({"from=socket allow=privileged"});
+  const Policy automation = Parsed({"from=automation allow=privileged"});
+  EXPECT_TRUE(automation.Check({spec, nullptr, nullptr}).ok());
+  EXPECT_FALSE(socket.Check({spec, nullptr, nullptr}).ok());
+  EXPECT_FALSE(Check(automation, spec, at_leader).ok());
   EXPECT_TRUE(Check(socket, spec, at_leader).ok());
   EXPECT_TRUE(Check(socket, spec, at_other).ok());
   EXPECT_FALSE(Check(socket, spec, manager).ok());

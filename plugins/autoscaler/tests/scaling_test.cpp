@@ -5,6 +5,7 @@
 #include <string>
 
 #include "autoscaler.h"
+#include "constraint/defaults.h"
 #include "fakes/world.h"
 #include "swarm/admission.h"
 
@@ -216,11 +217,17 @@ TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinut
       (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.max"] = "30";
     });
   };
+  set_least("6");
+  EXPECT_EQ(ReplicasAfter(1min), 6U) << "earlier defaults only warn";
+  world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
   set_least("20");
-  EXPECT_EQ(ReplicasAfter(10min), 2U);
+  EXPECT_EQ(ReplicasAfter(10min), 6U);
   EXPECT_GE(rule.asked, 5);
-  EXPECT_LE(rule.asked, 10);
-  set_least("5");
+  EXPECT_LE(rule.asked, 12);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_replicated()->set_replicas(2);
+    (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.min"] = "5";
+  });
   EXPECT_EQ(ReplicasAfter(1min), 5U);
   world_.Stop();
 }

@@ -25,16 +25,18 @@ const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path)
   return *std::ranges::find_if(claims, [&](const Claim& one) { return one.route.path == path; });
 }
 
+std::string OwnerOf(const std::vector<Claim>& claims) {
+  const auto whole =
+      std::ranges::find_if(claims, [](const Claim& one) { return one.route.path.empty(); });
+  return StackOf((whole != claims.end() ? *whole : claims.front()).service->spec().annotations());
+}
+
 std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
   std::vector<std::string> changed = Remove(service->id());
   const std::string* label = domains::LabelOf(service->spec());
   if (label == nullptr) return changed;
-  const auto routes = domains::Parse(*label);
-  if (!routes.ok()) {
-    unreadable_[service->id()] = service;
-    return changed;
-  }
-  for (const domains::Route& route : *routes) {
+  if (!domains::Parse(*label).ok()) unreadable_[service->id()] = service;
+  for (const domains::Route& route : domains::RoutesOf(service->spec())) {
     const Claim claim{route, service};
     std::vector<Claim>& claims = hosts_[route.host];
     claims.insert(std::ranges::upper_bound(claims, AgeOf(claim), {}, AgeOf), claim);

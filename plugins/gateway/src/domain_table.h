@@ -24,6 +24,10 @@ std::string StackOf(const pb::Annotations& annotations);
 // The first of a host's claims that has this path. It gets the requests.
 const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path);
 
+// The stack whose secrets may serve the host: that of the service with all paths, or else of the
+// oldest. So a team that adds a path does not displace the certificate.
+std::string OwnerOf(const std::vector<Claim>& claims);
+
 class DomainTable {
  public:
   // Both return the hosts whose claims may have changed.

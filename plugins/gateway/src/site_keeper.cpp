@@ -142,6 +142,7 @@ void SiteKeeper::Step() {
 void SiteKeeper::Review(const std::string& name, Millis now) {
   SetAlert(name, "", "");
   planned_orders_.Set(name, kNever);
+  planned_renewals_.Set(name, kNever);
   const auto claims = table_.hosts().find(name);
   if (claims == table_.hosts().end()) return Retire(name, now);
   Host& host = hosts_[name];
@@ -162,8 +163,7 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   };
 
   Millis review_at = kNever;
-  const std::string stack = StackOf(claims->second.front().service->spec().annotations());
-  const OwnCertificate* own = ChooseOwn(name, stack, now, &review_at);
+  const OwnCertificate* own = ChooseOwn(name, OwnerOf(claims->second), now, &review_at);
   if (own != nullptr) {
     serve(api::Domain::SECRET, own->bundle.pem, own->bundle.ends_at);
     host.shown.set_secret_name(own->secret_name);
@@ -178,7 +178,9 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
     review_at = std::min(review_at, renewed.ok() ? local.renew_at() : now + kMinute);
   }
   if (own == nullptr && CanCertify(authority_, name)) {
-    if (!orders_.contains(name)) planned_orders_.Set(name, NextOrderAt(authority_, host.stored));
+    const bool renews = host.shown.certificate() == api::Domain::ACME;
+    Agenda& agenda = renews ? planned_renewals_ : planned_orders_;
+    if (!orders_.contains(name)) agenda.Set(name, NextOrderAt(authority_, host.stored));
     if (const std::string& error = host.stored.orders().error(); !error.empty()) {
       host.shown.set_error(error);
       SetAlert(name, "", error);
@@ -261,14 +263,17 @@ void SiteKeeper::SetAlert(const std::string& host, const std::string& secret,
 Millis SiteKeeper::BeginOrders(Millis now) {
   obstacle_.clear();
   while (orders_.size() < kOrdersAtOnce) {
-    const Millis next = std::max(planned_orders_.first_time(), NextOrderAt(authority_, state_));
+    const bool renews =
+        planned_renewals_.first_time() <= std::max(now, planned_orders_.first_time());
+    Agenda& agenda = renews ? planned_renewals_ : planned_orders_;
+    const Millis next = std::max(agenda.first_time(), NextOrderAt(authority_, state_));
     if (now < next) {
       waits_for_proxies_since_ = kNever;
       return next;
     }
     obstacle_ = acme_->Obstacle();
     if (!obstacle_.empty() || !ProxiesReady(now)) return now + kSecond;
-    const std::string name = planned_orders_.TakeFirst();
+    const std::string name = agenda.TakeFirst();
     BeginOrder(authority_, now, &hosts_.at(name).stored, &state_);
     orders_[name] = {};
     unsaved_hosts_.insert(name);

@@ -98,6 +98,7 @@ class SiteKeeper final : public ComponentLogic {
   int certificates_in_step_ = 0;  // read or made
 
   Agenda planned_orders_;
+  Agenda planned_renewals_;  // they go first, so that many new domains let no certificate end
   std::map<std::string, Order> orders_;  // by host
   std::string obstacle_;                 // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;

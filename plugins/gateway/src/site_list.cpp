@@ -3,6 +3,7 @@
 #include <tuple>
 #include <vector>
 
+#include "conditions/labels.h"
 #include "site_keeper.h"
 
 namespace swarm::gateway {
@@ -44,7 +45,8 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
     api::Domain common = host == hosts_.end() ? api::Domain() : host->second.shown;
     common.set_host(name);
     common.set_ordering(orders_.contains(name));
-    if (const Millis planned = planned_orders_.TimeOf(name); planned != kNever) {
+    const Millis planned = std::min(planned_orders_.TimeOf(name), planned_renewals_.TimeOf(name));
+    if (planned != kNever) {
       const Millis next = std::max({now, planned, NextOrderAt(authority_, state_)});
       common.mutable_next_order_at()->set_seconds(next / kSecond);
       if (planned <= now && !obstacle_.empty()) common.set_error(obstacle_);
@@ -79,7 +81,7 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
 void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const {
   std::set<const OwnCertificate*> with_hosts;
   for (const auto& [name, claims] : table_.hosts()) {
-    const auto found = own_.For(name, StackOf(claims.front().service->spec().annotations()));
+    const auto found = own_.For(name, OwnerOf(claims));
     with_hosts.insert(found.begin(), found.end());
   }
   for (const auto& [id, own] : own_.all()) {
@@ -97,8 +99,16 @@ void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResp
                           : "no node with the plugin gateway fits the constraints: change them "
                             "with `swarmctl gateway nodes`");
   }
-  std::erase_if(proxies, [](const ProxyState& proxy) { return proxy.error.empty(); });
   const ViewPtr view = context_.Read();
+  // A proxy that has refused one certificate serves the others, so only its node's condition says
+  // it.
+  for (ProxyState& proxy : proxies) {
+    const auto node = view->Get<pb::Node>(proxy.node_id);
+    if (node && proxy.error.empty()) {
+      proxy.error = conditions::Of(*node)[std::string(conditions::kGatewayFailed)];
+    }
+  }
+  std::erase_if(proxies, [](const ProxyState& proxy) { return proxy.error.empty(); });
   for (std::size_t i = 0; i < std::min(proxies.size(), kMostNodeWarnings); ++i) {
     const auto node = view->Get<pb::Node>(proxies[i].node_id);
     const std::string name = node ? node->description().hostname() : proxies[i].node_id;

@@ -256,6 +256,32 @@ TEST_F(SiteKeeperTest, TheOlderServiceKeepsADomain) {
   EXPECT_EQ(proxy_->sites.at("shop.test").routes(0).mesh_port(), 30002u);
 }
 
+TEST_F(SiteKeeperTest, AnOlderServiceThatAddsAPathDisplacesNoCertificate) {
+  Serve("blog", "shop.test:80/blog", "b");
+  Serve("web", "shop.test:80", "a");
+  const std::string own = AddOwn("of-a", "shop.test", 1000h, "a");
+  AddOwn("of-b", "shop.test", 2000h, "b");
+  EXPECT_EQ(Served("shop.test"), own);
+}
+
+TEST_F(SiteKeeperTest, AJobHoldsNoDomain) {
+  Serve("job", "shop.test:80");
+  world_.UpdateService("job", [](pb::ServiceSpec& spec) { spec.mutable_replicated_job(); });
+  Pass(1ms);
+  EXPECT_THAT(proxy_->sites, IsEmpty());
+}
+
+TEST_F(SiteKeeperTest, ARenewalGoesBeforeFirstOrders) {
+  Serve("web", "shop.test:80");
+  ASSERT_TRUE(Enable().ok());
+  Issue("shop.test", 3h);
+  for (int i = 0; i < 20; ++i) Serve("s" + std::to_string(i), std::to_string(i) + "a.test:80");
+  Pass(150min);
+  End({.error = "no"});
+  const auto listed = List();
+  EXPECT_TRUE(std::ranges::find(listed.domains(), "shop.test", &api::Domain::host)->ordering());
+}
+
 TEST_F(SiteKeeperTest, AThousandDomainsKeepTheirCertificatesAndOrderEightAtOnce) {
   for (int i = 0; i < 1000; ++i) Serve("s" + std::to_string(i), std::to_string(i) + "a.test:80");
   const auto before = proxy_->sites;

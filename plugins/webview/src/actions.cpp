@@ -28,7 +28,8 @@ void Call(const Actor& actor, const char* method, Request request, Fn done) {
         Status(Code::kUnavailable, "this manager is stopping")));
   CallOptions options;
   access::NameCaller(actor.caller, &options.metadata);
-  options.timeout = std::chrono::seconds(20);
+  // An admission server may take 30 seconds.
+  options.timeout = std::chrono::seconds(40);
   CallUnary<Response>(*channel, "/docker.swarmkit.v1.Control/" + std::string(method),
                       std::move(options), std::move(request), std::move(done));
 }

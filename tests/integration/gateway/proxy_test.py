@@ -125,6 +125,29 @@ class ProxyTest(GatewayRig):
         self.ctl("secret", "rm", "own")
         self.await_name("two", f"new.{SHOP}", ROOTS)
 
+    def try_deployer(self):
+        self.ctl("access", "grant", "ci", "--role", "deployer", "--stack", "team", "--out", "ci",
+                 "--allow", "domain:team.test")
+        make_certificate("team", "DNS:team.test")
+        Path("both.pem").write_text(Path("team.pem").read_text() + Path("team.key").read_text())
+
+        def deploy(domain):
+            Path("team.yaml").write_text(json.dumps({
+                "services": {"web": {"image": "box:1", "command": "/busybox httpd -f", "secrets": ["tls"],
+                                     "stop_grace_period": "0s", "labels": {"swarm.domain": f"{domain}:80"}}},
+                "secrets": {"tls": {"file": "both.pem", "labels": {"swarm.certificate": "true"}}}}))
+            return as_deployer("stack", "deploy", "-c", "team.yaml", "team", "--wait")
+
+        def as_deployer(*arguments):
+            done = self.attempt("-s", "tcp://10.77.0.3", "--credentials", "ci", *arguments)
+            return (done.stdout + done.stderr).decode()
+        self.assertIn("domain:theirs.test", deploy("theirs.test"))
+        self.assertIn("https://team.test", deploy("team.test"))
+        until(lambda: "<HTML>" in (get(WORKER, "team.test", "team.pem") or {}).get("text", ""))
+        self.assertIn("team.test", listed := as_deployer("gateway", "ls"))
+        self.assertNotIn(SHOP, listed)
+        self.ctl("stack", "rm", "team")
+
     def try_dockers_client(self):
         def create(domain):
             return subprocess.run(
@@ -159,6 +182,7 @@ class ProxyTest(GatewayRig):
         self.try_service_without_tasks()
         self.try_killed_proxy()
         self.try_own_certificate()
+        self.try_deployer()
         self.try_dockers_client()
         self.try_constraints()
         self.try_ends()

@@ -28,12 +28,23 @@ struct Question {
   std::map<std::string, std::string> network_names = {};  // by ID
 };
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+// Those that its tasks get. Old clients name them at the service.
+inline const auto& NetworksOf(const pb::ServiceSpec& spec) {
+  return spec.task().networks().empty() ? spec.networks() : spec.task().networks();
+}
+#pragma GCC diagnostic pop
+
 struct Answer {
-  // PermissionDenied if the server refuses. Other errors count whatever a failure means.
+  // PermissionDenied if the server refuses, and Aborted if it was removed. Other errors count
+  // whatever a failure means.
   Status verdict = {};
   // If not empty: why the server has given no valid answer.
   std::string failure = {};
   std::vector<std::string> warnings = {};
+  // The failure is that no answer has come, so it says nothing about this change.
+  bool silent = false;
 };
 
 // plugins/admission-http provides it in the scope kManager. It may be absent, so do not require it.

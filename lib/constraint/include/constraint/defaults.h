@@ -50,6 +50,9 @@ constexpr bool ConfinesEveryContainer(int defaults) { return defaults >= 3; }
 // Whether a new deployer has limits.
 constexpr bool LimitsDeployers(int defaults) { return defaults >= 3; }
 
+// Whether the refusal of an admission plugin stops a change by automation.
+constexpr bool AdmitsAutomation(int defaults) { return defaults >= 3; }
+
 // Whether only services that name an executor may run without their image. A switch from 1 to 3
 // does not bring this rule, so that processes go on. `cluster` may be null.
 bool RequiresImages(const pb::Cluster* cluster);

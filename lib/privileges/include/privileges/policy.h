@@ -18,6 +18,7 @@ struct Asker {
   std::string grant;        // the name of an access grant
   std::string certificate;  // the common name of a certificate that is no node's and no grant's
   std::optional<Identity> node = std::nullopt;  // the node that calls, or whose socket is used
+  bool automation = false;
 };
 
 // Threading: [any].
