@@ -279,6 +279,11 @@ void Client::StartSurvey() {
       for (const CallPtr& call : std::exchange(waiting_, {})) call->done(choice.status());
       return;
     }
+    if (!choice->unconfirmed_by.empty()) {
+      log_.Warn(
+          "Too few endpoints of etcd answer to confirm that this one is of the right cluster",
+          {{"endpoint", options_.endpoints[choice->endpoint]}, {"silent", choice->unconfirmed_by}});
+    }
     while (connection_ % options_.endpoints.size() != choice->endpoint) ++connection_;
     wanted_.etcd_id = choice->etcd_id;
     identified_ = true;

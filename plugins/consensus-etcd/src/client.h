@@ -39,6 +39,7 @@ struct Wanted {
   std::string cluster_id{};
   std::string log_id{};
   std::uint64_t etcd_id = 0;
+  bool founds_on_minority = false;
 };
 
 class Survey;
@@ -51,6 +52,8 @@ class Client {
   ~Client();
 
   void ExpectLog(const std::string& log_id) { wanted_.log_id = log_id; }
+  // The first choice among the endpoints then needs neither a log nor a majority.
+  void AllowFoundingOnMinority() { wanted_.founds_on_minority = true; }
   const std::string& endpoint() const { return EndpointOf(connection_); }
 
   // These try each endpoint before they fail. An empty `end` reads one key; `limit` 0 is none.

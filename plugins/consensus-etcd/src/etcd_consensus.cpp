@@ -23,6 +23,7 @@ Status NotLeading() { return store_errors::Make(store_errors::kLostLeader); }
 Result<std::unique_ptr<EtcdConsensus>> EtcdConsensus::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
   options.founder_must_compact = ConfigVersionOf(context) >= 3;
+  options.founder_needs_majority = ConfigVersionOf(context) >= 3;
   Host host{context.runtime(), context.network(),
             context.router(),  FindMetrics(context),
             context.logger(),  [&context](Status why) { ReportFatal(context, std::move(why)); }};

@@ -45,21 +45,25 @@ void Opening::Open(Done done) {
     context_.client.ExpectLog(local->log_id());
   } else if (code != Code::kNotFound && !replaces_folder_) {
     return Finish(local.status());
+  } else if (node.join_address.empty() && !context_.options.founder_needs_majority) {
+    context_.client.AllowFoundingOnMinority();
   }
   reader_.ReadState([this](const Result<State>& state) {
     if (state.ok()) return local_ ? Continue(*state) : Enter(*state);
     if (!IsTransient(state.status())) return Finish(state.status());
     if (local_ && !context_.node.force_new_cluster) return Finish(*local_);
     const char* tls = context_.options.ca_file.empty() ? "" : ", and that etcd accepts cert_file";
-    Finish(Status(Code::kUnavailable, state.status().message() +
-                                          "\nhint: no endpoint of etcd answers. Check "
-                                          "plugins.consensus.endpoints, that etcd runs" +
+    const char* lack = context_.options.endpoints.size() == 1 ? "no endpoint of etcd answers"
+                                                              : "too few endpoints of etcd answer";
+    Finish(Status(Code::kUnavailable, state.status().message() + "\nhint: " + lack +
+                                          ". Check plugins.consensus.endpoints, that etcd runs" +
                                           tls));
   });
 }
 
 void Opening::Restore(const StoreImage& image, Done done) {
   done_ = std::move(done);
+  if (!context_.options.founder_needs_majority) context_.client.AllowFoundingOnMinority();
   reader_.ReadState([this, &image](const Result<State>& state) {
     if (!state.ok()) return Finish(state.status());
     state->group.exists() ? Finish(PrefixInUse(context_, *state)) : Found(&image);

@@ -63,6 +63,8 @@ struct Options {
   bool compact = true;
   // Earlier releases founded a cluster also if its user could not compact.
   bool founder_must_compact = false;
+  // They also founded it at any endpoint that answered.
+  bool founder_needs_majority = false;
 };
 
 // InvalidArgument names the setting that is wrong.

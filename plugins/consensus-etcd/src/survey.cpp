@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "base/encoding.h"
+#include "base/strings.h"
 
 namespace swarm::etcd {
 
@@ -45,7 +47,7 @@ void Survey::OnAnswer(Endpoint& endpoint, const Reply<api::RangeResponse>& reply
   if (all || (HasLog(endpoint) && endpoint.etcd_id == wanted_.etcd_id)) return Decide();
   // A silent endpoint is not awaited for long. But the first answer may be that of a stranger, or
   // of an old copy of the log.
-  const bool usable = HasLog(endpoint) || (reply.ok() && wanted_.log_id.empty());
+  const bool usable = MayChoose(endpoint) && (HasLog(endpoint) || wanted_.log_id.empty());
   if (!usable || patience_) return;
   patience_ = loop_->After(options_.lease_ttl / (HasLog(endpoint) ? 3 : 1), [this] { Decide(); });
 }
@@ -56,17 +58,20 @@ void Survey::Decide() {
     const records::SealedGroup& group = endpoint.state.group.value;
     const bool has_log = HasLog(endpoint);
     return std::tuple(endpoint.answered(), has_log, has_log && group.log_id() == wanted_.log_id,
-                      has_log ? group.version() : 0,
+                      has_log && endpoint.etcd_id == wanted_.etcd_id, has_log ? group.version() : 0,
                       has_log ? endpoint.state.position.value.index() : 0,
                       EndpointsOf(endpoint.etcd_id));
   };
   const auto best = std::ranges::max_element(endpoints_, {}, rank);
-  // A manager ends if its log is lost, so a few endpoints do not decide that while others are down.
-  const bool certain = HasLog(*best) || wanted_.log_id.empty() ||
-                       2 * EndpointsOf(best->etcd_id) > endpoints_.size() ||
-                       std::ranges::all_of(endpoints_, &Endpoint::answered);
-  if (!best->answered() || !certain) return std::exchange(done_, nullptr)(Failure());
-  const Choice choice{static_cast<std::size_t>(best - endpoints_.begin()), best->etcd_id};
+  if (!MayChoose(*best)) return std::exchange(done_, nullptr)(Failure());
+  Choice choice{static_cast<std::size_t>(best - endpoints_.begin()), best->etcd_id};
+  if (wanted_.etcd_id == 0 && !IsConfirmed(*best)) {
+    std::vector<std::string> silent;
+    for (const Endpoint& endpoint : endpoints_) {
+      if (!endpoint.answered()) silent.push_back(endpoint.options.endpoints[0]);
+    }
+    choice.unconfirmed_by = base::Join(silent, ",");
+  }
   choice_ = choice;
   for (const Endpoint& endpoint : endpoints_) NameIfStranger(endpoint);
   std::exchange(done_, nullptr)(choice);
@@ -90,6 +95,31 @@ bool Survey::HasLog(const Endpoint& endpoint) const {
          (!wanted_.cluster_id.empty() && group.cluster_id() == wanted_.cluster_id);
 }
 
+bool Survey::IsConfirmed(const Endpoint& endpoint) const {
+  return 2 * EndpointsOf(endpoint.etcd_id) > endpoints_.size() ||
+         std::ranges::all_of(endpoints_, &Endpoint::answered);
+}
+
+// While the others are down, a few endpoints decide neither that a log is lost, which ends a
+// manager, nor that it has moved, which would give the cluster a second leader.
+bool Survey::MayChoose(const Endpoint& endpoint) const {
+  if (!endpoint.answered()) return false;
+  if (IsConfirmed(endpoint)) return true;
+  if (wanted_.etcd_id == 0) return HasLog(endpoint) || wanted_.founds_on_minority;
+  return endpoint.etcd_id == wanted_.etcd_id && (HasLog(endpoint) || wanted_.log_id.empty());
+}
+
+std::string Survey::Describe(const Endpoint& endpoint) const {
+  const std::string etcd = "etcd at " + endpoint.options.endpoints[0];
+  if (!endpoint.outcome) return etcd + ": no answer";
+  if (!endpoint.answered()) return endpoint.outcome->message();
+  if (!HasLog(endpoint)) return etcd + " lacks this cluster's log";
+  return etcd +
+         " has a copy of this cluster's log in another etcd cluster\nhint: start the other "
+         "members. If they are gone for good, remove them from plugins.consensus.endpoints on "
+         "all managers, and restart those";
+}
+
 std::size_t Survey::EndpointsOf(std::uint64_t etcd_id) const {
   return std::ranges::count_if(endpoints_, [etcd_id](const Endpoint& endpoint) {
     return endpoint.answered() && endpoint.etcd_id == etcd_id;
@@ -105,9 +135,7 @@ Status Survey::Failure() const {
   for (const Endpoint& endpoint : endpoints_) {
     const Status outcome = endpoint.outcome.value_or(Status::Ok());
     if (!outcome.ok() && !IsTransient(outcome) && refusals++ == 0) refusal = outcome;
-    const std::string said =
-        outcome.ok() ? "etcd at " + endpoint.options.endpoints[0] + " lacks this cluster's log"
-                     : outcome.message();
+    const std::string said = Describe(endpoint);
     const std::size_t end = said.find('\n');
     message += (message.empty() ? "" : "; ") + said.substr(0, end);
     if (end != std::string::npos) hint = said.substr(end);

@@ -3,6 +3,8 @@
 //
 // Each answer of etcd has the id of its cluster. That id may change when etcd is restored, so it is
 // not saved. The etcd cluster that has the log counts, and without a log the one of most endpoints.
+// A member that was restored alone has the log too, so a running manager changes to another etcd
+// cluster only if that has most endpoints, or if all endpoints have answered.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +25,7 @@ class Survey {
   struct Choice {
     std::size_t endpoint = 0;
     std::uint64_t etcd_id = 0;
+    std::string unconfirmed_by{};  // the endpoints without an answer, if a minority has decided
   };
   using PassOver = Function<void(const std::string& why)>;
 
@@ -47,6 +50,9 @@ class Survey {
   void Decide();
   void NameIfStranger(const Endpoint& endpoint);
   bool HasLog(const Endpoint& endpoint) const;
+  bool IsConfirmed(const Endpoint& endpoint) const;
+  bool MayChoose(const Endpoint& endpoint) const;
+  std::string Describe(const Endpoint& endpoint) const;
   std::size_t EndpointsOf(std::uint64_t etcd_id) const;
   Status Failure() const;
 

@@ -2,12 +2,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/strings.h"
 #include "etcd_servers.h"
+#include "support/ports.h"
 #include "support/test_cluster.h"
 
 namespace swarm::test {
@@ -15,6 +18,8 @@ namespace {
 
 using testing::HasSubstr;
 using testing::Not;
+
+constexpr char kUnconfirmed[] = "Too few endpoints of etcd answer to confirm";
 
 class EtcdSetupsTest : public testing::Test {
  protected:
@@ -144,6 +149,86 @@ TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
   EXPECT_EQ(Keys(etcd), "");
 }
 
+TEST_F(EtcdSetupsTest, ARunningManagerDoesNotMoveToAMemberThatWasRestoredAlone) {
+  EtcdServers etcd({.members = 3});
+  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  TestNode& a = cluster["a"];
+  ASSERT_TRUE(Writes(a));
+  // It is frozen so that the snapshot has all that it has seen.
+  a.process().Signal(SIGSTOP);
+  Good(etcd.Ctl({"snapshot", "save", files_ / "snapshot"}));
+  etcd.Kill(0);
+  etcd.Kill(1);
+  etcd.Reinstall(2, files_ / "snapshot");
+  a.process().Signal(SIGCONT);
+  EXPECT_TRUE(Eventually(
+      [&] {
+        const std::string said = a.Ctl({"node", "ls"}).err;
+        return said.find(etcd.urls()[2] + " has a copy of this cluster's log") != std::string::npos;
+      },
+      60s));
+  EXPECT_FALSE(Write(a));
+  etcd.Start(0);
+  etcd.Start(1);
+  ASSERT_TRUE(Writes(a));
+  EXPECT_THAT(a.log(), Not(HasSubstr(kUnconfirmed)));
+}
+
+TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheSilentEndpoints) {
+  const EtcdServers etcd;
+  const std::string silent = "http://" + FreeAddress();
+  const std::string endpoints = "'" + silent + "', " + Url(etcd);
+  TestCluster cluster(On(At(endpoints)), AtEnd::kKill);
+
+  NodeOptions options = On(At(endpoints));
+  options.version3 = true;
+  options.ctl_timeout = "";
+  TestNode& current = cluster.AddNodeWith(options);
+  ASSERT_TRUE(current.Launch());
+  EXPECT_THAT(current.Ctl({"init"}).err, HasSubstr("too few endpoints of etcd answer"));
+  EXPECT_EQ(Keys(etcd), "");
+  current.Kill();
+
+  TestNode& earlier = cluster.AddNodeWith(On(At(endpoints)));
+  const auto warnings = [&] {
+    return std::ranges::count_if(base::Split(earlier.log(), '\n'), [&](const std::string& line) {
+      return line.find(kUnconfirmed) != std::string::npos && line.find(silent) != std::string::npos;
+    });
+  };
+  ASSERT_TRUE(earlier.Found());
+  ASSERT_TRUE(Writes(earlier));
+  ASSERT_TRUE(earlier.Stop());
+  const auto at_founding = warnings();
+  EXPECT_GT(at_founding, 0);
+  ASSERT_TRUE(earlier.Start());
+  EXPECT_TRUE(Eventually([&] { return warnings() > at_founding; }, 60s));
+}
+
+TEST_F(EtcdSetupsTest, ABackupIsNotRestoredIntoALoneStranger) {
+  const EtcdServers stranger;
+  TestCluster cluster({.executor = "{use: sim}"}, AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  cluster["a"].GoodCtl({"cluster", "backup", files_ / "backup"});
+  NodeOptions options = On(At(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
+  options.version3 = true;
+  TestNode& restored = cluster.AddNodeWith(options);
+  EXPECT_FALSE(restored.Start({"--restore", files_ / "backup"}));
+  EXPECT_TRUE(Says(restored, stranger.urls()[0] + " lacks this cluster's log"));
+  EXPECT_EQ(Keys(stranger), "");
+}
+
+TEST_F(EtcdSetupsTest, ALoneStrangerDoesNotRefuseAManagerThatJoins) {
+  const EtcdServers etcd;
+  const EtcdServers stranger;
+  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("a"));
+  cluster.defaults() = On(At(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
+  EXPECT_FALSE(cluster.StartNode("b"));
+  EXPECT_THAT(cluster["b"].log(), HasSubstr("too few endpoints of etcd answer"));
+  EXPECT_THAT(cluster["b"].log(), Not(HasSubstr("holds no cluster to join")));
+}
+
 TEST_F(EtcdSetupsTest, AFounderChoosesTheEtcdOfMostEndpoints) {
   const EtcdServers stranger;
   const EtcdServers etcd({.members = 2});
@@ -223,7 +308,7 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
                        : Says(cluster["a"], "name etcd's members as endpoints"));
 }
 
-// The restored etcd has one member of three, so it has another id, and it counts its entries anew.
+// The restored etcd has another id, and it counts its entries anew.
 TEST_F(EtcdSetupsTest, ARunningManagerLogsInToARestoredEtcd) {
   EtcdServers etcd({.members = 3, .flags = quick_logins_.flags});
   const std::string user = AddUser(etcd);
@@ -237,9 +322,7 @@ TEST_F(EtcdSetupsTest, ARunningManagerLogsInToARestoredEtcd) {
   // It is frozen so that the snapshot has all that it has seen.
   a.process().Signal(SIGSTOP);
   Good(etcd.Ctl({"--user=root:root", "snapshot", "save", files_ / "snapshot"}, 2));
-  etcd.Kill(0);
-  etcd.Kill(1);
-  etcd.Reinstall(2, files_ / "snapshot");
+  etcd.Restore(files_ / "snapshot");
   a.process().Signal(SIGCONT);
   EXPECT_TRUE(Writes(a));
 }

@@ -78,16 +78,27 @@ void EtcdServers::Reinstall(int member, const std::string& snapshot) {
   if (process(member).running()) Kill(member);
   std::filesystem::remove_all(data_folder(member));
   alone_.insert(member);
-  if (!snapshot.empty()) {
-    // The command has moved to etcdutl, which 3.4 lacks.
-    const bool old = Execute({Program("etcd"), "--version"}).out.starts_with("etcd Version: 3.4.");
-    const Finished restored =
-        Execute({Program(old ? "etcdctl" : "etcdutl"), "snapshot", "restore", snapshot,
-                 "--name=" + NameOf(member), "--data-dir=" + data_folder(member),
-                 InitialCluster(member), "--initial-advertise-peer-urls=" + peer_urls_[member]});
-    if (restored.code != 0) throw std::runtime_error(restored.err);
-  }
+  if (!snapshot.empty()) RestoreData(member, snapshot);
   Start(member);
+}
+
+void EtcdServers::Restore(const std::string& snapshot) {
+  for (int member = 0; member < options_.members; ++member) {
+    if (process(member).running()) Kill(member);
+    std::filesystem::remove_all(data_folder(member));
+    RestoreData(member, snapshot);
+  }
+  for (int member = 0; member < options_.members; ++member) Start(member);
+}
+
+void EtcdServers::RestoreData(int member, const std::string& snapshot) {
+  // The command has moved to etcdutl, which 3.4 lacks.
+  const bool old = Execute({Program("etcd"), "--version"}).out.starts_with("etcd Version: 3.4.");
+  const Finished restored = Execute(
+      {Program(old ? "etcdctl" : "etcdutl"), "snapshot", "restore", snapshot,
+       "--name=" + NameOf(member), "--data-dir=" + data_folder(member), InitialCluster(member),
+       "--initial-cluster-token=restored", "--initial-advertise-peer-urls=" + peer_urls_[member]});
+  if (restored.code != 0) throw std::runtime_error(restored.err);
 }
 
 std::string EtcdServers::StartProxy() {

@@ -35,6 +35,8 @@ class EtcdServers {
   void Kill(int member);
   // Kills a member, and starts it as a cluster of its own: empty, or with that snapshot.
   void Reinstall(int member, const std::string& snapshot = "");
+  // Kills all members, and starts them from that snapshot as a cluster with another id.
+  void Restore(const std::string& snapshot);
   // Starts etcd's gRPC proxy in front of the members on the loopback, and returns its URL.
   std::string StartProxy();
   Process& process(int member) { return *processes_.at(member); }
@@ -52,6 +54,7 @@ class EtcdServers {
 
  private:
   static std::string NameOf(int member) { return "etcd" + std::to_string(member); }
+  void RestoreData(int member, const std::string& snapshot);
   std::string InitialCluster(int member) const;
   std::vector<std::string> HostOf(int member) const;
 
